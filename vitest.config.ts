@@ -72,6 +72,16 @@ export default defineConfig({
         },
       },
       {
+        test: {
+          name: 'console',
+          expect: { poll: { timeout: 60_000, interval: 200 } },
+          include: ['test/console/*.test.ts'],
+          testTimeout: 240_000,
+          hookTimeout: 180_000,
+          fileParallelism: false,
+        },
+      },
+      {
         plugins: [
           cloudflareTest({
             wrangler: { configPath: './wrangler.toml' },

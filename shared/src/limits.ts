@@ -172,6 +172,16 @@ export const LIMITS = {
   homeForgetMs: (6 * 3_600_000) as Ms,
   /** Events in one page of a cluster's event log. */
   eventsPerPage: 200,
+  /** Events that one request looks through for those of some kinds or times, and the kinds that it may name. */
+  eventsSearched: 10_000,
+  eventKinds: 64,
+  /** The console calls a node lagging when it is more blocks than this behind its cluster. */
+  lagBlocks: 50,
+  /** Nodes whose health `baton console` asks for, and those that it tries for one read of the ledger. */
+  consoleNodes: 64,
+  consoleReadAttempts: 4,
+  /** Events of one log that the console holds. */
+  consoleRows: 2_000,
   /** A compact JWS, in characters. A master table is larger: it carries the credentials of all clusters. */
   statementCharacters: 32 * 1024,
   masterTableCharacters: 224 * 1024,

@@ -1,11 +1,14 @@
 /**
  * Builds the published package in `node-runtime/dist`: the command, each library entry with its types, the
- * authentication node, the sample input and the licenses of the bundled packages. `npm pack -w node-runtime` runs it
+ * authentication node, the console, the sample input and the licenses of the bundled packages. `npm pack -w node-runtime` runs it
  * (prepack).
  */
+
 import { copyFileSync, cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
-import { type BuildOptions, build, type Metafile } from 'esbuild'
+import { type BuildOptions, build } from 'esbuild'
+import { builtConsole } from '../../node-runtime/src/console/files.ts'
+import { withConsole } from '../../node-runtime/src/control-plane/bundled-worker.ts'
 import { bundleTypes } from './bundle-types.ts'
 
 export const ROOT = join(import.meta.dirname, '../..')
@@ -69,21 +72,24 @@ async function bundlePackage(dist: string = join(PACKAGE, 'dist')): Promise<stri
     external: ['cloudflare:*', 'node:*'],
     entryPoints: ['worker/src/packaged.ts'],
     outfile: join(dist, 'authentication-node.js'),
+    plugins: [withConsole],
   })
+  const { files, sources } = await builtConsole()
+  writeFileSync(join(dist, 'console.json'), JSON.stringify(files))
   for (const file of ['receivables.jsonl', 'faulty-application.mjs']) {
     copyFileSync(join(PACKAGE, 'src/demo', file), join(dist, file))
   }
   writeFileSync(
     join(dist, 'THIRD-PARTY-LICENSES.txt'),
-    licences([command, worker, ...libraries].map(({ metafile }) => metafile!)),
+    licences([sources, ...[command, worker, ...libraries].map(({ metafile }) => metafile!.inputs)]),
   )
   return dist
 }
 
 /** The license texts of all packages that have code in the bundles. */
-function licences(metafiles: readonly Metafile[]): string {
+function licences(bundles: readonly Readonly<Record<string, unknown>>[]): string {
   const folders = new Set<string>()
-  for (const { inputs } of metafiles) {
+  for (const inputs of bundles) {
     for (const input of Object.keys(inputs)) {
       const match = /^(.*node_modules\/(?:@[^/]+\/)?[^/]+)\//.exec(relative(ROOT, join(ROOT, input)))
       if (match !== null) folders.add(match[1]!)

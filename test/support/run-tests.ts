@@ -1,8 +1,8 @@
 /**
  * `npm test`: types, lint and a dry deploy, then the test projects one after another. The last line is `N passed, N
  * failed`. A skipped test, an empty project or an error outside a test counts as failed; only a check whose tool is not
- * installed does not count. `npm test -- unit e2e` runs only those sections. Two sections run only when named, because
- * they take minutes: `e2e-long` (outages, full disks) and `sim` (simulated faults).
+ * installed does not count. `npm test -- unit e2e` runs only those sections. Three sections run only when named: `console` needs
+ * Chromium, and `e2e-long` (outages, full disks) and `sim` (simulated faults) take minutes.
  */
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
@@ -18,6 +18,7 @@ interface Count {
 const CHECKS: readonly (readonly string[])[] = [
   ['tsc', '--noEmit', '-p', 'tsconfig.json'],
   ['tsc', '--noEmit', '-p', 'worker/tsconfig.json'],
+  ['tsc', '--noEmit', '-p', 'node-runtime/src/console/page/tsconfig.json'],
   ['biome', 'check', '.'],
   ['wrangler', 'deploy', '--dry-run'],
   ['node', 'test/monitoring/promtool.ts'],
@@ -33,7 +34,7 @@ const SIM: typeof CHECKS = [
 /** Length limit of a failure message in the summary, in characters. */
 const TOLD = 2_000
 const USUAL = ['check', 'tidy', 'unit', 'worker', 'e2e']
-const SECTIONS = [...USUAL, 'e2e-long', 'sim']
+const SECTIONS = [...USUAL, 'console', 'e2e-long', 'sim']
 
 const scratch = mkdtempSync(join(tmpdir(), 'baton-test-'))
 const asked = process.argv.slice(2)

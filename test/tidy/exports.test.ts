@@ -5,7 +5,7 @@ import { sourceFiles } from './source-files.ts'
 const PUBLISHED = /^node-runtime\/src\/(client\/index|application\/module)\.ts$/
 
 test('every exported function, class and constant is used by another file', () => {
-  const files = sourceFiles('.', /\.(ts|mjs)$/).map(({ path, text }) => {
+  const files = sourceFiles('.', /\.(tsx?|mjs)$/).map(({ path, text }) => {
     return { path, text, words: new Set(text.match(/[A-Za-z_$][\w$]*/g)) }
   })
   const users = new Map<string, number>()

@@ -3,7 +3,7 @@ import { codeOnly, sourceFiles } from './source-files.ts'
 
 const VAGUE = /(^|[/-])(utils?|helpers?|common|manager|misc)([.-]|\/|$)/
 
-const product = ['shared/src', 'worker/src', 'node-runtime/src'].flatMap((folder) => sourceFiles(folder, /\.ts$/))
+const product = ['shared/src', 'worker/src', 'node-runtime/src'].flatMap((folder) => sourceFiles(folder, /\.tsx?$/))
 const tests = sourceFiles('test', /\.(ts|mjs)$/)
 
 describe('files', () => {

@@ -17,7 +17,7 @@ const WORKSPACE_OF_PACKAGE: Record<string, string> = {
 
 test('shared imports neither side, and worker and node-runtime never import each other', () => {
   const found = Object.entries(MAY_IMPORT).flatMap(([workspace, allowed]) =>
-    sourceFiles(`${workspace}/src`, /\.ts$/).flatMap(({ path, text }) =>
+    sourceFiles(`${workspace}/src`, /\.tsx?$/).flatMap(({ path, text }) =>
       importsOf(text)
         .map(({ specifier }) => ({ specifier, target: workspaceOf(path, specifier) }))
         .filter(({ target }) => target !== undefined && !allowed.includes(target))
@@ -29,7 +29,7 @@ test('shared imports neither side, and worker and node-runtime never import each
 
 test('the product never imports tests', () => {
   const found = ['shared/src', 'worker/src', 'node-runtime/src'].flatMap((folder) =>
-    sourceFiles(folder, /\.ts$/)
+    sourceFiles(folder, /\.tsx?$/)
       .filter(({ text }) => importsOf(text).some(({ specifier }) => /(^|\/)test\//.test(specifier)))
       .map(({ path }) => path),
   )

@@ -1,4 +1,5 @@
 /** The HTTP API of the control plane. Every error has a code, and a remedy where one is known. */
+
 import { explainIssues } from '@baton/shared/crypto/statement-schemas'
 import { BatonError } from '@baton/shared/errors'
 import { httpDisagreement } from '@baton/shared/protocol/http'
@@ -7,12 +8,15 @@ import { HTTPException } from 'hono/http-exception'
 import { answerOf, errorAnswer } from './error-answer.ts'
 import { actRoutes } from './routes/acts.ts'
 import { clusterRoutes } from './routes/cluster.ts'
+import { serveConsole } from './routes/console.ts'
 import { type AppContext, requireConfig } from './routes/context.ts'
 import { healthRoute } from './routes/health.ts'
+import { historyRoutes } from './routes/history.ts'
 import { identityRoutes } from './routes/identity.ts'
 import { insightRoutes } from './routes/insight.ts'
 import { limitBody } from './routes/limit-body.ts'
 import { networkRoutes } from './routes/network.ts'
+import { overviewRoutes } from './routes/overview.ts'
 import { requestRoutes } from './routes/requests.ts'
 import { sessionRoute } from './routes/session.ts'
 
@@ -34,6 +38,7 @@ export function createApp(): OpenAPIHono<AppContext> {
   healthRoute(app)
   app.use(requireConfig)
   app.use(limitBody)
+  app.use(serveConsole)
   networkRoutes(app)
   clusterRoutes(app)
   requestRoutes(app)
@@ -41,6 +46,8 @@ export function createApp(): OpenAPIHono<AppContext> {
   sessionRoute(app)
   actRoutes(app)
   insightRoutes(app)
+  historyRoutes(app)
+  overviewRoutes(app)
   app.openAPIRegistry.registerComponent('securitySchemes', 'operator', { type: 'http', scheme: 'bearer' })
   app.doc31('/openapi.json', {
     openapi: '3.1.0',

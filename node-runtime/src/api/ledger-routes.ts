@@ -5,9 +5,9 @@ import { HASH_PATTERN, type Hash, type Height } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import type { Context, Hono } from 'hono'
 import { type Answer, answerJson, answerText, stringify } from './answer.ts'
-import type { NodeService } from './node-service.ts'
+import type { BlockSummary, NodeService } from './node-service.ts'
 import type { NodeRequest } from './operator-routes.ts'
-import { type BlockRange, blockRange, heightOf, type SearchPage, searchPage } from './page-parameters.ts'
+import { type BlockRange, blockRange, heightOf, lastBlocks, type SearchPage, searchPage } from './page-parameters.ts'
 import { renderBlock, renderPlace, renderTransaction } from './render.ts'
 
 export const LEDGER_ROUTES = [
@@ -17,6 +17,7 @@ export const LEDGER_ROUTES = [
   'GET /v1/blocks/:height',
   'GET /v1/blocks/:height/header',
   'GET /v1/blocks/latest',
+  'GET /v1/blocks/summaries',
   'GET /v1/query?path=…',
 ] as const
 
@@ -36,6 +37,10 @@ export function ledgerRoutes(
 
   app.get('/v1/blocks', (context) =>
     read(context, blocksAnswer(service, blockRange(context.req.queries(), service.tip()))),
+  )
+
+  app.get('/v1/blocks/summaries', (context) =>
+    read(context, summariesAnswer(service, lastBlocks(context.req.queries(), service.tip()))),
   )
 
   app.get('/v1/blocks/:height', (context) => {
@@ -102,6 +107,18 @@ function* blocksAnswer(service: NodeService, { from, to }: BlockRange): Steps<An
     yield
   }
   return answerText(`{"blocks":[${texts.join(',')}],"next":${height <= to ? height : null}}`)
+}
+
+/** Newest first. Ends early where the history of this node begins. */
+function* summariesAnswer(service: NodeService, { from, to }: BlockRange): Steps<Answer> {
+  const blocks: BlockSummary[] = []
+  for (let height = to; height >= from; height--) {
+    const summary = service.summary(height)
+    if (summary === null) break
+    blocks.push(summary)
+    yield
+  }
+  return answerJson(200, { blocks })
 }
 
 function* headerAnswer(service: NodeService, height: Height): Steps<Answer> {

@@ -2,6 +2,7 @@
  * Port of the local HTTP API to the node, implemented by the daemon. A method that cannot answer throws a `BatonError`, whose code
  * decides the HTTP status.
  */
+
 import type { ResultParts } from '@baton/shared/core/ledger/chain'
 import type { ClusterVote } from '@baton/shared/core/ledger/cluster-votes'
 import type { DecidedHeader } from '@baton/shared/core/ledger/decided-header'
@@ -11,6 +12,7 @@ import type { AnyTransaction, Block, Receipt } from '@baton/shared/core/ledger/t
 import type { Steps } from '@baton/shared/core/steps'
 import type { Credential } from '@baton/shared/crypto/statement-types'
 import type { ErrorCode } from '@baton/shared/errors'
+import type { Genesis } from '@baton/shared/genesis'
 import type {
   ClusterId,
   Epoch,
@@ -24,6 +26,7 @@ import type {
   SiteId,
   UnixMs,
 } from '@baton/shared/ids'
+import type { Overview } from '@baton/shared/insight/overview'
 import type { QuarantineView } from '@baton/shared/protocol/control'
 import type { OperatorDesk } from './operator-desk.ts'
 
@@ -55,6 +58,13 @@ export interface DecidedBlock {
   readonly parts: ResultParts
   /** Proves the block, and with the next block also the result, to anyone who has genesis. Null when the store has no history of tokens. */
   readonly evidence: ProvenTransaction['evidence']
+}
+
+/** A block without its transactions, but with their number. */
+export interface BlockSummary extends Pick<Block['header'], 'height' | 'time' | 'proposer'> {
+  readonly hash: Hash
+  readonly transactions: number
+  readonly votes: readonly ClusterVote[]
 }
 
 export interface ExecutedTransaction {
@@ -230,11 +240,14 @@ export interface NodeService {
   /** The last executed height. */
   tip(): Height
   block(height: Height): Steps<DecidedBlock | null>
+  summary(height: Height): BlockSummary | null
   /** The header of a block, with everything that proves it from genesis. Null when this node does not have it. */
   header(height: Height): DecidedHeader | null
   /** @throws BatonError BAD_REQUEST for a path the application does not know */
   query(path: string): Steps<QueryAnswer>
   status(): NodeStatus
+  overview(): Overview
+  genesis(): Genesis
   health(): Health
   /** True while this node may act as master of its cluster. */
   isMaster(): boolean

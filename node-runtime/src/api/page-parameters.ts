@@ -34,6 +34,17 @@ export function blockRange(given: Given, tip: Height): BlockRange {
   return range
 }
 
+/** The last `limit` blocks up to `to`, by default up to the tip. @throws BatonError BAD_REQUEST; NOT_FOUND above the tip */
+export function lastBlocks(given: Given, tip: Height): BlockRange {
+  const { to, limit = '20' } = only(given, ['to', 'limit'])
+  if (!/^[1-9]\d{0,8}$/.test(limit) || Number(limit) > LIMITS.blocksPerPage) {
+    throw new BatonError('BAD_REQUEST', `limit: "${limit}" is not a number from 1 to ${LIMITS.blocksPerPage}`)
+  }
+  const last = to === undefined ? tip : heightOf(to)
+  if (last > tip) throw new BatonError('NOT_FOUND', `this node has no block at height ${last}: its last one is ${tip}`)
+  return { from: Math.max(1, last - Number(limit) + 1) as Height, to: last }
+}
+
 /** @throws BatonError BAD_REQUEST */
 export function searchPage(given: Given): SearchPage {
   const { before, limit, ...terms } = only(given, [...SEARCHES, 'before', 'limit'])

@@ -1,8 +1,10 @@
 /** All routes except the submission of transactions (`submit-handler.ts`). Slow work runs in the slices of `client-turns.ts`. */
+
 import type { Steps } from '@baton/shared/core/steps'
 import { BatonError } from '@baton/shared/errors'
 import { httpDisagreement } from '@baton/shared/protocol/http'
 import { type Context, Hono } from 'hono'
+import { serveConsole } from '../console/serve.ts'
 import { type Answer, type ApiReports, answerError, answerJson, masterHeaders } from './answer.ts'
 import type { ApiPorts } from './api-ports.ts'
 import { ClientTurns, sourceOf } from './client-turns.ts'
@@ -17,6 +19,9 @@ export const ROUTES = [
   ...LEDGER_ROUTES,
   'GET /v1/masters',
   'GET /v1/status',
+  'GET /v1/overview',
+  'GET /v1/genesis',
+  'GET /console/',
   'GET /health',
   'GET /master',
   'GET /standby',
@@ -38,6 +43,8 @@ export function createRoutes(service: NodeService, ports: RoutePorts): Hono<Node
   ledgerRoutes(app, service, read)
   app.get('/v1/masters', () => reply(answerJson(200, service.masters(), masterHeaders(service.master()))))
   app.get('/v1/status', () => reply(answerJson(200, service.status(), masterHeaders(service.master()))))
+  app.get('/v1/overview', () => reply(answerJson(200, service.overview())))
+  app.get('/v1/genesis', () => reply(answerJson(200, service.genesis())))
   app.get('/health', () => {
     const health = service.health()
     return reply(answerJson(health.healthy ? 200 : 503, health))
@@ -50,6 +57,9 @@ export function createRoutes(service: NodeService, ports: RoutePorts): Hono<Node
   })
 
   operatorRoutes(app, service, refused)
+
+  const page = serveConsole('node')
+  app.use('/', page).use('/console/*', page)
 
   app.notFound((context) => {
     const { method, path } = context.req

@@ -5,7 +5,7 @@ import { Command, type HelpConfiguration, type Option } from 'commander'
 const GROUPS: Readonly<Record<string, readonly string[]>> = {
   'Create a network:': ['demo', 'network', 'control-plane'],
   'Run a node:': ['join', 'run', 'config', 'key', 'rebuild', 'cometbft'],
-  'See how the network is doing:': ['status', 'explain', 'events'],
+  'See how the network is doing:': ['status', 'console', 'explain', 'events'],
   'Operate a cluster:': ['switchover', 'failover', 'pause', 'resume', 'evict', 'clear', 'recovery', 'restore'],
   'Sign as the owner of a cluster:': ['node', 'token', 'operator', 'owner', 'authority', 'rules'],
   'Use the chain:': ['submit', 'query', 'block', 'export'],

@@ -36,6 +36,7 @@ export async function buildProgram(argv: readonly string[]): Promise<Command> {
   addRebuild(program)
   addCometbft(program)
   addStatus(program)
+  addConsole(program)
   addSubmit(program)
   addReads(program)
   addExport(program)
@@ -48,7 +49,7 @@ export async function buildProgram(argv: readonly string[]): Promise<Command> {
 /** Commands that do not load the demo. */
 const COMMANDS = [
   ...['network', 'control-plane', 'config', 'key', 'token', 'join', 'authority', 'owner', 'run', 'status', 'submit'],
-  ...['query', 'block', 'export', 'rebuild', 'cometbft', 'rules', '--version', '-V'],
+  ...['query', 'block', 'export', 'rebuild', 'cometbft', 'rules', 'console', '--version', '-V'],
 ]
 
 function addNetwork(program: Command): void {
@@ -251,6 +252,26 @@ function addExport(program: Command): void {
     .option('--genesis <file>', 'genesis document: every block is then verified with it')
     .option('--url <address>', URL_HELP, collect)
     .action(guarded(async (what, options) => (await import('./commands/export.ts')).exportChain(what, options)))
+}
+
+function addConsole(program: Command): void {
+  program
+    .command('console')
+    .description('serve the web console on this machine; the operator tokens stay out of the browser')
+    .option(
+      '--url <address>',
+      'API address of a node; repeat it for more (default: $BATON_URL, or what the control plane knows)',
+      collect,
+    )
+    .option('--genesis <file>', 'genesis document from which proofs are checked (default: that of a node)')
+    .option('--port <port>', 'port on 127.0.0.1 (default: a free one)', wholeNumber)
+    .option('--authority-url <url>', 'address of the control plane (default: $BATON_AUTHORITY_URL)')
+    .option(
+      '--token <file>',
+      'file with an operator token; repeat it for more clusters (default: $BATON_OPERATOR_TOKEN_FILE)',
+      collect,
+    )
+    .action(guarded(async (options) => (await import('./commands/console.ts')).runConsole(options)))
 }
 
 function exitAsUsage(error: CommanderError): never {

@@ -1,11 +1,24 @@
 /** The Worker as one JavaScript file: part of the published package, and made on demand in a checkout. */
+
 import { readFileSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { Plugin } from 'esbuild'
+import { consoleFiles } from '../console/files.ts'
 
 const IS_CHECKOUT = import.meta.filename.endsWith('.ts')
+
+/** Puts the built console into the Worker, as the alias in wrangler.toml does. */
+export const withConsole: Plugin = {
+  name: 'with-console',
+  setup({ onLoad }) {
+    onLoad({ filter: /no-console-files\.ts$/ }, async () => ({
+      loader: 'json',
+      contents: JSON.stringify({ files: await consoleFiles() }),
+    }))
+  },
+}
 
 /** Text of the bundled Worker. */
 export async function bundledWorker(): Promise<string> {
@@ -30,7 +43,7 @@ async function bundle(plugins: readonly Plugin[]): Promise<string> {
     conditions: ['workerd', 'worker', 'import'],
     external: ['cloudflare:*', 'node:*'],
     logLevel: 'error',
-    plugins: [...plugins],
+    plugins: [withConsole, ...plugins],
   })
   return outputFiles[0]!.text
 }

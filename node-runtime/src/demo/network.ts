@@ -51,6 +51,11 @@ export interface Authority {
   stop(): Promise<void>
 }
 
+interface Healed {
+  readonly woken: number
+  readonly started: number
+}
+
 export class DemoNetwork {
   readonly timeline = new Timeline()
   readonly settings: NodeSettings
@@ -64,6 +69,7 @@ export class DemoNetwork {
   #files: NetworkFiles
   #nodes: readonly NodeProcess[]
   #authority: Authority | undefined
+  #healing: Promise<Healed> | null = null
 
   private constructor(files: NetworkFiles, authorityPort: number, options: DemoNetworkOptions) {
     this.#files = files
@@ -153,8 +159,19 @@ export class DemoNetwork {
     if (authority.pid !== undefined) this.#watchdog.watch(authority.pid)
   }
 
+  /** `heal` for a user, who may also have stopped the control plane, and may ask in the terminal and in the console at once. */
+  repair(): Promise<Healed> {
+    const authority = async () => this.#authority ?? (await this.startAuthority())
+    this.#healing ??= authority()
+      .then(() => this.heal())
+      .finally(() => {
+        this.#healing = null
+      })
+    return this.#healing
+  }
+
   /** Wakes frozen nodes and restarts dead ones. */
-  async heal(): Promise<{ readonly woken: number; readonly started: number }> {
+  async heal(): Promise<Healed> {
     const frozen = this.nodes.filter((node) => node.frozen)
     const dead = this.nodes.filter((node) => !node.running)
     for (const node of frozen) node.thaw()

@@ -1,4 +1,5 @@
 /** Starts the network, runs the scenario or the live view, then stops and removes everything. */
+
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -10,6 +11,9 @@ import { CometbftBeside } from './cometbft/beside.ts'
 import { neededCometbft } from './cometbft/program.ts'
 import { type Input, inRounds, openInput, SAMPLE_FILE } from './input.ts'
 import { checkEnough, roundsFor } from './input-shares.ts'
+import { Commands } from './live/commands.ts'
+import { startDemoConsole } from './live/console.ts'
+import { Observer } from './live/observer.ts'
 import { runLive } from './live/run-live.ts'
 import { runPlain } from './live/run-plain.ts'
 import { Load } from './load.ts'
@@ -136,16 +140,20 @@ async function watch(
     readonly ending: Promise<never>
   },
 ): Promise<RunReport | null> {
+  const observer = new Observer(network, load, options.folder, options.beside)
+  const commands = new Commands(network, observer)
+  const page = await startDemoConsole(network, commands)
+  print(`console ${page.url}`)
   const startedAtMs = nowMs()
   load.setPace({ perSecond: LIVE_PER_SECOND, reserve: 0 })
   const loaded = load.run()
   const terminal = process.stdin.isTTY && process.stdout.isTTY
-  const view = terminal ? runLive(network, load, options) : runPlain(network, load, options.beside)
-  const quit = await Promise.race([view, options.ending])
+  const view = terminal ? runLive(network, observer, commands, page.url) : runPlain(network, load, options.beside)
+  const quit = await Promise.race([view, options.ending]).finally(() => page.stop())
   if (quit === 'now') return null
   print('restarting all nodes, then checking: reading the chain back from every node')
   load.stop()
-  await network.heal()
+  await network.repair()
   await loaded
   const agreedHeight = await network.agreed()
   const soFar = { ...options, startedAtMs, faults: null, requests: null, broken: null, agreedHeight }

@@ -58,6 +58,16 @@ export function createMemoryService(node = 'c1-n1'): MemoryService {
       return find(id)
     },
     header: () => null,
+    summary: () => null,
+    overview: () => ({
+      network: service.known.network,
+      at: 0 as never,
+      node: node as never,
+      controlPlaneUp: true,
+      chain: null,
+      clusters: [],
+    }),
+    genesis: () => ({ network: service.known.network }) as ReturnType<NodeService['genesis']>,
     waits: (id) => service.waiting.has(id),
     search: () => null,
     tip: () => chain.length as Height,

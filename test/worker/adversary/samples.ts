@@ -67,6 +67,17 @@ export const ROUTES: Readonly<Record<string, () => Promise<Sample>>> = {
   'GET /v1/networks/:network': fetched(network),
   'GET /v1/networks/:network/masters': fetched(`${network}/masters`, { headers: { 'if-none-match': '"x"' } }),
   'GET /v1/networks/:network/events': seen(`${network}/events`, { query: { after: '0', limit: '5' } }),
+  'GET /v1/networks/:network/events/newest': seen(`${network}/events/newest`, {
+    query: { kind: 'master', limit: '5' },
+  }),
+  'GET /v1/networks/:network/overview': seen(`${network}/overview`),
+  'GET /v1/networks/:network/explain': seen(`${network}/explain`, {
+    query: { nodes: `${ASKED}-a`, controlPlane: 'lost' },
+  }),
+  'GET /v1/networks/:network/clusters/:cluster/events/newest': seen(`${asked}/events/newest`, {
+    query: { before: '9', kind: 'granted,paused', since: '1' },
+  }),
+  'GET /v1/networks/:network/clusters/:cluster/switches': seen(`${asked}/switches`, { query: { before: '9' } }),
   'GET /v1/networks/:network/metrics': seen(`${network}/metrics`),
   'GET /v1/networks/:network/clusters/:cluster': fetched(asked),
   'GET /v1/networks/:network/clusters/:cluster/events': seen(`${asked}/events`, { query: { after: '0', limit: '5' } }),

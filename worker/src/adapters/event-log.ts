@@ -1,7 +1,10 @@
 /** The hash-chained event log in SQLite (RG11). */
+
 import { CHAIN_START, type ChainedEvent, chainEvent } from '@baton/shared/core/registry/event-chain'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { Hash, UnixMs } from '@baton/shared/ids'
+import { LIMITS } from '@baton/shared/limits'
+import type { EventSearch, FoundEvents } from './event-search.ts'
 import type { Sql } from './sql.ts'
 
 export const EVENT_TABLE = [
@@ -59,6 +62,23 @@ export function readEvents(sql: Sql, after: number, limit: number): readonly Cha
 /** The last events with `seq < before`, oldest first. */
 export function readEventsBefore(sql: Sql, before: number, limit: number): readonly ChainedEvent[] {
   return chained(sql.all<Row>('SELECT * FROM events WHERE seq < ? ORDER BY seq DESC LIMIT ?', before, limit)).reverse()
+}
+
+/** 0 for an empty log. */
+export function lastEvent(sql: Sql): number {
+  return sql.all<{ seq: number | null }>('SELECT max(seq) AS seq FROM events')[0]?.seq ?? 0
+}
+
+/** Looks through a limited part of the log: an index would be a second billed row for every event. */
+export function searchEvents(sql: Sql, search: EventSearch): FoundEvents {
+  const { after, kind = [], since = 0, until = Number.MAX_SAFE_INTEGER, limit } = search
+  const before = Math.min(search.before ?? Infinity, lastEvent(sql) + 1)
+  const first = Math.max(after + 1, before - LIMITS.eventsSearched)
+  const ofKind = kind.length === 0 ? '' : `AND event ->> '$.event' IN (${kind.map(() => '?').join()})`
+  const query = `SELECT * FROM events WHERE seq >= ? AND seq < ? AND at BETWEEN ? AND ? ${ofKind} ORDER BY seq DESC LIMIT ?`
+  const events = chained(sql.all<Row>(query, first, before, since, until, ...kind, limit))
+  const reached = events.length === limit ? events.at(-1)!.seq : first
+  return { events, previous: reached > after + 1 ? reached : null }
 }
 
 function chained(rows: readonly Row[]): ChainedEvent[] {

@@ -1,4 +1,5 @@
 /** The methods of a cluster's authority for the Worker and the directory. They return results and never throw. */
+
 import type { ForeignSilenceOf } from '@baton/shared/core/audit/types'
 import type { StandingAlert } from '@baton/shared/core/registry/alerts'
 import type { ChainedEvent } from '@baton/shared/core/registry/event-chain'
@@ -8,8 +9,10 @@ import type { Trust } from '@baton/shared/crypto/authority-keys'
 import type { OperatorToken } from '@baton/shared/crypto/statement-types'
 import type { ErrorCode } from '@baton/shared/errors'
 import type { ClusterId, Jws, NodeId, PublicKey, SiteId, UnixMs, Version } from '@baton/shared/ids'
+import type { ClusterFacts } from '@baton/shared/insight/overview'
 import type { OrderView, RegistryView } from '@baton/shared/protocol/control'
 import type { Result } from '@baton/shared/result'
+import type { EventSearch, FoundEvents } from '../adapters/event-search.ts'
 import type { UsageCounts } from '../metrics/usage.ts'
 
 export type StatementKindOverHttp = 'claim' | 'reshape'
@@ -79,6 +82,12 @@ export type OperatorAnswer = RequestAnswer & { readonly events: readonly Registr
 export interface ClusterExplanation extends Explanation {
   readonly cluster: ClusterId
   readonly alerts: readonly StandingAlert[]
+}
+
+export interface SeenCluster {
+  readonly facts: ClusterFacts
+  /** The greatest height that a node of the cluster reports, and for how long it has; null before the first report. */
+  readonly top: { readonly height: number; readonly forMs: number } | null
 }
 
 export interface JoinAnswer {
@@ -151,6 +160,8 @@ export interface AuthorityApi {
   admit(cluster: ClusterId, call: OperatorCall): Promise<Result<null>>
   operate(cluster: ClusterId, request: OperatorRequest): Promise<OperatorAnswer>
   explain(cluster: ClusterId): Promise<Result<ClusterExplanation>>
+  facts(cluster: ClusterId): Promise<Result<SeenCluster>>
+  searchEvents(cluster: ClusterId, search: EventSearch): Promise<Result<FoundEvents>>
   nodes(cluster: ClusterId): Promise<Result<KnownNodes>>
   /** Usage of this object, including this call. */
   usage(cluster: ClusterId): Promise<Result<UsageCounts>>

@@ -1,4 +1,5 @@
 /** Durable Object of one cluster's authority. It has only the platform's callbacks; `authority/` does the work. */
+
 import { DurableObject } from 'cloudflare:workers'
 import type { ForeignSilenceOf } from '@baton/shared/core/audit/types'
 import type { ChainedEvent } from '@baton/shared/core/registry/event-chain'
@@ -9,6 +10,8 @@ import { failure, type Result, success } from '@baton/shared/result'
 import { authorityClock } from '../adapters/authority-clock.ts'
 import { Backstop } from '../adapters/backstop.ts'
 import { claimForGenesis, clusterOfDatabase, keepCluster } from '../adapters/database-owner.ts'
+import { searchEvents } from '../adapters/event-log.ts'
+import type { EventSearch, FoundEvents } from '../adapters/event-search.ts'
 import { migrate } from '../adapters/migrations.ts'
 import { durableSql, type Sql } from '../adapters/sql.ts'
 import { type ConfigResult, type Env, readConfig } from '../env.ts'
@@ -33,6 +36,7 @@ import type {
   OwnerKeys,
   RenewalAnswer,
   RequestAnswer,
+  SeenCluster,
   StatementKindOverHttp,
   UnreadRequest,
 } from './authority-api.ts'
@@ -97,6 +101,16 @@ export class ClusterAuthority extends DurableObject<Env> implements AuthorityApi
   async events(cluster: ClusterId, query: EventsQuery, caller: OperatorCall): Promise<Result<readonly ChainedEvent[]>> {
     const authority = this.#asked(cluster)
     return authority.ok ? authority.value.events(query, caller) : authority
+  }
+
+  async searchEvents(cluster: ClusterId, search: EventSearch): Promise<Result<FoundEvents>> {
+    const authority = this.#asked(cluster)
+    return authority.ok ? success(searchEvents(this.#sql, search)) : authority
+  }
+
+  async facts(cluster: ClusterId): Promise<Result<SeenCluster>> {
+    const authority = this.#asked(cluster)
+    return authority.ok ? success(await authority.value.insight.facts()) : authority
   }
 
   async admit(cluster: ClusterId, call: OperatorCall): Promise<Result<null>> {

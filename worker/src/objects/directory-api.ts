@@ -1,8 +1,10 @@
 /** The methods of the network's directory for authorities and the Worker. They return results and never throw. */
+
 import type { ChainedEvent } from '@baton/shared/core/registry/event-chain'
 import type { Credential } from '@baton/shared/crypto/statement-types'
 import type { ClusterId, Epoch, Generation, Jws, NodeId } from '@baton/shared/ids'
 import type { Result } from '@baton/shared/result'
+import type { EventSearch, FoundEvents } from '../adapters/event-search.ts'
 import type { UsageCounts } from '../metrics/usage.ts'
 import type { UnreadRequest } from './authority-api.ts'
 
@@ -47,5 +49,6 @@ export interface DirectoryApi {
   unread(request: UnreadRequest, source: string): Promise<Result<null>>
   /** Usage of this object, including this call. */
   usage(): Promise<Result<UsageCounts>>
+  searchEvents(search: EventSearch): Promise<Result<FoundEvents>>
   events(after: number, limit: number): Promise<Result<readonly ChainedEvent[]>>
 }

@@ -1,4 +1,5 @@
 /** Durable Object of a network's directory. It signs the master table, distributes it, and audits the masters. */
+
 import { DurableObject } from 'cloudflare:workers'
 import type { ChainedEvent } from '@baton/shared/core/registry/event-chain'
 import { verifyCredential } from '@baton/shared/crypto/credential'
@@ -9,7 +10,8 @@ import { failure, type Result, success } from '@baton/shared/result'
 import { authorityClock } from '../adapters/authority-clock.ts'
 import { Backstop } from '../adapters/backstop.ts'
 import { claimForGenesis } from '../adapters/database-owner.ts'
-import { EventLog, readEvents } from '../adapters/event-log.ts'
+import { EventLog, readEvents, searchEvents } from '../adapters/event-log.ts'
+import type { EventSearch, FoundEvents } from '../adapters/event-search.ts'
 import { migrate } from '../adapters/migrations.ts'
 import { durableSql, type Sql } from '../adapters/sql.ts'
 import { type Config, type ConfigResult, type Env, readConfig } from '../env.ts'
@@ -127,6 +129,11 @@ export class NetworkDirectory extends DurableObject<Env> implements DirectoryApi
   async events(after: number, limit: number): Promise<Result<readonly ChainedEvent[]>> {
     const config = this.#open()
     return config.ok ? success(readEvents(this.#sql, after, limit)) : config
+  }
+
+  async searchEvents(search: EventSearch): Promise<Result<FoundEvents>> {
+    const config = this.#open()
+    return config.ok ? success(searchEvents(this.#sql, search)) : config
   }
 
   override async alarm(): Promise<void> {

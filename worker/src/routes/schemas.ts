@@ -1,6 +1,7 @@
 /** HTTP schemas of the control plane. The OpenAPI document is generated from them. */
 
 import * as id from '@baton/shared/id-schemas'
+import { NAME_PATTERN } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import { registryViewSchema } from '@baton/shared/protocol/control-schemas'
 import { z } from '@hono/zod-openapi'
@@ -66,9 +67,32 @@ export const mastersSchema = z
   })
   .openapi('Masters')
 
+function names(most: number, description: string) {
+  const list = z.array(z.string().regex(NAME_PATTERN, 'names, separated by commas')).max(most)
+  return z
+    .string()
+    .transform((text) => text.split(','))
+    .pipe(list)
+    .optional()
+    .openapi({ type: 'string', description })
+}
+
+function optionalCount(description: string) {
+  return z.coerce.number().int().nonnegative().optional().openapi({ description })
+}
+
 export const eventsQuery = z.object({
   after: z.coerce.number().int().nonnegative().default(0).openapi({ description: 'Number of the last known event.' }),
   limit: z.coerce.number().int().positive().max(LIMITS.eventsPerPage).default(LIMITS.eventsPerPage),
+})
+
+export const beforeQuery = z.object({ before: optionalCount('`previous` of the page before.') })
+
+export const searchQuery = eventsQuery.extend({
+  ...beforeQuery.shape,
+  kind: names(LIMITS.eventKinds, 'Only events of these kinds, separated by commas.'),
+  since: optionalCount('Only events from this time on, in ms since 1970.'),
+  until: optionalCount('Only events up to this time.'),
 })
 
 export const followQuery = eventsQuery.extend({
@@ -126,3 +150,78 @@ export const eventsSchema = z
     }),
   })
   .openapi('Events')
+
+const previous = z
+  .int()
+  .nullable()
+  .openapi({ description: '`before` of the next page; null at the end. A page may be empty before the end.' })
+
+export const foundEventsSchema = z.object({ events: eventsSchema.shape.events, previous }).openapi('FoundEvents')
+
+export const switchesSchema = z
+  .object({
+    switches: z.array(
+      z.object({
+        seq: z.int(),
+        at: z.int(),
+        epoch: z.int().nullable(),
+        from: z.string().nullable(),
+        to: z.string(),
+        cause: z.enum(['founded', 'refused', 'silence', 'resigned', 'own', 'ordered', 'planned', 'lost']),
+        by: z.string().nullable(),
+        why: z.string(),
+        outageMs: z.int().nullable().openapi({ description: 'Time without a master. 0: a handover. Null: not known.' }),
+      }),
+    ),
+    previous,
+  })
+  .openapi('Switches')
+
+export const overviewSchema = z
+  .looseObject({
+    network: z.string(),
+    at: z.int(),
+    chain: z.object({ height: z.int(), lastBlockMsAgo: z.int().nullable(), stands: z.boolean() }).nullable(),
+    clusters: z.array(
+      z.looseObject({
+        cluster: z.string(),
+        master: z.object({ node: z.string(), epoch: z.int(), since: z.int().nullable() }).nullable(),
+        nodes: z.array(
+          z.looseObject({
+            node: z.string(),
+            site: z.string(),
+            role: z.enum(['master', 'standby', 'ordinary']),
+            up: z.boolean(),
+            height: z.int().nullable(),
+            lag: z.int().nullable().openapi({ description: 'Blocks behind the highest node of its cluster.' }),
+            obstacles: z.array(z.string()).openapi({ description: 'Why it cannot become master, as codes.' }),
+          }),
+        ),
+      }),
+    ),
+    problems: z.array(z.looseObject({ code: z.string(), broken: z.boolean(), subject: z.string() })),
+  })
+  .openapi('Overview')
+
+export const lossQuery = z.strictObject({
+  sites: names(LIMITS.clusters * LIMITS.nodesPerCluster, 'Lost sites, separated by commas.'),
+  nodes: names(LIMITS.clusters * LIMITS.nodesPerCluster, 'Lost nodes, separated by commas.'),
+  controlPlane: z.literal('lost').optional(),
+})
+
+export const lossSchema = z
+  .object({
+    clusters: z.array(
+      z.object({
+        cluster: z.string(),
+        outcome: z.enum(['unaffected', 'drops-standby', 'fails-over', 'recovers', 'stops', 'unknown']),
+        master: z.string().nullable(),
+        silentMs: z.int().nullable(),
+        reasons: z.array(z.string()).openapi({ description: 'Why it stops, as codes.' }),
+      }),
+    ),
+    votes: z.object({ total: z.int(), needed: z.int(), atOnce: z.int(), after: z.int() }),
+    chain: z.enum(['continues', 'stalls', 'stops', 'unknown']),
+    stallMs: z.int().nullable(),
+  })
+  .openapi('Loss')

@@ -1,8 +1,10 @@
 /** API12: which clients may use the API, by their token or certificate. */
+
 import { timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import { TLSSocket } from 'node:tls'
 import { BatonError } from '@baton/shared/errors'
+import { isForConsole } from '@baton/shared/insight/console-files'
 import { type ApiSecrets, digestOf } from '../../config/api-secrets.ts'
 
 /** Load balancers have no credentials, and these answers only say whether the node works and as what. */
@@ -16,6 +18,8 @@ export function refuseStranger({ tls, tokens }: ApiSecrets, request: IncomingMes
   if (tokens === null && !takesCertificates) return null
   const path = (request.url ?? '').split('?', 1)[0]!
   if (OPEN.has(path) || OF_OPERATORS.test(path)) return null
+  // The files of the console say nothing about the network, and its page asks for the token.
+  if (isForConsole(request.method, path, request.headers.accept)) return null
   if (takesCertificates && hasCertificate(request)) return null
   const token = /^bearer +(\S+)$/i.exec(request.headers.authorization ?? '')?.[1]
   if (tokens !== null && token !== undefined && isAccepted(tokens, token)) return null

@@ -29,19 +29,25 @@ export async function connected<Result>(
   work: (connection: Connection) => Promise<Result>,
 ): Promise<Result> {
   const url = authorityUrlOf(options.authorityUrl ?? process.env.BATON_AUTHORITY_URL ?? '')
-  const text = readToken(options.token ?? process.env.BATON_OPERATOR_TOKEN_FILE ?? '')
-  const token = peekStatement('operatorToken', text)
-  if (!token.ok) throw new BatonError('UNAUTHENTICATED', `the file does not contain an operator token: ${token.why}`)
-  for (const warning of [plainHttpWarning(url), tokenWarning(token.payload, Date.now())]) {
+  const { text, operator } = operatorTokenIn(options.token ?? process.env.BATON_OPERATOR_TOKEN_FILE ?? '')
+  for (const warning of [plainHttpWarning(url), tokenWarning(operator, Date.now())]) {
     if (warning === null) continue
     process.stderr.write(options.json ? `${JSON.stringify({ warning })}\n` : `warning: ${warning}\n`)
   }
-  const client = new AuthorityClient({ url, network: token.payload.network, token: text, ...caOf(apiCredentials()) })
+  const client = new AuthorityClient({ url, network: operator.network, token: text, ...caOf(apiCredentials()) })
   try {
-    return await work({ client, operator: token.payload })
+    return await work({ client, operator })
   } finally {
     await client.close()
   }
+}
+
+/** The token in a file and its content, not verified. @throws BatonError UNAUTHENTICATED */
+export function operatorTokenIn(file: string): { readonly text: string; readonly operator: OperatorToken } {
+  const text = readToken(file)
+  const token = peekStatement('operatorToken', text)
+  if (!token.ok) throw new BatonError('UNAUTHENTICATED', `the file does not contain an operator token: ${token.why}`)
+  return { text, operator: token.payload }
 }
 
 /** For arbiter nodes that answer operators (MJ1). */

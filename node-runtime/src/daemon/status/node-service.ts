@@ -1,4 +1,5 @@
 /** The local HTTP API's view of a running node. */
+
 import { unheldFor } from '@baton/shared/core/guard/held'
 import { durableIndex } from '@baton/shared/core/guard/state'
 import type { Application } from '@baton/shared/core/ledger/application'
@@ -30,6 +31,7 @@ import type { TransactionIndex } from '../transactions/transaction-index.ts'
 import { TransactionProofs } from '../transactions/transaction-proofs.ts'
 import { healthOf, quarantineOf, type Reason } from './health.ts'
 import { knownMasters } from './known-masters.ts'
+import { nodeOverview } from './node-overview.ts'
 
 export interface NodeServicePorts {
   readonly config: NodeConfig
@@ -181,6 +183,7 @@ export function nodeService(ports: NodeServicePorts): NodeService {
     search: (...asked) => (ports.index === null ? null : search(ports.index, ...asked)),
     tip: () => tipHeight(state()),
     block: (height) => readings.block(height),
+    summary: (height) => readings.summary(height),
     header: (height) => decidedHeader(hash, store, height),
     *query(path) {
       const answer = yield* answerInSteps(state().chain, path, { hash, reader: store, application })
@@ -188,6 +191,8 @@ export function nodeService(ports: NodeServicePorts): NodeService {
       return answer.value
     },
     status,
+    overview: () => nodeOverview(ports),
+    genesis: () => config.genesis,
     health: () => healthOf(ports.reasons()),
     isMaster: () => isLeading(state()),
     isStandby,

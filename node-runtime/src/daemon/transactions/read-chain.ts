@@ -1,4 +1,5 @@
 /** Reads blocks and single transactions as clients see them: decoded, with receipts, proofs and the nodes that signed. */
+
 import { decodeStoredBlock } from '@baton/shared/codec/block'
 import { decodeCertificate } from '@baton/shared/codec/certificate'
 import { decodeReceipt } from '@baton/shared/codec/receipt'
@@ -7,6 +8,7 @@ import { clusterVotes, type TokenHolder } from '@baton/shared/core/ledger/cluste
 import { type DecidedHeader, decidedHeader } from '@baton/shared/core/ledger/decided-header'
 import { readResultParts } from '@baton/shared/core/ledger/stored-chain'
 import { damaged } from '@baton/shared/core/ledger/stored-field'
+import { credentialsAt } from '@baton/shared/core/ledger/token-history'
 import type { Block } from '@baton/shared/core/ledger/types'
 import type { HashFunction } from '@baton/shared/core/step'
 import type { Steps } from '@baton/shared/core/steps'
@@ -15,7 +17,13 @@ import type { Credential } from '@baton/shared/crypto/statement-types'
 import type { ClusterId, Hash, Height, Jws } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import type { ChainReader } from '@baton/shared/ports/node-store'
-import type { DecidedBlock, ExecutedTransaction, FoundTransaction, Place } from '../../api/node-service.ts'
+import type {
+  BlockSummary,
+  DecidedBlock,
+  ExecutedTransaction,
+  FoundTransaction,
+  Place,
+} from '../../api/node-service.ts'
 
 export class ChainReadings {
   readonly #hash: HashFunction
@@ -59,6 +67,15 @@ export class ChainReadings {
     const parts = readResultParts(this.#reader, this.#genesisResult, height)
     const votes = this.#votes(height, certificate, header?.credentials ?? [])
     return { block, certificate, result, executed, votes, parts, evidence }
+  }
+
+  /** Null when this node does not have it. Throws `STORAGE_DAMAGED`. */
+  summary(height: Height): BlockSummary | null {
+    const stored = this.#reader.block(height)
+    if (stored === null) return null
+    const { hash, header, transactions } = this.#decoded(height, stored.bytes)
+    const votes = this.#votes(height, stored.certificate, credentialsAt(this.#reader, height) ?? [])
+    return { height, hash, time: header.time, proposer: header.proposer, transactions: transactions.length, votes }
   }
 
   /** The transactions at these places, in their order. Throws `STORAGE_DAMAGED`. */

@@ -1,13 +1,13 @@
-/** The actions behind the keys of the live view. Each returns the message to show. */
+/** The actions behind the keys of the live view and the buttons of its console. Each returns the message to show. */
 import type { DemoNetwork } from '../network.ts'
 import { askSwitchover } from '../switchover.ts'
 import type { Observer } from './observer.ts'
 
 export class Commands {
   readonly #network: DemoNetwork
-  readonly #observer: Observer
+  readonly #observer: Pick<Observer, 'struck'>
 
-  constructor(network: DemoNetwork, observer: Observer) {
+  constructor(network: DemoNetwork, observer: Pick<Observer, 'struck'>) {
     this.#network = network
     this.#observer = observer
   }
@@ -51,7 +51,7 @@ export class Commands {
 
   /** Wakes frozen nodes and restarts dead ones. */
   async heal(): Promise<string> {
-    const { woken, started } = await this.#network.heal()
+    const { woken, started } = await this.#network.repair()
     if (woken + started === 0) return 'nothing to repair: all nodes are running'
     return `woke ${woken} and restarted ${started} nodes`
   }

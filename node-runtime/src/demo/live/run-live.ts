@@ -1,10 +1,8 @@
 /** The interactive demo: shows the network, and lets the user cause faults, until the user quits. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { CometbftBeside } from '../cometbft/beside.ts'
-import type { Load } from '../load.ts'
 import type { DemoNetwork } from '../network.ts'
-import { Commands } from './commands.ts'
-import { Observer } from './observer.ts'
+import type { Commands } from './commands.ts'
+import type { Observer } from './observer.ts'
 import { renderLive } from './render.ts'
 import { Screen } from './screen.ts'
 
@@ -14,11 +12,10 @@ const CTRL_C = '\u0003'
 /** Resolves when the user quits: `check` for q, `now` for Ctrl-C. */
 export async function runLive(
   network: DemoNetwork,
-  load: Load,
-  { folder, beside }: { readonly folder: string; readonly beside: CometbftBeside | null },
+  observer: Observer,
+  commands: Commands,
+  consoleUrl: string,
 ): Promise<'check' | 'now'> {
-  const observer = new Observer(network, load, folder, beside)
-  const commands = new Commands(network, observer)
   const screen = new Screen(process.stdin, process.stdout)
   let selected = 0
   let message = 'all nodes are running; press a key to cause a fault'
@@ -45,7 +42,7 @@ export async function runLive(
   })
   try {
     while (quit === null) {
-      screen.draw(renderLive(await observer.look(selected, message), screen.columns))
+      screen.draw([`console ${consoleUrl}`, ...renderLive(await observer.look(selected, message), screen.columns)])
       await sleep(REFRESH_MS)
     }
     return quit

@@ -35,6 +35,7 @@ import { EventWaiters } from './operators/event-waiters.ts'
 import { Insight } from './operators/insight.ts'
 import { knownNodes, neverStarted } from './operators/known-nodes.ts'
 import { Operators, operatorInput } from './operators/operators.ts'
+import { Sightings } from './operators/sightings.ts'
 import { Credentials } from './registry/credentials.ts'
 import { Decider, type Taken } from './registry/decider.ts'
 import { orderAnswer } from './registry/order-answer.ts'
@@ -83,6 +84,7 @@ export class Authority {
   readonly #operators: Operators
   readonly #alerts: AlertPost
   readonly #waiters: EventWaiters
+  readonly #sightings: Sightings
   #requests = 0
   #lookedAt = 0
 
@@ -102,16 +104,19 @@ export class Authority {
       this.#waiters.wake()
       void this.#alerts.deliver()
     })
+    const sightings = new Sightings(() => this.#decider.state, parts.clock)
+    this.#sightings = sightings
     const log = new RegistryLog({
       clock: parts.clock,
-      append: (event) => this.#alerts.enter(events.append(parts.clock.wallNow(), event), alertOf(event)),
+      append: (event) =>
+        this.#alerts.enter(events.append(parts.clock.wallNow(), sightings.measured(event)), alertOf(event)),
       note: (event) => events.append(parts.clock.wallNow(), event),
     })
     const mirror = parts.cluster.arbiter === undefined ? null : new Mirror({ ...parts, log })
     this.#decider = mirror ?? new Decider(parts.sql, parts.clock, log)
     this.#credentials = new Credentials(parts.config.authority, mirror)
     const [decider, credentials] = [this.#decider, this.#credentials]
-    this.insight = new Insight({ ...parts, cluster: parts.cluster.cluster, decider, credentials })
+    this.insight = new Insight({ ...parts, decider, credentials, sightings })
     this.#directory = new DirectoryLink(parts, this.#credentials)
     this.#outbox = new Outbox(parts.sockets, this.#credentials, () => this.#settleDirectory())
     const { sql, clock } = parts
@@ -322,6 +327,7 @@ export class Authority {
         return this.#refusals.frame(open, failure('PEER_UNEXPECTED', 'the session is already open'))
       case 'report': {
         const { t: _, ...report } = message
+        this.#sightings.reported(node, report.height)
         return this.#decide({ i: 'report', node, session: id, report })
       }
       case 'claim':

@@ -1,19 +1,26 @@
 /** Read-only views of a cluster for people, whichever arbiter keeps the registry. */
+
 import { assert } from '@baton/shared/assert'
 import { standingAlerts } from '@baton/shared/core/registry/alerts'
 import type { RegistryInput } from '@baton/shared/core/registry/messages'
 import { explain } from '@baton/shared/core/registry/operators/explain'
-import type { ClusterId } from '@baton/shared/ids'
+import type { GenesisCluster } from '@baton/shared/genesis'
+import { type ClusterFacts, registryFacts, unknownCluster } from '@baton/shared/insight/overview'
 import type { Clock } from '@baton/shared/ports/clock'
 import type { RegistryView } from '@baton/shared/protocol/control'
-import type { ClusterExplanation, ClusterStatus, OperatorAnswer } from '../../authority-api.ts'
+import { lastEvent } from '../../../adapters/event-log.ts'
+import type { Sql } from '../../../adapters/sql.ts'
+import type { ClusterExplanation, ClusterStatus, OperatorAnswer, SeenCluster } from '../../authority-api.ts'
 import type { Credentials } from '../registry/credentials.ts'
 import { answerOf } from '../registry/outbox.ts'
 import type { Registrar } from '../registry/registrar.ts'
+import type { Sightings } from './sightings.ts'
 import { statusOf } from './status.ts'
 
 export interface InsightParts {
-  readonly cluster: ClusterId
+  readonly cluster: GenesisCluster
+  readonly sql: Sql
+  readonly sightings: Sightings
   readonly decider: Registrar
   readonly credentials: Credentials
   readonly clock: Clock
@@ -36,7 +43,7 @@ export class Insight {
   async status(): Promise<ClusterStatus> {
     const { cluster, decider, clock } = this.#parts
     const view = await this.view()
-    return statusOf(cluster, decider.state, view, clock.now())
+    return statusOf(cluster.cluster, decider.state, view, clock.now())
   }
 
   explain(): ClusterExplanation {
@@ -44,7 +51,18 @@ export class Insight {
     const { state } = decider
     const context = decider.context()
     const explanation = explain(state, context)
-    return { cluster, ...explanation, alerts: standingAlerts(state, explanation, context) }
+    return { cluster: cluster.cluster, ...explanation, alerts: standingAlerts(state, explanation, context) }
+  }
+
+  async facts(): Promise<SeenCluster> {
+    const { cluster, decider, credentials, sightings, clock, sql } = this.#parts
+    const { registry, hearing } = decider.state
+    const known: ClusterFacts = { ...unknownCluster(cluster), source: 'control-plane', lastEvent: lastEvent(sql) }
+    if (registry.status !== 'founded') return { facts: known, top: null }
+    const times = { now: clock.wallNow(), since: registry.lastGrant.issuedAt }
+    const recorded = registryFacts(await credentials.view(registry), times, (node) => sightings.see(registry, node))
+    const graceMs = known.arbiters === null ? cluster.policy.startupGraceMs - (clock.now() - hearing.startedAt) : 0
+    return { facts: { ...known, ...recorded, graceMs: Math.max(0, Math.ceil(graceMs)) }, top: sightings.top() }
   }
 
   /** The outcome that an act would have. Changes nothing. */

@@ -1,0 +1,45 @@
+/** Makes one overview from those of the control plane and of the nodes. */
+import type { ClusterFacts, NodeFacts, Overview } from '@baton/shared/insight/overview'
+
+const SOURCES: readonly ClusterFacts['source'][] = ['control-plane', 'member', 'outside', 'nobody']
+
+/** @param seen at least one; that of the control plane first */
+export function mergeOverviews(seen: readonly Overview[]): Overview {
+  const first = seen[0]!
+  const ofNodes = seen.filter(({ node }) => node !== null)
+  const [chain = null] = [...ofNodes, first].flatMap((one) => one.chain ?? []).sort((a, b) => b.height - a.height)
+  const clusters = first.clusters.map(({ cluster }) => {
+    const all = seen.flatMap(({ node, clusters }) =>
+      clusters.filter((facts) => facts.cluster === cluster).map((facts) => ({ node, facts })),
+    )
+    const best = all.map(({ facts }) => facts).sort(byKnowledge)[0]!
+    const nodes = best.nodes.map((facts): NodeFacts => {
+      const own = all.find(({ node }) => node === facts.node)?.facts.nodes.find(({ node }) => node === facts.node)
+      if (own === undefined) return facts
+      const obstacles =
+        facts.obstacles.length === 0 ? own.obstacles.filter((one) => one === 'unelectable') : facts.obstacles
+      return {
+        ...facts,
+        up: true,
+        height: own.height ?? facts.height,
+        lag: own.lag ?? facts.lag,
+        obstacles,
+        health: own.health,
+      }
+    })
+    return { ...best, nodes, lastEvent: all[0]!.facts.lastEvent }
+  })
+  const controlPlaneUp = seen.some((one) => one.controlPlaneUp)
+  return { network: first.network, at: first.at, node: null, controlPlaneUp, chain, clusters }
+}
+
+/** The arbiter knows best, even with a lower version after a restore (RG8). Of arbiter nodes, the control plane has only a copy (MJ1). */
+function byKnowledge(a: ClusterFacts, b: ClusterFacts): number {
+  const isArbiter = ({ source, arbiters }: ClusterFacts) =>
+    Number(source === (arbiters === null ? 'control-plane' : 'member'))
+  return (
+    isArbiter(b) - isArbiter(a) ||
+    SOURCES.indexOf(a.source) - SOURCES.indexOf(b.source) ||
+    (b.version ?? 0) - (a.version ?? 0)
+  )
+}

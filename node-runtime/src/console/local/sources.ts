@@ -1,0 +1,163 @@
+/** Asks the control plane and the nodes for `baton console`, with the tokens that the browser never gets. */
+import { BatonError } from '@baton/shared/errors'
+import type { Overview } from '@baton/shared/insight/overview'
+import { LIMITS } from '@baton/shared/limits'
+import { z } from 'zod'
+import { AuthorityHttp } from '../../adapters/authority-http.ts'
+import { Endpoint, type EndpointOptions } from '../../client/endpoint.ts'
+import { KnownNetwork } from '../../client/known-network.ts'
+import type { LocalOverview, Operator } from '../protocol.ts'
+import { mergeOverviews } from './merge.ts'
+
+export interface SourcesOptions {
+  /** Null: only nodes are asked. */
+  readonly authorityUrl: string | null
+  /** Of one network; at most one for each cluster. */
+  readonly tokens: readonly { readonly text: string; readonly operator: Operator }[]
+  /** More nodes are learned from the answers. */
+  readonly urls: readonly string[]
+  readonly credentials: Pick<EndpointOptions, 'token' | 'tls'>
+}
+
+type Look = Omit<LocalOverview, 'operators' | 'demo'>
+
+/** A frozen node, or a control plane that does not answer, delays the page by this much. */
+const NODE_LOOK_MS = 2_000
+const AUTHORITY_LOOK_MS = 4_000
+const READ_MS = 5_000
+
+const anyObject = z.looseObject({})
+/** Enough that the answer of one wrong node cannot break the merge. */
+const nodeSchema = z.looseObject({ node: z.string(), obstacles: z.array(z.string()), health: z.array(anyObject) })
+const overviewSchema = z.looseObject({
+  network: z.string(),
+  clusters: z.array(z.looseObject({ nodes: z.array(nodeSchema) })).max(LIMITS.clusters),
+}) as unknown as z.ZodType<Overview>
+
+export class Sources {
+  readonly #options: SourcesOptions
+  readonly #known: KnownNetwork
+  readonly #endpoints = new Map<string, Endpoint>()
+  /** Those that the control plane has not refused. Each refusal is an event in its log, so a refused token is not tried again and again. */
+  #tokens: SourcesOptions['tokens']
+  #refusal: BatonError | null = null
+  /** The nodes that answered last time; those that follow the chain first. */
+  #readers: readonly Endpoint[] = []
+  #network: string | undefined
+
+  constructor(options: SourcesOptions) {
+    this.#options = options
+    this.#tokens = options.tokens
+    this.#network = options.tokens[0]?.operator.network
+    this.#known = new KnownNetwork(null, options.urls, options.credentials.tls !== undefined)
+  }
+
+  get operators(): LocalOverview['operators'] {
+    return this.#tokens.map(({ operator: { network, cluster, name, role } }) => ({ network, cluster, name, role }))
+  }
+
+  /** @throws BatonError when nobody answers */
+  async look(): Promise<Look> {
+    const asked = this.#nodes()
+    const [central, ...answers] = await Promise.allSettled([
+      this.#centralOverview(),
+      ...asked.map((node) => this.#overviewOf(node)),
+    ])
+    const seen = [central, ...answers].flatMap((one) => (one.status === 'fulfilled' ? (one.value ?? []) : []))
+    if (seen.length === 0) throw [central, ...answers].find((one) => one.status === 'rejected')?.reason
+    const merged = mergeOverviews(seen)
+    const heights = answers.flatMap((one, index) =>
+      one.status === 'fulfilled' ? { node: asked[index]!, height: one.value.chain?.height ?? 0 } : [],
+    )
+    const isBehind = ({ height }: { height: number }) => Number(height < (merged.chain?.height ?? 0) - LIMITS.lagBlocks)
+    this.#readers = heights.sort((a, b) => isBehind(a) - isBehind(b)).map(({ node }) => node)
+    // Masters first, so that every cluster is among the nodes that are asked.
+    const nodes = merged.clusters
+      .flatMap((facts) => facts.nodes)
+      .sort((a, b) => Number(b.role === 'master') - Number(a.role === 'master'))
+    await this.#known.learn(
+      [],
+      nodes.flatMap(({ apiAddress }) => apiAddress ?? []),
+    )
+    if (this.#nodes().length > asked.length) return this.look()
+    return { ...merged, controlPlaneError: central.status === 'rejected' ? (central.reason as Error).message : null }
+  }
+
+  /** Asks one node after another, because a node may lack old blocks, the newest one, or the index. @throws BatonError of a node */
+  async read(path: string): Promise<unknown> {
+    const errors: BatonError[] = []
+    for (const node of (this.#readers.length > 0 ? this.#readers : this.#nodes()).slice(
+      0,
+      LIMITS.consoleReadAttempts,
+    )) {
+      try {
+        return await node.request({ method: 'GET', path })
+      } catch (error) {
+        if (!(error instanceof BatonError) || error.code === 'BAD_REQUEST') throw error
+        errors.push(error)
+      }
+    }
+    const told =
+      errors.find(({ details }) => details?.state === 'waiting') ?? errors.find(({ code }) => code === 'NOT_FOUND')
+    throw told ?? errors[0] ?? new BatonError('UNREACHABLE', 'no node is known', { remedy: 'give --url' })
+  }
+
+  /** @param cluster whose token is sent; null: any @throws BatonError of the control plane */
+  async ask(
+    cluster: string | null,
+    path: string,
+    { body, answerMs }: { body?: object; answerMs?: number } = {},
+  ): Promise<unknown> {
+    const { authorityUrl, credentials } = this.#options
+    const token = this.#tokens.find(({ operator }) => cluster === null || operator.cluster === cluster)
+    if (authorityUrl === null || token === undefined) {
+      throw new BatonError('FORBIDDEN', `baton console has no valid operator token for ${cluster ?? 'this network'}`, {
+        remedy: 'start it with --authority-url and --token FILE',
+      })
+    }
+    const ca = credentials.tls?.ca
+    const http = new AuthorityHttp(authorityUrl, {
+      token: token.text,
+      ...(ca && { ca }),
+      ...(answerMs && { answerMs }),
+    })
+    try {
+      return await http.ask(anyObject, path, body === undefined ? {} : { body })
+    } catch (error) {
+      if (!(error instanceof BatonError) || error.code !== 'UNAUTHENTICATED') throw error
+      this.#tokens = this.#tokens.filter((other) => other !== token)
+      this.#refusal = error
+      throw error
+    }
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([...this.#endpoints.values()].map((node) => node.close()))
+  }
+
+  async #centralOverview(): Promise<Overview | null> {
+    if (this.#options.authorityUrl === null) return null
+    if (this.#tokens.length === 0 && this.#refusal !== null) throw this.#refusal
+    const answer = await this.ask(null, `/v1/networks/${this.#network}/overview`, { answerMs: AUTHORITY_LOOK_MS })
+    return this.#checked(answer, this.#options.authorityUrl)
+  }
+
+  async #overviewOf(node: Endpoint): Promise<Overview> {
+    return this.#checked(await node.request({ method: 'GET', path: '/v1/overview', withinMs: NODE_LOOK_MS }), node.url)
+  }
+
+  #checked(answer: unknown, url: string): Overview {
+    const { data } = overviewSchema.safeParse(answer)
+    this.#network ??= data?.network
+    if (data !== undefined && data.network === this.#network) return data
+    throw new BatonError('UNREACHABLE', `${url} does not answer with an overview of ${this.#network ?? 'a network'}`)
+  }
+
+  #nodes(): readonly Endpoint[] {
+    for (const url of this.#known.urls.slice(0, LIMITS.consoleNodes)) {
+      if (this.#endpoints.has(url)) continue
+      this.#endpoints.set(url, new Endpoint(url, { connections: 4, attemptMs: READ_MS, ...this.#options.credentials }))
+    }
+    return [...this.#endpoints.values()]
+  }
+}

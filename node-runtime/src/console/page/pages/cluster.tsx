@@ -1,0 +1,178 @@
+/** Could this cluster fail over now, why has it switched, and what can an operator do? */
+import { withoutMaster } from '@baton/shared/insight/loss'
+import type { ClusterFacts, NodeFacts, Overview } from '@baton/shared/insight/overview'
+import type { Switch } from '@baton/shared/insight/switches'
+import { useState } from 'preact/hooks'
+import type { ConsoleAct } from '../../protocol.ts'
+import { ActDialog, type Intent } from '../parts/act-dialog.tsx'
+import { NodeState, Standing, whyStops } from '../parts/cluster-parts.tsx'
+import { Awaited, Card, Mark, Pager, Said, Table, Verdict } from '../parts/elements.tsx'
+import { failure, operators } from '../state/live.ts'
+import { useReading } from '../state/reading.ts'
+import { href, route } from '../state/route.ts'
+import { place } from '../state/session.ts'
+import { number, span, t, time } from '../text/language.ts'
+
+interface Shown {
+  readonly seen: Overview
+  readonly facts: ClusterFacts
+}
+
+export function Cluster({ seen }: { seen: Overview }) {
+  const own = operators.value[0] ?? seen.clusters.find(({ source }) => source === 'member') ?? seen.clusters[0]!
+  const name = route.value.parameters.get('name') ?? own.cluster
+  const facts = seen.clusters.find(({ cluster }) => cluster === name)
+  return (
+    <>
+      <nav class="pills" aria-label={t().cluster.all}>
+        {seen.clusters.map(({ cluster }) => (
+          <a key={cluster} href={href('cluster', { name: cluster })} aria-current={cluster === name}>
+            {cluster}
+          </a>
+        ))}
+      </nav>
+      {facts ? (
+        <OneCluster key={name} seen={seen} facts={facts} />
+      ) : (
+        <Verdict tone="plain" says={t().cluster.none(name)} />
+      )}
+    </>
+  )
+}
+
+function OneCluster({ seen, facts }: Shown) {
+  const { cluster: texts, words, roles, act, acts, needsToken } = t()
+  const [intent, setIntent] = useState<Intent | null>(null)
+  const operator = operators.value.find(({ cluster }) => cluster === facts.cluster)
+  const mayAct = operator !== undefined && operator.role !== 'viewer' && facts.version !== null
+  const button = (name: ConsoleAct, node?: string) => (
+    <button type="button" class={node && 'small'} onClick={() => setIntent({ act: name, node })}>
+      {acts[name]}
+      {node && <span class="unseen"> {node}</span>}
+    </button>
+  )
+  return (
+    <>
+      {failure.value === null && <Readiness seen={seen} facts={facts} />}
+      <Standing clusters={[facts]} />
+      <Card title={texts.nodes}>
+        <Table
+          heads={[
+            words.node,
+            words.site,
+            words.role,
+            words.state,
+            words.height,
+            texts.takeOver,
+            ...(mayAct ? [act.title] : []),
+          ]}
+          rows={facts.nodes.map((one) => [
+            one.node,
+            one.node,
+            one.site ?? words.unknown,
+            roles[one.role],
+            <NodeState key="state" facts={one} />,
+            one.height === null ? '–' : number(one.height),
+            candidacy(one),
+            <>
+              {one.obstacles.includes('barred') && button('clear', one.node)}{' '}
+              {!one.bar?.evicted && button('evict', one.node)}
+            </>,
+          ])}
+        />
+      </Card>
+      {mayAct && (
+        <Card title={act.title}>
+          <div class="controls">
+            {button(facts.switchover ? 'cancel-switchover' : 'switchover')}
+            {button(facts.pause ? 'resume' : 'pause')}
+            {button('order')}
+          </div>
+          <small>{act.as(operator.name)}</small>
+        </Card>
+      )}
+      <Card title={texts.switches}>
+        {operator ? <Switches seen={seen} facts={facts} /> : <p class="soft">{needsToken[place]}</p>}
+      </Card>
+      {intent && <ActDialog network={seen.network} facts={facts} intent={intent} closed={() => setIntent(null)} />}
+    </>
+  )
+}
+
+function Readiness({ seen, facts }: Shown) {
+  const { cluster: texts, problems } = t()
+  const { cluster, outcome, master, silentMs, reasons } = withoutMaster(seen, facts)
+  if (outcome === 'unknown')
+    return (
+      <Verdict tone="plain" says={texts.unknown(cluster)}>
+        {texts.askElsewhere}
+      </Verdict>
+    )
+  if (outcome === 'fails-over')
+    return (
+      <Verdict tone="good" says={texts.yes(cluster, master!)}>
+        {texts.when(facts.master!.node, span(silentMs!))}
+      </Verdict>
+    )
+  return (
+    <Verdict tone="warn" says={problems['no-failover'](cluster)}>
+      {outcome === 'recovers' ? texts.recovery : texts.missing(whyStops(reasons))}
+    </Verdict>
+  )
+}
+
+function candidacy({ role, up, obstacles }: NodeFacts) {
+  const { cluster: texts, words, now } = t()
+  if (role === 'master') return '–'
+  if (role === 'follower') return words.unknown
+  const missing = [
+    up ? [] : now.down,
+    role === 'standby' ? [] : texts.notInSyncSet,
+    obstacles.map((code) => t().obstacles[code]),
+  ].flat()
+  return missing.length === 0 ? <Mark tone="good">{texts.can}</Mark> : missing.join(words.separator)
+}
+
+function Switches({ seen, facts: { cluster, lastEvent } }: Shown) {
+  const { cluster: texts, words, causes } = t()
+  const [before, setBefore] = useState<number | null>(null)
+  const path = `networks/${seen.network}/clusters/${cluster}/switches${before === null ? '' : `?before=${before}`}`
+  const { value, refusal } = useReading<{ switches: readonly Switch[]; previous: number | null }>(
+    path,
+    lastEvent,
+    cluster,
+  )
+  if (!value) return <Awaited refusal={refusal} />
+  return (
+    <>
+      {value.switches.length === 0 ? (
+        <p class="soft">{texts.noSwitches}</p>
+      ) : (
+        <Table
+          heads={[words.time, words.epoch, texts.change, texts.cause, words.reason, texts.outage]}
+          rows={value.switches.map(({ seq, at, epoch, from, to, cause, by, why, outageMs }) => [
+            seq,
+            time(at),
+            epoch,
+            <span key="change" class="name">
+              {from && `${from} → `}
+              {to}
+            </span>,
+            causes[cause] ?? cause,
+            <Said key="why" text={by === null ? why : `${by}: ${why}`} />,
+            <span key="outage" class="name">
+              {cause === 'founded'
+                ? '–'
+                : outageMs === null
+                  ? words.unknown
+                  : outageMs === 0
+                    ? texts.handover
+                    : span(outageMs)}
+            </span>,
+          ])}
+        />
+      )}
+      <Pager at={before} next={value.previous} go={setBefore} />
+    </>
+  )
+}

@@ -1,0 +1,191 @@
+/** Finds a transaction, block, record or account, and shows who signed the last blocks. */
+import type { RecordEntry } from '@baton/shared/core/ledger/records'
+import { actionsOf, type BlockHeader } from '@baton/shared/core/ledger/types'
+import { HASH_PATTERN, PUBLIC_KEY_PATTERN } from '@baton/shared/ids'
+import type { Overview } from '@baton/shared/insight/overview'
+import { useState } from 'preact/hooks'
+import type { BlockSummary, ExecutedTransaction } from '../../../api/node-service.ts'
+import { Awaited, Card, Data, Facts, Pager, Said, Table } from '../parts/elements.tsx'
+import { BlockLink, Result, Search, TransactionLink, Votes } from '../parts/ledger-parts.tsx'
+import { useReading } from '../state/reading.ts'
+import { href, route } from '../state/route.ts'
+import { number, t, time } from '../text/language.ts'
+
+const STRIP_BLOCKS = 12
+const PAGE_TRANSACTIONS = 20
+
+type Listed = Omit<ExecutedTransaction, 'receiptBytes'>
+
+export function Ledger({ seen }: { seen: Overview }) {
+  const text = route.value.parameters.get('q') ?? ''
+  return (
+    <>
+      <Search label={t().ledger.what} value={text} to={pageFor} />
+      {text !== '' && <Findings key={text} text={text} />}
+      <Strip height={seen.chain?.height} />
+    </>
+  )
+}
+
+function pageFor(text: string): string {
+  const id = text.trim().toLowerCase()
+  return HASH_PATTERN.test(id) ? href('transaction', { id }) : href('ledger', { q: text })
+}
+
+/** Any text can be the key of a record, also one that looks like a height or a public key. */
+function Findings({ text }: { text: string }) {
+  const { ledger } = t()
+  const word = text.trim()
+  const isHeight = /^[1-9][\d,]{0,14}$/.test(word)
+  const isAccount = PUBLIC_KEY_PATTERN.test(word)
+  return (
+    <>
+      {isHeight && <Block height={Number(word.replaceAll(',', ''))} />}
+      {isAccount && (
+        <>
+          <Account publicKey={word} />
+          <Found title={ledger.sent} by={{ sender: word }} />
+          <Found title={ledger.moved} by={{ account: word }} />
+        </>
+      )}
+      <StoredRecord name={text} />
+      <Found title={ledger.touching} by={{ key: text }} onlyIfAny={isHeight || isAccount} />
+    </>
+  )
+}
+
+function Strip({ height }: { height: number | undefined }) {
+  const { ledger } = t()
+  // The strip stands still while a link in it has the focus, which would be lost with its block.
+  const [held, setHeld] = useState<number | undefined>()
+  const { value, refusal } = useReading<{ blocks: readonly BlockSummary[] }>(
+    `blocks/summaries?limit=${STRIP_BLOCKS}`,
+    held ?? height,
+  )
+  return (
+    <Card title={ledger.last}>
+      {value ? (
+        <ol
+          class="strip"
+          onFocusIn={() => setHeld(held ?? height)}
+          onFocusOut={({ currentTarget, relatedTarget }) =>
+            currentTarget.contains(relatedTarget as Node | null) || setHeld(undefined)
+          }
+        >
+          {value.blocks.map((block) => (
+            <li key={block.height}>
+              <div>
+                <b>
+                  <BlockLink height={block.height} />
+                </b>{' '}
+                <small>{time(block.time).slice(-8)}</small>
+              </div>
+              <small>
+                {ledger.transactions}: {number(block.transactions)}
+              </small>
+              <Votes votes={block.votes} short />
+            </li>
+          ))}
+        </ol>
+      ) : (
+        <Awaited refusal={refusal} />
+      )}
+      <small>{ledger.note}</small>
+    </Card>
+  )
+}
+
+function Block({ height }: { height: number }) {
+  const { ledger, words } = t()
+  const { value, refusal } = useReading<
+    Pick<BlockSummary, 'hash' | 'votes'> & { header: BlockHeader; executed: readonly Listed[] }
+  >(`blocks/${height}`)
+  return (
+    <Card title={`${words.block} ${number(height)}`}>
+      {value ? (
+        <>
+          <Facts
+            of={[
+              [words.hash, <code key="hash">{value.hash}</code>],
+              [words.time, time(value.header.time)],
+              [ledger.proposer, value.header.proposer],
+              [ledger.signers, <Votes key="votes" votes={value.votes} />],
+              [ledger.transactions, number(value.executed.length)],
+            ]}
+          />
+          {value.executed.length > 0 && <Transactions list={value.executed} />}
+        </>
+      ) : (
+        <Awaited refusal={refusal} />
+      )}
+    </Card>
+  )
+}
+
+function Account({ publicKey }: { publicKey: string }) {
+  const { value, refusal } = useReading<{ value: object | null }>(`query?path=account/${publicKey}`)
+  return (
+    <Card title={t().ledger.account}>{value ? <Data of={value.value ?? {}} /> : <Awaited refusal={refusal} />}</Card>
+  )
+}
+
+function StoredRecord({ name }: { name: string }) {
+  const { ledger, words, pages } = t()
+  const record = useReading<{ value: RecordEntry | null }>(`query?${new URLSearchParams({ path: `record/${name}` })}`)
+    .value?.value
+  if (!record) return null
+  return (
+    <Card title={ledger.record}>
+      <Facts
+        of={[
+          [words.value, <Said key="value" text={record.value} />],
+          [words.version, record.version],
+          [words.block, <BlockLink key="block" height={record.height} />],
+          [pages.transaction, <TransactionLink key="id" id={record.transaction} />],
+        ]}
+      />
+    </Card>
+  )
+}
+
+function Found({ title, by, onlyIfAny = false }: { title: string; by: Record<string, string>; onlyIfAny?: boolean }) {
+  const [before, setBefore] = useState<string | null>(null)
+  const query = new URLSearchParams({ ...by, limit: String(PAGE_TRANSACTIONS), ...(before && { before }) })
+  const { value, refusal } = useReading<{ transactions: readonly Listed[]; next: string | null }>(
+    `transactions?${query}`,
+  )
+  if (onlyIfAny && before === null && !value?.transactions.length) return null
+  return (
+    <Card title={title}>
+      {!value ? (
+        <Awaited refusal={refusal} />
+      ) : value.transactions.length > 0 ? (
+        <Transactions list={value.transactions} />
+      ) : (
+        <p class="soft">{t().ledger.none}</p>
+      )}
+      <Pager at={before} next={value?.next ?? null} go={setBefore} />
+    </Card>
+  )
+}
+
+function Transactions({ list }: { list: readonly Listed[] }) {
+  const { ledger, words, pages } = t()
+  return (
+    <Table
+      heads={[pages.transaction, words.block, ledger.actions, words.result]}
+      rows={list.map(({ id, transaction, receipt }) => [
+        id,
+        <TransactionLink key="id" id={id} />,
+        <BlockLink key="block" height={receipt.height} />,
+        <Said
+          key="actions"
+          text={actionsOf(transaction)
+            .map((one) => `${one.kind} ${'key' in one ? one.key : 'amount' in one ? one.amount : ''}`)
+            .join('\n')}
+        />,
+        <Result key="result" receipt={receipt} />,
+      ])}
+    />
+  )
+}

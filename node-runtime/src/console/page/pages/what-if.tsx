@@ -1,0 +1,110 @@
+/** What would the network do after a loss? The choice is in the address, so that it can be passed on. */
+import { type ClusterOutcome, explainLoss } from '@baton/shared/insight/loss'
+import type { Overview } from '@baton/shared/insight/overview'
+import { ClusterLink, whyStops } from '../parts/cluster-parts.tsx'
+import { Card, Mark, Table, type Tone, Verdict } from '../parts/elements.tsx'
+import { route, setParameters } from '../state/route.ts'
+import { span, t } from '../text/language.ts'
+
+const CHAIN_TONES = { continues: 'good', stalls: 'warn', stops: 'bad', unknown: 'plain' } as const
+const TONES: Record<ClusterOutcome['outcome'], Tone> = {
+  unaffected: 'good',
+  'drops-standby': 'good',
+  'fails-over': 'good',
+  recovers: 'warn',
+  stops: 'bad',
+  unknown: 'plain',
+}
+
+export function WhatIf({ seen }: { seen: Overview }) {
+  const { whatIf, words, roles, outcomes, pages } = t()
+  const { parameters } = route.value
+  const loss = {
+    sites: parameters.getAll('site'),
+    nodes: parameters.getAll('node'),
+    controlPlane: parameters.has('control-plane'),
+  }
+  const { clusters, votes, chain, stallMs } = explainLoss(seen, loss)
+  const nodes = seen.clusters.flatMap((facts) => facts.nodes)
+  const sites = [...new Set(nodes.flatMap(({ site }) => site ?? []))].sort()
+  const isPicked =
+    loss.controlPlane || nodes.some(({ node, site }) => loss.nodes.includes(node) || loss.sites.includes(site ?? ''))
+  const says = chain === 'stalls' ? whatIf.stalls(span(stallMs!)) : whatIf[chain]
+  return (
+    <>
+      <Verdict tone={isPicked ? CHAIN_TONES[chain] : 'plain'} says={isPicked ? says : whatIf.pick}>
+        {chain === 'unknown'
+          ? t().cluster.askElsewhere
+          : whatIf.votes(votes.atOnce, votes.after, votes.total, votes.needed)}
+      </Verdict>
+      <Card title={whatIf.lose}>
+        <fieldset class="choices">
+          <legend>{whatIf.sites}</legend>
+          {sites.map((site) => (
+            <Choice key={site} name="site" value={site} label={`${words.site} ${site}`} />
+          ))}
+          <Choice name="control-plane" value="lost" label={words.controlPlane} />
+        </fieldset>
+        <fieldset class="choices">
+          <legend>{whatIf.hosts}</legend>
+          {nodes.map(({ node, site, role }) => (
+            <Choice
+              key={node}
+              name="node"
+              value={node}
+              label={node}
+              note={`${roles[role]} · ${site ?? words.unknown}`}
+              implied={loss.sites.includes(site ?? '')}
+            />
+          ))}
+        </fieldset>
+      </Card>
+      <Card title={whatIf.each}>
+        <Table
+          heads={[pages.cluster, whatIf.outcome, whatIf.masterAfter, whatIf.silent]}
+          rows={clusters.map(({ cluster, outcome, master, silentMs, reasons }) => [
+            cluster,
+            <ClusterLink key="name" name={cluster} />,
+            <Mark key="outcome" tone={TONES[outcome]}>
+              {outcomes[outcome]} <small>{whyStops(reasons)}</small>
+            </Mark>,
+            master ?? '–',
+            silentMs ? whatIf[outcome === 'recovers' ? 'atLeast' : 'about'](span(silentMs)) : '–',
+          ])}
+        />
+        <small>{whatIf.note}</small>
+      </Card>
+    </>
+  )
+}
+
+function Choice({
+  name,
+  value,
+  label,
+  note,
+  implied = false,
+}: {
+  name: string
+  value: string
+  label: string
+  note?: string
+  implied?: boolean
+}) {
+  const { parameters } = route.value
+  const isChosen = parameters.getAll(name).includes(value)
+  const others = [...parameters].filter((pair) => pair[0] !== name || pair[1] !== value)
+  return (
+    <label>
+      <input
+        type="checkbox"
+        checked={isChosen || implied}
+        disabled={implied}
+        onChange={() => setParameters(isChosen ? others : [...others, [name, value]])}
+      />
+      <span>
+        {label} {note && <small>{note}</small>}
+      </span>
+    </label>
+  )
+}

@@ -1,0 +1,70 @@
+/** What the pages of the ledger and of a transaction both show. */
+import type { ClusterVote } from '@baton/shared/core/ledger/cluster-votes'
+import type { Receipt } from '@baton/shared/core/ledger/types'
+import { href } from '../state/route.ts'
+import { number, t } from '../text/language.ts'
+import { Form, Mark, Said } from './elements.tsx'
+
+export function Search({ label, value, to }: { label: string; value: string; to: (text: string) => string }) {
+  return (
+    <search>
+      <Form submit={({ text = '' }) => location.assign(to(text))}>
+        <label class="grow">
+          {label}
+          <input key={value} name="text" type="search" defaultValue={value} spellcheck={false} />
+        </label>
+        <button type="submit" class="primary">
+          {t().ledger.search}
+        </button>
+      </Form>
+    </search>
+  )
+}
+
+export function BlockLink({ height }: { height: number }) {
+  return <a href={href('ledger', { q: String(height) })}>{number(height)}</a>
+}
+
+export function TransactionLink({ id }: { id: string }) {
+  return (
+    <a class="name" href={href('transaction', { id })}>
+      <code>{id.slice(0, 12)}…</code>
+    </a>
+  )
+}
+
+export function Result({ receipt }: { receipt: Receipt }) {
+  const { accepted, refused } = t().ledger
+  return receipt.ok ? (
+    <Mark tone="good">{accepted}</Mark>
+  ) : (
+    <Mark tone="warn">
+      {refused}{' '}
+      <small>
+        <Said text={`${receipt.code}: ${receipt.why}`} />
+      </small>
+    </Mark>
+  )
+}
+
+export function Votes({ votes, short = false }: { votes: readonly ClusterVote[]; short?: boolean }) {
+  const { ledger, words } = t()
+  return (
+    <ul class="votes">
+      {votes.map(({ cluster, signed, node, epoch }) => (
+        <li key={cluster}>
+          <Mark tone={signed ? 'good' : 'warn'}>
+            {node ?? cluster}{' '}
+            <span class={short && signed ? 'unseen' : ''}>{signed ? ledger.signed : ledger.missing}</span>
+            {!short && (
+              <span class="soft">
+                {' '}
+                · {cluster} · {words.epoch} {epoch}
+              </span>
+            )}
+          </Mark>
+        </li>
+      ))}
+    </ul>
+  )
+}

@@ -1,0 +1,11 @@
+/** Takes the place of `crypto/hash-node.ts` in the page. */
+import type { HashFunction } from '@baton/shared/core/step'
+import { toHex } from '@baton/shared/crypto/bytes'
+import type { Hash } from '@baton/shared/ids'
+import { sha256 as algorithm } from '@noble/hashes/sha2.js'
+
+export const sha256: HashFunction = (...parts) => {
+  const hash = algorithm.create()
+  for (const part of parts) hash.update(part)
+  return toHex(hash.digest()) as Hash
+}

@@ -1,0 +1,92 @@
+/** The network as one node sees it: its own cluster from the registry and from heartbeats, the others from their grants and its links. */
+import { electable } from '@baton/shared/core/election/candidates'
+import { type NodeState, tipHeight } from '@baton/shared/core/node/state'
+import { peekGrant } from '@baton/shared/crypto/credential'
+import type { Credential } from '@baton/shared/crypto/statement-types'
+import type { ClusterId, NodeId, UnixMs } from '@baton/shared/ids'
+import {
+  type ClusterFacts,
+  type NodeFacts,
+  namesOf,
+  type Overview,
+  registryFacts,
+  type SeenNode,
+  unknownCluster,
+} from '@baton/shared/insight/overview'
+import type { NodeServicePorts } from './node-service.ts'
+
+export function nodeOverview(ports: NodeServicePorts): Overview {
+  const { config } = ports
+  const state = ports.state()
+  const { view } = state.election
+  const at = Date.now() as UnixMs
+  const { lastBlockMsAgo, stands } = ports.progress()
+  const linked = linkedNodes(ports, state)
+  const clusters = config.genesis.clusters.map((known): ClusterFacts => {
+    if (known.cluster === config.cluster && view !== null) {
+      const own = registryFacts(view, { now: at, since: grantedAt(view.credential) }, (node) => see(ports, state, node))
+      return { ...unknownCluster(known), ...own, source: 'member' }
+    }
+    const held = state.masterships.get(known.cluster)
+    const master = held === undefined ? null : { node: held.node, epoch: held.epoch, since: grantedAt(held.credential) }
+    return { ...unknownCluster(known), source: 'outside', master, nodes: linked.get(known.cluster) ?? [] }
+  })
+  const chain = { height: tipHeight(state), lastBlockMsAgo, stands: stands !== null }
+  return {
+    network: config.genesis.network,
+    at,
+    node: config.node,
+    controlPlaneUp: ports.authorityConnected(),
+    chain,
+    clusters,
+  }
+}
+
+function see({ config, now, reasons }: NodeServicePorts, state: NodeState, node: NodeId): SeenNode {
+  const { election } = state
+  const isSelf = node === config.node
+  const peer = election.peers.get(node)
+  const up = isSelf || (peer?.linkUp === true && now() - (peer.heardAt ?? -Infinity) < election.config.masterTtlMs)
+  const height = isSelf ? tipHeight(state) : (peer?.heartbeat?.height ?? null)
+  const top = Math.max(tipHeight(state), ...[...election.peers.values()].map(({ heartbeat }) => heartbeat?.height ?? 0))
+  const unelectable = isSelf ? !electable(election) : up && peer?.heartbeat?.electable === false
+  const obstacles = namesOf({ revoked: election.revoked.has(node), unelectable })
+  return { up, height, lag: up && height !== null ? top - height : null, obstacles, health: isSelf ? reasons() : [] }
+}
+
+function linkedNodes(ports: NodeServicePorts, state: NodeState): ReadonlyMap<ClusterId, readonly NodeFacts[]> {
+  const { config } = ports
+  const sites = new Map(ports.links.open().map(({ node, certificate }) => [node, certificate.site])).set(
+    config.node,
+    config.site,
+  )
+  const all = [config, ...[...ports.peers()].map(([node, { cluster }]) => ({ node, cluster }))]
+  const byCluster = new Map<ClusterId, NodeFacts[]>()
+  for (const { node, cluster } of all.sort((a, b) => (a.node < b.node ? -1 : 1))) {
+    const facts: NodeFacts = {
+      node,
+      site: sites.get(node) ?? null,
+      role: state.masterships.get(cluster)?.node === node ? 'master' : 'follower',
+      up: sites.has(node),
+      apiAddress: ports.greetings.apiAddresses.get(node) ?? null,
+      height: null,
+      lag: null,
+      obstacles: [],
+      bar: null,
+      health: node === config.node ? ports.reasons() : [],
+    }
+    byCluster.set(cluster, [...(byCluster.get(cluster) ?? []), facts])
+  }
+  return byCluster
+}
+
+/** Reading the grants of all clusters for each request would take milliseconds. */
+const dates = new WeakMap<Credential, UnixMs | null>()
+
+function grantedAt(credential: Credential): UnixMs | null {
+  if (!dates.has(credential)) {
+    const grant = peekGrant(credential.grant)
+    dates.set(credential, grant.ok ? grant.value.issuedAt : null)
+  }
+  return dates.get(credential) ?? null
+}

@@ -1,0 +1,46 @@
+/** The console of the demo: with an operator token for every cluster, and buttons for the faults. */
+import { BatonError } from '@baton/shared/errors'
+import { print } from '../../cli/command-io.ts'
+import { type LocalConsole, startLocalConsole } from '../../console/local/server.ts'
+import { Sources } from '../../console/local/sources.ts'
+import type { DemoFault } from '../../console/protocol.ts'
+import { signOperatorToken } from '../../identity/operator-token.ts'
+import type { DemoNetwork } from '../network.ts'
+import type { Commands } from './commands.ts'
+
+const TOKEN_MS = 30 * 24 * 3_600_000
+
+export async function startDemoConsole(network: DemoNetwork, commands: Commands): Promise<LocalConsole> {
+  const { genesis, nodes } = network.files
+  const issuedAt = Date.now()
+  const tokens = await Promise.all(
+    genesis.clusters.map(async ({ cluster }) => {
+      const asked = { cluster, name: 'demo', role: 'operator', issuedAt, expiresAt: issuedAt + TOKEN_MS } as const
+      const { token } = await signOperatorToken(genesis, asked, await network.owner(cluster))
+      return { text: token, operator: { ...asked, network: genesis.network } }
+    }),
+  )
+  const faults: Record<DemoFault, (cluster: string) => Promise<unknown>> = {
+    'kill-master': (cluster) => commands.killMaster(cluster),
+    'freeze-master': (cluster) => commands.freezeMaster(cluster),
+    'kill-site': (cluster) => commands.killSite(cluster),
+    'stop-control-plane': () => network.stopAuthority(),
+    heal: () => commands.heal(),
+  }
+  const urls = nodes.map(({ apiAddress }) => apiAddress)
+  return startLocalConsole({
+    port: 0,
+    sources: new Sources({ authorityUrl: network.authorityUrl, tokens, urls, credentials: {} }),
+    genesis,
+    async steer(fault, cluster) {
+      const needsMaster = fault !== 'heal' && fault !== 'stop-control-plane'
+      if (needsMaster && !(await network.clusters()).some((view) => view.cluster === cluster && view.master !== null)) {
+        throw new BatonError('BAD_REQUEST', `${cluster} has no master at the moment`, {
+          remedy: 'repair the network, or choose another cluster',
+        })
+      }
+      await faults[fault](cluster)
+    },
+    report: (error, request) => print(`console: ${request} failed: ${error}`),
+  })
+}

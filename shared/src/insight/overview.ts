@@ -1,0 +1,127 @@
+/** The state of a network for people: facts and codes, from which a reader makes sentences in any language. Nothing is decided by it. */
+import type { ClusterPolicy, GenesisCluster } from '../genesis.ts'
+import type { ClusterId, NetworkId, NodeId, SiteId, UnixMs, Version } from '../ids.ts'
+import type { OrderView, PauseView, QuarantineView, RegistryView, SwitchoverView } from '../protocol/control.ts'
+
+/** Why a node cannot become master. `unelectable`: the node says so, without a reason. */
+export type Obstacle =
+  | 'barred'
+  | 'no-failover'
+  | 'revoked'
+  | 'expired'
+  | 'log-incomplete'
+  | 'no-session'
+  | 'unelectable'
+
+export interface NodeFacts {
+  readonly node: NodeId
+  readonly site: SiteId | null
+  /** `follower`: a standby or an ordinary node. Only its own cluster and its arbiter know which. */
+  readonly role: 'master' | 'standby' | 'ordinary' | 'follower'
+  /** Whether it is heard now. */
+  readonly up: boolean
+  readonly apiAddress: string | null
+  readonly height: number | null
+  /** Blocks behind the highest node of its cluster. */
+  readonly lag: number | null
+  readonly obstacles: readonly Obstacle[]
+  readonly bar: QuarantineView | null
+  /** Reasons and warnings of its `/health`, if the node itself was asked. */
+  readonly health: readonly { readonly code: string; readonly why: string }[]
+}
+
+export interface ClusterFacts {
+  readonly cluster: ClusterId
+  /** Who says this: the control plane, a node of the cluster, or a node of another one, which knows only the master and its own links. */
+  readonly source: 'control-plane' | 'member' | 'outside' | 'nobody'
+  readonly policy: ClusterPolicy
+  /** Null: the control plane is the arbiter (MJ1). */
+  readonly arbiters: readonly NodeId[] | null
+  readonly master: { readonly node: NodeId; readonly epoch: number; readonly since: UnixMs | null } | null
+  readonly version: Version | null
+  readonly nodes: readonly NodeFacts[]
+  readonly recovering: boolean
+  readonly frozen: string | null
+  readonly pause: PauseView | null
+  readonly switchover: SwitchoverView | null
+  readonly orders: readonly OrderView[]
+  /** How much longer an arbiter that has just started waits for reports (RG3). */
+  readonly graceMs: number
+  /** Number of the newest event. Only the control plane knows it. */
+  readonly lastEvent: number | null
+}
+
+export interface ChainFacts {
+  readonly height: number
+  readonly lastBlockMsAgo: number | null
+  readonly stands: boolean
+}
+
+export interface Overview {
+  readonly network: NetworkId
+  /** The clock of whoever answers. */
+  readonly at: UnixMs
+  /** The node that answers, if it is one. */
+  readonly node: NodeId | null
+  readonly controlPlaneUp: boolean
+  /** Null while no node has told its height. */
+  readonly chain: ChainFacts | null
+  readonly clusters: readonly ClusterFacts[]
+}
+
+/** What genesis alone says about a cluster. */
+export function unknownCluster({ cluster, policy, arbiter }: GenesisCluster): ClusterFacts {
+  const arbiters = arbiter?.members.map(({ node }) => node) ?? null
+  const standing = { recovering: false, frozen: null, pause: null, switchover: null, orders: [], graceMs: 0 }
+  return {
+    cluster,
+    source: 'nobody',
+    policy,
+    arbiters,
+    master: null,
+    version: null,
+    nodes: [],
+    ...standing,
+    lastEvent: null,
+  }
+}
+
+/** Whether the facts include the sync set, bars and pauses. */
+export function knowsRegistry({ source }: ClusterFacts): boolean {
+  return source === 'control-plane' || source === 'member'
+}
+
+export type SeenNode = Pick<NodeFacts, 'up' | 'height' | 'lag' | 'obstacles' | 'health'>
+
+/** The facts that a registry has. @param see what the caller hears of each node */
+export function registryFacts(
+  view: RegistryView,
+  { now, since }: { readonly now: UnixMs; readonly since: UnixMs | null },
+  see: (node: NodeId) => SeenNode,
+): Partial<ClusterFacts> {
+  const { master, epoch, version, syncSet, recovering, frozen, pause, switchover = null, orders } = view
+  const nodes = view.members.map(({ node, site, apiAddress, noFailover }): NodeFacts => {
+    const seen = see(node)
+    const recorded = namesOf({ barred: view.bars.includes(node), 'no-failover': noFailover })
+    const obstacles = [...recorded, ...seen.obstacles.filter((one) => one !== 'unelectable' || recorded.length === 0)]
+    const role = node === master ? 'master' : syncSet.includes(node) ? 'standby' : 'ordinary'
+    const bar = view.quarantine?.find((barred) => barred.node === node) ?? null
+    return { node, site, role, apiAddress, ...seen, obstacles, bar }
+  })
+  const paused = pause !== null && now < pause.until ? pause : null
+  return {
+    master: { node: master, epoch, since },
+    version,
+    nodes,
+    recovering,
+    frozen,
+    pause: paused,
+    switchover,
+    orders,
+  }
+}
+
+/** The names whose condition holds. */
+export function namesOf<Name extends string>(conditions: Readonly<Record<Name, boolean>>): Name[] {
+  return (Object.keys(conditions) as Name[]).filter((name) => conditions[name])
+}

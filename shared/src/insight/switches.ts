@@ -1,0 +1,78 @@
+/** The changes of master of a cluster, read from its event log (RG11). */
+import type { ChainedEvent } from '../core/registry/event-chain.ts'
+import type { RegistryEvent, RegistryEventKind } from '../core/registry/messages.ts'
+import type { ClaimEvidence } from '../crypto/statement-types.ts'
+import type { UnixMs } from '../ids.ts'
+
+/** The control plane adds to a grant how long the cluster was without a master, if it has seen that. */
+export type MeasuredEvent = RegistryEvent & { readonly outageMs?: number }
+
+export interface Switch {
+  /** Number of the event `granted`. */
+  readonly seq: number
+  readonly at: UnixMs
+  readonly epoch: number | null
+  /** Null for the founder, and when the grant before is too far back in the log. */
+  readonly from: string | null
+  readonly to: string
+  readonly cause: ClaimEvidence['kind'] | 'founded'
+  /** The operator who asked for it. */
+  readonly by: string | null
+  /** The reason of the operator or of the order; otherwise that of the arbiter. */
+  readonly why: string
+  /** Until the grant, or until the end of a recovery. 0: the old master worked until the grant. Null: not known. */
+  readonly outageMs: number | null
+}
+
+/** The events that `switchesIn` reads. */
+export const SWITCH_EVENTS: readonly RegistryEventKind[] = [
+  'granted',
+  'ordered',
+  'evicted',
+  'revoked',
+  'switchover-due',
+  'recovery-ended',
+]
+
+/** Both are newest first. */
+export function switchesIn(events: readonly ChainedEvent[]): readonly Switch[] {
+  const log = events.map(({ seq, at, event }) => ({ ...(event as MeasuredEvent), seq, at }))
+  return log.flatMap((grant, index): Switch[] => {
+    if (grant.event !== 'granted') return []
+    const { seq, at, who: to, evidence, after } = grant
+    const earlier = log.slice(index + 1)
+    const given = evidence?.kind === 'claim' ? evidence.given : null
+    const id = given?.kind === 'ordered' ? given.order : given?.kind === 'planned' ? given.switchover : undefined
+    const asked = id === undefined ? undefined : earlier.find((event) => idOf(event) === id)
+    const by = asked === undefined || asked.evidence?.kind === 'order' ? null : asked.who
+    const from = earlier.find(({ event }) => event === 'granted')?.who ?? null
+    const untilGrant = grant.outageMs ?? claimedOutage(given)
+    const votesAt =
+      given?.kind === 'lost' ? log.slice(0, index).findLast(({ event }) => event === 'recovery-ended')?.at : at
+    const outageMs = untilGrant === null || votesAt === undefined ? null : untilGrant + votesAt - at
+    return [
+      {
+        seq,
+        at,
+        epoch: after.epoch,
+        from,
+        to,
+        cause: given?.kind ?? 'founded',
+        by,
+        why: (asked ?? grant).why,
+        outageMs,
+      },
+    ]
+  })
+}
+
+function claimedOutage(given: ClaimEvidence | null): number | null {
+  if (given?.kind === 'planned') return 0
+  return given !== null && 'forMs' in given && typeof given.forMs === 'number' ? given.forMs : null
+}
+
+/** The id of the order or switchover. Evidence that an arbiter node reports may have any form (MJ1). */
+function idOf({ evidence }: RegistryEvent): unknown {
+  const parts = evidence as { readonly [part: string]: { readonly id?: unknown } | undefined } | null
+  return (parts?.action ?? parts?.order ?? parts?.switchover ?? parts)?.id
+}

@@ -1,0 +1,35 @@
+import { once } from 'node:events'
+import { onTestFinished, test } from 'vitest'
+import { printedUntil, startDemo } from '../e2e/demo-process.ts'
+import { card, launch, open, press, screenshot, shows } from './browser.ts'
+
+test('the demo prints the address of its console, and is steered from there', async () => {
+  const browser = await launch()
+  const demo = startDemo()
+  const ended = once(demo, 'exit')
+  onTestFinished(async () => {
+    demo.kill('SIGTERM')
+    await Promise.all([browser.close(), ended])
+  })
+  const url = (await printedUntil(demo, /^console http/)).at(-1)!.split(' ')[1]!
+  demo.stdout!.resume()
+  const page = await open(browser, url)
+  const [steering, grid] = [card(page, 'Steer the demo'), card(page, 'Clusters and sites')]
+  const steer = async (cluster: string, fault: string) => {
+    await steering.getByRole('combobox').selectOption(cluster)
+    await press(steering, fault)
+  }
+  await steer('c3', 'Kill its master')
+  await shows(grid, /c3-n\d ordinary down/)
+  await steer('c2', 'Freeze its master')
+  await shows(grid, /c2-n\d ordinary down/)
+  await screenshot(page, 'demo')
+  await steer('c1', 'Stop the control plane')
+  await shows(page.locator('.figures'), 'out of reach')
+  await steer('c1', 'Kill its master’s site')
+  await shows(page.locator('main'), 'The chain stands still. Start the nodes')
+  await screenshot(page, 'demo-broken')
+  await steer('c1', 'Repair everything')
+  await steering.getByText('Done.').waitFor({ timeout: 180_000 })
+  await shows(page.locator('.figures'), /grows.*in reach/)
+})

@@ -1,0 +1,83 @@
+/** What people want to know from the reports of nodes, and the registry does not keep: heights, lag, and how long a master was missing. In memory only. */
+import { logIsShort } from '@baton/shared/core/registry/eligibility/electable'
+import { masterLastHeard } from '@baton/shared/core/registry/eligibility/hearing'
+import type { RegistryEvent } from '@baton/shared/core/registry/messages'
+import type { FoundedRegistry, RegistryState } from '@baton/shared/core/registry/types'
+import type { Instant, NodeId } from '@baton/shared/ids'
+import { namesOf, type SeenNode } from '@baton/shared/insight/overview'
+import type { MeasuredEvent } from '@baton/shared/insight/switches'
+import { LIMITS } from '@baton/shared/limits'
+import type { Clock } from '@baton/shared/ports/clock'
+import type { SeenCluster } from '../../authority-api.ts'
+
+export class Sightings {
+  readonly #state: () => RegistryState
+  readonly #clock: Clock
+  /** One entry for each node of the registry at most. `since`: when it first reported this height. */
+  readonly #heights = new Map<NodeId, { readonly height: number; readonly lag: number; readonly since: Instant }>()
+  /** The states at the last report of this epoch and of the one before: arbiter nodes may tell of a grant after its registry (MJ1). */
+  #states: readonly RegistryState[] = []
+
+  constructor(state: () => RegistryState, clock: Clock) {
+    this.#state = state
+    this.#clock = clock
+  }
+
+  /** Nodes report at different times. So the lag is taken now, against heights that others had before, and is never too high. */
+  reported(node: NodeId, height: number): void {
+    const before = this.#heights.get(node)
+    const since = before?.height === height ? before.since : this.#clock.now()
+    this.#heights.set(node, { height, lag: Math.max(0, (this.top()?.height ?? 0) - height), since })
+    const state = this.#state()
+    this.#states = [state, ...this.#states.filter((other) => epochOf(other) !== epochOf(state))].slice(0, 2)
+  }
+
+  top(): SeenCluster['top'] {
+    const [top] = [...this.#heights.values()].sort((a, b) => b.height - a.height || a.since - b.since)
+    return top === undefined ? null : { height: top.height, forMs: Math.round(this.#clock.now() - top.since) }
+  }
+
+  see(registry: FoundedRegistry, node: NodeId): SeenNode {
+    const { hearing } = this.#state()
+    const session = hearing.sessions.get(node)
+    const member = registry.members.get(node)
+    const itself =
+      session?.state === 'open' ? Math.max(session.at, hearing.reports.get(node)?.at ?? -Infinity) : -Infinity
+    // A master that only its standby hears still votes.
+    const byOthers = (node === registry.master ? masterLastHeard(registry, hearing) : null) ?? -Infinity
+    const up =
+      this.#clock.now() - Math.max(itself, byOthers) < Math.max(LIMITS.standbySilentMs, registry.policy.masterTtlMs)
+    const obstacles = namesOf({
+      revoked: member?.revoked === true,
+      expired: member !== undefined && this.#clock.wallNow() >= member.expiresAt,
+      'log-incomplete': logIsShort(hearing, node),
+      'no-session': session?.state !== 'open',
+    })
+    const { height = null, lag = null } = this.#heights.get(node) ?? {}
+    return { up, height, lag: up ? lag : null, obstacles, health: [] }
+  }
+
+  /** Adds to a grant the time since the last sign of life of the old master. Other events stay as they are. */
+  measured(event: RegistryEvent): MeasuredEvent {
+    if (event.event !== 'granted' || event.evidence?.kind !== 'claim') return event
+    const present = this.#state()
+    const before = [present, ...this.#states].find((state) => epochOf(state) + 1 === event.after.epoch)
+    if (before?.registry.status !== 'founded') return event
+    const now = this.#clock.now()
+    const heard = masterLastHeard(before.registry, before.hearing)
+    // If the claimant has not reported either, it was the control plane that heard nothing.
+    const claimant = before.hearing.reports.get(event.who as NodeId)
+    if (heard === null || claimant === undefined || now - claimant.at > LIMITS.standbySilentMs) return event
+    const { master, policy } = before.registry
+    const { kind } = event.evidence.given
+    if ((kind === 'planned' || kind === 'ordered') && now - heard < policy.masterTtlMs) return { ...event, outageMs: 0 }
+    // The socket of a process closes when it dies, which is more exact than its last report.
+    const session = present.hearing.sessions.get(master)
+    const died = session?.state === 'closed' && session.at - heard < policy.masterTtlMs / 2 ? session.at : heard
+    return { ...event, outageMs: Math.max(1, Math.round(now - Math.max(heard, died))) }
+  }
+}
+
+function epochOf({ registry }: RegistryState): number {
+  return registry.status === 'founded' ? registry.epoch : 0
+}
