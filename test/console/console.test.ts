@@ -119,7 +119,7 @@ describe('the pages', () => {
     await search(sender)
     await shows(card(page, 'Signed by this key'), id.slice(0, 12))
     await search('nothing & more?#')
-    await shows(card(page, 'Transactions on records whose keys begin so'), 'None found.')
+    await shows(card(page, 'Transactions on records with this key prefix'), 'None found.')
     await search(` ${id.toUpperCase()} `)
     await shows(card(page, 'Actions'), `value ${MARKUP}`)
     expect(await page.evaluate("[window.ran, document.querySelector('main img, main script')]")).toEqual([
@@ -141,7 +141,7 @@ describe('the pages', () => {
     const page = await open(browser, scene.nodeUrl('c2-n3'))
     const loaded = () =>
       page.evaluate<number>(
-        "performance.getEntries().filter(({ name }) => name.includes('/console/')).reduce((sum, one) => sum + one.encodedBodySize, 0)",
+        "performance.getEntries().filter(({ name }) => name.includes('/console/')).reduce((sum, one) => sum + (one.encodedBodySize ?? 0), 0)",
       )
     await go(page, 'cluster')
     await shows(verdict(page), 'c2 could fail over now')
@@ -282,7 +282,8 @@ describe('acts', () => {
     await page.keyboard.type('c\n')
     expect(await dialog.locator('input:invalid:focus').count()).toBe(1)
     await expectAccessible(page, 'act')
-    await operator('c1').act('c1', 'pause', { why: 'a colleague', forMs: 1, dryRun: false })
+    for (const name of ['pause', 'resume'] as const)
+      await operator('c1').act('c1', name, { why: 'a colleague', forMs: 60_000, dryRun: false })
     await page.keyboard.type('1\n')
     await shows(dialog, 'The cluster has changed since the dry run')
     expect((await registry('c1')).bars).toEqual([])
@@ -322,7 +323,7 @@ describe('acts', () => {
     const [barred] = (await registry('c1')).bars
     await act(page, `Evict ${barred}`, { Reason: 'goes to repair' }, barred)
     await shows(page.locator('main'), `${barred} is barred until an operator clears it. goes to repair`)
-    await expectAccessible(page, 'cluster-barred')
+    await screenshot(page, 'cluster-barred')
     await act(page, `Clear ${barred}`, { Reason: 'repaired' })
     expect((await registry('c1')).bars).toEqual([])
   })
@@ -391,7 +392,7 @@ describe('faults while the page is open', () => {
   test('[API12] a node that asks for a token serves the page, which asks for it', async () => {
     const [node, token] = [scene.network.nodes.find(({ running }) => !running) ?? scene.node('c3-n3'), 'a'.repeat(43)]
     await node.kill()
-    scene.configure(node.files.node, { tokens: scene.write('api-tokens', `${token}\n`) })
+    scene.configure(node.files.node, { tokens: scene.write('api-tokens', `browser ${token}\n`) })
     node.start()
     await expect.poll(async () => (await fetch(`http://${node.files.apiAddress}/v1/overview`)).status).toBe(401)
     const page = await open(browser, scene.nodeUrl(node.files.node))

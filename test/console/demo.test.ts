@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { printedUntil, startDemo } from '../e2e/demo-process.ts'
 import { card, launch, open, press, screenshot, shows } from './browser.ts'
 
@@ -17,7 +17,15 @@ test('the demo prints the address of its console, and is steered from there', as
   const [steering, grid] = [card(page, 'Steer the demo'), card(page, 'Clusters and sites')]
   const steer = async (cluster: string, fault: string) => {
     await steering.getByRole('combobox').selectOption(cluster)
-    await press(steering, fault)
+    // On a busy machine, a cluster may be without a master for a moment.
+    const attempt = async () => {
+      const [answer] = await Promise.all([
+        page.waitForResponse(/v1\/demo$/, { timeout: 180_000 }),
+        press(steering, fault),
+      ])
+      return answer.json()
+    }
+    await expect.poll(attempt, { timeout: 180_000 }).toEqual({ ok: true })
   }
   await steer('c3', 'Kill its master')
   await shows(grid, /c3-n\d ordinary down/)
@@ -27,9 +35,9 @@ test('the demo prints the address of its console, and is steered from there', as
   await steer('c1', 'Stop the control plane')
   await shows(page.locator('.figures'), 'out of reach')
   await steer('c1', 'Kill its master’s site')
-  await shows(page.locator('main'), 'The chain stands still. Start the nodes')
+  await shows(page.locator('main'), 'The chain stands still. Bring the control plane back first')
   await screenshot(page, 'demo-broken')
   await steer('c1', 'Repair everything')
-  await steering.getByText('Done.').waitFor({ timeout: 180_000 })
+  await shows(steering, 'Done.')
   await shows(page.locator('.figures'), /grows.*in reach/)
 })

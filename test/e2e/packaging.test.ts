@@ -1,4 +1,5 @@
 /** Tests the published package: packed, installed without scripts and without a registry, and run from there. */
+
 import { spawn } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
@@ -7,6 +8,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import manifest from '../../node-runtime/package.json' with { type: 'json' }
 import { ENV, installPackage, run } from '../support/installed-package.ts'
+import { expectConsole } from '../support/served-console.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
 
@@ -40,6 +42,7 @@ describe('the package', () => {
       'authentication-node.js',
       'baton.js',
       'client.js',
+      'console.json',
       'faulty-application.mjs',
       'main.js',
       'receivables.jsonl',
@@ -91,6 +94,8 @@ describe('the package', () => {
         id: expect.stringMatching(/^[0-9a-f]{64}$/),
         code: 'UNREACHABLE',
       })
+      await expectConsole(`http://127.0.0.1:${port + 1}`, 'node')
+      expect(readFileSync(join(folder, 'net/control-plane/baton.js'), 'utf8').includes('data-place')).toBe(true)
       node.kill('SIGTERM')
       expect(await exited, output).toBe(0)
     } finally {

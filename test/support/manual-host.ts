@@ -17,10 +17,13 @@ const REPEAT_MS = 500
 /** Of each process, in the message of a failure. */
 const LOG_LINES = 3
 
+/** Commands that run until they are interrupted. */
+const FOLLOWS = /--follow|^baton console\b/
+
 export interface Typed {
   /** Typed when the command asks for a confirmation, which it does only on a terminal. */
   readonly answer?: string
-  /** What a command with `--follow` must show before it is interrupted. */
+  /** What a command of `FOLLOWS` must show before it is interrupted. */
   readonly shows?: RegExp
 }
 
@@ -58,7 +61,7 @@ export class ManualHost {
   /** @returns the output @throws Error when the command fails */
   async done(command: string, at?: string, typed?: Typed): Promise<string> {
     const { status, output } = await this.run(command, at, typed)
-    if (status !== 0 && !command.includes('--follow')) throw this.failure(`${command}: status ${status}`, output)
+    if (status !== 0 && !FOLLOWS.test(command)) throw this.failure(`${command}: status ${status}`, output)
     if (/^(export|cd) /.test(command)) this.#terminal += `${command}\n`
     return output
   }
@@ -70,7 +73,7 @@ export class ManualHost {
   /** Runs a command in a shell with the variables of the page, until it ends or, if it follows something, until it has shown it. */
   async run(command: string, at: string = this.folder, { answer, shows }: Typed = {}) {
     const file = join(this.folder, 'terminal.sh')
-    const follows = command.includes('--follow')
+    const follows = FOLLOWS.test(command)
     writeFileSync(file, `set -euo pipefail\n${this.#terminal}${follows ? 'exec ' : ''}${command}\n`)
     const [program, args] =
       answer === undefined ? ['bash', [file]] : ['script', ['-qec', `bash ${file}`, join(this.folder, 'typescript')]]

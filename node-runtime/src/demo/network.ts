@@ -69,6 +69,7 @@ export class DemoNetwork {
   #files: NetworkFiles
   #nodes: readonly NodeProcess[]
   #authority: Authority | undefined
+  #stopped = false
   #healing: Promise<Healed> | null = null
 
   private constructor(files: NetworkFiles, authorityPort: number, options: DemoNetworkOptions) {
@@ -161,13 +162,18 @@ export class DemoNetwork {
 
   /** `heal` for a user, who may also have stopped the control plane, and may ask in the terminal and in the console at once. */
   repair(): Promise<Healed> {
-    const authority = async () => this.#authority ?? (await this.startAuthority())
-    this.#healing ??= authority()
-      .then(() => this.heal())
-      .finally(() => {
-        this.#healing = null
-      })
+    this.#healing ??= this.#repair().finally(() => {
+      this.#healing = null
+    })
     return this.#healing
+  }
+
+  async #repair(): Promise<Healed> {
+    if (this.#authority === undefined) await this.startAuthority()
+    if (!this.#stopped) return this.heal()
+    // The demo has ended while the control plane was starting.
+    await this.stopAuthority()
+    return { woken: 0, started: 0 }
   }
 
   /** Wakes frozen nodes and restarts dead ones. */
@@ -192,6 +198,7 @@ export class DemoNetwork {
 
   /** Kills all processes at once, because no node has to take over any more. The files stay intact. */
   async stop(): Promise<void> {
+    this.#stopped = true
     await Promise.all(this.nodes.map((node) => node.kill()))
     await this.stopAuthority()
     this.#watchdog.stop()

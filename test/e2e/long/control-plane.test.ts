@@ -1,4 +1,5 @@
 /** The control plane as a company deploys it or runs it: the real command, wrangler and workerd. */
+
 import { type ChildProcess, execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -11,6 +12,7 @@ import { freePorts } from '../../../node-runtime/src/demo/free-ports.ts'
 import { openSession } from '../../support/authority-session.ts'
 import { baton } from '../../support/e2e-command.ts'
 import { AUTHORITY, C1, GENESIS, NETWORK } from '../../support/fixed-network.ts'
+import { expectConsole } from '../../support/served-console.ts'
 import { untilTrue } from '../../support/until-true.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')
@@ -37,6 +39,12 @@ test('[CP1] wrangler takes the written folder as it is, for 4, 16 and 64 members
   }
 })
 
+test('deployed from the sources, the Worker has the console', async () => {
+  const out = join(folder, 'from-sources')
+  await run(process.execPath, [WRANGLER, 'deploy', '--dry-run', '--outdir', out], { cwd: ROOT })
+  expect(readFileSync(join(out, 'index.js'), 'utf8').includes('data-place')).toBe(true)
+})
+
 test('[CP1] deployed for 64 members, it is found right by `control-plane check`, and wrong for another network', async () => {
   const made = await network(64, 'large')
   const controlPlane = join(made, 'control-plane')
@@ -46,6 +54,7 @@ test('[CP1] deployed for 64 members, it is found right by `control-plane check`,
   start([WRANGLER, 'dev', '--ip', '127.0.0.1', '--port', String(port)], controlPlane)
   const url = `http://127.0.0.1:${port}`
   await untilTrue(() => answers(url), START_MS_MAX)
+  await expectConsole(url, 'control-plane')
 
   const right = await baton('control-plane', 'check', url, '--genesis', join(made, 'genesis.json'))
   expect(right, right.errors).toMatchObject({ status: 0, output: expect.stringContaining('64 of 64 answer') })
@@ -73,6 +82,7 @@ test('[CP3, CP4] a control plane of one’s own keeps its registries, ends a wor
   }
 
   const first = await up()
+  await expectConsole(url, 'control-plane')
   const { socket } = await openSession(url, C1)
   expect(await epoch()).toBe(1)
   const second = await baton('control-plane', 'run', own, ...options)

@@ -213,6 +213,10 @@ test('operating.md looks at a cluster, switches it, and reads and writes the cha
   ])
 })
 
+test('console.md starts the console with the token of that operator', async () => {
+  await reader.follow('docs/console.md', [{ command: 'baton console', shows: /console of trade: http:\S+#key=/ }])
+})
+
 test('client.md: its program submits a transaction and reads the record', async () => {
   await reader.follow('docs/client.md')
   const [program] = blocksOf(page('docs/client.md').text, 'ts')

@@ -21,7 +21,7 @@ export interface SourcesOptions {
 
 type Look = Omit<LocalOverview, 'operators' | 'demo'>
 
-/** A frozen node, or a control plane that does not answer, delays the page by this much. */
+/** How long an overview waits for a node, and for the control plane. */
 const NODE_LOOK_MS = 2_000
 const AUTHORITY_LOOK_MS = 4_000
 const READ_MS = 5_000
@@ -38,6 +38,7 @@ export class Sources {
   readonly #options: SourcesOptions
   readonly #known: KnownNetwork
   readonly #endpoints = new Map<string, Endpoint>()
+  readonly #silent = new Set<Endpoint>()
   /** Those that the control plane has not refused. Each refusal is an event in its log, so a refused token is not tried again and again. */
   #tokens: SourcesOptions['tokens']
   #refusal: BatonError | null = null
@@ -58,7 +59,8 @@ export class Sources {
 
   /** @throws BatonError when nobody answers */
   async look(): Promise<Look> {
-    const asked = this.#nodes()
+    const asked = this.#answering()
+    const known = this.#endpoints.size
     const [central, ...answers] = await Promise.allSettled([
       this.#centralOverview(),
       ...asked.map((node) => this.#overviewOf(node)),
@@ -79,7 +81,7 @@ export class Sources {
       [],
       nodes.flatMap(({ apiAddress }) => apiAddress ?? []),
     )
-    if (this.#nodes().length > asked.length) return this.look()
+    if (this.#nodes().length > known) return this.look()
     return { ...merged, controlPlaneError: central.status === 'rejected' ? (central.reason as Error).message : null }
   }
 
@@ -143,7 +145,25 @@ export class Sources {
   }
 
   async #overviewOf(node: Endpoint): Promise<Overview> {
-    return this.#checked(await node.request({ method: 'GET', path: '/v1/overview', withinMs: NODE_LOOK_MS }), node.url)
+    try {
+      const overview = this.#checked(
+        await node.request({ method: 'GET', path: '/v1/overview', withinMs: NODE_LOOK_MS }),
+        node.url,
+      )
+      this.#silent.delete(node)
+      return overview
+    } catch (error) {
+      this.#silent.add(node)
+      throw error
+    }
+  }
+
+  /** The nodes to wait for. Silent ones, such as those behind the firewall of another member, are asked on the side until they answer. */
+  #answering(): readonly Endpoint[] {
+    const answering = this.#nodes().filter((node) => !this.#silent.has(node))
+    if (answering.length === 0) return this.#nodes()
+    for (const node of this.#silent) this.#overviewOf(node).catch(() => undefined)
+    return answering
   }
 
   #checked(answer: unknown, url: string): Overview {
@@ -156,7 +176,10 @@ export class Sources {
   #nodes(): readonly Endpoint[] {
     for (const url of this.#known.urls.slice(0, LIMITS.consoleNodes)) {
       if (this.#endpoints.has(url)) continue
-      this.#endpoints.set(url, new Endpoint(url, { connections: 4, attemptMs: READ_MS, ...this.#options.credentials }))
+      // API12: a reported address may be anybody's.
+      const { tls, token } = this.#options.credentials
+      const shown = { tls, token: this.#known.isGiven(url) ? token : undefined }
+      this.#endpoints.set(url, new Endpoint(url, { connections: 4, attemptMs: READ_MS, ...shown }))
     }
     return [...this.#endpoints.values()]
   }

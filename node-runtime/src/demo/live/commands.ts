@@ -1,20 +1,20 @@
 /** The actions behind the keys of the live view and the buttons of its console. Each returns the message to show. */
+import { BatonError } from '@baton/shared/errors'
 import type { DemoNetwork } from '../network.ts'
 import { askSwitchover } from '../switchover.ts'
 import type { Observer } from './observer.ts'
 
 export class Commands {
   readonly #network: DemoNetwork
-  readonly #observer: Pick<Observer, 'struck'>
+  readonly #observer: Observer
 
-  constructor(network: DemoNetwork, observer: Pick<Observer, 'struck'>) {
+  constructor(network: DemoNetwork, observer: Observer) {
     this.#network = network
     this.#observer = observer
   }
 
   async killMaster(cluster: string): Promise<string> {
     const node = await this.#master(cluster)
-    if (node === undefined) return `${cluster} has no master at the moment`
     this.#observer.struck([cluster])
     await node.kill()
     return `killed ${node.files.node}, the master of ${cluster}`
@@ -22,7 +22,6 @@ export class Commands {
 
   async freezeMaster(cluster: string): Promise<string> {
     const node = await this.#master(cluster)
-    if (node === undefined) return `${cluster} has no master at the moment`
     this.#observer.struck([cluster])
     node.freeze()
     return `froze ${node.files.node}, the master of ${cluster}: its connections stay open, but it does not answer`
@@ -31,7 +30,6 @@ export class Commands {
   /** Kills the site of the cluster's master. */
   async killSite(cluster: string): Promise<string> {
     const master = await this.#master(cluster)
-    if (master === undefined) return `${cluster} has no master at the moment`
     const { site } = master.files
     const lost = this.#network.nodes.filter(({ files }) => files.site === site)
     const names = new Set<string>(lost.map(({ files }) => files.node))
@@ -44,7 +42,6 @@ export class Commands {
   /** A planned switch, not a fault. The arbiter refuses it if it is not possible now. */
   async switchOver(cluster: string): Promise<string> {
     const node = await this.#master(cluster)
-    if (node === undefined) return `${cluster} has no master at the moment`
     await askSwitchover(this.#network, cluster)
     return `switching over ${cluster}: ${node.files.node} stays master until its standby has taken over`
   }
@@ -58,6 +55,10 @@ export class Commands {
 
   async #master(cluster: string) {
     const view = (await this.#network.clusters()).find((candidate) => candidate.cluster === cluster)
-    return this.#network.nodes.find(({ files }) => files.node === view?.master)
+    const master = this.#network.nodes.find(({ files }) => files.node === view?.master)
+    if (master !== undefined) return master
+    throw new BatonError('BAD_REQUEST', `${cluster} has no master at the moment`, {
+      remedy: 'repair the network, or choose another cluster',
+    })
   }
 }

@@ -1,5 +1,4 @@
 /** The console of the demo: with an operator token for every cluster, and buttons for the faults. */
-import { BatonError } from '@baton/shared/errors'
 import { print } from '../../cli/command-io.ts'
 import { type LocalConsole, startLocalConsole } from '../../console/local/server.ts'
 import { Sources } from '../../console/local/sources.ts'
@@ -32,15 +31,7 @@ export async function startDemoConsole(network: DemoNetwork, commands: Commands)
     port: 0,
     sources: new Sources({ authorityUrl: network.authorityUrl, tokens, urls, credentials: {} }),
     genesis,
-    async steer(fault, cluster) {
-      const needsMaster = fault !== 'heal' && fault !== 'stop-control-plane'
-      if (needsMaster && !(await network.clusters()).some((view) => view.cluster === cluster && view.master !== null)) {
-        throw new BatonError('BAD_REQUEST', `${cluster} has no master at the moment`, {
-          remedy: 'repair the network, or choose another cluster',
-        })
-      }
-      await faults[fault](cluster)
-    },
+    steer: (fault, cluster) => faults[fault](cluster),
     report: (error, request) => print(`console: ${request} failed: ${error}`),
   })
 }

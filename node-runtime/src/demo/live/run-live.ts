@@ -37,7 +37,7 @@ export async function runLive(
   }
   screen.open((key) => {
     void act(key).catch((error: unknown) => {
-      message = String(error)
+      message = error instanceof Error ? error.message : String(error)
     })
   })
   try {

@@ -135,11 +135,11 @@ function Filter({ clusters }: { clusters: readonly string[] }) {
           ))}
         </select>
       </label>
-      <label>
+      <label class={given.since ? '' : 'unset'}>
         {texts.since}
         <input type="datetime-local" {...field('since')} />
       </label>
-      <label>
+      <label class={given.until ? '' : 'unset'}>
         {texts.until}
         <input type="datetime-local" {...field('until')} />
       </label>

@@ -5,7 +5,7 @@ import { HASH_PATTERN, PUBLIC_KEY_PATTERN } from '@baton/shared/ids'
 import type { Overview } from '@baton/shared/insight/overview'
 import { useState } from 'preact/hooks'
 import type { BlockSummary, ExecutedTransaction } from '../../../api/node-service.ts'
-import { Awaited, Card, Data, Facts, Pager, Said, Table } from '../parts/elements.tsx'
+import { Awaited, Card, Data, Facts, Mark, Pager, Said, Table } from '../parts/elements.tsx'
 import { BlockLink, Result, Search, TransactionLink, Votes } from '../parts/ledger-parts.tsx'
 import { useReading } from '../state/reading.ts'
 import { href, route } from '../state/route.ts'
@@ -62,8 +62,15 @@ function Strip({ height }: { height: number | undefined }) {
     `blocks/summaries?limit=${STRIP_BLOCKS}`,
     held ?? height,
   )
+  const signers = new Set(
+    value?.blocks.flatMap(({ votes }) => votes.filter(({ signed }) => signed).map(({ cluster }) => cluster)),
+  )
+  const absent =
+    value?.blocks[STRIP_BLOCKS - 1]?.votes.map(({ cluster }) => cluster).filter((cluster) => !signers.has(cluster)) ??
+    []
   return (
     <Card title={ledger.last}>
+      {absent.length > 0 && <Mark tone="warn">{ledger.absent(absent.join(', '))}</Mark>}
       {value ? (
         <ol
           class="strip"

@@ -20,7 +20,7 @@ export function Now({ seen }: { seen: Overview }) {
       {failure.value === null &&
         (worst ? (
           <Verdict tone={worst.broken ? 'bad' : 'warn'} says={t().problems[worst.code](worst.subject)}>
-            <Remedy of={worst} />
+            {worst.broken && !seen.controlPlaneUp && now.controlPlaneFirst} <Remedy of={worst} />
           </Verdict>
         ) : (
           <Verdict tone="good" says={now.fine}>

@@ -41,7 +41,7 @@ export function Standing({ clusters }: { clusters: readonly ClusterFacts[] }) {
     )
     const line = (says: string, why: string | undefined, more: typeof who = false) => (
       <li key={cluster + says + why}>
-        <ClusterLink name={cluster} /> {says}{' '}
+        <ClusterLink name={cluster} /> · {says}{' '}
         {why && (
           <q>
             <Said text={why} />

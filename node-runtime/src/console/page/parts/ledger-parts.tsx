@@ -53,7 +53,7 @@ export function Votes({ votes, short = false }: { votes: readonly ClusterVote[];
     <ul class="votes">
       {votes.map(({ cluster, signed, node, epoch }) => (
         <li key={cluster}>
-          <Mark tone={signed ? 'good' : 'warn'}>
+          <Mark tone={signed ? 'good' : 'absent'}>
             {node ?? cluster}{' '}
             <span class={short && signed ? 'unseen' : ''}>{signed ? ledger.signed : ledger.missing}</span>
             {!short && (

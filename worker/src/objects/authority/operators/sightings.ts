@@ -45,8 +45,7 @@ export class Sightings {
       session?.state === 'open' ? Math.max(session.at, hearing.reports.get(node)?.at ?? -Infinity) : -Infinity
     // A master that only its standby hears still votes.
     const byOthers = (node === registry.master ? masterLastHeard(registry, hearing) : null) ?? -Infinity
-    const up =
-      this.#clock.now() - Math.max(itself, byOthers) < Math.max(LIMITS.standbySilentMs, registry.policy.masterTtlMs)
+    const up = this.#clock.now() - Math.max(itself, byOthers) < silentAfterMs(registry)
     const obstacles = namesOf({
       revoked: member?.revoked === true,
       expired: member !== undefined && this.#clock.wallNow() >= member.expiresAt,
@@ -67,7 +66,7 @@ export class Sightings {
     const heard = masterLastHeard(before.registry, before.hearing)
     // If the claimant has not reported either, it was the control plane that heard nothing.
     const claimant = before.hearing.reports.get(event.who as NodeId)
-    if (heard === null || claimant === undefined || now - claimant.at > LIMITS.standbySilentMs) return event
+    if (heard === null || claimant === undefined || now - claimant.at > silentAfterMs(before.registry)) return event
     const { master, policy } = before.registry
     const { kind } = event.evidence.given
     if ((kind === 'planned' || kind === 'ordered') && now - heard < policy.masterTtlMs) return { ...event, outageMs: 0 }
@@ -76,6 +75,10 @@ export class Sightings {
     const died = session?.state === 'closed' && session.at - heard < policy.masterTtlMs / 2 ? session.at : heard
     return { ...event, outageMs: Math.max(1, Math.round(now - Math.max(heard, died))) }
   }
+}
+
+function silentAfterMs({ policy }: FoundedRegistry): number {
+  return Math.max(LIMITS.standbySilentMs, policy.masterTtlMs)
 }
 
 function epochOf({ registry }: RegistryState): number {

@@ -1,0 +1,107 @@
+import { explainLoss, type Loss, NO_LOSS } from '@baton/shared/insight/loss'
+import { problemsOf } from '@baton/shared/insight/problems'
+import { switchesIn } from '@baton/shared/insight/switches'
+import { describe, expect, test } from 'vitest'
+import { mergeOverviews } from '../../../node-runtime/src/console/local/merge.ts'
+import { overviewOf, POLICY } from './overviews.ts'
+
+const PAUSED = { pause: { by: 'ann', why: 'firewall', until: 9 } }
+const OWN_ARBITER = { arbiters: ['c1-n1', 'c1-n2', 'c1-n3'] }
+const lose = (loss: Partial<Loss>, changes = {}) => explainLoss(overviewOf(changes), { ...NO_LOSS, ...loss })
+
+describe('a loss', () => {
+  test.each([
+    [[3], {}, false, 'unaffected c1-n1 0'],
+    [[], {}, true, 'unaffected c1-n1 0'],
+    [[2], {}, false, 'drops-standby c1-n1 500'],
+    [[2], PAUSED, false, 'drops-standby c1-n1 500'],
+    [[1], {}, false, 'fails-over c1-n2 1000'],
+    [[1], { graceMs: 2_500 }, false, 'fails-over c1-n2 2500'],
+    [[1], OWN_ARBITER, true, 'fails-over c1-n2 1000'],
+    [[1, 2], {}, false, 'recovers c1-n3 30000'],
+    [[1, 2, 3], {}, false, 'stops no-node'],
+    [[2], {}, true, 'stops no-control-plane'],
+    [[1], PAUSED, false, 'stops paused'],
+    [[2], { frozen: 'old copy' }, false, 'stops frozen'],
+    [[1, 3], OWN_ARBITER, false, 'stops no-majority'],
+    [[1, 3], { policy: { ...POLICY, durability: 'required' } }, false, 'stops standby-required'],
+    [[1, 2], { policy: { ...POLICY, recovery: 'operator' } }, false, 'stops needs-fencing'],
+    [[3], { source: 'outside' }, false, 'unknown'],
+  ])('of nodes %j with %j, control plane lost: %s → %s', (lost, c1, controlPlane, expected) => {
+    const { outcome, master, silentMs, reasons } = lose({ nodes: lost.map((n) => `c1-n${n}`), controlPlane }, { c1 })
+      .clusters[0]!
+    expect([outcome, master ?? [], silentMs ?? [], reasons].flat().join(' ')).toBe(expected)
+  })
+
+  test('of a site stalls the chain until the third cluster votes again; of one master, not at all', () => {
+    expect(lose({ sites: ['x'] })).toMatchObject({
+      chain: 'stalls',
+      stallMs: 1_000,
+      votes: { atOnce: 0, after: 4, needed: 3 },
+    })
+    expect(lose({ nodes: ['c1-n1'] })).toMatchObject({ chain: 'continues', votes: { atOnce: 3 } })
+  })
+
+  test('[RG9] a barred standby does not take over', () => {
+    expect(lose({ sites: ['x'] }, { 'c1-n2': { obstacles: ['barred'] } }).clusters[0]!.reasons).toEqual([
+      'no-candidate',
+    ])
+  })
+
+  test('[RC1] two recoveries at once stop the chain', () => {
+    const { chain, clusters } = lose({ nodes: ['c1-n1', 'c1-n2', 'c2-n1', 'c2-n2'] })
+    expect([chain, clusters[0]!.reasons]).toEqual(['stops', ['recovery-needs-chain']])
+  })
+
+  test('is not guessed when too few clusters are known', () => {
+    expect(lose({ sites: ['x'] }, { c1: { source: 'outside' }, c2: { source: 'outside' } }).chain).toBe('unknown')
+  })
+})
+
+test.each([
+  [{}, {}, []],
+  [{ c1: PAUSED, 'c2-n1': { up: false } }, {}, ['master-down c2', 'paused c1']],
+  [{ 'c1-n2': { up: false } }, {}, ['no-failover c1', 'node-down c1-n2']],
+  [
+    { 'c1-n2': { up: false } },
+    { controlPlaneUp: false },
+    ['not-voting c1', 'control-plane-down trade', 'node-down c1-n2'],
+  ],
+  [{ 'c1-n3': { lag: 51 }, 'c2-n3': { lag: 50 } }, {}, ['node-lags c1-n3']],
+  [{ 'c1-n3': { health: [{ code: 'disk-fills', why: '' }] } }, {}, ['node-unhealthy c1-n3']],
+  [{ 'c1-n3': { up: false, obstacles: ['revoked'] } }, {}, []],
+])('problems, the worst first: %j %j', (changes, rest, expected) => {
+  expect(problemsOf(overviewOf(changes, rest)).map(({ code, subject }) => `${code} ${subject}`)).toEqual(expected)
+})
+
+test('[RC3] the outage of a recovery lasts until its end', () => {
+  const granted = {
+    event: 'granted',
+    who: 'c1-n3',
+    after: {},
+    evidence: { kind: 'claim', given: { kind: 'lost', forMs: 30_000 } },
+  }
+  const log = [
+    { seq: 2, at: 1_700, event: { event: 'recovery-ended' } },
+    { seq: 1, at: 1_000, event: granted },
+  ] as never[]
+  expect([log, log.slice(1)].map((events) => switchesIn(events)[0]!.outageMs)).toEqual([30_700, null])
+})
+
+test('merged, each cluster is as its arbiter has it, and a node that answers is up', () => {
+  const health = [{ code: 'authority-down', why: '' }]
+  const central = overviewOf({ c1: OWN_ARBITER, 'c2-n2': { up: false, obstacles: ['no-session'] } })
+  const of = (node: string, own: object) =>
+    overviewOf(
+      {
+        c1: { source: 'outside' },
+        c2: { source: 'outside' },
+        [node.slice(0, 2)]: { source: 'member', version: 7, ...own },
+        [node]: { health },
+      },
+      { node },
+    )
+  const [c1, c2] = mergeOverviews([central, of('c1-n1', OWN_ARBITER), of('c2-n2', {})]).clusters
+  expect([c1!.version, c2!.version]).toEqual([7, 5])
+  expect(c2!.nodes[1]).toMatchObject({ up: true, obstacles: ['no-session'], health })
+})

@@ -1,0 +1,99 @@
+/** Who may use the server of `baton console`, and where its tokens go. The servers behind it only note what they are asked. */
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { beforeEach, expect, onTestFinished, test } from 'vitest'
+import { exchange } from '../../../node-runtime/src/adapters/http-exchange.ts'
+import { startLocalConsole } from '../../../node-runtime/src/console/local/server.ts'
+import { Sources } from '../../../node-runtime/src/console/local/sources.ts'
+import { overviewOf } from './overviews.ts'
+
+const ACTS = '/v1/networks/trade/clusters/c1/acts'
+let asked: string[]
+let url: URL
+
+async function behind(name: string, answer: object): Promise<string> {
+  const server = createServer((request, response) => {
+    asked.push(`${name} ${request.headers.authorization}`)
+    response.end(JSON.stringify(answer))
+  })
+  onTestFinished(() => void server.close())
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  return `127.0.0.1:${(server.address() as AddressInfo).port}`
+}
+
+beforeEach(async () => {
+  asked = []
+  const overview = overviewOf({ 'c2-n1': { apiAddress: await behind('learned', { network: 'trade', clusters: 7 }) } })
+  const sources = new Sources({
+    authorityUrl: `http://${await behind('authority', overview)}`,
+    tokens: [{ text: 'operator', operator: { network: 'trade', cluster: 'c1', name: 'ann', role: 'owner' } as never }],
+    urls: [await behind('given', overview)],
+    credentials: { token: 'api' },
+  })
+  const server = await startLocalConsole({
+    port: 0,
+    sources,
+    genesis: null,
+    steer: async (fault) => asked.push(fault),
+    report: (error) => asked.push(String(error)),
+  })
+  url = new URL(server.url)
+  return () => server.stop()
+})
+
+function ask(path: string, body?: object, headers: Record<string, string> = {}) {
+  const all = { authorization: `Bearer ${url.hash.slice('#key='.length)}`, origin: url.origin, ...headers }
+  return exchange(url.origin + path, {
+    headers: all,
+    answerBytesMax: 1e6,
+    signal: new AbortController().signal,
+    ...(body && { body: JSON.stringify(body) }),
+  })
+}
+
+const everything = async (headers = {}) => [
+  (await ask('/v1/query?path=x', undefined, headers)).status,
+  (await ask(`${ACTS}/resume`, { against: 5 }, headers)).status,
+  (await ask('/v1/demo', { fault: 'heal', cluster: 'c1' }, headers)).status,
+]
+
+test('its own page reads, acts and steers', async () => {
+  expect(await everything()).toEqual([200, 200, 200])
+  expect(asked).toEqual(['given Bearer api', 'authority Bearer operator', 'heal'])
+})
+
+test.each([
+  [{ authorization: '' }, 401],
+  [{ authorization: 'Bearer guessed' }, 401],
+  [{ origin: 'http://127.0.0.1:1' }, 403],
+  [{ origin: 'null' }, 403],
+  [{ host: 'localhost.example.org', origin: 'http://localhost.example.org' }, 403],
+])('a request with %j reaches nothing', async (headers, status) => {
+  expect(await everything(headers)).toEqual([status, status, status])
+  expect(asked).toEqual([])
+})
+
+test.each([
+  [`${ACTS}/allow-data-loss`, { against: 5 }, 404],
+  [`${ACTS}/freeze`, { against: 5 }, 404],
+  [`${ACTS}/resume`, {}, 400],
+  [`${ACTS.replace('c1', 'c2')}/resume`, { against: 5 }, 403],
+  ['/v1/transactions', {}, 404],
+  ['/v1/demo', { fault: 'constructor', cluster: 'c1' }, 400],
+])('POST %s %j is not passed on', async (path, body, status) => {
+  expect([(await ask(path, body)).status, asked]).toEqual([status, []])
+})
+
+test('[API12] the token of the API goes only to given nodes, and a node with a wrong answer is left out', async () => {
+  const { json } = await ask('/v1/overview')
+  expect(json).toMatchObject({ network: 'trade', operators: [{ name: 'ann' }] })
+  await expect
+    .poll(() => new Set(asked))
+    .toEqual(new Set(['authority Bearer operator', 'given Bearer api', 'learned undefined']))
+})
+
+test('the page comes with a strict content security policy', async () => {
+  const { headers } = await ask('/console/', undefined, { authorization: '' })
+  expect(headers['content-security-policy']).toMatch(/^default-src 'none'; script-src 'self';.*frame-ancestors 'none'/)
+}, 120_000)

@@ -1,0 +1,45 @@
+/** Overviews of four healthy clusters: master and an ordinary node at one site, the standby at the other. c1 and c2 are led from x. */
+import { POLICY_DEFAULTS, TIMING_PRESETS } from '@baton/shared/genesis'
+import { type ClusterFacts, type NodeFacts, type Overview, unknownCluster } from '@baton/shared/insight/overview'
+
+export const POLICY = {
+  ...POLICY_DEFAULTS,
+  ...TIMING_PRESETS.lan,
+  startupGraceMs: 3_000,
+  durability: 'preferred',
+  syncReplicas: 1,
+} as const
+
+/** @param changes by the name of a cluster or node */
+export function overviewOf(changes: Record<string, object> = {}, rest: object = {}): Overview {
+  const clusters = ['c1', 'c2', 'c3', 'c4'].map((cluster, place) => {
+    const nodes = ['master', 'standby', 'ordinary'].map((role, index) => {
+      const node = `${cluster}-n${index + 1}`
+      const site = place < 2 === (role === 'standby') ? 'y' : 'x'
+      return {
+        node,
+        site,
+        role,
+        up: true,
+        apiAddress: null,
+        height: 9,
+        lag: 0,
+        obstacles: [],
+        bar: null,
+        health: [],
+        ...changes[node],
+      } as unknown as NodeFacts
+    })
+    const master = { node: nodes[0]!.node, epoch: 1, since: null }
+    return {
+      ...unknownCluster({ cluster, policy: POLICY } as never),
+      source: 'control-plane',
+      master,
+      version: 5,
+      nodes,
+      ...changes[cluster],
+    } as ClusterFacts
+  })
+  const chain = { height: 9, lastBlockMsAgo: 10, stands: false }
+  return { network: 'trade' as never, at: 1 as never, node: null, controlPlaneUp: true, chain, clusters, ...rest }
+}

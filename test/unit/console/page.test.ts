@@ -1,0 +1,49 @@
+/** What can be tested of the page without a browser. */
+import { gzipSync } from 'node:zlib'
+import { CHAIN_START, chainEvent } from '@baton/shared/core/registry/event-chain'
+import { toBase64Url } from '@baton/shared/crypto/bytes'
+import { sha256 } from '@baton/shared/crypto/hash-node'
+import type { UnixMs } from '@baton/shared/ids'
+import { expect, test } from 'vitest'
+import { consoleFiles } from '../../../node-runtime/src/console/files.ts'
+import { verifyEd25519 } from '../../../node-runtime/src/console/page/proof/signatures.ts'
+import { checkChain } from '../../../node-runtime/src/console/page/state/event-chain.ts'
+import { pollAfterMs } from '../../../node-runtime/src/console/page/state/pace.ts'
+import { bytesOf, SIGNATURE_VECTORS } from '../../support/ed25519-cases.ts'
+
+test('the first load has at most 60 kB with gzip, and the proof check 45 kB more', async () => {
+  const bytes = { first: 0, proof: 0 }
+  for (const [name, text] of Object.entries(await consoleFiles())) {
+    bytes[name.startsWith('check-') ? 'proof' : 'first'] += gzipSync(text).length
+    expect(text.includes('crypto.subtle.'), name).toBe(false)
+  }
+  expect(bytes.first).toBeLessThanOrEqual(60_000)
+  expect(bytes.proof).toBeLessThanOrEqual(45_000)
+}, 120_000)
+
+test.each(SIGNATURE_VECTORS)(
+  '[ID6] the page judges a signature as nodes do: $name',
+  ({ key, message, signature, valid }) => {
+    expect(verifyEd25519(toBase64Url(bytesOf(key)), bytesOf(message), bytesOf(signature))).toBe(valid)
+  },
+)
+
+test('[RG11] a changed, replaced or missing event breaks the chain, and a filter only leaves gaps', () => {
+  const after = (last: Parameters<typeof chainEvent>[1], why: string) => chainEvent(sha256, last, 1 as UnixMs, { why })
+  const a = after({ seq: 0, hash: CHAIN_START }, 'a')
+  const b = after(a, 'b')
+  const c = after(b, 'c')
+  expect(checkChain([c, b, a], false)).toEqual({ state: 'whole' })
+  expect(checkChain([c, b], false)).toEqual({ state: 'part' })
+  expect(checkChain([c, a], true)).toEqual({ state: 'single' })
+  expect(checkChain([c, a], false)).toEqual({ state: 'broken', seq: 3 })
+  expect(checkChain([c, after(a, 'other'), a], true)).toEqual({ state: 'broken', seq: 3 })
+  expect(checkChain([c, { ...b, event: { why: 0.5 } }, a], true)).toEqual({ state: 'broken', seq: 2 })
+})
+
+test('a page that nobody touches for a month asks fewer than 88,000 times, and failures slow it down', () => {
+  let polls = 0
+  for (let quietMs = 0; quietMs < 730 * 3_600_000; quietMs += pollAfterMs(quietMs, 0)) polls += 1
+  expect(polls).toBeLessThan(88_000)
+  expect([0, 1, 5_000].map((failures) => pollAfterMs(0, failures))).toEqual([2_000, 3_000, 30_000])
+})
