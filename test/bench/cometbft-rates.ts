@@ -17,10 +17,15 @@ const SENDERS = 16
 const BATCH = 10
 
 export async function measureRates(chain: CometbftChain, at: string, lose: () => Promise<void>): Promise<ChainRates> {
-  const loaded = await during(LOAD_MS, chain, at, true)
+  const loaded = await loadedRate(chain, at)
   await lose()
   const without = await during(AFTER_LOSS_MS, chain, at, false)
-  return { transactionsPerSecond: round(loaded.transactions), blocksPerSecond: round(without.blocks, 2) }
+  return { transactionsPerSecond: round(loaded), blocksPerSecond: round(without.blocks, 2) }
+}
+
+/** Transactions per second under full load. */
+export async function loadedRate(chain: CometbftChain, at: string): Promise<number> {
+  return (await during(LOAD_MS, chain, at, true)).transactions
 }
 
 /** Rates per second. */

@@ -8,6 +8,7 @@ import type { GrowthFigures } from './growth.ts'
 import type { JoinFigures } from './join.ts'
 import type { Machine } from './machine.ts'
 import type { OutageFigures, OutageKind } from './outage.ts'
+import type { PeersFigures } from './peers.ts'
 import type { PressureFigures } from './pressure.ts'
 import type { RegistryFigures } from './registry/measure.ts'
 import type { BlockRates, Span, StandbyFigures } from './standby.ts'
@@ -29,6 +30,7 @@ export interface Figures {
   readonly registry?: RegistryFigures
   readonly cometbft?: CometbftFigures
   readonly cometbftFaults?: CometbftFaultsFigures
+  readonly peers?: PeersFigures
 }
 
 export interface Row {
@@ -60,6 +62,7 @@ export function rows(figures: Figures, machine: Machine): Row[] {
     ...(registry === undefined ? [] : registryRows(registry)),
     ...(figures.cometbft === undefined ? [] : cometbftRows(figures.cometbft)),
     ...(figures.cometbftFaults === undefined ? [] : cometbftFaultRows(figures.cometbftFaults)),
+    ...(figures.peers === undefined ? [] : peersRows(figures.peers)),
   ]
 }
 
@@ -184,6 +187,17 @@ function cometbftFaultRows({ minutes, faults, notHealed, found }: CometbftFaults
     atMost('places signed twice with another content', signedTwice, 0, ''),
     atMost(`confirmed writes that were lost, of ${written.confirmed}`, written.lost, 0, ''),
     atMost('checks that were not possible', unknown.length, 0, ''),
+  ]
+}
+
+function peersRows({ turns, outageMs, perSecond }: PeersFigures): Row[] {
+  const outage = round(outageMs.baton / outageMs.etcd, 2)
+  const rate = round(perSecond.baton / perSecond.cometbft, 2)
+  return [
+    plain(`kill → voting again, Baton; → a write, etcd; ${turns} turns`, `${outageMs.baton} ms; ${outageMs.etcd} ms`),
+    graded('… Baton against etcd', outage, 'times', [outage <= 1, outage <= 1.2, '≤ 1 times (accepted ≤ 1.2)']),
+    plain('transactions of 4 × 1 nodes, Baton; CometBFT', `${perSecond.baton} /s; ${perSecond.cometbft} /s`),
+    graded('… Baton against CometBFT', rate, 'times', [rate >= 1.5, rate >= 1, '≥ 1.5 times (accepted ≥ 1)']),
   ]
 }
 

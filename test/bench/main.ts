@@ -8,6 +8,7 @@
  *     npm run bench -- --only join --blocks 200000 --records 1000000
  *     npm run bench -- --only cometbft --runs 10
  *     npm run bench -- --only cometbft-faults --fault-minutes 60
+ *     npm run bench -- --only peers --runs 20
  *     npm run bench -- --only registry --nodes 1000 --count-seconds 120
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
@@ -23,6 +24,7 @@ import { measureGrowth } from './growth.ts'
 import { measureJoin } from './join.ts'
 import { measureMachine } from './machine.ts'
 import { measureOutage, OUTAGE_KINDS, type OutageFigures, type OutageKind } from './outage.ts'
+import { measurePeers } from './peers.ts'
 import { measurePressure } from './pressure.ts'
 import { measureRegistry } from './registry/measure.ts'
 import { measureStandby } from './standby.ts'
@@ -41,13 +43,15 @@ const PARTS = [
   'registry',
   'cometbft',
   'cometbft-faults',
+  'peers',
 ] as const
+/** They need programs that have to be installed first. */
+const FOREIGN: readonly string[] = ['cometbft', 'cometbft-faults', 'peers']
 
 const { values } = parseArgs({
   options: {
     runs: { type: 'string', default: '20' },
-    // CometBFT has to be installed first.
-    only: { type: 'string', default: PARTS.filter((part) => !part.startsWith('cometbft')).join(',') },
+    only: { type: 'string', default: PARTS.filter((part) => !FOREIGN.includes(part)).join(',') },
     'load-minutes': { type: 'string', default: '10' },
     'fault-minutes': { type: 'string', default: '60' },
     fsync: { type: 'string', default: '0,5' },
@@ -80,7 +84,7 @@ console.log(
 
 const passes: Figures[] = []
 /** A slower disk makes no difference to these parts. */
-const ONCE = new Set(['pressure', 'busy-host', 'join', 'registry', 'cometbft', 'cometbft-faults'])
+const ONCE = new Set(['pressure', 'busy-host', 'join', 'registry', ...FOREIGN])
 const onlyOnce = [...parts].every((part) => ONCE.has(part))
 for (const injectFsyncMs of onlyOnce ? [0] : values.fsync.split(',').map(Number)) {
   const figures = await measure(injectFsyncMs)
@@ -119,6 +123,7 @@ async function measure(injectFsyncMs: number): Promise<Figures> {
     ...(parts.has('cometbft-faults') && passes.length === 0
       ? { cometbftFaults: await measureCometbftFaults(Number(values['fault-minutes'])) }
       : {}),
+    ...(parts.has('peers') && passes.length === 0 ? { peers: await measurePeers(Number(values.runs)) } : {}),
   }
 }
 

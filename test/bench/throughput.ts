@@ -21,11 +21,14 @@ const LATENCY_FOR_MS = 10_000
 
 export function measureThroughput(options: BenchOptions): Promise<ThroughputFigures> {
   return withNetwork(options, async (bench) => {
-    const sign = await signer(bench)
-    const valueCharacters = await paddingFor(sign)
-    const perSecond = await saturate(bench, (number) => sign(number, valueCharacters))
+    const perSecond = await saturate(bench)
     return { perSecond, transactionBytes: TRANSACTION_BYTES, latencyMs: await latency(bench) }
   })
+}
+
+/** Transactions per second, without the latency. */
+export function measureRate(options: BenchOptions): Promise<number> {
+  return withNetwork(options, saturate)
 }
 
 type Sign = (number: number, valueCharacters: number) => Promise<Uint8Array>
@@ -43,13 +46,16 @@ async function paddingFor(sign: Sign): Promise<number> {
   return TRANSACTION_BYTES - overhead
 }
 
-async function saturate({ client }: BenchNetwork, sign: (number: number) => Promise<Uint8Array>): Promise<number> {
+async function saturate(bench: BenchNetwork): Promise<number> {
+  const { client } = bench
+  const sign = await signer(bench)
+  const valueCharacters = await paddingFor(sign)
   let next = 0
   let acknowledged = 0
   let running = true
   const worker = async () => {
     while (running) {
-      const batch = await Promise.all(Array.from({ length: BATCH }, () => sign(next++)))
+      const batch = await Promise.all(Array.from({ length: BATCH }, () => sign(next++, valueCharacters)))
       const results = await client.submitBatch(batch)
       acknowledged += results.filter((result) => result.ok && result.value.receipt.ok).length
     }
