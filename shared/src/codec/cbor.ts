@@ -6,6 +6,7 @@ import { type DecodeOptions, decode, type EncodeOptions, encode } from 'cborg'
 import { sameBytes } from '../crypto/bytes.ts'
 import { LIMITS } from '../limits.ts'
 import { hasMoreValues } from './cbor-head.ts'
+import { decodePlain, encodePlain } from './plain-cbor.ts'
 
 const ENCODE: EncodeOptions = {
   typeEncoders: {
@@ -33,6 +34,11 @@ const DECODE: DecodeOptions = {
  * `TypeError` on anything else, because the value is our own.
  */
 export function encodeCanonical(value: unknown): Uint8Array {
+  return encodePlain(value) ?? encodeAny(value)
+}
+
+/** `encodeCanonical` without its fast path. */
+export function encodeAny(value: unknown): Uint8Array {
   const bytes = encode(value, ENCODE)
   // In Node `cborg` sometimes returns a Buffer, whose `slice` does not copy. Callers always get a Uint8Array.
   return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength)
@@ -41,12 +47,20 @@ export function encodeCanonical(value: unknown): Uint8Array {
 export type Decoded = { readonly ok: true; readonly value: unknown } | { readonly ok: false; readonly why: string }
 
 /**
- * Decodes bytes from any source and never throws. Refuses non-canonical encodings: `cborg` does not check the order of
- * map keys, UTF-8 or floats, so the value is encoded again and must give the same bytes.
- * @param values how many values the input may have. They are counted first, because each costs more than a thousand bytes
+ * Decodes bytes from any source and never throws. Refuses non-canonical encodings.
+ * @param values how many values the input may have. Each costs more than a thousand bytes
  * of text
  */
 export function decodeCanonical(bytes: Uint8Array, values: number = LIMITS.cborValues): Decoded {
+  const value = decodePlain(bytes, values)
+  return value === undefined ? decodeAny(bytes, values) : { ok: true, value }
+}
+
+/**
+ * `decodeCanonical` without its fast path. `cborg` does not check the order of map keys, UTF-8 or floats, so the value is encoded again and must give
+ * the same bytes.
+ */
+export function decodeAny(bytes: Uint8Array, values: number): Decoded {
   if (hasMoreValues(bytes, values)) return { ok: false, why: `more than ${values} values` }
   try {
     const value: unknown = decode(bytes, DECODE)

@@ -4,9 +4,11 @@
  * so each value has one text.
  */
 
+type Encoding = 'hex' | 'base64url'
+
 interface PlatformBuffer {
   compare(a: Uint8Array, b: Uint8Array): number
-  from(bytes: ArrayBufferLike, offset: number, length: number): { toString(encoding: 'hex' | 'base64url'): string }
+  from(bytes: ArrayBufferLike, offset: number, length: number): { toString(encoding: Encoding): string }
 }
 
 /** Where it exists, `Buffer` encodes in one call, in a third of the time of joining characters. The resulting string is also faster to read. */
@@ -26,8 +28,19 @@ function valuesOf(digits: string): Uint8Array {
   return values
 }
 
+/** Hashes and keys are copied here. V8 keeps small arrays on its heap, and asking for their `buffer` would allocate one. */
+const small = new Uint8Array(32)
+const smallBuffer = platform?.from(small.buffer, 0, small.length)
+
+function platformText(bytes: Uint8Array, encoding: Encoding): string {
+  if (bytes.length !== small.length)
+    return platform!.from(bytes.buffer, bytes.byteOffset, bytes.length).toString(encoding)
+  small.set(bytes)
+  return smallBuffer!.toString(encoding)
+}
+
 export function toHex(bytes: Uint8Array): string {
-  if (platform !== undefined) return platform.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('hex')
+  if (platform !== undefined) return platformText(bytes, 'hex')
   let text = ''
   for (const byte of bytes) text += HEX[byte]
   return text
@@ -48,7 +61,7 @@ export function fromHex(text: string): Uint8Array | null {
 
 /** Base64url without padding (RFC 4648, section 5). */
 export function toBase64Url(bytes: Uint8Array): string {
-  if (platform !== undefined) return platform.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('base64url')
+  if (platform !== undefined) return platformText(bytes, 'base64url')
   let text = ''
   let bits = 0
   let held = 0

@@ -12,6 +12,8 @@ import type { Hash } from '../ids.ts'
  * those of trees, are small.
  */
 const scratch = new Uint8Array(4_096)
+/** Views of its start, by their length. */
+const views = new Array<Uint8Array | undefined>(scratch.length + 1)
 
 export const sha256: HashFunction = (...parts) => {
   let length = 0
@@ -22,7 +24,8 @@ export const sha256: HashFunction = (...parts) => {
     scratch.set(part, at)
     at += part.length
   }
-  return hash('sha256', scratch.subarray(0, length), 'hex') as Hash
+  views[length] ??= scratch.subarray(0, length)
+  return hash('sha256', views[length]!, 'hex') as Hash
 }
 
 function hashLong(parts: readonly Uint8Array[]): Hash {

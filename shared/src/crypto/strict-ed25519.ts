@@ -25,7 +25,7 @@ export type SignatureProblem = PointProblem | 'S not below L'
 /** Null when this encoded point can be passed to the native verification. */
 export function pointProblem(point: Uint8Array): PointProblem | null {
   if (point.length !== 32) return 'wrong length'
-  const y = Uint8Array.from(point)
+  const y = new Uint8Array(point)
   y[31] = (y[31] ?? 0) & 0x7f
   if (!below(y, P)) return 'not canonical'
   return SMALL_ORDER_Y.some((small) => !below(y, small) && !below(small, y)) ? 'small order' : null

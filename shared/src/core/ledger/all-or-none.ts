@@ -1,5 +1,6 @@
 /** Performs the actions of a transaction, or of a proposal, in order. All of them take effect, or none (LE15). */
-import { type ApplicationFailure, applicationFailure } from './application.ts'
+import { type ApplicationFailure, applicationFailure, type ExecutionOutcome } from './application.ts'
+import type { Draft } from './draft.ts'
 
 /** `data` is in the receipt. */
 export type Acted = { readonly ok: true; readonly data?: unknown } | ApplicationFailure
@@ -14,4 +15,11 @@ export function allOrNone<Action>(actions: readonly Action[], perform: (action: 
   }
   if (data.every((item) => item === null)) return { ok: true }
   return { ok: true, data: data.length === 1 ? data[0] : data }
+}
+
+/** The outcome of actions that have written into `draft`. */
+export function withWrites(acted: Acted, draft: Draft): ExecutionOutcome {
+  if (!acted.ok) return acted
+  const writes = draft.writes()
+  return acted.data === undefined ? { ok: true, writes } : { ok: true, data: acted.data, writes }
 }

@@ -1,5 +1,6 @@
 /** A bucket of the state tree: its leaves `key hash ‖ value hash`, 64 bytes each, sorted by key hash. */
 import { assert } from '../../assert.ts'
+import { newBytes } from '../../codec/small-bytes.ts'
 import type { Hash } from '../../ids.ts'
 import { SLOT_BYTES, writeSlot } from '../merkle/hash-slots.ts'
 import type { HashFunction } from '../step.ts'
@@ -30,7 +31,7 @@ export function changeLeaves(leaves: Uint8Array, changes: readonly LeafChange[])
   for (const [i, { found }] of places.entries()) {
     if (found === (inOrder[i]!.valueHash === null)) size += found ? -LEAF_BYTES : LEAF_BYTES
   }
-  const changed = new Uint8Array(size)
+  const changed = newBytes(size)
   let from = 0
   let to = 0
   for (const [i, { at, found }] of places.entries()) {

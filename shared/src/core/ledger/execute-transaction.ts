@@ -2,7 +2,7 @@
 import { encodeReceipt } from '../../codec/receipt.ts'
 import { BatonError, ERROR_CODES } from '../../errors.ts'
 import { LIMITS } from '../../limits.ts'
-import { allOrNone } from './all-or-none.ts'
+import { allOrNone, withWrites } from './all-or-none.ts'
 import type { Application, ExecutionContext, ExecutionOutcome, StateView } from './application.ts'
 import { type BlockState, SYSTEM_PREFIX } from './block-state.ts'
 import { Draft } from './draft.ts'
@@ -64,7 +64,7 @@ function executeAll(
     if (outcome.ok) draft.apply(outcome.writes)
     return outcome
   })
-  return acted.ok ? { ...acted, writes: draft.writes() } : acted
+  return withWrites(acted, draft)
 }
 
 function attempt<Checked>(
@@ -102,8 +102,10 @@ function checkedExecution(outcome: ExecutionOutcome, context: ExecutionContext):
     return withReceipt({ id, height, index, ok: false, code, why })
   }
   if (!outcome.writes.every(isWrite)) throw new NoOutcome()
-  const head = { id, height, index, ok: true } as const
-  const execution = withReceipt(outcome.data === undefined ? head : { ...head, data: outcome.data })
+  const { data } = outcome
+  const execution = withReceipt(
+    data === undefined ? { id, height, index, ok: true } : { id, height, index, ok: true, data },
+  )
   if (execution.encoded.length > (rulesOf(context) >= 2 ? LIMITS.receiptBytes : LIMITS.transactionBytes))
     throw new NoOutcome()
   return execution

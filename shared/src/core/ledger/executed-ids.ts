@@ -3,10 +3,11 @@
  * An id of format 2 is removed when its transaction cannot be valid any more.
  */
 import { encodeCanonical } from '../../codec/cbor.ts'
-import { HASH_BYTES, hashFromBytes, hashToBytes } from '../../codec/hash-bytes.ts'
+import { HASH_BYTES, hashFromBytes } from '../../codec/hash-bytes.ts'
 import type { Hash, Height } from '../../ids.ts'
 import { LIMITS } from '../../limits.ts'
 import type { ChainReader } from '../../ports/node-store.ts'
+import { writeSlot } from '../merkle/hash-slots.ts'
 import { storedField } from './stored-field.ts'
 import { isBundle, type SignedTransaction } from './types.ts'
 
@@ -63,6 +64,6 @@ export function idChanges(
 
 function joined(signed: readonly SignedTransaction[]): Uint8Array {
   const ids = new Uint8Array(signed.length * HASH_BYTES)
-  for (const [i, { id }] of signed.entries()) ids.set(hashToBytes(id), i * HASH_BYTES)
+  for (const [i, { id }] of signed.entries()) writeSlot(ids, i, id)
   return ids
 }

@@ -5,6 +5,7 @@
 import { assert } from '../../assert.ts'
 import { hashFromBytes, hashToBytes } from '../../codec/hash-bytes.ts'
 import { sameBytes } from '../../codec/same-bytes.ts'
+import { copyBytes } from '../../codec/small-bytes.ts'
 import type { Hash } from '../../ids.ts'
 import type { ChainReader, LedgerWrite } from '../../ports/node-store.ts'
 import { repeatSlot, SLOT_BYTES, slots, writeSlot } from '../merkle/hash-slots.ts'
@@ -16,6 +17,8 @@ export const FANOUT = 16
 export const DEFAULT_BUCKETS = 65_536
 const NODE = Uint8Array.of(1)
 const encoder = new TextEncoder()
+/** Most keys fit here, which saves an allocation for each. */
+const keyBytes = new Uint8Array(1_024)
 
 /** The hashes of all nodes, level by level from the root in slot 0. Changed in place; `version` reveals an outdated reference. */
 export interface StateTree {
@@ -70,12 +73,12 @@ export function changeState(
     if (others === undefined) touched.set(bucket, [change])
     else others.push(change)
   }
-  const order = [...touched.keys()].sort((a, b) => a - b)
+  const order = [...Uint32Array.from(touched.keys()).sort()]
   const first = levelStart(tree.depth)
   const writes = order.map((bucket): BucketWrite => {
     const leaves = changeLeaves(leavesOf(tree, bucket, reader), touched.get(bucket)!)
     writeSlot(tree.nodes, first + bucket, bucketHash(hash, leaves))
-    return { w: 'bucket', bucket, leaves, hash: slots(tree.nodes, first + bucket, 1).slice() }
+    return { w: 'bucket', bucket, leaves, hash: copyBytes(slots(tree.nodes, first + bucket, 1)) }
   })
   rehash(hash, tree, order)
   tree.version++
@@ -83,7 +86,8 @@ export function changeState(
 }
 
 export function hashKey(hash: HashFunction, key: string): Hash {
-  return hash(encoder.encode(key))
+  const { read, written } = encoder.encodeInto(key, keyBytes)
+  return hash(read === key.length ? keyBytes.subarray(0, written) : encoder.encode(key))
 }
 
 /** The bucket of a key. Its number is the leading hex digits of the key's hash, one for each level. */

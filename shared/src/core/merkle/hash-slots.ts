@@ -25,7 +25,7 @@ export function slots(source: Uint8Array, slot: number, count: number): Uint8Arr
   return source.subarray(slot * SLOT_BYTES, (slot + count) * SLOT_BYTES)
 }
 
-/** '0'–'9' are 48–57, 'a'–'f' are 97–102. */
+/** '0'–'9' are 48–57, 'a'–'f' are 97–102. A branch here would be mispredicted all the time. */
 function digit(code: number): number {
-  return code < 58 ? code - 48 : code - 87
+  return (code & 15) + 9 * (code >> 6)
 }

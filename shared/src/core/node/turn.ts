@@ -5,7 +5,7 @@
 import type { NodeId } from '../../ids.ts'
 import type { NodeWrite } from '../../ports/node-store.ts'
 import type { PeerMessage } from '../../protocol/peer.ts'
-import { noOutputs, type Outputs, type Rejection, stepOf } from '../step.ts'
+import { type Outputs, type Rejection, stepOf } from '../step.ts'
 import type { NodeContext, NodeEvent, NodeInput, NodeSend, NodeStep, NodeTimer } from './io.ts'
 import type { NodeState } from './state.ts'
 
@@ -15,7 +15,7 @@ export interface Turn extends Outputs<NodeWrite, NodeSend, NodeTimer, NodeEvent>
 }
 
 export function beginTurn(state: NodeState, context: NodeContext): Turn {
-  return { state, context, ...noOutputs() }
+  return { state, context, stream: [], write: [], send: [], timers: [], events: [], rejected: undefined }
 }
 
 export function endTurn(turn: Turn): NodeStep {
