@@ -7,7 +7,7 @@ import { describe, expect, test } from 'vitest'
 import { nodeSigner } from '../../../node-runtime/src/adapters/signer.ts'
 import { agreesWithOpenssl, loadSodium } from '../../../node-runtime/src/adapters/verifier/sodium.ts'
 import { ed25519Verifier } from '../../../node-runtime/src/adapters/verifier/verifier.ts'
-import { bytesOf, SIGNATURE_VECTORS } from '../../support/ed25519-cases.ts'
+import { bytesOf, expectOnlyWholeSignatures, SIGNATURE_VECTORS } from '../../support/ed25519-cases.ts'
 import { NODE } from '../../support/fixed-network.ts'
 import { times } from '../../support/long.ts'
 
@@ -29,6 +29,11 @@ describe.each(VERIFIERS)('%s', (_name, verifier) => {
     const valid = SIGNATURE_VECTORS.map((one) => one.valid)
     expect(all.map((one) => verifier.verify(one))).toEqual(valid)
     expect(await verifier.verifyAll(all)).toEqual(valid)
+  })
+
+  test('[ID6] accepts random signatures only when they are whole, alone and in bulk', async () => {
+    await expectOnlyWholeSignatures(async (signed) => verifier.verify(signed))
+    await expectOnlyWholeSignatures(async (signed) => (await verifier.verifyAll([signed]))[0]!)
   })
 
   test('a thousand signatures at once are all answered in order', async () => {

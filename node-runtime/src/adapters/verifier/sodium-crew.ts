@@ -3,8 +3,8 @@ import { availableParallelism } from 'node:os'
 import { Worker } from 'node:worker_threads'
 import { type Admitted, type Crew, opensslCrew } from './crew.ts'
 
-/** A block that a vote waits for comes behind the batches that a thread has, so they are small. */
-const BATCH = 16
+/** A block that a vote waits for comes behind the batches that a thread has, so they take a few ms each. */
+const BATCH = 64
 /** The next batch waits at the thread while it works on one. */
 const BATCHES = 2
 const THREADS_MAX = 4
@@ -42,8 +42,8 @@ export function sodiumCrew(path: string): Crew {
     openssl ??= opensslCrew()
     for (const { signed, done } of left) openssl.check(signed, done)
   }
+  const count = Math.min(THREADS_MAX, Math.max(1, availableParallelism() - 1))
   const started = () => {
-    const count = Math.min(THREADS_MAX, Math.max(1, availableParallelism() - 1))
     threads ??= Array.from({ length: count }, () => new Thread(path, failed))
     return threads
   }

@@ -10,9 +10,23 @@ import { sodiumCrew } from './sodium-crew.ts'
 /** Wrong keys and signatures answered in one go. More of them wait for the next turn of the event loop. */
 const REFUSED_AT_ONCE = 16
 
+/** One call of `verifyAll`. */
+interface Call {
+  readonly valid: boolean[]
+  left: number
+  readonly done: (valid: readonly boolean[]) => void
+}
+
 interface Job {
   readonly signed: SignedMessage
-  readonly done: (valid: boolean) => void
+  readonly call: Call
+  readonly at: number
+}
+
+function answer({ call, at }: Job, valid: boolean): void {
+  call.valid[at] = valid
+  call.left--
+  if (call.left === 0) call.done(call.valid)
 }
 
 /** First in, first out. Removing the first element of a long array would move all others each time. */
@@ -47,6 +61,7 @@ export function ed25519Verifier(sodium: Sodium | null | undefined = undefined): 
   /** A block that a vote waits for is verified before any transactions of clients. */
   const urgent = new Queue()
   const waiting = new Queue()
+  let isDue = false
 
   /** Null when ID6 refuses the key or the signature. */
   function admit({ key, message, signature }: SignedMessage): Admitted | null {
@@ -64,11 +79,21 @@ export function ed25519Verifier(sodium: Sodium | null | undefined = undefined): 
       if (admitted !== null) batch.push([job, admitted])
       else {
         refused++
-        job.done(false)
+        answer(job, false)
       }
-      if (refused === REFUSED_AT_ONCE) setImmediate(pump)
+      if (refused === REFUSED_AT_ONCE) pumpSoon()
     }
     return batch
+  }
+
+  /** The calls of one turn of the event loop share batches. */
+  function pumpSoon(): void {
+    if (isDue) return
+    isDue = true
+    setImmediate(() => {
+      isDue = false
+      pump()
+    })
   }
 
   function pump(): void {
@@ -78,7 +103,7 @@ export function ed25519Verifier(sodium: Sodium | null | undefined = undefined): 
       crew.check(
         batch.map(([, admitted]) => admitted),
         (valid) => {
-          for (const [at, [job]] of batch.entries()) job.done(valid[at] === true)
+          for (const [at, [job]] of batch.entries()) answer(job, valid[at] === true)
           pump()
         },
       )
@@ -94,11 +119,15 @@ export function ed25519Verifier(sodium: Sodium | null | undefined = undefined): 
       const parsed = key.parsed()
       return parsed !== null && verify(null, message, parsed, signature)
     },
-    async verifyAll(all, isUrgent = false) {
-      const queue = isUrgent ? urgent : waiting
-      const answers = all.map((signed) => new Promise<boolean>((done) => queue.push({ signed, done })))
-      pump()
-      return Promise.all(answers)
+    verifyAll(all, isUrgent = false) {
+      if (all.length === 0) return Promise.resolve([])
+      return new Promise((done) => {
+        const call: Call = { valid: all.map(() => false), left: all.length, done }
+        const queue = isUrgent ? urgent : waiting
+        for (const [at, signed] of all.entries()) queue.push({ signed, call, at })
+        if (isUrgent) pump()
+        else pumpSoon()
+      })
     },
   }
 }
