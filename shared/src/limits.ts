@@ -310,4 +310,11 @@ export const LIMITS = {
   arbiterRecallMs: 500 as Ms,
   /** Longest turn of the event loop with cryptography in it. */
   turnMs: 10 as Ms,
+  /** The event loop runs for this long while the disk syncs. Then it waits too. */
+  backgroundSyncMs: 50 as Ms,
+  /** Keys of each table that the store remembers as absent, and their length. */
+  absentKeys: 8_192,
+  absentKeyCharacters: 128,
+  /** Waiting transactions that a master sends to one that asks for the running height, in bytes. At least one is sent. */
+  offeredBytes: 4 * 1024,
 } as const

@@ -1,14 +1,15 @@
 /**
  * The data of a node on disk, in `node:sqlite`: one database per data folder, WAL, an fsync per commit. Readers see all applied writes, committed or
- * not, because there is only one connection. All calls are synchronous: the driver decides when to make them.
+ * not, because there is only one connection. Only the fsync can run in the background.
  */
 import type { DatabaseSync } from 'node:sqlite'
 import type { LogEntry } from '@baton/shared/core/guard/types'
 import type { Mastership } from '@baton/shared/crypto/statement-types'
-import type { ClusterId, LogIndex } from '@baton/shared/ids'
+import type { ClusterId, Hash, LogIndex } from '@baton/shared/ids'
 import type { NodeStore, NodeWrite } from '@baton/shared/ports/node-store'
+import { AbsentKeys } from './sqlite/absent-keys.ts'
 import { chainTables } from './sqlite/chain-tables.ts'
-import { groupCommit } from './sqlite/group-commit.ts'
+import { type GroupCommit, groupCommit } from './sqlite/group-commit.ts'
 import { loadNode } from './sqlite/load-node.ts'
 import { type LogTable, logTable } from './sqlite/log-table.ts'
 import { openDatabase } from './sqlite/open-database.ts'
@@ -20,7 +21,7 @@ import { storageDamaged, storageError } from './sqlite/storage-error.ts'
 export interface SqliteStoreOptions {
   /** Created with mode 0700 when missing. One process at a time. */
   readonly folder: string
-  /** Added to every commit, blocking, to imitate a slower disk (bench only). Default 0. */
+  /** Added to every fsync, to imitate a slower disk (bench only). Default 0. */
   readonly injectFsyncMs?: number
   /** Called with the duration in ms of every commit that wrote something. */
   readonly onCommit?: (durationMs: number) => void
@@ -28,7 +29,7 @@ export interface SqliteStoreOptions {
   readonly pagesMax?: number
 }
 
-export type SqliteStore = NodeStore & OwnedDatabase
+export type SqliteStore = NodeStore & OwnedDatabase & Pick<GroupCommit, 'commitInBackground' | 'commitWithoutSync'>
 
 /** One writer for every kind of write: the compiler reports a missing one. */
 type Writers = { readonly [Kind in NodeWrite['w']]: (write: Extract<NodeWrite, { readonly w: Kind }>) => void }
@@ -62,6 +63,9 @@ function storeOver(database: DatabaseSync, options: SqliteStoreOptions, unlock: 
   )
   let known: Map<ClusterId, Mastership> | null = null
   let open = true
+  const absent = { transactions: new AbsentKeys<Hash>(), state: new AbsentKeys<string>() }
+  const readTransaction = (id: Hash) => read('read a transaction', () => chain.transaction(id))
+  const readState = (key: string) => read('read the state', () => chain.stateValue(key))
 
   function read<T>(what: string, query: () => T): T {
     try {
@@ -103,8 +107,14 @@ function storeOver(database: DatabaseSync, options: SqliteStoreOptions, unlock: 
       promises.set('base', base)
     },
     block: chain.write,
-    transaction: chain.write,
-    state: chain.write,
+    transaction(write) {
+      absent.transactions.written(write.id)
+      chain.write(write)
+    },
+    state(write) {
+      absent.state.written(write.key)
+      chain.write(write)
+    },
     bucket: chain.write,
   }
 
@@ -118,13 +128,15 @@ function storeOver(database: DatabaseSync, options: SqliteStoreOptions, unlock: 
         for (const write of writes) (writers[write.w] as (write: NodeWrite) => void)(write)
       })
     },
-    commit: () => transaction.commit(),
+    commit: transaction.commit,
+    commitInBackground: transaction.commitInBackground,
+    commitWithoutSync: transaction.commitWithoutSync,
     entries: (from, to, maxBytes) => read('read the log', () => takeEntries(log, from, to, maxBytes)),
     masterships,
     block: (height) => read('read a block', () => chain.block(height)),
     tip: () => read('read the tip', chain.tip),
-    transaction: (id) => read('read a transaction', () => chain.transaction(id)),
-    stateValue: (key) => read('read the state', () => chain.stateValue(key)),
+    transaction: (id) => absent.transactions.find(id, readTransaction),
+    stateValue: (key) => absent.state.find(key, readState),
     statesBetween: (after, end, limit) => read('read the state', () => chain.statesBetween(after, end, limit)),
     bucketLeaves: (bucket) => read('read the state', () => chain.bucketLeaves(bucket)),
     bucketHashes: () => read('read the state', () => [...chain.bucketHashes()]),

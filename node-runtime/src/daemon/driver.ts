@@ -1,29 +1,32 @@
 /**
  * Runs the machine of one node on a real host. Inputs queue up while the event loop turns. The driver steps through each batch, commits its writes
  * with one fsync (group commit), and only then sends anything (core/step.ts): stream → write → fsync → send → timers → events.
+ *
+ * While the disk syncs, the event loop decodes, verifies and serves clients, but the machine takes no step: it counts its own earlier entries as durable.
  */
 
 import type { Application } from '@baton/shared/core/ledger/application'
-import type { NodeContext, NodeEvent, NodeInput, NodeSend, NodeTimer } from '@baton/shared/core/node/io'
+import type { NodeContext, NodeEvent, NodeInput, NodeSend, NodeStep, NodeTimer } from '@baton/shared/core/node/io'
 import { nodeStep } from '@baton/shared/core/node/machine'
 import type { NodeState } from '@baton/shared/core/node/state'
-import type { HashFunction, Rejection, TimerRequest } from '@baton/shared/core/step'
-import type { Instant } from '@baton/shared/ids'
+import type { HashFunction, Rejection } from '@baton/shared/core/step'
+import type { Instant, Ms } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
-import type { NodeStore, NodeWrite } from '@baton/shared/ports/node-store'
+import type { NodeWrite } from '@baton/shared/ports/node-store'
 import type { Timers } from '@baton/shared/ports/timers'
+import type { SqliteStore } from '../adapters/sqlite-store.ts'
 import { namedTimers } from '../adapters/timers.ts'
 
 export interface DriverPorts {
   readonly now: () => Instant
   readonly hash: HashFunction
-  readonly store: NodeStore
+  readonly store: Omit<SqliteStore, 'owner' | 'bind'>
   readonly application: Application
   /** Carries out one output; called in order, after the commit (or before it, for `stream`). */
   readonly perform: (send: NodeSend, driver: Driver) => void
   /** Checks whether this process has stood still; if so, it calls `enqueueFirst` (EL2). */
   readonly checkStall: () => void
-  /** Sends what `perform` has streamed, before the fsync that follows delays it. */
+  /** Sends what `perform` has queued, before the commit that follows delays it. */
   readonly flush: () => void
   /** Called when a block with this many transactions was executed and applied in one turn of this length. */
   readonly executed: (transactions: number, ms: number) => void
@@ -47,6 +50,9 @@ export class Driver {
   #hasWork = false
   #lazy: NodeJS.Timeout | null = null
   #stopped = false
+  #isCommitting = false
+  /** Called when the machine has taken the input. */
+  readonly #awaited = new Map<NodeInput, () => void>()
 
   constructor(state: NodeState, ports: DriverPorts) {
     this.#state = state
@@ -73,6 +79,13 @@ export class Driver {
     this.#schedule()
   }
 
+  /** Resolves when `state` shows the effect of the input; never, if the node stops first. */
+  take(input: NodeInput): Promise<void> {
+    if (this.#stopped) return new Promise(() => {})
+    this.enqueue(input)
+    return new Promise((resolve) => this.#awaited.set(input, resolve))
+  }
+
   /** EL2: a node must notice a stall before it handles what has waited meanwhile, so the stall goes to the front of the queue. */
   enqueueFirst(input: NodeInput): void {
     if (this.#stopped) return
@@ -81,7 +94,7 @@ export class Driver {
   }
 
   #schedule(): void {
-    if (this.#scheduled) return
+    if (this.#scheduled || this.#isCommitting || this.#queue.length === 0) return
     this.#scheduled = true
     setImmediate(this.#run)
   }
@@ -99,81 +112,92 @@ export class Driver {
 
   readonly #run = (): void => {
     this.#scheduled = false
-    if (this.#stopped) return
+    if (this.#stopped || this.#isCommitting) return
     try {
       this.#ports.checkStall()
-      this.#batch()
+      const waiting = this.#batch()
+      if (waiting.length > 0) this.#commit(waiting).catch(this.#fail)
+      else this.#schedule()
     } catch (error) {
-      this.#stopped = true
-      this.#ports.fail(error)
-      return
+      this.#fail(error)
     }
-    if (this.#queue.length > 0) this.#schedule()
   }
 
-  #batch(): void {
-    const { store, application, hash, now, perform } = this.#ports
-    const inputs = this.#queue.splice(0, BATCH_MAX)
+  readonly #fail = (error: unknown): void => {
+    if (this.#stopped) return
+    this.#stopped = true
+    this.#ports.fail(error)
+  }
+
+  /** Returns the steps whose outputs wait for a commit: the first one that has promised something, and all after it. */
+  #batch(): readonly NodeStep[] {
+    const { now } = this.#ports
     const until = now() + LIMITS.turnMs
-    let stepped = 0
-    const sends: NodeSend[] = []
-    const timers: TimerRequest<NodeTimer>[] = []
-    const events: NodeEvent[] = []
-    let promises = false
-    let streamed = false
-    let derived = false
-    for (const input of inputs) {
-      const context: NodeContext = { now: now(), hash, log: store, chain: store, application }
+    const waiting: NodeStep[] = []
+    for (let stepped = 0; stepped < BATCH_MAX && this.#queue.length > 0 && !this.#stopped; stepped++) {
+      const step = this.#step(this.#queue.shift()!)
+      if (waiting.length > 0 || step.write.some(isPromise)) waiting.push(step)
+      else {
+        if (step.write.length > 0) this.#lazy ??= setTimeout(this.#commitLazily, LAZY_COMMIT_MS)
+        this.#carryOut(step)
+      }
       // Inputs that arrive on the links meanwhile, such as a heartbeat, wait for one long step at most.
-      if (context.now >= until && stepped > 0) break
-      stepped++
-      if (input.i === 'work') this.#hasWork = false
-      const step = nodeStep(this.#state, input, context)
-      this.#state = step.state
-      for (const send of step.stream ?? []) {
-        perform(send, this)
-        streamed = true
-      }
-      if (step.write.length > 0) {
-        store.apply(step.write)
-        if (step.write.some(isPromise)) promises = true
-        else derived = true
-      }
-      for (const send of step.send) {
-        sends.push(send)
-        if (send.s === 'executed') this.#ports.executed(send.receipts.length, now() - context.now)
-      }
-      timers.push(...step.timers)
-      events.push(...step.events)
-      if (step.rejected !== undefined) this.#ports.rejected(step.rejected, input)
+      if (now() >= until) break
     }
-    this.#queue.unshift(...inputs.slice(stepped))
-    if (promises) {
-      if (streamed) this.#ports.flush()
-      this.#commit()
-    } else if (derived) this.#lazy ??= setTimeout(this.#commitLazily, LAZY_COMMIT_MS)
+    return waiting
+  }
+
+  #step(input: NodeInput): NodeStep {
+    const { store, application, hash, now, perform, executed, rejected } = this.#ports
+    const context: NodeContext = { now: now(), hash, log: store, chain: store, application }
+    if (input.i === 'work') this.#hasWork = false
+    const step = nodeStep(this.#state, input, context)
+    this.#state = step.state
+    for (const send of step.stream ?? []) perform(send, this)
+    store.apply(step.write)
+    for (const send of step.send) if (send.s === 'executed') executed(send.receipts.length, now() - context.now)
+    if (step.rejected !== undefined) rejected(step.rejected, input)
+    this.#awaited.get(input)?.()
+    this.#awaited.delete(input)
+    return step
+  }
+
+  #carryOut({ send: sends, timers, events }: NodeStep): void {
+    if (this.#stopped) return
     for (const send of sends) {
       if (send.s === 'self') this.enqueue(send.input)
-      else perform(send, this)
+      else this.#ports.perform(send, this)
     }
-    for (const { name, after } of timers) this.#timers.set(name, after)
+    for (const { name, after } of timers) this.#setTimer(name, after)
     for (const event of events) this.#ports.observe(event)
   }
 
-  #commit(): void {
-    if (this.#lazy !== null) clearTimeout(this.#lazy)
-    this.#lazy = null
-    this.#ports.store.commit()
+  /** The earlier timer of this name may have fired during the commit. It must not pass for the new one. */
+  #setTimer(name: NodeTimer, after: Ms | null): void {
+    const fired = this.#queue.findIndex((input) => input.i === 'timer' && input.name === name)
+    if (fired !== -1) this.#queue.splice(fired, 1)
+    this.#timers.set(name, after)
   }
 
+  async #commit(waiting: readonly NodeStep[]): Promise<void> {
+    if (this.#lazy !== null) clearTimeout(this.#lazy)
+    this.#lazy = null
+    this.#isCommitting = true
+    this.#ports.flush()
+    await this.#ports.store.commitInBackground()
+    for (const step of waiting) this.#carryOut(step)
+    this.#isCommitting = false
+    this.#schedule()
+  }
+
+  /** Nothing depends on these writes, so the next promise syncs them. */
   readonly #commitLazily = (): void => {
     this.#lazy = null
     if (this.#stopped) return
     try {
-      this.#ports.store.commit()
+      this.#ports.store.commitWithoutSync()
     } catch (error) {
-      this.#stopped = true
-      this.#ports.fail(error)
+      this.#fail(error)
     }
   }
 }

@@ -4,7 +4,7 @@
  *
  *     stream → write → fsync → send → timers → events
  *
- * `stream` says nothing about what this node has on disk (log entries for a follower), so it may leave while the write is in progress.
+ * `stream` depends on no write that is in progress (log entries for a follower, acts that are held already), so it may leave meanwhile.
  * `send` leaves only after `write` is on stable storage. A step that writes nothing costs no fsync. A driver may run many queued inputs and
  * commit their writes together (group commit); their sends then leave after that commit.
  */

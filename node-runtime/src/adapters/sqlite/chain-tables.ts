@@ -1,6 +1,5 @@
 /** The results of executed blocks: the blocks, transactions by id, the state of the application and the leaves of its tree. */
 import type { DatabaseSync } from 'node:sqlite'
-import { hashToBytes } from '@baton/shared/codec/hash-bytes'
 import type { Hash, Height } from '@baton/shared/ids'
 import type { ChainReader, LedgerWrite } from '@baton/shared/ports/node-store'
 
@@ -67,16 +66,16 @@ function blockTable(database: DatabaseSync) {
 function transactionTable(database: DatabaseSync) {
   // LE20: a node may know the id of a transaction before it has its block.
   const insert = database.prepare(`
-    INSERT INTO transactions (id, height, position, receipt) VALUES (?, ?, ?, ?)
+    INSERT INTO transactions (id, height, position, receipt) VALUES (unhex(?), ?, ?, ?)
     ON CONFLICT (id) DO UPDATE SET position = excluded.position, receipt = excluded.receipt WHERE length(receipt) = 0
   `)
-  const select = database.prepare('SELECT height, position, receipt FROM transactions WHERE id = ?')
+  const select = database.prepare('SELECT height, position, receipt FROM transactions WHERE id = unhex(?)')
   return {
     insert(write: Extract<ChainWrite, { w: 'transaction' }>): void {
-      insert.run(hashToBytes(write.id), write.height, write.index, write.receipt)
+      insert.run(write.id, write.height, write.index, write.receipt)
     },
     get(id: Hash): ReturnType<ChainReader['transaction']> {
-      const row = select.get(hashToBytes(id))
+      const row = select.get(id)
       if (row === undefined) return null
       return { height: row.height as Height, index: Number(row.position), receipt: row.receipt as Uint8Array }
     },

@@ -1,9 +1,10 @@
 /** One open transaction that collects writes until one commit, with one fsync, makes them all durable. */
 import { join } from 'node:path'
 import type { DatabaseSync } from 'node:sqlite'
-import { AssertionFailure } from '@baton/shared/assert'
+import { AssertionFailure, assert } from '@baton/shared/assert'
 import { filesInPlace } from './files-in-place.ts'
 import { closeWithJournal } from './journal.ts'
+import { JournalSync } from './journal-sync.ts'
 import { storageError } from './storage-error.ts'
 
 export interface GroupCommit {
@@ -14,8 +15,12 @@ export interface GroupCommit {
   read(): void
   /** Runs `work` inside the open transaction, opening one if there is none. */
   write(work: () => void): void
-  /** Does nothing, not even an fsync, when nothing was written since the last commit. */
+  /** Does nothing, not even an fsync, when everything is durable. */
   commit(): void
+  /** `commit` that leaves the thread free while the disk works. No other sync may begin before it has ended. */
+  commitInBackground(): Promise<void>
+  /** The writes then survive the process, and after the next sync also the host. */
+  commitWithoutSync(): void
   /** Writes and commits at once. */
   durably(work: () => void): void
   /** Discards what is not committed, and closes the database. */
@@ -26,9 +31,9 @@ export interface GroupCommitOptions {
   readonly folder: string
   /** Name of the database in that folder. */
   readonly file: string
-  /** Added to every commit, blocking, to imitate a slower disk (bench only). */
+  /** Added to every fsync, to imitate a slower disk (bench only). */
   readonly injectFsyncMs: number
-  /** Called with the duration in ms of every commit. */
+  /** Called with the duration in ms of every commit with an fsync. */
   readonly onCommit: (durationMs: number) => void
 }
 
@@ -40,6 +45,10 @@ export function groupCommit(database: DatabaseSync, options: GroupCommitOptions)
   const commit = database.prepare('COMMIT')
   let failed: unknown = null
   let written = false
+  let isSynced = true
+  const journal = new JournalSync(join(folder, file), injectFsyncMs)
+  // SQLite still syncs around its checkpoints, which keeps the database whole.
+  database.exec('PRAGMA synchronous = NORMAL')
 
   /**
    * After an error, SQLite may have rolled back by itself, so the stored state may differ from what the machines assume. After a failed fsync, a
@@ -62,18 +71,48 @@ export function groupCommit(database: DatabaseSync, options: GroupCommitOptions)
     }
   }
 
-  function commitAll(): void {
+  function commitWithoutSync(): void {
     if (failed !== null) throw failed
     if (!written) return
-    const started = performance.now()
     try {
       commit.run()
-      checkFiles()
     } catch (error) {
       fail(error, 'commit')
     }
     written = false
-    if (injectFsyncMs > 0) sleepSync(injectFsyncMs)
+    isSynced = false
+  }
+
+  /** Returns whether the journal must be synced now. */
+  function commitForSync(): boolean {
+    assert(!journal.isRunning, 'one sync at a time')
+    commitWithoutSync()
+    const isNeeded = !isSynced
+    isSynced = true
+    return isNeeded
+  }
+
+  function commitAll(): void {
+    const started = performance.now()
+    if (!commitForSync()) return
+    try {
+      journal.blocking()
+      checkFiles()
+    } catch (error) {
+      fail(error, 'commit')
+    }
+    onCommit(performance.now() - started)
+  }
+
+  async function commitInBackground(): Promise<void> {
+    const started = performance.now()
+    if (!commitForSync()) return
+    try {
+      await journal.inBackground()
+      checkFiles()
+    } catch (error) {
+      fail(error, 'commit')
+    }
     onCommit(performance.now() - started)
   }
 
@@ -83,12 +122,16 @@ export function groupCommit(database: DatabaseSync, options: GroupCommitOptions)
     },
     write,
     commit: commitAll,
+    commitInBackground,
+    commitWithoutSync,
     durably(work) {
       write(work)
       commitAll()
     },
     close() {
-      const hasFailed = failed !== null
+      // A sync that still runs may fail.
+      const hasFailed = failed !== null || journal.isRunning
+      journal.close()
       failed ??= new AssertionFailure('the store is closed')
       rollback(database)
       if (hasFailed) closeWithJournal(database, join(folder, file))
@@ -98,15 +141,10 @@ export function groupCommit(database: DatabaseSync, options: GroupCommitOptions)
 }
 
 function rollback(database: DatabaseSync): void {
-  if (!database.isTransaction) return
+  if (!database.isOpen || !database.isTransaction) return
   try {
     database.exec('ROLLBACK')
   } catch {
     // The connection is unusable. Closing it rolls back, and so does the next start.
   }
-}
-
-/** Blocks the thread, as a slow fsync does. */
-function sleepSync(ms: number): void {
-  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms)
 }

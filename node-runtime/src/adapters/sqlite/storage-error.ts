@@ -28,18 +28,16 @@ export function isDamaged(error: unknown): boolean {
   return isSqliteError(error) && [CORRUPT, NOT_A_DATABASE].includes(error.errcode & 0xff)
 }
 
-/** The error to throw instead of `error`. An error that does not come from SQLite is returned unchanged. */
+/** The error to throw instead of `error`. An error that comes neither from SQLite nor from the sync of its journal is returned unchanged. */
 export function storageError(error: unknown, folder: string, action: string): unknown {
+  if (error instanceof Error && 'syscall' in error && error.syscall === 'fdatasync') {
+    const { code } = error as NodeJS.ErrnoException
+    return (code === 'ENOSPC' || code === 'EDQUOT' ? storageFull : storageFailed)({ folder, action }, error)
+  }
   if (!isSqliteError(error)) return error
   const details = { folder, action, sqlite: error.errcode }
   const primary = error.errcode & 0xff
-  if (primary === FULL || error.errcode === IOERR_SHMSIZE) {
-    return new BatonError('STORAGE_FULL', `no space left in ${folder} (${action})`, {
-      remedy: `free space on the disk of ${folder}, then start the node again; no acknowledged data is lost`,
-      details,
-      cause: error,
-    })
-  }
+  if (primary === FULL || error.errcode === IOERR_SHMSIZE) return storageFull(details, error)
   if (isDamaged(error)) {
     return storageDamaged(folder, `the database is damaged (${action}): ${error.message}`, details, error)
   }
@@ -52,6 +50,22 @@ export function storageError(error: unknown, folder: string, action: string): un
   }
   // A duplicate row, or one of the wrong type: the machines must never ask for such a write.
   if (primary === CONSTRAINT) return new AssertionFailure(`${action}: ${error.message}`)
+  return storageFailed(details, error)
+}
+
+type Details = { readonly folder: string; readonly action: string }
+
+function storageFull(details: Details, error: Error): BatonError {
+  const { folder, action } = details
+  return new BatonError('STORAGE_FULL', `no space left in ${folder} (${action})`, {
+    remedy: `free space on the disk of ${folder}, then start the node again; no acknowledged data is lost`,
+    details,
+    cause: error,
+  })
+}
+
+function storageFailed(details: Details, error: Error): BatonError {
+  const { folder, action } = details
   return new BatonError('STORAGE_FAILED', `cannot ${action} in ${folder}: ${error.message}`, {
     remedy: `check the disk, the mount and the permissions of ${folder}, then start the node again`,
     details,

@@ -4,7 +4,7 @@ import { DatabaseSync } from 'node:sqlite'
 import { describe, expect, test } from 'vitest'
 import { openDatabase } from '../../../../node-runtime/src/adapters/sqlite/open-database.ts'
 import { openSqliteStore } from '../../../../node-runtime/src/adapters/sqlite-store.ts'
-import { blockWrites, chainOf, entryWrites, mastership } from './sample-writes.ts'
+import { blockWrites, chainOf, entryWrites, hashOf, mastership } from './sample-writes.ts'
 import { temporaryFolder } from './temporary-folder.ts'
 
 describe('the SQLite store', () => {
@@ -131,10 +131,19 @@ describe('the SQLite store', () => {
   })
 })
 
-test('a commit is an fsync: WAL with synchronous = FULL', () => {
+test('a migration is an fsync: WAL with synchronous = FULL', () => {
   const { database, lock } = openDatabase(temporaryFolder())
   expect(database.prepare('PRAGMA journal_mode').get()).toMatchObject({ journal_mode: 'wal' })
   expect(database.prepare('PRAGMA synchronous').get()).toMatchObject({ synchronous: 2 })
   database.close()
   lock.release()
+})
+
+test('[LE4] a transaction or key that was looked up in vain is found once it is written', () => {
+  const store = openSqliteStore({ folder: temporaryFolder() })
+  const read = () => [store.transaction(hashOf('transaction 1/0'))?.height, store.stateValue('key')?.[0]]
+  expect(read()).toEqual([undefined, undefined])
+  store.apply([...blockWrites(1), { w: 'state', key: 'key', value: Uint8Array.of(7) }])
+  expect(read()).toEqual([1, 7])
+  store.close()
 })

@@ -208,13 +208,16 @@ function commitOfTip(turn: Turn): CommitCertificate | null {
   return certificate.value
 }
 
-/** GU2: the act is held and signed. Sends it to the other masters, and counts it here like an act of any other cluster. */
+/**
+ * GU2: the act is held and signed. Sends it to the other masters, and counts it here like an act of any other cluster. Its record is on disk, so it does
+ * not wait for the record of the next act, which this step may write.
+ */
 export function receiveSigned(turn: Turn, signed: SignedAct): void {
   const masters = foreignMasters(turn)
   if (signed.act === 'vote') {
     // All peers get the same object, so that the driver encodes it only once.
     const message = { t: 'vote', vote: signed.vote } as const
-    for (const to of masters) sendTo(turn, to, message)
+    for (const to of masters) turn.stream.push({ s: 'peer', to, message })
     if (placeOf(turn, signed.vote.height) === 'current') runConsensus(turn, { kind: 'vote', vote: signed.vote })
     return
   }
@@ -222,7 +225,7 @@ export function receiveSigned(turn: Turn, signed: SignedAct): void {
   const body = turn.state.bodies.get(proposal.block)
   if (body === undefined) return
   const message = { t: 'proposal', proposal, body: body.block.bytes } as const
-  for (const to of masters) sendTo(turn, to, message)
+  for (const to of masters) turn.stream.push({ s: 'peer', to, message })
   showPolka(turn, proposal, masters)
   if (placeOf(turn, proposal.height) !== 'current') return
   const facts = withKnown(body.block, body.facts, turn.state.masterships.values())
