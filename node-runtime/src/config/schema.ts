@@ -99,6 +99,7 @@ export const configSchema = z.strictObject({
       prevoteStepMs: timing.optional(),
       precommitMs: timing.optional(),
       precommitStepMs: timing.optional(),
+      gatherMs: ms(0, 1_000).optional(),
     })
     .optional(),
   index: z.strictObject({ transactions: z.boolean('must be true or false').optional() }).optional(),

@@ -110,6 +110,8 @@ export interface NodeConfig {
   /** How long nothing may be amiss before a master goes home. */
   readonly homeAfterMs: Ms
   readonly consensus: ConsensusConfig
+  /** How long a proposal may wait for more transactions. */
+  readonly gatherMs: Ms
   readonly application: string
   /** Absolute path of the application module; null: the built-in application. */
   readonly applicationFile: string | null

@@ -154,10 +154,11 @@ export class Outbox {
 
   /** GU2: the record of this act is held. The signature is made in the turn in which the act is released. */
   #sign(token: Token, act: UnsignedAct, driver: Driver): void {
-    const { signer, network } = this.#ports
+    const { signer, network, blocks } = this.#ports
     if (act.act === 'vote') {
-      const signature = signer.sign(voteSignBytes(network, act.vote))
-      driver.enqueue({ i: 'signed', token, signed: { act: 'vote', vote: { ...act.vote, signature } } })
+      const vote = { ...act.vote, signature: signer.sign(voteSignBytes(network, act.vote)) }
+      if (vote.type === 'precommit') blocks.signed(vote, signer.publicKey)
+      driver.enqueue({ i: 'signed', token, signed: { act: 'vote', vote } })
       return
     }
     const signature = signer.sign(proposalSignBytes(network, act.proposal))

@@ -8,7 +8,7 @@ export interface NodeSettings {
   readonly logLevel?: LogLevel
   readonly voteJournal?: boolean
   readonly injectFsyncMs?: number
-  readonly consensus?: { readonly [Key in keyof ConsensusConfig]?: number }
+  readonly consensus?: { readonly [Key in keyof ConsensusConfig | 'gatherMs']?: number }
 }
 
 export interface ConfigTextInput {

@@ -87,3 +87,21 @@ test.each<[string, string, () => Promise<Credential>]>([
     expect({ heard, refused }).toEqual({ heard: [], refused: [code, code] })
   },
 )
+
+test('[NW1] messages behind a grant wait until the machine has it, so that the first vote of a new master counts', async () => {
+  const heard: string[] = []
+  const stepped = Promise.withResolvers<void>()
+  const inbox = new PeerInbox({
+    enqueue: ({ i }) => heard.push(i),
+    take({ i }) {
+      heard.push(i)
+      return stepped.promise
+    },
+    credentials: new Credentials(GENESIS),
+  } as Partial<PeerInboxPorts> as PeerInboxPorts)
+  inbox.receive(C1A, encodePeer({ t: 'inform', credentials: [await credential()] }), PEER_PROTOCOL.max)
+  inbox.receive(C1A, encodePeer({ t: 'wantHeight', height: 1, round: 0 }), PEER_PROTOCOL.max)
+  await expect.poll(() => heard).toEqual(['granted'])
+  stepped.resolve()
+  await expect.poll(() => heard).toEqual(['granted', 'peer'])
+})

@@ -27,7 +27,7 @@ export interface PeerPart {
 export function peerPart(node: NodeParts): PeerPart {
   const { config, clock, notices, identity, credentials, metrics, refusals, origin } = node.base
   const { membership, twins } = node.identity
-  const { mempool, filler, submissions, verifier } = node.transactions
+  const { mempool, filler, gossip, submissions, verifier } = node.transactions
   const { relay, member } = node.control
   const { state, enqueue } = node
   const journal = config.voteJournal ? new VoteJournal(config.dataFolder) : null
@@ -48,6 +48,7 @@ export function peerPart(node: NodeParts): PeerPart {
   const inbox = new PeerInbox({
     state,
     enqueue,
+    take: (input) => node.machine.driver.take(input),
     hash: sha256,
     verifier: blocks,
     credentials,
@@ -62,6 +63,7 @@ export function peerPart(node: NodeParts): PeerPart {
     onArbiter: (from, message) => member?.onPeer(from, message),
     onHeartbeat: heartbeatGaps({ state, now: clock.now, metrics }),
     wallNow: clock.wallNow,
+    onWantHeight: (from) => gossip.offer(from, mempool.transactions()),
     onVote: (from, vote) => journal?.record(from, vote),
     refused,
   })

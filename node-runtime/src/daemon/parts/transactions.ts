@@ -12,6 +12,7 @@ import type { NodeParts } from './parts.ts'
 export interface TransactionPart {
   readonly mempool: Mempool
   readonly filler: BlockFiller
+  readonly gossip: Gossip
   readonly submissions: Submissions
   /** The share of the thread that clients get. */
   readonly turns: ClientTurns
@@ -20,9 +21,9 @@ export interface TransactionPart {
 }
 
 export function transactionPart(node: NodeParts): TransactionPart {
-  const { store, application, core } = node.base
+  const { store, application, core, config } = node.base
   const mempool = new Mempool()
-  const filler = new BlockFiller(mempool, core.timeouts.proposeMs)
+  const filler = new BlockFiller(mempool, core.timeouts.proposeMs, config.gatherMs)
   const turns = new ClientTurns()
   const verifier = ed25519Verifier()
   const gossip = new Gossip(
@@ -48,6 +49,7 @@ export function transactionPart(node: NodeParts): TransactionPart {
   return {
     mempool,
     filler,
+    gossip,
     submissions,
     turns,
     verifier,

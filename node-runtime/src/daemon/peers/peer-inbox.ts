@@ -23,6 +23,8 @@ import { verifySyncSet } from '../verification/verify-recorded.ts'
 export interface PeerInboxPorts {
   readonly state: () => NodeState
   readonly enqueue: (input: NodeInput) => void
+  /** `enqueue` that resolves when `state` shows the effect. */
+  readonly take?: (input: NodeInput) => Promise<void>
   readonly hash: HashFunction
   readonly verifier: BlockVerifier
   readonly credentials: Credentials
@@ -40,6 +42,7 @@ export interface PeerInboxPorts {
   readonly onArbiter: (from: NodeId, message: string) => Promise<void> | undefined
   readonly onRoster: (from: NodeId, message: Extract<PeerMessage, { t: 'roster' }>) => Promise<void>
   readonly onHeartbeat?: (from: NodeId, message: Extract<PeerMessage, { t: 'heartbeat' }>) => void
+  readonly onWantHeight?: (from: NodeId) => void
   readonly onVote: (from: NodeId, message: Extract<PeerMessage, { t: 'vote' }>['vote']) => void
   readonly wallNow: () => UnixMs
   readonly refused: (from: NodeId, code: ErrorCode, why: string) => void
@@ -139,6 +142,7 @@ export class PeerInbox {
       case 'arbiter':
         return this.#ports.onArbiter(from, message.message)
       default:
+        if (message.t === 'wantHeight') this.#ports.onWantHeight?.(from)
         enqueue({ i: 'peer', from, message })
         return undefined
     }
@@ -198,10 +202,12 @@ export class PeerInbox {
     enqueue({ i: 'proposal', from, proposal, block: block.value, facts: facts.value, clock: wallNow() })
   }
 
+  /** Votes and proposals behind a grant are checked against `state`, so they wait until the machine has the grant. */
   async #inform(from: NodeId, credentials: readonly Parameters<Credentials['verify']>[0][]): Promise<void> {
+    const { enqueue, take = enqueue } = this.#ports
     const verified = await this.#ports.credentials.verifyAll(credentials)
     if (!verified.ok) this.#ports.refused(from, verified.code, verified.why)
-    else if (verified.value.length > 0) this.#ports.enqueue({ i: 'granted', from, grants: verified.value })
+    else if (verified.value.length > 0) await take({ i: 'granted', from, grants: verified.value })
   }
 
   /** RG2: one wrong signature, and the whole message is rejected. */

@@ -32,9 +32,9 @@ export class BlockFiller {
   #hurryUntil = 0
 
   /** @param proposeMs the propose timeout of round 0 */
-  constructor(mempool: Pick<Mempool, 'oldestSince' | 'bytes'>, proposeMs: Ms) {
+  constructor(mempool: Pick<Mempool, 'oldestSince' | 'bytes'>, proposeMs: Ms, gatherMs: Ms = LIMITS.gatherMs) {
     this.#mempool = mempool
-    this.#longestMs = Math.min(LIMITS.gatherMs, proposeMs / 5)
+    this.#longestMs = Math.min(gatherMs, proposeMs / 5)
   }
 
   /** Calls `propose` at once or after the wait. A new call ends an earlier wait without its proposal, because its round is over. */

@@ -1,4 +1,4 @@
-/** Sends clients' transactions to the other masters. It collects them for a moment, so that one frame carries many. */
+/** Sends clients' transactions to the other masters. The first one leaves at once. Those that follow within a moment share a frame. */
 import type { SignedTransaction } from '@baton/shared/core/ledger/types'
 import type { NodeId } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
@@ -22,8 +22,20 @@ export class Gossip {
     this.#gathered.push(signed.bytes)
     this.#bytes += signed.bytes.length
     const isFull = this.#gathered.length >= LIMITS.blockTransactions || this.#bytes >= LIMITS.appendBytes / 4
-    if (isFull) this.#flush()
-    else this.#timer ??= setTimeout(() => this.#flush(), GATHER_MS)
+    if (isFull || this.#timer === null) this.#flush()
+  }
+
+  /** A new master has missed what was spread before, and proposes nothing while it has no transaction. So it gets the oldest ones that wait. */
+  offer(master: NodeId, waiting: Iterable<SignedTransaction>): void {
+    if (!this.#masters().includes(master)) return
+    const transactions: Uint8Array[] = []
+    let size = 0
+    for (const { bytes } of waiting) {
+      transactions.push(bytes)
+      size += bytes.length
+      if (size >= LIMITS.offeredBytes) break
+    }
+    if (size > 0) this.#send([master], { t: 'transactions', transactions })
   }
 
   stop(): void {
@@ -36,6 +48,8 @@ export class Gossip {
     const transactions = this.#gathered
     this.#gathered = []
     this.#bytes = 0
-    if (transactions.length > 0) this.#send(this.#masters(), { t: 'transactions', transactions })
+    if (transactions.length === 0) return
+    this.#send(this.#masters(), { t: 'transactions', transactions })
+    this.#timer = setTimeout(() => this.#flush(), GATHER_MS)
   }
 }

@@ -17,7 +17,7 @@ import type { Verifier } from '@baton/shared/ports/signing'
 import { failure, type Result, success } from '@baton/shared/result'
 import type { Credentials } from './credentials.ts'
 
-/** Number of verified votes to remember: the same precommits come again in the certificate of the next block. */
+/** Number of verified votes to remember: the same precommits come again in the certificate of the next block, and a new master gets each vote from all others. */
 const REMEMBERED_VOTES = 4_096
 /** Number of proposals to remember, verified or not yet: those of the current height and the next. */
 const REMEMBERED_PROPOSALS = 8
@@ -43,10 +43,17 @@ export class BlockVerifier {
   }
 
   vote(vote: Vote, key: PublicKey): boolean {
+    const known = voteKey(key, vote)
+    if (this.#votes.has(known)) return true
     const message = voteSignBytes(this.#ports.network, vote)
     if (!this.#ports.verifier.verify({ key, message, signature: vote.signature })) return false
-    this.#remember(key, vote)
+    this.#remember(known)
     return true
+  }
+
+  /** This node has signed the vote. It comes back in the certificate of the next block. */
+  signed(vote: Vote, key: PublicKey): void {
+    this.#remember(voteKey(key, vote))
   }
 
   proposal(proposal: Proposal, key: PublicKey): boolean {
@@ -146,12 +153,12 @@ export class BlockVerifier {
   }
 
   #allValid(checks: readonly { readonly key: PublicKey; readonly vote: Vote }[]): boolean {
-    return checks.every(({ key, vote }) => this.#votes.has(voteKey(key, vote)) || this.vote(vote, key))
+    return checks.every(({ key, vote }) => this.vote(vote, key))
   }
 
-  #remember(key: PublicKey, vote: Vote): void {
+  #remember(vote: string): void {
     if (this.#votes.size >= REMEMBERED_VOTES) this.#votes.clear()
-    this.#votes.add(voteKey(key, vote))
+    this.#votes.add(vote)
   }
 }
 
