@@ -15,6 +15,8 @@ export interface BenchOptions {
   readonly injectFsyncMs: number
   /** The nodes of every cluster are its arbiter (MJ1). */
   readonly majority?: boolean
+  /** `consensus.gatherMs` of every node. */
+  readonly gatherMs?: number
 }
 
 export interface BenchNetwork {
@@ -25,7 +27,7 @@ export interface BenchNetwork {
 
 /** Starts a network, passes it to `measure`, and removes it even if that fails. */
 export async function withNetwork<Result>(
-  { nodesPerCluster, injectFsyncMs, majority = false }: BenchOptions,
+  { nodesPerCluster, injectFsyncMs, majority = false, gatherMs }: BenchOptions,
   measure: (bench: BenchNetwork) => Promise<Result>,
 ): Promise<Result> {
   const folder = mkdtempSync(join(tmpdir(), 'baton-bench-'))
@@ -34,7 +36,7 @@ export async function withNetwork<Result>(
     nodesPerCluster,
     majorities: majority ? ['all'] : [],
     preset: 'lan',
-    settings: injectFsyncMs === 0 ? {} : { injectFsyncMs },
+    settings: { injectFsyncMs, consensus: gatherMs === undefined ? {} : { gatherMs } },
     onDeath: (node, why) => console.error(`${node} ended by itself: ${why}`),
   })
   const client = new BatonClient({
@@ -63,7 +65,7 @@ function endlessPuts(valueCharacters: number): Input {
   }
 }
 
-export function putNumber(number: number, valueCharacters: number): Action {
+export function putNumber(number: number, valueCharacters: number): Extract<Action, { kind: 'put' }> {
   return { kind: 'put', key: `bench/${number}`, value: String(number).padStart(valueCharacters, '.') }
 }
 

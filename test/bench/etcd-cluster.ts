@@ -22,6 +22,7 @@ const ANSWER_MS_MAX = 500
 
 export class EtcdCluster {
   readonly #members: readonly EtcdMember[]
+  #load: NodeJS.Timeout | undefined
 
   private constructor(members: readonly EtcdMember[]) {
     this.#members = members
@@ -40,7 +41,10 @@ export class EtcdCluster {
       })),
     )
     for (const member of cluster.#members) cluster.#start(member)
-    await cluster.whole()
+    await cluster.whole().catch((error: unknown) => {
+      cluster.stop()
+      throw error
+    })
     return cluster
   }
 
@@ -67,14 +71,23 @@ export class EtcdCluster {
     await Promise.all(this.#members.map((member) => this.#writes(member)))
   }
 
+  /** Writes at the members in turn until `stop`. */
+  load(perSecond: number): void {
+    let turn = 0
+    this.#load = setInterval(() => void this.#put(this.#members[turn++ % NAMES.length]!), Math.round(1_000 / perSecond))
+  }
+
   stop(): void {
+    clearInterval(this.#load)
     for (const { process } of this.#members) process?.kill('SIGKILL')
   }
 
   /** When a write first succeeds. A member holds back writes while it has no leader, so new ones are sent all the time. */
   async #nextWrite(members: readonly EtcdMember[]): Promise<number> {
     let at = Number.POSITIVE_INFINITY
+    const until = performance.now() + READY_MS_MAX
     while (at === Number.POSITIVE_INFINITY) {
+      if (performance.now() > until) throw new Error('etcd has elected no leader')
       for (const member of members) {
         void this.#put(member).then((done) => {
           if (done) at = Math.min(at, performance.now())

@@ -11,15 +11,19 @@ import type { OutageFigures, OutageKind } from './outage.ts'
 import type { PeersFigures } from './peers.ts'
 import type { PressureFigures } from './pressure.ts'
 import type { RegistryFigures } from './registry/measure.ts'
+import type { StageFigures } from './stages.ts'
 import type { BlockRates, Span, StandbyFigures } from './standby.ts'
 import { round } from './statistics.ts'
-import type { ThroughputFigures } from './throughput.ts'
+import type { RateFigures, ThroughputFigures } from './throughput.ts'
 
 /** All results of one pass. Parts that were not requested are missing. */
 export interface Figures {
   readonly injectFsyncMs: number
   readonly outage: Partial<Record<OutageKind, OutageFigures>>
   readonly throughput?: ThroughputFigures
+  readonly stages?: { readonly alone: StageFigures; readonly running: RateFigures }
+  /** Records per second. */
+  readonly bundles?: number
   readonly bulk?: BulkFigures
   readonly footprint?: FootprintFigures
   readonly growth?: readonly GrowthFigures[]
@@ -51,7 +55,11 @@ export function rows(figures: Figures, machine: Machine): Row[] {
     ...(outage.site === undefined
       ? []
       : [atMost('site lost → next block, median', outage.site.networkStallMs.median, 2_000, 'ms')]),
-    ...(throughput === undefined ? [] : throughputRows(throughput, machine)),
+    ...(throughput === undefined ? [] : throughputRows(throughput, machine, figures.injectFsyncMs)),
+    ...(figures.stages === undefined ? [] : stageRows(figures.stages)),
+    ...(figures.bundles === undefined
+      ? []
+      : [higher('records in bundles of 100', figures.bundles, '/s', 10_000, 5_000)]),
     ...(bulk === undefined ? [] : bulkRows(bulk)),
     ...(footprint === undefined ? [] : footprintRows(footprint)),
     ...growth.flatMap(growthRows),
@@ -86,7 +94,8 @@ function killRows({ outageMs, detectMs, grantMs }: OutageFigures): Row[] {
   ]
 }
 
-function throughputRows({ perSecond, latencyMs }: ThroughputFigures, machine: Machine): Row[] {
+function throughputRows({ perSecond, latencyMs }: ThroughputFigures, machine: Machine, injectFsyncMs: number): Row[] {
+  const [goal, accepted] = injectFsyncMs === 0 ? [10, 25] : [40, 60]
   return [
     graded('signed 256 B transactions, 4 clusters × 2 nodes', perSecond, '/s', [
       perSecond >= 2_000,
@@ -94,7 +103,19 @@ function throughputRows({ perSecond, latencyMs }: ThroughputFigures, machine: Ma
       '≥ 2,000/s (accepted ≥ 1,000/s)',
     ]),
     plain('this machine verifies, per core', `${machine.verifyPerSecond}/s`),
-    plain('latency at 100/s, median and p99', `${latencyMs.p50} ms, ${latencyMs.p99} ms`),
+    lower('latency at 100/s, median', latencyMs.p50, 'ms', goal, accepted),
+    plain('latency at 100/s, p99', `${latencyMs.p99} ms`),
+  ]
+}
+
+function stageRows({ alone, running }: NonNullable<Figures['stages']>): Row[] {
+  return [
+    ...Object.entries(alone).flatMap(([workload, stages]) =>
+      Object.entries(stages).map(([stage, us]) => plain(`${workload}: ${stage}`, `${us} µs`)),
+    ),
+    lower(`a master at ${running.perSecond}/s: main thread for each transaction`, running.mainThreadUs, 'µs', 50, 75),
+    plain('… its other threads', `${running.otherThreadsUs} µs`),
+    lower('… its resident memory', running.residentMB, 'MB', 180, 240),
   ]
 }
 
@@ -131,6 +152,7 @@ function growthRows({ perSecond, blocksPerSecond, bytesPerTransaction, latencyMs
 function standbyRows({ alone, withStandby, blocksAlone, blocksWithStandby }: StandbyFigures): Row[] {
   return [
     plain('cost of the standby: throughput', `${alone.perSecond}/s alone, ${withStandby.perSecond}/s with it`),
+    lower('… less', round(100 - (100 * withStandby.perSecond) / alone.perSecond), '%', 5, 15),
     plain('cost of the standby: latency', `${alone.latencyMs.p50} ms alone, ${withStandby.latencyMs.p50} ms with it`),
     plain('master dead for good, alone', change(blocksAlone)),
     plain('master dead for good, with standby', change(blocksWithStandby)),
@@ -140,9 +162,10 @@ function standbyRows({ alone, withStandby, blocksAlone, blocksWithStandby }: Sta
 /** Half of `suspectAfter` of the preset `lan`. */
 const HEARTBEAT_MS = 250
 
-function pressureRows({ readers, posts, switches, heartbeatMs, proofs, posted }: PressureFigures): Row[] {
+function pressureRows({ readers, posts, switches, heartbeatMs, delayMs, proofs, posted }: PressureFigures): Row[] {
   const what = `${readers} readers of proofs and ${posts} of the largest posts at once`
   return [
+    lower(`${readers} readers of proofs: longest delay of a heartbeat, at most`, delayMs, 'ms', 5, 20),
     atMost(`${what}: switches`, switches, 0, ''),
     atMost(`${what}: latest heartbeat`, heartbeatMs, HEARTBEAT_MS, 'ms'),
     plain(`${what}: answers by status`, `proofs ${JSON.stringify(proofs)}, posts ${JSON.stringify(posted)}`),
@@ -195,9 +218,9 @@ function peersRows({ turns, outageMs, perSecond }: PeersFigures): Row[] {
   const rate = round(perSecond.baton / perSecond.cometbft, 2)
   return [
     plain(`kill → voting again, Baton; → a write, etcd; ${turns} turns`, `${outageMs.baton} ms; ${outageMs.etcd} ms`),
-    graded('… Baton against etcd', outage, 'times', [outage <= 1, outage <= 1.2, '≤ 1 times (accepted ≤ 1.2)']),
+    lower('… Baton against etcd', outage, 'times', 1, 1.2),
     plain('transactions of 4 × 1 nodes, Baton; CometBFT', `${perSecond.baton} /s; ${perSecond.cometbft} /s`),
-    graded('… Baton against CometBFT', rate, 'times', [rate >= 1.5, rate >= 1, '≥ 1.5 times (accepted ≥ 1)']),
+    higher('… Baton against CometBFT', rate, 'times', 1.5, 1),
   ]
 }
 
@@ -264,6 +287,14 @@ function atMost(what: string, value: number, bound: number, unit: string): Row {
 
 function below(what: string, value: number, bound: number, unit: string): Row {
   return graded(what, value, unit, [value < bound, value < bound, `< ${bound.toLocaleString('en')} ${unit}`])
+}
+
+function lower(what: string, value: number, unit: string, goal: number, accepted: number): Row {
+  return graded(what, value, unit, [value <= goal, value <= accepted, `≤ ${goal} ${unit} (accepted ≤ ${accepted})`])
+}
+
+function higher(what: string, value: number, unit: string, goal: number, accepted: number): Row {
+  return graded(what, value, unit, [value >= goal, value >= accepted, `≥ ${goal} ${unit} (accepted ≥ ${accepted})`])
 }
 
 function graded(what: string, value: number, unit: string, [goal, accepted, text]: [boolean, boolean, string]): Row {

@@ -27,12 +27,15 @@ import { measureOutage, OUTAGE_KINDS, type OutageFigures, type OutageKind } from
 import { measurePeers } from './peers.ts'
 import { measurePressure } from './pressure.ts'
 import { measureRegistry } from './registry/measure.ts'
+import { measureStages } from './stages.ts'
 import { measureStandby } from './standby.ts'
-import { measureThroughput } from './throughput.ts'
+import { measureBundles, measureRate, measureThroughput } from './throughput.ts'
 
 const PARTS = [
   ...OUTAGE_KINDS,
   'throughput',
+  'stages',
+  'bundles',
   'bulk',
   'footprint',
   'growth',
@@ -84,7 +87,7 @@ console.log(
 
 const passes: Figures[] = []
 /** A slower disk makes no difference to these parts. */
-const ONCE = new Set(['pressure', 'busy-host', 'join', 'registry', ...FOREIGN])
+const ONCE = new Set(['stages', 'pressure', 'busy-host', 'join', 'registry', ...FOREIGN])
 const onlyOnce = [...parts].every((part) => ONCE.has(part))
 for (const injectFsyncMs of onlyOnce ? [0] : values.fsync.split(',').map(Number)) {
   const figures = await measure(injectFsyncMs)
@@ -122,6 +125,10 @@ async function measure(injectFsyncMs: number): Promise<Figures> {
     ...(parts.has('cometbft') && passes.length === 0 ? { cometbft: await measureCometbft(Number(values.runs)) } : {}),
     ...(parts.has('cometbft-faults') && passes.length === 0
       ? { cometbftFaults: await measureCometbftFaults(Number(values['fault-minutes'])) }
+      : {}),
+    ...(parts.has('bundles') ? { bundles: await measureBundles({ nodesPerCluster: 2, injectFsyncMs }) } : {}),
+    ...(parts.has('stages') && passes.length === 0
+      ? { stages: { alone: measureStages(), running: await measureRate({ nodesPerCluster: 1, injectFsyncMs }) } }
       : {}),
     ...(parts.has('peers') && passes.length === 0 ? { peers: await measurePeers(Number(values.runs)) } : {}),
   }

@@ -19,7 +19,7 @@ export interface OutageFigures {
 export const OUTAGE_KINDS = ['kill', 'member-kill', 'freeze', 'site'] as const
 export type OutageKind = (typeof OUTAGE_KINDS)[number]
 
-const LOAD_PER_SECOND = 150
+export const LOAD_PER_SECOND = 150
 
 export function measureOutage(kind: OutageKind, runs: number, options: BenchOptions): Promise<OutageFigures> {
   return withNetwork({ ...options, majority: kind === 'member-kill' }, async (bench) => {

@@ -8,7 +8,7 @@ import { CometbftChain } from '../../node-runtime/src/demo/cometbft/chain.ts'
 import { neededCometbft } from '../../node-runtime/src/demo/cometbft/program.ts'
 import { loadedRate } from './cometbft-rates.ts'
 import { EtcdCluster } from './etcd-cluster.ts'
-import { measureOutage } from './outage.ts'
+import { LOAD_PER_SECOND, measureOutage } from './outage.ts'
 import { quantile, round } from './statistics.ts'
 import { measureRate } from './throughput.ts'
 
@@ -37,7 +37,7 @@ export async function measurePeers(runs: number): Promise<PeersFigures> {
       (await measureOutage('kill', KILLS_IN_A_TURN, { nodesPerCluster: 3, injectFsyncMs: 0 })).outageMs.median,
     )
     outage.etcd.push(quantile(await etcdOutages(), 0.5))
-    rates.baton.push(await measureRate({ nodesPerCluster: 1, injectFsyncMs: 0 }))
+    rates.baton.push((await measureRate({ nodesPerCluster: 1, injectFsyncMs: 0 })).perSecond)
     rates.cometbft.push(await cometbftRate())
   }
   const median = (values: readonly number[]) => round(quantile(values, 0.5))
@@ -52,6 +52,7 @@ async function etcdOutages(): Promise<readonly number[]> {
   return inFolder(async (folder) => {
     const cluster = await EtcdCluster.start(folder)
     try {
+      cluster.load(LOAD_PER_SECOND)
       const outages: number[] = []
       for (let kill = 0; kill < KILLS_IN_A_TURN; kill++) outages.push(await cluster.killLeader())
       return outages

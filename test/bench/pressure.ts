@@ -17,6 +17,8 @@ export interface PressureFigures {
   readonly switches: number
   /** Upper bound of the longest gap between two heartbeats of the master, as counted by a histogram. */
   readonly heartbeatMs: number
+  /** By how much that gap was above the heartbeat interval while there were only readers. */
+  readonly delayMs: number
   /** Number of answers to readers and to posts, by status. */
   readonly proofs: Readonly<Record<string, number>>
   readonly posted: Readonly<Record<string, number>>
@@ -51,6 +53,7 @@ export async function measurePressure(): Promise<PressureFigures> {
       }
     })
     await new Promise((resolve) => setTimeout(resolve, POSTS_AFTER_MS))
+    const read = await standing(network)
     const posts = bodies.map(async ([body, headers]) => {
       count(posted, await status(pool, { method: 'POST', path: '/v1/transactions/batch', body, headers }))
     })
@@ -62,6 +65,7 @@ export async function measurePressure(): Promise<PressureFigures> {
       seconds: SECONDS,
       switches: after.epochs - before.epochs,
       heartbeatMs: latest(before.gaps, after.gaps),
+      delayMs: latest(before.gaps, read.gaps) - network.files.genesis.clusters[0]!.policy.heartbeatMs,
       proofs,
       posted,
     }

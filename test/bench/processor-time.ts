@@ -6,6 +6,16 @@ const MS_PER_TICK = 10
 
 /** Processor time in ms since the process started: all threads, user and system. */
 export function processorMs(pid: number): number {
-  const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ').at(-1)!.split(' ')
+  return msIn(`/proc/${pid}/stat`)
+}
+
+export function mainThreadMs(pid: number): number {
+  return msIn(`/proc/${pid}/task/${pid}/stat`)
+}
+
+/** NaN on other systems than Linux. */
+function msIn(path: string): number {
+  if (process.platform !== 'linux') return Number.NaN
+  const fields = readFileSync(path, 'utf8').split(') ').at(-1)!.split(' ')
   return (Number(fields[11]) + Number(fields[12])) * MS_PER_TICK
 }

@@ -1,27 +1,33 @@
-/** Measures the cost of the ledger per transaction, on one core, without signatures, disk and network: `node test/bench/ledger-cost.ts [--json]`. */
+/** Measures what each stage costs a master for one transaction, in µs of its thread: with the real database, without sockets. */
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { decodeBlock } from '@baton/shared/codec/block'
 import { encodeCertificate } from '@baton/shared/codec/certificate'
 import { decodeSigned, encodeSigned } from '@baton/shared/codec/transaction'
+import { admitTransaction } from '@baton/shared/core/ledger/admit-transaction'
 import { buildProposal } from '@baton/shared/core/ledger/build-proposal'
 import { type ChainState, genesisChain } from '@baton/shared/core/ledger/chain'
 import { lookupIn } from '@baton/shared/core/ledger/check-certificate'
 import { executeBlock } from '@baton/shared/core/ledger/execute-block'
 import { openTransactions } from '@baton/shared/core/ledger/open-transactions'
 import { RecordsAndTransfers } from '@baton/shared/core/ledger/records-and-transfers'
-import type { Action, Block, CommitCertificate, SignedTransaction } from '@baton/shared/core/ledger/types'
+import type { Action, Block, CommitCertificate } from '@baton/shared/core/ledger/types'
 import { validateBlock } from '@baton/shared/core/ledger/validate-block'
 import { toBase64Url } from '@baton/shared/crypto/bytes'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { Mastership } from '@baton/shared/crypto/statement-types'
 import type { ClusterId, Epoch, Generation, Jws, NetworkId, NodeId, PublicKey, Round } from '@baton/shared/ids'
 import type { Result } from '@baton/shared/result'
-import { MemoryStore } from '../support/memory-store.ts'
+import { openSqliteStore, type SqliteStore } from '../../node-runtime/src/adapters/sqlite-store.ts'
+import { round } from './statistics.ts'
 
 const NETWORK = 'bench' as NetworkId
 const CLUSTERS = ['c1', 'c2', 'c3', 'c4'] as ClusterId[]
 const OWNER = toBase64Url(new Uint8Array(32).fill(1)) as PublicKey
 const ACCOUNTS = Array.from({ length: 200 }, (_, n) => toBase64Url(new Uint8Array(32).fill(n + 2)) as PublicKey)
-const TRANSACTIONS = 20_000
+const TRANSACTIONS = 30_000
+const BLOCK = 500
 const application = new RecordsAndTransfers({ clusters: [{ ownerKeys: [OWNER] } as never] })
 
 const MASTERS = CLUSTERS.map((cluster): Mastership => {
@@ -37,21 +43,14 @@ function commit({ hash, header }: Block): CommitCertificate {
   return { height: header.height, round: 0 as Round, block: hash, votes, credentials: [] }
 }
 
-type Phase = 'propose' | 'decodeBlock' | 'openTransactions' | 'validate' | 'execute' | 'store'
-type Rules = 1 | 2
-interface Load {
-  readonly rules: Rules
-  readonly workload: string
-  readonly blockSize: number
-}
-type Row = Load & { readonly bytes: number } & Record<Phase, number>
+/** µs by workload and stage. */
+export type StageFigures = Readonly<Record<string, Readonly<Record<string, number>>>>
 
-function encode(sender: PublicKey, action: Action, nonce: number): SignedTransaction {
-  const bytes = encodeSigned({ network: NETWORK, sender, nonce: String(nonce), action }, new Uint8Array(64).fill(7))
-  return value(decodeSigned(sha256, bytes))
+function encode(sender: PublicKey, action: Action, nonce: number): Uint8Array {
+  return encodeSigned({ network: NETWORK, sender, nonce: String(nonce), action }, new Uint8Array(64).fill(7))
 }
 
-const WORKLOADS: Record<string, (n: number) => SignedTransaction> = {
+const WORKLOADS: Record<string, (n: number) => Uint8Array> = {
   // New records of about 256 B, as the demo writes them.
   records: (n) => encode(OWNER, { kind: 'put', key: `invoice/${n}`, value: 'v'.repeat(80) }, n),
   transfers: (n) => {
@@ -62,40 +61,52 @@ const WORKLOADS: Record<string, (n: number) => SignedTransaction> = {
   },
 }
 
-function run({ rules, workload, blockSize }: Load): Row {
-  const transactions = Array.from({ length: TRANSACTIONS }, (_, n) => WORKLOADS[workload]!(n))
-  const bytes = transactions[0]!.bytes.length
-  const store = new MemoryStore()
-  const context = { hash: sha256, reader: store, application }
-  const spent: Record<Phase, number> = {
-    propose: 0,
-    decodeBlock: 0,
-    openTransactions: 0,
-    validate: 0,
-    execute: 0,
-    store: 0,
+export function measureStages(): StageFigures {
+  const inStore = (workload: string) => {
+    const folder = mkdtempSync(join(tmpdir(), 'baton-stages-'))
+    const store = openSqliteStore({ folder })
+    try {
+      return [workload, run(workload, store)] as const
+    } finally {
+      store.close()
+      rmSync(folder, { recursive: true })
+    }
   }
+  // Compiles the code.
+  inStore('records')
+  return Object.fromEntries(Object.keys(WORKLOADS).map(inStore))
+}
+
+function run(workload: string, store: SqliteStore): StageFigures[string] {
+  const transactions = Array.from({ length: TRANSACTIONS }, (_, n) => WORKLOADS[workload]!(n))
+  const context = { hash: sha256, reader: store, application }
+  const spent = new Map<string, number>()
   let chain: ChainState = genesisChain(sha256, {
     network: NETWORK,
     genesis: sha256(),
     clusters: CLUSTERS,
     owners: new Map(),
     application,
-    rules,
+    rules: 2,
   })
   let lastCommit: CommitCertificate | null = null
 
-  const timed = <T>(phase: Phase, work: () => T): T => {
+  const timed = <T>(stage: string, work: () => T): T => {
     const start = cpuMicroseconds()
     const done = work()
-    spent[phase] += cpuMicroseconds() - start
+    spent.set(stage, (spent.get(stage) ?? 0) + cpuMicroseconds() - start)
     return done
   }
-  const step = (batch: readonly SignedTransaction[]) => {
+  const step = (received: readonly Uint8Array[]) => {
+    const batch = timed('decode', () => received.map((bytes) => value(decodeSigned(sha256, bytes))))
+    timed('admit', () => batch.map((signed) => admitTransaction(chain, signed, store, application)))
+    const mempool = new Map(batch.map((signed) => [signed.id, signed]))
     const input = { proposer: CLUSTERS[0]!, time: 0, transactions: batch, masterships: MASTERS, lastCommit }
     const proposal = timed('propose', () => buildProposal(chain, input, context))
-    const block = timed('decodeBlock', () => value(decodeBlock(sha256, proposal.block.bytes)))
-    const opened = timed('openTransactions', () => value(openTransactions(sha256, block.transactions)))
+    const block = timed('read the block', () => value(decodeBlock(sha256, proposal.block.bytes)))
+    const opened = timed('read the block', () =>
+      value(openTransactions(sha256, block.transactions, (id) => mempool.get(id))),
+    )
     const verified = {
       block,
       transactions: opened,
@@ -108,17 +119,14 @@ function run({ rules, workload, blockSize }: Load): Row {
     lastCommit = commit(block)
     const certificate = encodeCertificate(lastCommit)
     const executed = timed('execute', () => executeBlock(chain, { ...verified, certificate }, context))
-    timed('store', () => {
-      store.apply(executed.writes)
-      store.commit()
-    })
+    timed('write rows', () => store.apply(executed.writes))
+    timed('commit', () => store.commit())
     chain = executed.chain
   }
   step(ACCOUNTS.map((to, n) => encode(OWNER, { kind: 'mint', to, amount: 1_000_000 }, -1 - n)))
-  for (const phase of Object.keys(spent) as Phase[]) spent[phase] = 0
-  for (let at = 0; at < TRANSACTIONS; at += blockSize) step(transactions.slice(at, at + blockSize))
-  const perTransaction = Object.entries(spent).map(([phase, spentUs]) => [phase, round(spentUs / TRANSACTIONS)])
-  return { rules, workload, blockSize, bytes, ...(Object.fromEntries(perTransaction) as Record<Phase, number>) }
+  spent.clear()
+  for (let at = 0; at < TRANSACTIONS; at += BLOCK) step(transactions.slice(at, at + BLOCK))
+  return Object.fromEntries([...spent].map(([stage, us]) => [stage, round(us / TRANSACTIONS)]))
 }
 
 /** Measures only this thread, so that other processes on the machine do not count. */
@@ -130,22 +138,4 @@ function cpuMicroseconds(): number {
 function value<T>(result: Result<T>): T {
   if (!result.ok) throw new Error(result.why)
   return result.value
-}
-
-function round(microseconds: number): number {
-  return Math.round(microseconds * 10) / 10
-}
-
-const loads = Object.keys(WORKLOADS).flatMap((workload) =>
-  [100, 1_000].flatMap((blockSize) => ([1, 2] as const).map((rules): Load => ({ rules, workload, blockSize }))),
-)
-// Compiles the code.
-for (const rules of [1, 2] as const) run({ rules, workload: 'records', blockSize: 1_000 })
-const rows = loads.map(run)
-if (process.argv.includes('--json')) process.stdout.write(`${JSON.stringify(rows)}\n`)
-else {
-  process.stdout.write('CPU µs per transaction; the store is in memory\n')
-  console.table(
-    rows.map((row) => ({ ...row, decodeAndExecute: round(row.decodeBlock + row.openTransactions + row.execute) })),
-  )
 }
