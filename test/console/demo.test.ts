@@ -1,15 +1,22 @@
 import { once } from 'node:events'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { printedUntil, startDemo } from '../e2e/demo-process.ts'
+import { printedUntil, startDemo, writeFewLines } from '../e2e/demo-process.ts'
 import { card, launch, open, press, screenshot, shows } from './browser.ts'
 
 test('the demo prints the address of its console, and is steered from there', async () => {
   const browser = await launch()
-  const demo = startDemo()
+  const folder = mkdtempSync(join(tmpdir(), 'baton-console-'))
+  // An endless load would take the cores from the browser.
+  writeFewLines(join(folder, 'few.jsonl'))
+  const demo = startDemo('--input', join(folder, 'few.jsonl'))
   const ended = once(demo, 'exit')
   onTestFinished(async () => {
     demo.kill('SIGTERM')
     await Promise.all([browser.close(), ended])
+    rmSync(folder, { recursive: true })
   })
   const url = (await printedUntil(demo, /^console http/)).at(-1)!.split(' ')[1]!
   demo.stdout!.resume()
@@ -34,10 +41,11 @@ test('the demo prints the address of its console, and is steered from there', as
   await screenshot(page, 'demo')
   await steer('c1', 'Stop the control plane')
   await shows(page.locator('.figures'), 'out of reach')
+  await steer('c1', 'Repair everything')
+  await shows(steering, 'Done.')
+  await shows(page.locator('.figures'), /grows.*in reach.*failover: 4/)
+  await steer('c1', 'Stop the control plane')
   await steer('c1', 'Kill its master’s site')
   await shows(page.locator('main'), 'The chain stands still. Bring the control plane back first')
   await screenshot(page, 'demo-broken')
-  await steer('c1', 'Repair everything')
-  await shows(steering, 'Done.')
-  await shows(page.locator('.figures'), /grows.*in reach/)
-})
+}, 480_000)

@@ -27,7 +27,7 @@ export function Now({ seen }: { seen: Overview }) {
             {seen.clusters.every(knowsRegistry) ? now.nothingToDo : now.fineFromHere}
           </Verdict>
         ))}
-      <Figures seen={seen} />
+      {failure.value === null && <Figures seen={seen} />}
       {overview.value?.demo && <Demo clusters={seen.clusters.map(({ cluster }) => cluster)} />}
       <Grid seen={seen} />
       <Standing clusters={seen.clusters} />
@@ -143,7 +143,9 @@ function Grid({ seen: { clusters } }: { seen: Overview }) {
                     </div>
                     <NodeState facts={facts} />
                     {column === undefined && <small>{nameOf(facts.site)}</small>}
-                    {facts.role === 'master' && master?.since ? <small>{now.since(time(master.since))}</small> : null}
+                    {facts.up && facts.role === 'master' && master?.since ? (
+                      <small>{now.since(time(master.since))}</small>
+                    ) : null}
                   </li>
                 ))}
             </ul>
