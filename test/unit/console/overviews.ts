@@ -35,7 +35,7 @@ export function overviewOf(changes: Record<string, object> = {}, rest: object = 
       ...unknownCluster({ cluster, policy: POLICY } as never),
       source: 'control-plane',
       master,
-      version: 5,
+      version: 5 as never,
       nodes,
       ...changes[cluster],
     } as ClusterFacts
