@@ -64,7 +64,7 @@ async function falsify(page: Page, urls: RegExp, change: (text: string) => strin
 async function act(page: Page, name: string, fields: Record<string, string>, typed?: string): Promise<void> {
   const dialog = page.getByRole('dialog')
   const until = async (text: string) => {
-    await dialog.getByText(text).or(dialog.getByRole('alert')).waitFor()
+    await dialog.getByText(text).or(dialog.getByRole('alert')).first().waitFor()
     return (await textOf(dialog)).includes(text)
   }
   const attempt = async () => {

@@ -18,10 +18,12 @@ type Listed = Omit<ExecutedTransaction, 'receiptBytes'>
 
 export function Ledger({ seen }: { seen: Overview }) {
   const text = route.value.parameters.get('q') ?? ''
+  const [repeats, setRepeats] = useState(0)
+  const search = (asked: string) => (asked === text ? setRepeats(repeats + 1) : location.assign(pageFor(asked)))
   return (
     <>
-      <Search label={t().ledger.what} value={text} to={pageFor} />
-      {text !== '' && <Findings key={text} text={text} />}
+      <Search label={t().ledger.what} value={text} search={search} />
+      {text !== '' && <Findings key={`${repeats} ${text}`} text={text} />}
       <Strip height={seen.chain?.height} />
     </>
   )

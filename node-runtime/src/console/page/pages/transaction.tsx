@@ -27,7 +27,11 @@ export function Transaction() {
   const id = route.value.parameters.get('id') ?? ''
   return (
     <>
-      <Search label={texts.id} value={id} to={(text) => href('transaction', { id: text.trim().toLowerCase() })} />
+      <Search
+        label={texts.id}
+        value={id}
+        search={(text) => location.assign(href('transaction', { id: text.trim().toLowerCase() }))}
+      />
       {HASH_PATTERN.test(id) ? (
         <Lookup key={id} id={id as Hash} />
       ) : (

@@ -5,10 +5,10 @@ import { href } from '../state/route.ts'
 import { number, t } from '../text/language.ts'
 import { Form, Mark, Said } from './elements.tsx'
 
-export function Search({ label, value, to }: { label: string; value: string; to: (text: string) => string }) {
+export function Search({ label, value, search }: { label: string; value: string; search: (text: string) => void }) {
   return (
     <search>
-      <Form submit={({ text = '' }) => location.assign(to(text))}>
+      <Form submit={({ text = '' }) => search(text)}>
         <label class="grow">
           {label}
           <input key={value} name="text" type="search" defaultValue={value} spellcheck={false} />
