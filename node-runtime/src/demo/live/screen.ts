@@ -7,6 +7,8 @@ export class Screen {
   readonly #restore = () => this.close()
   #onKey: ((key: string) => void) | undefined
   #open = false
+  /** The size of the terminal and the first line, as last drawn. */
+  #top = ''
 
   constructor(input: ReadStream, output: WriteStream) {
     this.#input = input
@@ -32,7 +34,12 @@ export class Screen {
 
   draw(lines: readonly string[]): void {
     if (!this.#open) return
-    this.#output.write(`\x1b[H${lines.map((line) => `${line}\x1b[K`).join('\r\n')}\x1b[J`)
+    // The first line has an address to copy, and terminals drop the selection of a line that is written again.
+    const top = `${this.columns} ${this.#output.rows} ${lines[0]}`
+    const stays = top === this.#top && (lines[0] ?? '').length < this.columns && lines.length <= this.#output.rows
+    this.#top = lines.length <= this.#output.rows ? top : ''
+    const drawn = lines.map((line, row) => (row === 0 && stays ? '' : `${line}\x1b[K`))
+    this.#output.write(`\x1b[H${drawn.join('\r\n')}\x1b[J`)
   }
 
   close(): void {
