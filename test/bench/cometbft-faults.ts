@@ -1,5 +1,6 @@
 /** Random faults against four CometBFT validators, each a cluster of two nodes, while a client writes. */
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -10,7 +11,6 @@ import { DemoNetwork } from '../../node-runtime/src/demo/network.ts'
 import type { NodeProcess } from '../../node-runtime/src/demo/node-process.ts'
 import { nowMs } from '../../node-runtime/src/demo/now.ts'
 import { askSwitchover } from '../../node-runtime/src/demo/switchover.ts'
-import { waitFor } from '../../node-runtime/src/demo/wait.ts'
 import { Random } from '../support/world/random.ts'
 import { round, type Summary, summarize } from './statistics.ts'
 
@@ -20,6 +20,8 @@ export interface CometbftFaultsFigures {
   readonly faults: Readonly<Record<string, { readonly missed: Summary; readonly silentMs: Summary }>>
   /** The fault after which the network did not become whole again; null when it always did. */
   readonly notHealed: string | null
+  /** Faults that were refused, or whose repair passed a usual time limit. */
+  readonly troubles: readonly string[]
   readonly found: CometbftFindings
 }
 
@@ -28,12 +30,14 @@ const OUTAGE_MS = { least: 2_000, most: 10_000 } as const
 /** Between two faults. */
 const CALM_MS = 3_000
 const random = new Random(Date.now())
-/** Of the control plane on a busy machine. */
-const START_MS_MAX = 120_000
+/** For a start or a repair on a busy machine. */
+const PATIENCE_MS = 300_000
 
+/** SIGTERM ends the faults early, and the chain is still checked. The logs stay when anything went wrong. */
 export async function measureCometbftFaults(minutes: number): Promise<CometbftFaultsFigures> {
   const folder = mkdtempSync(join(tmpdir(), 'baton-faults-'))
   let beside: CometbftBeside | undefined
+  let keepsLogs = true
   const network = await DemoNetwork.create({
     folder,
     nodesPerCluster: 2,
@@ -43,91 +47,126 @@ export async function measureCometbftFaults(minutes: number): Promise<CometbftFa
   })
   try {
     beside = await CometbftBeside.create(network.files, folder)
-    await network.start()
+    await network.start().catch(() => repair(network))
+    await patiently(() => beside!.allVote())
     await beside.start()
     const began = nowMs()
-    const end = began + minutes * 60_000
-    const faults: Fault[] = []
-    let notHealed: string | null = null
-    while (nowMs() < end) {
-      const [name, strike] = random.pick(Object.entries(FAULTS))
-      const atMs = nowMs()
-      try {
-        const lostMasters = await strike(network)
-        await network.whole()
-        await beside.allVote()
-        faults.push({ case: name, atMs, healedAtMs: nowMs(), lostMasters })
-      } catch (error) {
-        // The check at the end still says what is lost.
-        notHealed = `after "${name}": ${(error as Error).message}`
-        break
-      }
-      console.log(`${faults.length} faults; ${beside.line()}`)
-      await sleep(CALM_MS)
-    }
+    const { faults, ...outcome } = await strikeUntil(began + minutes * 60_000, network, beside)
+    const lasted = round((nowMs() - began) / 60_000)
     const found = await beside.check(faults)
-    return { minutes: round((nowMs() - began) / 60_000), faults: byKind(found), notHealed, found }
+    const remarks = [...outcome.troubles, ...found.wrong, ...found.unknown]
+    for (const remark of remarks) console.log(remark)
+    keepsLogs = remarks.length > 0
+    return { minutes: lasted, faults: byKind(found), ...outcome, found }
   } finally {
-    await network.stop()
+    await network.stop().catch(console.error)
     beside?.stop()
-    rmSync(folder, { recursive: true, force: true })
+    if (keepsLogs) console.log(`the logs are in ${network.logsFolder}`)
+    else await rm(folder, { recursive: true, force: true, maxRetries: 5 }).catch(console.error)
   }
 }
 
-/** Each resolves when everything runs again, with the masters that were hit. */
-const FAULTS: Readonly<Record<string, (network: DemoNetwork) => Promise<readonly ClusterEpoch[]>>> = {
-  async 'master killed'(network) {
+async function strikeUntil(endMs: number, network: DemoNetwork, beside: CometbftBeside) {
+  const faults: Fault[] = []
+  const troubles: string[] = []
+  let notHealed: string | null = null
+  let ended = false
+  process.once('SIGTERM', () => {
+    ended = true
+  })
+  while (nowMs() < endMs && !ended && notHealed === null) {
+    const [name, strike] = random.pick(Object.entries(FAULTS))
+    const atMs = nowMs()
+    const lostMasters: ClusterEpoch[] = []
+    try {
+      await strike(network, lostMasters)
+      await network.whole()
+      await beside.allVote()
+    } catch (error) {
+      troubles.push(`${new Date(atMs).toISOString()} "${name}": ${(error as Error).message}`)
+      notHealed = await repair(network)
+        .then(() => patiently(() => beside.allVote()))
+        .then(
+          () => null,
+          ({ message }: Error) => `after "${name}": ${message}`,
+        )
+    }
+    faults.push({ case: name, atMs, healedAtMs: nowMs(), lostMasters })
+    console.log(`${faults.length} faults, ${troubles.length} with trouble; ${name}; ${beside.line()}`)
+    await sleep(CALM_MS)
+  }
+  return { faults, troubles, notHealed }
+}
+
+/** Starts whatever does not run. */
+function repair(network: DemoNetwork): Promise<void> {
+  return patiently(async () => {
+    await fetch(network.authorityUrl).catch(() => network.stopAuthority().then(() => network.startAuthority()))
+    await network.heal()
+    await network.whole()
+  })
+}
+
+async function patiently(attempt: () => Promise<void>): Promise<void> {
+  const endMs = nowMs() + PATIENCE_MS
+  for (;;) {
+    try {
+      return await attempt()
+    } catch (error) {
+      if (nowMs() > endMs) throw error
+      await sleep(CALM_MS)
+    }
+  }
+}
+
+/** Each adds the masters that it strikes to `hit`, and resolves when everything runs again. */
+const FAULTS: Readonly<Record<string, (network: DemoNetwork, hit: ClusterEpoch[]) => Promise<void>>> = {
+  async 'master killed'(network, hit) {
     const { node, lost } = await masterOfAny(network)
+    hit.push(lost)
     await node.kill()
     await network.promoted([lost])
     node.start()
-    return [lost]
   },
-  async 'host of a master lost'(network) {
+  async 'host of a master lost'(network, hit) {
     const { node, lost } = await masterOfAny(network)
+    hit.push(lost)
     await loseHost(node)
     await network.promoted([lost])
     node.start()
-    return [lost]
   },
-  async 'CometBFT of a master killed'(network) {
+  async 'CometBFT of a master killed'(network, hit) {
     const { node, lost } = await masterOfAny(network)
+    hit.push(lost)
     killEngine(node.files.dataFolder)
-    return [lost]
   },
-  async 'master frozen'(network) {
+  async 'master frozen'(network, hit) {
     const { node, lost } = await masterOfAny(network)
+    hit.push(lost)
     node.freeze()
     await sleep(random.between(FROZEN_MS.least, FROZEN_MS.most))
     node.thaw()
-    return [lost]
   },
-  async 'site lost'(network) {
+  async 'site lost'(network, hit) {
     const site = random.pick(['x', 'y'])
     const nodes = network.nodes.filter(({ files }) => files.site === site)
     const names = new Set<string>(nodes.map(({ files }) => files.node))
     const views = await network.clusters()
     const lost = views.filter(({ master }) => master !== null && names.has(master))
+    hit.push(...lost)
     await Promise.all(nodes.map(loseHost))
     await network.promoted(lost)
     await network.restart(nodes)
-    return lost.map(({ cluster, epoch }) => ({ cluster, epoch }))
   },
-  async switchover(network) {
+  async switchover(network, hit) {
     const { ending } = await askSwitchover(network, random.pick(network.files.genesis.clusters).cluster)
+    hit.push(ending)
     await network.promoted([ending])
-    return [ending]
   },
   async 'control plane lost'(network) {
     await network.stopAuthority()
     await sleep(random.between(OUTAGE_MS.least, OUTAGE_MS.most))
-    await waitFor('the control plane', START_MS_MAX, () =>
-      network.startAuthority().then(
-        () => true,
-        () => undefined,
-      ),
-    )
-    return []
+    await patiently(() => network.startAuthority())
   },
 }
 
