@@ -12,6 +12,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { CometbftChain, killEngine } from '../../../node-runtime/src/demo/cometbft/chain.ts'
 import { waitFor } from '../../../node-runtime/src/demo/wait.ts'
 import { E2eNetwork } from '../../support/e2e-network.ts'
+import { enginesReady } from '../../support/engines-ready.ts'
 import { ForgetfulSigner } from '../../support/forgetful-signer.ts'
 
 const PLAIN = ['v2', 'v3', 'v4'] as const
@@ -94,6 +95,7 @@ function forgetVotes(name: string): void {
 test('[SG2] the next master votes for no other block than the one that its predecessor precommitted, and again from the next height on', {
   timeout: 300_000,
 }, async () => {
+  await enginesReady(network)
   await chain.allVote('v2')
   const old = await network.master('c1')
   const next = network.nodes.find(({ files }) => files.node !== old.name)!.files.node

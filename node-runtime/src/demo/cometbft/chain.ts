@@ -4,10 +4,11 @@ import { randomBytes } from 'node:crypto'
 import { appendFileSync, copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { NodeFiles } from '../../network/init.ts'
-import { freePorts } from '../free-ports.ts'
 import { waitFor } from '../wait.ts'
+import { chainPorts } from './ports.ts'
 import { neededCometbft } from './program.ts'
 
+export const CHAIN_ID = 'baton-demo'
 const REACHED_MS_MAX = 60_000
 const ANSWER_MS_MAX = 30_000
 
@@ -47,7 +48,7 @@ export class CometbftChain {
     program = neededCometbft(),
   ): Promise<CometbftChain> {
     const names = Object.values(validators).flat()
-    const ports = await freePorts(2 * names.length)
+    const ports = await chainPorts(2 * names.length)
     const homes = Object.entries(validators).flatMap(([validator, nodes]) =>
       nodes.map((name) => ({
         name,
@@ -63,7 +64,7 @@ export class CometbftChain {
     const ids = new Map(homes.map((home) => [home.name, chain.#run('show-node-id', home)]))
     const first = (validator: string) => homes.find((home) => home.validator === validator)!
     const genesis = JSON.parse(readFileSync(join(homes[0]!.folder, 'config/genesis.json'), 'utf8'))
-    genesis.chain_id = 'baton-demo'
+    genesis.chain_id = CHAIN_ID
     genesis.validators = Object.keys(validators).map((validator) => {
       const key = JSON.parse(readFileSync(join(first(validator).folder, 'config/priv_validator_key.json'), 'utf8'))
       chain.#addresses.set(validator, key.address)
@@ -93,13 +94,13 @@ export class CometbftChain {
   }
 
   /** Puts the node under Baton: gives the key of its validator to the founder, and names the node in the configuration. */
-  giveTo(files: NodeFiles): void {
+  giveTo(files: NodeFiles, reached: Readonly<Record<string, string>> = { program: this.#program }): void {
     const { node, folder, configFile, founder } = files
     this.#given.push(files)
     const { folder: home, validator } = this.home(node)
     const first = this.homes.find((other) => other.validator === validator)!
     const key = join(folder, 'validator.key.json')
-    const settings: Record<string, string> = { kind: 'cometbft', home, key, program: this.#program }
+    const settings: Record<string, string> = { kind: 'cometbft', home, key, ...reached }
     if (founder) copyFileSync(join(first.folder, 'config/priv_validator_key.json'), key)
     else {
       // The other nodes get the key from the founder, and encrypt it.
@@ -118,8 +119,14 @@ export class CometbftChain {
     this.#processes.set(name, process)
   }
 
+  runs(name: string): boolean {
+    const process = this.#processes.get(name)
+    return process?.exitCode === null && process.signalCode === null
+  }
+
   /** Ends a node with its own signer, as systemd does. */
   async end(name: string): Promise<void> {
+    if (!this.runs(name)) return
     const process = this.#processes.get(name)!
     const ended = new Promise((resolve) => process.once('exit', resolve))
     process.kill('SIGTERM')
@@ -151,7 +158,8 @@ export class CometbftChain {
     const from = await this.reaches(name, 1)
     await waitFor('a block with the votes of all validators', REACHED_MS_MAX, async () => {
       const height = await this.height(name).catch(() => 0)
-      if (height <= from) return false
+      // The votes for the block after `from` may be older than this call.
+      if (height <= from + 2) return false
       const [vote] = await this.votes(name, height - 1, height - 1)
       return vote!.signed.length === validators
     })
