@@ -5,8 +5,8 @@ import type { SignRequest } from '@baton/shared/core/signer/sign-rules'
 import type { ChainHome } from '../../node-runtime/src/demo/cometbft/chain.ts'
 import { readValidatorKey } from '../../node-runtime/src/engines/cometbft/key.ts'
 import { KeyFile } from '../../node-runtime/src/engines/cometbft/key-file.ts'
+import { SignerLink } from '../../node-runtime/src/engines/cometbft/link/signer-link.ts'
 import { cometbftSigner } from '../../node-runtime/src/engines/cometbft/signer.ts'
-import { SignerLink } from '../../node-runtime/src/engines/cometbft/signer-link.ts'
 
 export class ForgetfulSigner {
   /** For `CometbftChain.start`. */
@@ -20,7 +20,7 @@ export class ForgetfulSigner {
     this.options = ['--priv_validator_laddr', `unix://${path}`]
     const keyFile = join(folder, 'config/priv_validator_key.json')
     this.#link = new SignerLink({
-      path,
+      address: { path },
       answer: cometbftSigner({
         key: readValidatorKey(new KeyFile({ keyFile, passphraseFile: null })),
         ask: async (request) =>

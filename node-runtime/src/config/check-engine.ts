@@ -1,9 +1,13 @@
 /** Checks `[engine]`: which settings belong to which kind. */
+import { isLoopback, parseAddress } from './address.ts'
 import type { PartialConfig } from './partial.ts'
 import type { Problem } from './problems.ts'
 
 const KEYS = {
-  cometbft: { required: ['home', 'key'], optional: ['passphrase', 'program'] },
+  cometbft: {
+    required: ['home', 'key'],
+    optional: ['passphrase', 'program', 'signer', 'rpc', 'chain', 'trustNetwork'],
+  },
   exec: { required: ['fence', 'promote', 'demote', 'probe'], optional: ['commandMs'] },
 } as const
 
@@ -17,5 +21,25 @@ export function checkEngine({ engine }: PartialConfig): Problem[] {
   return [
     ...missing.map((key) => ({ path: ['engine', 'kind'], message: `engine.kind = "${kind}" needs engine.${key}` })),
     ...strange.map((key) => ({ path: ['engine', key], message: `engine.${key} is not for engine.kind = "${kind}"` })),
+    ...(kind === 'cometbft' ? checkSigner(engine) : []),
   ]
+}
+
+function checkSigner(engine: NonNullable<PartialConfig['engine']>): Problem[] {
+  const problem = (key: string, message: string) => ({ path: ['engine', key], message: `engine.${key} ${message}` })
+  if (engine.signer === undefined) {
+    const needless = (['rpc', 'chain', 'trustNetwork'] as const).filter((key) => engine[key] !== undefined)
+    return needless.map((key) => problem(key, 'needs engine.signer'))
+  }
+  const missing = (['rpc', 'chain'] as const).filter((key) => engine[key] === undefined)
+  const problems = missing.map((key) => problem('signer', `needs engine.${key}`))
+  if (engine.program !== undefined)
+    problems.push(problem('program', 'is not started with engine.signer: leave one out'))
+  const host = parseAddress(engine.signer)?.host
+  if (host !== undefined && !isLoopback(host) && engine.trustNetwork !== true) {
+    const why =
+      'is on another host, and whoever answers there gets votes signed: protect the way, then set engine.trustNetwork = true'
+    problems.push(problem('signer', why))
+  }
+  return problems
 }

@@ -84,6 +84,10 @@ function engineOf(engine: RawConfig['engine'], folder: string): EngineConfig | n
     keyFile: resolve(folder, engine.key!),
     passphraseFile: engine.passphrase === undefined ? null : resolve(folder, engine.passphrase),
     program,
+    remote:
+      engine.signer === undefined
+        ? null
+        : { signer: parseAddress(engine.signer)!, rpc: engine.rpc!.replace(/\/+$/, ''), chain: engine.chain! },
   }
 }
 

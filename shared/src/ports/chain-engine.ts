@@ -1,3 +1,5 @@
+import type { ChainReport } from '../protocol/engine-report.ts'
+
 /** A consensus engine that runs beside a node and follows its own chain. */
 export interface ChainEngine {
   /** Follows the chain, and takes no part in consensus yet. */
@@ -8,5 +10,9 @@ export interface ChainEngine {
   demote(): void
   /** Why the engine could not vote if the node became master now; null when it could (SG4). */
   behind(): string | null
+  /** Why the engine of a master takes no part, although it is in step; null when nothing holds it back (SG3, SG5). */
+  heldBack(): string | null
+  /** Its last result, and what the chain shows of the member. Null when the engine does not tell. */
+  chain(): ChainReport | null
   stop(): Promise<void>
 }

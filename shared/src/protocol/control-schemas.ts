@@ -9,6 +9,7 @@ import { parseJson } from '../json-text.ts'
 import { LIMITS } from '../limits.ts'
 import { failure, type Result } from '../result.ts'
 import type { FromAuthority, ToAuthority } from './control.ts'
+import { engineReportSchema } from './engine-report.ts'
 
 const noticesSchema = z.object({ t: z.literal('notices'), notices: z.array(id.jws).max(LIMITS.noticesPerFrame) })
 
@@ -173,7 +174,7 @@ const recoveredBySchema = z.discriminatedUnion('kind', [
 
 export const toAuthoritySchema = z.discriminatedUnion('t', [
   z.object({ t: z.literal('hello'), certificate: id.jws, proof: id.jws }),
-  reportSchema.extend({ t: z.literal('report') }),
+  reportSchema.extend({ t: z.literal('report'), engine: engineReportSchema.optional() }),
   z.object({ t: z.literal('claim'), request: id.count, claim: id.jws }),
   z.object({ t: z.literal('reshape'), request: id.count, reshape: id.jws }),
   z.object({ t: z.literal('confirm'), request: id.count, token: id.token }),

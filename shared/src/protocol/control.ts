@@ -21,6 +21,7 @@ import type {
   Version,
 } from '../ids.ts'
 import { LIMITS } from '../limits.ts'
+import type { EngineReport } from './engine-report.ts'
 
 /**
  * 3: the first release.
@@ -191,6 +192,8 @@ export type ToAuthority =
        * lost. Older nodes do not send it.
        */
       readonly longest?: LogIndex | undefined
+      /** Only from a node with a foreign engine. Older authorities ignore it. */
+      readonly engine?: EngineReport | undefined
     }
   | { readonly t: 'claim'; readonly request: number; readonly claim: Jws }
   | { readonly t: 'reshape'; readonly request: number; readonly reshape: Jws }

@@ -2,9 +2,14 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { AuthorityClient } from '../../../node-runtime/src/client/authority-client.ts'
 import { CometbftChain } from '../../../node-runtime/src/demo/cometbft/chain.ts'
-import { freePorts } from '../../../node-runtime/src/demo/free-ports.ts'
+import { chainPorts } from '../../../node-runtime/src/demo/cometbft/ports.ts'
+import { signOperatorToken } from '../../../node-runtime/src/identity/operator-token.ts'
+import { ownerSigner } from '../../../node-runtime/src/identity/owner-signer.ts'
+import { proveDoubleVote } from '../../support/double-vote.ts'
 import { E2eNetwork } from '../../support/e2e-network.ts'
+import { enginesReady } from '../../support/engines-ready.ts'
 import { WrongApplication } from '../../support/wrong-application.ts'
 
 let network: E2eNetwork
@@ -14,6 +19,7 @@ const applications = new Map<string, WrongApplication>()
 beforeAll(async () => {
   network = await E2eNetwork.start({
     clusters: [2],
+    preset: 'metro',
     release: () => chain?.stop(),
     async prepare({ folder, nodes }) {
       const plain = ['v2', 'v3', 'v4']
@@ -21,14 +27,14 @@ beforeAll(async () => {
         c1: nodes.map(({ node }) => node),
         ...Object.fromEntries(plain.map((name) => [name, [name]])),
       })
-      for (const node of nodes) {
-        const [port] = await freePorts(1)
-        applications.set(node.node, new WrongApplication(port!))
-        const file = join(chain.home(node.node).folder, 'config/config.toml')
+      for (const home of chain.homes) {
+        const [port] = await chainPorts(1)
+        applications.set(home.name, new WrongApplication(port!))
+        const file = join(home.folder, 'config/config.toml')
         const text = readFileSync(file, 'utf8').replace('"kvstore"', `"tcp://127.0.0.1:${port}"`)
         writeFileSync(file, text)
-        chain.giveTo(node)
       }
+      for (const node of nodes) chain.giveTo(node)
       for (const name of plain) chain.start(name)
     },
   })
@@ -38,9 +44,22 @@ afterAll(async () => {
   for (const application of applications.values()) application.stop()
 })
 
+const SOON = { timeout: 60_000, interval: 500 }
+
+/** What `baton explain` prints. */
+async function explained(): Promise<string> {
+  const { genesis, owners } = network.files
+  const issuedAt = Date.now()
+  const viewer = { cluster: 'c1', name: 'test', role: 'viewer', issuedAt, expiresAt: issuedAt + 600_000 } as const
+  const { token } = await signOperatorToken(genesis, viewer, await ownerSigner({ ownerKey: owners[0]!.keyFile }))
+  const client = new AuthorityClient({ url: network.authorityUrl, network: genesis.network, token })
+  return (await client.explain('c1').finally(() => client.close())).lines.join('\n')
+}
+
 test('[SG4] a master whose application computes a wrong result is replaced, and the validator votes on', {
   timeout: 180_000,
 }, async () => {
+  await enginesReady(network)
   await chain.allVote('v2')
   const { name, epoch } = await network.master('c1')
   applications.get(name)!.isWrong = true
@@ -48,4 +67,18 @@ test('[SG4] a master whose application computes a wrong result is replaced, and 
   expect(next.name).not.toBe(name)
   await chain.allVote('v2')
   expect(await chain.evidence('v2', await chain.height('v2'))).toEqual([])
+  await expect.poll(explained, SOON).toMatch(new RegExp(`${name} cannot take part.* result 0200000000000000,`))
+  await expect
+    .poll(explained, SOON)
+    .toMatch(new RegExp(`${next.name} is ready.* result 0{16}, last signed height [1-9]`))
+})
+
+test('[SG3] a proof in the chain that the validator has signed twice raises an alert, and reaches the control plane', {
+  timeout: 180_000,
+}, async () => {
+  await chain.allVote('v2')
+  await proveDoubleVote(chain.home('c1-n1'), chain.home('v2').rpc, (await chain.height('v2')) - 1)
+  await expect.poll(explained, SOON).toContain('AGAINST THIS VALIDATOR')
+  const alerts = () => network.nodes.flatMap(({ files }) => network.events(files.node)).map(({ code }) => code)
+  await expect.poll(alerts, SOON).toContain('signed-twice')
 })

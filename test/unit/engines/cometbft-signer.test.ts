@@ -9,9 +9,9 @@ import { afterAll, expect, test } from 'vitest'
 import { bytesField, delimited, Message, messageOf } from '../../../node-runtime/src/engines/cometbft/fields.ts'
 import { readValidatorKey } from '../../../node-runtime/src/engines/cometbft/key.ts'
 import { KeyFile } from '../../../node-runtime/src/engines/cometbft/key-file.ts'
+import { SignerLink } from '../../../node-runtime/src/engines/cometbft/link/signer-link.ts'
 import { readAsk } from '../../../node-runtime/src/engines/cometbft/privval.ts'
 import { cometbftSigner } from '../../../node-runtime/src/engines/cometbft/signer.ts'
-import { SignerLink } from '../../../node-runtime/src/engines/cometbft/signer-link.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'baton-signer-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -90,7 +90,7 @@ test('requests that arrive in pieces or together are answered in order, and a cl
   const { promise, resolve } = Promise.withResolvers<Socket>()
   let accept = resolve
   const server = createServer((socket) => accept(socket)).listen(path)
-  const link = new SignerLink({ path, answer: signs, failed: () => undefined })
+  const link = new SignerLink({ address: { path }, answer: signs, failed: () => undefined })
   link.start()
   const answers = async (socket: Socket, pieces: readonly Uint8Array[], length: number): Promise<string> => {
     let received = Buffer.alloc(0)

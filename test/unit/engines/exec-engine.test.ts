@@ -65,8 +65,10 @@ test('[SG5] nothing is promoted before the proof, and the proof is asked for aga
   engine.start()
   await expect.poll(() => changes().length).toBeGreaterThan(1)
   expect(new Set(changes())).toEqual(new Set(['fence']))
+  expect(engine.heldBack()).toContain('fence has failed')
   rmSync(join(folder, 'no-fence'))
   await expect.poll(() => changes().at(-1)).toBe('promote')
+  expect(engine.heldBack()).toBeNull()
 })
 
 test('[SG5] a mastership that ends during a promotion ends the command, and the node leaves the chain', async () => {

@@ -1,4 +1,5 @@
 /** Metrics of one cluster as its authority sees it. */
+import type { EngineReport } from '@baton/shared/protocol/engine-report'
 import type { ClusterExplanation, ClusterStatus } from '../objects/authority-api.ts'
 import type { MetricSamples, Sample } from './prometheus-text.ts'
 
@@ -46,6 +47,26 @@ export const CLUSTER_METRICS: Readonly<Record<string, { readonly help: string; r
     help: 'Number of nodes barred from election',
     read: ({ state }) => one(state?.bars.length),
   },
+  baton_cluster_engine_ready: {
+    help: '1 while the foreign engine of the node can take part in its chain',
+    read: ofEngines(({ problem }) => Number(problem === null)),
+  },
+  baton_cluster_engine_height: {
+    help: 'Last block that the foreign engine has executed',
+    read: ofEngines(({ chain }) => chain?.height),
+  },
+  baton_cluster_engine_signed_height: {
+    help: 'Last height that the cluster has signed for its engine',
+    read: ofEngines(({ chain }) => chain?.signed),
+  },
+  baton_cluster_engine_missed_blocks: {
+    help: 'Blocks without the vote of the validator, of the last 100',
+    read: ofEngines(({ chain }) => chain?.missed),
+  },
+  baton_cluster_engine_evidence: {
+    help: 'Proofs of double signing by any validator that the node has seen since its start',
+    read: ofEngines(({ chain }) => chain?.evidence),
+  },
   baton_alert: {
     help: '1 while the alert is active',
     read: (_, { alerts }) => alerts.map(({ code }) => ({ value: 1, labels: { code } })),
@@ -56,6 +77,11 @@ export function clusterSamples(status: ClusterStatus, explanation: ClusterExplan
   return Object.entries(CLUSTER_METRICS).map(([name, { help, read }]) => {
     return { name, help, type: 'gauge', samples: read(status, explanation) }
   })
+}
+
+function ofEngines(read: (report: EngineReport) => number | undefined): Read {
+  return (_, { engines = [] }) =>
+    engines.flatMap((engine) => one(read(engine)).map(({ value }) => ({ value, labels: { node: engine.node } })))
 }
 
 function one(value: number | undefined): readonly Sample[] {

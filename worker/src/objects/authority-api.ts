@@ -9,6 +9,7 @@ import type { OperatorToken } from '@baton/shared/crypto/statement-types'
 import type { ErrorCode } from '@baton/shared/errors'
 import type { ClusterId, Jws, NodeId, PublicKey, SiteId, UnixMs, Version } from '@baton/shared/ids'
 import type { OrderView, RegistryView } from '@baton/shared/protocol/control'
+import type { EngineReport } from '@baton/shared/protocol/engine-report'
 import type { Result } from '@baton/shared/result'
 import type { UsageCounts } from '../metrics/usage.ts'
 
@@ -79,6 +80,8 @@ export type OperatorAnswer = RequestAnswer & { readonly events: readonly Registr
 export interface ClusterExplanation extends Explanation {
   readonly cluster: ClusterId
   readonly alerts: readonly StandingAlert[]
+  /** Of the connected nodes that have a foreign engine; absent when there is none. */
+  readonly engines?: readonly (EngineReport & { readonly node: NodeId })[]
 }
 
 export interface JoinAnswer {

@@ -112,7 +112,7 @@ export class ClusterAuthority extends DurableObject<Env> implements AuthorityApi
 
   async explain(cluster: ClusterId): Promise<Result<ClusterExplanation>> {
     const authority = this.#asked(cluster)
-    return authority.ok ? success(authority.value.insight.explain()) : authority
+    return authority.ok ? success(authority.value.engines.addTo(authority.value.insight.explain())) : authority
   }
 
   async request(

@@ -14,6 +14,7 @@ import {
   type SilenceElsewhere,
   SWITCHOVER_SINCE,
 } from '@baton/shared/protocol/control'
+import type { EngineReport } from '@baton/shared/protocol/engine-report'
 import type { TwinWatch } from '../twins/twin-watch.ts'
 import type { Credentials } from '../verification/credentials.ts'
 import type { Arbiter, AskedSwitchover } from './arbiter.ts'
@@ -42,6 +43,8 @@ export interface AuthorityBridgePorts {
   readonly members: EdgeOfMembers | null
   /** ID9. */
   readonly twins?: TwinWatch['authority']
+  /** Undefined without a foreign engine. */
+  readonly engine?: () => EngineReport | undefined
 }
 
 /** What arbiter nodes learn from the control plane, which mirrors their registry and submits requests, and about the keys of their owner. */
@@ -172,7 +175,7 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
     this.#ports.log.error({ event: 'authority-refuses', code, why }, `the control plane refuses this node: ${why}`)
   }
 
-  report: Arbiter['report'] = (report) => void this.#link?.send(report)
+  report: Arbiter['report'] = (report) => void this.#link?.send({ ...report, engine: this.#ports.engine?.() })
 
   async claim(request: number, claim: Claim): Promise<void> {
     const statement = await signStatement('claim', claim, this.#ports.privateKey)

@@ -1,5 +1,6 @@
 /** The CometBFT node beside this one, with this node as its signer (SG1 to SG3). */
 import type { NodeSend } from '@baton/shared/core/node/io'
+import { signStateOf } from '@baton/shared/core/node/log/signatures'
 import { isLeading } from '@baton/shared/core/node/state'
 import type { SignRequest } from '@baton/shared/core/signer/sign-rules'
 import type { ChainEngine } from '@baton/shared/ports/chain-engine'
@@ -14,8 +15,6 @@ import { SignDesk } from './sign-desk.ts'
 import { SignerPast } from './signer-past.ts'
 
 export interface SigningEngine extends ChainEngine {
-  /** Why the cluster signs nothing for the engine; null when it does (SG3). */
-  signsNothing(): string | null
   take(send: Extract<NodeSend, { s: 'signature' | 'notSigned' }>): void
   onKey: SharedKey['onPeer']
 }
@@ -54,6 +53,13 @@ export function engineForCometbft(node: NodeParts, config: CometbftConfig, chang
     },
     changed,
     voted: (counted) => metrics.add('baton_engine_votes_total', 1, { outcome: counted ? 'counted' : 'missed' }),
+    signedHeight: () => signStateOf(node.state()).last?.height ?? 0,
+    evidence(misconduct, isOwn) {
+      const who = isOwn ? 'this validator' : misconduct.validators.join(', ')
+      const why = `block ${misconduct.height} of the engine's chain proves that ${who} has signed twice`
+      log.warn({ event: 'engine-evidence', ...misconduct }, why)
+      if (isOwn) node.status.alerts.tell({ code: 'signed-twice', why: `${why}: look for another signer with its key` })
+    },
     unheard() {
       const why = 'the chain decides without the votes from this host'
       log.warn({ event: 'engine-unheard' }, `${why}: it hands over, if another node can take over`)
@@ -81,6 +87,7 @@ export function engineForCometbft(node: NodeParts, config: CometbftConfig, chang
     },
     onKey: (from, message) => key.onPeer(from, message),
     behind: () => engine.behind(),
+    chain: () => engine.chain(),
     promote() {
       past.mastershipBegan()
       engine.promote()
@@ -94,7 +101,7 @@ export function engineForCometbft(node: NodeParts, config: CometbftConfig, chang
       desk.mastershipEnded()
       await engine.stop()
     },
-    signsNothing: () => (isLeading(node.state()) ? past.objection : null),
+    heldBack: () => (isLeading(node.state()) ? past.objection : null),
     take: (send) => desk.take(send),
   }
 }

@@ -32,6 +32,7 @@ export function controlPart(node: NodeParts): ControlPart {
   const { state, enqueue } = node
   const { privateKey } = identity.keys
   const clocks = new ClockWatch(clock)
+  const engine = () => node.engine?.report()
   const relay = new ClaimRelay({
     certificate: () => membership.certificate,
     peers: () => node.peers.links.open().filter((peer) => peer.cluster === config.cluster),
@@ -51,7 +52,7 @@ export function controlPart(node: NodeParts): ControlPart {
     log,
     enqueue,
     send: (to, message) => node.peers.wire.send(to, message),
-    toEdge: (notice) => control.send(notice),
+    toEdge: (notice) => control.send(notice.t === 'report' ? { ...notice, engine: engine() } : notice),
     refused: (...refused) => node.peers.refused(...refused),
     fail: node.fail,
   })
@@ -68,6 +69,7 @@ export function controlPart(node: NodeParts): ControlPart {
     onMembers: (members) => membership.onMembers(members),
     members: member,
     twins: twins.authority,
+    engine,
   })
   const control = controlLink({
     authorityUrl: config.authorityUrl,

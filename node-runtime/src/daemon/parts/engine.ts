@@ -1,17 +1,20 @@
 /** The foreign consensus engine beside this node, if it has one. It takes part in its chain only while this node is master. */
 import type { NodeSend } from '@baton/shared/core/node/io'
 import { isLeading } from '@baton/shared/core/node/state'
+import { LIMITS } from '@baton/shared/limits'
 import type { ChainEngine } from '@baton/shared/ports/chain-engine'
+import type { EngineReport } from '@baton/shared/protocol/engine-report'
 import type { ExecConfig } from '../../config/types.ts'
 import { ExecEngine } from '../../engines/exec/engine.ts'
 import { engineForCometbft, type SigningEngine } from '../engine/for-cometbft.ts'
 import type { NodeParts } from './parts.ts'
 
-export interface EnginePart
-  extends Pick<ChainEngine, 'start' | 'stop' | 'behind'>,
-    Pick<SigningEngine, 'signsNothing'> {
+export interface EnginePart extends Pick<ChainEngine, 'start' | 'stop' | 'behind'> {
+  /** Why the cluster signs nothing for the engine; null when it does (SG3). */
+  signsNothing(): string | null
   take(send: Extract<NodeSend, { s: 'signature' | 'notSigned' | 'mastership' }>): void
   onKey: SigningEngine['onKey']
+  report(): EngineReport
 }
 
 const HAND_OVER_MS = 1_000
@@ -54,7 +57,11 @@ export function enginePart(node: NodeParts): EnginePart | null {
     },
     behind: () => engine.behind(),
     onKey: (from, message) => signing?.onKey(from, message),
-    signsNothing: () => signing?.signsNothing() ?? null,
+    signsNothing: () => signing?.heldBack() ?? null,
+    report() {
+      const problem = engine.behind() ?? engine.heldBack()
+      return { problem: problem?.slice(0, LIMITS.whyCharacters) ?? null, chain: engine.chain() }
+    },
     take(send) {
       if (send.s !== 'mastership') signing?.take(send)
       else if (send.master) engine.promote()

@@ -44,12 +44,20 @@ export type ReasonCode =
   | 'log-damaged'
   | 'old-disk'
   | 'identity-in-use'
+  | 'signed-twice'
 
 /**
  * Problems that have not stopped this node, although some will if they are not fixed. A load balancer must not remove all nodes of a member because
  * of them.
  */
-const WARNINGS: ReadonlySet<ReasonCode> = new Set(['disk-fills', 'clock-off', 'chain-stands', 'program-old', 'paused'])
+const WARNINGS: ReadonlySet<ReasonCode> = new Set([
+  'disk-fills',
+  'clock-off',
+  'chain-stands',
+  'program-old',
+  'paused',
+  'signed-twice',
+])
 
 /** Raise no alert: an operator wanted them. */
 export const INTENDED: ReadonlySet<ReasonCode> = new Set(['paused'])

@@ -1,20 +1,32 @@
 /** A CometBFT node beside a Baton node. Baton is its signer, so it votes only while its node is master. */
-import { createHash } from 'node:crypto'
 import { rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { assert } from '@baton/shared/assert'
 import type { ChainEngine } from '@baton/shared/ports/chain-engine'
 import type { Log } from '@baton/shared/ports/log'
+import { type ChainReport, RESULT_CHARACTERS } from '@baton/shared/protocol/engine-report'
+import { formatAddress } from '../../config/address.ts'
 import type { CometbftConfig } from '../../config/types.ts'
 import { CountedVotes } from './counted-votes.ts'
-import { rpcUrl } from './home.ts'
+import { rpcOf } from './home.ts'
 import { readValidatorKey, type ValidatorKey } from './key.ts'
 import type { KeyFile } from './key-file.ts'
+import { screen } from './link/screen.ts'
+import { SignerLink, type SignerLinkPorts } from './link/signer-link.ts'
+import { socketPath } from './link/socket-path.ts'
 import { EngineProcess } from './process.ts'
-import { heightOfPeers, isAlone, type SignedChain, signedBy, signersAt, statusOf } from './rpc.ts'
+import { RecentBlocks } from './recent-blocks.ts'
+import {
+  decidedHeight,
+  heightOfPeers,
+  isAlone,
+  type Misconduct,
+  resultOf,
+  type SignedChain,
+  signedBy,
+  statusOf,
+} from './rpc.ts'
 import { cometbftSigner, type SignerPorts } from './signer.ts'
-import { SignerLink } from './signer-link.ts'
 
 export interface CometbftPorts extends Pick<SignerPorts, 'ask' | 'asked'> {
   readonly config: CometbftConfig
@@ -26,6 +38,10 @@ export interface CometbftPorts extends Pick<SignerPorts, 'ask' | 'asked'> {
   readonly voted: (counted: boolean) => void
   /** The votes from this host do not reach the chain in time. */
   readonly unheard: () => void
+  /** A block proves that a validator has signed twice. */
+  readonly evidence: (misconduct: Misconduct, isOwn: boolean) => void
+  /** The last height that the cluster has signed. */
+  readonly signedHeight: () => number
   readonly log: Log
 }
 
@@ -37,18 +53,20 @@ const WAKE_MS = 15_000
 const WAKING_MS = 10_000
 /** Peers work on the height after their last block, so one that is two heights ahead has a block that this node lacks. */
 const AHEAD = 2
-/** Longer paths do not fit into the address of a socket. */
-const SOCKET_PATH_BYTES = 100
 
-export class CometbftEngine implements ChainEngine {
+export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
   readonly #ports: CometbftPorts
   readonly #url: string
-  readonly #socket: string
-  readonly #process: EngineProcess
+  readonly #address: SignerLinkPorts['address']
+  /** Null when something else runs the process. */
+  readonly #process: EngineProcess | null = null
   #key: ValidatorKey | null = null
   #signer: SignerLink | null = null
   #behind: string | null = 'it has not answered yet'
   #height = 0
+  #earliest = 0
+  #blocks: RecentBlocks | null = null
+  #executed: Pick<ChainReport, 'height' | 'result'> | null = null
   #changedAt = 0
   #timer: NodeJS.Timeout | null = null
   /** The height at which signatures were refused. CometBFT does not ask again before the next round or height. */
@@ -63,9 +81,13 @@ export class CometbftEngine implements ChainEngine {
   constructor(ports: CometbftPorts) {
     const { config, dataFolder, log } = ports
     this.#ports = ports
-    this.#url = rpcUrl(config.home)
-    this.#socket = socketPath(dataFolder)
-    const socket = this.#socket
+    this.#url = rpcOf(config)
+    if (config.remote !== null) {
+      this.#address = config.remote.signer
+      return
+    }
+    const socket = socketPath(dataFolder)
+    this.#address = { path: socket }
     this.#process = new EngineProcess({
       program: config.program,
       args: ['start', '--home', config.home, '--priv_validator_laddr', `unix://${socket}`],
@@ -84,25 +106,40 @@ export class CometbftEngine implements ChainEngine {
 
   /** @throws BatonError CONFIG_INVALID */
   start(): void {
-    const { keyFile, ask, asked, log } = this.#ports
+    const {
+      config: { remote },
+      keyFile,
+      ask,
+      asked,
+      evidence,
+      log,
+    } = this.#ports
     const key = readValidatorKey(keyFile)
     this.#key = key
+    this.#blocks = new RecentBlocks(this.#url, key.address, evidence)
+    const heights = { knownHeight: () => this.#height, readHeight: () => decidedHeight(this.#url) }
     this.#signer = new SignerLink({
-      path: this.#socket,
+      address: this.#address,
       answer: cometbftSigner({
         key,
         ask,
+        screen: (message) => remote && screen({ chain: remote.chain, ...heights }, message),
         asked: (request, said, ms) => {
           if (said.signs) this.#votes.signed(request)
           else this.#refusedAt = request.height
           asked(request, said, ms)
         },
       }),
+      lost: () => {
+        if (remote === null) return
+        this.#compared = false
+        this.#set('its connection to the signer has ended')
+      },
       failed: (error) =>
         log.warn({ event: 'engine-signer', error: String(error) }, `the engine's signer: ${error.message}`),
     })
     this.#signer.start()
-    void this.#process.start()
+    void this.#process?.start()
     this.#look()
   }
 
@@ -119,6 +156,13 @@ export class CometbftEngine implements ChainEngine {
     return this.#behind
   }
 
+  chain(): ChainReport | null {
+    if (this.#executed === null || this.#blocks === null) return null
+    const { height, result } = this.#executed
+    const signed = this.#ports.signedHeight()
+    return { height, result: result.slice(0, RESULT_CHARACTERS), signed, ...this.#blocks.summary() }
+  }
+
   /** What the chain shows of this validator. */
   signed(): Promise<SignedChain> {
     assert(this.#key !== null, 'the engine asks after its start')
@@ -128,7 +172,7 @@ export class CometbftEngine implements ChainEngine {
   async stop(): Promise<void> {
     if (this.#timer !== null) clearTimeout(this.#timer)
     this.#timer = null
-    await this.#process.stop()
+    await this.#process?.stop()
     this.#signer?.stop()
   }
 
@@ -138,13 +182,18 @@ export class CometbftEngine implements ChainEngine {
       if (this.#timer === null) return
       if (behind === null || !this.#isWaking()) this.#set(behind)
       this.#wake()
-      await this.#countVotes().catch(() => undefined)
+      await this.#readBlocks().catch(() => undefined)
       if (this.#timer !== null) this.#look()
     }, LOOK_MS)
   }
 
   async #judge(): Promise<string | null> {
-    const { height, catchingUp } = await statusOf(this.#url)
+    const { remote } = this.#ports.config
+    if (remote !== null && !this.#signer?.isUp) return `it asks for no signatures at ${formatAddress(remote.signer)}`
+    const { chain, earliest, height, catchingUp } = await statusOf(this.#url)
+    if (remote !== null && chain !== remote.chain)
+      return `it runs the chain ${chain}, and engine.chain is ${remote.chain}`
+    this.#earliest = earliest
     if (height !== this.#height) this.#changedAt = performance.now()
     this.#height = height
     if (catchingUp) return `it fetches blocks, and is at height ${height}`
@@ -157,10 +206,13 @@ export class CometbftEngine implements ChainEngine {
   }
 
   /** The last block may still get votes. */
-  async #countVotes(): Promise<void> {
-    if (!this.#isMaster || this.#key === null) return
+  async #readBlocks(): Promise<void> {
+    if (this.#executed?.height !== this.#height) this.#executed = await resultOf(this.#url)
+    if (this.#behind === null) await this.#blocks?.read(this.#earliest, this.#height - 1)
+    if (!this.#isMaster) return
     for (const height of this.#votes.due(this.#height - 1)) {
-      const counted = (await signersAt(this.#url, height)).includes(this.#key.address)
+      const counted = this.#blocks?.hasVote(height)
+      if (counted === undefined) continue
       this.#ports.voted(counted)
       if (this.#votes.decided(height, counted) && this.#isMaster) this.#ports.unheard()
     }
@@ -172,6 +224,11 @@ export class CometbftEngine implements ChainEngine {
     if (!this.#isMaster || this.#refusedAt !== this.#height + 1 || now - this.#changedAt < STILL_MS) return
     if (now - this.#wokenAt < WAKE_MS) return
     this.#wokenAt = now
+    if (this.#process === null) {
+      const why = 'the chain stands still after a refused signature: restart CometBFT, so that it asks again'
+      this.#ports.log.warn({ event: 'engine-stands', height: this.#height }, why)
+      return
+    }
     const why = 'the engine starts again, so that it asks for its vote'
     this.#ports.log.info({ event: 'engine-restarted', height: this.#height }, why)
     this.#process.restart()
@@ -179,7 +236,7 @@ export class CometbftEngine implements ChainEngine {
 
   /** The process starts again on purpose, which is no reason to hand over. */
   #isWaking(): boolean {
-    return performance.now() - this.#wokenAt < WAKING_MS
+    return this.#process !== null && performance.now() - this.#wokenAt < WAKING_MS
   }
 
   #set(behind: string | null): void {
@@ -192,11 +249,4 @@ export class CometbftEngine implements ChainEngine {
 /** How to find the process of an engine that this node has started. */
 export function processOf({ home }: CometbftConfig, dataFolder: string) {
   return { pidFile: join(dataFolder, 'engine.pid'), mark: home }
-}
-
-function socketPath(dataFolder: string): string {
-  const path = join(dataFolder, 'signer.sock')
-  if (Buffer.byteLength(path) <= SOCKET_PATH_BYTES) return path
-  const name = createHash('sha256').update(dataFolder).digest('hex').slice(0, 32)
-  return join(tmpdir(), `baton-${name}.sock`)
 }

@@ -6,6 +6,7 @@ import { BatonError } from '@baton/shared/errors'
 import { parseJson } from '@baton/shared/json-text'
 import { parse } from 'smol-toml'
 import { z } from 'zod'
+import type { CometbftConfig } from '../../config/types.ts'
 import { readText } from '../../text/read-text.ts'
 
 const RPC_DEFAULT = 'tcp://127.0.0.1:26657'
@@ -16,7 +17,8 @@ const stateSchema = z.object({ height: count, round: count.default(0), step: cou
 const STEPS: readonly SignStep[] = ['proposal', 'prevote', 'precommit']
 
 /** `http://host:port` of the RPC. @throws BatonError CONFIG_INVALID */
-export function rpcUrl(home: string): string {
+export function rpcOf({ home, remote }: CometbftConfig): string {
+  if (remote !== null) return remote.rpc
   const file = join(home, 'config', 'config.toml')
   const refuse = (why: string) => new BatonError('CONFIG_INVALID', `${file}: ${why}`)
   if (!existsSync(file)) throw refuse('it does not exist. Is this the folder of a CometBFT node?')

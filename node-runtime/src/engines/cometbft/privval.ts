@@ -53,6 +53,8 @@ export function readAsk(bytes: Uint8Array): Ask {
   const ask = act === 'vote' ? voteAsk(signed, chain) : proposalAsk(signed, chain)
   // The log of the cluster would refuse it.
   if (ask.request.date.length > LIMITS.signDateBytes) throw new Error('the date is too long')
+  const { height, round } = ask.request
+  if (height < 0 || round < 0 || round >= 2 ** 31) throw new Error(`there is no height ${height}, round ${round}`)
   return { ask: 'sign', ...ask }
 }
 

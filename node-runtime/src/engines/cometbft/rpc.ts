@@ -1,10 +1,16 @@
 /** Asks a CometBFT node how far it is. */
+import http from 'node:http'
+import https from 'node:https'
+import { json } from 'node:stream/consumers'
 import { z } from 'zod'
 
 const TIMEOUT_MS = 2_000
 const height = z.coerce.number().pipe(z.int().min(0))
 const statusSchema = z.object({
-  result: z.object({ sync_info: z.object({ latest_block_height: height, catching_up: z.boolean() }) }),
+  result: z.object({
+    node_info: z.object({ network: z.string() }),
+    sync_info: z.object({ earliest_block_height: height, latest_block_height: height, catching_up: z.boolean() }),
+  }),
 })
 const peersSchema = z.object({
   result: z.object({
@@ -14,15 +20,34 @@ const peersSchema = z.object({
 
 /** A chain without blocks leaves its height out. */
 const applicationSchema = z.object({
-  result: z.object({ response: z.object({ last_block_height: height.default(0) }) }),
+  result: z.object({
+    response: z.object({ last_block_height: height.default(0), last_block_app_hash: z.string().nullish() }),
+  }),
 })
 const commitSchema = z.object({
   result: z.object({
     signed_header: z.object({
+      header: z.object({ evidence_hash: z.string() }),
       commit: z.object({ signatures: z.array(z.object({ block_id_flag: z.int(), validator_address: z.string() })) }),
     }),
   }),
 })
+const several = z.array(z.object({ address: z.string() })).nullish()
+/** Two votes of one validator, or an attack on a light client by several. Version 1.0 has renamed their list. */
+const proofSchema = z.object({
+  type: z.string(),
+  value: z.object({
+    vote_a: z.object({ validator_address: z.string() }).optional(),
+    ByzantineValidators: several,
+    byzantine_validators: several,
+  }),
+})
+const blockSchema = z.object({
+  result: z.object({ block: z.object({ evidence: z.object({ evidence: z.array(proofSchema).nullable() }) }) }),
+})
+const genesisSchema = z.object({ result: z.object({ genesis: z.object({ initial_height: height }) }) })
+/** The SHA-256 of nothing. */
+const NO_EVIDENCE = 'E3B0C44298FC1C149AFBF4C8996FB92427AE41E4649B934CA495991B7852B855'
 const validatorsSchema = z.object({ result: z.object({ total: z.coerce.number() }) })
 /** Of a validator without a vote in the commit. */
 const ABSENT = 1
@@ -30,6 +55,9 @@ const ABSENT = 1
 const LOOK_BACK = 10
 
 export interface ChainStatus {
+  readonly chain: string
+  /** The node has no older blocks. */
+  readonly earliest: number
   readonly height: number
   readonly catchingUp: boolean
 }
@@ -37,7 +65,23 @@ export interface ChainStatus {
 /** @throws Error when the node does not answer */
 export async function statusOf(url: string): Promise<ChainStatus> {
   const { result } = statusSchema.parse(await get(`${url}/status`))
-  return { height: result.sync_info.latest_block_height, catchingUp: result.sync_info.catching_up }
+  const { earliest_block_height: earliest, latest_block_height: height, catching_up: catchingUp } = result.sync_info
+  return { chain: result.node_info.network, earliest, height, catchingUp }
+}
+
+/** The last block that the node's own application has executed, and its hash after it. @throws Error when the node does not answer */
+export async function resultOf(url: string): Promise<{ readonly height: number; readonly result: string }> {
+  const { response } = applicationSchema.parse(await get(`${url}/abci_info`)).result
+  return {
+    height: response.last_block_height,
+    result: Buffer.from(response.last_block_app_hash ?? '', 'base64').toString('hex'),
+  }
+}
+
+/** The height before the one that the node works on: a chain need not begin at 1. @throws Error when the node does not answer */
+export async function decidedHeight(url: string): Promise<number> {
+  const { height } = await resultOf(url)
+  return height > 0 ? height : genesisSchema.parse(await get(`${url}/genesis`)).result.genesis.initial_height - 1
 }
 
 /** The height that the furthest peer works on; 0 without peers, or while they have not said it. @throws Error when the node does not answer */
@@ -58,18 +102,39 @@ export interface SignedChain {
  * @throws Error when the node does not answer
  */
 export async function signedBy(url: string, address: string): Promise<SignedChain> {
-  const { result } = applicationSchema.parse(await get(`${url}/abci_info`))
-  const tip = result.response.last_block_height
-  const heights = Array.from({ length: Math.min(tip, LOOK_BACK) }, (_, back) => tip - back)
-  const signed = await Promise.all(heights.map(async (at) => ((await signersAt(url, at)).includes(address) ? at : 0)))
-  return { height: tip, signed: Math.max(0, ...signed) }
+  const { height } = await resultOf(url)
+  for (let at = height; at > Math.max(0, height - LOOK_BACK); at--) {
+    if ((await commitAt(url, at)).signers.includes(address)) return { height, signed: at }
+  }
+  return { height, signed: 0 }
 }
 
-/** Addresses of the validators whose votes are in the commit of this block. @throws Error when the node does not answer */
-export async function signersAt(url: string, at: number): Promise<readonly string[]> {
-  const { result } = commitSchema.parse(await get(`${url}/commit?height=${at}`))
-  const { signatures } = result.signed_header.commit
-  return signatures.filter((each) => each.block_id_flag !== ABSENT).map((each) => each.validator_address)
+/** `signers`: addresses of the validators whose votes are in the commit of this block. @throws Error when the node does not answer */
+export async function commitAt(
+  url: string,
+  at: number,
+): Promise<{ readonly signers: readonly string[]; readonly hasEvidence: boolean }> {
+  const { header, commit } = commitSchema.parse(await get(`${url}/commit?height=${at}`)).result.signed_header
+  const signers = commit.signatures
+    .filter((each) => each.block_id_flag !== ABSENT)
+    .map((each) => each.validator_address)
+  return { signers, hasEvidence: header.evidence_hash !== NO_EVIDENCE }
+}
+
+/** A proof that the chain has accepted in the block at `height`. */
+export interface Misconduct {
+  readonly height: number
+  readonly type: string
+  readonly validators: readonly string[]
+}
+
+/** @throws Error when the node does not answer */
+export async function evidenceAt(url: string, height: number): Promise<readonly Misconduct[]> {
+  const { evidence } = blockSchema.parse(await get(`${url}/block?height=${height}`)).result.block.evidence
+  return (evidence ?? []).map(({ type, value }) => {
+    const listed = (value.ByzantineValidators ?? value.byzantine_validators ?? []).map(({ address }) => address)
+    return { height, type, validators: value.vote_a === undefined ? listed : [value.vote_a.validator_address] }
+  })
 }
 
 /** Whether the chain has no other validator. @throws Error when the node does not answer */
@@ -78,7 +143,10 @@ export async function isAlone(url: string): Promise<boolean> {
   return result.total === 1
 }
 
-async function get(url: string): Promise<unknown> {
-  const answer = await fetch(url, { signal: AbortSignal.timeout(TIMEOUT_MS) })
-  return answer.json()
+/** `fetch` takes more CPU time, for which a signature may have to wait. */
+function get(url: string): Promise<unknown> {
+  const client = url.startsWith('https:') ? https : http
+  return new Promise((resolve, reject) => {
+    client.get(url, { signal: AbortSignal.timeout(TIMEOUT_MS) }, (answer) => resolve(json(answer))).on('error', reject)
+  })
 }

@@ -1,7 +1,7 @@
 /** Answers what a CometBFT node asks its signer. The cluster decides what is signed (SG1 to SG3). */
 import type { SignPlace, SignRequest } from '@baton/shared/core/signer/sign-rules'
 import type { ValidatorKey } from './key.ts'
-import { bytesRefused, pong, publicKeyAnswer, readAsk } from './privval.ts'
+import { bytesRefused, pong, publicKeyAnswer, readAsk, type SignAsk } from './privval.ts'
 
 /** What the cluster says to a request: the date under which to sign, or why not. */
 export type SignAnswer =
@@ -11,11 +11,13 @@ export type SignAnswer =
 export interface SignerPorts {
   readonly key: ValidatorKey
   readonly ask: (request: SignRequest) => Promise<SignAnswer>
+  /** Why the cluster is not even asked; null when it is. */
+  readonly screen?: (ask: SignAsk) => Promise<string | null> | null
   /** Told after each request to sign. */
   readonly asked: (request: SignRequest, answer: SignAnswer, ms: number) => void
 }
 
-export function cometbftSigner({ key, ask, asked }: SignerPorts): (request: Uint8Array) => Promise<Uint8Array> {
+export function cometbftSigner({ key, ask, screen, asked }: SignerPorts): (request: Uint8Array) => Promise<Uint8Array> {
   return async (bytes) => {
     const message = readAsk(bytes)
     switch (message.ask) {
@@ -27,9 +29,11 @@ export function cometbftSigner({ key, ask, asked }: SignerPorts): (request: Uint
         return bytesRefused()
       default: {
         const begun = performance.now()
-        const answer = await ask(message.request)
+        const why = (await screen?.(message)) ?? null
+        const answer: SignAnswer = why === null ? await ask(message.request) : { signs: false, why, last: null }
+        const reply = answer.signs ? message.signed(key, answer.date) : message.refused(whyNot(answer))
         asked(message.request, answer, performance.now() - begun)
-        return answer.signs ? message.signed(key, answer.date) : message.refused(whyNot(answer))
+        return reply
       }
     }
   }

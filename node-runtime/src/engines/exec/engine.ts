@@ -28,6 +28,7 @@ export class ExecEngine implements ChainEngine {
   /** Unknown until the first command has succeeded: an earlier process of this node may have left the chain running. */
   #takesPart: boolean | null = null
   #behind: string | null = 'it has not been probed yet'
+  #failed: string | null = null
   #stopped = false
   /** Ends the running command or pause, because something else is to be done. */
   #turn = new AbortController()
@@ -47,6 +48,14 @@ export class ExecEngine implements ChainEngine {
 
   demote(): void {
     this.#become(false)
+  }
+
+  heldBack(): string | null {
+    return this.#isMaster ? this.#failed : null
+  }
+
+  chain(): null {
+    return null
   }
 
   behind(): string | null {
@@ -108,6 +117,7 @@ export class ExecEngine implements ChainEngine {
     const { log } = this.#ports
     if (ok) log.info({ event: 'engine-command', command: name }, `${name}: ${said}`)
     else log.error({ event: 'engine-command-failed', command: name, why: said }, `${name} has failed: ${said}`)
+    this.#failed = ok || signal.aborted ? null : `${name} has failed: ${said}`
     return ok
   }
 

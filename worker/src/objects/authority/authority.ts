@@ -45,6 +45,7 @@ import { claimInput, memberKeys, reshapeInput } from './registry/statements.ts'
 import { type AdmissionParts, acceptCertificate } from './sessions/admission.ts'
 import { Attempts } from './sessions/attempts.ts'
 import { Door } from './sessions/door.ts'
+import { EngineReports } from './sessions/engine-reports.ts'
 import { Enrolment } from './sessions/enrolment.ts'
 import { Entrance, type EntranceParts } from './sessions/entrance.ts'
 import { Lanes } from './sessions/lanes.ts'
@@ -79,6 +80,7 @@ export class Authority {
   readonly door: Door
   readonly insight: Insight
   readonly owners: Notices['owners']
+  readonly engines = new EngineReports(() => this.#parts.sockets.open())
   readonly #lanes = new Lanes(LIMITS.controlQueueFrames)
   readonly #operators: Operators
   readonly #alerts: AlertPost
@@ -321,7 +323,8 @@ export class Authority {
       case 'hello':
         return this.#refusals.frame(open, failure('PEER_UNEXPECTED', 'the session is already open'))
       case 'report': {
-        const { t: _, ...report } = message
+        const { t: _, engine, ...report } = message
+        this.engines.take(node, id, engine)
         return this.#decide({ i: 'report', node, session: id, report })
       }
       case 'claim':

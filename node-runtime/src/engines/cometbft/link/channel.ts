@@ -1,0 +1,58 @@
+/** Messages with their lengths, over a stream of bytes. */
+import type { Socket } from 'node:net'
+import { delimited, firstFrame } from '../fields.ts'
+
+/** CometBFT sends messages of at most 10 KiB. */
+const MESSAGE_BYTES = 10 * 1_024
+
+export class ChannelClosed extends Error {}
+
+export class Channel {
+  readonly write: (bytes: Uint8Array) => void
+  readonly #more: () => Promise<Uint8Array>
+  #received = Buffer.alloc(0)
+
+  constructor(more: () => Promise<Uint8Array>, write: (bytes: Uint8Array) => void) {
+    this.#more = more
+    this.write = write
+  }
+
+  static of(socket: Socket): Channel {
+    const parts = socket[Symbol.asyncIterator]()
+    const more = async () => {
+      if (socket.writableNeedDrain) throw new Error('the other side does not read its answers')
+      const { done, value } = await parts.next()
+      if (done) throw new ChannelClosed('the other side has closed the connection')
+      return value as Buffer
+    }
+    return new Channel(more, (bytes) => socket.write(bytes))
+  }
+
+  send(message: Uint8Array): void {
+    this.write(delimited(message))
+  }
+
+  /** @throws Error when the stream ends, or the message is too long */
+  async receive(): Promise<Uint8Array> {
+    for (;;) {
+      const frame = firstFrame(this.#received, MESSAGE_BYTES)
+      if (frame !== null) {
+        this.#received = this.#received.subarray(frame.end)
+        return frame.message
+      }
+      await this.#fill()
+    }
+  }
+
+  /** @throws Error when the stream ends */
+  async read(length: number): Promise<Buffer> {
+    while (this.#received.length < length) await this.#fill()
+    const bytes = this.#received.subarray(0, length)
+    this.#received = this.#received.subarray(length)
+    return bytes
+  }
+
+  async #fill(): Promise<void> {
+    this.#received = Buffer.concat([this.#received, await this.#more()])
+  }
+}

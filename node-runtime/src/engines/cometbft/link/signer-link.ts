@@ -1,0 +1,84 @@
+/**
+ * The connection of the signer to its CometBFT node. The node listens on a socket file or a TCP port, and asks; the signer dials it, and dials again when it has
+ * closed. A node sends one request at a time and waits for the answer.
+ */
+import { createConnection, type Socket } from 'node:net'
+import type { Address } from '../../../config/types.ts'
+import { Channel, ChannelClosed } from './channel.ts'
+import { secretConnection } from './secret-connection.ts'
+
+const RETRY_MS = 50
+/** CometBFT ends when no signer has come within 3 s of its start. */
+const CONNECT_MS = 1_000
+/** An idle node pings every 3.3 s. A host that is lost closes no connection. */
+const SILENT_MS = 10_000
+
+export interface SignerLinkPorts {
+  readonly address: { readonly path: string } | Address
+  /** After an error the connection is closed, and the node asks again. */
+  readonly answer: (request: Uint8Array) => Promise<Uint8Array>
+  /** Not told again for the same error, until a request has been answered. */
+  readonly failed: (error: Error) => void
+  /** A connection over which the node has asked has ended. */
+  readonly lost?: () => void
+}
+
+export class SignerLink {
+  readonly #ports: SignerLinkPorts
+  #socket: Socket | null = null
+  #retry: NodeJS.Timeout | null = null
+  #stopped = false
+  #isUp = false
+  #told: string | null = null
+
+  constructor(ports: SignerLinkPorts) {
+    this.#ports = ports
+  }
+
+  /** The node has asked over the present connection. */
+  get isUp(): boolean {
+    return this.#isUp
+  }
+
+  start(): void {
+    const socket = createConnection(this.#ports.address)
+    this.#socket = socket
+    void this.#serve(socket)
+      .catch((error: Error) => {
+        // Until the node listens, there is nothing to tell.
+        if (socket.bytesRead === 0 || error instanceof ChannelClosed || this.#stopped) return
+        if (error.message !== this.#told) this.#ports.failed(error)
+        this.#told = error.message
+      })
+      .finally(() => {
+        socket.destroy()
+        if (this.#stopped) return
+        if (this.#isUp) this.#ports.lost?.()
+        this.#isUp = false
+        this.#retry = setTimeout(() => this.start(), RETRY_MS)
+      })
+  }
+
+  stop(): void {
+    this.#stopped = true
+    if (this.#retry !== null) clearTimeout(this.#retry)
+    this.#socket?.destroy()
+  }
+
+  async #serve(socket: Socket): Promise<void> {
+    const channel = 'path' in this.#ports.address ? Channel.of(socket) : await overTcp(socket)
+    for (;;) {
+      const request = await channel.receive()
+      this.#isUp = true
+      channel.send(await this.#ports.answer(request))
+      this.#told = null
+    }
+  }
+}
+
+function overTcp(socket: Socket): Promise<Channel> {
+  socket.setNoDelay().setTimeout(CONNECT_MS)
+  socket.once('connect', () => socket.setTimeout(SILENT_MS))
+  socket.once('timeout', () => socket.destroy(new Error('the other side is silent')))
+  return secretConnection(Channel.of(socket))
+}
