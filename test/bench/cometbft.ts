@@ -10,6 +10,7 @@ import { CometbftChain, killEngine } from '../../node-runtime/src/demo/cometbft/
 import { neededCometbft } from '../../node-runtime/src/demo/cometbft/program.ts'
 import { waitFor } from '../../node-runtime/src/demo/wait.ts'
 import { E2eNetwork } from '../support/e2e-network.ts'
+import { type MigrationFigures, measureMigration } from './cometbft-migration.ts'
 import { type ChainRates, measureRates } from './cometbft-rates.ts'
 import { round, type Summary, summarize } from './statistics.ts'
 
@@ -23,6 +24,7 @@ export interface CometbftFigures {
   readonly rates: { readonly plain: ChainRates; readonly baton: ChainRates }
   /** Proofs of two votes for one place. */
   readonly evidence: number
+  readonly migrations: readonly MigrationFigures[]
 }
 
 const PLAIN = ['v2', 'v3', 'v4'] as const
@@ -33,7 +35,8 @@ const BOUND_MS = 60_000
 /** @throws BatonError CONFIG_INVALID when CometBFT is not installed */
 export async function measureCometbft(runs: number): Promise<CometbftFigures> {
   const { baton, ...figures } = await measureMember(runs)
-  return { ...figures, rates: { plain: await plainRates(), baton } }
+  const migrations = [await measureMigration(1_000), await measureMigration(200)]
+  return { ...figures, migrations, rates: { plain: await plainRates(), baton } }
 }
 
 async function measureMember(runs: number) {

@@ -14,9 +14,14 @@ export interface EndedCommand {
 }
 
 /** Runs `baton …` until it ends, at most half a minute. */
-export async function baton(...options: string[]): Promise<EndedCommand> {
+export function baton(...options: string[]): Promise<EndedCommand> {
+  return batonWithin(END_MS_MAX, ...options)
+}
+
+/** For a command that waits for something. */
+export async function batonWithin(boundMs: number, ...options: string[]): Promise<EndedCommand> {
   const child = spawn(process.execPath, [MAIN, ...options], { stdio: ['ignore', 'pipe', 'pipe'] })
-  const deadline = setTimeout(() => child.kill('SIGKILL'), END_MS_MAX)
+  const deadline = setTimeout(() => child.kill('SIGKILL'), boundMs)
   let output = ''
   let errors = ''
   child.stdout.on('data', (chunk: Buffer) => {

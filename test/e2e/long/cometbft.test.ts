@@ -1,16 +1,21 @@
 /** A CometBFT validator comes under Baton, survives faults there, and leaves again. Three plain validators decide with it. */
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { adopt } from '../../../node-runtime/src/cli/commands/cometbft.ts'
 import { CometbftChain, killEngine } from '../../../node-runtime/src/demo/cometbft/chain.ts'
 import { waitFor } from '../../../node-runtime/src/demo/wait.ts'
-import { baton } from '../../support/e2e-command.ts'
+import { batonWithin } from '../../support/e2e-command.ts'
 import { E2eNetwork } from '../../support/e2e-network.ts'
+import { enginesReady } from '../../support/engines-ready.ts'
 import { page, shellBlocksOf } from '../../tidy/markdown.ts'
 
 const PLAIN = ['v2', 'v3', 'v4'] as const
 const WATCH = 'v2'
 /** Blocks without a vote of the member that a switch may cost: the round in which it happens, and the next. */
 const MISSED_MAX = 3
+/** CometBFT's default. With a shorter pause between blocks, a busy machine makes healthy validators miss some. */
+const PAUSE_MS = 1_000
+const COMMAND_MS_MAX = 120_000
 
 let network: E2eNetwork
 let chain: CometbftChain
@@ -20,10 +25,14 @@ beforeAll(async () => {
     clusters: [2],
     release: () => chain?.stop(),
     async prepare(files) {
-      chain = await CometbftChain.create(join(files.folder, 'chain'), {
-        c1: ['before', ...files.nodes.map(({ node }) => node)],
-        ...Object.fromEntries(PLAIN.map((name) => [name, [name]])),
-      })
+      chain = await CometbftChain.create(
+        join(files.folder, 'chain'),
+        {
+          c1: ['before', ...files.nodes.map(({ node }) => node)],
+          ...Object.fromEntries(PLAIN.map((name) => [name, [name]])),
+        },
+        PAUSE_MS,
+      )
       for (const node of files.nodes) chain.giveTo(node)
       for (const name of ['before', ...PLAIN]) chain.start(name)
       await chain.reaches(WATCH, 5)
@@ -54,22 +63,36 @@ async function types(start: string, configFile: string, words: Readonly<Record<s
   const lines = shellBlocksOf(page('docs/cometbft.md').text).flatMap(({ text }) => text.trim().split('\n'))
   const [program, ...line] = lines.find((each) => each.startsWith(start))!.split(' ')
   const typed = line.map((word) => ({ 'baton.toml': configFile, ...words })[word] ?? word)
-  expect([program, await baton(...typed, '--yes')], typed.join(' ')).toMatchObject(['baton', { status: 0 }])
+  expect([program, await batonWithin(COMMAND_MS_MAX, ...typed, '--yes')], typed.join(' ')).toMatchObject([
+    'baton',
+    { status: 0 },
+  ])
 }
 
 test('[SG1, SG3] a validator changes to Baton and back, and votes on through lost masters and engines', {
-  timeout: 300_000,
+  timeout: 600_000,
 }, async () => {
-  const founder = network.node('c1-n1').files
+  await enginesReady(network)
+  const master = network.node((await network.master('c1')).name).files
   await waitFor('a refusal', 20_000, () => {
-    return network.events('c1-n1').find(({ event, code }) => event === 'alert-raised' && code === 'signs-nothing')
+    return network.events(master.node).find(({ event, code }) => event === 'alert-raised' && code === 'signs-nothing')
   })
+
+  const standby = network.nodes.find(({ files }) => files !== master)!.files
+  for (const [home, { configFile }, why] of [
+    ['before', standby, `${master.node} is master`],
+    ['v3', master, 'is not the key in'],
+    [master.node, master, 'the folder of'],
+  ] as const) {
+    await expect(adopt(chain.home(home).folder, { config: configFile, yes: true })).rejects.toThrow(why)
+  }
+  expect([chain.runs('before'), chain.runs('v3')]).toEqual([true, true])
 
   const missed: Record<string, number> = {}
   missed.adopted = await missedDuring(async () => {
-    await chain.end('before')
-    await types('baton cometbft adopt', founder.configFile, { validator: chain.home('before').folder })
+    await types('baton cometbft adopt', master.configFile, { validator: chain.home('before').folder })
   })
+  expect(chain.runs('before')).toBe(false)
   const first = await network.master('c1')
   missed.killed = await missedDuring(async () => {
     await network.node(first.name).kill()

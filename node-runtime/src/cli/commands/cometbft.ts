@@ -1,5 +1,6 @@
 /** `baton cometbft`: a validator comes under Baton, leaves it, or signs again after its records were lost. */
 import { resolve } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
 import { BatonError } from '@baton/shared/errors'
 import { loadConfig } from '../../config/load.ts'
 import type { CometbftConfig, NodeConfig } from '../../config/types.ts'
@@ -9,6 +10,7 @@ import { KeyFile } from '../../engines/cometbft/key-file.ts'
 import { FENCED_FOR_MS, writeOrder } from '../../engines/cometbft/order-file.ts'
 import { endOrphan } from '../../engines/cometbft/process.ts'
 import { giveKey, lastSigned, takeKey } from '../../engines/cometbft/release.ts'
+import { checkSuccessor, orderTaken, runningIn, stopBetweenBlocks } from '../../engines/cometbft/running-validator.ts'
 import { type OutputOptions, print, printJson } from '../command-io.ts'
 import { confirm } from '../operations/confirm.ts'
 
@@ -17,21 +19,58 @@ export interface CometbftOptions extends OutputOptions {
   readonly yes?: boolean
 }
 
-/** @param named folder of the CometBFT node that has signed so far; it must be stopped @throws BatonError CONFIG_INVALID, BAD_REQUEST, STORAGE_FAILED */
-export async function adopt(named: string, { config: file, yes, json }: CometbftOptions): Promise<void> {
+/** @param named folder of the CometBFT node that has signed so far @throws BatonError CONFIG_INVALID, BAD_REQUEST, STORAGE_FAILED */
+export async function adopt(named: string, options: CometbftOptions): Promise<void> {
+  const { config: file, yes, json } = options
   const home = resolve(named)
-  const { node, cluster, dataFolder, engine } = withEngine(file)
+  const config = withEngine(file)
+  const { node, cluster, dataFolder, engine } = config
+  const pid = runningIn(home)
+  if (pid !== null) return adoptRunning(config, home, pid, options)
   const place = signedInFile(home)
   if (json !== true) {
     print(`${cluster} will sign for the validator of ${home}, and continue after ${nameOf(place)}.`)
     print(`Its key moves to ${engine.keyFile}. The CometBFT process of ${home} must be stopped, and stay so.`)
   }
   await confirm(cluster, yes, 'repeat the command with --yes')
+  if (!isDeepStrictEqual(signedInFile(home), place)) {
+    throw new BatonError('BAD_REQUEST', `the validator of ${home} still signs`, {
+      remedy: 'stop it, then repeat the command',
+    })
+  }
   takeKey(home, new KeyFile(engine))
   // The node reads the state of its own folder by itself.
   if (home !== engine.home && place !== null) writeOrder(dataFolder, place)
   if (json === true) printJson({ node, cluster, signedUpTo: place })
   else print(`${node} signs as soon as it runs and is master.`)
+}
+
+async function adoptRunning(
+  config: ReturnType<typeof withEngine>,
+  home: string,
+  pid: number,
+  { yes, json }: CometbftOptions,
+): Promise<void> {
+  const { node, cluster, dataFolder, engine } = config
+  await checkSuccessor(config, home, pid)
+  if (json !== true) {
+    print(
+      `The validator of ${home} runs as process ${pid}. Its key will be moved away, and the process stopped between two blocks.`,
+    )
+    print(`${cluster} will sign for it from the next block on.`)
+  }
+  await confirm(cluster, yes, 'repeat the command with --yes')
+  // The answer may have taken long.
+  await checkSuccessor(config, home, pid)
+  // First, so that a process which a supervisor starts again cannot sign.
+  takeKey(home, new KeyFile(engine))
+  if (runningIn(home) !== pid)
+    throw new BatonError('BAD_REQUEST', `process ${pid} has ended meanwhile`, { remedy: 'repeat the command' })
+  const place = await stopBetweenBlocks(engine, home, pid)
+  writeOrder(dataFolder, place)
+  await orderTaken(config)
+  if (json === true) printJson({ node, cluster, signedUpTo: place, stopped: pid })
+  else print(`Process ${pid} has ended, and ${node} continues. Next: disable the service that has started it.`)
 }
 
 /** @throws BatonError CONFIG_INVALID, BAD_REQUEST, DATA_FOLDER_IN_USE, STORAGE_FAILED */

@@ -89,7 +89,7 @@ export async function endOrphan(pidFile: string, mark: string): Promise<void> {
   if (isOurs()) await endProcess(pid, () => !isOurs())
 }
 
-async function endProcess(pid: number, hasEnded: () => boolean): Promise<void> {
+export async function endProcess(pid: number, hasEnded: () => boolean): Promise<void> {
   for (const [signal, ms] of [
     ['SIGTERM', STOP_MS],
     ['SIGKILL', STOP_MS],
@@ -105,7 +105,7 @@ async function endProcess(pid: number, hasEnded: () => boolean): Promise<void> {
 }
 
 /** Arguments of a running process; none when it has ended, or where the system does not tell. */
-function commandLine(pid: number): readonly string[] {
+export function commandLine(pid: number): readonly string[] {
   try {
     return readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0')
   } catch {

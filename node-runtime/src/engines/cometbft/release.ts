@@ -1,18 +1,27 @@
 /** Moves a validator between CometBFT's own signer and Baton. */
-import { existsSync, renameSync } from 'node:fs'
-import { join } from 'node:path'
+import { existsSync, mkdirSync, renameSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { decodeRecord } from '@baton/shared/codec/record'
 import { signStateOf } from '@baton/shared/core/node/log/signatures'
-import { SIGN_STEPS, type SignPlace } from '@baton/shared/core/signer/sign-rules'
+import { comparePlaces, SIGN_STEPS, type SignPlace } from '@baton/shared/core/signer/sign-rules'
 import { BatonError } from '@baton/shared/errors'
 import { openSqliteStore } from '../../adapters/sqlite-store.ts'
 import type { NodeConfig } from '../../config/types.ts'
 import { replaceFile } from '../../identity/durable-file.ts'
 import { readText } from '../../text/read-text.ts'
+import { signedInFile } from './home.ts'
+import { readValidatorKey, validatorKeyOf } from './key.ts'
 import type { KeyFile } from './key-file.ts'
 
 const KEY = join('config', 'priv_validator_key.json')
+const TAKEN = '.under-baton'
 const STATE = join('data', 'priv_validator_state.json')
+
+/** Whether the folder has this key, or had it until `takeKey`. @throws BatonError CONFIG_INVALID */
+export function hasKey(home: string, keyFile: KeyFile): boolean {
+  const file = [join(home, KEY), join(home, KEY + TAKEN)].find(existsSync)
+  return file !== undefined && validatorKeyOf(readText(file), file).address === readValidatorKey(keyFile).address
+}
 
 /** Takes the key out of the folder, so that nobody starts the validator there by hand. @throws BatonError STORAGE_FAILED, BAD_REQUEST */
 export function takeKey(home: string, keyFile: KeyFile): void {
@@ -22,7 +31,7 @@ export function takeKey(home: string, keyFile: KeyFile): void {
     throw new BatonError('BAD_REQUEST', `there is no ${from}, and no ${keyFile.path}`)
   }
   if (!keyFile.exists()) keyFile.write(readText(from))
-  renameSync(from, `${from}.under-baton`)
+  renameSync(from, from + TAKEN)
 }
 
 /**
@@ -51,9 +60,13 @@ export function lastSigned({ dataFolder, node }: Pick<NodeConfig, 'dataFolder' |
   }
 }
 
-/** Gives the key and what was signed back to CometBFT's own signer. */
+/** Gives the key and what was signed back to CometBFT's own signer. A higher place in its file stays. */
 export function giveKey(home: string, keyFile: KeyFile, last: SignPlace | null): void {
   const [height, round, step] = last === null ? [0, 0, 0] : [last.height, last.round, SIGN_STEPS.indexOf(last.step) + 1]
-  replaceFile(join(home, STATE), `${JSON.stringify({ height: String(height), round, step }, null, 2)}\n`, true)
+  for (const file of [KEY, STATE]) mkdirSync(dirname(join(home, file)), { recursive: true, mode: 0o700 })
+  const inFile = signedInFile(home)
+  if (inFile === null || (last !== null && comparePlaces(last, inFile) > 0)) {
+    replaceFile(join(home, STATE), `${JSON.stringify({ height: String(height), round, step }, null, 2)}\n`, true)
+  }
   replaceFile(join(home, KEY), keyFile.read(), true)
 }

@@ -1,0 +1,135 @@
+/** Stops a validator that still has its own signer, at the moment at which the cluster can continue with the least loss. */
+import { globSync, readFileSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import { DatabaseSync } from 'node:sqlite'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { comparePlaces, type SignPlace } from '@baton/shared/core/signer/sign-rules'
+import { BatonError } from '@baton/shared/errors'
+import { promiseTable } from '../../adapters/sqlite/promise-table.ts'
+import { DATABASE_FILE } from '../../adapters/sqlite/schema.ts'
+import type { CometbftConfig, NodeConfig } from '../../config/types.ts'
+import { rpcOf, signedInFile } from './home.ts'
+import { KeyFile } from './key-file.ts'
+import { readOrder } from './order-file.ts'
+import { commandLine, endProcess } from './process.ts'
+import { hasKey } from './release.ts'
+import { resultOf, statusOf } from './rpc.ts'
+
+const LOOK_MS = 10
+/** A chain that stands still, or does not pause between blocks, has no best moment. */
+const PAUSE_MS_MAX = 15_000
+/** A chain without empty blocks may not ask for a vote that soon. */
+const TAKEN = { lookMs: 100, msMax: 10_000 } as const
+const BLOCKS_BEHIND_MAX = 3
+
+/** The process that has the blocks of this folder open. Null when there is none, or the system does not show it. */
+export function runningIn(home: string): number | null {
+  return lockHolder(join(home, 'data', 'blockstore.db', 'LOCK'))
+}
+
+/** @throws BatonError BAD_REQUEST when nobody would vote after the process has been stopped */
+export async function checkSuccessor(
+  config: NodeConfig & { readonly engine: CometbftConfig },
+  home: string,
+  pid: number,
+): Promise<void> {
+  const { node, dataFolder, engine } = config
+  const refuse = (why: string, remedy: string) =>
+    new BatonError('BAD_REQUEST', `${why}: nothing was changed`, { remedy })
+  if (runningIn(engine.home) === pid)
+    throw refuse(`process ${pid} runs in ${home}, the folder of ${node}`, 'stop it first')
+  if (!maySignal(pid)) throw refuse(`process ${pid} belongs to another user`, 'stop it, then repeat the command')
+  const master = masterIn(dataFolder)
+  if (master === null) throw refuse(`${node} does not run`, 'start it')
+  if (master !== node) throw refuse(`${master} is master`, `switch over to ${node}`)
+  if (!hasKey(home, new KeyFile(engine)))
+    throw refuse(
+      `${engine.keyFile} is not the key in ${home}`,
+      'name the folder of the validator that this cluster is for',
+    )
+  const signed = signedInFile(home)?.height ?? 0
+  const status = await statusOf(rpcOf(engine)).catch(() => null)
+  if (status === null || status.catchingUp || status.height < signed - BLOCKS_BEHIND_MAX) {
+    throw refuse(`the CometBFT process of ${node} is not in step with the chain`, 'wait until it has all blocks')
+  }
+}
+
+/**
+ * Waits until the engine of the cluster has the block that the validator has precommitted last: then no lock of the old process matters, and the pause
+ * before the next block is left for the change. Returns what was signed last; null when that is not known.
+ * @throws BatonError BAD_REQUEST when the process does not end
+ */
+export async function stopBetweenBlocks(engine: CometbftConfig, home: string, pid: number): Promise<SignPlace | null> {
+  const url = rpcOf(engine)
+  // The present pause may be almost over.
+  const first = signedInFile(home)?.height ?? 0
+  for (const end = performance.now() + PAUSE_MS_MAX; performance.now() < end; await sleep(LOOK_MS)) {
+    const decided = (await resultOf(url).catch(() => null))?.height ?? 0
+    const last = signedInFile(home)
+    if (decided > first && last?.height === decided && last.step === 'precommit') break
+  }
+  const before = signedInFile(home)
+  const hasEnded = () => commandLine(pid).join('') === ''
+  await endProcess(pid, hasEnded)
+  if (!hasEnded())
+    throw new BatonError('BAD_REQUEST', `process ${pid} does not end`, { remedy: 'stop it, then repeat the command' })
+  const after = signedInFile(home)
+  // A process that a supervisor starts again finds no key, and resets the file.
+  return after === null || (before !== null && comparePlaces(after, before) < 0) ? null : after
+}
+
+/** Waits until the node has taken the order to continue. @throws BatonError BAD_REQUEST when it is master no more, so that nobody votes */
+export async function orderTaken({ node, dataFolder }: NodeConfig): Promise<void> {
+  for (const end = performance.now() + TAKEN.msMax; performance.now() < end; await sleep(TAKEN.lookMs)) {
+    if (readOrder(dataFolder) === null) return
+  }
+  if (masterIn(dataFolder) === node) return
+  throw new BatonError(
+    'BAD_REQUEST',
+    `the old process has ended, but ${node} is master no more: the validator does not vote`,
+    {
+      remedy: `switch over to ${node}, or run baton cometbft confirm-fenced on the master`,
+    },
+  )
+}
+
+/** The master as a running node knows it; null when the node does not run. */
+function masterIn(dataFolder: string): string | null {
+  const file = join(dataFolder, DATABASE_FILE)
+  if (lockHolder(file) === null) return null
+  const database = new DatabaseSync(file, { readOnly: true })
+  try {
+    return promiseTable(database, dataFolder).readAll().promises.own?.node ?? null
+  } finally {
+    database.close()
+  }
+}
+
+function lockHolder(file: string): number | null {
+  const wanted = statOf(file)
+  if (wanted === null || statOf('/proc/locks') === null) return null
+  const locks = readFileSync('/proc/locks', 'utf8').matchAll(/^\d+: \w+ +\w+ +\w+ +([1-9]\d*) \w+:\w+:(\d+) /gm)
+  const pids = [...locks].filter(([, , inode]) => BigInt(inode!) === wanted.ino).map(([, pid]) => Number(pid))
+  // Some file systems have another device number in that list, so the open files decide. Those of other users cannot be read.
+  const hasOpen = (pid: number) =>
+    globSync(`/proc/${pid}/fd/*`)
+      .map(statOf)
+      .some((open) => open?.ino === wanted.ino && open.dev === wanted.dev)
+  return pids.find((pid) => hasOpen(pid) || !maySignal(pid)) ?? null
+}
+
+function statOf(file: string) {
+  try {
+    return statSync(file, { bigint: true })
+  } catch {
+    return null
+  }
+}
+
+function maySignal(pid: number): boolean {
+  try {
+    return process.kill(pid, 0)
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code !== 'EPERM'
+  }
+}
