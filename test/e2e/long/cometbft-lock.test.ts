@@ -35,9 +35,14 @@ function startPlain(): void {
   })
 }
 
+function waitInRounds(time: string): void {
+  for (const home of chain.homes) chain.configure(home, { timeout_propose: time, timeout_prevote: time })
+}
+
 beforeAll(async () => {
   network = await E2eNetwork.start({
     clusters: [2],
+    preset: 'metro',
     release: () => chain?.stop(),
     async prepare(files) {
       chain = await CometbftChain.create(join(files.folder, 'chain'), {
@@ -45,6 +50,8 @@ beforeAll(async () => {
         ...Object.fromEntries(PLAIN.map((name) => [name, [name]])),
       })
       for (const node of files.nodes) chain.giveTo(node)
+      // On a busy machine a proposal could come too late, and the round in which the chain stands would have no block.
+      waitInRounds('8s')
       startPlain()
     },
   })
@@ -101,7 +108,7 @@ test('[SG2] the next master votes for no other block than the one that its prede
   const next = network.nodes.find(({ files }) => files.node !== old.name)!.files.node
   const height = (await chain.height('v2')) + 3
   withheld = { from: height, step: 'precommit' }
-  await withTransactions(waitFor(`a precommit at height ${height}`, WAIT_MS, () => lockOf(old.name)?.height === height))
+  await withTransactions(waitFor(`a precommit at height ${height}`, WAIT_MS, () => lockOf(next)?.height === height))
 
   await network.node(old.name).kill()
   killEngine(network.node(old.name).files.dataFolder)
@@ -113,6 +120,7 @@ test('[SG2] the next master votes for no other block than the one that its prede
 
   // Rounds without a proposal pass until the next master takes part.
   withheld = { from: height, step: 'proposal' }
+  waitInRounds('500ms')
   startPlain()
   network.start(next)
   const abstains = () => network.logOf(next).includes(ABSTAINS)

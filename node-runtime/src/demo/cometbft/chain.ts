@@ -73,7 +73,7 @@ export class CometbftChain {
     for (const home of homes) {
       writeFileSync(join(home.folder, 'config/genesis.json'), JSON.stringify(genesis))
       const peers = homes.filter((other) => other !== home)
-      chain.#configure(home, {
+      chain.configure(home, {
         proxy_app: 'kvstore',
         log_level: 'error',
         persistent_peers: peers.map(({ name }) => `${ids.get(name)}@127.0.0.1:${peerPort(name)}`).join(','),
@@ -212,7 +212,8 @@ export class CometbftChain {
     return execFileSync(this.#program, [command, '--home', folder], { encoding: 'utf8' }).trim()
   }
 
-  #configure({ folder }: ChainHome, values: Readonly<Record<string, string | boolean>>): void {
+  /** Sets keys of `config.toml`, for the next start. */
+  configure({ folder }: ChainHome, values: Readonly<Record<string, string | boolean>>): void {
     const file = join(folder, 'config/config.toml')
     let text = readFileSync(file, 'utf8')
     for (const [key, value] of Object.entries(values)) {
