@@ -38,7 +38,7 @@ describe('the samples', () => {
     expect(read(written)).toMatchObject({ timing: { preset: 'lan', ...TIMING_PRESETS.lan } })
   })
 
-  it('[CF2] reference.toml contains every key, except those for other engines than CometBFT', () => {
+  it('[CF2] reference.toml contains every key, except those that cannot stand beside engine.program', () => {
     let table = ''
     const named = new Set<string>()
     for (const line of written.split('\n')) {
@@ -48,7 +48,8 @@ describe('the samples', () => {
       if (key) named.add(`${table}.${key[1]}`)
     }
     const tables = Object.keys(KNOWN_KEYS)
-    const elsewhere = ['fence', 'promote', 'demote', 'probe', 'commandMs'].map((key) => `engine.${key}`)
+    const overTcp = ['signer', 'rpc', 'chain', 'trustNetwork']
+    const elsewhere = [...overTcp, 'fence', 'promote', 'demote', 'probe', 'commandMs'].map((key) => `engine.${key}`)
     const known = Object.entries(KNOWN_KEYS)
       .flatMap(([name, keys]) => keys.map((key) => `${name}.${key}`))
       .filter((key) => !elsewhere.includes(key))

@@ -93,7 +93,7 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
       args: ['start', '--home', config.home, '--priv_validator_laddr', `unix://${socket}`],
       ...processOf(config, dataFolder),
       // CometBFT leaves the file behind, and does not start while it exists.
-      prepare: () => rmSync(socket, { force: true }),
+      prepare: () => rmSync(socketPath(dataFolder), { force: true }),
       started: (pid) => log.info({ event: 'engine-started', pid }, `${config.program} runs as process ${pid}`),
       ended: (why) => {
         this.#compared = false
