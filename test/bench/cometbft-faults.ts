@@ -11,6 +11,7 @@ import { DemoNetwork } from '../../node-runtime/src/demo/network.ts'
 import type { NodeProcess } from '../../node-runtime/src/demo/node-process.ts'
 import { nowMs } from '../../node-runtime/src/demo/now.ts'
 import { askSwitchover } from '../../node-runtime/src/demo/switchover.ts'
+import { writeOrder } from '../../node-runtime/src/engines/cometbft/order-file.ts'
 import { Random } from '../support/world/random.ts'
 import { round, type Summary, summarize } from './statistics.ts'
 
@@ -82,9 +83,12 @@ async function strikeUntil(endMs: number, network: DemoNetwork, beside: Cometbft
       await strike(network, lostMasters)
       await network.whole()
       await beside.allVote()
+      // A master whose engine was killed may have handed over only now, and its successor has no standby yet.
+      await network.whole()
     } catch (error) {
       troubles.push(`${new Date(atMs).toISOString()} "${name}": ${(error as Error).message}`)
       notHealed = await repair(network)
+        .then(() => confirmFenced(network, atMs, troubles))
         .then(() => patiently(() => beside.allVote()))
         .then(
           () => null,
@@ -105,6 +109,15 @@ function repair(network: DemoNetwork): Promise<void> {
     await network.heal()
     await network.whole()
   })
+}
+
+/** Does what the manual tells an operator when a master without a standby was lost (SG3). */
+async function confirmFenced(network: DemoNetwork, sinceMs: number, troubles: string[]): Promise<void> {
+  const recoveries = network.timeline.events.filter(({ name, atMs }) => name === 'recovery-began' && atMs >= sinceMs)
+  for (const cluster of new Set(recoveries.map((event) => event.cluster))) {
+    writeOrder((await network.master(cluster)).node.files.dataFolder, null)
+    troubles.push(`${cluster} had lost its sign state, and needed confirm-fenced`)
+  }
 }
 
 async function patiently(attempt: () => Promise<void>): Promise<void> {

@@ -10,7 +10,7 @@ export interface SeenBlock {
 }
 
 const LOOK_MS = 50
-/** Then another node is asked. */
+/** Then another node is asked, and gets more time: on a busy machine none may be that quick. */
 const SILENT_MS = 300
 
 export class VotesSeen {
@@ -41,9 +41,10 @@ export class VotesSeen {
     const { signal } = this.#stopped
     const { homes } = this.#chain
     const appeared = new Map<number, number>()
-    for (let turn = 0; !signal.aborted; ) {
+    for (let turn = 0, silent = 0; !signal.aborted; ) {
       const { name } = homes[turn % homes.length]!
-      const height = await this.#chain.height(name, SILENT_MS).catch(() => null)
+      const height = await this.#chain.height(name, SILENT_MS * (1 + silent)).catch(() => null)
+      silent = height === null ? silent + 1 : 0
       if (height === null || !(await this.#note(name, height, appeared))) turn += 1
       await sleep(LOOK_MS, undefined, { signal }).catch(() => undefined)
     }

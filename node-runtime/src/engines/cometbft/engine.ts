@@ -68,6 +68,8 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
   #blocks: RecentBlocks | null = null
   #executed: Pick<ChainReport, 'height' | 'result'> | null = null
   #changedAt = 0
+  /** When a peer was first seen with the block after `#height`. */
+  #outrunAt: number | null = null
   #timer: NodeJS.Timeout | null = null
   /** The height at which signatures were refused. CometBFT does not ask again before the next round or height. */
   #refusedAt = -1
@@ -194,7 +196,10 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
     if (remote !== null && chain !== remote.chain)
       return `it runs the chain ${chain}, and engine.chain is ${remote.chain}`
     this.#earliest = earliest
-    if (height !== this.#height) this.#changedAt = performance.now()
+    if (height !== this.#height) {
+      this.#changedAt = performance.now()
+      this.#outrunAt = null
+    }
     this.#height = height
     if (catchingUp) return `it fetches blocks, and is at height ${height}`
     if (this.#compared && performance.now() - this.#changedAt < STILL_MS) return null
@@ -202,7 +207,11 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
     // A node that has not heard its peers yet takes itself for up to date, and asks for votes at heights that are long decided.
     this.#compared ||= others > 0 || (await isAlone(this.#url))
     if (!this.#compared) return 'it has not heard its peers yet'
-    return others < height + AHEAD ? null : `it stands at height ${height}, and its peers are at ${others - 1}`
+    if (others < height + AHEAD) return null
+    // Some peer has each block a moment earlier. In a chain with slow blocks, that must not cause a switch.
+    this.#outrunAt ??= performance.now()
+    const isBrief = others === height + AHEAD && performance.now() - this.#outrunAt < STILL_MS
+    return this.#behind === null && isBrief ? null : `it stands at height ${height}, and its peers are at ${others - 1}`
   }
 
   /** The last block may still get votes. */
