@@ -180,7 +180,7 @@ function busyHostRows({ minutes, switches, acknowledged, failures }: BusyHostFig
   ]
 }
 
-function cometbftRows({ signatureMs, silentMs, missed, rates, evidence }: CometbftFigures): Row[] {
+function cometbftRows({ signatureMs, silentMs, missed, rates, evidence, migrations }: CometbftFigures): Row[] {
   return [
     atMost('signature for CometBFT, 99th percentile', signatureMs.p99, 5, 'ms'),
     plain('signature for CometBFT, median', `${signatureMs.median} ms`),
@@ -191,6 +191,9 @@ function cometbftRows({ signatureMs, silentMs, missed, rates, evidence }: Cometb
       plain(`CometBFT, ${kind}: transactions under full load`, `${transactionsPerSecond} /s`),
       plain(`CometBFT, ${kind}: blocks after a validator has lost its host`, `${blocksPerSecond} /s`),
     ]),
+    ...migrations.map(({ pauseMs, missed }) =>
+      atMost(`adopt, ${pauseMs} ms between blocks: most missed`, Math.max(...missed), 1, ''),
+    ),
     atMost('proofs of two votes for one place', evidence, 0, ''),
   ]
 }

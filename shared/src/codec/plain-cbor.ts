@@ -21,7 +21,7 @@ const SHORT = 64
 const NOT_ASCII = /[\u0080-\uffff]/
 
 const encoder = new TextEncoder()
-const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
+const decoder = new TextDecoder('utf-8', { fatal: false, ignoreBOM: true })
 
 /** Null when the value is not plain. */
 export function encodePlain(value: unknown): Uint8Array | null {
