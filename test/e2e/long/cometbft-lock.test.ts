@@ -12,6 +12,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { CometbftChain, killEngine } from '../../../node-runtime/src/demo/cometbft/chain.ts'
 import { waitFor } from '../../../node-runtime/src/demo/wait.ts'
 import { E2eNetwork } from '../../support/e2e-network.ts'
+import { enginesReady } from '../../support/engines-ready.ts'
 import { ForgetfulSigner } from '../../support/forgetful-signer.ts'
 
 const PLAIN = ['v2', 'v3', 'v4'] as const
@@ -34,9 +35,14 @@ function startPlain(): void {
   })
 }
 
+function waitInRounds(time: string): void {
+  for (const home of chain.homes) chain.configure(home, { timeout_propose: time, timeout_prevote: time })
+}
+
 beforeAll(async () => {
   network = await E2eNetwork.start({
     clusters: [2],
+    preset: 'metro',
     release: () => chain?.stop(),
     async prepare(files) {
       chain = await CometbftChain.create(join(files.folder, 'chain'), {
@@ -44,6 +50,8 @@ beforeAll(async () => {
         ...Object.fromEntries(PLAIN.map((name) => [name, [name]])),
       })
       for (const node of files.nodes) chain.giveTo(node)
+      // On a busy machine a proposal could come too late, and the round in which the chain stands would have no block.
+      waitInRounds('8s')
       startPlain()
     },
   })
@@ -94,12 +102,13 @@ function forgetVotes(name: string): void {
 test('[SG2] the next master votes for no other block than the one that its predecessor precommitted, and again from the next height on', {
   timeout: 300_000,
 }, async () => {
+  await enginesReady(network)
   await chain.allVote('v2')
   const old = await network.master('c1')
   const next = network.nodes.find(({ files }) => files.node !== old.name)!.files.node
   const height = (await chain.height('v2')) + 3
   withheld = { from: height, step: 'precommit' }
-  await withTransactions(waitFor(`a precommit at height ${height}`, WAIT_MS, () => lockOf(old.name)?.height === height))
+  await withTransactions(waitFor(`a precommit at height ${height}`, WAIT_MS, () => lockOf(next)?.height === height))
 
   await network.node(old.name).kill()
   killEngine(network.node(old.name).files.dataFolder)
@@ -111,6 +120,7 @@ test('[SG2] the next master votes for no other block than the one that its prede
 
   // Rounds without a proposal pass until the next master takes part.
   withheld = { from: height, step: 'proposal' }
+  waitInRounds('500ms')
   startPlain()
   network.start(next)
   const abstains = () => network.logOf(next).includes(ABSTAINS)

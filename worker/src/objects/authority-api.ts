@@ -11,6 +11,7 @@ import type { ErrorCode } from '@baton/shared/errors'
 import type { ClusterId, Jws, NodeId, PublicKey, SiteId, UnixMs, Version } from '@baton/shared/ids'
 import type { ClusterFacts } from '@baton/shared/insight/overview'
 import type { OrderView, RegistryView } from '@baton/shared/protocol/control'
+import type { EngineReport } from '@baton/shared/protocol/engine-report'
 import type { Result } from '@baton/shared/result'
 import type { EventSearch, FoundEvents } from '../adapters/event-search.ts'
 import type { UsageCounts } from '../metrics/usage.ts'
@@ -82,6 +83,8 @@ export type OperatorAnswer = RequestAnswer & { readonly events: readonly Registr
 export interface ClusterExplanation extends Explanation {
   readonly cluster: ClusterId
   readonly alerts: readonly StandingAlert[]
+  /** Of the connected nodes that have a foreign engine; absent when there is none. */
+  readonly engines?: readonly (EngineReport & { readonly node: NodeId })[]
 }
 
 export interface SeenCluster {

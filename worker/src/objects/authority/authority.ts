@@ -46,6 +46,7 @@ import { claimInput, memberKeys, reshapeInput } from './registry/statements.ts'
 import { type AdmissionParts, acceptCertificate } from './sessions/admission.ts'
 import { Attempts } from './sessions/attempts.ts'
 import { Door } from './sessions/door.ts'
+import { EngineReports } from './sessions/engine-reports.ts'
 import { Enrolment } from './sessions/enrolment.ts'
 import { Entrance, type EntranceParts } from './sessions/entrance.ts'
 import { Lanes } from './sessions/lanes.ts'
@@ -80,6 +81,7 @@ export class Authority {
   readonly door: Door
   readonly insight: Insight
   readonly owners: Notices['owners']
+  readonly engines = new EngineReports(() => this.#parts.sockets.open())
   readonly #lanes = new Lanes(LIMITS.controlQueueFrames)
   readonly #operators: Operators
   readonly #alerts: AlertPost
@@ -326,7 +328,8 @@ export class Authority {
       case 'hello':
         return this.#refusals.frame(open, failure('PEER_UNEXPECTED', 'the session is already open'))
       case 'report': {
-        const { t: _, ...report } = message
+        const { t: _, engine, ...report } = message
+        this.engines.take(node, id, engine)
         this.#sightings.reported(node, report.height)
         return this.#decide({ i: 'report', node, session: id, report })
       }
