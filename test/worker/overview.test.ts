@@ -51,6 +51,10 @@ test('the overview has the lag of each node, and a loss is explained with codes'
   const without = (query: string) => async () => (await afterReports<LossExplanation>(`explain?${query}`)).clusters[0]
   await expect.poll(without(`nodes=${a.node}`)).toMatchObject({ outcome: 'fails-over', master: b.node })
   await expect.poll(without(`nodes=${a.node}&controlPlane=lost`)).toMatchObject({ reasons: ['no-control-plane'] })
+  await b.report({ engine: { problem: 'it has ended', chain: null } })
+  expect((await (await ofNetwork('overview')).json<Overview>()).clusters[0]!.nodes[1]!.obstacles).toEqual([
+    'unelectable',
+  ])
   for (const wrong of ['sites=nowhere', 'nodes=c1-z', 'site=x'])
     expect((await ofNetwork(`explain?${wrong}`)).status).toBe(400)
 })

@@ -330,7 +330,7 @@ export class Authority {
       case 'report': {
         const { t: _, engine, ...report } = message
         this.engines.take(node, id, engine)
-        this.#sightings.reported(node, report.height)
+        this.#sightings.reported(node, report.height, engine?.problem ?? null)
         return this.#decide({ i: 'report', node, session: id, report })
       }
       case 'claim':

@@ -14,7 +14,10 @@ export class Sightings {
   readonly #state: () => RegistryState
   readonly #clock: Clock
   /** One entry for each node of the registry at most. `since`: when it first reported this height. */
-  readonly #heights = new Map<NodeId, { readonly height: number; readonly lag: number; readonly since: Instant }>()
+  readonly #heights = new Map<
+    NodeId,
+    { readonly height: number; readonly lag: number; readonly since: Instant; readonly engineProblem: string | null }
+  >()
   /** The states at the last report of this epoch and of the one before: arbiter nodes may tell of a grant after its registry (MJ1). */
   #states: readonly RegistryState[] = []
 
@@ -24,10 +27,10 @@ export class Sightings {
   }
 
   /** Nodes report at different times. So the lag is taken now, against heights that others had before, and is never too high. */
-  reported(node: NodeId, height: number): void {
+  reported(node: NodeId, height: number, engineProblem: string | null): void {
     const before = this.#heights.get(node)
     const since = before?.height === height ? before.since : this.#clock.now()
-    this.#heights.set(node, { height, lag: Math.max(0, (this.top()?.height ?? 0) - height), since })
+    this.#heights.set(node, { height, lag: Math.max(0, (this.top()?.height ?? 0) - height), since, engineProblem })
     const state = this.#state()
     this.#states = [state, ...this.#states.filter((other) => epochOf(other) !== epochOf(state))].slice(0, 2)
   }
@@ -46,14 +49,16 @@ export class Sightings {
     // A master that only its standby hears still votes.
     const byOthers = (node === registry.master ? masterLastHeard(registry, hearing) : null) ?? -Infinity
     const up = this.#clock.now() - Math.max(itself, byOthers) < silentAfterMs(registry)
+    const { height = null, lag = null, engineProblem = null } = this.#heights.get(node) ?? {}
     const obstacles = namesOf({
       revoked: member?.revoked === true,
       expired: member !== undefined && this.#clock.wallNow() >= member.expiresAt,
       'log-incomplete': logIsShort(hearing, node),
       'no-session': session?.state !== 'open',
+      unelectable: engineProblem !== null,
     })
-    const { height = null, lag = null } = this.#heights.get(node) ?? {}
-    return { up, height, lag: up ? lag : null, obstacles, health: [] }
+    const health = up && engineProblem !== null ? [{ code: 'engine-behind', why: engineProblem }] : []
+    return { up, height, lag: up ? lag : null, obstacles, health }
   }
 
   /** Adds to a grant the time since the last sign of life of the old master. Other events stay as they are. */
