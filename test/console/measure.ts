@@ -2,7 +2,6 @@
  * `node test/console/measure.ts` measures how long the page of a master takes to open under full load, with an empty cache, and what requests of pages
  * do to the gaps between its heartbeats.
  */
-import { setPriority } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { consoleFiles } from '../../node-runtime/src/console/files.ts'
 import { steadyLoad, withNetwork } from '../bench/bench-network.ts'
@@ -40,9 +39,6 @@ await withNetwork({ nodesPerCluster: 2, injectFsyncMs: 0 }, async (bench) => {
   }
   console.log(`${Math.round((load.acknowledged.length * 1_000) / (performance.now() - began))} transactions per second`)
   console.log(`in Chromium, until the verdict is there: ${spread(await opens(files.apiAddress))}`)
-  // A user's browser has cores of its own.
-  for (const { pid } of bench.network.nodes) setPriority(pid!, 10)
-  console.log(`the same with the nodes at a lower priority than the browser: ${spread(await opens(files.apiAddress))}`)
   await stop()
 })
 
