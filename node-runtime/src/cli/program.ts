@@ -168,7 +168,7 @@ function addCometbft(program: Command): void {
       .option('--yes', 'do not ask for confirmation')
       .option('--json', 'print one JSON object')
   shared(group.command('adopt'))
-    .description('let the cluster sign for a validator; stop its CometBFT process first')
+    .description('stop a validator between two blocks, and let the cluster sign for it')
     .argument('<home>', 'folder of the CometBFT node that has signed so far')
     .action(guarded(async (home, options) => (await import('./commands/cometbft.ts')).adopt(home, options)))
   shared(group.command('release'))

@@ -13,8 +13,6 @@ const PLAIN = ['v2', 'v3', 'v4'] as const
 const WATCH = 'v2'
 /** Blocks without a vote of the member that a switch may cost: the round in which it happens, and the next. */
 const MISSED_MAX = 3
-/** CometBFT's default. With a shorter pause between blocks, a busy machine makes healthy validators miss some. */
-const PAUSE_MS = 1_000
 const COMMAND_MS_MAX = 120_000
 
 let network: E2eNetwork
@@ -25,14 +23,10 @@ beforeAll(async () => {
     clusters: [2],
     release: () => chain?.stop(),
     async prepare(files) {
-      chain = await CometbftChain.create(
-        join(files.folder, 'chain'),
-        {
-          c1: ['before', ...files.nodes.map(({ node }) => node)],
-          ...Object.fromEntries(PLAIN.map((name) => [name, [name]])),
-        },
-        PAUSE_MS,
-      )
+      chain = await CometbftChain.create(join(files.folder, 'chain'), {
+        c1: ['before', ...files.nodes.map(({ node }) => node)],
+        ...Object.fromEntries(PLAIN.map((name) => [name, [name]])),
+      })
       for (const node of files.nodes) chain.giveTo(node)
       for (const name of ['before', ...PLAIN]) chain.start(name)
       await chain.reaches(WATCH, 5)
