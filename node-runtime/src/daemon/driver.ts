@@ -51,6 +51,7 @@ export class Driver {
   #lazy: NodeJS.Timeout | null = null
   #stopped = false
   #isCommitting = false
+  #committed = Promise.resolve()
   /** Called when the machine has taken the input. */
   readonly #awaited = new Map<NodeInput, () => void>()
 
@@ -66,6 +67,11 @@ export class Driver {
 
   get queued(): number {
     return this.#queue.length
+  }
+
+  /** Resolves when the running commit has ended and its outputs have left, before the next step. Never rejects. */
+  get committed(): Promise<void> {
+    return this.#committed
   }
 
   enqueue(input: NodeInput): void {
@@ -116,7 +122,7 @@ export class Driver {
     try {
       this.#ports.checkStall()
       const waiting = this.#batch()
-      if (waiting.length > 0) this.#commit(waiting).catch(this.#fail)
+      if (waiting.length > 0) this.#committed = this.#commit(waiting).catch(this.#fail)
       else this.#schedule()
     } catch (error) {
       this.#fail(error)
@@ -172,11 +178,12 @@ export class Driver {
     for (const event of events) this.#ports.observe(event)
   }
 
-  /** The earlier timer of this name may have fired during the commit. It must not pass for the new one. */
+  /** A timeout of the round before may have fired during the commit. It must not end the new round. */
   #setTimer(name: NodeTimer, after: Ms | null): void {
+    this.#timers.set(name, after)
+    if (!name.startsWith('consensus:')) return
     const fired = this.#queue.findIndex((input) => input.i === 'timer' && input.name === name)
     if (fired !== -1) this.#queue.splice(fired, 1)
-    this.#timers.set(name, after)
   }
 
   async #commit(waiting: readonly NodeStep[]): Promise<void> {

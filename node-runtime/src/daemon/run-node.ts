@@ -107,6 +107,7 @@ async function startLife(
     async stopCleanly() {
       const { state, enqueue } = node
       if (stopping === null && isLeading(state())) await cleanStop({ state, enqueue, now: node.base.clock.now })
+      await node.machine.driver.committed
       await stopAll()
     },
     stop: () => stopAll(),
@@ -148,5 +149,7 @@ async function stop(node: NodeParts, why?: ErrorCode): Promise<void> {
   identity.stop()
   await Promise.all([engine?.stop(), peers.stop(why), control.stop(), status.stop()])
   transactions.turns.stop()
+  // A database that is closed during a sync leaves its journal behind.
+  await machine.driver.committed
   base.store.close()
 }

@@ -1,5 +1,6 @@
 /** The driver with the real machine of a master that is alone, over a disk whose syncs end when the test says so. */
 import { setImmediate as turn } from 'node:timers/promises'
+import type { Proposal } from '@baton/shared/core/consensus/messages'
 import type { NodeSend } from '@baton/shared/core/node/io'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { UnixMs } from '@baton/shared/ids'
@@ -39,7 +40,7 @@ async function proposing() {
   onTestFinished(() => driver.stop())
   driver.enqueue({ i: 'work' })
   await expect.poll(() => syncs.length).toBe(1)
-  return { driver, sync: syncs[0]!, sent, failures }
+  return { driver, sync: syncs[0]!, syncs, sent, failures }
 }
 
 test('[GU2] an act is signed after the sync of its record, and what came before the record does not wait', async () => {
@@ -74,4 +75,26 @@ test('[GU2] a node that has stopped during a sync signs nothing after it', async
   sync.resolve()
   await turn()
   expect(sent).not.toContain('sign')
+})
+
+test('a clean stop can wait until the outputs of the running commit have left', async () => {
+  const { driver, sync, sent } = await proposing()
+  setImmediate(sync.resolve)
+  await driver.committed
+  expect(sent).toContain('sign')
+})
+
+test('a timeout that fires during a commit is dropped when the committed step has ended it', async () => {
+  const { driver, sync, syncs } = await proposing()
+  sync.resolve()
+  await driver.committed
+  const { cluster } = driver.state.config.election
+  const { token } = driver.state.guard
+  const { record } = driver.state.acts.at(-1)!
+  const proposal = { ...record, ...token, cluster, signature: new Uint8Array(64) } as unknown as Proposal
+  await driver.take({ i: 'signed', token, signed: { act: 'proposal', proposal } })
+  driver.enqueue({ i: 'timer', name: 'consensus:propose' })
+  syncs[1]!.resolve()
+  await driver.committed
+  expect(driver.queued).toBe(0)
 })
