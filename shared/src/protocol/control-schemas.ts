@@ -9,11 +9,26 @@ import { parseJson } from '../json-text.ts'
 import { LIMITS } from '../limits.ts'
 import { failure, type Result } from '../result.ts'
 import type { FromAuthority, ToAuthority } from './control.ts'
-import { engineReportSchema } from './engine-report.ts'
+import { RESULT_CHARACTERS } from './engine-report.ts'
 
 const noticesSchema = z.object({ t: z.literal('notices'), notices: z.array(id.jws).max(LIMITS.noticesPerFrame) })
 
 const errorCode = z.string().min(1).max(64)
+
+const chainReportSchema = z.object({
+  height: id.count,
+  result: z
+    .string()
+    .max(RESULT_CHARACTERS)
+    .regex(/^[0-9a-f]*$/),
+  signed: id.count,
+  blocks: id.count,
+  missed: id.count,
+  evidence: id.count,
+  accusedAt: id.count.nullable(),
+})
+
+export const engineReportSchema = z.object({ problem: id.why.nullable(), chain: chainReportSchema.nullable() })
 
 export const memberViewSchema = z.object({
   node: id.nodeId,

@@ -3,7 +3,7 @@
 import * as id from '@baton/shared/id-schemas'
 import { NAME_PATTERN } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
-import { registryViewSchema } from '@baton/shared/protocol/control-schemas'
+import { engineReportSchema, registryViewSchema } from '@baton/shared/protocol/control-schemas'
 import { z } from '@hono/zod-openapi'
 
 export const networkPath = z.object({ network: z.string().openapi({ example: 'receivables' }) })
@@ -121,6 +121,10 @@ export const explanationSchema = z
     switchover: z.object({ to: z.string().nullable(), why: z.string().nullable() }),
     masterHeardMs: z.number().nullable(),
     alerts: z.array(z.object({ code: z.string(), why: z.string() })),
+    engines: z
+      .array(engineReportSchema.extend({ node: z.string() }))
+      .optional()
+      .openapi({ description: 'What the connected nodes report of their foreign engines.' }),
   })
   .openapi('Explanation')
 
