@@ -168,12 +168,13 @@ function heal(world: World, away: Away): void {
   world.renewLinks()
 }
 
-/** Operators keep lifting bars, so that no cluster lacks candidates because of a bar. */
+/** Operators keep lifting bars and pauses: an earlier act of theirs may have found no majority. */
 function tidyUp(world: World): void {
   for (const authority of world.authorities.values()) {
     const { registry } = authority.state
     if (registry.status !== 'founded') continue
     for (const node of registry.bars) authority.operate({ act: 'clear', node })
+    if (registry.pause !== null) authority.operate({ act: 'resume' })
   }
   world.after(1_000, () => tidyUp(world))
 }

@@ -1,5 +1,5 @@
 /** What the clusters sign for their foreign engines (SG1, SG2). */
-import type { SignLock, SignRequest } from '@baton/shared/core/signer/sign-rules'
+import { comparePlaces, type SignLock, type SignRequest } from '@baton/shared/core/signer/sign-rules'
 import { toHex } from '@baton/shared/crypto/bytes'
 import { type ClusterId, compareTokens, formatToken, type Hash, sameToken, type Token } from '@baton/shared/ids'
 import { recordIn } from '../decoded.ts'
@@ -45,7 +45,7 @@ export class Signatures {
     const binds = lock !== null && lock.height === height && compareTokens(lock.token, token) < 0
     const against = (locked: Hash) =>
       block !== locked && (step === 'prevote' || (step === 'precommit' && block !== null))
-    if (binds && against(lock.block) && against(lastLocked(host, lock))) {
+    if (binds && against(lock.block) && against(lastLocked(host, lock)) && !wasAskedByHolder(host, lock, ask)) {
       const what = `${host.node} signs ${place} for ${block} under ${formatToken(token)}, but ${lock.block} is locked`
       this.#scene.breach('SG2 the lock of an engine survives a switch', what)
     }
@@ -64,6 +64,15 @@ export class Signatures {
     this.#signed.set(cluster, none)
     return none
   }
+}
+
+/** The engine that knew the lock had asked for this very vote, and its signature never left. It is that engine's vote, only late. */
+function wasAskedByHolder({ disk }: Host, lock: SignLock, ask: SignRequest): boolean {
+  return disk.entries.some((entry) => {
+    const record = entry.kind === 'signature' && sameToken(entry.token, lock.token) ? recordIn(entry) : null
+    const last = record?.kind === 'signature' ? record.state.last : null
+    return last !== null && comparePlaces(last, ask) === 0 && last.content === ask.content
+  })
 }
 
 /** The master that locked `lock` may have locked another block later, in a record whose signature never left. */
