@@ -1,4 +1,5 @@
 /** NW3, RC1: votes from before a recovery do not count. Judged by the grants made and by the logs. */
+import { allProposals } from '@baton/shared/core/consensus/proposal-book'
 import type { NodeInput, NodeStep } from '@baton/shared/core/node/io'
 import type { NodeState } from '@baton/shared/core/node/state'
 import type { Mastership } from '@baton/shared/crypto/statement-types'
@@ -26,12 +27,20 @@ export class CountedVotes {
     )
     // RC1: old votes stay valid up to the height at which the host's own log recorded the recovering token.
     if (recovery === undefined || (known.recovering && vote.height <= learnedAt(host, known))) return
+    if (known.recovering && isOfNamedPolka(before, vote)) return
     const what = `${host.node} counts a vote of ${vote.cluster} under ${formatToken(vote)} at ${vote.height}`
     this.#scene.breach(
       'NW3 a vote from before a recovery does not count',
       `${what}, which has been recovering since ${formatToken(recovery)}`,
     )
   }
+}
+
+/** RC1: above that height, only the proof of a lock counts. */
+function isOfNamedPolka({ consensus }: NodeState, vote: Received['vote']): boolean {
+  const proposals = consensus.kind === 'running' ? allProposals(consensus.proposals) : []
+  const named = proposals.map(({ height, validRound, block }) => `prevote ${height}/${validRound} ${block}`)
+  return named.includes(`${vote.type} ${vote.height}/${vote.round} ${vote.block}`)
 }
 
 /** Infinite when the log does not contain the token: it is compacted, or not on disk yet. */

@@ -2,6 +2,7 @@
 import type { Mastership } from '../../../crypto/statement-types.ts'
 import { type ClusterId, compareTokens, type Height, type NodeId, sameToken, type Token } from '../../../ids.ts'
 import type { Proposal, Vote } from '../../consensus/messages.ts'
+import { allProposals } from '../../consensus/proposal-book.ts'
 import { isLeading, type NodeState } from '../state.ts'
 import { reject, sendTo, type Turn } from '../turn.ts'
 import { supersededOf } from './superseded.ts'
@@ -12,7 +13,7 @@ import { supersededOf } from './superseded.ts'
  * The highest known token of a cluster counts. Lower tokens count in two cases, because another cluster may have locked a block on such a
  * vote, and could not prove its lock if the vote were refused here. Tokens before a *clean* one count, since its master has all their acts
  * (GU7). Tokens before a *recovering* one count up to the height at which this cluster learned of it, since the recovering master is silent
- * there (SPEC.md). In a certificate, a token must also not be below the block's own table (NW3).
+ * there, and above it as proof of a lock (SPEC.md). In a certificate, a token must also not be below the block's own table (NW3).
  */
 export function mastershipOfVote(state: NodeState, vote: Vote): Mastership | null {
   const known = state.masterships.get(vote.cluster)
@@ -48,9 +49,18 @@ function knownBefore(state: NodeState, known: Mastership): readonly Mastership[]
  */
 function leadsTo(state: NodeState, vote: Vote, later: readonly [Mastership, ...Mastership[]]): boolean {
   const [known] = later
-  if (known.recovering) return vote.height <= learnedAt(state, vote.cluster)
+  if (known.recovering) return vote.height <= learnedAt(state, vote.cluster) || provesLock(state, vote)
   if (later.some(({ recovering }) => recovering)) return false
   return known.epoch - vote.epoch === later.length
+}
+
+/**
+ * RC1: whether the vote belongs to the polka that a proposal names. A cluster that was ahead when it learned of the recovering token may have
+ * locked that block, and the height ends only if the others can join it.
+ */
+function provesLock({ consensus }: NodeState, { type, height, round, block }: Vote): boolean {
+  if (type !== 'prevote' || consensus.kind !== 'running' || consensus.height !== height) return false
+  return allProposals(consensus.proposals).some((one) => one.validRound === round && one.block === block)
 }
 
 /** RC1: the height that this cluster was working on when the known token of `cluster` entered its log; 0 if it is not in the log. */
