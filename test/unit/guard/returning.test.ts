@@ -79,6 +79,20 @@ describe('a returning master', () => {
     expect(bench.place(A).disk.required).toMatchObject({ syncSet: [A, B], pending: [C] })
   })
 
+  test('[RG4] holds nothing more without the nodes of a newer sync set that it hears of only when it leads again', () => {
+    const bench = led(new GuardBench([A, B, C]), [A, B], [B])
+    const before = bench.state(A).knownHeld
+    bench.step(A, { i: 'recorded', token: token(1), version: 40 as Version, syncSet: [A, B, C] })
+    bench.append(A)
+    bench.pump()
+    expect(bench.state(A).knownHeld).toBe(before)
+    expect(bench.place(A).disk.required).toMatchObject({ syncSet: [A, B], pending: [C] })
+    bench.follow(C, 1, A)
+    bench.link(A, C)
+    bench.pump()
+    expect(bench.state(A).knownHeld).toBe(before + 1)
+  })
+
   test('[RG2] takes over the additional entries of the previous master, although the new grant does not name that node', () => {
     const bench = putBack()
     bench.step(A, { i: 'return', required: required(2, 40, [A]) })

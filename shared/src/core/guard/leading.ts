@@ -8,7 +8,7 @@ import { heldIndex, requiredOthers, toldHeld } from './held.ts'
 import { commonPosition, extend, nextEntry, positionAt } from './log.ts'
 import type { GuardContext, GuardEvent, GuardSend, GuardStep, GuardWrite } from './machine-types.ts'
 import type { Follower, GuardState, LeadingRole } from './state.ts'
-import { nextSyncSetChange, pendingRequest } from './sync-set.ts'
+import { nextSyncSetChange, pendingRequest, withRecorded } from './sync-set.ts'
 import type { AppendAck, Attach, LogEntry, RecordKind, RequiredSet } from './types.ts'
 
 /** Collects the outputs of one step of a leading guard. `finish` then works out what became held and how the sync set should change. */
@@ -166,12 +166,24 @@ export function registryShows(
   const next: RequiredSet = { token: state.token, version: shown.version, syncSet: shown.syncSet, pending: [] }
   const suspects = new Set([...work.role.suspects].filter((node) => shown.syncSet.includes(node)))
   work.role = { ...work.role, required: next, reshaping: asked || joined ? null : reshaping, suspects }
-  const others = requiredOthers(state.policy, work.role)
-  const absent = new Map([...work.role.absent].filter(([node]) => others.includes(node)))
-  for (const node of others) if (!work.role.followers.has(node) && !absent.has(node)) absent.set(node, context.now)
-  work.role = { ...work.role, absent }
+  noteAbsent(work, context)
   work.write.push({ w: 'required', required: next })
   work.events.push({ event: 'guard-sync-set', syncSet: shown.syncSet, version: shown.version })
+  return finish(work, context)
+}
+
+/** RG4: the sync set that a peer passes on may arrive only after this master has returned from an old disk. */
+export function requireRecorded(
+  state: GuardState,
+  recorded: Omit<RequiredSet, 'pending'>,
+  context: GuardContext,
+): GuardStep {
+  const work = begin(state)
+  const required = withRecorded(state.policy.self, work.role.required, recorded)
+  if (required === null) return unchanged(state)
+  work.role = { ...work.role, required, reshaping: pendingRequest(required, context.now) }
+  noteAbsent(work, context)
+  work.write.push({ w: 'required', required })
   return finish(work, context)
 }
 
@@ -221,6 +233,14 @@ function suspectSilent(work: LeadingWork, context: GuardContext): void {
       suspect(work, node, `nothing acknowledged for ${Math.round(context.now - since)} ms`)
     }
   }
+}
+
+/** Called when the required set has changed. */
+function noteAbsent(work: LeadingWork, { now }: GuardContext): void {
+  const others = requiredOthers(work.state.policy, work.role)
+  const absent = new Map([...work.role.absent].filter(([node]) => others.includes(node)))
+  for (const node of others) if (!work.role.followers.has(node) && !absent.has(node)) absent.set(node, now)
+  work.role = { ...work.role, absent }
 }
 
 function isRequired({ state, role }: LeadingWork, node: NodeId): boolean {

@@ -15,6 +15,7 @@ import {
   receiveAck,
   receiveAttach,
   registryShows,
+  requireRecorded,
   setCandidates,
   startLeading,
 } from './leading.ts'
@@ -96,7 +97,7 @@ export const TRANSITIONS: { readonly [Role in RoleName]: { readonly [Name in Inp
     dead: (state, input, context) => peerGone(state, input.peer, true, context),
     rebase: unchangedBy,
     registry: registryShows,
-    recorded: unchangedBy,
+    recorded: requireRecorded,
     candidates: (state, input, context) => setCandidates(state, input.nodes, context),
     authorityUp: (state, _input, context) => lookAround(state, context, true),
     mayRemove: unchangedBy,

@@ -10,7 +10,7 @@ import { commonPosition, isHere } from './log.ts'
 import type { GuardContext, GuardStep, GuardWrite } from './machine-types.ts'
 import { mergeEntries } from './merge.ts'
 import type { GuardState, ReturningRole, ShownLog } from './state.ts'
-import { ASK_AGAIN_MS } from './sync-set.ts'
+import { ASK_AGAIN_MS, withRecorded } from './sync-set.ts'
 import type { Attach, LogPosition, LogShown, RequiredSet } from './types.ts'
 
 export function startReturning(state: GuardState, required: RequiredSet, context: GuardContext): GuardStep {
@@ -115,21 +115,16 @@ export function learnRequired(
   return { ...step, events: [event, ...step.events] }
 }
 
-/**
- * RG4: a peer has passed on a newer sync set than the one on this disk. Its nodes become required as well, like pending additions. That a
- * node has left the sync set only the registry itself can show.
- */
+/** RG4: a peer has passed on a sync set. The logs of its nodes count too. */
 export function countRecorded(
   state: GuardState,
   recorded: Omit<RequiredSet, 'pending'>,
   context: GuardContext,
 ): GuardStep {
   const { role, policy } = state
-  if (role.role !== 'returning' || !sameToken(recorded.token, state.token)) return unchanged(state)
-  const known = requiredNodes(policy.self, role.required)
-  const more = recorded.syncSet.filter((node) => node !== policy.self && !known.includes(node))
-  if (recorded.version <= role.required.version || more.length === 0) return unchanged(state)
-  const required: RequiredSet = { ...role.required, pending: [...role.required.pending, ...more] }
+  if (role.role !== 'returning') return unchanged(state)
+  const required = withRecorded(policy.self, role.required, recorded)
+  if (required === null) return unchanged(state)
   return goOn(state, { ...role, required }, context, [{ w: 'required', required }])
 }
 

@@ -1,5 +1,6 @@
 /** RG4: which change of the sync set the master requests next, and what must be on disk before the request. */
-import type { Instant, NodeId } from '../../ids.ts'
+import { type Instant, type NodeId, sameToken } from '../../ids.ts'
+import { requiredNodes } from './held.ts'
 import type { GuardEvent, GuardSend, GuardWrite } from './machine-types.ts'
 import type { GuardState, LeadingRole, Reshaping } from './state.ts'
 import type { RequiredSet } from './types.ts'
@@ -54,6 +55,21 @@ export function pendingRequest(required: RequiredSet, now: Instant): Reshaping |
   if (required.pending.length === 0) return null
   const syncSet = [...required.syncSet, ...required.pending]
   return { step: 'asked', syncSet, version: required.version, at: now }
+}
+
+/**
+ * A peer has passed on a newer sync set than the one on this disk, which may be old (RG2). Its nodes become required as well, like pending
+ * additions. That a node has left the sync set only the registry itself can show. Null if nothing changes.
+ */
+export function withRecorded(
+  self: NodeId,
+  required: RequiredSet,
+  recorded: Omit<RequiredSet, 'pending'>,
+): RequiredSet | null {
+  if (!sameToken(recorded.token, required.token) || recorded.version <= required.version) return null
+  const known = requiredNodes(self, required)
+  const more = recorded.syncSet.filter((node) => node !== self && !known.includes(node))
+  return more.length === 0 ? null : { ...required, pending: [...required.pending, ...more] }
 }
 
 function goOnAdding(

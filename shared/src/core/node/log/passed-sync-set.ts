@@ -37,8 +37,10 @@ export function learnSyncSet(turn: Turn, from: NodeId, syncSet: KnownSyncSet): v
   const { generation, epoch, version, syncSet: nodes } = syncSet.recorded
   const recorded = { token: { generation, epoch }, version, syncSet: nodes }
   if (!turn.state.registryHeard) {
-    // RG2: a returning master may have an older sync set on its disk.
+    // RG2: a restarted master may have an older sync set on its disk.
     runGuard(turn, { i: 'recorded', ...recorded })
+    // RG8: a restore must not take that older one for the last.
+    if (turn.state.returning !== null) keepReshape(turn, syncSet.reshape)
     return
   }
   keepReshape(turn, syncSet.reshape)

@@ -90,7 +90,10 @@ function askForSyncSet(turn: Turn, request: SyncSetRequest): void {
 function sendRequest(turn: Turn): void {
   const { request, addition, guard } = turn.state
   if (request === null) return
-  const isCurrent = sameToken(request.token, guard.token) && ['leading', 'returning'].includes(guard.role.role)
+  const { role } = guard
+  const required = role.role === 'leading' || role.role === 'returning' ? role.required : null
+  // While the request waited, the registry may have shown a higher version. Its nodes are no longer required then.
+  const isCurrent = sameToken(request.token, guard.token) && request.version === required?.version
   if (isCurrent && additionIn(guard, request) !== null && addition !== null && isAwaited(guard, addition.index)) return
   turn.state = { ...turn.state, request: null }
   if (isCurrent) turn.send.push(request)
