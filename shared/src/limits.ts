@@ -217,7 +217,7 @@ export const LIMITS = {
   apiConnections: 2_048,
   /** Configured names of a node's HTTP API, and unknown ones that its log names. */
   apiNames: 64,
-  /** Time for clients' requests in one turn of the event loop: the same thread sends the master's heartbeats and votes. */
+  /** Time for clients' requests in one turn of the event loop: the office also sends the master's heartbeats and votes. */
   clientSliceMs: 5 as Ms,
   /** Client requests that wait for their turn, and how long they wait: less than a client waits for an answer. */
   clientRequests: 2_048,

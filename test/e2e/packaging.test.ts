@@ -43,6 +43,7 @@ describe('the package', () => {
       'baton.js',
       'client.js',
       'console.json',
+      'desk.js',
       'faulty-application.mjs',
       'main.js',
       'receivables.jsonl',

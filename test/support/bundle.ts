@@ -58,6 +58,7 @@ async function bundlePackage(dist: string = join(PACKAGE, 'dist')): Promise<stri
     outfile: join(dist, 'baton.js'),
     external: ['./main.js'],
   })
+  const desk = await bundleDesk(dist)
   const libraries = await Promise.all(
     Object.entries(LIBRARIES).map(([entry, file]) =>
       build({ ...COMMON, platform: 'node', entryPoints: [entry], outfile: join(dist, file), banner: { js: REQUIRE } }),
@@ -81,9 +82,15 @@ async function bundlePackage(dist: string = join(PACKAGE, 'dist')): Promise<stri
   }
   writeFileSync(
     join(dist, 'THIRD-PARTY-LICENSES.txt'),
-    licences([sources, ...[command, worker, ...libraries].map(({ metafile }) => metafile!.inputs)]),
+    licences([sources, ...[command, desk, worker, ...libraries].map(({ metafile }) => metafile!.inputs)]),
   )
   return dist
+}
+
+/** The second thread of a node, into the folder of the bundled command. */
+export function bundleDesk(folder: string): ReturnType<typeof build> {
+  const entryPoints = ['node-runtime/src/daemon/desk/main.ts']
+  return build({ ...COMMON, platform: 'node', entryPoints, outfile: join(folder, 'desk.js'), banner: { js: REQUIRE } })
 }
 
 /** The license texts of all packages that have code in the bundles. */

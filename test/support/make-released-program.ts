@@ -5,10 +5,21 @@
 import { writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { brotliCompressSync } from 'node:zlib'
-import { build } from 'esbuild'
+import { build, type Plugin } from 'esbuild'
 
 const ROOT = join(import.meta.dirname, '../..')
-const RUN = "import { run } from './node-runtime/src/cli/commands/run.ts'\nawait run({ config: process.argv.at(-1) })"
+const RUN = `import { isMainThread } from 'node:worker_threads'
+import { run } from './node-runtime/src/cli/commands/run.ts'
+import './node-runtime/src/daemon/desk/main.ts'
+if (isMainThread) await run({ config: process.argv.at(-1) })`
+
+/** Both threads of the node run the one file. */
+const deskInside: Plugin = {
+  name: 'desk-inside',
+  setup({ onLoad }) {
+    onLoad({ filter: /daemon\/desk\/file\.ts$/ }, () => ({ contents: 'export const DESK_FILE = import.meta.filename' }))
+  },
+}
 
 const { outputFiles } = await build({
   absWorkingDir: ROOT,
@@ -19,6 +30,7 @@ const { outputFiles } = await build({
   format: 'esm',
   target: 'node24',
   minifyWhitespace: true,
+  plugins: [deskInside],
   packages: 'external',
   alias: { '@baton/shared': join(ROOT, 'shared/src') },
 })

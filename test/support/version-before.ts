@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { build, type Plugin } from 'esbuild'
 import { bundleWorker } from '../../node-runtime/src/control-plane/bundled-worker.ts'
-import { COMMON, REQUIRE, ROOT } from './bundle.ts'
+import { bundleDesk, COMMON, REQUIRE, ROOT } from './bundle.ts'
 
 /** The version that it reports. */
 export const PROGRAM_BEFORE = '0.0.0-before'
@@ -48,5 +48,6 @@ export async function bundleVersionBefore(folder: string): Promise<string> {
     banner: { js: REQUIRE },
     plugins: [oldestVersions],
   })
+  await bundleDesk(folder)
   return outfile
 }

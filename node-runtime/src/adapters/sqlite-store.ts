@@ -1,6 +1,6 @@
 /**
- * The data of a node on disk, in `node:sqlite`: one database per data folder, WAL, an fsync per commit. Readers see all applied writes, committed or
- * not, because there is only one connection. Only the fsync can run in the background.
+ * The data of a node on disk, in `node:sqlite`: one database per data folder, WAL, an fsync per commit. Its reads see all applied writes, committed or
+ * not, because they use the same connection. Only the fsync can run in the background.
  */
 import type { DatabaseSync } from 'node:sqlite'
 import type { LogEntry } from '@baton/shared/core/guard/types'

@@ -1,5 +1,6 @@
 /** Answers of the HTTP API: JSON bodies and coded errors. */
 import { BatonError, ERROR_CODES, type ErrorCode } from '@baton/shared/errors'
+import type { Log } from '@baton/shared/ports/log'
 import type { MasterAddress } from './node-service.ts'
 
 export interface Answer {
@@ -10,6 +11,10 @@ export interface Answer {
 
 /** Called with errors that no client has caused. An `AssertionFailure` must stop the process; other errors are logged. */
 export type ReportError = (error: unknown, request: string) => void
+
+export function reportTo(log: Pick<Log, 'error'>): ReportError {
+  return (error) => log.error({ event: 'api-error', error: String(error) }, 'an API request failed')
+}
 
 /** A request that is refused before it reaches the node (API2), or because the operator may not make it (ID7). */
 export interface RefusedRequest {
@@ -33,6 +38,10 @@ const JSON_TYPE = { 'content-type': 'application/json' }
 
 export function answerJson(status: number, value: unknown, headers: Readonly<Record<string, string>> = {}): Answer {
   return { status, body: stringify(value), headers: { ...JSON_TYPE, ...headers } }
+}
+
+export function reply({ status, body, headers }: Answer): Response {
+  return new Response(body, { status, headers })
 }
 
 /** Status 200 with a text that is JSON already. */

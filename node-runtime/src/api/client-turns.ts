@@ -1,6 +1,6 @@
 /**
- * Schedules client requests on the thread that also serves the chain. Heartbeats, votes and the log come first: in each turn of the event loop,
- * clients get only a short slice. Client addresses take turns. Jobs run one after the other, so that few are in progress at once.
+ * Schedules client requests on a thread. In each turn of the event loop they get only a short slice: in the office, heartbeats, votes and the log
+ * come first, and the desk must go on reading its connections. Client addresses take turns. Jobs run one after the other, so that few are in progress at once.
  */
 import type { IncomingMessage } from 'node:http'
 import type { Steps } from '@baton/shared/core/steps'

@@ -1,13 +1,16 @@
 /** The routes that read the chain and the state. */
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Steps } from '@baton/shared/core/steps'
 import { BatonError } from '@baton/shared/errors'
 import { HASH_PATTERN, type Hash, type Height } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
-import type { Context, Hono } from 'hono'
-import { type Answer, answerJson, answerText, stringify } from './answer.ts'
-import type { BlockSummary, NodeService } from './node-service.ts'
+import type { Hono, HonoRequest } from 'hono'
+import { type Answer, answerJson, answerText, reply, stringify } from './answer.ts'
+import type { ApiPorts } from './api-ports.ts'
+import { sourceOf } from './client-turns.ts'
+import type { BlockSummary, ChainService } from './node-service.ts'
 import type { NodeRequest } from './operator-routes.ts'
-import { type BlockRange, blockRange, heightOf, lastBlocks, type SearchPage, searchPage } from './page-parameters.ts'
+import { type BlockRange, blockRange, heightOf, lastBlocks, searchPage } from './page-parameters.ts'
 import { renderBlock, renderPlace, renderTransaction } from './render.ts'
 
 export const LEDGER_ROUTES = [
@@ -21,49 +24,77 @@ export const LEDGER_ROUTES = [
   'GET /v1/query?path=…',
 ] as const
 
-/** @param read runs the steps in the turn of the client */
-export function ledgerRoutes(
-  app: Hono<NodeRequest>,
-  service: NodeService,
-  read: (context: Context<NodeRequest>, steps: Steps<Answer>) => Promise<Response>,
-): void {
-  app.get('/v1/transactions', (context) => read(context, searchAnswer(service, searchPage(context.req.queries()))))
+/** Runs steps in the turn of the client, when everything that the node had executed before can be read. */
+type Read = <Result>(steps: (tip: Height) => Steps<Result>) => Promise<Result>
 
-  app.get('/v1/transactions/:id', (context) => {
-    const id = context.req.param('id')
-    if (!HASH_PATTERN.test(id)) throw new BatonError('BAD_REQUEST', `"${id}" is not a transaction id: 64 hex digits`)
-    return read(context, transactionAnswer(service, id as Hash))
+interface Reading extends Pick<ApiPorts, 'office'> {
+  readonly chain: ChainService
+  readonly request: HonoRequest
+  readonly source: string
+  readonly read: Read
+}
+
+export function ledgerRoutes(app: Hono<NodeRequest>, { office, chain, turns, open }: ApiPorts): void {
+  let nextTip: Promise<Height> | null = null
+  /** The requests of one turn of the event loop share a question. One that is on its way may be too early for them. */
+  function readableTip(): Promise<Height> {
+    nextTip ??= nextTurn().then(() => {
+      nextTip = null
+      return office.readableTip()
+    })
+    return nextTip
+  }
+
+  function get(path: string, answer: (reading: Reading) => Promise<Answer>): void {
+    app.get(path, async ({ req: request, env }) => {
+      const source = sourceOf(env.incoming)
+      const read: Read = async (steps) => turns.run(source, withRoom(open, steps(await readableTip())))
+      return reply(await answer({ office, chain: await chain(), request, source, read }))
+    })
+  }
+
+  get('/v1/transactions', searchAnswer)
+  get('/v1/transactions/:id', transactionAnswer)
+  get('/v1/blocks', ({ chain, request, read }) =>
+    read((tip) => blocksAnswer(chain, blockRange(request.queries(), tip))),
+  )
+  get('/v1/blocks/summaries', ({ chain, request, read }) =>
+    read((tip) => summariesAnswer(chain, lastBlocks(request.queries(), tip))),
+  )
+  get('/v1/blocks/:height', ({ chain, request, read }) => {
+    const text = request.param('height')!
+    return read((tip) => blockAnswer(chain, text === 'latest' ? tip : heightOf(text, ', or latest')))
   })
-
-  app.get('/v1/blocks', (context) =>
-    read(context, blocksAnswer(service, blockRange(context.req.queries(), service.tip()))),
+  get('/v1/blocks/:height/header', ({ chain, request, read }) =>
+    read(() => headerAnswer(chain, heightOf(request.param('height')!))),
   )
-
-  app.get('/v1/blocks/summaries', (context) =>
-    read(context, summariesAnswer(service, lastBlocks(context.req.queries(), service.tip()))),
-  )
-
-  app.get('/v1/blocks/:height', (context) => {
-    const text = context.req.param('height')
-    return read(context, blockAnswer(service, text === 'latest' ? service.tip() : heightOf(text, ', or latest')))
-  })
-
-  app.get('/v1/blocks/:height/header', (context) =>
-    read(context, headerAnswer(service, heightOf(context.req.param('height')))),
-  )
-
-  app.get('/v1/query', (context) => {
-    const path = context.req.query('path')
+  get('/v1/query', ({ request, source }) => {
+    const path = request.query('path')
     if (path === undefined) throw new BatonError('BAD_REQUEST', 'the query has no path: /v1/query?path=record/KEY')
-    return read(context, queryAnswer(service, path))
+    open.checkRoom()
+    return office.query(source, path)
   })
 }
 
+function* withRoom<Result>(open: ApiPorts['open'], steps: Steps<Result>): Steps<Result> {
+  open.checkRoom()
+  return yield* steps
+}
+
 /** Programs of earlier versions expect NOT_FOUND for a transaction that is in no block yet, so its `state` is in the details. */
-function* transactionAnswer(service: NodeService, id: Hash): Steps<Answer> {
-  const found = yield* service.transaction(id)
-  if (found !== null) return answerJson(200, renderTransaction(found))
-  const waits = service.waits(id)
+async function transactionAnswer({ office, chain, request, source, read }: Reading): Promise<Answer> {
+  const id = request.param('id') as Hash
+  if (!HASH_PATTERN.test(id)) throw new BatonError('BAD_REQUEST', `"${id}" is not a transaction id: 64 hex digits`)
+  function* proven(): Steps<Answer | null> {
+    const found = yield* chain.transaction(id)
+    return found && answerJson(200, renderTransaction(found))
+  }
+  const answer = await read(proven)
+  if (answer !== null) return answer
+  const waits = await office.waits(source, id)
+  // It may have been executed between the two questions.
+  const executed = waits ? null : await read(proven)
+  if (executed !== null) return executed
   const why = waits ? `transaction ${id} waits for a block` : `no decided block on this node has transaction ${id}`
   throw new BatonError('NOT_FOUND', why, {
     remedy: waits ? 'ask again' : 'it may still be in flight: ask again, or send the same bytes again',
@@ -71,26 +102,30 @@ function* transactionAnswer(service: NodeService, id: Hash): Steps<Answer> {
   })
 }
 
-function* searchAnswer(service: NodeService, { search, before, limit }: SearchPage): Steps<Answer> {
-  const searching = service.search(search, before, limit)
-  if (searching === null) {
+async function searchAnswer({ office, chain, request, source, read }: Reading): Promise<Answer> {
+  const { search, before, limit } = searchPage(request.queries())
+  const found = await office.search(source, search, before, limit)
+  if (found === null) {
     throw new BatonError('NOT_FOUND', 'this node keeps no index of transactions', {
       remedy: 'ask another node, or remove `transactions = false` under [index] in its configuration',
     })
   }
-  const { transactions, next, indexed } = yield* searching
-  return answerJson(200, { transactions, next: next && renderPlace(next), indexed })
+  const { places, next, indexed } = found
+  return read(function* () {
+    const transactions = yield* chain.transactionsAt(places)
+    return answerJson(200, { transactions, next: next && renderPlace(next), indexed })
+  })
 }
 
-function* blockAnswer(service: NodeService, height: Height): Steps<Answer> {
-  const found = yield* service.block(height)
+function* blockAnswer(chain: ChainService, height: Height): Steps<Answer> {
+  const found = yield* chain.block(height)
   if (found === null) throw new BatonError('NOT_FOUND', `this node has no block at height ${height}`)
   yield
   return answerJson(200, renderBlock(found))
 }
 
 /** Each block becomes text in a step of its own, because a page can have megabytes. */
-function* blocksAnswer(service: NodeService, { from, to }: BlockRange): Steps<Answer> {
+function* blocksAnswer(chain: ChainService, { from, to }: BlockRange): Steps<Answer> {
   const texts: string[] = []
   let height: number = from
   let transactions = 0
@@ -98,7 +133,7 @@ function* blocksAnswer(service: NodeService, { from, to }: BlockRange): Steps<An
   const isFull = () =>
     texts.length >= LIMITS.blocksPerPage || transactions >= LIMITS.pageTransactions || bytes >= LIMITS.pageBytes
   while (height <= to && !isFull()) {
-    const found = yield* service.block(height as Height)
+    const found = yield* chain.block(height as Height)
     if (found === null) throw new BatonError('NOT_FOUND', `this node has no block at height ${height}`)
     transactions += found.block.transactions.length
     bytes += found.block.bytes.length
@@ -110,10 +145,10 @@ function* blocksAnswer(service: NodeService, { from, to }: BlockRange): Steps<An
 }
 
 /** Newest first. Ends early where the history of this node begins. */
-function* summariesAnswer(service: NodeService, { from, to }: BlockRange): Steps<Answer> {
+function* summariesAnswer(chain: ChainService, { from, to }: BlockRange): Steps<Answer> {
   const blocks: BlockSummary[] = []
   for (let height = to; height >= from; height--) {
-    const summary = service.summary(height)
+    const summary = chain.summary(height)
     if (summary === null) break
     blocks.push(summary)
     yield
@@ -121,13 +156,9 @@ function* summariesAnswer(service: NodeService, { from, to }: BlockRange): Steps
   return answerJson(200, { blocks })
 }
 
-function* headerAnswer(service: NodeService, height: Height): Steps<Answer> {
-  const found = service.header(height)
+function* headerAnswer(chain: ChainService, height: Height): Steps<Answer> {
+  const found = chain.header(height)
   if (found === null) throw new BatonError('NOT_FOUND', `this node cannot prove a block at height ${height}`)
   yield
   return answerJson(200, found)
-}
-
-function* queryAnswer(service: NodeService, path: string): Steps<Answer> {
-  return answerJson(200, yield* service.query(path))
 }

@@ -94,13 +94,18 @@ export interface FoundTransaction extends Place, Omit<ExecutedTransaction, 'rece
   readonly time: number
 }
 
-export interface FoundTransactions {
+export interface FoundPlaces {
   /** Newest first. */
-  readonly transactions: readonly FoundTransaction[]
+  readonly places: readonly Place[]
   /** Further ones, if there are any, are before this place; null at the end. A page may have fewer than asked for, or none, before the end. */
   readonly next: Place | null
   /** Transactions up to this height can be found. */
   readonly indexed: Height
+}
+
+export interface FoundTransactions extends Omit<FoundPlaces, 'places'> {
+  /** Newest first. */
+  readonly transactions: readonly FoundTransaction[]
 }
 
 export type { ProvenTransaction, QueryAnswer }
@@ -218,6 +223,18 @@ export interface MastersAnswer {
   readonly notices?: readonly Jws[]
 }
 
+/** What the desk reads from the database by itself (API16). */
+export interface ChainService {
+  /** Null when no decided block on this node contains the transaction. */
+  transaction(id: Hash): Steps<ProvenTransaction | null>
+  transactionsAt(places: readonly Place[]): Steps<readonly FoundTransaction[]>
+  block(height: Height): Steps<DecidedBlock | null>
+  summary(height: Height): BlockSummary | null
+  /** The header of a block, with everything that proves it from genesis. Null when this node does not have it. */
+  header(height: Height): DecidedHeader | null
+}
+
+/** What needs the memory of the node, and so runs in the office. */
 export interface NodeService {
   /** Answers operators if this is an arbiter node (MJ1); null when the control plane answers them. */
   readonly operators: OperatorDesk | null
@@ -231,18 +248,12 @@ export interface NodeService {
   /** For the header `x-baton-master`; null while no master is known. */
   master(): MasterAddress | null
   masters(): MastersAnswer
-  /** Null when no decided block on this node contains the transaction. */
-  transaction(id: Hash): Steps<ProvenTransaction | null>
   /** Whether this node has a transaction that waits for a block. */
   waits(id: Hash): boolean
   /** Null when this node keeps no index. @throws BatonError BUSY while the index cannot be used */
-  search(search: Search, before: Place | null, limit: number): Steps<FoundTransactions> | null
-  /** The last executed height. */
-  tip(): Height
-  block(height: Height): Steps<DecidedBlock | null>
-  summary(height: Height): BlockSummary | null
-  /** The header of a block, with everything that proves it from genesis. Null when this node does not have it. */
-  header(height: Height): DecidedHeader | null
+  search(search: Search, before: Place | null, limit: number): Steps<FoundPlaces> | null
+  /** The last executed height. From this call on, `ChainService` has everything up to it. */
+  readableTip(): Height
   /** @throws BatonError BAD_REQUEST for a path the application does not know */
   query(path: string): Steps<QueryAnswer>
   status(): NodeStatus

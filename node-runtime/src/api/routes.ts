@@ -1,16 +1,14 @@
 /** All routes except the submission of transactions (`submit-handler.ts`). Slow work runs in the slices of `client-turns.ts`. */
 
-import type { Steps } from '@baton/shared/core/steps'
 import { BatonError } from '@baton/shared/errors'
 import { httpDisagreement } from '@baton/shared/protocol/http'
-import { type Context, Hono } from 'hono'
+import { Hono } from 'hono'
 import { serveConsole } from '../console/serve.ts'
-import { type Answer, type ApiReports, answerError, answerJson, masterHeaders } from './answer.ts'
+import { answerError, reply } from './answer.ts'
 import type { ApiPorts } from './api-ports.ts'
-import { ClientTurns, sourceOf } from './client-turns.ts'
+import { sourceOf } from './client-turns.ts'
 import { LEDGER_ROUTES, ledgerRoutes } from './ledger-routes.ts'
-import type { NodeService } from './node-service.ts'
-import { OpenRequests } from './open-requests.ts'
+import { STATE_PATHS } from './office.ts'
 import { type NodeRequest, OPERATOR_ROUTES, operatorRoutes } from './operator-routes.ts'
 
 export const ROUTES = [
@@ -29,34 +27,15 @@ export const ROUTES = [
   ...OPERATOR_ROUTES,
 ] as const
 
-type RoutePorts = ApiReports & Partial<Pick<ApiPorts, 'turns' | 'open'>>
-
-export function createRoutes(service: NodeService, ports: RoutePorts): Hono<NodeRequest> {
-  const { turns = new ClientTurns(), open = new OpenRequests(), report, refused } = ports
+export function createRoutes(ports: ApiPorts): Hono<NodeRequest> {
+  const { office, report } = ports
   const app = new Hono<NodeRequest>()
 
-  async function read(context: Context<NodeRequest>, steps: Steps<Answer>): Promise<Response> {
-    open.checkRoom()
-    return reply(await turns.run(sourceOf(context.env.incoming), steps))
+  ledgerRoutes(app, ports)
+  for (const path of STATE_PATHS) {
+    app.get(path, async ({ env }) => reply(await office.state(sourceOf(env.incoming), path)))
   }
-
-  ledgerRoutes(app, service, read)
-  app.get('/v1/masters', () => reply(answerJson(200, service.masters(), masterHeaders(service.master()))))
-  app.get('/v1/status', () => reply(answerJson(200, service.status(), masterHeaders(service.master()))))
-  app.get('/v1/overview', () => reply(answerJson(200, service.overview())))
-  app.get('/v1/genesis', () => reply(answerJson(200, service.genesis())))
-  app.get('/health', () => {
-    const health = service.health()
-    return reply(answerJson(health.healthy ? 200 : 503, health))
-  })
-  app.get('/master', () => reply(roleAnswer(service, service.isMaster())))
-  app.get('/standby', () => reply(roleAnswer(service, service.isStandby())))
-  app.get('/metrics', async () => {
-    const body = await service.metrics()
-    return reply({ status: 200, body, headers: { 'content-type': 'text/plain; version=0.0.4; charset=utf-8' } })
-  })
-
-  operatorRoutes(app, service, refused)
+  operatorRoutes(app, ports)
 
   const page = serveConsole('node')
   app.use('/', page).use('/console/*', page)
@@ -75,13 +54,4 @@ export function createRoutes(service: NodeService, ports: RoutePorts): Hono<Node
   })
   app.onError((error, context) => reply(answerError(error, `${context.req.method} ${context.req.path}`, report)))
   return app
-}
-
-function roleAnswer(service: NodeService, holds: boolean): Answer {
-  const { node, role } = service.status()
-  return answerJson(holds ? 200 : 503, { node, role }, masterHeaders(service.master()))
-}
-
-function reply({ status, body, headers }: Answer): Response {
-  return new Response(body, { status, headers })
 }

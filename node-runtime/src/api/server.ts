@@ -10,9 +10,10 @@ import type { Address } from '../config/types.ts'
 import { type Access, refuseAccess } from './access/access.ts'
 import { createTlsServer } from './access/tls-server.ts'
 import { type ApiReports, answerError, type ReportError } from './answer.ts'
+import type { ApiPorts } from './api-ports.ts'
 import { ClientTurns, sourceOf } from './client-turns.ts'
 import { listen } from './listen.ts'
-import type { NodeService } from './node-service.ts'
+import type { Office } from './office.ts'
 import { OpenRequests } from './open-requests.ts'
 import { limitPipelining } from './pipelining.ts'
 import { refuseBroken } from './refuse-broken.ts'
@@ -35,20 +36,19 @@ export interface ApiOptions extends ApiReports {
   /** Time limits for a whole request and for its headers to arrive. Default: `LIMITS.apiRequestMs`, `LIMITS.apiHeadersMs`. */
   readonly requestMs?: number
   readonly headersMs?: number
-  /** Shared with the other client work of the node. Default: a new instance. */
-  readonly turns?: ClientTurns
 }
 
 /** Load balancers keep idle connections for 60 s. If the node closed them earlier, requests in flight would be lost. */
 const KEEP_ALIVE_MS = 65_000
 
 /** Starts the local HTTP API of a node. @throws BatonError PORT_TAKEN, CONFIG_INVALID */
-export async function startApi(service: NodeService, options: ApiOptions): Promise<ApiServer> {
+export async function serveApi(office: Office, chain: ApiPorts['chain'], options: ApiOptions): Promise<ApiServer> {
   const { listen: address, report, refused, requestMs = LIMITS.apiRequestMs, headersMs = LIMITS.apiHeadersMs } = options
-  const { turns = new ClientTurns(), access } = options
+  const { access } = options
+  const turns = new ClientTurns()
   const open = new OpenRequests()
-  const ports = { service, turns, open, report, refused }
-  const routes = createRoutes(service, ports)
+  const ports = { office, chain, turns, open, report, refused }
+  const routes = createRoutes(ports)
   const listener = getRequestListener(routes.fetch, {
     overrideGlobalObjects: false,
     // HTTP/1.0 clients send no host name, and no route needs it.
@@ -118,6 +118,7 @@ export async function startApi(service: NodeService, options: ApiOptions): Promi
         const timer = setTimeout(() => server.closeAllConnections(), graceMs)
         server.close(() => {
           clearTimeout(timer)
+          turns.stop()
           resolve()
         })
         server.closeIdleConnections()

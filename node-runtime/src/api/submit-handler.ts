@@ -4,7 +4,7 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { oneStep, type Steps } from '@baton/shared/core/steps'
-import { type Answer, answerError, answerJson, masterHeaders, toBatonError } from './answer.ts'
+import { type Answer, answerError, answerJson, masterHeaders } from './answer.ts'
 import type { ApiPorts } from './api-ports.ts'
 import { sourceOf } from './client-turns.ts'
 import type { BodyRoom } from './open-requests.ts'
@@ -18,54 +18,58 @@ const BATCH = '/v1/transactions/batch'
 export function handleSubmit(ports: ApiPorts, request: IncomingMessage, response: ServerResponse): boolean {
   if (request.method !== 'POST' || (request.url !== SINGLE && request.url !== BATCH)) return false
   const submit = request.url === SINGLE ? submitOne : submitBatch
-  const { report, service } = ports
+  const { report, office } = ports
   const room = ports.open.body()
   submit(ports, request, room)
-    .catch((error: unknown) => answerError(error, `POST ${request.url}`, report))
+    .catch(async (error: unknown) => {
+      const answer = answerError(error, `POST ${request.url}`, report)
+      return { ...answer, headers: { ...answer.headers, ...masterHeaders(await office.master()) } }
+    })
     .then((answer) => {
       room.release()
-      send(response, answer, masterHeaders(service.master()))
+      send(response, answer)
     })
     .catch((error: unknown) => report(error, `POST ${request.url}`))
   return true
 }
 
 async function submitOne(ports: ApiPorts, request: IncomingMessage, room: BodyRoom): Promise<Answer> {
-  const { service, turns, refused } = ports
+  const { office, turns, refused } = ports
+  const source = sourceOf(request)
   const body = await readChunks(request, SINGLE_BODY_BYTES, refused, room)
-  const submitted = () => service.submit(singleTransaction(joined(body), request.headers['content-type']))
-  return answerJson(200, await turns.run(sourceOf(request), oneStep(submitted)))
+  const read = () => new Uint8Array(singleTransaction(joined(body), request.headers['content-type'])).buffer
+  const { submitted, master } = await office.submit(source, await turns.run(source, oneStep(read)))
+  return answerJson(200, submitted, masterHeaders(master))
 }
 
 async function submitBatch(ports: ApiPorts, request: IncomingMessage, room: BodyRoom): Promise<Answer> {
-  const { turns, refused } = ports
+  const { office, turns, refused } = ports
+  const source = sourceOf(request)
   const body = await readChunks(request, BATCH_BODY_BYTES, refused, room)
-  const outcomes = await turns.run(sourceOf(request), submitAll(ports, body, request.headers['content-type']))
-  return answerJson(200, { results: await Promise.all(outcomes) })
+  const { buffer, ends } = await turns.run(source, packed(body, request.headers['content-type']))
+  const { results, master } = await office.submitAll(source, buffer, ends)
+  return answerJson(200, { results }, masterHeaders(master))
 }
 
-/** Submits all transactions before any result is awaited. The results keep the order of the batch; none of the promises rejects. */
-function* submitAll(
-  { service, report }: ApiPorts,
+/** The transactions of a batch in one buffer, which the office takes over without copying it. */
+function* packed(
   body: readonly Buffer[],
   contentType: string | undefined,
-): Steps<readonly Promise<unknown>[]> {
-  const outcomes: Promise<unknown>[] = []
+): Steps<{ readonly buffer: ArrayBuffer; readonly ends: readonly number[] }> {
   const whole = joined(body)
   yield
-  for (const bytes of yield* batchTransactions(whole, contentType)) {
-    const refused = (error: unknown) => toBatonError(error, `POST ${BATCH}`, report).toJSON()
-    outcomes.push(service.submit(bytes).catch(refused))
-    yield
+  const transactions = yield* batchTransactions(whole, contentType)
+  const bytes = new Uint8Array(transactions.reduce((sum, { length }) => sum + length, 0))
+  const ends: number[] = []
+  for (const transaction of transactions) {
+    const start = ends.at(-1) ?? 0
+    bytes.set(transaction, start)
+    ends.push(start + transaction.length)
   }
-  return outcomes
+  return { buffer: bytes.buffer, ends }
 }
 
-export function send(
-  response: ServerResponse,
-  { status, body, headers }: Answer,
-  extra: Readonly<Record<string, string>> = {},
-): void {
-  response.writeHead(status, { ...headers, 'content-length': Buffer.byteLength(body), ...extra })
+export function send(response: ServerResponse, { status, body, headers }: Answer): void {
+  response.writeHead(status, { ...headers, 'content-length': Buffer.byteLength(body) })
   response.end(body)
 }

@@ -1,7 +1,7 @@
 /** What the commands show to the API of a node, and how they check its certificate: files that environment variables name. */
 import { BatonError } from '@baton/shared/errors'
 import type { BatonClientOptions } from '../client/baton-client.ts'
-import { reasonOf } from '../config/genesis-file.ts'
+import { reasonOf } from '../config/file-error.ts'
 import { readText } from '../text/read-text.ts'
 
 /** @throws BatonError CONFIG_UNREADABLE */

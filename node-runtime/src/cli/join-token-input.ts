@@ -2,7 +2,7 @@
 import { createInterface } from 'node:readline/promises'
 import { buffer } from 'node:stream/consumers'
 import { BatonError } from '@baton/shared/errors'
-import { reasonOf } from '../config/genesis-file.ts'
+import { reasonOf } from '../config/file-error.ts'
 import { readText, textOf } from '../text/read-text.ts'
 
 export interface JoinTokenOptions {

@@ -1,6 +1,6 @@
 import { importPrivateJwk, importPrivatePem, type KeyPair } from '@baton/shared/crypto/keys'
 import { BatonError } from '@baton/shared/errors'
-import { reasonOf } from '../config/genesis-file.ts'
+import { reasonOf } from '../config/file-error.ts'
 import { readText } from '../text/read-text.ts'
 
 /** Reads a private key: JWK (written by `baton key create`) or PKCS#8 PEM (owner keys). @throws BatonError IDENTITY_INVALID */

@@ -2,7 +2,7 @@
 import { statSync } from 'node:fs'
 import { readText } from '../text/read-text.ts'
 import { type ApiFileKey, type ApiTexts, readSecrets } from './api-secrets.ts'
-import { reasonOf } from './genesis-file.ts'
+import { reasonOf } from './file-error.ts'
 import type { PartialConfig } from './partial.ts'
 import type { Problem } from './problems.ts'
 

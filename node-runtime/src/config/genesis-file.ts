@@ -2,6 +2,7 @@ import { BatonError } from '@baton/shared/errors'
 import type { Genesis } from '@baton/shared/genesis'
 import { parseGenesis } from '@baton/shared/genesis-schema'
 import { readText } from '../text/read-text.ts'
+import { reasonOf } from './file-error.ts'
 import type { ConfigResult } from './result.ts'
 
 /** Reads and checks a genesis document. @returns GENESIS_INVALID with the first reasons */
@@ -21,13 +22,4 @@ export function readGenesis(file: string): ConfigResult<Genesis> {
   }
   const parsed = parseGenesis(text)
   return parsed.ok ? parsed : fail(`is not valid: ${parsed.why}`)
-}
-
-/** The short reason of a failed file operation: `no such file`, `permission denied`, or the message itself. */
-export function reasonOf(error: unknown): string {
-  const code = (error as NodeJS.ErrnoException | undefined)?.code
-  if (code === 'ENOENT') return 'no such file'
-  if (code === 'EACCES' || code === 'EPERM') return 'permission denied'
-  if (code === 'EISDIR') return 'it is a folder'
-  return error instanceof Error ? error.message : String(error)
 }

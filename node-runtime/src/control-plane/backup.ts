@@ -3,7 +3,7 @@ import { mkdirSync, readdirSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { backup, DatabaseSync } from 'node:sqlite'
 import { BatonError } from '@baton/shared/errors'
-import { reasonOf } from '../config/genesis-file.ts'
+import { reasonOf } from '../config/file-error.ts'
 import { DATABASES } from './run-control-plane.ts'
 
 /**

@@ -144,7 +144,7 @@ export class Driver {
       const step = this.#step(this.#queue.shift()!)
       if (waiting.length > 0 || step.write.some(isPromise)) waiting.push(step)
       else {
-        if (step.write.length > 0) this.#lazy ??= setTimeout(this.#commitLazily, LAZY_COMMIT_MS)
+        if (step.write.length > 0) this.#lazy ??= setTimeout(this.commitExecuted, LAZY_COMMIT_MS)
         this.#carryOut(step)
       }
       // Inputs that arrive on the links meanwhile, such as a heartbeat, wait for one long step at most.
@@ -197,10 +197,11 @@ export class Driver {
     this.#schedule()
   }
 
-  /** Nothing depends on these writes, so the next promise syncs them. */
-  readonly #commitLazily = (): void => {
+  /** Lets other connections to the database see the executed blocks. Nothing depends on these writes, so the next promise syncs them. */
+  readonly commitExecuted = (): void => {
+    if (this.#lazy !== null) clearTimeout(this.#lazy)
     this.#lazy = null
-    if (this.#stopped) return
+    if (this.#stopped || this.#isCommitting) return
     try {
       this.#ports.store.commitWithoutSync()
     } catch (error) {

@@ -28,6 +28,8 @@ if (import.meta.main) {
   await Promise.all([
     import('../cli/commands/run.ts'),
     import('../daemon/run-node.ts'),
+    import('../daemon/desk/main.ts'),
+    import('../daemon/desk/chain-service.ts'),
     import('../cli/program.ts'),
     import('../cli/logger.ts'),
   ])

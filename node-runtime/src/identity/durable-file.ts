@@ -2,7 +2,7 @@
 import { closeSync, fsyncSync, openSync, renameSync, rmSync, writeSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { BatonError } from '@baton/shared/errors'
-import { reasonOf } from '../config/genesis-file.ts'
+import { reasonOf } from '../config/file-error.ts'
 
 /** Replaces the file or leaves it unchanged. Mode 0600 when `secret`. @throws BatonError STORAGE_FAILED */
 export function replaceFile(file: string, content: string, secret = false): void {

@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs'
 import { createInterface } from 'node:readline/promises'
 import { Writable } from 'node:stream'
 import { BatonError } from '@baton/shared/errors'
-import { reasonOf } from '../config/genesis-file.ts'
+import { reasonOf } from '../config/file-error.ts'
 import { textOf } from '../text/read-text.ts'
 
 /**

@@ -6,7 +6,7 @@ import { endOfOwnerKey } from '@baton/shared/crypto/owner-keys'
 import { BatonError } from '@baton/shared/errors'
 import type { Genesis } from '@baton/shared/genesis'
 import type { ClusterId } from '@baton/shared/ids'
-import { reasonOf } from '../config/genesis-file.ts'
+import { reasonOf } from '../config/file-error.ts'
 import type { IdentityClient } from './identity-client.ts'
 import { askNotices } from './known-notices.ts'
 

@@ -1,6 +1,6 @@
 import { BatonError } from '@baton/shared/errors'
 import type { Jws } from '@baton/shared/ids'
-import { reasonOf } from '../config/genesis-file.ts'
+import { reasonOf } from '../config/file-error.ts'
 import { readText } from '../text/read-text.ts'
 
 /** Reads a file with one statement per line, as owner commands write it. @param option that names the file @throws BatonError CONFIG_UNREADABLE */

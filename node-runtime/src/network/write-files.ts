@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { BatonError } from '@baton/shared/errors'
-import { reasonOf } from '../config/genesis-file.ts'
+import { reasonOf } from '../config/file-error.ts'
 
 export interface FileToWrite {
   /** Relative to the folder. */

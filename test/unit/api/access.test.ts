@@ -10,10 +10,11 @@ import { afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest
 import { type ApiAccess, openAccess } from '../../../node-runtime/src/api/access/access.ts'
 import { SecretsWatch } from '../../../node-runtime/src/api/access/secrets-watch.ts'
 import type { RefusedRequest } from '../../../node-runtime/src/api/answer.ts'
-import { type ApiServer, startApi } from '../../../node-runtime/src/api/server.ts'
+import type { ApiServer } from '../../../node-runtime/src/api/server.ts'
 import type { ApiConfig } from '../../../node-runtime/src/config/types.ts'
 import { type Issued, makeAuthority, type TestAuthority } from '../../support/x509.ts'
 import { createMemoryService } from './memory-service.ts'
+import { startApi } from './start-api.ts'
 
 const TOKEN = 'a-token-of-an-application'
 const HASHED = 'a-token-of-prometheus'
@@ -58,7 +59,7 @@ async function serve(
     advertise: { peer: '', api: 'c1-n1.x.example.org:7101' },
   }
   const log = { info: say, warn: say, error: say }
-  access = await openAccess(config, { log, metrics: { set: () => {} }, renew: (tls) => api.renew(tls) })
+  access = await openAccess(config, { log, expires: () => {}, renew: (tls) => api.renew(tls) })
   const report = (error: unknown) => expect.fail(String(error))
   api = await startApi(createMemoryService(), {
     listen: LISTEN,

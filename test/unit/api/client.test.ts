@@ -2,9 +2,10 @@ import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { BatonError } from '@baton/shared/errors'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { type ApiServer, startApi } from '../../../node-runtime/src/api/server.ts'
+import type { ApiServer } from '../../../node-runtime/src/api/server.ts'
 import { BatonClient, type BatonClientOptions } from '../../../node-runtime/src/client/baton-client.ts'
 import { createMemoryService, type MemoryService } from './memory-service.ts'
+import { startApi } from './start-api.ts'
 
 const BYTES = new Uint8Array([1, 2, 3, 4, 5])
 const services: MemoryService[] = []

@@ -6,6 +6,7 @@ import type { Block, Receipt } from '@baton/shared/core/ledger/types'
 import { BatonError } from '@baton/shared/errors'
 import type { Hash, Height, NetworkId, Round } from '@baton/shared/ids'
 import type {
+  ChainService,
   DecidedBlock,
   MastersAnswer,
   NodeService,
@@ -14,7 +15,7 @@ import type {
   Submitted,
 } from '../../../node-runtime/src/api/node-service.ts'
 
-export interface MemoryService extends NodeService {
+export interface MemoryService extends NodeService, ChainService {
   readonly submitted: Uint8Array[]
   /** Errors thrown by the next submits, in order. Null lets one succeed. */
   readonly failures: (Error | null)[]
@@ -70,7 +71,11 @@ export function createMemoryService(node = 'c1-n1'): MemoryService {
     genesis: () => ({ network: service.known.network }) as ReturnType<NodeService['genesis']>,
     waits: (id) => service.waiting.has(id),
     search: () => null,
-    tip: () => chain.length as Height,
+    *transactionsAt() {
+      yield
+      return []
+    },
+    readableTip: () => chain.length as Height,
     *block(height) {
       yield
       const proven = chain[height - 1]

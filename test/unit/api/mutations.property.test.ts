@@ -17,8 +17,9 @@ import { systemClock } from '../../../node-runtime/src/adapters/clock.ts'
 import { ed25519Verifier } from '../../../node-runtime/src/adapters/verifier/verifier.ts'
 import type { OperatorDesk } from '../../../node-runtime/src/api/operator-desk.ts'
 import { createRoutes, ROUTES } from '../../../node-runtime/src/api/routes.ts'
-import { type ApiServer, startApi } from '../../../node-runtime/src/api/server.ts'
+import type { ApiServer } from '../../../node-runtime/src/api/server.ts'
 import { MemberDesk } from '../../../node-runtime/src/daemon/arbiter/member-desk.ts'
+import { chainService } from '../../../node-runtime/src/daemon/desk/chain-service.ts'
 import { nodeService } from '../../../node-runtime/src/daemon/status/node-service.ts'
 import { Submissions } from '../../../node-runtime/src/daemon/transactions/submissions.ts'
 import { TransactionIndex } from '../../../node-runtime/src/daemon/transactions/transaction-index.ts'
@@ -28,6 +29,7 @@ import { times } from '../../support/long.ts'
 import { mutateBytes, mutateText, mutateTree, mutations } from '../../support/mutations.ts'
 import { settledWorld } from '../../support/world/settled.ts'
 import { requestBytes as bytesOf, exchange as exchangeAt, statusOf } from './raw-requests.ts'
+import { startApi } from './start-api.ts'
 
 const world = settledWorld()
 const { id, bytes } = world.submit('c1-n1', 'key')
@@ -84,7 +86,7 @@ const index = new TransactionIndex({
   room: () => null,
 })
 
-const service = nodeService({
+const inOffice = nodeService({
   ...shared,
   config: {
     node: host.node,
@@ -94,7 +96,7 @@ const service = nodeService({
     timing: {},
   } as never,
   store: host.store,
-  genesisResult: host.state.chain.tip.result,
+  commitExecuted: () => {},
   links: { open: () => [] } as never,
   submissions,
   index,
@@ -110,6 +112,8 @@ const service = nodeService({
   progress: () => ({ lastBlockMsAgo: null, stands: null }),
   notices: { aboutKeys: () => [] },
 })
+const clusters = world.genesis.clusters.map(({ cluster }) => cluster)
+const service = { ...inOffice, ...chainService(host.store, { genesisResult: host.state.chain.tip.result, clusters }) }
 
 let api: ApiServer
 beforeAll(async () => {
@@ -171,9 +175,7 @@ const SAMPLES: Readonly<Record<string, readonly Sample[]>> = {
 
 test('[API2] every route has a sample here', () => {
   const posted = ROUTES.filter((route) => route.startsWith('POST '))
-  const read = createRoutes(service, { report: () => {}, refused: () => {} }).routes.filter(
-    ({ method }) => method !== 'ALL',
-  )
+  const read = createRoutes({} as never).routes.filter(({ method }) => method !== 'ALL')
   const routes = [...posted, ...read.map(({ method, path }) => `${method} ${path}`)]
   expect(new Set(routes)).toEqual(new Set(Object.keys(SAMPLES)))
 })

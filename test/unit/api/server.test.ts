@@ -5,8 +5,9 @@ import type { Hash } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { RefusedRequest } from '../../../node-runtime/src/api/answer.ts'
-import { type ApiServer, startApi } from '../../../node-runtime/src/api/server.ts'
+import type { ApiServer } from '../../../node-runtime/src/api/server.ts'
 import { createMemoryService, type MemoryService } from './memory-service.ts'
+import { startApi } from './start-api.ts'
 
 type Body = string | Uint8Array
 const CBOR = { 'content-type': 'application/cbor' }

@@ -4,11 +4,12 @@ import { join } from 'node:path'
 import type { NetworkId } from '@baton/shared/ids'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { ChainProgress, KnownNode, MastersAnswer, NodeStatus } from '../../../node-runtime/src/api/node-service.ts'
-import { type ApiServer, startApi } from '../../../node-runtime/src/api/server.ts'
+import type { ApiServer } from '../../../node-runtime/src/api/server.ts'
 import type { Answer } from '../../../node-runtime/src/cli/status/ask-node.ts'
 import { chainLine, chainOf } from '../../../node-runtime/src/cli/status/chain-line.ts'
 import { masterlessLines } from '../../../node-runtime/src/cli/status/render.ts'
 import { createMemoryService } from '../api/memory-service.ts'
+import { startApi } from '../api/start-api.ts'
 import { runBaton } from './run-baton.ts'
 
 /** The tests start processes, which takes half a second each on a busy machine. */

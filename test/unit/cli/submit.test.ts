@@ -8,10 +8,11 @@ import { exportPrivateJwk, generateKeyPair, type KeyPair } from '@baton/shared/c
 import { BatonError } from '@baton/shared/errors'
 import type { NetworkId } from '@baton/shared/ids'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { type ApiServer, startApi } from '../../../node-runtime/src/api/server.ts'
+import type { ApiServer } from '../../../node-runtime/src/api/server.ts'
 import { progressLine } from '../../../node-runtime/src/cli/submit/progress-bar.ts'
 import { signPut } from '../../../node-runtime/src/client/sign.ts'
 import { createMemoryService, type MemoryService } from '../api/memory-service.ts'
+import { startApi } from '../api/start-api.ts'
 import { type Outcome, type RunOptions, runBaton } from './run-baton.ts'
 
 /** The tests start processes, which takes half a second each on a busy machine. */

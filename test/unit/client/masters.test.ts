@@ -8,7 +8,7 @@ import { BatonError } from '@baton/shared/errors'
 import type { ClusterId, Epoch, Generation, Jws, NodeId, UnixMs, Version } from '@baton/shared/ids'
 import { afterEach, expect, test } from 'vitest'
 import type { MastersAnswer } from '../../../node-runtime/src/api/node-service.ts'
-import { type ApiServer, startApi } from '../../../node-runtime/src/api/server.ts'
+import type { ApiServer } from '../../../node-runtime/src/api/server.ts'
 import { BatonClient, type BatonClientOptions } from '../../../node-runtime/src/client/baton-client.ts'
 import {
   AUTHORITY,
@@ -22,6 +22,7 @@ import {
   OWNER_C2,
 } from '../../support/fixed-network.ts'
 import { createMemoryService, type MemoryService } from '../api/memory-service.ts'
+import { startApi } from '../api/start-api.ts'
 
 interface TestNode {
   readonly service: MemoryService

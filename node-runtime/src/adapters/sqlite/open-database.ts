@@ -12,7 +12,7 @@ import { storageError } from './storage-error.ts'
 /** Pages of 4 KiB in the WAL at which a commit also checkpoints. More pages mean fewer rewrites of hot pages, but a longer worst commit. */
 const CHECKPOINT_PAGES = 2_000
 /** How long to wait for another program that has locked the database, such as a backup or `sqlite3`. After a crash, every reader locks it for a moment. */
-const LOCKED_MS = 5_000
+export const LOCKED_MS = 5_000
 /** KiB of page cache; SQLite allocates only what it uses. */
 const CACHE_KIB = 16_384
 

@@ -3,7 +3,6 @@ import type { IncomingMessage } from 'node:http'
 import type { SecureContextOptions } from 'node:tls'
 import type { BatonError } from '@baton/shared/errors'
 import type { Log } from '@baton/shared/ports/log'
-import type { Metrics } from '../../adapters/metrics.ts'
 import type { ApiSecrets } from '../../config/api-secrets.ts'
 import type { NodeConfig } from '../../config/types.ts'
 import type { ReportRefusal } from '../answer.ts'
@@ -25,7 +24,8 @@ export interface ApiAccess extends Access {
 
 export interface AccessPorts {
   readonly log: Pick<Log, 'info' | 'warn' | 'error'>
-  readonly metrics: Pick<Metrics, 'set'>
+  /** Called with the end of the certificate in use. */
+  readonly expires: (atSeconds: number) => void
   /** Called when the certificate of the API may have changed. */
   readonly renew: (tls: SecureContextOptions) => void
 }
@@ -33,14 +33,12 @@ export interface AccessPorts {
 /** @throws BatonError CONFIG_INVALID */
 export async function openAccess(
   config: Pick<NodeConfig, 'api' | 'listen' | 'advertise'>,
-  { log, metrics, renew }: AccessPorts,
+  { log, expires, renew }: AccessPorts,
 ): Promise<ApiAccess> {
   const watch = await SecretsWatch.open(config.api.files, log)
-  const measure = ({ expiresAtSeconds }: ApiSecrets) =>
-    metrics.set('baton_api_certificate_expires_seconds', expiresAtSeconds)
-  measure(watch.secrets)
+  expires(watch.secrets.expiresAtSeconds)
   watch.onChange = (secrets) => {
-    measure(secrets)
+    expires(secrets.expiresAtSeconds)
     if (secrets.tls !== null) renew(secrets.tls)
   }
   watch.start()

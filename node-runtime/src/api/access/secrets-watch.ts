@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises'
 import { BatonError } from '@baton/shared/errors'
 import type { Log } from '@baton/shared/ports/log'
 import { type ApiSecrets, type ApiTexts, type ReadSecrets, readSecrets } from '../../config/api-secrets.ts'
-import { reasonOf } from '../../config/genesis-file.ts'
+import { reasonOf } from '../../config/file-error.ts'
 import type { ApiConfig } from '../../config/types.ts'
 import { textOf } from '../../text/read-text.ts'
 

@@ -4,7 +4,7 @@ import { explainIssues, authorityKeys as schema } from '@baton/shared/crypto/sta
 import type { AuthorityKeys } from '@baton/shared/crypto/statement-types'
 import { BatonError } from '@baton/shared/errors'
 import type { ClusterId } from '@baton/shared/ids'
-import { reasonOf } from '../../config/genesis-file.ts'
+import { reasonOf } from '../../config/file-error.ts'
 import { IdentityClient } from '../../identity/identity-client.ts'
 import { type OwnerKeyOptions, ownerSigner, signAsOwner } from '../../identity/owner-signer.ts'
 import { writeNewFiles } from '../../network/write-files.ts'

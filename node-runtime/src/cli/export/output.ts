@@ -1,6 +1,6 @@
 import { open } from 'node:fs/promises'
 import { BatonError } from '@baton/shared/errors'
-import { reasonOf } from '../../config/genesis-file.ts'
+import { reasonOf } from '../../config/file-error.ts'
 
 export interface Output {
   /** Writes all of it or, to a file, nothing. Resolves when there is room for more. */

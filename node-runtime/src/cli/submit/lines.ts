@@ -1,7 +1,7 @@
 import { createReadStream } from 'node:fs'
 import { BatonError } from '@baton/shared/errors'
 import { LIMITS } from '@baton/shared/limits'
-import { reasonOf } from '../../config/genesis-file.ts'
+import { reasonOf } from '../../config/file-error.ts'
 import { Decoder } from '../../text/decoder.ts'
 import { guessHeader } from './csv/header.ts'
 import type { Mapping } from './csv/mapping.ts'

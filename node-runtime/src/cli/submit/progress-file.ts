@@ -8,7 +8,7 @@ import { closeSync, existsSync, fsyncSync, openSync, readSync, rmSync, truncateS
 import { BatonError } from '@baton/shared/errors'
 import type { PublicKey } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
-import { reasonOf } from '../../config/genesis-file.ts'
+import { reasonOf } from '../../config/file-error.ts'
 import { DoneLines } from './done-lines.ts'
 import { FlushedFile } from './flushed-file.ts'
 import { type InputLine, nameOf } from './input-line.ts'

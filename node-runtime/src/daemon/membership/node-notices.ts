@@ -13,7 +13,7 @@ import { BatonError } from '@baton/shared/errors'
 import type { Genesis } from '@baton/shared/genesis'
 import type { Jws, UnixMs } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
-import { reasonOf } from '../../config/genesis-file.ts'
+import { reasonOf } from '../../config/file-error.ts'
 
 export interface NodeNoticesPorts {
   readonly genesis: Genesis

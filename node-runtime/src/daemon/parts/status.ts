@@ -3,9 +3,11 @@ import { readHistoryPlace } from '@baton/shared/core/ledger/history-pages'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { Height } from '@baton/shared/ids'
 import { deleteIndexFile } from '../../adapters/sqlite/index-file.ts'
-import { type ApiAccess, openAccess } from '../../api/access/access.ts'
-import { type ApiServer, startApi } from '../../api/server.ts'
+import { reportTo } from '../../api/answer.ts'
+import { officeOf } from '../../api/office.ts'
 import { VERSION } from '../../cli/version.ts'
+import type { OfficeCalls } from '../desk/calls.ts'
+import { type Desk, startDesk } from '../desk/start-desk.ts'
 import { type DiskRoom, DiskRoomWatch } from '../host/disk-room.ts'
 import type { Alerts } from '../status/alerts.ts'
 import { ChainWatch } from '../status/chain-watch.ts'
@@ -19,7 +21,7 @@ export interface StatusPart {
   readonly alerts: Alerts
   readonly chain: ChainWatch
   /** Opens the API. */
-  listen(): Promise<ApiServer['address']>
+  listen(): Promise<Desk['address']>
   start(): void
   stop(): Promise<void>
 }
@@ -43,7 +45,7 @@ export function statusPart(node: NodeParts): StatusPart {
     store,
     application,
     hash: sha256,
-    genesisResult: genesisState.tip.result,
+    commitExecuted: node.machine.driver.commitExecuted,
     links,
     mempool,
     submissions,
@@ -60,21 +62,22 @@ export function statusPart(node: NodeParts): StatusPart {
     notices,
     greetings,
   })
-  let api: ApiServer | null = null
-  let access: ApiAccess | null = null
+  const office: OfficeCalls = {
+    ...officeOf(service, turns, reportTo(log)),
+    log: async (level, fields, sentence) => log[level](fields, sentence),
+    refused: async (request) => refusals.refused(request),
+    certificateExpires: async (atSeconds) => metrics.set('baton_api_certificate_expires_seconds', atSeconds),
+  }
+  let desk: Desk | null = null
   return {
     alerts,
     chain,
     async listen() {
-      access = await openAccess(config, { log, metrics, renew: (tls) => api?.renew(tls) })
-      api = await startApi(service, {
-        listen: config.listen.api,
-        access,
-        report: (error) => log.error({ event: 'api-error', error: String(error) }, 'an API request failed'),
-        refused: (refused) => refusals.refused(refused),
-        turns,
-      })
-      return api.address
+      const { api, listen, advertise, dataFolder, genesis } = config
+      const clusters = genesis.clusters.map(({ cluster }) => cluster)
+      const settings = { api, listen, advertise, dataFolder, clusters, genesisResult: genesisState.tip.result }
+      desk = await startDesk(settings, office, node.fail)
+      return desk.address
     },
     start() {
       alerts.start()
@@ -86,8 +89,7 @@ export function statusPart(node: NodeParts): StatusPart {
       index?.stop()
       disk.stop()
       refusals.stop()
-      access?.stop()
-      await Promise.all([api?.stop(), webhook?.stop()])
+      await Promise.all([desk?.stop(), webhook?.stop()])
     },
   }
 }

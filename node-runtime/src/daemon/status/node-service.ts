@@ -3,13 +3,12 @@
 import { unheldFor } from '@baton/shared/core/guard/held'
 import { durableIndex } from '@baton/shared/core/guard/state'
 import type { Application } from '@baton/shared/core/ledger/application'
-import { decidedHeader } from '@baton/shared/core/ledger/decided-header'
 import { answerInSteps } from '@baton/shared/core/ledger/queries'
 import { KNOWN_RULES, rulesAt } from '@baton/shared/core/ledger/rules-votes'
 import { isLeading, type NodeState, tipHeight } from '@baton/shared/core/node/state'
 import type { HashFunction } from '@baton/shared/core/step'
 import { BatonError, type ErrorCode } from '@baton/shared/errors'
-import type { Hash, Height, Instant, NodeId } from '@baton/shared/ids'
+import type { Height, Instant, NodeId } from '@baton/shared/ids'
 import type { NodeStore } from '@baton/shared/ports/node-store'
 import type { PeerAddress, PeerLinks } from '@baton/shared/ports/peer-links'
 import type {
@@ -25,10 +24,8 @@ import type { NodeConfig } from '../../config/types.ts'
 import type { Mempool } from '../../engines/embedded/mempool.ts'
 import type { NodeNotices } from '../membership/node-notices.ts'
 import type { Greetings } from '../peers/greetings.ts'
-import { ChainReadings } from '../transactions/read-chain.ts'
 import type { Submissions } from '../transactions/submissions.ts'
 import type { TransactionIndex } from '../transactions/transaction-index.ts'
-import { TransactionProofs } from '../transactions/transaction-proofs.ts'
 import { healthOf, quarantineOf, type Reason } from './health.ts'
 import { knownMasters } from './known-masters.ts'
 import { nodeOverview } from './node-overview.ts'
@@ -39,7 +36,7 @@ export interface NodeServicePorts {
   readonly store: NodeStore
   readonly application: Application
   readonly hash: HashFunction
-  readonly genesisResult: Hash
+  readonly commitExecuted: () => void
   readonly links: PeerLinks
   readonly mempool: Mempool
   readonly submissions: Submissions
@@ -66,9 +63,6 @@ export interface NodeServicePorts {
 export function nodeService(ports: NodeServicePorts): NodeService {
   const { state, store, hash, application, config } = ports
   const startedAt = ports.now()
-  const proofs = new TransactionProofs(hash, store, ports.genesisResult)
-  const clusters = config.genesis.clusters.map(({ cluster }) => cluster)
-  const readings = new ChainReadings(hash, store, ports.genesisResult, clusters)
 
   function master(): MasterAddress | null {
     const own = state().election.own
@@ -168,23 +162,17 @@ export function nodeService(ports: NodeServicePorts): NodeService {
       : { kind: 'majority', inReach: member.up }
   }
 
-  function* search(index: Pick<TransactionIndex, 'find'>, ...asked: Parameters<TransactionIndex['find']>) {
-    const { places, next, indexed } = yield* index.find(...asked)
-    return { transactions: yield* readings.transactions(places), next, indexed }
-  }
-
   return {
     operators: ports.member?.desk ?? null,
     submit,
     master,
     masters: () => knownMasters(config, state(), ports.greetings, ports.peers(), ports.notices.aboutKeys()),
-    transaction: (id) => proofs.prove(id),
     waits: (id) => ports.mempool.get(id) !== undefined || ports.submissions.waits(id),
-    search: (...asked) => (ports.index === null ? null : search(ports.index, ...asked)),
-    tip: () => tipHeight(state()),
-    block: (height) => readings.block(height),
-    summary: (height) => readings.summary(height),
-    header: (height) => decidedHeader(hash, store, height),
+    search: (...asked) => ports.index?.find(...asked) ?? null,
+    readableTip() {
+      ports.commitExecuted()
+      return tipHeight(state())
+    },
     *query(path) {
       const answer = yield* answerInSteps(state().chain, path, { hash, reader: store, application })
       if (!answer.ok) throw new BatonError(answer.code, answer.why)

@@ -13,7 +13,7 @@ import type { Log } from '@baton/shared/ports/log'
 import type { ChainReader } from '@baton/shared/ports/node-store'
 import { deleteIndexFile, type Indexed, type IndexFile, openIndexFile } from '../../adapters/sqlite/index-file.ts'
 import { storageError } from '../../adapters/sqlite/storage-error.ts'
-import type { Place, Search } from '../../api/node-service.ts'
+import type { FoundPlaces, Place, Search } from '../../api/node-service.ts'
 import type { DiskRoom } from '../host/disk-room.ts'
 import { numberOf, placeOf, rangeOf, termsOf } from './index-terms.ts'
 
@@ -28,15 +28,6 @@ export interface TransactionIndexPorts {
   readonly first?: () => Height
   /** As for `openIndexFile`. */
   readonly pagesMax?: number
-}
-
-export interface FoundPlaces {
-  /** Newest first. */
-  readonly places: readonly Place[]
-  /** Further ones, if there are any, are before this place; null at the end. */
-  readonly next: Place | null
-  /** Transactions up to this height can be found. */
-  readonly indexed: Height
 }
 
 /** The block that is being added. */

@@ -9,9 +9,10 @@ import { exportPrivateJwk } from '@baton/shared/crypto/keys'
 import { BatonError } from '@baton/shared/errors'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import type { NodeStatus, Submitted } from '../../../../node-runtime/src/api/node-service.ts'
-import { type ApiServer, startApi } from '../../../../node-runtime/src/api/server.ts'
+import type { ApiServer } from '../../../../node-runtime/src/api/server.ts'
 import { HASH_A, OUTSIDER } from '../../../support/fixed-network.ts'
 import { createMemoryService, type MemoryService } from '../../api/memory-service.ts'
+import { startApi } from '../../api/start-api.ts'
 import { type Outcome, type RunOptions, runBaton } from '../run-baton.ts'
 
 const TIMEOUT_MS = 30_000

@@ -3,11 +3,11 @@ import { LIMITS } from '@baton/shared/limits'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { RefusedRequest } from '../../../../node-runtime/src/api/answer.ts'
 import type { NodeService } from '../../../../node-runtime/src/api/node-service.ts'
-import { startApi } from '../../../../node-runtime/src/api/server.ts'
 import { C1, C1A, C1B, C2, NETWORK, OWNER_C2 } from '../../../support/fixed-network.ts'
 import { C1C } from '../../../support/majority-members.ts'
 import { untilTrue } from '../../../support/until-true.ts'
 import { createMemoryService } from '../../api/memory-service.ts'
+import { startApi } from '../../api/start-api.ts'
 import { NAMES, RealMembers, tokenOf } from './real-members.ts'
 
 const PATH = `/v1/networks/${NETWORK}/clusters/${C1}`
@@ -32,7 +32,7 @@ async function ask(
   body?: unknown,
   desk: NodeService['operators'] = members.of(C1B).bridge.desk,
 ) {
-  const service: NodeService = { ...createMemoryService(), operators: desk }
+  const service = { ...createMemoryService(), operators: desk }
   const status = () => ({ ...service.status(), network: NETWORK, cluster: C1 })
   const reported: unknown[] = []
   const api = await startApi(

@@ -10,7 +10,7 @@ import { OPERATOR_ROLES, type OperatorRole } from '@baton/shared/crypto/statemen
 import { ACTS } from '@baton/shared/protocol/operator-acts'
 import fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { type ApiServer, startApi } from '../../../../node-runtime/src/api/server.ts'
+import type { ApiServer } from '../../../../node-runtime/src/api/server.ts'
 import { C1, C1B, NETWORK, OUTSIDER, OWNER_C1, OWNER_C2 } from '../../../support/fixed-network.ts'
 import { forge, payloadIn } from '../../../support/forge.ts'
 import { times } from '../../../support/long.ts'
@@ -28,6 +28,7 @@ import {
 } from '../../../support/mutations.ts'
 import { createMemoryService } from '../../api/memory-service.ts'
 import { bodyOf, exchange, type RawRequest, requestBytes, statusOf } from '../../api/raw-requests.ts'
+import { startApi } from '../../api/start-api.ts'
 import { NAMES, RealMembers, tokenOf } from './real-members.ts'
 
 const CLUSTER = `/v1/networks/${NETWORK}/clusters/${C1}`

@@ -5,7 +5,7 @@
 import { BatonError } from '@baton/shared/errors'
 import { failure, type Result, success } from '@baton/shared/result'
 import { z } from 'zod'
-import { reasonOf } from '../../../config/genesis-file.ts'
+import { reasonOf } from '../../../config/file-error.ts'
 import { memberText } from '../../../text/json-member.ts'
 import { readText } from '../../../text/read-text.ts'
 import { formatSchema } from './format.ts'

@@ -1,0 +1,120 @@
+/**
+ * API16: what the desk, the thread that serves clients, asks the office, the thread that runs the node. Arguments and results are copied between the
+ * threads, so they are plain data. Each question waits for the turn of its `source` (`client-turns.ts`).
+ */
+import type { OperatorAction } from '@baton/shared/core/registry/messages'
+import { oneStep, type Steps } from '@baton/shared/core/steps'
+import type { OperatorRole, OperatorToken } from '@baton/shared/crypto/statement-types'
+import { BatonError } from '@baton/shared/errors'
+import type { Hash, Jws } from '@baton/shared/ids'
+import { type Answer, answerJson, masterHeaders, type ReportError, toBatonError } from './answer.ts'
+import type { ClientTurns } from './client-turns.ts'
+import type { NodeService, Place, Search } from './node-service.ts'
+import type { OperatorDesk } from './operator-desk.ts'
+
+export type Office = ReturnType<typeof officeOf>
+export type StatePath = keyof typeof STATE_ANSWERS
+
+export function officeOf(service: NodeService, turns: ClientTurns, report: ReportError) {
+  const inTurn = async <Result>(source: string, work: () => Result): Promise<Awaited<Result>> =>
+    await turns.run(source, oneStep(work))
+  return {
+    master: async () => service.master(),
+    readableTip: async () => service.readableTip(),
+    state: (source: string, path: StatePath) => inTurn(source, () => STATE_ANSWERS[path](service)),
+    waits: (source: string, id: Hash) => inTurn(source, () => service.waits(id)),
+    query: async (source: string, path: string) => answerJson(200, await turns.run(source, service.query(path))),
+    async search(source: string, search: Search, before: Place | null, limit: number) {
+      const steps = service.search(search, before, limit)
+      return steps === null ? null : turns.run(source, steps)
+    },
+    async submit(source: string, transaction: ArrayBuffer) {
+      const submitted = await inTurn(source, () => service.submit(new Uint8Array(transaction)))
+      return { submitted, master: service.master() }
+    },
+    /** @param ends where each transaction ends in `joined` */
+    async submitAll(source: string, joined: ArrayBuffer, ends: readonly number[]) {
+      const outcomes = await turns.run(source, submitAll(service, report, joined, ends))
+      return { results: await Promise.all(outcomes), master: service.master() }
+    },
+    checkArbiter: (source: string, network: string, cluster: string) =>
+      inTurn(source, () => checkArbiter(service, network, cluster)),
+    admit: (source: string, token: Jws, needed: OperatorRole) =>
+      inTurn(source, () => operatorsOf(service).admit(token, needed)),
+    registry: (source: string) => inTurn(source, () => operatorsOf(service).status()),
+    explain: (source: string) => inTurn(source, () => operatorsOf(service).explain()),
+    /** @param body still as text: a deeply nested value cannot be copied */
+    act: async (operator: OperatorToken, name: OperatorAction['act'], body: string) =>
+      operatorsOf(service).act(operator, name, parsed(body)),
+  }
+}
+
+const STATE_ANSWERS = {
+  '/v1/masters': (service) => answerJson(200, service.masters(), masterHeaders(service.master())),
+  '/v1/status': (service) => answerJson(200, service.status(), masterHeaders(service.master())),
+  '/v1/overview': (service) => answerJson(200, service.overview()),
+  '/v1/genesis': (service) => answerJson(200, service.genesis()),
+  '/health'(service) {
+    const health = service.health()
+    return answerJson(health.healthy ? 200 : 503, health)
+  },
+  '/master': (service) => roleAnswer(service, service.isMaster()),
+  '/standby': (service) => roleAnswer(service, service.isStandby()),
+  async '/metrics'(service) {
+    const headers = { 'content-type': 'text/plain; version=0.0.4; charset=utf-8' }
+    return { status: 200, body: await service.metrics(), headers }
+  },
+} satisfies Record<string, (service: NodeService) => Answer | Promise<Answer>>
+
+/** The routes that show the state of the node as it is now. */
+export const STATE_PATHS = Object.keys(STATE_ANSWERS) as readonly StatePath[]
+
+function roleAnswer(service: NodeService, holds: boolean): Answer {
+  const { node, role } = service.status()
+  return answerJson(holds ? 200 : 503, { node, role }, masterHeaders(service.master()))
+}
+
+/** Submits all transactions before any result is awaited. The results keep the order of the batch; none of the promises rejects. */
+function* submitAll(
+  service: NodeService,
+  report: ReportError,
+  joined: ArrayBuffer,
+  ends: readonly number[],
+): Steps<readonly Promise<unknown>[]> {
+  const refused = (error: unknown) => toBatonError(error, 'POST /v1/transactions/batch', report).toJSON()
+  const outcomes: Promise<unknown>[] = []
+  let start = 0
+  for (const end of ends) {
+    outcomes.push(service.submit(new Uint8Array(joined, start, end - start)).catch(refused))
+    start = end
+    yield
+  }
+  return outcomes
+}
+
+/** @throws BatonError UNKNOWN_CLUSTER, NOT_FOUND unless this is an arbiter node of that cluster */
+function checkArbiter(service: NodeService, network: string, cluster: string): void {
+  const own = service.status()
+  if (network !== own.network || cluster !== own.cluster) {
+    throw new BatonError(
+      'UNKNOWN_CLUSTER',
+      `this node belongs to ${own.network}/${own.cluster}, not to ${network}/${cluster}`,
+    )
+  }
+  operatorsOf(service)
+}
+
+function operatorsOf({ operators, status }: NodeService): OperatorDesk {
+  if (operators !== null) return operators
+  throw new BatonError('NOT_FOUND', `the control plane keeps the registry of ${status().cluster}, not its nodes`, {
+    remedy: 'send the request to the control plane: --authority-url',
+  })
+}
+
+function parsed(body: string): unknown {
+  try {
+    return JSON.parse(body)
+  } catch {
+    throw new BatonError('BAD_REQUEST', 'the body is not JSON')
+  }
+}

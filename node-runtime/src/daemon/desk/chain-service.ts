@@ -1,0 +1,23 @@
+/** What the desk answers from the database alone. */
+import { decidedHeader } from '@baton/shared/core/ledger/decided-header'
+import { sha256 } from '@baton/shared/crypto/hash-node'
+import type { ChainReader } from '@baton/shared/ports/node-store'
+import type { ChainService } from '../../api/node-service.ts'
+import { ChainReadings } from '../transactions/read-chain.ts'
+import { TransactionProofs } from '../transactions/transaction-proofs.ts'
+import type { DeskSettings } from './calls.ts'
+
+export function chainService(
+  reader: ChainReader,
+  { genesisResult, clusters }: Pick<DeskSettings, 'genesisResult' | 'clusters'>,
+): ChainService {
+  const proofs = new TransactionProofs(sha256, reader, genesisResult)
+  const readings = new ChainReadings(sha256, reader, genesisResult, clusters)
+  return {
+    transaction: (id) => proofs.prove(id),
+    transactionsAt: (places) => readings.transactions(places),
+    block: (height) => readings.block(height),
+    summary: (height) => readings.summary(height),
+    header: (height) => decidedHeader(sha256, reader, height),
+  }
+}
