@@ -105,3 +105,11 @@ test('[NW1] messages behind a grant wait until the machine has it, so that the f
   stepped.resolve()
   await expect.poll(() => heard).toEqual(['granted', 'peer'])
 })
+
+test('[NW2] a grant that many peers send at once is verified once', async () => {
+  const credentials = new Credentials(GENESIS)
+  const sent = await credential()
+  const [first, second] = await Promise.all([credentials.verify(sent), credentials.verify({ ...sent })])
+  expect(first.ok).toBe(true)
+  expect(second).toBe(first)
+})

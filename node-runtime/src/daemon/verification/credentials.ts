@@ -13,6 +13,8 @@ const REMEMBERED = 1_024
 export class Credentials {
   readonly #genesis: Trust
   readonly #verified = new Map<string, VerifiedGrant>()
+  /** After a switch, all peers send the new grant at the same moment. */
+  readonly #running = new Map<string, Promise<Result<VerifiedGrant>>>()
   /** A switch brings a new grant, but mostly a known certificate: this halves the work when it matters most. */
   readonly #certificates = new Map<string, NodeCertificate>()
 
@@ -28,6 +30,13 @@ export class Credentials {
   async verify(credential: Credential): Promise<Result<VerifiedGrant>> {
     const known = this.known(credential)
     if (known !== undefined) return success(known)
+    const key = keyOf(credential)
+    const running = this.#running.get(key) ?? this.#verifyNew(credential).finally(() => this.#running.delete(key))
+    this.#running.set(key, running)
+    return running
+  }
+
+  async #verifyNew(credential: Credential): Promise<Result<VerifiedGrant>> {
     const mastership = await verifyCredential(this.#genesis, credential, (jws) => this.certificate(jws))
     if (!mastership.ok) return mastership
     const read = peekGrant(credential.grant)
