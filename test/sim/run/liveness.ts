@@ -77,6 +77,8 @@ export function becomesWhole(world: World, clients: Clients, spec: RunSpec): Liv
   if (waits()) return { stuck: null, timing }
   const wholeMs = world.now - healedAt
   world.run(200)
+  // On slow links the last block is still on its way to the followers.
+  runs(world, WHOLE_WITHIN_MS, () => lost(world).length === 0)
   const missing = lost(world)
   const lose = missing.length === 0 ? null : stuck(world, missing[0]!, 'has lost something')
   return { stuck: lose, timing: { ...timing, wholeMs } }

@@ -43,6 +43,26 @@ describe('a returning master', () => {
     expect(bench.log(A)).toEqual(bench.log(B))
   })
 
+  test('[RG2 GU3] keeps its log when the old disk of its standby ends in entries of an earlier epoch', () => {
+    const bench = led(new GuardBench([A, B, C]), [A, B], [B])
+    bench.append(A, 3)
+    bench.pump()
+    bench.crash(B, 1)
+    bench.append(A, 5)
+    bench.step(B, { i: 'return', required: required(2, 40, [B]) })
+    bench.resume(B)
+    const kept = bench.log(B)
+    bench.crash(B, 2)
+    bench.step(B, { i: 'return', required: required(2, 41, [B, A]) })
+    bench.crash(A, 1)
+    bench.follow(A, 2, B)
+    bench.link(A, B)
+    bench.pump()
+    expect(hasSeenLogs(bench.state(B))).toBe(true)
+    expect(bench.log(A).length).toBeGreaterThan(kept.length)
+    expect(bench.log(B)).toEqual(kept)
+  })
+
   test('[RG2] before the other clusters have answered, writes nothing and does not request to remove a silent node', () => {
     const bench = putBack()
     comesBack(bench)

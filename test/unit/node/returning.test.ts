@@ -86,6 +86,8 @@ test('[RG2] a master that restarts alone, while other clusters are silent, waits
   expect(isLeading(master.state)).toBe(false)
   const waits = told(master, 'return-waits').at(-1)?.event
   expect(waits).toMatchObject({ logs: [], clusters: ['c3', 'c4'] })
+  const toldAt = told(master, 'return-waits').map(({ at }) => at)
+  expect(toldAt.slice(1).filter((at, before) => at - toldAt[before]! < 2_900)).toEqual([])
   world.start('c3-n1')
   expect(
     world.run(2_000, () => isLeading(master.state)),

@@ -20,6 +20,8 @@ export type GuardInput =
   | { readonly i: 'return'; readonly required: RequiredSet }
   /** RG2: this log has every act that the other clusters have seen, so required nodes that stay away may be removed. */
   | { readonly i: 'mayRemove' }
+  /** RC3: this node offers its log from before the recovery, and attaches only when that is accepted. */
+  | { readonly i: 'offered'; readonly from: NodeId }
   /** GU3: the registry has removed this node from the sync set, so its master may go on without records that only this log has. */
   | { readonly i: 'excused' }
   /**

@@ -48,6 +48,8 @@ export function hearLog(state: GuardState, from: NodeId, attach: Attach, context
   if (isHere(state, context.log, end)) return noteShown(state, role, from, end, context)
   // That log ends in the part that is compacted here, so it has nothing that this one lacks.
   if (end.index < state.base.index) return noteShown(state, role, from, null, context)
+  // A later master has cut what differs there. Even a required node can have such a tail, on an old disk.
+  if (endsUnderLowerToken(attach, state)) return noteShown(state, role, from, null, context)
   // The extra entries of a node outside the required set may never have been held. They are taken only if that log is newer, since the
   // previous master may be such a node.
   const isRequired = requiredNodes(state.policy.self, role.required).includes(from)
@@ -57,6 +59,12 @@ export function hearLog(state: GuardState, from: NodeId, attach: Attach, context
     return lost(state, from, `it begins at ${attach.base.index}, and this log ends at ${state.last.index}`)
   }
   return ask(state, from, common)
+}
+
+/** RC3: a node that offers its log to a recovering master has never followed that token, so it has no entry that this log lacks. */
+export function hearOffer(state: GuardState, from: NodeId, context: GuardContext): GuardStep {
+  const { role } = state
+  return role.role === 'returning' ? noteShown(state, role, from, null, context) : unchanged(state)
 }
 
 /** Takes over a chunk of what another log has beyond this one. */
@@ -183,6 +191,11 @@ function goOn(
     timers,
     events: away.map((peer) => ({ event: 'guard-suspect', peer, why: 'it has not shown its log' }) as const),
   }
+}
+
+function endsUnderLowerToken({ tail }: Attach, { last }: GuardState): boolean {
+  const end = tail.at(-1)
+  return end !== undefined && compareTokens(end.token, last.token) < 0
 }
 
 function endsLater({ base, tail }: Attach, { last }: GuardState): boolean {

@@ -8,7 +8,7 @@ import type { EpochAck } from '@baton/shared/protocol/peer'
 import { recordIn } from '../decoded.ts'
 import type { Host } from '../host.ts'
 import { openCredential } from '../statements.ts'
-import { electableWith, isVoid, type Scene } from './scene.ts'
+import { electableWith, isVoid, type Scene, standsStill } from './scene.ts'
 
 export class Recoveries {
   readonly #scene: Scene
@@ -64,7 +64,9 @@ export class Recoveries {
   acknowledges(host: Host, { cluster, token }: EpochAck): void {
     const { registry } = this.#scene.authorities.get(host.cluster)!.state
     const { role, token: own } = host.state.guard
-    const recovers = registry.status === 'founded' && registry.recovery !== null && compareTokens(own, registry) === 0
+    const isRecorded = registry.status === 'founded' && registry.recovery !== null && compareTokens(own, registry) === 0
+    // RG8: a registry from a backup may have forgotten the end of the recovery.
+    const recovers = isRecorded && (!standsStill(registry) || host.state.recovery !== null)
     // A master that has stepped down meanwhile sent this under its earlier token.
     if (recovers && role.role === 'leading') {
       const what = `${host.node} acknowledges ${formatToken(token)} of ${cluster} while it is recovering itself`

@@ -96,6 +96,7 @@ export function executeNext(turn: Turn): void {
   noteWholeLog(turn)
   compareWithMaster(turn)
   if (turn.state.decided.has(height + 1)) later(turn, { i: 'execute' })
+  else fillGap(turn)
 }
 
 /** NW1: requests verification of credentials in the block that this node does not know yet. */

@@ -16,7 +16,7 @@ import { isLeading, type LegacyMark, type NodeState, tipHeight } from '../state.
 import { reject, sendTo, type Turn } from '../turn.ts'
 import { keepBody, learnToken } from './interpret.ts'
 import { logDecided } from './log-records.ts'
-import { writeRecord } from './run-guard.ts'
+import { runGuard, writeRecord } from './run-guard.ts'
 
 /** What has arrived of one log: its end so far, and its records above this master's tip. */
 export interface IncomingLegacy {
@@ -26,6 +26,11 @@ export interface IncomingLegacy {
 
 export function receiveLegacy(turn: Turn, from: NodeId, message: Legacy): void {
   const { guard, recovery } = turn.state
+  // The sender repeats its offer until this node leads.
+  if (guard.role.role === 'returning' && sameToken(message.token, guard.token)) {
+    runGuard(turn, { i: 'offered', from })
+    return
+  }
   if (!isLeading(turn.state) || !sameToken(message.token, guard.token)) {
     reject(turn, { code: 'NOT_MASTER', why: `${from} sent its log to a node that does not hold its token` })
     return

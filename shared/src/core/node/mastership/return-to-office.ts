@@ -17,13 +17,13 @@ const LOOK_MS = 100 as Ms
 
 /** Called after every input of a returning master: asks, waits, then leads or gives up. */
 export function pursueReturn(turn: Turn): void {
+  tellWaiting(turn)
   const { returning, resync, decided, unverified, config, guard } = turn.state
   if (returning === null) return
   if (resync !== null) {
     giveUp(turn, resync)
     return
   }
-  tellWaiting(turn)
   countAddition(turn)
   // EL5: the first grant of a cluster, for a challenge that an earlier process answered. That process may have added nodes since, and the
   // registry names them.
@@ -58,10 +58,13 @@ function countAddition(turn: Turn): void {
 
 /**
  * Whether all linked nodes of the cluster have shown their logs. One outside the required set may know more: a new grant names the sync set
- * without the previous master, and the sync set on an old disk may have changed since.
+ * without the previous master, and the sync set on an old disk may have changed since. Right after a start no node is linked yet, so the
+ * registry must also have named the sync set.
  */
-function hasSeenPeers({ links, config, guard: { role } }: NodeState): boolean {
-  if (role.role !== 'returning') return false
+function hasSeenPeers(state: NodeState): boolean {
+  const { links, config, guard, returning } = state
+  const { role } = guard
+  if (role.role !== 'returning' || (returning?.resumed === true && !isShown(state))) return false
   return [...links].every(([node, cluster]) => cluster !== config.election.cluster || role.shown.has(node))
 }
 
