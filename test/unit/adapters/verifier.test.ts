@@ -5,7 +5,10 @@ import type { SignedMessage } from '@baton/shared/ports/signing'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { nodeSigner } from '../../../node-runtime/src/adapters/signer.ts'
+import type { Crew } from '../../../node-runtime/src/adapters/verifier/crew.ts'
+import { KnownKeys } from '../../../node-runtime/src/adapters/verifier/keys.ts'
 import { agreesWithOpenssl, loadSodium } from '../../../node-runtime/src/adapters/verifier/sodium.ts'
+import { sodiumCrew } from '../../../node-runtime/src/adapters/verifier/sodium-crew.ts'
 import { ed25519Verifier } from '../../../node-runtime/src/adapters/verifier/verifier.ts'
 import { bytesOf, expectOnlyWholeSignatures, SIGNATURE_VECTORS } from '../../support/ed25519-cases.ts'
 import { NODE } from '../../support/fixed-network.ts'
@@ -65,6 +68,40 @@ describe.each(VERIFIERS)('%s', (_name, verifier) => {
     )
   })
 })
+
+const INSTALLED = [loadSodium()].filter((sodium) => sodium !== null)
+
+/** Gives a crew full batches until it takes another number at once: its threads are ready, or have failed. Then it gets one more. */
+async function roomUnderLoad(crew: Crew): Promise<number> {
+  const signer = nodeSigner(NODE)
+  const key = new KnownKeys().find(signer.publicKey)!
+  const all = Array.from({ length: 64 }, (_, at) => {
+    const message = new Uint8Array(at + 1)
+    return { key, message, signature: signer.sign(at % 7 === 3 ? message.with(0, 1) : message) }
+  })
+  const first = crew.room()
+  for (;;) {
+    const batch = all.slice(0, crew.room())
+    expect(await new Promise((done) => crew.check(batch, done))).toEqual(batch.map((_, at) => at % 7 !== 3))
+    if (batch.length !== first) return batch.length
+  }
+}
+
+test.each(INSTALLED)(
+  '[ID6] under load threads take over, and no signature waits for their start',
+  async (sodium) => {
+    expect(await roomUnderLoad(sodiumCrew(sodium))).toBe(64)
+  },
+  30_000,
+)
+
+test.each(INSTALLED)(
+  '[ID6] when the threads cannot start, OpenSSL takes over',
+  async (sodium) => {
+    expect(await roomUnderLoad(sodiumCrew({ ...sodium, path: 'no-such-module' }))).toBe(1)
+  },
+  30_000,
+)
 
 test('[ID6] a libsodium that verifies with the cofactor is not used', () => {
   expect(agreesWithOpenssl(() => true)).toBe(false)

@@ -13,6 +13,7 @@ const INPUTS: { readonly [N in Name]: Extract<GuardInput, { readonly i: N }> } =
   lead: { i: 'lead', token: token(2), syncSet: [A], version: 20 as never, nonce: 'second' },
   resume: { i: 'resume', required: required(1, 10, [A]), nonce: 'again' },
   return: { i: 'return', required: required(1, 10, [A, C]) },
+  offered: { i: 'offered', from: B },
   mayRemove: { i: 'mayRemove' },
   excused: { i: 'excused' },
   follow: { i: 'follow', token: token(2), master: B, across: false },

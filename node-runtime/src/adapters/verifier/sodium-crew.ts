@@ -2,11 +2,16 @@
 import { availableParallelism } from 'node:os'
 import { Worker } from 'node:worker_threads'
 import { type Admitted, type Crew, opensslCrew } from './crew.ts'
+import type { Sodium } from './sodium.ts'
 
 /** A block that a vote waits for comes behind the batches that a thread has, so they take a few ms each. */
 const BATCH = 64
 /** The next batch waits at the thread while it works on one. */
 const BATCHES = 2
+/** The event loop verifies this many itself in one turn, in about 1 ms, while the threads are idle or not ready: waking one would take longer. */
+const FEW = 16
+/** The threads start when the event loop had more to verify in so many turns in a row. A node under light load saves their memory. */
+const FULL_TURNS = 16
 const THREADS_MAX = 4
 const KEY_BYTES = 32
 const SIGNATURE_BYTES = 64
@@ -33,32 +38,51 @@ interface Batch {
   readonly done: (valid: readonly boolean[]) => void
 }
 
-/** @param path of the module `sodium-native` */
-export function sodiumCrew(path: string): Crew {
-  let threads: readonly Thread[] | null = null
+export function sodiumCrew({ path, verify }: Sodium): Crew {
+  /** Those that have answered once. */
+  const threads: Thread[] = []
   /** Does the work when a thread has failed. */
   let openssl: Crew | null = null
-  const failed = (left: readonly Batch[]) => {
+  let isTurnUsed = false
+  let fullTurns = 0
+  let hasStarted = false
+
+  function failed(left: readonly Batch[]): void {
     openssl ??= opensslCrew()
     for (const { signed, done } of left) openssl.check(signed, done)
   }
-  const count = Math.min(THREADS_MAX, Math.max(1, availableParallelism() - 1))
-  const started = () => {
-    threads ??= Array.from({ length: count }, () => new Thread(path, failed))
-    return threads
+
+  function startThreads(): void {
+    hasStarted = true
+    const count = Math.min(THREADS_MAX, Math.max(1, availableParallelism() - 1))
+    for (let started = 0; started < count; started++) {
+      const thread = new Thread(path, failed)
+      thread.check({ signed: [], done: () => threads.push(thread) })
+    }
   }
+
+  function checkHere({ signed, done }: Batch): void {
+    isTurnUsed = true
+    fullTurns = signed.length < FEW ? 0 : fullTurns + 1
+    if (fullTurns >= FULL_TURNS && !hasStarted) startThreads()
+    const valid = signed.map(({ key, message, signature }) => verify(signature, message, key.bytes))
+    setImmediate(() => {
+      isTurnUsed = false
+      done(valid)
+    })
+  }
+
   return {
     room() {
       if (openssl !== null) return openssl.room()
-      return threads === null || threads.some((thread) => thread.waiting < BATCHES) ? BATCH : 0
+      if (isTurnUsed) return 0
+      if (threads.length === 0) return FEW
+      return threads.some(({ waiting }) => waiting < BATCHES) ? BATCH : 0
     },
     check(signed, done) {
-      if (openssl !== null) {
-        openssl.check(signed, done)
-        return
-      }
-      const [thread] = started().toSorted((a, b) => a.waiting - b.waiting)
-      thread!.check({ signed, done })
+      if (openssl !== null) openssl.check(signed, done)
+      else if (signed.length <= FEW && threads.every(({ waiting }) => waiting === 0)) checkHere({ signed, done })
+      else threads.toSorted((a, b) => a.waiting - b.waiting)[0]!.check({ signed, done })
     },
   }
 }

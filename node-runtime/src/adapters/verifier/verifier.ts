@@ -56,7 +56,7 @@ let installed: Sodium | null | undefined
 export function ed25519Verifier(sodium: Sodium | null | undefined = undefined): Verifier {
   installed ??= loadSodium()
   const native = sodium === undefined ? installed : sodium
-  const crew: Crew = native === null ? opensslCrew() : sodiumCrew(native.path)
+  const crew: Crew = native === null ? opensslCrew() : sodiumCrew(native)
   const keys = new KnownKeys()
   /** A block that a vote waits for is verified before any transactions of clients. */
   const urgent = new Queue()

@@ -32,7 +32,11 @@ export function peerPart(node: NodeParts): PeerPart {
   const { state, enqueue } = node
   const journal = config.voteJournal ? new VoteJournal(config.dataFolder) : null
   const greetings = new Greetings({ genesis: origin.genesis, refusals })
-  const wire = new PeerWire(() => links, metrics)
+  const wire = new PeerWire(
+    () => links,
+    metrics,
+    () => state().guard,
+  )
   const blocks = new BlockVerifier({
     network: config.genesis.network,
     hash: sha256,
@@ -77,6 +81,7 @@ export function peerPart(node: NodeParts): PeerPart {
     inbox,
     protocolOf: (peer) => links.protocolOf(peer),
     linkClosed: (peer, said) => {
+      wire.linkClosed(peer)
       submissions.linkClosed(peer)
       filler.hurry()
       greetings.onFarewell(peer, said)

@@ -1,23 +1,42 @@
 /** Sends messages to peers as frames, each in the protocol version of its link (PV2). */
+import type { GuardState } from '@baton/shared/core/guard/state'
 import type { NodeId } from '@baton/shared/ids'
 import type { PeerLinks } from '@baton/shared/ports/peer-links'
 import type { PeerMessage } from '@baton/shared/protocol/peer'
 import { encodePeerAs } from '@baton/shared/protocol/peer-codec'
 import type { Metrics } from '../../adapters/metrics.ts'
+import { GatheredAppends } from './gathered-appends.ts'
 
 export class PeerWire {
   readonly #links: () => Pick<PeerLinks, 'send' | 'protocolOf'>
   readonly #metrics: Pick<Metrics, 'add'>
+  readonly #gathered: GatheredAppends
   /** The last message and its frames by version: a message to several peers is encoded once. */
   #encoded: { readonly message: PeerMessage; readonly frames: Map<number, Uint8Array | null> } | null = null
 
-  constructor(links: () => Pick<PeerLinks, 'send' | 'protocolOf'>, metrics: Pick<Metrics, 'add'>) {
+  constructor(
+    links: () => Pick<PeerLinks, 'send' | 'protocolOf'>,
+    metrics: Pick<Metrics, 'add'>,
+    guard: () => GuardState,
+  ) {
     this.#links = links
     this.#metrics = metrics
+    this.#gathered = new GatheredAppends(guard, (to, message) => this.#sendNow(to, message))
   }
 
   /** False when there is no open link, or when its version does not have this message. */
   send(to: NodeId, message: PeerMessage): boolean {
+    if (message.t === 'append' && this.#links().protocolOf(to) !== null && this.#gathered.keep(to, message)) return true
+    this.#gathered.flush(to)
+    return this.#sendNow(to, message)
+  }
+
+  /** What was meant for one link must not leave on the next. */
+  linkClosed(to: NodeId): void {
+    this.#gathered.drop(to)
+  }
+
+  #sendNow(to: NodeId, message: PeerMessage): boolean {
     const links = this.#links()
     const version = links.protocolOf(to)
     const frame = version === null ? null : this.#frame(version, message)

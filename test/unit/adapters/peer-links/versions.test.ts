@@ -4,6 +4,7 @@ import { decodePeer, encodePeerAs } from '@baton/shared/protocol/peer-codec'
 import { expect, test } from 'vitest'
 import { PeerWire } from '../../../../node-runtime/src/daemon/peers/peer-wire.ts'
 import { PEER_SAMPLES } from '../../../support/peer-samples.ts'
+import { GuardBench } from '../../guard/bench.ts'
 import { untilTrue } from '../until-true.ts'
 import { certify, introduce, startNode, type TestNode } from './mesh.ts'
 import { knock, UPGRADE } from './wrong-sides.ts'
@@ -22,7 +23,11 @@ async function pair(a: typeof BEFORE, b: typeof BEFORE): Promise<[TestNode, Test
 /** Sends and reads the message as the daemon does. */
 async function carried(from: TestNode, to: TestNode, message: PeerMessage): Promise<unknown> {
   const before = to.frames.length
-  const wire = new PeerWire(() => from.links, { add: () => {} })
+  const wire = new PeerWire(
+    () => from.links,
+    { add: () => {} },
+    () => new GuardBench([A]).state(A),
+  )
   expect(wire.send(to.id, message)).toBe(true)
   await untilTrue('the frame', () => to.frames.length > before)
   return decodePeer(to.frames[before]!.frame, to.links.protocolOf(from.id)!)

@@ -1,0 +1,69 @@
+import type { Append } from '@baton/shared/core/guard/types'
+import type { NodeId } from '@baton/shared/ids'
+import { PEER_PROTOCOL, type PeerMessage } from '@baton/shared/protocol/peer'
+import { decodePeer } from '@baton/shared/protocol/peer-codec'
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { PeerWire } from '../../../node-runtime/src/daemon/peers/peer-wire.ts'
+import { A, B, C, GuardBench, led } from '../guard/bench.ts'
+
+beforeEach(() => void vi.useFakeTimers())
+afterEach(() => void vi.useRealTimers())
+
+/** A leads, and B and C follow. */
+function master(syncSet = [A, B]) {
+  const bench = led(new GuardBench([A, B, C]), syncSet, [B, C])
+  const sent: (readonly [NodeId, PeerMessage])[] = []
+  function send(to: NodeId, frame: Uint8Array): boolean {
+    const decoded = decodePeer(frame, PEER_PROTOCOL.max)
+    if (!decoded.ok) throw new Error(decoded.why)
+    sent.push([to, decoded.message])
+    return true
+  }
+  const wire = new PeerWire(
+    () => ({ send, protocolOf: () => PEER_PROTOCOL.max }),
+    { add() {} },
+    () => bench.state(A),
+  )
+  function write(count: number, bytes = 1): void {
+    for (let written = 0; written < count; written++) {
+      const { stream = [] } = bench.step(A, { i: 'append', kind: 'body', body: new Uint8Array(bytes) })
+      for (const one of stream) if (one.s === 'peer') wire.send(one.to, one.message)
+    }
+  }
+  const got = (node: NodeId) => sent.filter(([to]) => to === node).map(([, message]) => message)
+  return { bench, wire, write, got }
+}
+
+test('[GU1] a standby gets each entry at once, and an ordinary node the same log in few messages', () => {
+  const { bench, write, got } = master()
+  write(30)
+  expect(got(B)).toHaveLength(30)
+  vi.advanceTimersByTime(100)
+  expect(got(C).length).toBeLessThanOrEqual(5)
+  for (const message of got(C)) bench.step(C, { i: 'message', from: A, message: message as Append })
+  expect(bench.log(C)).toEqual(bench.log(A))
+})
+
+test('nothing waits while the master lacks a standby, and a large block never does', () => {
+  const alone = master([A])
+  alone.write(3)
+  expect(alone.got(C)).toHaveLength(3)
+  const { write, got } = master()
+  write(1, 100_000)
+  expect(got(C)).toHaveLength(1)
+})
+
+test('no message overtakes the entries that wait', () => {
+  const { wire, write, got } = master()
+  write(3)
+  wire.send(C, { t: 'wantHeight', height: 1, round: 0 })
+  expect(got(C).map(({ t }) => t)).toEqual(['append', 'wantHeight'])
+})
+
+test('entries for a link that has closed do not leave on the next one', () => {
+  const { wire, write, got } = master()
+  write(3)
+  wire.linkClosed(C)
+  vi.advanceTimersByTime(1_000)
+  expect(got(C)).toEqual([])
+})
