@@ -7,7 +7,7 @@ import type { OpenRequests } from './open-requests.ts'
 /** Everything that the routes of the API use. */
 export interface ApiPorts extends ApiReports {
   readonly office: Office
-  /** Made at the first read: its modules double the memory of the desk, and many nodes have no readers. */
+  /** Made at the first read: its modules need memory, and many nodes have no readers. */
   readonly chain: () => Promise<ChainService>
   readonly turns: ClientTurns
   readonly open: OpenRequests

@@ -68,11 +68,11 @@ export function ledgerRoutes(app: Hono<NodeRequest>, { office, chain, turns, ope
   get('/v1/blocks/:height/header', ({ chain, request, read }) =>
     read(() => headerAnswer(chain, heightOf(request.param('height')!))),
   )
-  get('/v1/query', ({ request, source }) => {
+  app.get('/v1/query', async ({ req: request, env }) => {
     const path = request.query('path')
     if (path === undefined) throw new BatonError('BAD_REQUEST', 'the query has no path: /v1/query?path=record/KEY')
     open.checkRoom()
-    return office.query(source, path)
+    return reply(await office.query(sourceOf(env.incoming), path))
   })
 }
 

@@ -1,6 +1,6 @@
 /**
  * MJ1: an arbiter node answers the operators of its cluster, with the same paths and answers as the control plane. Modules with schemas are loaded
- * at the first request, because they double the memory of the desk.
+ * at the first request, because most nodes never need them.
  */
 
 import type { IncomingMessage } from 'node:http'

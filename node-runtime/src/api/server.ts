@@ -9,7 +9,7 @@ import { getRequestListener, RequestError } from '@hono/node-server'
 import type { Address } from '../config/types.ts'
 import { type Access, refuseAccess } from './access/access.ts'
 import { createTlsServer } from './access/tls-server.ts'
-import { type ApiReports, answerError, type ReportError } from './answer.ts'
+import { type ApiReports, answerError, type ReportError, reply } from './answer.ts'
 import type { ApiPorts } from './api-ports.ts'
 import { ClientTurns, sourceOf } from './client-turns.ts'
 import { listen } from './listen.ts'
@@ -130,6 +130,5 @@ export async function serveApi(office: Office, chain: ApiPorts['chain'], options
 /** API2: the request line or the `host` header does not form a URL, so no route can handle the request. */
 function unreadable(error: unknown, report: ReportError): Response {
   const coded = error instanceof RequestError ? new BatonError('BAD_REQUEST', error.message) : error
-  const { status, body, headers } = answerError(coded, 'a request', report)
-  return new Response(body, { status, headers })
+  return reply(answerError(coded, 'a request', report))
 }

@@ -90,8 +90,8 @@ test('[API3] an error of the office that cannot be copied is answered INTERNAL',
   expect(await (await fetch(`${url}/v1/query?path=any`)).json()).toMatchObject({ error: 'INTERNAL' })
 }, 30_000)
 
-test('[API16] when the desk ends by an error, the office is told', async () => {
+test('[API16] when the desk ends by an error, the office is told of a bug, not of a failed disk', async () => {
   const { url, failed } = await running({ query: throwing, log: () => Promise.reject(new Error('no log')) })
   await fetch(`${url}/v1/query?path=any`).catch(() => undefined)
-  expect(await failed).toMatchObject({ message: 'no log' })
+  expect(await failed).toMatchObject({ name: 'AssertionFailure', message: expect.stringContaining('no log') })
 }, 30_000)

@@ -1,5 +1,7 @@
 /** Starts and ends the thread of the desk (API16). */
+import { inspect } from 'node:util'
 import { Worker } from 'node:worker_threads'
+import { AssertionFailure } from '@baton/shared/assert'
 import { connectThreads } from '../../adapters/thread-calls.ts'
 import type { Address } from '../../config/types.ts'
 import type { DeskCalls, DeskSettings, OfficeCalls } from './calls.ts'
@@ -31,7 +33,7 @@ export async function startDesk(
   }
   try {
     const address = await Promise.race([desk.open(settings), broken])
-    broken.catch(fail)
+    broken.catch((error: unknown) => fail(new AssertionFailure(`the thread of the API has ended: ${inspect(error)}`)))
     return { address, stop }
   } catch (error) {
     await stop()
