@@ -4,6 +4,7 @@ import { rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { TimingPreset } from '@baton/shared/genesis'
 import { CometbftBeside, type CometbftFindings } from '../../node-runtime/src/demo/cometbft/beside.ts'
 import { killEngine } from '../../node-runtime/src/demo/cometbft/chain.ts'
 import type { ClusterEpoch, Fault } from '../../node-runtime/src/demo/figures.ts'
@@ -35,14 +36,14 @@ const random = new Random(Date.now())
 const PATIENCE_MS = 300_000
 
 /** SIGTERM ends the faults early, and the chain is still checked. The logs stay when anything went wrong. */
-export async function measureCometbftFaults(minutes: number): Promise<CometbftFaultsFigures> {
+export async function measureCometbftFaults(minutes: number, preset: TimingPreset): Promise<CometbftFaultsFigures> {
   const folder = mkdtempSync(join(tmpdir(), 'baton-faults-'))
   let beside: CometbftBeside | undefined
   let keepsLogs = true
   const network = await DemoNetwork.create({
     folder,
     nodesPerCluster: 2,
-    preset: 'metro',
+    preset,
     policy: { settleTimeMs: 10, switchesPerHour: 3_600, recoverAfterMs: 8_000 },
     onDeath: (node, why) => console.error(`${node} ended unexpectedly: ${why}`),
   })

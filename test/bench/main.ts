@@ -7,13 +7,14 @@
  *     npm run bench -- --only busy-host --load-minutes 30
  *     npm run bench -- --only join --blocks 200000 --records 1000000
  *     npm run bench -- --only cometbft --runs 10
- *     npm run bench -- --only cometbft-faults --fault-minutes 60
+ *     npm run bench -- --only cometbft-faults --fault-minutes 60 --fault-preset metro
  *     npm run bench -- --only peers --runs 20
  *     npm run bench -- --only registry --nodes 1000 --count-seconds 120
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { TIMING_PRESETS, type TimingPreset } from '@baton/shared/genesis'
 import { measureBulk } from './bulk.ts'
 import { measureBusyHost } from './busy-host.ts'
 import { measureCometbft } from './cometbft.ts'
@@ -57,6 +58,7 @@ const { values } = parseArgs({
     only: { type: 'string', default: PARTS.filter((part) => !FOREIGN.includes(part)).join(',') },
     'load-minutes': { type: 'string', default: '10' },
     'fault-minutes': { type: 'string', default: '60' },
+    'fault-preset': { type: 'string', default: 'metro' },
     fsync: { type: 'string', default: '0,5' },
     nodes: { type: 'string', default: '1000' },
     'count-seconds': { type: 'string', default: '120' },
@@ -68,6 +70,12 @@ const parts = new Set(values.only.split(','))
 const unknown = [...parts].filter((part) => !(PARTS as readonly string[]).includes(part))
 if (unknown.length > 0) {
   console.error(`no part ${unknown.join(', ')}; there are: ${PARTS.join(', ')}`)
+  process.exit(2)
+}
+
+const faultPreset = values['fault-preset'] as TimingPreset
+if (!Object.hasOwn(TIMING_PRESETS, faultPreset)) {
+  console.error(`no preset ${faultPreset}; there are: ${Object.keys(TIMING_PRESETS).join(', ')}`)
   process.exit(2)
 }
 
@@ -124,7 +132,7 @@ async function measure(injectFsyncMs: number): Promise<Figures> {
     ...(parts.has('registry') && passes.length === 0 ? { registry: await measureRegistry(registryOptions) } : {}),
     ...(parts.has('cometbft') && passes.length === 0 ? { cometbft: await measureCometbft(Number(values.runs)) } : {}),
     ...(parts.has('cometbft-faults') && passes.length === 0
-      ? { cometbftFaults: await measureCometbftFaults(Number(values['fault-minutes'])) }
+      ? { cometbftFaults: await measureCometbftFaults(Number(values['fault-minutes']), faultPreset) }
       : {}),
     ...(parts.has('bundles') ? { bundles: await measureBundles({ nodesPerCluster: 2, injectFsyncMs }) } : {}),
     ...(parts.has('stages') && passes.length === 0

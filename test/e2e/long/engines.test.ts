@@ -1,5 +1,6 @@
 /** The same cases for every kind of engine: whatever happens to nodes and processes, the member takes part again, and never twice. */
 import { afterAll, beforeAll, describe, test } from 'vitest'
+import { waitFor } from '../../../node-runtime/src/demo/wait.ts'
 import { E2eNetwork } from '../../support/e2e-network.ts'
 import { missingEngines } from '../../support/installed-engines.ts'
 import { cometbftMember } from '../../support/members/cometbft.ts'
@@ -22,6 +23,17 @@ const MEMBERS = (
   ] as const
 ).filter(([name]) => name === 'embedded' || !missing.has(name))
 
+async function killAtNext(network: E2eNetwork, node: string, name: string): Promise<void> {
+  const before = network.events(node).length
+  await waitFor(`"${name}" of ${node}`, 60_000, () =>
+    network
+      .events(node)
+      .slice(before)
+      .some(({ event }) => event === name),
+  )
+  await network.node(node).kill()
+}
+
 /** Each returns when the fault has had its effect. */
 const CASES: readonly (readonly [what: string, happens: (context: Context) => Promise<unknown>])[] = [
   ['the nodes have started', async () => undefined],
@@ -31,6 +43,28 @@ const CASES: readonly (readonly [what: string, happens: (context: Context) => Pr
       const { name, epoch } = await network.master('c1')
       await network.node(name).kill()
       await network.master('c1', epoch + 1)
+      network.start(name)
+    },
+  ],
+  [
+    'the successor is killed while its engine is promoted',
+    async ({ network }) => {
+      const { name } = await network.master('c1')
+      const standby = network.nodes.find(({ files }) => files.node !== name)!.files.node
+      await Promise.all([killAtNext(network, standby, 'promoted'), network.node(name).kill()])
+      network.start(standby)
+      network.start(name)
+    },
+  ],
+  [
+    'a replaced master is killed while its engine is demoted',
+    async ({ network }) => {
+      const { name, epoch } = await network.master('c1')
+      network.node(name).freeze()
+      await network.master('c1', epoch + 1)
+      const killed = killAtNext(network, name, 'stepped-down')
+      network.node(name).thaw()
+      await killed
       network.start(name)
     },
   ],

@@ -13,6 +13,7 @@ import type { NodeParts } from '../parts/parts.ts'
 import { SharedKey } from './shared-key.ts'
 import { SignDesk } from './sign-desk.ts'
 import { SignerPast } from './signer-past.ts'
+import { awaitTakeover } from './takeover-wait.ts'
 
 export interface SigningEngine extends ChainEngine {
   take(send: Extract<NodeSend, { s: 'signature' | 'notSigned' }>): void
@@ -21,7 +22,7 @@ export interface SigningEngine extends ChainEngine {
 
 /** @throws BatonError CONFIG_INVALID */
 export function engineForCometbft(node: NodeParts, config: CometbftConfig, changed: () => void): SigningEngine {
-  const { log, metrics } = node.base
+  const { log, metrics, clock } = node.base
   const { dataFolder } = node.base.config
   const desk = new SignDesk(node.enqueue)
   const past = new SignerPast({
@@ -33,7 +34,10 @@ export function engineForCometbft(node: NodeParts, config: CometbftConfig, chang
     chain: () => engine.signed(),
   })
   const ask = async (request: SignRequest): Promise<SignAnswer> => {
-    if (!isLeading(node.state())) return desk.sign(request)
+    await awaitTakeover(node.state, clock.now)
+    // Not left to the machine, which may be master by its next step, before the chain was checked (SG3).
+    if (!isLeading(node.state()))
+      return { signs: false, why: 'this node is not master', last: signStateOf(node.state()).last }
     const before = past.objection
     const objection = await past.check(request)
     if (objection !== null && before === null) {
@@ -52,6 +56,7 @@ export function engineForCometbft(node: NodeParts, config: CometbftConfig, chang
       if (answer.signs) metrics.observe('baton_signature_seconds', ms / 1_000)
     },
     changed,
+    needsOperator: () => past.needsOperator(),
     voted: (counted) => metrics.add('baton_engine_votes_total', 1, { outcome: counted ? 'counted' : 'missed' }),
     signedHeight: () => signStateOf(node.state()).last?.height ?? 0,
     evidence(misconduct, isOwn) {

@@ -6,7 +6,7 @@ import { signStateOf } from '@baton/shared/core/node/log/signatures'
 import type { NodeState } from '@baton/shared/core/node/state'
 import { comparePlaces, type SignPlace } from '@baton/shared/core/signer/sign-rules'
 import { signedInFile } from '../../engines/cometbft/home.ts'
-import { deleteOrder, isOutdated, readOrder } from '../../engines/cometbft/order-file.ts'
+import { deleteOrder, hasOrder, isOutdated, readOrder } from '../../engines/cometbft/order-file.ts'
 import type { SignedChain } from '../../engines/cometbft/rpc.ts'
 import type { SignDesk } from './sign-desk.ts'
 
@@ -39,6 +39,11 @@ export class SignerPast {
   /** Why nothing is signed, as last found. */
   get objection(): string | null {
     return this.#objection
+  }
+
+  /** Nothing is signed before an operator has given an order. */
+  needsOperator(): boolean {
+    return this.#objection?.endsWith(REMEDY) === true && !hasOrder(this.#ports.dataFolder)
   }
 
   /** A new master looks into the chain again: its log may be from an old disk. */

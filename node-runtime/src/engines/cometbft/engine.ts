@@ -34,6 +34,8 @@ export interface CometbftPorts extends Pick<SignerPorts, 'ask' | 'asked'> {
   readonly dataFolder: string
   /** `behind()` may have another answer now. */
   readonly changed: () => void
+  /** A request would be refused again, so a restart is of no use. */
+  readonly needsOperator: () => boolean
   /** Told for each decided block for which a vote was signed. */
   readonly voted: (counted: boolean) => void
   /** The votes from this host do not reach the chain in time. */
@@ -231,7 +233,7 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
   #wake(): void {
     const now = performance.now()
     if (!this.#isMaster || this.#refusedAt !== this.#height + 1 || now - this.#changedAt < STILL_MS) return
-    if (now - this.#wokenAt < WAKE_MS) return
+    if (now - this.#wokenAt < WAKE_MS || this.#ports.needsOperator()) return
     this.#wokenAt = now
     if (this.#process === null) {
       const why = 'the chain stands still after a refused signature: restart CometBFT, so that it asks again'

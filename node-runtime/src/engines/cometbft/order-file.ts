@@ -33,6 +33,10 @@ export function readOrder(dataFolder: string): SignedUpTo | null {
   return existsSync(file) ? schema.parse(JSON.parse(readText(file))) : null
 }
 
+export function hasOrder(dataFolder: string): boolean {
+  return existsSync(fileIn(dataFolder))
+}
+
 export function deleteOrder(dataFolder: string): void {
   rmSync(fileIn(dataFolder), { force: true })
 }
