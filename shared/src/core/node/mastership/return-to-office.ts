@@ -1,5 +1,5 @@
 /** RG2: when a returning master leads again, and when it gives up. */
-import { compareTokens, type Height, type Ms, sameToken, type Token, type Version } from '../../../ids.ts'
+import { compareTokens, type Height, type Ms, type NodeId, sameToken, type Token, type Version } from '../../../ids.ts'
 import type { Proposal, Vote } from '../../consensus/messages.ts'
 import { awaited, hasSeenLogs } from '../../guard/returning.ts'
 import { startCatchUp } from '../log/fetch-blocks.ts'
@@ -58,13 +58,17 @@ function countAddition(turn: Turn): void {
 
 /**
  * Whether all linked nodes of the cluster have shown their logs. One outside the required set may know more: a new grant names the sync set
- * without the previous master, and the sync set on an old disk may have changed since. Right after a start no node is linked yet, so the
- * registry must also have named the sync set.
+ * without the previous master, and the sync set on an old disk may have changed since. Right after a start no node is linked yet, so a
+ * restarted master expects all that the registry names.
  */
 function hasSeenPeers(state: NodeState): boolean {
-  const { links, config, guard, returning } = state
+  const { links, config, guard, returning, election } = state
   const { role } = guard
-  if (role.role !== 'returning' || (returning?.resumed === true && !isShown(state))) return false
+  if (role.role !== 'returning') return false
+  if (returning?.resumed === true) {
+    const isAwaited = (node: NodeId) => node !== config.election.node && !role.shown.has(node)
+    if (!isShown(state) || election.view?.members.some(({ node }) => isAwaited(node))) return false
+  }
   return [...links].every(([node, cluster]) => cluster !== config.election.cluster || role.shown.has(node))
 }
 
