@@ -15,6 +15,8 @@ export interface MigrationFigures {
 }
 
 const COMMAND_MS_MAX = 120_000
+/** The command refuses while the new CometBFT process lags, and an operator repeats it. */
+const TRIES = 20
 const MEMBERS = ['c1', 'c2', 'c3', 'c4']
 
 /** @param pauseMs between two blocks */
@@ -50,7 +52,7 @@ export async function measureMigration(pauseMs: number): Promise<MigrationFigure
   }
 }
 
-async function adopt(network: E2eNetwork, chain: CometbftChain, member: string): Promise<number> {
+async function adopt(network: E2eNetwork, chain: CometbftChain, member: string, tries = TRIES): Promise<number> {
   const { name } = await network.master(member)
   const first = (await chain.height(name)) + 1
   const { configFile } = network.node(name).files
@@ -63,6 +65,7 @@ async function adopt(network: E2eNetwork, chain: CometbftChain, member: string):
     configFile,
     '--yes',
   )
+  if (errors.includes('not in step') && tries > 1) return adopt(network, chain, member, tries - 1)
   if (status !== 0) throw new Error(errors)
   await chain.allVote(name)
   const votes = await chain.votes(name, first, (await chain.height(name)) - 1)

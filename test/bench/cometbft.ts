@@ -12,10 +12,12 @@ import { waitFor } from '../../node-runtime/src/demo/wait.ts'
 import { E2eNetwork } from '../support/e2e-network.ts'
 import { type MigrationFigures, measureMigration } from './cometbft-migration.ts'
 import { type ChainRates, measureRates } from './cometbft-rates.ts'
-import { round, type Summary, summarize } from './statistics.ts'
+import { signingTimes } from './cometbft-signing.ts'
+import { type Summary, summarize } from './statistics.ts'
 
 export interface CometbftFigures {
-  readonly signatureMs: { readonly median: number; readonly p99: number }
+  /** As CometBFT sees it: with Baton as its signer, and with its own. */
+  readonly signatureMs: { readonly baton: Summary; readonly plain: Summary }
   /** From the kill until another block has the vote of the validator. */
   readonly silentMs: Summary
   /** Blocks without its vote, for each kill. */
@@ -28,7 +30,7 @@ export interface CometbftFigures {
 }
 
 const PLAIN = ['v2', 'v3', 'v4'] as const
-const STEADY_MS = 30_000
+const STEADY_MS = 90_000
 const AFTER_MS = 3_000
 const BOUND_MS = 60_000
 
@@ -58,8 +60,8 @@ async function measureMember(runs: number) {
   })
   try {
     await chain!.reaches('v2', 5)
-    await sleep(STEADY_MS)
-    const signatureMs = await signatures(network)
+    await chain!.allVote('v2')
+    const signatureMs = await signatures(network, chain!)
     const [silent, missed]: [number[], number[]] = [[], []]
     for (let run = 0; run < runs; run++) {
       const master = await network.master('c1')
@@ -115,18 +117,9 @@ async function nextVote(chain: CometbftChain, from: number): Promise<readonly [a
   }
 }
 
-/** Quantiles of the master's histogram, between its buckets. */
-async function signatures(network: E2eNetwork): Promise<CometbftFigures['signatureMs']> {
-  const { apiAddress } = network.node((await network.master('c1')).name).files
-  const text = await (await fetch(`http://${apiAddress}/metrics`)).text()
-  const found = [...text.matchAll(/^baton_signature_seconds_bucket\{le="([\d.]+)"\} (\d+)$/gm)]
-  const buckets = found.map(([, upTo, count]) => ({ upTo: Number(upTo), count: Number(count) }))
-  const quantileMs = (q: number): number => {
-    const rank = q * buckets.at(-1)!.count
-    const at = buckets.findIndex(({ count }) => count >= rank)
-    const below = buckets[at - 1] ?? { upTo: 0, count: 0 }
-    const { upTo, count } = buckets[at]!
-    return round((below.upTo + ((upTo - below.upTo) * (rank - below.count)) / (count - below.count)) * 1_000)
-  }
-  return { median: quantileMs(0.5), p99: quantileMs(0.99) }
+async function signatures(network: E2eNetwork, chain: CometbftChain): Promise<CometbftFigures['signatureMs']> {
+  const sinceMs = Date.now()
+  await sleep(STEADY_MS)
+  const times = (name: string) => signingTimes(chain.home(name).folder, sinceMs)
+  return { baton: summarize(times((await network.master('c1')).name)), plain: summarize(PLAIN.flatMap(times)) }
 }

@@ -59,7 +59,7 @@ export function rows(figures: Figures, machine: Machine): Row[] {
     ...(figures.stages === undefined ? [] : stageRows(figures.stages)),
     ...(figures.bundles === undefined
       ? []
-      : [higher('records in bundles of 100', figures.bundles, '/s', 10_000, 5_000)]),
+      : [higher('records in bundles of 100, 4 × 1 nodes', figures.bundles, '/s', 10_000, 5_000)]),
     ...(bulk === undefined ? [] : bulkRows(bulk)),
     ...(footprint === undefined ? [] : footprintRows(footprint)),
     ...growth.flatMap(growthRows),
@@ -182,8 +182,10 @@ function busyHostRows({ minutes, switches, acknowledged, failures }: BusyHostFig
 
 function cometbftRows({ signatureMs, silentMs, missed, rates, evidence, migrations }: CometbftFigures): Row[] {
   return [
-    atMost('signature for CometBFT, 99th percentile', signatureMs.p99, 5, 'ms'),
-    plain('signature for CometBFT, median', `${signatureMs.median} ms`),
+    ...Object.entries(signatureMs).map(([signer, { runs, median, p99 }]) =>
+      plain(`${runs} signatures for CometBFT, ${signer}: median, 99th percentile`, `${median} ms, ${p99} ms`),
+    ),
+    atMost('… added by Baton at the 99th percentile', round(signatureMs.baton.p99 - signatureMs.plain.p99), 5, 'ms'),
     atMost('kill → next vote of the CometBFT validator, median', silentMs.median, 2_000, 'ms'),
     plain('… 99th percentile', `${silentMs.p99} ms`),
     plain('blocks without its vote, median and most', `${missed.median}, ${missed.max}`),

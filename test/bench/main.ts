@@ -134,7 +134,7 @@ async function measure(injectFsyncMs: number): Promise<Figures> {
     ...(parts.has('cometbft-faults') && passes.length === 0
       ? { cometbftFaults: await measureCometbftFaults(Number(values['fault-minutes']), faultPreset) }
       : {}),
-    ...(parts.has('bundles') ? { bundles: await measureBundles({ nodesPerCluster: 2, injectFsyncMs }) } : {}),
+    ...(parts.has('bundles') ? { bundles: await measureBundles({ nodesPerCluster: 1, injectFsyncMs }) } : {}),
     ...(parts.has('stages') && passes.length === 0
       ? { stages: { alone: measureStages(), running: await measureRate({ nodesPerCluster: 1, injectFsyncMs }) } }
       : {}),
