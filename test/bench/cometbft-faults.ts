@@ -170,6 +170,8 @@ const FAULTS: Readonly<Record<string, (network: DemoNetwork, hit: ClusterEpoch[]
     hit.push(...lost)
     await Promise.all(nodes.map(loseHost))
     await network.promoted(lost)
+    // The chain has to go on without the site.
+    await sleep(random.between(OUTAGE_MS.least, OUTAGE_MS.most))
     await network.restart(nodes)
   },
   async switchover(network, hit) {
