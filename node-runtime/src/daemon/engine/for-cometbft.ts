@@ -33,11 +33,13 @@ export function engineForCometbft(node: NodeParts, config: CometbftConfig, chang
     behind: () => engine.behind(),
     chain: () => engine.signed(),
   })
+  let isPromoted = false
   const ask = async (request: SignRequest): Promise<SignAnswer> => {
     await awaitTakeover(node.state, clock.now)
+    // The state shows a mastership before its commit has ended.
+    if (!isPromoted) await node.machine.driver.committed
     // Not left to the machine, which may be master by its next step, before the chain was checked (SG3).
-    if (!isLeading(node.state()))
-      return { signs: false, why: 'this node is not master', last: signStateOf(node.state()).last }
+    if (!isPromoted) return { signs: false, why: 'this node is not master', last: signStateOf(node.state()).last }
     const before = past.objection
     const objection = await past.check(request)
     if (objection !== null && before === null) {
@@ -94,10 +96,12 @@ export function engineForCometbft(node: NodeParts, config: CometbftConfig, chang
     behind: () => engine.behind(),
     chain: () => engine.chain(),
     promote() {
+      isPromoted = true
       past.mastershipBegan()
       engine.promote()
     },
     demote() {
+      isPromoted = false
       desk.mastershipEnded()
       engine.demote()
     },
