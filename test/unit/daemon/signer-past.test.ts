@@ -81,7 +81,9 @@ test('[SG3] the signer’s own file counts for a validator that comes under Bato
 test('[SG3, RG6] a cluster that has lost its records votes from the second height on, once no other signer is left', async () => {
   const master = new Master(SIGNATURES_LOST)
   expect(await master.past.check(at(21))).toContain('confirm-fenced')
+  expect(master.past.needsOperator()).toBe(true)
   writeOrder(folder, null)
+  expect(master.past.needsOperator()).toBe(false)
   expect(await master.past.check(at(21))).toBeNull()
   expect(master.told).toMatchObject([{ height: 21, step: 'precommit' }])
 })
