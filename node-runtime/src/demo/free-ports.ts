@@ -1,34 +1,28 @@
-import { createServer, type Server } from 'node:net'
+import { randomInt } from 'node:crypto'
+import { createServer } from 'node:net'
+import { BatonError } from '@baton/shared/errors'
 
-/** The last ports that were given out. Their users may not listen yet, or be down for a moment. */
-let given: readonly number[] = []
-const GIVEN_MAX = 512
+/** Below the ports that systems assign: a listener on port 0 or an outgoing connection could take one of those while its node is down. */
+const PORTS = { first: 12_000, count: 20_000 } as const
+let next = randomInt(PORTS.count)
 
 /**
- * Finds free ports on the loopback interface. All are bound at the same time, so they differ. Another process may still take one before it is
- * used, which then fails with PORT_TAKEN.
+ * Free ports on the loopback interface. Each call gives new ones, because the users of earlier ones may not listen yet.
+ * @throws BatonError PORT_TAKEN
  */
 export async function freePorts(count: number): Promise<number[]> {
-  const servers: Server[] = []
-  try {
-    const ports: number[] = []
-    while (ports.length < count) {
-      const server = await listen()
-      servers.push(server)
-      const { port } = server.address() as { port: number }
-      if (!given.includes(port)) ports.push(port)
-    }
-    given = [...given, ...ports].slice(-GIVEN_MAX)
-    return ports
-  } finally {
-    await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))))
+  const ports: number[] = []
+  for (let tried = 0; ports.length < count; tried++) {
+    if (tried === PORTS.count) throw new BatonError('PORT_TAKEN', `there are no ${count} free ports`)
+    const port = PORTS.first + (next++ % PORTS.count)
+    if (await isFree(port)) ports.push(port)
   }
+  return ports
 }
 
-function listen(): Promise<Server> {
-  return new Promise((resolve, reject) => {
-    const server = createServer()
-    server.once('error', reject)
-    server.listen(0, '127.0.0.1', () => resolve(server))
+function isFree(port: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    const server = createServer().once('error', () => resolve(false))
+    server.listen(port, '127.0.0.1', () => server.close(() => resolve(true)))
   })
 }

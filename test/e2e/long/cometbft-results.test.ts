@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { AuthorityClient } from '../../../node-runtime/src/client/authority-client.ts'
 import { CometbftChain } from '../../../node-runtime/src/demo/cometbft/chain.ts'
-import { chainPorts } from '../../../node-runtime/src/demo/cometbft/ports.ts'
+import { freePorts } from '../../../node-runtime/src/demo/free-ports.ts'
 import { signOperatorToken } from '../../../node-runtime/src/identity/operator-token.ts'
 import { ownerSigner } from '../../../node-runtime/src/identity/owner-signer.ts'
 import { proveDoubleVote } from '../../support/double-vote.ts'
@@ -28,7 +28,7 @@ beforeAll(async () => {
         ...Object.fromEntries(plain.map((name) => [name, [name]])),
       })
       for (const home of chain.homes) {
-        const [port] = await chainPorts(1)
+        const [port] = await freePorts(1)
         applications.set(home.name, new WrongApplication(port!))
         const file = join(home.folder, 'config/config.toml')
         const text = readFileSync(file, 'utf8').replace('"kvstore"', `"tcp://127.0.0.1:${port}"`)

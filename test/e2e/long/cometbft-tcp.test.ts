@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { CHAIN_ID, CometbftChain } from '../../../node-runtime/src/demo/cometbft/chain.ts'
-import { chainPorts } from '../../../node-runtime/src/demo/cometbft/ports.ts'
+import { freePorts } from '../../../node-runtime/src/demo/free-ports.ts'
 import { E2eNetwork } from '../../support/e2e-network.ts'
 import { enginesReady } from '../../support/engines-ready.ts'
 
@@ -46,7 +46,7 @@ describe.each(VERSIONS)('CometBFT $version', ({ program }) => {
           expect(extended).toContain('vote_extensions_enable_height":"1"')
           writeFileSync(file, extended)
         }
-        const ports = await chainPorts(nodes.length)
+        const ports = await freePorts(nodes.length)
         for (const files of nodes) {
           const signer = `127.0.0.1:${ports.pop()}`
           signers.set(files.node, signer)

@@ -2,7 +2,7 @@ import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { appendFileSync, copyFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'vitest'
-import { chainPorts } from '../../../node-runtime/src/demo/cometbft/ports.ts'
+import { freePorts } from '../../../node-runtime/src/demo/free-ports.ts'
 import { waitFor } from '../../../node-runtime/src/demo/wait.ts'
 import type { NetworkFiles, NodeFiles } from '../../../node-runtime/src/network/init.ts'
 import type { Member } from './member.ts'
@@ -27,7 +27,7 @@ export class EtcdMember implements Member {
   async prepare({ folder, nodes }: NetworkFiles): Promise<void> {
     this.#nodes = nodes
     const names = [...OTHERS, ...nodes.map(({ node }) => node)]
-    const ports = await chainPorts(2 * names.length)
+    const ports = await freePorts(2 * names.length)
     const url = (at: number) => `http://127.0.0.1:${ports[at]}`
     for (const [at, name] of names.entries()) {
       this.#addresses.set(name, { peer: url(2 * at), client: url(2 * at + 1) })

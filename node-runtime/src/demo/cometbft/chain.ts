@@ -4,8 +4,8 @@ import { randomBytes } from 'node:crypto'
 import { appendFileSync, copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { NodeFiles } from '../../network/init.ts'
+import { freePorts } from '../free-ports.ts'
 import { waitFor } from '../wait.ts'
-import { chainPorts } from './ports.ts'
 import { neededCometbft } from './program.ts'
 
 export const CHAIN_ID = 'baton-demo'
@@ -48,7 +48,7 @@ export class CometbftChain {
     program = neededCometbft(),
   ): Promise<CometbftChain> {
     const names = Object.values(validators).flat()
-    const ports = await chainPorts(2 * names.length)
+    const ports = await freePorts(2 * names.length)
     const homes = Object.entries(validators).flatMap(([validator, nodes]) =>
       nodes.map((name) => ({
         name,
