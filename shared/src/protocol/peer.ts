@@ -95,7 +95,7 @@ export interface VoteMessage {
   readonly t: 'vote'
   readonly vote: Vote
 }
-/** Asks for the proposals and votes of a height. Sent by a new or waiting master. */
+/** Asks for the proposals and votes of a height. Sent by a new or waiting master, and by a node that claims. */
 export interface WantHeight {
   readonly t: 'wantHeight'
   readonly height: number

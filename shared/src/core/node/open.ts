@@ -124,6 +124,7 @@ export function openNode(
     early: new Map(),
     consensusTimers: new Map(),
     leaderless: new Set(),
+    claimants: new Map(),
     catchUp: null,
     askedElsewhere: null,
     lagging: false,

@@ -24,6 +24,7 @@ import type { HandOver } from './log/hand-over.ts'
 import type { LoggedSignature } from './log/signatures.ts'
 import type { Returning } from './mastership/returning.ts'
 import type { AskedElsewhere } from './peers/chain-elsewhere.ts'
+import type { Claimant } from './peers/claimants.ts'
 import type { Recovery } from './recovery/recovery.ts'
 import type { Verifying } from './results/verified.ts'
 
@@ -151,12 +152,14 @@ export interface NodeState {
   readonly addition: LoggedAddition | null
   /** Requested by the guard, and not sent yet. */
   readonly request: SyncSetRequest | null
-  /** Votes and proposals of coming heights, bounded (LIMITS.heightsAhead). */
+  /** Votes and proposals of heights that do not run here yet, bounded (LIMITS.heightsAhead). */
   readonly early: ReadonlyMap<number, readonly NodeInput[]>
   /** The height and round for which each consensus timer was set. */
   readonly consensusTimers: ReadonlyMap<TimeoutKind, { readonly height: Height; readonly round: Round }>
   /** Clusters whose master is gone and not yet replaced. Consensus does not wait for their proposals. */
   readonly leaderless: ReadonlySet<ClusterId>
+  /** The last claimant of each other cluster (GU7). */
+  readonly claimants: ReadonlyMap<ClusterId, Claimant>
   readonly catchUp: CatchUp | null
   /** RG6: the last request for blocks to another cluster, while this node has no master to re-sync from. */
   readonly askedElsewhere: AskedElsewhere | null

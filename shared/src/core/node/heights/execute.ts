@@ -75,6 +75,7 @@ export function executeNext(turn: Turn): void {
     acts: turn.state.acts.filter((act) => act.record.height > height),
     bodies: new Map([...turn.state.bodies].filter(([, known]) => known.block.header.height > height)),
     decided: new Map([...turn.state.decided].filter(([of]) => of > height)),
+    early: new Map([...turn.state.early].filter(([of]) => of > height)),
     executedAt:
       decided.index === null ? turn.state.executedAt : [...turn.state.executedAt, { height, index: decided.index }],
   }

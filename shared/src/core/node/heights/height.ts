@@ -17,7 +17,8 @@ import { type BlockJudgement, validateBlock } from '../../ledger/validate-block.
 import { type BlockFacts, coversCredentials, NO_FACTS, withKnown } from '../facts.ts'
 import type { NodeInput, SignedAct } from '../io.ts'
 import { keepBody } from '../log/interpret.ts'
-import { foreignMasters, wantCurrentHeight } from '../peers/masters.ts'
+import { isClaiming, listeners } from '../peers/claimants.ts'
+import { wantCurrentHeight } from '../peers/masters.ts'
 import { noteHeight } from '../peers/peer-heights.ts'
 import { learnedAt, screenProposal, screenVote } from '../peers/screen.ts'
 import { showSuperseded } from '../peers/superseded.ts'
@@ -85,6 +86,7 @@ export function restOfConsensus(turn: Turn): void {
 
 export function receiveVote(turn: Turn, input: Extract<NodeInput, { i: 'vote' }>): void {
   const { from, vote, verified = true } = input
+  if (isClaiming(turn.state)) keepEarly(turn, vote.height, input)
   if (!screenVote(turn, from, vote, verified)) return
   noteHeight(turn, from, vote.height - 1)
   const place = placeOf(turn, vote.height)
@@ -96,6 +98,7 @@ export function receiveVote(turn: Turn, input: Extract<NodeInput, { i: 'vote' }>
 
 export function receiveProposal(turn: Turn, input: Extract<NodeInput, { i: 'proposal' }>): void {
   const { from, proposal, block, facts, clock } = input
+  if (isClaiming(turn.state)) keepEarly(turn, proposal.height, input)
   if (!screenProposal(turn, from, proposal)) return
   noteHeight(turn, from, proposal.height - 1)
   noteHeard(turn, proposal.cluster, from, false)
@@ -168,9 +171,10 @@ function placeOf(turn: Turn, height: Height): 'past' | 'current' | 'early' {
   return 'early'
 }
 
-/** Keeps messages of the next heights, no more than one height can have. */
+/** Keeps messages of the next heights, no more than one height can have. They are screened when their height starts. */
 function keepEarly(turn: Turn, height: Height, message: NodeInput): void {
-  if (height > tipHeight(turn.state) + LIMITS.heightsAhead) return
+  const tip = tipHeight(turn.state)
+  if (height <= tip || height > tip + LIMITS.heightsAhead) return
   const kept = turn.state.early.get(height) ?? []
   if (kept.length >= turn.state.config.clusters.length * 8) return
   turn.state = { ...turn.state, early: new Map(turn.state.early).set(height, [...kept, message]) }
@@ -213,7 +217,7 @@ function commitOfTip(turn: Turn): CommitCertificate | null {
  * not wait for the record of the next act, which this step may write.
  */
 export function receiveSigned(turn: Turn, signed: SignedAct): void {
-  const masters = foreignMasters(turn)
+  const masters = listeners(turn)
   if (signed.act === 'vote') {
     // All peers get the same object, so that the driver encodes it only once.
     const message = { t: 'vote', vote: signed.vote } as const

@@ -3,6 +3,7 @@ import type { Height, NodeId } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
 import type { GetBlocks } from '../../../protocol/peer.ts'
 import type { NodeInput } from '../io.ts'
+import { noteClaimant } from '../peers/claimants.ts'
 import { noteHeight } from '../peers/peer-heights.ts'
 import { resendHeight } from '../peers/show-height.ts'
 import { isLeading, tipHeight } from '../state.ts'
@@ -26,12 +27,16 @@ export function serveBlocks(turn: Turn, from: NodeId, message: GetBlocks): void 
   sendTo(turn, from, { t: 'blocks', request: message.request, height: tipHeight(turn.state), blocks })
 }
 
-/** Answers a master that waits at a height: with decided blocks, or with what this master has of the running height. */
+/**
+ * Answers a master that waits at a height: with decided blocks, or with what this master has of the running height. A claimant asks all masters, and
+ * only once. So it gets the blocks and the running height, but from each master only its own acts.
+ */
 export function serveHeight(turn: Turn, from: NodeId, height: number): void {
   noteHeight(turn, from, height - 1)
-  if (height <= tipHeight(turn.state)) {
-    serveBlocks(turn, from, { t: 'getBlocks', request: 0, from: height, to: tipHeight(turn.state) })
-  } else resendHeight(turn, from)
+  const tip = tipHeight(turn.state)
+  if (height <= tip) serveBlocks(turn, from, { t: 'getBlocks', request: 0, from: height, to: tip })
+  if (noteClaimant(turn, from)) resendHeight(turn, from, turn.state.config.election.cluster)
+  else if (height > tip) resendHeight(turn, from)
 }
 
 export function receiveBlocks(turn: Turn, input: Extract<NodeInput, { i: 'blocks' }>): void {

@@ -6,6 +6,8 @@ import type { ElectionInput, ElectionSend, LogStatus } from '../../election/type
 import { durableIndex } from '../../guard/state.ts'
 import { followMaster } from '../log/hand-over.ts'
 import { lagsBehind } from '../peers/chain-elsewhere.ts'
+import { isClaiming } from '../peers/claimants.ts'
+import { wantCurrentHeight } from '../peers/masters.ts'
 import { type NodeState, tipHeight } from '../state.ts'
 import { reject, sendTo, type Turn } from '../turn.ts'
 import { beginLeading, endLeading, resumeLeading } from './leadership.ts'
@@ -53,6 +55,7 @@ function differs(a: LogStatus, b: LogStatus): boolean {
 }
 
 function call(turn: Turn, input: ElectionInput): void {
+  const wasClaiming = isClaiming(turn.state)
   const step = electionStep(turn.state.election, input, { now: turn.context.now })
   turn.state = { ...turn.state, election: step.state }
   reject(turn, step.rejected)
@@ -60,6 +63,7 @@ function call(turn: Turn, input: ElectionInput): void {
   for (const timer of step.timers) turn.timers.push({ name: `election:${timer.name}`, after: timer.after })
   turn.events.push(...step.events)
   for (const send of step.send) route(turn, send)
+  if (!wasClaiming && isClaiming(turn.state)) wantCurrentHeight(turn)
 }
 
 function route(turn: Turn, send: ElectionSend): void {

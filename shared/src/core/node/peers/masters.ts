@@ -13,7 +13,7 @@ export function foreignMasters(turn: Turn): readonly NodeId[] {
   return masters
 }
 
-/** Asks the other masters for what they have of the current height: a new or waiting master needs it. */
+/** Asks the other masters for what they have of the current height: a claimant, and a new or waiting master, need it. */
 export function wantCurrentHeight(turn: Turn): void {
   const message = wantedHeight(turn)
   for (const node of foreignMasters(turn)) sendTo(turn, node, message)
