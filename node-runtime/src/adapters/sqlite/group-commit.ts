@@ -2,6 +2,7 @@
 import { join } from 'node:path'
 import type { DatabaseSync } from 'node:sqlite'
 import { AssertionFailure, assert } from '@baton/shared/assert'
+import { Checkpoints } from './checkpoints.ts'
 import { filesInPlace } from './files-in-place.ts'
 import { closeWithJournal } from './journal.ts'
 import { JournalSync } from './journal-sync.ts'
@@ -47,6 +48,7 @@ export function groupCommit(database: DatabaseSync, options: GroupCommitOptions)
   let written = false
   let isSynced = true
   const journal = new JournalSync(join(folder, file), injectFsyncMs)
+  const checkpoints = new Checkpoints(database, join(folder, file))
   // SQLite still syncs around its checkpoints, which keeps the database whole.
   database.exec('PRAGMA synchronous = NORMAL')
 
@@ -71,9 +73,10 @@ export function groupCommit(database: DatabaseSync, options: GroupCommitOptions)
     }
   }
 
-  function commitWithoutSync(): void {
+  /** False when nothing was written. */
+  function commitWrites(): boolean {
     if (failed !== null) throw failed
-    if (!written) return
+    if (!written) return false
     try {
       commit.run()
     } catch (error) {
@@ -81,12 +84,30 @@ export function groupCommit(database: DatabaseSync, options: GroupCommitOptions)
     }
     written = false
     isSynced = false
+    return true
+  }
+
+  /** Throws like a commit. During a sync in the background, a transaction may have been opened again, or the store closed. */
+  function afterCommit(): void {
+    const journalBytes = checkFiles()
+    if (written || failed !== null) return
+    if (database.isTransaction) commit.run()
+    checkpoints.advance(journalBytes)
+  }
+
+  function commitWithoutSync(): void {
+    if (!commitWrites() || journal.isRunning) return
+    try {
+      afterCommit()
+    } catch (error) {
+      fail(error, 'commit')
+    }
   }
 
   /** Returns whether the journal must be synced now. */
   function commitForSync(): boolean {
     assert(!journal.isRunning, 'one sync at a time')
-    commitWithoutSync()
+    commitWrites()
     const isNeeded = !isSynced
     isSynced = true
     return isNeeded
@@ -97,7 +118,7 @@ export function groupCommit(database: DatabaseSync, options: GroupCommitOptions)
     if (!commitForSync()) return
     try {
       journal.blocking()
-      checkFiles()
+      afterCommit()
     } catch (error) {
       fail(error, 'commit')
     }
@@ -109,7 +130,7 @@ export function groupCommit(database: DatabaseSync, options: GroupCommitOptions)
     if (!commitForSync()) return
     try {
       await journal.inBackground()
-      checkFiles()
+      afterCommit()
     } catch (error) {
       fail(error, 'commit')
     }
@@ -130,12 +151,11 @@ export function groupCommit(database: DatabaseSync, options: GroupCommitOptions)
     },
     close() {
       // A sync that still runs may fail.
-      const hasFailed = failed !== null || journal.isRunning
+      const hasFailed = failed !== null || journal.isRunning || checkpoints.isUnsure
       journal.close()
       failed ??= new AssertionFailure('the store is closed')
       rollback(database)
-      if (hasFailed) closeWithJournal(database, join(folder, file))
-      else database.close()
+      checkpoints.close(() => (hasFailed ? closeWithJournal(database, join(folder, file)) : database.close()))
     },
   }
 }

@@ -9,8 +9,6 @@ import { rewriteJournal } from './journal.ts'
 import { DATABASE_FILE, migrate } from './schema.ts'
 import { storageError } from './storage-error.ts'
 
-/** Pages of 4 KiB in the WAL at which a commit also checkpoints. More pages mean fewer rewrites of hot pages, but a longer worst commit. */
-const CHECKPOINT_PAGES = 2_000
 /** How long to wait for another program that has locked the database, such as a backup or `sqlite3`. After a crash, every reader locks it for a moment. */
 export const LOCKED_MS = 5_000
 /** KiB of page cache; SQLite allocates only what it uses. */
@@ -27,7 +25,7 @@ export function openDatabase(folder: string): OpenDatabase {
   const lock = lockFolder(folder)
   try {
     const database = openDurable(folder, DATABASE_FILE, (opened) => {
-      opened.exec(`PRAGMA cache_size = -${CACHE_KIB}; PRAGMA wal_autocheckpoint = ${CHECKPOINT_PAGES};`)
+      opened.exec(`PRAGMA cache_size = -${CACHE_KIB}`)
       migrate(opened, folder)
     })
     return { database, lock }
