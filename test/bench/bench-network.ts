@@ -11,6 +11,8 @@ import { participants } from '../../node-runtime/src/demo/participants.ts'
 
 export interface BenchOptions {
   readonly nodesPerCluster: number
+  /** Default: 4. */
+  readonly clusters?: number
   /** Delay added to every fsync. 0 measures the machine's own disk. */
   readonly injectFsyncMs: number
   /** The nodes of every cluster are its arbiter (MJ1). */
@@ -27,13 +29,14 @@ export interface BenchNetwork {
 
 /** Starts a network, passes it to `measure`, and removes it even if that fails. */
 export async function withNetwork<Result>(
-  { nodesPerCluster, injectFsyncMs, majority = false, gatherMs }: BenchOptions,
+  { nodesPerCluster, clusters = 4, injectFsyncMs, majority = false, gatherMs }: BenchOptions,
   measure: (bench: BenchNetwork) => Promise<Result>,
 ): Promise<Result> {
   const folder = mkdtempSync(join(tmpdir(), 'baton-bench-'))
   const network = await DemoNetwork.create({
     folder,
     nodesPerCluster,
+    clusters,
     majorities: majority ? ['all'] : [],
     preset: 'lan',
     settings: { injectFsyncMs, consensus: gatherMs === undefined ? {} : { gatherMs } },

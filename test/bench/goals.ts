@@ -224,6 +224,10 @@ function peersRows({ turns, outageMs, perSecond }: PeersFigures): Row[] {
   return [
     plain(`kill → voting again, Baton; → a write, etcd; ${turns} turns`, `${outageMs.baton} ms; ${outageMs.etcd} ms`),
     lower('… Baton against etcd', outage, 'times', 1, 1.2),
+    plain(
+      '… a network of one cluster, three nodes like etcd',
+      `${outageMs.oneCluster} ms; ${round(outageMs.oneCluster / outageMs.etcd, 2)} times`,
+    ),
     plain('transactions of 4 × 1 nodes, Baton; CometBFT', `${perSecond.baton} /s; ${perSecond.cometbft} /s`),
     higher('… Baton against CometBFT', rate, 'times', 1.5, 1),
   ]

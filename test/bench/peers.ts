@@ -15,8 +15,8 @@ import { measureRate } from './throughput.ts'
 /** Medians. */
 export interface PeersFigures {
   readonly turns: number
-  /** From the kill of a master until its cluster votes, and of a leader until a write succeeds. */
-  readonly outageMs: { readonly baton: number; readonly etcd: number }
+  /** From the kill of a master until its cluster votes, and of a leader until a write succeeds. `oneCluster` has three processes, like etcd. */
+  readonly outageMs: { readonly baton: number; readonly oneCluster: number; readonly etcd: number }
   /** Four members with one node each. Baton verifies a signature of each transaction, and `kvstore` none. */
   readonly perSecond: { readonly baton: number; readonly cometbft: number }
 }
@@ -30,22 +30,31 @@ export async function measurePeers(runs: number): Promise<PeersFigures> {
   if (spawnSync('etcd', ['--version']).error !== undefined)
     throw new BatonError('CONFIG_INVALID', 'etcd is not installed')
   const turns = Math.max(1, Math.round(runs / KILLS_IN_A_TURN))
-  const outage = { baton: [] as number[], etcd: [] as number[] }
+  const outage = { baton: [] as number[], oneCluster: [] as number[], etcd: [] as number[] }
   const rates = { baton: [] as number[], cometbft: [] as number[] }
   for (let turn = 0; turn < turns; turn++) {
-    outage.baton.push(
-      (await measureOutage('kill', KILLS_IN_A_TURN, { nodesPerCluster: 3, injectFsyncMs: 0 })).outageMs.median,
-    )
+    outage.baton.push(await batonOutage(4))
+    outage.oneCluster.push(await batonOutage(1))
     outage.etcd.push(quantile(await etcdOutages(), 0.5))
     rates.baton.push((await measureRate({ nodesPerCluster: 1, injectFsyncMs: 0 })).perSecond)
     rates.cometbft.push(await cometbftRate())
   }
-  const median = (values: readonly number[]) => round(quantile(values, 0.5))
   return {
     turns,
-    outageMs: { baton: median(outage.baton), etcd: median(outage.etcd) },
+    outageMs: { baton: median(outage.baton), oneCluster: median(outage.oneCluster), etcd: median(outage.etcd) },
     perSecond: { baton: median(rates.baton), cometbft: median(rates.cometbft) },
   }
+}
+
+/** Of an even number of turns, the mean of the two in the middle: neither side gets its better one. */
+function median(values: readonly number[]): number {
+  const sorted = values.toSorted((a, b) => a - b)
+  return round((sorted[(sorted.length - 1) >> 1]! + sorted[sorted.length >> 1]!) / 2)
+}
+
+async function batonOutage(clusters: number): Promise<number> {
+  const { outageMs } = await measureOutage('kill', KILLS_IN_A_TURN, { clusters, nodesPerCluster: 3, injectFsyncMs: 0 })
+  return outageMs.median
 }
 
 async function etcdOutages(): Promise<readonly number[]> {

@@ -45,8 +45,8 @@ export interface SwitchFigures extends Partial<PlannedFigures> {
   readonly outageMs: number | null
 }
 
-/** Height → votes in the certificates that the nodes have stored. */
-export type Commits = ReadonlyMap<number, readonly ClusterEpoch[]>
+/** Height → votes in the certificates that the nodes have stored. `at` is the cluster of that node. */
+export type Commits = ReadonlyMap<number, readonly (ClusterEpoch & { readonly at?: string })[]>
 
 export function switchFigures(fault: Fault, timeline: Timeline, commits: Commits): SwitchFigures[] {
   return fault.lostMasters.map(({ cluster, epoch }) => {
@@ -76,10 +76,14 @@ export function joinFigures(faults: readonly Fault[]): JoinFigures[] {
   })
 }
 
+/** A height counts when a cluster decides it with that vote. The others may have decided it earlier, without. */
 function firstVoteAtMs(cluster: string, epoch: number, timeline: Timeline, commits: Commits): number | undefined {
   const heights = [...commits]
-    .filter(([, votes]) => votes.some((vote) => vote.cluster === cluster && vote.epoch === epoch))
-    .map(([height]) => timeline.decidedAtMs(height))
+    .flatMap(([height, votes]) =>
+      votes
+        .filter((vote) => vote.cluster === cluster && vote.epoch === epoch)
+        .map(({ at }) => timeline.decidedAtMs(height, at)),
+    )
     .filter((atMs) => atMs !== undefined)
   return heights.length === 0 ? undefined : Math.min(...heights)
 }

@@ -33,6 +33,8 @@ export interface DemoNetworkOptions {
   readonly folder: string
   /** 3: master, standby and ordinary node. 2: no ordinary node. 1: no standby. */
   readonly nodesPerCluster: number
+  /** Default: 4. */
+  readonly clusters?: number
   /** Clusters that are their own arbiter (MJ1). Default: none. */
   readonly majorities?: readonly string[]
   /** Timing of all clusters. */
@@ -85,7 +87,7 @@ export class DemoNetwork {
   /** Writes keys, genesis and configurations; starts nothing. */
   static async create(options: DemoNetworkOptions): Promise<DemoNetwork> {
     const planned = planLayout({ layout: 'two-company', nodesPerCluster: options.nodesPerCluster })
-    const clusters = withMajorities(planned, options.majorities ?? [])
+    const clusters = withMajorities(planned.slice(0, options.clusters), options.majorities ?? [])
     const [authorityPort, ...ports] = await freePorts(1 + 2 * clusters.length * options.nodesPerCluster)
     const files = await createNetwork({
       network: 'demo',

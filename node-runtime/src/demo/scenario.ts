@@ -136,10 +136,10 @@ export async function checkRun(network: DemoNetwork, load: Load, soFar: RunSoFar
 /** Merges the certificates of all nodes: each has only the votes that its master had received when it decided. */
 export function readCommits(network: DemoNetwork): Commits {
   const commits = new Map<number, readonly ClusterEpoch[]>()
-  for (const { node, dataFolder } of network.files.nodes) {
+  for (const { node, cluster, dataFolder } of network.files.nodes) {
     try {
       for (const [height, votes] of readDatabase(node, dataFolder).commits) {
-        commits.set(height, [...(commits.get(height) ?? []), ...votes])
+        commits.set(height, [...(commits.get(height) ?? []), ...votes.map((vote) => ({ ...vote, at: cluster }))])
       }
     } catch {
       // The checker already reports a database that cannot be read.

@@ -26,11 +26,13 @@ export class Timeline {
   readonly #events: TimedEvent[] = []
   /** Height → time at which the first node decided it. */
   readonly #decidedAt = new Map<number, number>()
+  /** The same for each cluster, by `HEIGHT CLUSTER`. */
+  readonly #decidedBy = new Map<string, number>()
   #height = 0
 
   record(placed: NodeFiles, logged: LoggedEvent): void {
     if (logged.event === DECIDED) {
-      if (typeof logged.height === 'number') this.#decided(logged.height, logged.at)
+      if (typeof logged.height === 'number') this.#decided(logged.height, placed.cluster, logged.at)
       return
     }
     this.#events.push({
@@ -52,8 +54,9 @@ export class Timeline {
     return this.#events
   }
 
-  decidedAtMs(height: number): number | undefined {
-    return this.#decidedAt.get(height)
+  /** When the height was decided first: by any cluster, or by this one. */
+  decidedAtMs(height: number, cluster?: string): number | undefined {
+    return cluster === undefined ? this.#decidedAt.get(height) : this.#decidedBy.get(`${height} ${cluster}`)
   }
 
   /** Time of the first suspicion or claim in the cluster after `sinceMs`. */
@@ -116,7 +119,8 @@ export class Timeline {
       .sort((a, b) => a.atMs - b.atMs)[0]
   }
 
-  #decided(height: number, atMs: number): void {
+  #decided(height: number, cluster: string, atMs: number): void {
+    if (this.decidedAtMs(height, cluster) === undefined) this.#decidedBy.set(`${height} ${cluster}`, atMs)
     const known = this.#decidedAt.get(height)
     if (known === undefined || atMs < known) this.#decidedAt.set(height, atMs)
     this.#height = Math.max(this.#height, height)

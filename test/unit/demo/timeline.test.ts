@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { switchFigures } from '../../../node-runtime/src/demo/figures.ts'
 import { Timeline } from '../../../node-runtime/src/demo/timeline.ts'
 import type { NodeFiles } from '../../../node-runtime/src/network/init.ts'
 
@@ -49,4 +50,13 @@ test('a recovery ends only for its own cluster and epoch', () => {
   expect(timeline.recoveredAtMs('c1', 3)).toBeUndefined()
   timeline.record(NODE, { event: 'recovery-ended', epoch: 3, at: 330 })
   expect(timeline.recoveredAtMs('c1', 3)).toBe(330)
+})
+
+test('a cluster votes again when a block is decided with its vote, not when others decided that block without it', () => {
+  const timeline = recorded()
+  timeline.record(PEER, { event: 'decided', height: 10, at: 300 })
+  timeline.record({ ...PEER, cluster: 'c1' as never }, { event: 'decided', height: 10, at: 340 })
+  const fault = { case: 'kill', atMs: 200, healedAtMs: 400, lostMasters: [{ cluster: 'c1', epoch: 1 }] }
+  const commits = new Map([[10, [{ cluster: 'c1', epoch: 2, at: 'c1' }]]])
+  expect(switchFigures(fault, timeline, commits)).toMatchObject([{ outageMs: 140 }])
 })
