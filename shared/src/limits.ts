@@ -36,12 +36,12 @@ export const LIMITS = {
   /**
    * What a proposer puts into one block. Every node executes a block in one turn of its event loop, and heartbeats wait
    * for that turn. A proposer takes fewer transactions when execution would take longer than `executionMs`, but never
-   * fewer than `proposedLeast`.
+   * fewer than `proposedLeast`. Under full load, execution is about a fifth of the time of a block.
    */
   proposedTransactions: 1_000,
   proposedLeast: 100,
   proposedBytes: 1024 * 1024,
-  executionMs: 150 as Ms,
+  executionMs: 50 as Ms,
   /**
    * While transactions come often, a proposer waits until the oldest one has waited this long or the block has this many bytes, because every block
    * takes more than a kilobyte of its own. It waits for at most a fifth of `consensus.proposeMs`, so that no round times out.
@@ -64,13 +64,15 @@ export const LIMITS = {
   /** The index gets this much time, then it pauses. A node that is busy with blocks and clients hardly notices. */
   indexSliceMs: 2 as Ms,
   indexPauseMs: 10 as Ms,
-  /** It pauses longer while the thread is busy for more than this part of the time. */
+  /** It pauses longer while the office is busy for more than this part of the time. */
   indexBusyMs: 250 as Ms,
   indexBusyPart: 0.6,
   /** It looks for new blocks this often, and writes what it has to disk after this time at most. After a failure it waits longer. */
-  indexLookMs: 50 as Ms,
+  indexLookMs: 500 as Ms,
   indexCommitMs: 1_000 as Ms,
   indexRetryMs: 10_000 as Ms,
+  /** Slices that a search spends on the blocks that the index does not have yet. */
+  indexSearchSlices: 10,
   /** The index stops growing when its disk has less free space than the smaller of these: a fraction of its size, a number of bytes. */
   indexFreePart: 0.05,
   indexFreeBytes: 1e9,
@@ -84,6 +86,9 @@ export const LIMITS = {
   submissionsForwarded: 1_000,
   /** Bytes of other masters' transactions that wait for verification. A peer with this much unread is sent no transactions. */
   gossipBytes: 16 * 1024 * 1024,
+  /** All masters get a transaction, not only the next proposer, when it has waited this long, or when this many bytes wait. */
+  spreadAfterMs: 100 as Ms,
+  spreadBytes: 8 * 1024,
   /** Values in one CBOR encoding: enough for any receipt. Values in a signed transaction. */
   cborValues: 64 * 1024,
   transactionValues: 16,
@@ -222,6 +227,8 @@ export const LIMITS = {
   /** Client requests that wait for their turn, and how long they wait: less than a client waits for an answer. */
   clientRequests: 2_048,
   clientWaitMs: 3_000 as Ms,
+  /** Questions of the desk that the office has not answered, also those of clients that have left. More are refused. */
+  officeCalls: 48_000,
   /** Unanswered requests of one connection. Baton's clients do not pipeline more. */
   apiPipelined: 64,
   /** Bytes of request bodies being processed, bytes of answers that clients have not read yet, and the time they have to read one. */

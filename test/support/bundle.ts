@@ -6,7 +6,7 @@
 
 import { copyFileSync, cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
-import { type BuildOptions, build } from 'esbuild'
+import { type BuildOptions, build, type Plugin } from 'esbuild'
 import { builtConsole } from '../../node-runtime/src/console/files.ts'
 import { withConsole } from '../../node-runtime/src/control-plane/bundled-worker.ts'
 import { bundleTypes } from './bundle-types.ts'
@@ -32,6 +32,18 @@ export const REQUIRE = `import { createRequire as __createRequire } from 'node:m
 const require = __createRequire(import.meta.url)
 `
 
+/** A bundle imports Node's modules at its start, also for code that runs late or never. See `adapters/node-http.ts` for what that costs. */
+const httpOnDemand: Plugin = {
+  name: 'http-on-demand',
+  setup({ onResolve, onLoad }) {
+    const namespace = 'on-demand'
+    onResolve({ filter: /^node:http2?$/ }, ({ path }) => ({ path, namespace }))
+    onLoad({ filter: /./, namespace }, ({ path }) => ({
+      contents: `module.exports = process.getBuiltinModule('${path}')`,
+    }))
+  },
+}
+
 /** Library entries of the package (`exports` in its manifest): source → file in `dist`. */
 const LIBRARIES = {
   'node-runtime/src/client/index.ts': 'client.js',
@@ -49,6 +61,7 @@ async function bundlePackage(dist: string = join(PACKAGE, 'dist')): Promise<stri
     outfile: join(dist, 'main.js'),
     // Only `baton demo` needs them. They are large and contain native code.
     external: ['miniflare', 'esbuild', 'sodium-native'],
+    plugins: [httpOnDemand],
     banner: { js: REQUIRE },
   })
   await build({
@@ -90,7 +103,14 @@ async function bundlePackage(dist: string = join(PACKAGE, 'dist')): Promise<stri
 /** The second thread of a node, into the folder of the bundled command. */
 export function bundleDesk(folder: string): ReturnType<typeof build> {
   const entryPoints = ['node-runtime/src/daemon/desk/main.ts']
-  return build({ ...COMMON, platform: 'node', entryPoints, outfile: join(folder, 'desk.js'), banner: { js: REQUIRE } })
+  return build({
+    ...COMMON,
+    platform: 'node',
+    entryPoints,
+    outfile: join(folder, 'desk.js'),
+    banner: { js: REQUIRE },
+    plugins: [httpOnDemand],
+  })
 }
 
 /** The license texts of all packages that have code in the bundles. */

@@ -4,10 +4,11 @@
  * and 7 to 28 MB (measured).
  */
 import { once } from 'node:events'
-import { request as httpRequest, type IncomingHttpHeaders, type IncomingMessage } from 'node:http'
+import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { request as httpsRequest } from 'node:https'
 import { getCACertificates } from 'node:tls'
 import { tunnelAgent } from './forward-proxy/tunnel-agent.ts'
+import { http } from './node-http.ts'
 
 export interface HttpQuestion {
   /** A POST with this JSON text; without it the request is a GET. */
@@ -31,7 +32,7 @@ export interface HttpAnswer {
 /** @throws Error without an answer, or when `signal` ends the exchange */
 export async function exchange(url: string, question: HttpQuestion): Promise<HttpAnswer> {
   const { body, headers = {}, ca, answerBytesMax, signal } = question
-  const send = url.startsWith('https:') ? httpsRequest : httpRequest
+  const send = url.startsWith('https:') ? httpsRequest : http.request
   const bytes = body === undefined ? undefined : Buffer.from(body)
   const own = bytes === undefined ? {} : { 'content-type': 'application/json', 'content-length': bytes.length }
   const method = bytes === undefined ? 'GET' : 'POST'

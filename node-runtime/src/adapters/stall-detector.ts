@@ -29,6 +29,8 @@ export function stallDetector({ clock, thresholdMs, onStall }: StallOptions): St
     const now = clock.now()
     const gap = now - last
     last = now
+    // While the driver checks, the timer need not wake the process.
+    timer?.refresh()
     if (timer === null || gap <= thresholdMs) return 0
     onStall(gap)
     return gap

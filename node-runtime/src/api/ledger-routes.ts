@@ -102,16 +102,16 @@ async function transactionAnswer({ office, chain, request, source, read }: Readi
   })
 }
 
-async function searchAnswer({ office, chain, request, source, read }: Reading): Promise<Answer> {
+async function searchAnswer({ chain, request, read }: Reading): Promise<Answer> {
   const { search, before, limit } = searchPage(request.queries())
-  const found = await office.search(source, search, before, limit)
-  if (found === null) {
+  const finding = chain.search(search, before, limit)
+  if (finding === null) {
     throw new BatonError('NOT_FOUND', 'this node keeps no index of transactions', {
       remedy: 'ask another node, or remove `transactions = false` under [index] in its configuration',
     })
   }
-  const { places, next, indexed } = found
   return read(function* () {
+    const { places, next, indexed } = yield* finding
     const transactions = yield* chain.transactionsAt(places)
     return answerJson(200, { transactions, next: next && renderPlace(next), indexed })
   })

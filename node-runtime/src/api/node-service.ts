@@ -228,6 +228,8 @@ export interface ChainService {
   /** Null when no decided block on this node contains the transaction. */
   transaction(id: Hash): Steps<ProvenTransaction | null>
   transactionsAt(places: readonly Place[]): Steps<readonly FoundTransaction[]>
+  /** Null when this node keeps no index. @throws BatonError BUSY while the index cannot be used */
+  search(search: Search, before: Place | null, limit: number): Steps<FoundPlaces> | null
   block(height: Height): Steps<DecidedBlock | null>
   summary(height: Height): BlockSummary | null
   /** The header of a block, with everything that proves it from genesis. Null when this node does not have it. */
@@ -250,8 +252,6 @@ export interface NodeService {
   masters(): MastersAnswer
   /** Whether this node has a transaction that waits for a block. */
   waits(id: Hash): boolean
-  /** Null when this node keeps no index. @throws BatonError BUSY while the index cannot be used */
-  search(search: Search, before: Place | null, limit: number): Steps<FoundPlaces> | null
   /** The last executed height. From this call on, `ChainService` has everything up to it. */
   readableTip(): Height
   /** @throws BatonError BAD_REQUEST for a path the application does not know */

@@ -9,7 +9,7 @@ import { BatonError } from '@baton/shared/errors'
 import type { Hash, Jws } from '@baton/shared/ids'
 import { type Answer, answerJson, masterHeaders, type ReportError, toBatonError } from './answer.ts'
 import type { ClientTurns } from './client-turns.ts'
-import type { NodeService, Place, Search } from './node-service.ts'
+import type { NodeService } from './node-service.ts'
 import type { OperatorDesk } from './operator-desk.ts'
 
 export type Office = ReturnType<typeof officeOf>
@@ -24,10 +24,6 @@ export function officeOf(service: NodeService, turns: ClientTurns, report: Repor
     state: (source: string, path: StatePath) => inTurn(source, () => STATE_ANSWERS[path](service)),
     waits: (source: string, id: Hash) => inTurn(source, () => service.waits(id)),
     query: async (source: string, path: string) => answerJson(200, await turns.run(source, service.query(path))),
-    async search(source: string, search: Search, before: Place | null, limit: number) {
-      const steps = service.search(search, before, limit)
-      return steps === null ? null : turns.run(source, steps)
-    },
     async submit(source: string, transaction: ArrayBuffer) {
       const submitted = await inTurn(source, () => service.submit(new Uint8Array(transaction)))
       return { submitted, master: service.master() }

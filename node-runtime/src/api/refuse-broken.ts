@@ -1,6 +1,7 @@
-import { type ServerResponse, STATUS_CODES } from 'node:http'
+import type { ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { BatonError } from '@baton/shared/errors'
+import { http } from '../adapters/node-http.ts'
 import type { RefusedRequest, ReportRefusal } from './answer.ts'
 
 /** Errors of Node's parser for malformed or timed-out requests: the HTTP status, the kind for the log, and a message. */
@@ -37,5 +38,5 @@ export function refuseBroken(
 export function rawAnswer(status: number, error: BatonError): string {
   const body = JSON.stringify(error)
   const headers = `content-type: application/json\r\ncontent-length: ${Buffer.byteLength(body)}\r\nconnection: close\r\n`
-  return `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\n${headers}\r\n${body}`
+  return `HTTP/1.1 ${status} ${http.STATUS_CODES[status]}\r\n${headers}\r\n${body}`
 }

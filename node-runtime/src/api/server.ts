@@ -1,23 +1,22 @@
-import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
+import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { SecureContextOptions } from 'node:tls'
 import { oneStep } from '@baton/shared/core/steps'
-import { BatonError } from '@baton/shared/errors'
 import { LIMITS } from '@baton/shared/limits'
-import { getRequestListener, RequestError } from '@hono/node-server'
+import { http } from '../adapters/node-http.ts'
 import type { Address } from '../config/types.ts'
 import { type Access, refuseAccess } from './access/access.ts'
 import { createTlsServer } from './access/tls-server.ts'
-import { type ApiReports, answerError, type ReportError, reply } from './answer.ts'
+import { type ApiReports, answerError } from './answer.ts'
 import type { ApiPorts } from './api-ports.ts'
 import { ClientTurns, sourceOf } from './client-turns.ts'
+import { limitCalls } from './limit-calls.ts'
 import { listen } from './listen.ts'
-import type { Office } from './office.ts'
+import { type Office, STATE_PATHS } from './office.ts'
 import { OpenRequests } from './open-requests.ts'
 import { limitPipelining } from './pipelining.ts'
 import { refuseBroken } from './refuse-broken.ts'
-import { createRoutes } from './routes.ts'
 import { handleSubmit, send } from './submit-handler.ts'
 
 export interface ApiServer {
@@ -47,14 +46,8 @@ export async function serveApi(office: Office, chain: ApiPorts['chain'], options
   const { access } = options
   const turns = new ClientTurns()
   const open = new OpenRequests()
-  const ports = { office, chain, turns, open, report, refused }
-  const routes = createRoutes(ports)
-  const listener = getRequestListener(routes.fetch, {
-    overrideGlobalObjects: false,
-    // HTTP/1.0 clients send no host name, and no route needs it.
-    hostname: 'node',
-    errorHandler: (error) => unreadable(error, report),
-  })
+  const ports = { office: limitCalls(office), chain, turns, open, report, refused }
+  let routes: Promise<RequestListener> | undefined
   // Without this, a connection that was busy when `stop` was called would stay open after its answer.
   let stopping = false
   /** The latest answer on each connection. */
@@ -76,13 +69,23 @@ export async function serveApi(office: Office, chain: ApiPorts['chain'], options
       return
     }
     if (handleSubmit(ports, request, response)) return
+    route(request, response).catch((error: unknown) =>
+      send(response, answerError(error, `${request.method} ${request.url}`, report)),
+    )
+  }
+  const route = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
+    const source = sourceOf(request)
+    // Load balancers and monitoring ask every node, so their requests do not need the routes.
+    const isRead = request.method === 'GET' || request.method === 'HEAD'
+    const path = isRead ? STATE_PATHS.find((known) => known === request.url) : undefined
+    if (path !== undefined) return send(response, await ports.office.state(source, path))
+    routes ??= import('./hono-listener.ts').then(({ honoListener }) => honoListener(ports))
+    const listener = await routes
     const handled = () => {
       // The client may have disconnected while the request waited.
       if (!request.socket.destroyed) void listener(request, response)
     }
-    turns
-      .run(sourceOf(request), oneStep(handled))
-      .catch((error: unknown) => send(response, answerError(error, `${request.method} ${request.url}`, report)))
+    await turns.run(source, oneStep(handled))
   }
   const limits = {
     requireHostHeader: false,
@@ -94,7 +97,7 @@ export async function serveApi(office: Office, chain: ApiPorts['chain'], options
     noDelay: true,
   }
   const tls = access?.secrets().tls ?? null
-  const server = tls === null ? createServer(limits, serve) : createTlsServer(limits, tls, serve)
+  const server = tls === null ? http.createServer(limits, serve) : createTlsServer(limits, tls, serve)
   server.maxConnections = LIMITS.apiConnections
   // With TLS, a connection has a parser only after its handshake.
   server.on(tls === null ? 'connection' : 'secureConnection', (socket) =>
@@ -125,10 +128,4 @@ export async function serveApi(office: Office, chain: ApiPorts['chain'], options
       })
     },
   }
-}
-
-/** API2: the request line or the `host` header does not form a URL, so no route can handle the request. */
-function unreadable(error: unknown, report: ReportError): Response {
-  const coded = error instanceof RequestError ? new BatonError('BAD_REQUEST', error.message) : error
-  return reply(answerError(coded, 'a request', report))
 }

@@ -23,7 +23,7 @@ export function handleSubmit(ports: ApiPorts, request: IncomingMessage, response
   submit(ports, request, room)
     .catch(async (error: unknown) => {
       const answer = answerError(error, `POST ${request.url}`, report)
-      return { ...answer, headers: { ...answer.headers, ...masterHeaders(await office.master()) } }
+      return { ...answer, headers: { ...answer.headers, ...masterHeaders(await office.master().catch(() => null)) } }
     })
     .then((answer) => {
       room.release()

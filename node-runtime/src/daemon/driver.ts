@@ -38,13 +38,15 @@ export interface DriverPorts {
 
 /** Inputs that are processed before their writes are committed. */
 const BATCH_MAX = 256
-/** Writes that follow from decided blocks (see `isPromise`) wait at most this long for a commit. */
-const LAZY_COMMIT_MS = 25
+/** Writes that follow from decided blocks (see `isPromise`) wait at most this long for a commit. Under load the next promise comes first. */
+const LAZY_COMMIT_MS = 100
 
 export class Driver {
   #state: NodeState
   readonly #ports: DriverPorts
   readonly #queue: NodeInput[] = []
+  /** The number of inputs at the front of the queue that have passed the others. */
+  #ahead = 0
   readonly #timers: Timers<NodeTimer>
   #scheduled = false
   #hasWork = false
@@ -81,7 +83,9 @@ export class Driver {
       if (this.#hasWork) return
       this.#hasWork = true
     }
-    this.#queue.push(input)
+    // Other clusters wait for a signed act, so it leaves before this node reads on.
+    if (input.i === 'signed') this.#queue.splice(this.#ahead++, 0, input)
+    else this.#queue.push(input)
     this.#schedule()
   }
 
@@ -96,6 +100,7 @@ export class Driver {
   enqueueFirst(input: NodeInput): void {
     if (this.#stopped) return
     this.#queue.unshift(input)
+    this.#ahead++
     this.#schedule()
   }
 
@@ -141,6 +146,7 @@ export class Driver {
     const until = now() + LIMITS.turnMs
     const waiting: NodeStep[] = []
     for (let stepped = 0; stepped < BATCH_MAX && this.#queue.length > 0 && !this.#stopped; stepped++) {
+      this.#ahead = Math.max(0, this.#ahead - 1)
       const step = this.#step(this.#queue.shift()!)
       if (waiting.length > 0 || step.write.some(isPromise)) waiting.push(step)
       else {

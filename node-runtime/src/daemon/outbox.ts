@@ -19,6 +19,7 @@ import type { EnginePart } from './parts/engine.ts'
 import type { PeerInbox } from './peers/peer-inbox.ts'
 import type { PeerWire } from './peers/peer-wire.ts'
 import type { BlockFiller } from './transactions/block-filler.ts'
+import type { Gossip } from './transactions/gossip.ts'
 import type { Submissions } from './transactions/submissions.ts'
 import type { BlockVerifier } from './verification/block-verifier.ts'
 import type { Credentials } from './verification/credentials.ts'
@@ -35,6 +36,7 @@ export interface OutboxPorts {
   readonly credentials: Credentials
   readonly mempool: Mempool
   readonly filler: BlockFiller
+  readonly gossip: Gossip
   readonly submissions: Submissions
   readonly inbox: PeerInbox
   /** The date of a block that this node proposes. */
@@ -54,13 +56,13 @@ export class Outbox {
   }
 
   /** For messages that peers can do without: a peer whose queue is long gets none, because votes and blocks would wait behind them. */
-  broadcast(to: readonly NodeId[], message: PeerMessage): void {
+  sendIfRoom(to: NodeId, message: PeerMessage): void {
     const { links, wire } = this.#ports
-    for (const node of to) if (links.bufferedBytes(node) < LIMITS.gossipBytes) wire.send(node, message)
+    if (links.bufferedBytes(to) < LIMITS.gossipBytes) wire.send(to, message)
   }
 
   perform(send: NodeSend, driver: Driver): void {
-    const { arbiter, mempool, filler, submissions, inbox, results, blockTime, links, state, network, engine } =
+    const { arbiter, mempool, filler, gossip, submissions, inbox, results, blockTime, links, state, network, engine } =
       this.#ports
     switch (send.s) {
       case 'self':
@@ -102,6 +104,7 @@ export class Outbox {
         return
       case 'sign':
         this.#sign(send.token, send.act, driver)
+        gossip.flush()
         return
       case 'getTransactions': {
         const { height, round } = send
@@ -118,6 +121,7 @@ export class Outbox {
         return
       case 'heightStarted':
         if (mempool.size > 0) driver.enqueue({ i: 'work' })
+        gossip.flush()
         return
       case 'executed': {
         const { height } = send.block.header

@@ -30,6 +30,7 @@ if (import.meta.main) {
     import('../daemon/run-node.ts'),
     import('../daemon/desk/main.ts'),
     import('../daemon/desk/chain-service.ts'),
+    import('../api/hono-listener.ts'),
     import('../cli/program.ts'),
     import('../cli/logger.ts'),
   ])

@@ -13,10 +13,17 @@ export interface SignedMessage {
   readonly signature: Uint8Array
 }
 
+export interface BulkOptions {
+  /** Goes before all others. */
+  readonly isUrgent?: boolean
+  /** Asked when it is the turn of the signature at this place. One that is no longer wanted is not verified, and counts as invalid. */
+  readonly isWanted?: (at: number) => boolean
+}
+
 /** Strict by ID6. Malformed keys and signatures count as invalid. Never throws. */
 export interface Verifier {
   /** Synchronous, on this thread: for single votes. */
   verify(signed: SignedMessage): boolean
-  /** Off the event loop (GU4). Answers are in the order of the input. `isUrgent` goes first. */
-  verifyAll(signed: readonly SignedMessage[], isUrgent?: boolean): Promise<readonly boolean[]>
+  /** Off the event loop (GU4). Answers are in the order of the input. */
+  verifyAll(signed: readonly SignedMessage[], options?: BulkOptions): Promise<readonly boolean[]>
 }

@@ -132,7 +132,7 @@ describe('signing and verifying', () => {
     const none = { ...signed('x'), key: 'short' as PublicKey }
     const order: string[] = []
     const bulk = verifier.verifyAll(Array.from({ length: 1_000 }, () => none)).then(() => order.push('clients'))
-    const block = verifier.verifyAll([none], true).then(() => order.push('block'))
+    const block = verifier.verifyAll([none], { isUrgent: true }).then(() => order.push('block'))
     await Promise.all([bulk, block])
     expect(order).toEqual(['block', 'clients'])
   })

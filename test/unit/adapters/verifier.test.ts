@@ -1,5 +1,6 @@
 /** ID6: whatever verifies natively, the same signatures are valid. */
 import { toBase64Url } from '@baton/shared/crypto/bytes'
+import { signatureProblem } from '@baton/shared/crypto/strict-ed25519'
 import type { PublicKey } from '@baton/shared/ids'
 import type { SignedMessage } from '@baton/shared/ports/signing'
 import fc from 'fast-check'
@@ -37,6 +38,13 @@ describe.each(VERIFIERS)('%s', (_name, verifier) => {
   test('[ID6] accepts random signatures only when they are whole, alone and in bulk', async () => {
     await expectOnlyWholeSignatures(async (signed) => verifier.verify(signed))
     await expectOnlyWholeSignatures(async (signed) => (await verifier.verifyAll([signed]))[0]!)
+  })
+
+  test('a signature that is no longer wanted counts as invalid', async () => {
+    const signer = nodeSigner(NODE)
+    const message = Uint8Array.of(1)
+    const good = { key: signer.publicKey, message, signature: signer.sign(message) }
+    expect(await verifier.verifyAll([good, good, good], { isWanted: (at) => at !== 1 })).toEqual([true, false, true])
   })
 
   test('a thousand signatures at once are all answered in order', async () => {
@@ -91,6 +99,27 @@ test.each(INSTALLED)(
   '[ID6] under load threads take over, and no signature waits for their start',
   async (sodium) => {
     expect(await roomUnderLoad(sodiumCrew(sodium))).toBe(64)
+  },
+  30_000,
+)
+
+test.each(INSTALLED)(
+  '[ID6] the threads accept exactly the valid ones of the golden signatures',
+  async (sodium) => {
+    const crew = sodiumCrew(sodium)
+    await roomUnderLoad(crew)
+    const keys = new KnownKeys()
+    const admitted = SIGNATURE_VECTORS.flatMap(({ key, message, signature, valid }) => {
+      const known = keys.find(toBase64Url(bytesOf(key)) as PublicKey)
+      const signed = { message: bytesOf(message), signature: bytesOf(signature) }
+      return known === null || signatureProblem(signed.signature) !== null ? [] : [{ key: known, ...signed, valid }]
+    })
+    expect(new Set(admitted.map(({ valid }) => valid)).size).toBe(2)
+    for (const one of admitted) {
+      // A full batch never stays on the event loop.
+      const batch = Array.from({ length: crew.room() }, () => one)
+      expect(await new Promise((done) => crew.check(batch, done))).toEqual(Array(64).fill(one.valid))
+    }
   },
   30_000,
 )

@@ -83,7 +83,7 @@ const index = new TransactionIndex({
   reader: host.store,
   hash: sha256,
   log: { warn: (fields) => reported.push(fields) },
-  room: () => null,
+  load: async () => ({ isBusy: false, room: null }),
 })
 
 const inOffice = nodeService({
@@ -99,7 +99,6 @@ const inOffice = nodeService({
   commitExecuted: () => {},
   links: { open: () => [] } as never,
   submissions,
-  index,
   now: () => world.now,
   authorityConnected: () => true,
   member: { up: true, desk },
@@ -113,7 +112,10 @@ const inOffice = nodeService({
   notices: { aboutKeys: () => [] },
 })
 const clusters = world.genesis.clusters.map(({ cluster }) => cluster)
-const service = { ...inOffice, ...chainService(host.store, { genesisResult: host.state.chain.tip.result, clusters }) }
+const service = {
+  ...inOffice,
+  ...chainService(host.store, { genesisResult: host.state.chain.tip.result, clusters }, index),
+}
 
 let api: ApiServer
 beforeAll(async () => {

@@ -38,11 +38,14 @@ async function running(changes: Partial<NodeService & Pick<OfficeCalls, 'log'>> 
     listen: { api: address, peer: address },
     advertise: { api: 'node:1', peer: 'node:2' },
     dataFolder,
+    indexTransactions: true,
+    fetchHistory: true,
     clusters: world.genesis.clusters.map(({ cluster }) => cluster),
     genesisResult: master.state.chain.genesisResult,
   }
+  const load = async () => ({ isBusy: false, room: null })
   const failed = Promise.withResolvers<unknown>()
-  const calls = { ...office, log: changes.log ?? ignore, refused: ignore, certificateExpires: ignore }
+  const calls = { ...office, log: changes.log ?? ignore, refused: ignore, certificateExpires: ignore, load }
   const desk = await startDesk(settings, calls, failed.resolve)
   onTestFinished(desk.stop)
   return { desk, store, dataFolder, failed: failed.promise, url: `http://127.0.0.1:${desk.address.port}` }
@@ -94,4 +97,13 @@ test('[API16] when the desk ends by an error, the office is told of a bug, not o
   const { url, failed } = await running({ query: throwing, log: () => Promise.reject(new Error('no log')) })
   await fetch(`${url}/v1/query?path=any`).catch(() => undefined)
   expect(await failed).toMatchObject({ name: 'AssertionFailure', message: expect.stringContaining('no log') })
+}, 30_000)
+
+test('[API15, API16] the desk keeps the index, and a search finds what the office has executed just now', async () => {
+  const { store, url } = await running()
+  const search = async () => (await fetch(`${url}/v1/transactions?key=none`)).json()
+  await expect.poll(search).toMatchObject({ indexed: 0 })
+  const height = 1 as Height
+  store.apply([{ w: 'block', height, ...master.store.block(height)! }])
+  expect(await search()).toMatchObject({ indexed: height })
 }, 30_000)

@@ -1,7 +1,7 @@
 /** The driver with the real machine of a master that is alone, over a disk whose syncs end when the test says so. */
 import { setImmediate as turn } from 'node:timers/promises'
 import type { Proposal } from '@baton/shared/core/consensus/messages'
-import type { NodeSend } from '@baton/shared/core/node/io'
+import type { NodeInput, NodeSend } from '@baton/shared/core/node/io'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { UnixMs } from '@baton/shared/ids'
 import { expect, onTestFinished, test } from 'vitest'
@@ -97,4 +97,28 @@ test('a timeout that fires during a commit is dropped when the committed step ha
   syncs[1]!.resolve()
   await driver.committed
   expect(driver.queued).toBe(0)
+})
+
+test('[EL2] a signed act passes the inputs that wait, but neither a stall nor an earlier act', async () => {
+  const { driver, sync } = await proposing()
+  const stepped = new Set<string>()
+  let isQueued = false
+  /** Notes when the driver first looks at it in the queue. */
+  const noted = (name: string, input: object) =>
+    new Proxy(input as NodeInput, {
+      get(target, field) {
+        if (isQueued) stepped.add(name)
+        return Reflect.get(target, field)
+      },
+    })
+  const signed = { i: 'signed', token: { generation: 0, epoch: 0 } }
+  const last = driver.take(noted('waiting', { i: 'execute' }))
+  driver.enqueue(noted('first', signed))
+  driver.enqueueFirst(noted('stall', { i: 'stalled', ms: 1 }))
+  driver.enqueue(noted('second', signed))
+  sync.resolve()
+  await driver.committed
+  isQueued = true
+  await last
+  expect([...stepped]).toEqual(['stall', 'first', 'second', 'waiting'])
 })

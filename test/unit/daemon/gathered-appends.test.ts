@@ -1,3 +1,4 @@
+import { ZERO_HASH } from '@baton/shared/codec/hash-bytes'
 import type { Append } from '@baton/shared/core/guard/types'
 import type { NodeId } from '@baton/shared/ids'
 import { PEER_PROTOCOL, type PeerMessage } from '@baton/shared/protocol/peer'
@@ -66,4 +67,15 @@ test('entries for a link that has closed do not leave on the next one', () => {
   wire.linkClosed(C)
   vi.advanceTimersByTime(1_000)
   expect(got(C)).toEqual([])
+})
+
+test('[GU4] the newest result of the master leaves with its next message, behind the entries', () => {
+  const { wire, write, got } = master()
+  const result = (height: number) => ({ t: 'executed', height, result: ZERO_HASH }) as PeerMessage
+  write(3)
+  wire.send(C, result(1))
+  wire.send(C, result(2))
+  expect(got(C)).toEqual([])
+  wire.send(C, { t: 'wantHeight', height: 1, round: 0 })
+  expect(got(C)).toMatchObject([{ t: 'append' }, result(2), { t: 'wantHeight' }])
 })

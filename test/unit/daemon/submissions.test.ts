@@ -147,3 +147,13 @@ test('[API10] a master is sent only as many submissions as it accepts at once, a
   }
   expect((await Promise.all(answers)).map(({ id }) => id)).toEqual(puts.map(({ id }) => id))
 })
+
+test('[GU4] gossip that a proposal has overtaken is not verified a second time', async () => {
+  const { submissions, mempool } = submissionsOf(master)
+  const [before, meanwhile, other] = await Promise.all([put('before'), put('meanwhile'), put('other')])
+  mempool.proposed([before as never])
+  const received = submissions.receive([before, meanwhile, other].map(({ bytes }) => bytes))
+  mempool.proposed([meanwhile as never])
+  await received
+  expect([...mempool.transactions()].map(({ id }) => id)).toEqual([other.id])
+})

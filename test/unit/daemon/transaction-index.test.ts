@@ -32,7 +32,13 @@ function open(
   chain = ledger,
   limits: { readonly pagesMax?: number; readonly first?: () => Height } = {},
 ): TransactionIndex {
-  const ports = { folder, reader: chain.store, hash: sha256, log: { warn }, room: () => room }
+  const ports = {
+    folder,
+    reader: chain.store,
+    hash: sha256,
+    log: { warn },
+    load: async () => ({ isBusy: false, room }),
+  }
   const index = new TransactionIndex({ ...ports, ...limits })
   running.push(index)
   index.start()

@@ -97,3 +97,12 @@ test('[RG4] a peer of the same cluster passes it on to the node once; forged one
   await expect.poll(() => refused).toEqual(['c2-a PEER_UNEXPECTED', 'c1-b PEER_SIGNATURE'])
   expect(fed).toHaveLength(1)
 })
+
+test('[RG4] a statement under a token that this node does not know yet is neither taken nor reported', async () => {
+  const { receive, fed, refused } = inbox()
+  receive(C1B, await signed({ epoch: (master.epoch + 1) as never }))
+  const statement = await signed()
+  receive(C1B, statement)
+  await expect.poll(() => fed).toMatchObject([{ syncSet: { statement } }])
+  expect(refused).toEqual([])
+})

@@ -26,13 +26,13 @@ test('[LE9] a block takes the oldest transactions, limited in number and bytes s
 
 test('[LE9] a block takes fewer transactions when execution is slow, and more again when it is fast', () => {
   const mempool = filled(LIMITS.proposedTransactions, 1)
-  const sizes = [1, 10, 1_000, 0.01, 0.01].map((eachMs) => {
+  const sizes = [0.25, 10, 1_000, 0.01, 0.01].map((eachMs) => {
     for (let block = 0; block < 20; block++) mempool.executed(200, 200 * eachMs)
     mempool.executed(1, 60_000)
     return mempool.next(1 as Height).length
   })
   const { executionMs, proposedLeast, proposedTransactions } = LIMITS
-  expect(sizes).toEqual([executionMs, proposedLeast, proposedLeast, proposedTransactions, proposedTransactions])
+  expect(sizes).toEqual([4 * executionMs, proposedLeast, proposedLeast, proposedTransactions, proposedTransactions])
 })
 
 test('[LE9] a block takes as many actions as single transactions, and at least one transaction', () => {
@@ -42,7 +42,7 @@ test('[LE9] a block takes as many actions as single transactions, and at least o
     return { id: `${at}` as Hash, bytes: new Uint8Array(10), transaction } as unknown as SignedTransaction
   })
   for (const signed of bundles) mempool.add(signed)
-  for (let block = 0; block < 20; block++) mempool.executed(200, 200 * 0.16)
+  for (let block = 0; block < 20; block++) mempool.executed(200, (200 * LIMITS.executionMs) / 900)
   expect(mempool.next(1 as Height).map(({ id }) => id)).toEqual(['0'])
   mempool.remove(['0' as Hash])
   expect(mempool.next(1 as Height).map(({ id }) => id)).toEqual(['1', '2'])

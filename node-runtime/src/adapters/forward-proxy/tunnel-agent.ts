@@ -2,11 +2,12 @@
  * Connects through the company's proxy with CONNECT, also without TLS: a WebSocket needs it. `node:http` alone cannot do that in every version that
  * Baton runs on, and an HTTP client would cost a master tens of milliseconds to load.
  */
-import { Agent as HttpAgent, request as httpRequest, type IncomingMessage } from 'node:http'
+import type { Agent as HttpAgent, IncomingMessage } from 'node:http'
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https'
 import type { Duplex } from 'node:stream'
 import { type ConnectionOptions, connect as connectTls } from 'node:tls'
 import { formatAddress } from '../../config/address.ts'
+import { http } from '../node-http.ts'
 import { type ForwardProxy, proxyFor } from './proxy-for.ts'
 
 const CONNECT_MS = 5_000
@@ -21,7 +22,7 @@ export function tunnelAgent(address: string, environment: NodeJS.ProcessEnv = pr
     host: url.hostname.replace(/^\[|\]$/g, ''),
     port: Number(url.port || (secure ? 443 : 80)),
   })
-  const agent = secure ? new HttpsAgent() : new HttpAgent()
+  const agent = secure ? new HttpsAgent() : new http.Agent()
   agent.createConnection = (options, done) => {
     openTunnel(proxy, target).then(
       (socket) => done!(null, secure ? connectTls({ ...(options as ConnectionOptions), socket }) : socket),
@@ -35,7 +36,7 @@ export function tunnelAgent(address: string, environment: NodeJS.ProcessEnv = pr
 function openTunnel({ secure, host, port, authorization }: ForwardProxy, target: string): Promise<Duplex> {
   const name = `the proxy ${formatAddress({ host, port })}`
   return new Promise((resolve, reject) => {
-    const request = (secure ? httpsRequest : httpRequest)({
+    const request = (secure ? httpsRequest : http.request)({
       host,
       port,
       method: 'CONNECT',

@@ -1,5 +1,5 @@
 /** Incoming links: TLS server → certificate check → HTTP upgrade → WebSocket. Nothing is parsed before the check. */
-import { createServer as createHttpServer, type IncomingMessage } from 'node:http'
+import type { IncomingMessage } from 'node:http'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { createServer as createTlsServer, type TLSSocket } from 'node:tls'
 import type { ProcessInstance } from '@baton/shared/crypto/session-proof'
@@ -12,6 +12,7 @@ import type { ProtocolRange } from '@baton/shared/protocol/versions'
 import { WebSocketServer } from 'ws'
 import type { Address } from '../../config/types.ts'
 import type { TlsIdentity } from '../../identity/load-identity.ts'
+import { http } from '../node-http.ts'
 import { type Admission, admitInbound } from './admission.ts'
 import { Arrivals } from './arrivals.ts'
 import { CONNECTIONS_MAX, LINK_PATH, STRANGERS_MAX } from './constants.ts'
@@ -80,7 +81,7 @@ export function inboundLinks(options: InboundOptions): Inbound {
     const own = instance()
     if (own !== null) headers.push(`${INSTANCE_HEADER}: ${formatInstance(own)}`)
   })
-  const http = createHttpServer((request, response) => {
+  const upgrades = http.createServer((request, response) => {
     notUpgraded(request)
     response.writeHead(426, { connection: 'close' }).end()
   })
@@ -111,11 +112,11 @@ export function inboundLinks(options: InboundOptions): Inbound {
     if (error.code === 'ECONNRESET') return
     report({ reason: 'tls', why: error.message, by: 'us', address: remoteAddress(socket), node: null })
   })
-  http.on('clientError', (error, socket) => {
+  upgrades.on('clientError', (error, socket) => {
     refuseAdmitted(socket as TLSSocket, error.message)
     socket.destroy()
   })
-  http.on('upgrade', (request, stream, head) => {
+  upgrades.on('upgrade', (request, stream, head) => {
     const socket = stream as TLSSocket
     if (request.url !== LINK_PATH && request.url !== QUESTION_PATH) {
       refuseAdmitted(socket, `it requested the unknown path ${request.url?.slice(0, 64)}`)
@@ -205,7 +206,7 @@ export function inboundLinks(options: InboundOptions): Inbound {
       return
     }
     pending.set(socket, check.value)
-    http.emit('connection', socket)
+    upgrades.emit('connection', socket)
   }
 
   /** A checked client sent something other than an upgrade, mostly the reason why it refuses this node. */

@@ -21,7 +21,7 @@ import {
 } from './instance.ts'
 import type { OpenedSocket } from './link.ts'
 import { refusalIn, sendRefusalRequest } from './refusals.ts'
-import { secureContext } from './tls-options.ts'
+import { diallingContext } from './tls-options.ts'
 import { type AgreedProtocol, agreeOn, formatRange, PROTOCOL_HEADER } from './versions.ts'
 
 /** `unreachable`: no answer, or the connection was lost. There is nothing to report. */
@@ -58,7 +58,7 @@ export async function dial(options: DialOptions): Promise<DialResult> {
   const target = parseAddress(peer.address)
   if (target === null || signal.aborted) return UNREACHABLE
   const socket = connect({
-    ...secureContext(options.tls),
+    secureContext: diallingContext(options.tls),
     host: target.host,
     port: target.port,
     rejectUnauthorized: false,

@@ -1,7 +1,16 @@
 /** TLS as ID5 requires it: version 1.3 on both sides, both show certificates, and only this program checks them. */
 import { constants } from 'node:crypto'
-import type { SecureContextOptions } from 'node:tls'
+import { createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls'
 import type { TlsIdentity } from '../../identity/load-identity.ts'
+
+const dialling = new WeakMap<TlsIdentity, SecureContext>()
+
+/** Made once for each certificate: all nodes dial a dead master again and again while its successor needs the processor. */
+export function diallingContext(identity: TlsIdentity): SecureContext {
+  const context = dialling.get(identity) ?? createSecureContext(secureContext(identity))
+  dialling.set(identity, context)
+  return context
+}
 
 export function secureContext(identity: TlsIdentity): SecureContextOptions {
   return {

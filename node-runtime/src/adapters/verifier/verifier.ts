@@ -1,7 +1,7 @@
 /** Ed25519 verification: single votes on this thread, transactions in bulk on others (GU4). */
 import { verify } from 'node:crypto'
 import { signatureProblem } from '@baton/shared/crypto/strict-ed25519'
-import type { SignedMessage, Verifier } from '@baton/shared/ports/signing'
+import type { BulkOptions, SignedMessage, Verifier } from '@baton/shared/ports/signing'
 import { type Admitted, type Crew, opensslCrew } from './crew.ts'
 import { KnownKeys } from './keys.ts'
 import { loadSodium, type Sodium } from './sodium.ts'
@@ -14,6 +14,7 @@ const REFUSED_AT_ONCE = 16
 interface Call {
   readonly valid: boolean[]
   left: number
+  readonly isWanted: BulkOptions['isWanted']
   readonly done: (valid: readonly boolean[]) => void
 }
 
@@ -75,6 +76,10 @@ export function ed25519Verifier(sodium: Sodium | null | undefined = undefined): 
     for (let refused = 0; batch.length < room && refused < REFUSED_AT_ONCE; ) {
       const job = urgent.take() ?? waiting.take()
       if (job === undefined) break
+      if (job.call.isWanted?.(job.at) === false) {
+        answer(job, false)
+        continue
+      }
       const admitted = admit(job.signed)
       if (admitted !== null) batch.push([job, admitted])
       else {
@@ -119,10 +124,10 @@ export function ed25519Verifier(sodium: Sodium | null | undefined = undefined): 
       const parsed = key.parsed()
       return parsed !== null && verify(null, message, parsed, signature)
     },
-    verifyAll(all, isUrgent = false) {
+    verifyAll(all, { isUrgent = false, isWanted } = {}) {
       if (all.length === 0) return Promise.resolve([])
       return new Promise((done) => {
-        const call: Call = { valid: all.map(() => false), left: all.length, done }
+        const call: Call = { valid: all.map(() => false), left: all.length, isWanted, done }
         const queue = isUrgent ? urgent : waiting
         for (const [at, signed] of all.entries()) queue.push({ signed, call, at })
         if (isUrgent) pump()

@@ -1,9 +1,10 @@
 /** Connects the control link with the node: verifies what the authority sends, and signs what the node sends. */
 
+import { KeyObject, sign } from 'node:crypto'
 import type { NodeInput, RecoveredBy } from '@baton/shared/core/node/io'
 import type { Trust } from '@baton/shared/crypto/authority-keys'
 import type { Claim, Credential, Reshape } from '@baton/shared/crypto/statement-types'
-import { signStatement, verifyStatement } from '@baton/shared/crypto/statements'
+import { signStatement, signStatementWith, verifyStatement } from '@baton/shared/crypto/statements'
 import type { Height, Jws, Token } from '@baton/shared/ids'
 import type { ControlLink, ControlLinkHandler, ControlReply } from '@baton/shared/ports/control-link'
 import type { Log } from '@baton/shared/ports/log'
@@ -178,7 +179,9 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
   report: Arbiter['report'] = (report) => void this.#link?.send({ ...report, engine: this.#ports.engine?.() })
 
   async claim(request: number, claim: Claim): Promise<void> {
-    const statement = await signStatement('claim', claim, this.#ports.privateKey)
+    // On this thread: the claim then leaves in the turn in which it was decided.
+    const key = KeyObject.from(this.#ports.privateKey)
+    const statement = await signStatementWith('claim', claim, async (message) => sign(null, message, key))
     let reply = await this.#ask({ t: 'claim', claim: statement })
     // This node reaches the authority neither through the session nor over HTTP, but a peer of the cluster may.
     if (!reply.ok && reply.code === 'UNREACHABLE') reply = (await this.#ports.relay(statement)) ?? reply

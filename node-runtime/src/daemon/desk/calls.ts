@@ -4,8 +4,10 @@ import type { LogFields } from '@baton/shared/ports/log'
 import type { RefusedRequest } from '../../api/answer.ts'
 import type { Office } from '../../api/office.ts'
 import type { Address, NodeConfig } from '../../config/types.ts'
+import type { NodeLoad } from '../transactions/transaction-index.ts'
 
-export interface DeskSettings extends Pick<NodeConfig, 'api' | 'listen' | 'advertise' | 'dataFolder'> {
+export interface DeskSettings
+  extends Pick<NodeConfig, 'api' | 'listen' | 'advertise' | 'dataFolder' | 'indexTransactions' | 'fetchHistory'> {
   readonly clusters: readonly ClusterId[]
   readonly genesisResult: Hash
 }
@@ -21,4 +23,6 @@ export interface OfficeCalls extends Office {
   log(level: 'info' | 'warn' | 'error', fields: LogFields, sentence: string): Promise<void>
   refused(request: RefusedRequest): Promise<void>
   certificateExpires(atSeconds: number): Promise<void>
+  /** Since the last call. */
+  load(): Promise<NodeLoad>
 }

@@ -21,7 +21,7 @@ export interface MachinePart {
 
 export function machinePart(node: NodeParts): MachinePart {
   const { config, log, clock, identity, application, metrics, store, credentials, refusals, core, chain } = node.base
-  const { mempool, filler, submissions } = node.transactions
+  const { mempool, filler, gossip, submissions } = node.transactions
   const { bridge, member, clocks, results, findings } = node.control
   const { links, wire, blocks, inbox } = node.peers
   const outbox = new Outbox({
@@ -36,6 +36,7 @@ export function machinePart(node: NodeParts): MachinePart {
     credentials,
     mempool,
     filler,
+    gossip,
     submissions,
     inbox,
     blockTime: clocks.blockTime,

@@ -44,6 +44,7 @@ export function peerPart(node: NodeParts): PeerPart {
     credentials,
     isLogged: (block) => (state().bodies.get(block)?.logged ?? null) !== null,
     verifiedTransaction: (id) => mempool.get(id),
+    onProposed: (transactions) => mempool.proposed(transactions),
   })
   const refused = (from: NodeId, code: ErrorCode, why: string): void => {
     metrics.add('baton_rejected_inputs_total', 1, { code })

@@ -1,20 +1,17 @@
 /** What clients and operators see of a node: its HTTP API, metrics and alerts. */
-import { readHistoryPlace } from '@baton/shared/core/ledger/history-pages'
 import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { Height } from '@baton/shared/ids'
-import { deleteIndexFile } from '../../adapters/sqlite/index-file.ts'
+import { LIMITS } from '@baton/shared/limits'
 import { reportTo } from '../../api/answer.ts'
 import { officeOf } from '../../api/office.ts'
 import { VERSION } from '../../cli/version.ts'
 import type { OfficeCalls } from '../desk/calls.ts'
 import { type Desk, startDesk } from '../desk/start-desk.ts'
-import { type DiskRoom, DiskRoomWatch } from '../host/disk-room.ts'
+import { DiskRoomWatch } from '../host/disk-room.ts'
 import type { Alerts } from '../status/alerts.ts'
 import { ChainWatch } from '../status/chain-watch.ts'
 import { nodeAlerts } from '../status/node-alerts.ts'
 import { countSubmission, renderMetrics } from '../status/node-metrics.ts'
 import { nodeService } from '../status/node-service.ts'
-import { TransactionIndex } from '../transactions/transaction-index.ts'
 import type { NodeParts } from './parts.ts'
 
 export interface StatusPart {
@@ -34,7 +31,6 @@ export function statusPart(node: NodeParts): StatusPart {
   const { links, greetings } = node.peers
   const { state } = node
   const disk = new DiskRoomWatch(config.dataFolder)
-  const index = openIndex(node, () => disk.room)
   const chain = new ChainWatch({ state, ...clock })
   const engine = () => node.engine
   const watched = { control, member, membership, disk, clocks }
@@ -49,7 +45,6 @@ export function statusPart(node: NodeParts): StatusPart {
     links,
     mempool,
     submissions,
-    index,
     now: clock.now,
     authorityConnected: () => control.connected,
     member,
@@ -62,49 +57,39 @@ export function statusPart(node: NodeParts): StatusPart {
     notices,
     greetings,
   })
+  let used = performance.eventLoopUtilization()
   const office: OfficeCalls = {
     ...officeOf(service, turns, reportTo(log)),
     log: async (level, fields, sentence) => log[level](fields, sentence),
     refused: async (request) => refusals.refused(request),
     certificateExpires: async (atSeconds) => metrics.set('baton_api_certificate_expires_seconds', atSeconds),
+    async load() {
+      const { utilization } = performance.eventLoopUtilization(used)
+      used = performance.eventLoopUtilization()
+      return { isBusy: utilization > LIMITS.indexBusyPart, room: disk.room }
+    },
   }
   let desk: Desk | null = null
   return {
     alerts,
     chain,
     async listen() {
-      const { api, listen, advertise, dataFolder, genesis } = config
+      const { api, listen, advertise, dataFolder, indexTransactions, fetchHistory, genesis } = config
       const clusters = genesis.clusters.map(({ cluster }) => cluster)
-      const settings = { api, listen, advertise, dataFolder, clusters, genesisResult: genesisState.tip.result }
+      const network = { clusters, genesisResult: genesisState.tip.result }
+      const settings = { api, listen, advertise, dataFolder, indexTransactions, fetchHistory, ...network }
       desk = await startDesk(settings, office, node.fail)
       return desk.address
     },
     start() {
       alerts.start()
       refusals.start()
-      index?.start()
     },
     async stop() {
       alerts.stop()
-      index?.stop()
       disk.stop()
       refusals.stop()
       await Promise.all([desk?.stop(), webhook?.stop()])
     },
   }
-}
-
-/** Null, and no file, if the configuration says so. */
-function openIndex({ base }: NodeParts, room: () => DiskRoom | null): TransactionIndex | null {
-  const { config, store, log } = base
-  if (config.indexTransactions) {
-    const first = () => ((config.fetchHistory ? null : readHistoryPlace(store)?.end) ?? 1) as Height
-    return new TransactionIndex({ folder: config.dataFolder, reader: store, hash: sha256, log, room, first })
-  }
-  try {
-    deleteIndexFile(config.dataFolder)
-  } catch (error) {
-    log.warn({ event: 'index-kept', error: String(error) }, `the index of transactions cannot be deleted: ${error}`)
-  }
-  return null
 }

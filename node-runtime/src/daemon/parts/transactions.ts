@@ -5,7 +5,7 @@ import { ClientTurns } from '../../api/client-turns.ts'
 import { Mempool } from '../../engines/embedded/mempool.ts'
 import { foreignMasters } from '../status/known-masters.ts'
 import { BlockFiller } from '../transactions/block-filler.ts'
-import { Gossip } from '../transactions/gossip.ts'
+import { Gossip, nextProposer } from '../transactions/gossip.ts'
 import { Submissions } from '../transactions/submissions.ts'
 import type { NodeParts } from './parts.ts'
 
@@ -26,10 +26,12 @@ export function transactionPart(node: NodeParts): TransactionPart {
   const filler = new BlockFiller(mempool, core.timeouts.proposeMs, config.gatherMs)
   const turns = new ClientTurns()
   const verifier = ed25519Verifier()
-  const gossip = new Gossip(
-    () => foreignMasters(node.state()),
-    (to, message) => node.machine.outbox.broadcast(to, message),
-  )
+  const gossip = new Gossip({
+    masters: () => foreignMasters(node.state()),
+    proposer: () => nextProposer(node.state()),
+    mempool,
+    send: (to, message) => node.machine.outbox.sendIfRoom(to, message),
+  })
   const submissions = new Submissions({
     state: node.state,
     reader: store,

@@ -11,7 +11,7 @@ import { signerOf } from '@baton/shared/core/node/peers/seen-acts'
 import type { NodeState } from '@baton/shared/core/node/state'
 import type { HashFunction } from '@baton/shared/core/step'
 import type { Trust } from '@baton/shared/crypto/authority-keys'
-import { verifyStatement } from '@baton/shared/crypto/statements'
+import { peekStatement, verifyStatement } from '@baton/shared/crypto/statements'
 import type { ErrorCode } from '@baton/shared/errors'
 import { compareTokens, type Jws, type NodeId, type UnixMs } from '@baton/shared/ids'
 import type { Blocks, Handover, PeerMessage, ProposalMessage } from '@baton/shared/protocol/peer'
@@ -264,6 +264,9 @@ export class PeerInbox {
       refused(from, 'PEER_UNEXPECTED', 'a sync set of this cluster, from a node of another cluster')
       return
     }
+    // After a switch, a peer may have the new grant a moment before this node. That is no error, and the registry shows the sync set too.
+    const read = peekStatement('syncSet', statement)
+    if (read.ok && compareTokens(read.payload, master) > 0) return
     const verified = await verifySyncSet(genesis, master, statement)
     if (verified.ok) enqueue({ i: 'syncSet', from, syncSet: verified.value })
     else refused(from, 'PEER_SIGNATURE', `a sync set that the control plane has not recorded: ${verified.why}`)

@@ -11,6 +11,8 @@ export class PeerWire {
   readonly #links: () => Pick<PeerLinks, 'send' | 'protocolOf'>
   readonly #metrics: Pick<Metrics, 'add'>
   readonly #gathered: GatheredAppends
+  /** The newest result for each follower. It leaves with the next message, a heartbeat at the latest, and so wakes nobody. */
+  readonly #results = new Map<NodeId, PeerMessage>()
   /** The last message and its frames by version: a message to several peers is encoded once. */
   #encoded: { readonly message: PeerMessage; readonly frames: Map<number, Uint8Array | null> } | null = null
 
@@ -26,14 +28,23 @@ export class PeerWire {
 
   /** False when there is no open link, or when its version does not have this message. */
   send(to: NodeId, message: PeerMessage): boolean {
-    if (message.t === 'append' && this.#links().protocolOf(to) !== null && this.#gathered.keep(to, message)) return true
+    if (this.#links().protocolOf(to) === null) return false
+    if (message.t === 'append' && this.#gathered.keep(to, message)) return true
+    if (message.t === 'executed') {
+      this.#results.set(to, message)
+      return true
+    }
+    const result = this.#results.get(to)
+    this.#results.delete(to)
     this.#gathered.flush(to)
+    if (result !== undefined) this.#sendNow(to, result)
     return this.#sendNow(to, message)
   }
 
   /** What was meant for one link must not leave on the next. */
   linkClosed(to: NodeId): void {
     this.#gathered.drop(to)
+    this.#results.delete(to)
   }
 
   #sendNow(to: NodeId, message: PeerMessage): boolean {

@@ -25,7 +25,6 @@ import type { Mempool } from '../../engines/embedded/mempool.ts'
 import type { NodeNotices } from '../membership/node-notices.ts'
 import type { Greetings } from '../peers/greetings.ts'
 import type { Submissions } from '../transactions/submissions.ts'
-import type { TransactionIndex } from '../transactions/transaction-index.ts'
 import { healthOf, quarantineOf, type Reason } from './health.ts'
 import { knownMasters } from './known-masters.ts'
 import { nodeOverview } from './node-overview.ts'
@@ -40,8 +39,6 @@ export interface NodeServicePorts {
   readonly links: PeerLinks
   readonly mempool: Mempool
   readonly submissions: Submissions
-  /** Null: this node keeps none. */
-  readonly index: Pick<TransactionIndex, 'find'> | null
   readonly now: () => Instant
   readonly authorityConnected: () => boolean
   /** MJ1; null: the authority keeps the registry. */
@@ -105,6 +102,8 @@ export function nodeService(ports: NodeServicePorts): NodeService {
   }
 
   function status(): NodeStatus {
+    // Whoever has seen a height finds it in the database, also if this process is killed now.
+    ports.commitExecuted()
     const { election, guard, chain } = state()
     const token = election.own?.token
     const heard = election.authority.answeredAt
@@ -168,7 +167,6 @@ export function nodeService(ports: NodeServicePorts): NodeService {
     master,
     masters: () => knownMasters(config, state(), ports.greetings, ports.peers(), ports.notices.aboutKeys()),
     waits: (id) => ports.mempool.get(id) !== undefined || ports.submissions.waits(id),
-    search: (...asked) => ports.index?.find(...asked) ?? null,
     readableTip() {
       ports.commitExecuted()
       return tipHeight(state())

@@ -1,33 +1,84 @@
-/** Sends clients' transactions to the other masters. The first one leaves at once. Those that follow within a moment share a frame. */
+/**
+ * Sends clients' transactions to the other masters. Under a light load only the next proposer gets them at once: the others then see them for the
+ * first time in its block. All get a transaction that has waited for a moment, and all get many at once, so that they can verify them ahead of the block.
+ */
+import { proposer } from '@baton/shared/core/consensus/proposer'
 import type { SignedTransaction } from '@baton/shared/core/ledger/types'
-import type { NodeId } from '@baton/shared/ids'
+import { type NodeState, tipHeight } from '@baton/shared/core/node/state'
+import type { Height, NodeId, Round } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import type { PeerMessage } from '@baton/shared/protocol/peer'
+import type { Mempool } from '../../engines/embedded/mempool.ts'
 
+/** Transactions that follow another one within this time share a frame. */
 const GATHER_MS = 3
 
-export class Gossip {
-  readonly #masters: () => readonly NodeId[]
-  readonly #send: (to: readonly NodeId[], message: PeerMessage) => void
-  #gathered: Uint8Array[] = []
-  #bytes = 0
-  #timer: NodeJS.Timeout | null = null
+export interface GossipPorts {
+  /** The masters of the other clusters. */
+  readonly masters: () => readonly NodeId[]
+  /** See `nextProposer`. */
+  readonly proposer: () => NodeId | null
+  readonly mempool: Pick<Mempool, 'get' | 'isProposed'>
+  readonly send: (to: NodeId, message: PeerMessage) => void
+}
 
-  constructor(masters: () => readonly NodeId[], send: (to: readonly NodeId[], message: PeerMessage) => void) {
-    this.#masters = masters
-    this.#send = send
+interface Unspread {
+  readonly signed: SignedTransaction
+  readonly since: number
+  readonly sentTo: NodeId[]
+}
+
+export class Gossip {
+  readonly #ports: GossipPorts
+  /** Not sent to all masters yet, oldest first. */
+  #unspread: Unspread[] = []
+  #bytes = 0
+  #flushedAt = Number.NEGATIVE_INFINITY
+  #isGathering = false
+  #timer: NodeJS.Timeout | undefined
+
+  constructor(ports: GossipPorts) {
+    this.#ports = ports
   }
 
   spread(signed: SignedTransaction): void {
-    this.#gathered.push(signed.bytes)
+    const since = performance.now()
+    this.#unspread.push({ signed, since, sentTo: [] })
     this.#bytes += signed.bytes.length
-    const isFull = this.#gathered.length >= LIMITS.blockTransactions || this.#bytes >= LIMITS.appendBytes / 4
-    if (isFull || this.#timer === null) this.#flush()
+    const isFull = this.#unspread.length >= LIMITS.blockTransactions || this.#bytes >= LIMITS.appendBytes / 4
+    if (isFull || since - this.#flushedAt >= GATHER_MS) this.flush()
+    else if (!this.#isGathering) {
+      this.#isGathering = true
+      this.#flushIn(GATHER_MS)
+    }
+  }
+
+  /** Sends what is due. Call it when the next proposer may have changed. */
+  flush(): void {
+    if (this.#unspread.length === 0) return
+    const { masters, proposer, mempool } = this.#ports
+    const now = performance.now()
+    const waiting = this.#unspread.filter(({ signed }) => mempool.get(signed.id) !== undefined)
+    this.stop()
+    this.#flushedAt = now
+    if (waiting.length === 0) return
+    const next = proposer()
+    const leftMs = waiting[0]!.since + LIMITS.spreadAfterMs - now
+    const bytes = waiting.reduce((sum, { signed }) => sum + signed.bytes.length, 0)
+    if (next === null || leftMs <= 0 || bytes >= LIMITS.spreadBytes) {
+      for (const master of masters()) this.#sendNew(master, waiting)
+      return
+    }
+    const unproposed = waiting.filter(({ signed }) => !mempool.isProposed(signed.id))
+    if (masters().includes(next)) this.#sendNew(next, unproposed)
+    this.#unspread = waiting
+    this.#bytes = bytes
+    this.#flushIn(leftMs)
   }
 
   /** A new master has missed what was spread before, and proposes nothing while it has no transaction. So it gets the oldest ones that wait. */
   offer(master: NodeId, waiting: Iterable<SignedTransaction>): void {
-    if (!this.#masters().includes(master)) return
+    if (!this.#ports.masters().includes(master)) return
     const transactions: Uint8Array[] = []
     let size = 0
     for (const { bytes } of waiting) {
@@ -35,21 +86,40 @@ export class Gossip {
       size += bytes.length
       if (size >= LIMITS.offeredBytes) break
     }
-    if (size > 0) this.#send([master], { t: 'transactions', transactions })
+    if (size > 0) this.#ports.send(master, { t: 'transactions', transactions })
   }
 
   stop(): void {
-    if (this.#timer !== null) clearTimeout(this.#timer)
-    this.#timer = null
+    clearTimeout(this.#timer)
+    this.#isGathering = false
+    this.#unspread = []
+    this.#bytes = 0
   }
 
-  #flush(): void {
-    this.stop()
-    const transactions = this.#gathered
-    this.#gathered = []
-    this.#bytes = 0
-    if (transactions.length === 0) return
-    this.#send(this.#masters(), { t: 'transactions', transactions })
-    this.#timer = setTimeout(() => this.#flush(), GATHER_MS)
+  #flushIn(ms: number): void {
+    clearTimeout(this.#timer)
+    this.#timer = setTimeout(() => this.flush(), Math.ceil(ms))
   }
+
+  #sendNew(master: NodeId, waiting: readonly Unspread[]): void {
+    const unsent = waiting.filter(({ sentTo }) => !sentTo.includes(master))
+    if (unsent.length === 0) return
+    for (const { sentTo } of unsent) sentTo.push(master)
+    this.#ports.send(master, { t: 'transactions', transactions: unsent.map(({ signed }) => signed.bytes) })
+  }
+}
+
+/** The master that builds the next block, which may be this node. Null if there is no link to it. */
+export function nextProposer(state: NodeState): NodeId | null {
+  const { consensus, config, masterships, links } = state
+  let [height, round] = [tipHeight(state) + 1, 0]
+  if (
+    consensus.kind === 'running' &&
+    consensus.progress.step === 'propose' &&
+    !consensus.acts.proposal.has(consensus.round)
+  ) {
+    round = consensus.round
+  } else if (consensus.kind === 'running' || consensus.kind === 'decided') height = consensus.height + 1
+  const node = masterships.get(proposer(config.clusters, height as Height, round as Round))?.node
+  return node !== undefined && (node === config.election.node || links.has(node)) ? node : null
 }

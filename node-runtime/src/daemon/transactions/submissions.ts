@@ -137,7 +137,9 @@ export class Submissions {
       const fresh: SignedTransaction[] = []
       await this.#turns.run('other masters', this.#decodeFresh(transactions, fresh))
       if (fresh.length === 0) return
-      const valid = await this.#ports.verifier.verifyAll(fresh.map(signedMessage))
+      // A proposal often overtakes the gossip of its transactions. They are then verified with the block, and not a second time.
+      const isWanted = (at: number) => !this.#ports.mempool.isProposed(fresh[at]!.id)
+      const valid = await this.#ports.verifier.verifyAll(fresh.map(signedMessage), { isWanted })
       for (const [i, signed] of fresh.entries()) if (valid[i] === true) this.#enter(signed)
       this.#ports.hasWork()
     } catch (error) {
@@ -155,7 +157,8 @@ export class Submissions {
       const { chain } = state()
       const next = (chain.tip.height + 1) as Height
       const id = transactionId(hash, bytes)
-      if (!mempool.isFull && mempool.get(id) === undefined && reader.transaction(id) === null) {
+      const isKnown = mempool.isProposed(id) || mempool.get(id) !== undefined
+      if (!mempool.isFull && !isKnown && reader.transaction(id) === null) {
         const decoded = decodeSigned(hash, new Uint8Array(bytes), id)
         if (decoded.ok && misfitIn(chain, next, decoded.value) === null) fresh.push(decoded.value)
       }
@@ -320,6 +323,7 @@ export class Submissions {
   }
 
   #sweep(): void {
+    if (this.#open === 0) return
     this.#sweepAgain = this.#isSweeping
     if (this.#isSweeping) return
     this.#isSweeping = true

@@ -17,13 +17,20 @@ import type { FoundPlaces, Place, Search } from '../../api/node-service.ts'
 import type { DiskRoom } from '../host/disk-room.ts'
 import { numberOf, placeOf, rangeOf, termsOf } from './index-terms.ts'
 
+/** What decides how much time and space the index may take. */
+export interface NodeLoad {
+  /** The office has little time left. */
+  readonly isBusy: boolean
+  /** Of the folder's disk; null while it is not known. */
+  readonly room: DiskRoom | null
+}
+
 export interface TransactionIndexPorts {
   readonly folder: string
   readonly reader: Pick<ChainReader, 'block' | 'tip'>
   readonly hash: HashFunction
   readonly log: Pick<Log, 'warn'>
-  /** Of the folder's disk; null while it is not known. */
-  readonly room: () => DiskRoom | null
+  readonly load: () => Promise<NodeLoad>
   /** The first block that this node has or will have. Default: 1. */
   readonly first?: () => Height
   /** As for `openIndexFile`. */
@@ -59,8 +66,8 @@ export class TransactionIndex {
   /** Why it cannot be used. */
   #why = 'it is being opened'
   #timer: NodeJS.Timeout | null = null
-  /** The use of the thread up to the last turn. */
-  #load = performance.eventLoopUtilization()
+  /** False after a failure or on a full disk, until the next try. */
+  #mayGrow = false
 
   constructor(ports: TransactionIndexPorts) {
     this.#ports = ports
@@ -73,11 +80,13 @@ export class TransactionIndex {
   stop(): void {
     if (this.#timer !== null) clearTimeout(this.#timer)
     this.#timer = null
+    this.#mayGrow = false
     this.#close()
   }
 
-  /** Searches one part of the index in each step. @throws BatonError BUSY while the index cannot be used */
+  /** Adds the newest blocks, then searches one part of the index in each step. @throws BatonError BUSY while the index cannot be used */
   *find(search: Search, before: Place | null, limit: number): Steps<FoundPlaces> {
+    for (let slices = 0; slices < LIMITS.indexSearchSlices && this.#mayGrow && this.#grow(); slices++) yield
     const indexed = this.#read((open) => (open.isOfThisChain ? open.indexed.height : (0 as Height)))
     const end = numberOf({ height: (indexed + 1) as Height, index: 0 })
     const range = { ...rangeOf(search), before: before === null ? end : Math.min(end, numberOf(before)) }
@@ -106,23 +115,30 @@ export class TransactionIndex {
   }
 
   #again(ms: number): void {
-    this.#timer = setTimeout(() => this.#turn(), ms)
+    this.#timer = setTimeout(() => void this.#turn(), ms)
     this.#timer.unref()
   }
 
-  #turn(): void {
+  async #turn(): Promise<void> {
+    const timer = this.#timer
+    const { isBusy, room } = await this.#ports.load()
+    if (this.#timer !== timer) return
+    this.#mayGrow = room === null || room.free >= Math.min(room.size * LIMITS.indexFreePart, LIMITS.indexFreeBytes)
+    // Blocks come first. One slice is made all the same, so that the index never stands still.
+    const hasMore = this.#grow()
+    if (!this.#mayGrow) this.#again(LIMITS.indexRetryMs)
+    else this.#again(hasMore ? (isBusy ? LIMITS.indexBusyMs : LIMITS.indexPauseMs) : LIMITS.indexLookMs)
+  }
+
+  /** One slice. False when there is nothing more to do for now. */
+  #grow(): boolean {
     try {
       this.#open ??= this.#opened()
-      if (this.#isDiskFull()) this.#again(LIMITS.indexRetryMs)
-      else {
-        // Blocks and clients come first. One slice is made all the same, so that the index never stands still.
-        const isBusy = this.#isThreadBusy()
-        const hasMore = this.#slice(this.#open)
-        this.#again(isBusy ? LIMITS.indexBusyMs : hasMore ? LIMITS.indexPauseMs : LIMITS.indexLookMs)
-      }
+      return this.#mayGrow && this.#slice(this.#open)
     } catch (error) {
+      this.#mayGrow = false
       this.#failed(error)
-      this.#again(LIMITS.indexRetryMs)
+      return false
     }
   }
 
@@ -137,19 +153,6 @@ export class TransactionIndex {
     }
   }
 
-  /** Since the last turn. */
-  #isThreadBusy(): boolean {
-    const { utilization } = performance.eventLoopUtilization(this.#load)
-    this.#load = performance.eventLoopUtilization()
-    return utilization > LIMITS.indexBusyPart
-  }
-
-  #isDiskFull(): boolean {
-    const room = this.#ports.room()
-    return room !== null && room.free < Math.min(room.size * LIMITS.indexFreePart, LIMITS.indexFreeBytes)
-  }
-
-  /** False when there is nothing more to do for now. */
   #slice(open: Open): boolean {
     const until = performance.now() + LIMITS.indexSliceMs
     while (performance.now() < until) if (!this.#step(open)) return false

@@ -31,6 +31,8 @@ export interface BlockVerifierPorts {
   readonly isLogged: (block: Hash) => boolean
   /** A transaction whose signature this node has verified. */
   readonly verifiedTransaction: (id: Hash) => SignedTransaction | undefined
+  /** Called before the signatures of a proposed block are verified. */
+  readonly onProposed?: (transactions: readonly SignedTransaction[]) => void
 }
 
 export class BlockVerifier {
@@ -76,16 +78,17 @@ export class BlockVerifier {
   }
 
   async #verifyProposed(block: Block, chain: ChainState): Promise<Result<BlockFacts>> {
-    const { hash, verifier, verifiedTransaction, isLogged } = this.#ports
+    const { hash, verifier, verifiedTransaction, isLogged, onProposed } = this.#ports
     const opened = openTransactions(hash, block.transactions, verifiedTransaction)
     if (!opened.ok) return opened
+    onProposed?.(opened.value)
     const unverified = isLogged(block.hash)
       ? []
       : opened.value.filter((signed) => verifiedTransaction(signed.id) !== signed)
     const masterships = await this.#masterships(block)
     if (!masterships.ok) return masterships
     if (unverified.length > 0) {
-      const valid = await verifier.verifyAll(unverified.map(signedMessage), true)
+      const valid = await verifier.verifyAll(unverified.map(signedMessage), { isUrgent: true })
       const wrong = valid.indexOf(false)
       if (wrong !== -1) return failure('PEER_SIGNATURE', `transaction ${unverified[wrong]?.id} has a wrong signature`)
     }

@@ -1,8 +1,8 @@
 /** Asks a CometBFT node how far it is. */
-import http from 'node:http'
 import https from 'node:https'
 import { json } from 'node:stream/consumers'
 import { z } from 'zod'
+import { http } from '../../adapters/node-http.ts'
 
 const TIMEOUT_MS = 2_000
 const height = z.coerce.number().pipe(z.int().min(0))

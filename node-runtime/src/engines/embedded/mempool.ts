@@ -11,6 +11,8 @@ interface Waiting {
 export class Mempool {
   readonly #waiting = new Map<Hash, Waiting>()
   #bytes = 0
+  /** The transactions of the last two proposals. */
+  #proposed: readonly ReadonlySet<Hash>[] = []
   /** Recent execution time of one transaction on this thread. It is higher on a busy host. */
   #executionMs = 0
 
@@ -69,7 +71,17 @@ export class Mempool {
       if (next.length > 0 && (actions > most || bytes > LIMITS.proposedBytes)) break
       next.push(signed)
     }
+    this.proposed(next)
     return next
+  }
+
+  /** A block with these transactions is proposed, so they need no gossip for now. This does not say that they are verified. */
+  proposed(transactions: readonly SignedTransaction[]): void {
+    this.#proposed = [new Set(transactions.map(({ id }) => id)), ...this.#proposed.slice(0, 1)]
+  }
+
+  isProposed(id: Hash): boolean {
+    return this.#proposed.some((ids) => ids.has(id))
   }
 
   /** Records how long a block with this many transactions took to execute. */
@@ -92,5 +104,6 @@ export class Mempool {
   clear(): void {
     this.#waiting.clear()
     this.#bytes = 0
+    this.#proposed = []
   }
 }
