@@ -8,7 +8,7 @@ import type { Sodium } from './sodium.ts'
 const BATCH = 64
 /** The next batch waits at the thread while it works on one. */
 const BATCHES = 2
-/** The event loop verifies this many itself in one turn, in about 1 ms, while the threads are idle or not ready: waking one would take longer. */
+/** The event loop verifies this many itself in one turn, in about 1 ms, while the threads are idle or not ready. */
 const FEW = 16
 /** The threads start when the event loop had more to verify in so many turns in a row. A node under light load saves their memory. */
 const FULL_TURNS = 16

@@ -1,6 +1,6 @@
 /**
- * A master writes four to six entries for each block. An ordinary node gets them in one message, because nothing waits for its disk. That saves both
- * nodes most of their messages, and the ordinary one most of its commits.
+ * A master writes four to six entries for each block. An ordinary node gets several in one message and one commit, because nothing waits
+ * for its disk.
  */
 import { requiredOthers } from '@baton/shared/core/guard/held'
 import type { GuardState } from '@baton/shared/core/guard/state'

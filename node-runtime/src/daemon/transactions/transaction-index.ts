@@ -1,5 +1,5 @@
 /**
- * Finds transactions by sender, account and key. It follows the executed blocks in short slices, also those from before it existed, and nothing waits
+ * Finds transactions by sender, account and key, on the desk. It follows the executed blocks in short slices, also those from before it existed, and nothing waits
  * for it. When it fails, the node goes on without it, and it tries again later.
  */
 import { decodeStoredBlock } from '@baton/shared/codec/block'
