@@ -57,9 +57,12 @@ export class Checkpoints {
     }
   }
 
-  /** A sync has failed, or may still fail. The journal must then stay, so that the next start copies it again. */
-  get isUnsure(): boolean {
-    return this.#failure !== null || this.#isSyncing
+  /**
+   * The journal must then stay, so that the next start copies it again. A sync that still runs does not matter: SQLite syncs the database before it
+   * gives up the journal, and Linux reports a failed write to every descriptor.
+   */
+  get hasFailed(): boolean {
+    return this.#failure !== null
   }
 
   /** POSIX ends all locks of a process on a file when any descriptor of it is closed. So the one for syncs outlives the connections. */

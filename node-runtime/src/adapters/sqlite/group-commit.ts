@@ -151,7 +151,7 @@ export function groupCommit(database: DatabaseSync, options: GroupCommitOptions)
     },
     close() {
       // A sync that still runs may fail.
-      const hasFailed = failed !== null || journal.isRunning || checkpoints.isUnsure
+      const hasFailed = failed !== null || journal.isRunning || checkpoints.hasFailed
       journal.close()
       failed ??= new AssertionFailure('the store is closed')
       rollback(database)

@@ -77,10 +77,11 @@ test('[GU1] after a failed sync of the database nothing is committed, and the jo
   )
 })
 
-test('[GU1] a store that is closed during the sync leaves its journal', () => {
-  const { folder, store } = copying()
+test('[GU1] a store that is closed during the sync leaves everything in one file', () => {
+  const { folder, store, entries } = copying()
   store.close()
-  expect(existsSync(join(folder, 'node.db-wal'))).toBe(true)
+  expect(existsSync(join(folder, 'node.db-wal'))).toBe(false)
+  expect(storedIn(folder)).toEqual(entries.map(({ hash }) => hash))
 })
 
 test('the journal stays within its limit when the sync does not end', () => {
