@@ -35,7 +35,9 @@ export function pursueReturn(turn: Turn): void {
   turn.state = { ...turn.state, returning: heard }
   turn.timers.push({ name: 'returning', after: LOOK_MS })
   if (!hasAnswers(turn.state, now, heard)) return
-  const late = now - returning.since >= config.election.suspectAfterMs
+  // The guard's wait starts again with each part of a log that a node shows.
+  const since = guard.role.role === 'returning' ? guard.role.since : returning.since
+  const late = now - since >= config.election.suspectAfterMs
   const missing = missingAct(turn.state)
   const complete = hasSeenLogs(guard) && (late || hasSeenPeers(turn.state))
   if (missing !== null) {
