@@ -36,7 +36,7 @@ export const LIMITS = {
   /**
    * What a proposer puts into one block. Every node executes a block in one turn of its event loop, and heartbeats wait
    * for that turn. A proposer takes fewer transactions when execution would take longer than `executionMs`, but never
-   * fewer than `proposedLeast`. Under full load, execution is about a fifth of the time of a block.
+   * fewer than `proposedLeast`.
    */
   proposedTransactions: 1_000,
   proposedLeast: 100,
