@@ -38,8 +38,8 @@ export type PromiseWrite =
    * this log is no longer a complete record of what the cluster signed.
    */
   | { readonly w: 'crossed'; readonly token: Token }
-  /** The newest sync-set statement that the registry has recorded (RG8, ID4). */
-  | { readonly w: 'reshape'; readonly reshape: RecordedReshape }
+  /** The newest sync-set statement that the registry has recorded (RG8, ID4); null once a grant has outdated it. */
+  | { readonly w: 'reshape'; readonly reshape: RecordedReshape | null }
   /** EL6: whether this node must re-sync before it can be elected, and why. */
   | { readonly w: 'resync'; readonly needed: boolean; readonly why: string }
 

@@ -35,6 +35,14 @@ export const OLD_DISK_MUTANTS: readonly Mutant[] = [
     wants,
   ),
   mutant(
+    'long-log-not-awaited',
+    'a returning master leads after its usual wait although parts of a longer log still arrive',
+    'guard/returning.ts',
+    'role: { ...role, since: context.now } }',
+    'role }',
+    { ...ofStandby, network: [4, 2] },
+  ),
+  mutant(
     'longer-log-passed-over',
     'a master does not take over the entries that only its standby has',
     'guard/returning.ts',

@@ -1,7 +1,7 @@
 /** ID4: a thief has the authority's key. Tests what a cluster accepts from the thief, and what it does not. */
 import { isLeading } from '@baton/shared/core/node/state'
 import type { Grant } from '@baton/shared/crypto/statement-types'
-import type { ClusterId, NodeId, Version } from '@baton/shared/ids'
+import type { ClusterId, Epoch, NodeId, Version } from '@baton/shared/ids'
 import { expect, test } from 'vitest'
 import { describeWorld, violations } from '../../support/world/checks.ts'
 import type { Host } from '../../support/world/host.ts'
@@ -87,6 +87,42 @@ test('[ID4] it accepts none after a restart either, nor a second grant above the
   isGrantedWhatItAsks(world, host)
   expect(host.state.election.role.r).toBe('frozen')
   expect([...wroteUnder(host, 2), ...wroteUnder(host, 3)]).toEqual([])
+})
+
+test('[ID4] a node that missed its addition, and stopped before it led under its first grant, accepts the second', () => {
+  const world = clusterOfThree()
+  const host = world.host(N(3))
+  const view = host.state.election.view!
+  expect(host.disk.reshape?.reshape.syncSet).not.toContain(host.node)
+  world.cutEdge(host.node)
+  for (const node of [N(1), N(2)]) world.kill(node)
+  // An honest authority grants in this way if the master has added the node in between.
+  grants(host, { node: N(1), syncSet: [N(1), host.node] })
+  const token = { generation: view.generation, epoch: (view.epoch + 2) as Epoch }
+  grants(host, token)
+  world.run(100)
+  world.kill(host.node)
+  world.start(host.node)
+  world.run(100)
+  host.feed({ i: 'authority', up: true })
+  const version = (view.version + 9) as Version
+  host.feed({ i: 'view', view: { ...view, ...token, version, master: host.node, syncSet: [host.node], reshape: null } })
+  expect(
+    world.run(5_000, () => host.state.election.asked !== null),
+    describeWorld(world),
+  ).toBe(true)
+  isGrantedWhatItAsks(world, host)
+  expect(doubts(host)).toEqual([])
+  expect(host.state.election.role.r).toBe('master')
+})
+
+test('[ID4] a grant that only informs, and contradicts the signed sync set, does not clear the way for a second', () => {
+  const world = clusterOfThree()
+  const host = world.host(N(3))
+  grants(host, {})
+  world.run(100)
+  expect(host.disk.own).toMatchObject({ token: { epoch: 2 }, node: host.node })
+  expect(host.disk.reshape?.reshape.syncSet).toEqual([N(1), N(2)])
 })
 
 test('[ID4] a node that knows of its removal accepts none either', () => {

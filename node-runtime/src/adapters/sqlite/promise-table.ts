@@ -19,7 +19,7 @@ export interface Promises {
   readonly challenges: readonly string[]
   readonly required: RequiredSet
   readonly base: LogBase
-  readonly reshape: RecordedReshape
+  readonly reshape: RecordedReshape | null
   readonly recovered: Token
   readonly crossed: Token
   readonly resync: { readonly needed: boolean; readonly why: string }

@@ -28,8 +28,8 @@ export function serveBlocks(turn: Turn, from: NodeId, message: GetBlocks): void 
 }
 
 /**
- * Answers a master that waits at a height: with decided blocks, or with what this master has of the running height. A claimant asks all masters, and
- * only once. So it gets the blocks and the running height, but from each master only its own acts.
+ * Answers a master that waits at a height: with decided blocks, or with what this master has of the running height. A claimant asks all masters when
+ * it begins to claim, and does not repeat that. So it gets the blocks and the running height, but from each master only its own acts.
  */
 export function serveHeight(turn: Turn, from: NodeId, height: number): void {
   noteHeight(turn, from, height - 1)

@@ -58,6 +58,19 @@ export function doubtOf({ config, election, required, reshape }: NodeState, gran
 }
 
 /**
+ * ID4: a grant to this node has raised no doubt, so an older statement without this node is out of date: it was added later, or has
+ * recovered the cluster. If it stops before it leads, that statement must not count against its next grant.
+ */
+export function dropOutdatedReshape(turn: Turn, granted: Mastership): void {
+  const { config, election, reshape } = turn.state
+  if (granted.node !== config.election.node || reshape === null || reshape.reshape.syncSet.includes(granted.node))
+    return
+  if (election.role.r === 'frozen' || (election.own !== null && compareTokens(granted, election.own.token) <= 0)) return
+  turn.state = { ...turn.state, reshape: null }
+  turn.write.push({ w: 'reshape', reshape: null })
+}
+
+/**
  * ID4, RG4: whether a view may remove a node from this master's sync set. Views are not signed, so a removal needs this master's own
  * reshape. An arbiter of an earlier version sends no statements, and its views are accepted.
  */

@@ -5,7 +5,7 @@ import { learnTables } from '../heights/height.ts'
 import { runConsensus } from '../heights/run-consensus.ts'
 import type { VerifiedGrant } from '../io.ts'
 import { logToken } from '../log/log-records.ts'
-import { doubtOf } from '../log/recorded-reshape.ts'
+import { doubtOf, dropOutdatedReshape } from '../log/recorded-reshape.ts'
 import { markResync } from '../log/resync.ts'
 import { wantedHeight } from '../peers/masters.ts'
 import { resendHeight } from '../peers/show-height.ts'
@@ -44,6 +44,7 @@ export function learnGrants(turn: Turn, grants: readonly VerifiedGrant[], from: 
       const { nonce, syncSet, version, coming } = grant
       comeNew(turn, grant)
       const doubt = doubtOf(turn.state, mastership)
+      if (doubt === null) dropOutdatedReshape(turn, mastership)
       runElection(turn, { i: 'grantSeen', mastership, nonce, syncSet, version, coming, doubt })
     }
   }

@@ -1,6 +1,6 @@
 /**
  * GU7: a node asks the other masters for the running height when it claims, not only when it has the grant. They send it their acts for a moment, and
- * it keeps them. So it votes in the step in which it becomes master.
+ * it keeps them. If it has the proposal and is not behind, it votes in the step in which it becomes master.
  */
 import type { Instant, NodeId } from '../../../ids.ts'
 import { isLeading, type NodeState } from '../state.ts'
