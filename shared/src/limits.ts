@@ -327,6 +327,9 @@ export const LIMITS = {
   arbiterRecallMs: 500 as Ms,
   /** Longest turn of the event loop with cryptography in it. */
   turnMs: 10 as Ms,
+  /** For so long after a turn of `turnMs` or more, a master sends up to `busyHeartbeats` heartbeats in each interval. */
+  busyMs: 1_000 as Ms,
+  busyHeartbeats: 4,
   /** The event loop runs for this long while the disk syncs. Then it waits too. */
   backgroundSyncMs: 50 as Ms,
   /** Keys of each table that the store remembers as absent, and their length. */

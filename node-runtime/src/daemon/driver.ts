@@ -16,6 +16,7 @@ import type { NodeWrite } from '@baton/shared/ports/node-store'
 import type { Timers } from '@baton/shared/ports/timers'
 import type { SqliteStore } from '../adapters/sqlite-store.ts'
 import { namedTimers } from '../adapters/timers.ts'
+import { HeartbeatPace } from './heartbeat-pace.ts'
 
 export interface DriverPorts {
   readonly now: () => Instant
@@ -40,6 +41,7 @@ export interface DriverPorts {
 const BATCH_MAX = 256
 /** Writes that follow from decided blocks (see `isPromise`) wait at most this long for a commit. Under load the next promise comes first. */
 const LAZY_COMMIT_MS = 100
+const TICK = { i: 'timer', name: 'election:tick' } as const satisfies NodeInput
 
 export class Driver {
   #state: NodeState
@@ -48,6 +50,7 @@ export class Driver {
   /** The number of inputs at the front of the queue that have passed the others. */
   #ahead = 0
   readonly #timers: Timers<NodeTimer>
+  readonly #pace = new HeartbeatPace()
   #scheduled = false
   #hasWork = false
   #lazy: NodeJS.Timeout | null = null
@@ -145,18 +148,32 @@ export class Driver {
     const { now } = this.#ports
     const until = now() + LIMITS.turnMs
     const waiting: NodeStep[] = []
+    if (this.#pace.isDue(this.#state.election, now())) this.#tickFirst()
     for (let stepped = 0; stepped < BATCH_MAX && this.#queue.length > 0 && !this.#stopped; stepped++) {
       this.#ahead = Math.max(0, this.#ahead - 1)
-      const step = this.#step(this.#queue.shift()!)
+      const input = this.#queue.shift()!
+      const step = this.#step(input)
       if (waiting.length > 0 || step.write.some(isPromise)) waiting.push(step)
       else {
         if (step.write.length > 0) this.#lazy ??= setTimeout(this.commitExecuted, LAZY_COMMIT_MS)
         this.#carryOut(step)
+        if (input === TICK) this.#ports.flush()
       }
       // Inputs that arrive on the links meanwhile, such as a heartbeat, wait for one long step at most.
-      if (now() >= until) break
+      if (now() >= until) {
+        this.#pace.turnWasLong(now())
+        break
+      }
     }
     return waiting
+  }
+
+  /** EL1: a master's heartbeat leaves before the inputs that wait, any of which may take long. */
+  #tickFirst(): void {
+    const fired = this.#queue.findIndex((input) => input.i === 'timer' && input.name === TICK.name)
+    if (fired !== -1 && fired < this.#ahead) return
+    if (fired !== -1) this.#queue.splice(fired, 1)
+    this.#queue.splice(this.#ahead++, 0, TICK)
   }
 
   #step(input: NodeInput): NodeStep {

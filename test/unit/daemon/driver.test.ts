@@ -2,8 +2,10 @@
 import { setImmediate as turn } from 'node:timers/promises'
 import type { Proposal } from '@baton/shared/core/consensus/messages'
 import type { NodeInput, NodeSend } from '@baton/shared/core/node/io'
+import type { NodeState } from '@baton/shared/core/node/state'
 import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { UnixMs } from '@baton/shared/ids'
+import type { Instant, UnixMs } from '@baton/shared/ids'
+import { LIMITS } from '@baton/shared/limits'
 import { expect, onTestFinished, test } from 'vitest'
 import { Driver, type DriverPorts } from '../../../node-runtime/src/daemon/driver.ts'
 import { World } from '../../support/world/world.ts'
@@ -15,13 +17,21 @@ async function proposing() {
   const host = world.masterOf('c1')!
   const syncs: PromiseWithResolvers<void>[] = []
   const sent: NodeSend['s'][] = []
+  const flushedAt: NodeState[] = []
   const failures: unknown[] = []
+  /** Time passes only when the test says so, or by `stepMs` in each step. */
+  const time = { passedMs: 0, stepMs: 0 }
+  const apply = host.store.apply.bind(host.store)
   const store: DriverPorts['store'] = Object.assign(host.store, {
+    apply(writes: Parameters<typeof apply>[0]) {
+      time.passedMs += time.stepMs
+      apply(writes)
+    },
     commitWithoutSync() {},
     commitInBackground: () => syncs[syncs.push(Promise.withResolvers()) - 1]!.promise,
   })
-  const driver = new Driver(host.state, {
-    now: () => host.clock.now(),
+  const driver: Driver = new Driver(host.state, {
+    now: () => (host.clock.now() + time.passedMs) as Instant,
     hash: sha256,
     store,
     application: world.application,
@@ -31,7 +41,7 @@ async function proposing() {
       to.enqueue({ i: 'transactions', height: send.height, round: send.round, transactions: [], time: 1 as UnixMs })
     },
     checkStall() {},
-    flush() {},
+    flush: () => void flushedAt.push(driver.state),
     executed() {},
     observe() {},
     rejected() {},
@@ -40,7 +50,7 @@ async function proposing() {
   onTestFinished(() => driver.stop())
   driver.enqueue({ i: 'work' })
   await expect.poll(() => syncs.length).toBe(1)
-  return { driver, sync: syncs[0]!, syncs, sent, failures }
+  return { driver, sync: syncs[0]!, syncs, sent, failures, time, flushedAt }
 }
 
 test('[GU2] an act is signed after the sync of its record, and what came before the record does not wait', async () => {
@@ -121,4 +131,34 @@ test('[EL2] a signed act passes the inputs that wait, but neither a stall nor an
   isQueued = true
   await last
   expect([...stepped]).toEqual(['stall', 'first', 'second', 'waiting'])
+})
+
+test('[EL1] a heartbeat that is due leaves before the inputs that wait', async () => {
+  const { driver, sync, time, flushedAt } = await proposing()
+  const { lastTickAt, config } = driver.state.election
+  const taken = driver.take({ i: 'engine', ready: false })
+  time.passedMs += config.heartbeatMs
+  sync.resolve()
+  await taken
+  expect(flushedAt.find(({ election }) => election.lastTickAt > lastTickAt)).toMatchObject({ engineReady: true })
+})
+
+test('[EL1] after a long turn a master sends its heartbeats earlier, for a while', async () => {
+  const { driver, sync, time } = await proposing()
+  const { heartbeatMs } = driver.state.election.config
+  sync.resolve()
+  const beatsAfter = async (ms: number) => {
+    const before = driver.state.election.lastTickAt
+    time.passedMs += ms
+    await driver.take({ i: 'execute' })
+    return driver.state.election.lastTickAt > before
+  }
+  const early = heartbeatMs / LIMITS.busyHeartbeats + 1
+  expect([await beatsAfter(heartbeatMs), await beatsAfter(early)]).toEqual([true, false])
+  time.stepMs = LIMITS.turnMs
+  await beatsAfter(0)
+  time.stepMs = 0
+  expect([await beatsAfter(early), await beatsAfter(1), await beatsAfter(early)]).toEqual([true, false, true])
+  for (let ms = 0; ms < LIMITS.busyMs; ms += heartbeatMs + 1) await beatsAfter(heartbeatMs + 1)
+  expect(await beatsAfter(early)).toBe(false)
 })

@@ -1,0 +1,20 @@
+/**
+ * EL1: when a master's next heartbeat is due. A long turn of the event loop holds heartbeats up, and would come on top of the time since the last
+ * one. So a master that has had a long turn sends them more often.
+ */
+import type { ElectionState } from '@baton/shared/core/election/types'
+import type { Instant } from '@baton/shared/ids'
+import { LIMITS } from '@baton/shared/limits'
+
+export class HeartbeatPace {
+  #busyUntil = Number.NEGATIVE_INFINITY
+
+  turnWasLong(now: Instant): void {
+    this.#busyUntil = now + LIMITS.busyMs
+  }
+
+  isDue({ role, lastTickAt, config }: ElectionState, now: Instant): boolean {
+    const beats = now < this.#busyUntil ? LIMITS.busyHeartbeats : 1
+    return role.r === 'master' && now - lastTickAt >= config.heartbeatMs / beats
+  }
+}
