@@ -8,6 +8,7 @@ import type { Input } from '../../node-runtime/src/demo/input.ts'
 import { Load } from '../../node-runtime/src/demo/load.ts'
 import { DemoNetwork } from '../../node-runtime/src/demo/network.ts'
 import { participants } from '../../node-runtime/src/demo/participants.ts'
+import { publishedProgram } from './program.ts'
 
 export interface BenchOptions {
   readonly nodesPerCluster: number
@@ -39,6 +40,7 @@ export async function withNetwork<Result>(
     clusters,
     majorities: majority ? ['all'] : [],
     preset: 'lan',
+    program: await publishedProgram(),
     settings: { injectFsyncMs, consensus: gatherMs === undefined ? {} : { gatherMs } },
     onDeath: (node, why) => console.error(`${node} ended by itself: ${why}`),
   })

@@ -116,6 +116,8 @@ function stageRows({ alone, running }: NonNullable<Figures['stages']>): Row[] {
     lower(`a master at ${running.perSecond}/s: main thread for each transaction`, running.mainThreadUs, 'µs', 50, 75),
     plain('… its other threads', `${running.otherThreadsUs} µs`),
     lower('… its resident memory', running.residentMB, 'MB', 180, 240),
+    atMost('… time for a block, median', running.blockMs.p50, 250, 'ms'),
+    atMost('… time for a block, 90th percentile', running.blockMs.p90, 250, 'ms'),
   ]
 }
 

@@ -9,6 +9,7 @@ import { LIMITS } from '@baton/shared/limits'
 import { Pool } from 'undici'
 import { signPut } from '../../node-runtime/src/client/sign.ts'
 import { E2eNetwork } from '../support/e2e-network.ts'
+import { publishedProgram } from './program.ts'
 
 export interface PressureFigures {
   readonly readers: number
@@ -32,7 +33,8 @@ const CBOR = { 'content-type': 'application/cbor' }
 const JSON_TYPE = { 'content-type': 'application/json' }
 
 export async function measurePressure(): Promise<PressureFigures> {
-  const network = await E2eNetwork.start({ clusters: [2, 2], preset: 'lan' })
+  const program = await publishedProgram()
+  const network = await E2eNetwork.start({ clusters: [2, 2], preset: 'lan', programOf: () => program })
   const { name: master } = await network.master('c1')
   const pool = new Pool(`http://${network.node(master).files.apiAddress}`, { connections: READERS + POSTS })
   try {

@@ -4,6 +4,7 @@ import { generateKeyPair } from '@baton/shared/crypto/keys'
 import { LIMITS } from '@baton/shared/limits'
 import { signAction, signActions } from '../../node-runtime/src/client/sign.ts'
 import { residentMB } from '../../node-runtime/src/demo/resident-memory.ts'
+import type { Timeline } from '../../node-runtime/src/demo/timeline.ts'
 import { type BenchNetwork, type BenchOptions, putNumber, steadyLoad, withNetwork } from './bench-network.ts'
 import { mainThreadMs, processorMs } from './processor-time.ts'
 import { quantile, round } from './statistics.ts'
@@ -14,6 +15,8 @@ export interface RateFigures {
   readonly mainThreadUs: number
   readonly otherThreadsUs: number
   readonly residentMB: number
+  /** Time from one decision to the next. */
+  readonly blockMs: { readonly p50: number; readonly p90: number }
 }
 
 export interface ThroughputFigures extends RateFigures {
@@ -88,7 +91,13 @@ async function underLoad({ client, network }: BenchNetwork, next: SignRequest, m
       records += (BATCH * results.filter((result) => result.ok && result.value.receipt.ok).length) / results.length
     }
   })
-  const read = () => ({ records, at: performance.now(), main: mainThreadMs(pid), all: processorMs(pid) })
+  const read = () => ({
+    records,
+    height: network.timeline.height,
+    at: performance.now(),
+    main: mainThreadMs(pid),
+    all: processorMs(pid),
+  })
   await sleep(RAMP_MS)
   const before = read()
   await sleep(ms)
@@ -102,7 +111,14 @@ async function underLoad({ client, network }: BenchNetwork, next: SignRequest, m
     mainThreadUs: Math.round(usEach('main')),
     otherThreadsUs: Math.round(usEach('all') - usEach('main')),
     residentMB: resident,
+    blockMs: blockTimes(network.timeline, before.height, after.height),
   }
+}
+
+function blockTimes(timeline: Timeline, from: number, to: number): RateFigures['blockMs'] {
+  const at = (height: number) => timeline.decidedAtMs(height)!
+  const times = Array.from({ length: to - from }, (_, past) => at(from + past + 1) - at(from + past))
+  return { p50: round(quantile(times, 0.5)), p90: round(quantile(times, 0.9)) }
 }
 
 async function latency(bench: BenchNetwork): Promise<ThroughputFigures['latencyMs']> {

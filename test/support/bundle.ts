@@ -54,16 +54,7 @@ const LIBRARIES = {
 async function bundlePackage(dist: string = join(PACKAGE, 'dist')): Promise<string> {
   rmSync(dist, { recursive: true, force: true })
   mkdirSync(dist, { recursive: true })
-  const command = await build({
-    ...COMMON,
-    platform: 'node',
-    entryPoints: ['node-runtime/src/cli/main.ts'],
-    outfile: join(dist, 'main.js'),
-    // Only `baton demo` needs them. They are large and contain native code.
-    external: ['miniflare', 'esbuild', 'sodium-native'],
-    plugins: [httpOnDemand],
-    banner: { js: REQUIRE },
-  })
+  const command = await bundleCommand(dist)
   await build({
     ...COMMON,
     platform: 'node',
@@ -100,17 +91,32 @@ async function bundlePackage(dist: string = join(PACKAGE, 'dist')): Promise<stri
   return dist
 }
 
+/** The command, as `main.js`. */
+export function bundleCommand(folder: string): ReturnType<typeof build> {
+  // They contain native code. Only `baton demo` needs the first two, which are large.
+  const external = ['miniflare', 'esbuild', 'sodium-native']
+  return bundleThread('node-runtime/src/cli/main.ts', join(folder, 'main.js'), external)
+}
+
 /** The second thread of a node, into the folder of the bundled command. */
 export function bundleDesk(folder: string): ReturnType<typeof build> {
-  const entryPoints = ['node-runtime/src/daemon/desk/main.ts']
-  return build({
+  return bundleThread('node-runtime/src/daemon/desk/main.ts', join(folder, 'desk.js'), [])
+}
+
+async function bundleThread(entry: string, outfile: string, external: string[]): ReturnType<typeof build> {
+  const built = await build({
     ...COMMON,
     platform: 'node',
-    entryPoints,
-    outfile: join(folder, 'desk.js'),
+    entryPoints: [entry],
+    outfile,
+    external,
     banner: { js: REQUIRE },
     plugins: [httpOnDemand],
   })
+  // V8 keeps the source in memory, with two bytes for each character if a single one needs them. esbuild escapes none in comments and regular expressions.
+  const escaped = (character: string) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`
+  writeFileSync(outfile, readFileSync(outfile, 'utf8').replace(/[\u0080-\uffff]/g, escaped))
+  return built
 }
 
 /** The license texts of all packages that have code in the bundles. */

@@ -42,6 +42,8 @@ export interface DemoNetworkOptions {
   /** Replaces single values of the preset. They are part of genesis, so they cannot be changed later. */
   readonly policy?: Partial<ClusterPolicy>
   readonly settings?: NodeSettings
+  /** The script that the nodes run. Default: that of this process. */
+  readonly program?: string
   readonly onEvent?: (node: string, event: LoggedEvent) => void
   /** Called when a process ends unexpectedly. */
   readonly onDeath: (node: string, why: string) => void
@@ -296,11 +298,12 @@ export class DemoNetwork {
   }
 
   #processOf(files: NodeFiles): NodeProcess {
-    const { folder, onEvent, onDeath } = this.#options
+    const { folder, program, onEvent, onDeath } = this.#options
     return new NodeProcess(files, {
       environment: compileCacheEnvironment(this.#cacheFolder),
       logFile: join(folder, 'logs', `${files.node}.log`),
       watchdog: this.#watchdog,
+      program: () => program,
       onEvent: (event) => {
         this.timeline.record(files, event)
         this.#watchEngine(files.node, event)

@@ -5,6 +5,7 @@ import type { NodeConfig } from '../../config/types.ts'
 import { fail } from '../command-io.ts'
 import { exitWithParent } from '../exit-with-parent.ts'
 import { explainError } from '../explain-error.ts'
+import { limitHeapGrowth } from '../heap-growth.ts'
 import { createLogger } from '../logger.ts'
 import { aborted, stopSignal } from '../stop-signal.ts'
 
@@ -44,6 +45,7 @@ async function runUntilStopped(config: NodeConfig, log: Log, patienceMs: number)
   const { startWhenFree } = await import('../../daemon/start-when-free.ts')
   const node = await startWhenFree(() => runNode(config, log), { ms: patienceMs, log, stopped })
   if (node === null) return
+  limitHeapGrowth()
   await Promise.race([aborted(stopped), node.ended])
   if (!stopped.aborted) return
   const why = node.revoked() ?? 'if it is master, another node takes over first'
