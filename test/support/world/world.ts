@@ -228,8 +228,9 @@ export class World {
 
   /** Whether `to` gets what `from` sends, and can answer soon. */
   answers(from: string, to: string): boolean {
-    const { alive, frozen, diskSlowness } = this.host(to)
-    return alive && !frozen && diskSlowness === 1 && this.#links.flows(from, to) && this.#links.flows(to, from)
+    const { alive, frozen, diskSlowness, diskFault } = this.host(to)
+    const hasDisk = diskSlowness === 1 && diskFault === 'none'
+    return alive && !frozen && hasDisk && this.#links.flows(from, to) && this.#links.flows(to, from)
   }
 
   after(ms: number, run: () => void): void {
