@@ -41,7 +41,7 @@ export const LIMITS = {
   proposedTransactions: 1_000,
   proposedLeast: 100,
   proposedBytes: 1024 * 1024,
-  executionMs: 50 as Ms,
+  executionMs: 35 as Ms,
   /**
    * While transactions come often, a proposer waits until the oldest one has waited this long or the block has this many bytes, because every block
    * takes more than a kilobyte of its own. It waits for at most a fifth of `consensus.proposeMs`, so that no round times out.

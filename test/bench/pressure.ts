@@ -1,7 +1,7 @@
 /**
  * Measures what clients can do to a master: many readers of proofs and many posts of the largest allowed size at the
  * same time. Half of the posts contain valid transactions, the others invalid ones. Reports switches, and how late the
- * standby heard its master.
+ * standby heard its master. The readers also ask for what the office answers: proofs of the state, and metrics.
  */
 import { encodeCanonical } from '@baton/shared/codec/cbor'
 import { generateKeyPair } from '@baton/shared/crypto/keys'
@@ -51,7 +51,7 @@ export async function measurePressure(): Promise<PressureFigures> {
     const posted: Record<string, number> = {}
     const readers = Array.from({ length: READERS }, async (_, reader) => {
       for (let at = reader; performance.now() < until; at++) {
-        count(proofs, await status(pool, { method: 'GET', path: `/v1/transactions/${ids[at % ids.length]}` }))
+        count(proofs, await status(pool, { method: 'GET', path: pathToRead(at, ids) }))
       }
     })
     await new Promise((resolve) => setTimeout(resolve, POSTS_AFTER_MS))
@@ -75,6 +75,13 @@ export async function measurePressure(): Promise<PressureFigures> {
     await pool.destroy()
     await network.stop()
   }
+}
+
+/** @param ids of the first batch, in the order of its keys */
+function pathToRead(at: number, ids: readonly string[]): string {
+  if (at % 20 === 0) return '/metrics'
+  const index = at % ids.length
+  return at % 2 === 0 ? `/v1/query?path=record/pressure/${index}` : `/v1/transactions/${ids[index]}`
 }
 
 async function batches(network: E2eNetwork): Promise<(count: number, valueBytes: number) => Promise<Uint8Array>> {

@@ -11,6 +11,8 @@ const RECOVERED: ReadonlySet<string> = new Set(['recovery-ended'])
 const DECIDED = 'decided'
 /** Limit of stored events. `decided` events are not stored, only counted. */
 const EVENTS_KEPT = 10_000
+/** Some hours of blocks. */
+export const HEIGHTS_KEPT = 100_000
 
 export interface TimedEvent {
   readonly name: string
@@ -26,8 +28,8 @@ export class Timeline {
   readonly #events: TimedEvent[] = []
   /** Height → time at which the first node decided it. */
   readonly #decidedAt = new Map<number, number>()
-  /** The same for each cluster, by `HEIGHT CLUSTER`. */
-  readonly #decidedBy = new Map<string, number>()
+  /** The same for each cluster. */
+  readonly #decidedBy = new Map<number, Record<string, number>>()
   #height = 0
 
   record(placed: NodeFiles, logged: LoggedEvent): void {
@@ -56,7 +58,7 @@ export class Timeline {
 
   /** When the height was decided first: by any cluster, or by this one. */
   decidedAtMs(height: number, cluster?: string): number | undefined {
-    return cluster === undefined ? this.#decidedAt.get(height) : this.#decidedBy.get(`${height} ${cluster}`)
+    return cluster === undefined ? this.#decidedAt.get(height) : this.#decidedBy.get(height)?.[cluster]
   }
 
   /** Time of the first suspicion or claim in the cluster after `sinceMs`. */
@@ -120,7 +122,10 @@ export class Timeline {
   }
 
   #decided(height: number, cluster: string, atMs: number): void {
-    if (this.decidedAtMs(height, cluster) === undefined) this.#decidedBy.set(`${height} ${cluster}`, atMs)
+    if (height <= this.#height - HEIGHTS_KEPT) return
+    this.#decidedAt.delete(height - HEIGHTS_KEPT)
+    this.#decidedBy.delete(height - HEIGHTS_KEPT)
+    this.#decidedBy.set(height, { [cluster]: atMs, ...this.#decidedBy.get(height) })
     const known = this.#decidedAt.get(height)
     if (known === undefined || atMs < known) this.#decidedAt.set(height, atMs)
     this.#height = Math.max(this.#height, height)

@@ -1,7 +1,7 @@
 /** The desk on a real thread, over a real database. The office is this thread. */
 import { execFileSync } from 'node:child_process'
-import { existsSync, mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { getPriority, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Height } from '@baton/shared/ids'
 import { expect, onTestFinished, test } from 'vitest'
@@ -69,6 +69,21 @@ test('[API16] the desk speaks HTTP while the office is blocked, but never says f
     '404,TimeoutError\n',
   )
 }, 30_000)
+
+test.runIf(process.platform === 'linux')(
+  '[API16] the desk has a lower priority than the office',
+  async () => {
+    const before = getPriority()
+    await running()
+    const isDesk = (thread: string) => readFileSync(`/proc/self/task/${thread}/comm`, 'utf8') === 'desk\n'
+    const priorities = readdirSync('/proc/self/task')
+      .filter(isDesk)
+      .map((thread) => getPriority(Number(thread)))
+    expect(priorities).toEqual([Math.min(before + 5, 19)])
+    expect(getPriority()).toBe(before)
+  },
+  30_000,
+)
 
 test('[API7] a taken port is reported with its code and remedy', async () => {
   const { desk } = await running()

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { switchFigures } from '../../../node-runtime/src/demo/figures.ts'
-import { Timeline } from '../../../node-runtime/src/demo/timeline.ts'
+import { HEIGHTS_KEPT, Timeline } from '../../../node-runtime/src/demo/timeline.ts'
 import type { NodeFiles } from '../../../node-runtime/src/network/init.ts'
 
 const NODE = { node: 'c1-y1', cluster: 'c1', site: 'y' } as NodeFiles
@@ -34,6 +34,15 @@ test('a height is decided when the first node decides it', () => {
   // c1-y1 decided 7 at 102, but the network had decided it before the fault at 101.
   expect(timeline.nextDecision(101)).toEqual({ height: 8, atMs: 260 })
   expect(timeline.nextDecision(290)).toBeUndefined()
+})
+
+test('a demo that runs for days keeps the times of its last heights only', () => {
+  const timeline = new Timeline()
+  for (let height = 1; height <= HEIGHTS_KEPT + 1; height++)
+    timeline.record(PEER, { event: 'decided', height, at: height })
+  timeline.record(NODE, { event: 'decided', height: 1, at: 1 })
+  expect([timeline.decidedAtMs(1), timeline.decidedAtMs(1, 'c2')]).toEqual([undefined, undefined])
+  expect([timeline.decidedAtMs(2), timeline.decidedAtMs(2, 'c2')]).toEqual([2, 2])
 })
 
 test('the longest gap includes the time up to the end of the span', () => {
