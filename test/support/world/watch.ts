@@ -73,7 +73,7 @@ export class Watch {
     this.#chain = new Chain(scene)
     this.#votes = new Votes(scene)
     this.#foreign = new ForeignTokens(scene)
-    this.#offices = new Offices(scene, this.#held)
+    this.#offices = new Offices(scene, this.#held, (cluster) => this.forgets(cluster))
     this.#recoveries = new Recoveries(scene)
     this.#rulings = new Rulings(scene)
     this.#audits = new Audits(scene)
@@ -232,7 +232,7 @@ export class Watch {
     this.#held.check(host.cluster)
   }
 
-  /** All disks of this cluster are older copies, so everything held since is lost. Its signed acts still bind it. */
+  /** All disks that this cluster goes on with are older copies, so everything held since is lost. Its signed acts still bind it. */
   forgets(cluster: ClusterId): void {
     this.#signatures.lost(cluster)
     this.#givesUp(cluster)

@@ -104,7 +104,7 @@ export class World {
       relays: ({ node, cluster }) =>
         this.nodesOf(cluster).filter((peer) => !peer.frozen && this.#links.flows(node, peer.node)),
     })
-    this.watch = new Watch({ now: () => this.now, hosts, authorities })
+    this.watch = new Watch({ now: () => this.now, hosts, authorities, answers: (from, to) => this.answers(from, to) })
     this.signer = options.ed25519 === true ? new Ed25519Signer(this.genesis.network) : new KeyedHashSigner()
     const inbox = new Inbox(this.signer)
     const { watch } = this

@@ -19,14 +19,20 @@ export class Offices {
   readonly #heard = new Map<ClusterId, { readonly token: Token; readonly at: number }>()
   /** By process: a node that restarts before another one is granted may continue under its token (RG2). */
   readonly #resigned = new Map<string, Token>()
+  /** Masterships on an old disk that, at some time of their wait, could reach no node with the last held record. */
+  readonly #cutOff = new Set<string>()
+  readonly #forgets: (cluster: ClusterId) => void
 
-  constructor(scene: Scene, held: Held) {
+  constructor(scene: Scene, held: Held, forgets: (cluster: ClusterId) => void) {
     this.#scene = scene
     this.#held = held
+    this.#forgets = forgets
   }
 
   stepped(host: Host, before: NodeState, step: NodeStep): void {
     const { state } = step
+    if (host.wiped && state.returning?.resumed === false && !this.#canGetHeld(host))
+      this.#cutOff.add(waitOf(host, state))
     if (state.guard.role.role !== 'leading') return
     if (before.guard.role.role !== 'leading') this.#leads(host, step)
     else if (state.guard.role.held > before.guard.role.held) this.#holdsMore(host, state.guard.role.required.syncSet)
@@ -86,9 +92,26 @@ export class Offices {
     // It may take over the missing records and start to lead in one step.
     const isTaken = write.some((one) => one.w === 'entry' && one.entry.hash === claim.hash)
     if (isTaken || host.has(claim.index, claim.hash)) return
+    // No guarantee covers an old disk and the loss of every other copy (docs/architecture.md). The member then counts as faulty.
+    if (this.#cutOff.has(waitOf(host, state))) {
+      this.#forgets(host.cluster)
+      return
+    }
     const what = `${host.node} leads under ${formatToken(state.guard.token)} without the held index ${claim.index}`
     this.#scene.breach('RG2 a clean master has every held record', what)
   }
+
+  #canGetHeld({ cluster, node }: Host): boolean {
+    const { hosts, answers } = this.#scene
+    const claim = this.#held.of(cluster)
+    if (claim === undefined) return true
+    const hasIt = (other: Host) => other.cluster === cluster && other.has(claim.index, claim.hash)
+    return [...hosts.values()].some((other) => hasIt(other) && (other.node === node || answers(node, other.node)))
+  }
+}
+
+function waitOf(host: Host, { guard }: NodeState): string {
+  return `${processOf(host)} ${formatToken(guard.token)}`
 }
 
 function processOf({ node, life }: Host): string {

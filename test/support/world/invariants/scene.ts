@@ -79,6 +79,8 @@ export interface Scene {
   readonly now: () => number
   readonly hosts: ReadonlyMap<NodeId, Host>
   readonly authorities: ReadonlyMap<ClusterId, WorldAuthority>
+  /** Whether `to` gets what `from` sends, and can answer soon. */
+  readonly answers: (from: NodeId, to: NodeId) => boolean
   readonly breach: (invariant: InvariantName, sentence: string) => void
 }
 
