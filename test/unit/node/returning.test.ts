@@ -121,3 +121,29 @@ test('[RG2 RG4] a master whose disk was put back to before an addition learns of
   expect(requires()).toMatchObject({ syncSet: [master.node], pending: [standby.node] })
   expect(violations(world)).toEqual([])
 })
+
+test('[RG2] a standby on an old disk that is granted waits for the log of the old master when their link closes for a moment', () => {
+  const world = settledWorld({ ...SETTING, seed: 1 })
+  submitsUntilAcknowledged(world, 3)
+  const master = world.masterOf('c1')!
+  const standby = world.nodesOf('c1').find((host) => host !== master)!
+  putBack(world, [standby], 100)
+  const { last } = master.state.guard
+  // The old master hands over, but nothing of its log arrives before the grant.
+  world.start(standby.node)
+  expect(world.run(1_000, () => standby.state.links.has(master.node))).toBe(true)
+  world.clogOneWay(master.node, standby.node)
+  world.authorities.get(master.cluster)!.input({ i: 'order', id: '1', node: master.node, cause: 'threshold', why: '' })
+  expect(
+    world.run(3_000, () => standby.state.returning !== null),
+    describeWorld(world),
+  ).toBe(true)
+  expect(standby.has(last.index, last.hash)).toBe(false)
+  world.cut(master.node, standby.node)
+  world.run(100)
+  expect(isLeading(standby.state)).toBe(false)
+  world.mend(master.node, standby.node)
+  expect(world.run(3_000, () => isLeading(standby.state))).toBe(true)
+  expect(standby.has(last.index, last.hash)).toBe(true)
+  expect(violations(world)).toEqual([])
+})

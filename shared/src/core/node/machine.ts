@@ -30,7 +30,7 @@ import { offerCandidates } from './log/sync-candidates.ts'
 import { endRecovery } from './mastership/leadership.ts'
 import { greetMaster, learnGrants, verified } from './mastership/mastership.ts'
 import { pursueReturn } from './mastership/return-to-office.ts'
-import { forgetAsked, receiveActs } from './mastership/returning.ts'
+import { noteUnlinked, receiveActs } from './mastership/returning.ts'
 import { logStatus, runElection } from './mastership/run-election.ts'
 import { followChainElsewhere } from './peers/chain-elsewhere.ts'
 import { noteHeight } from './peers/peer-heights.ts'
@@ -229,7 +229,7 @@ function linkDown(turn: Turn, peer: NodeId, cluster: ClusterId): void {
   const untold = new Set(turn.state.untold)
   untold.delete(peer)
   turn.state = { ...turn.state, links, untold }
-  forgetAsked(turn, peer)
+  noteUnlinked(turn, peer, cluster)
   if (cluster === turn.state.config.election.cluster) {
     runElection(turn, { i: 'linkDown', peer })
     runGuard(turn, { i: 'linkDown', peer })

@@ -59,14 +59,15 @@ function countAddition(turn: Turn): void {
 }
 
 /**
- * Whether all linked nodes of the cluster have shown their logs. One outside the required set may know more: a new grant names the sync set
- * without the previous master, and the sync set on an old disk may have changed since. Right after a start no node is linked yet, so a
- * restarted master expects all that the registry names.
+ * Whether all nodes of the cluster that were linked during the wait have shown their logs. One outside the required set may know more: a
+ * new grant names the sync set without the previous master, and the sync set on an old disk may have changed since. Right after a start no
+ * node is linked yet, so a restarted master expects all that the registry names.
  */
 function hasSeenPeers(state: NodeState): boolean {
   const { links, config, guard, returning, election } = state
   const { role } = guard
   if (role.role !== 'returning') return false
+  if (returning?.unlinked.some((node) => !role.shown.has(node))) return false
   if (returning?.resumed === true) {
     const isAwaited = (node: NodeId) => node !== config.election.node && !role.shown.has(node)
     if (!isShown(state) || election.view?.members.some(({ node }) => isAwaited(node))) return false

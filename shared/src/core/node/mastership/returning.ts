@@ -18,13 +18,15 @@ export interface Returning extends ActQuestions {
   readonly seen: readonly (Vote | Proposal)[]
   /** The height that the other clusters had decided when enough of them had answered; null before. */
   readonly decided: Height | null
+  /** Nodes of this cluster whose link has closed during the wait. They may have been about to show their logs. */
+  readonly unlinked: readonly NodeId[]
   /** When `return-waits` was last raised. */
   readonly toldAt: Instant
 }
 
 export function beginReturning(turn: Turn, required: RequiredSet, resumed: boolean): void {
   const { now } = turn.context
-  const told = { asked: new Map(), answered: new Set<ClusterId>(), seen: [], decided: null }
+  const told = { asked: new Map(), answered: new Set<ClusterId>(), seen: [], decided: null, unlinked: [] }
   turn.state = { ...turn.state, returning: { resumed, since: now, toldAt: now, ...told } }
   runGuard(turn, { i: 'return', required })
 }
@@ -42,11 +44,13 @@ export function receiveActs(turn: Turn, { from, acts }: Extract<NodeInput, { i: 
   turn.state = { ...turn.state, returning: { ...returning, answered, seen: [...returning.seen, ...acts] } }
 }
 
-/** A peer whose link has closed is asked again when it is back. */
-export function forgetAsked(turn: Turn, peer: NodeId): void {
-  const { returning } = turn.state
-  if (returning === null || !returning.asked.has(peer)) return
+/** A peer whose link has closed is asked again when it is back. One of this cluster is still waited for. */
+export function noteUnlinked(turn: Turn, peer: NodeId, cluster: ClusterId): void {
+  const { returning, config } = turn.state
+  if (returning === null) return
   const asked = new Map(returning.asked)
   asked.delete(peer)
-  turn.state = { ...turn.state, returning: { ...returning, asked } }
+  const isNew = cluster === config.election.cluster && !returning.unlinked.includes(peer)
+  const unlinked = isNew ? [...returning.unlinked, peer] : returning.unlinked
+  turn.state = { ...turn.state, returning: { ...returning, asked, unlinked } }
 }
