@@ -70,20 +70,17 @@ test('[API16] the desk speaks HTTP while the office is blocked, but never says f
   )
 }, 30_000)
 
-test.runIf(process.platform === 'linux')(
-  '[API16] the desk has a lower priority than the office',
-  async () => {
-    const before = getPriority()
-    await running()
-    const isDesk = (thread: string) => readFileSync(`/proc/self/task/${thread}/comm`, 'utf8') === 'desk\n'
-    const priorities = readdirSync('/proc/self/task')
-      .filter(isDesk)
-      .map((thread) => getPriority(Number(thread)))
-    expect(priorities).toEqual([Math.min(before + 5, 19)])
-    expect(getPriority()).toBe(before)
-  },
-  30_000,
-)
+test('[API16] on Linux the desk has a lower priority than the office', async () => {
+  const before = getPriority()
+  await running()
+  expect(getPriority()).toBe(before)
+  if (process.platform !== 'linux') return
+  const isDesk = (thread: string) => readFileSync(`/proc/self/task/${thread}/comm`, 'utf8') === 'desk\n'
+  const priorities = readdirSync('/proc/self/task')
+    .filter(isDesk)
+    .map((thread) => getPriority(Number(thread)))
+  expect(priorities).toEqual([Math.min(before + 5, 19)])
+}, 30_000)
 
 test('[API7] a taken port is reported with its code and remedy', async () => {
   const { desk } = await running()
