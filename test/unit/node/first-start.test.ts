@@ -74,6 +74,20 @@ describe('the first sessions of a network', () => {
   }
 })
 
+test('[RG2 NW2] founders that get their grants late, and have missed the broadcasts, learn of each other and start', () => {
+  const world = new World({ clusters: CLUSTERS, nodes: 1, codec: false })
+  world.setEdgeAdversity({ ...FAITHFUL, mishaps: (_host, step) => (step === 'welcome' ? 'lost' : null) })
+  const granted = () => [...world.authorities.values()].every(({ grants }) => grants.length > 0)
+  expect(world.run(1_000, granted)).toBe(true)
+  // Each then finds a grant for a challenge of its last process, and must ask the others. Their links open before any of them has it.
+  world.cutEdge()
+  for (const host of world.hosts.values()) restart(world, host)
+  world.run(2 * AWAY_MS)
+  world.setEdgeAdversity(FAITHFUL)
+  world.mendEdge()
+  comesUp(world)
+})
+
 describe('a cluster with arbiter nodes', () => {
   const steps = ['recall', 'memory', 'prepare', 'promise', 'accept', 'accepted', 'decided'] as const
   test.each(steps)(

@@ -22,6 +22,8 @@ export function beginLeading(turn: Turn, grant: KnownGrant): void {
   const token = { generation: mastership.generation, epoch: mastership.epoch }
   if (!turn.state.current && !mastership.recovering) {
     beginReturning(turn, { token, version, syncSet, pending: [] }, false)
+    // It waits for the other masters, and they may wait for it. Links that are open already have not carried this grant (NW2).
+    informAll(turn)
     return
   }
   takeOffice(turn, mastership.recovering, token)
