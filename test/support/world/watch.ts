@@ -127,7 +127,7 @@ export class Watch {
     if (this.#lying.has(cluster)) return
     this.#offices.registryStepped(cluster, before, input, step)
     this.#rulings.stepped(cluster, before, input, step)
-    this.#recoveries.ended(cluster, input)
+    this.#recoveries.registryStepped(cluster, before.registry, input, step.state.registry)
     if (givesUp(step)) this.#givesUp(cluster)
     if (before.registry !== step.state.registry) this.#held.check(cluster)
   }

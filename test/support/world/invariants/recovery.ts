@@ -3,7 +3,8 @@
 import { quorum } from '@baton/shared/core/ledger/types'
 import type { NodeStep } from '@baton/shared/core/node/io'
 import type { RegistryInput } from '@baton/shared/core/registry/messages'
-import { type ClusterId, compareTokens, formatToken, type Token } from '@baton/shared/ids'
+import type { Registry } from '@baton/shared/core/registry/types'
+import { type ClusterId, compareTokens, formatToken, sameToken, type Token } from '@baton/shared/ids'
 import type { EpochAck } from '@baton/shared/protocol/peer'
 import { recordIn } from '../decoded.ts'
 import type { Host } from '../host.ts'
@@ -14,6 +15,8 @@ export class Recoveries {
   readonly #scene: Scene
 
   readonly #byLog = new Set<ClusterId>()
+  /** The recoveries whose end the registry has recorded, by cluster and token. A restored registry may have forgotten it (RG8). */
+  readonly #ended = new Set<string>()
   /** cluster and token → the clusters whose masters have acknowledged it. */
   readonly #acks = new Map<string, Set<ClusterId>>()
   /** cluster → the horizon that its recovery has determined. */
@@ -50,8 +53,11 @@ export class Recoveries {
     this.#scene.breach('RC2 a recovering cluster signs nothing', what)
   }
 
-  /** RC3: the master has its predecessor's log and may continue from there. */
-  ended(cluster: ClusterId, input: RegistryInput): void {
+  registryStepped(cluster: ClusterId, before: Registry, input: RegistryInput, after: Registry): void {
+    if (before.status === 'founded' && after.status === 'founded' && sameToken(before, after)) {
+      if (before.recovery !== null && after.recovery === null) this.#ended.add(`${cluster} ${formatToken(after)}`)
+    }
+    // RC3: the master has its predecessor's log and may continue from there.
     if (input.i === 'recovered' && input.by.kind === 'log') this.#byLog.add(cluster)
     if (input.i === 'operator' && input.action.act === 'end-recovery') this.#byLog.add(cluster)
   }
@@ -89,11 +95,11 @@ export class Recoveries {
     this.#acks.set(key, (this.#acks.get(key) ?? new Set()).add(host.cluster))
   }
 
-  /** RC2: while the registry marks the cluster as recovering, its master signs no vote and no proposal. */
+  /** RC2: until the registry has recorded the end of a recovery, its master signs no vote and no proposal. */
   signed(host: Host, token: Token): void {
     const { registry } = this.#scene.authorities.get(host.cluster)!.state
     if (registry.status !== 'founded' || registry.recovery === null) return
-    if (compareTokens(token, registry) !== 0) return
+    if (!sameToken(token, registry) || this.#ended.has(`${host.cluster} ${formatToken(token)}`)) return
     this.#scene.breach('RC2 a recovering cluster signs nothing', `${host.node} signs under ${formatToken(token)}`)
   }
 }
