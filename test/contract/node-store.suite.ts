@@ -106,9 +106,9 @@ export function nodeStoreContract(name: string, create: () => StoreHarness): voi
         new Map([mastership('c1', 2), mastership('c2', 1)].map((known) => [known.cluster, known])),
       )
       expect(new Map(store.masterships())).toEqual(byCluster)
-      commit({ w: 'resync', needed: false, why: '' })
+      commit({ w: 'resync', needed: false, why: '' }, { w: 'reshape', reshape: null })
       reopen()
-      expect(store.load().resyncNeeded).toBe(false)
+      expect(store.load()).toMatchObject({ resyncNeeded: false, reshape: null })
     })
 
     test('[EL5] keeps the answered challenges after a commit and a restart, the latest ones last', () => {

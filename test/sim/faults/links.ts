@@ -115,7 +115,7 @@ export const linkFaults = {
   },
 } satisfies Record<string, Fault>
 
-function cutAll(stage: Stage, pairs: readonly Pair[], forMs: number): void {
+export function cutAll(stage: Stage, pairs: readonly Pair[], forMs: number): void {
   for (const [a, b] of pairs) stage.world.cut(a, b)
   stage.during(forMs, () => {
     for (const [a, b] of pairs) stage.world.mend(a, b)

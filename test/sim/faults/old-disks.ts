@@ -6,11 +6,13 @@
 import type { Claim } from '@baton/shared/crypto/statement-types'
 import type { NodeId } from '@baton/shared/ids'
 import type { Host } from '../../support/world/host.ts'
+import type { Random } from '../../support/world/random.ts'
 import type { World } from '../../support/world/world.ts'
 import { masterAndStandby } from './cast.ts'
 import { mayBeOld } from './disks.ts'
+import { cutAll } from './links.ts'
 import { orderAgainstMaster } from './operators.ts'
-import type { Fault } from './stage.ts'
+import type { Fault, Stage } from './stage.ts'
 
 /**
  * RG4: a returning master removes absent nodes from its sync set. When the master has an old disk, its cluster can
@@ -85,27 +87,49 @@ export const oldDiskFaults = {
 } satisfies Record<string, Fault>
 
 export const oldStandbyFaults = {
-  /** The standby comes back on an old disk, and before it has caught up, an order says that it should take over. */
   putBackOrdered: {
     weight: 0.3,
+    strike: (stage, random) => putBackOrdered(stage, random, 200, () => {}),
+  },
+  /** The link to the old master, which alone has the last records, closes for a moment just when the standby is granted. */
+  putBackOrderedCut: {
+    weight: 0.15,
     strike: (stage, random) => {
-      const cast = masterAndStandby(stage, random)
-      if (cast === null || !isSound(cast.standby)) return null
-      const { master, standby } = cast
-      const copy = standby.disk.copy()
-      const ageMs = random.between(50, 2_000)
-      const orderedMs = random.between(0, 200)
-      stage.soon(ageMs, () => {
-        if (!mayBeOld(stage, standby) || stage.world.masterOf(master.cluster) !== master) return
-        if (standby.alive) stage.world.kill(standby.node)
-        standby.putBack(copy)
-        stage.world.start(standby.node)
-        stage.soon(orderedMs, () => orderAgainstMaster(stage, master.cluster))
+      const cutMs = random.between(5, 100)
+      const what = putBackOrdered(stage, random, 15, (master, standby) => {
+        const isGranted = () => standby.alive && standby.state.returning !== null
+        stage.once(isGranted, 1, 1_000, () => cutAll(stage, [[master.node, standby.node]], cutMs))
       })
-      return `${standby.node}, to its current state, in ${ageMs.toFixed(0)} ms, and an order against ${master.node}`
+      return what === null ? null : `${what}; their link is cut for ${cutMs.toFixed(0)} ms at the grant`
     },
   },
 } satisfies Record<string, Fault>
+
+/** The standby comes back on an old disk, and within `withinMs`, before it has caught up, an order says that it should take over. */
+function putBackOrdered(
+  stage: Stage,
+  random: Random,
+  withinMs: number,
+  ordered: (master: Host, standby: Host) => void,
+): string | null {
+  const cast = masterAndStandby(stage, random)
+  if (cast === null || !isSound(cast.standby)) return null
+  const { master, standby } = cast
+  const copy = standby.disk.copy()
+  const ageMs = random.between(50, 2_000)
+  const orderedMs = random.between(0, withinMs)
+  stage.soon(ageMs, () => {
+    if (!mayBeOld(stage, standby) || stage.world.masterOf(master.cluster) !== master) return
+    if (standby.alive) stage.world.kill(standby.node)
+    standby.putBack(copy)
+    stage.world.start(standby.node)
+    stage.soon(orderedMs, () => {
+      orderAgainstMaster(stage, master.cluster)
+      ordered(master, standby)
+    })
+  })
+  return `${standby.node}, to its current state, in ${ageMs.toFixed(0)} ms, and an order against ${master.node}`
+}
 
 /** Data loss is expected when other clusters fail at the same time (docs/architecture.md, non-guarantees), so this must be the only fault. */
 export const oldMemberFaults = {

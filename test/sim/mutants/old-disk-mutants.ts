@@ -43,6 +43,14 @@ export const OLD_DISK_MUTANTS: readonly Mutant[] = [
     { ...ofStandby, network: [4, 2] },
   ),
   mutant(
+    'closed-link-ends-the-wait',
+    'a returning master leads at once when the link to a node closes that has not shown its log',
+    'node/mastership/returning.ts',
+    'new Set(returning.unlinked).add(peer)',
+    'new Set<NodeId>()',
+    { ...ofStandby, focus: ['putBackOrderedCut'], network: [4, 2] },
+  ),
+  mutant(
     'longer-log-passed-over',
     'a master does not take over the entries that only its standby has',
     'guard/returning.ts',

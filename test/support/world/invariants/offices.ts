@@ -6,6 +6,7 @@ import type { RegistryState } from '@baton/shared/core/registry/types'
 import type { Resignation } from '@baton/shared/crypto/statement-types'
 import { type ClusterId, compareTokens, formatToken, type NodeId, sameToken, type Token } from '@baton/shared/ids'
 import type { Host } from '../host.ts'
+import { CutOffs } from './cut-offs.ts'
 import type { Held } from './held.ts'
 import type { Scene } from './scene.ts'
 
@@ -19,8 +20,8 @@ export class Offices {
   readonly #heard = new Map<ClusterId, { readonly token: Token; readonly at: number }>()
   /** By process: a node that restarts before another one is granted may continue under its token (RG2). */
   readonly #resigned = new Map<string, Token>()
-  /** Masterships on an old disk that, at some time of their wait, could reach no node with the last held record. */
-  readonly #cutOff = new Set<string>()
+  /** The waits of new masters on an old disk, by process and token. */
+  readonly #waits = new Map<string, CutOffs>()
   readonly #forgets: (cluster: ClusterId) => void
 
   constructor(scene: Scene, held: Held, forgets: (cluster: ClusterId) => void) {
@@ -31,8 +32,7 @@ export class Offices {
 
   stepped(host: Host, before: NodeState, step: NodeStep): void {
     const { state } = step
-    if (host.wiped && state.returning?.resumed === false && !this.#canGetHeld(host))
-      this.#cutOff.add(waitOf(host, state))
+    if (host.wiped && state.returning?.resumed === false) this.#waitsOn(host, state)
     if (state.guard.role.role !== 'leading') return
     if (before.guard.role.role !== 'leading') this.#leads(host, step)
     else if (state.guard.role.held > before.guard.role.held) this.#holdsMore(host, state.guard.role.required.syncSet)
@@ -93,12 +93,19 @@ export class Offices {
     const isTaken = write.some((one) => one.w === 'entry' && one.entry.hash === claim.hash)
     if (isTaken || host.has(claim.index, claim.hash)) return
     // No guarantee covers an old disk and the loss of every other copy (docs/architecture.md). The member then counts as faulty.
-    if (this.#cutOff.has(waitOf(host, state))) {
+    if (this.#waits.get(waitOf(host, state))?.excuses(this.#scene.now())) {
       this.#forgets(host.cluster)
       return
     }
     const what = `${host.node} leads under ${formatToken(state.guard.token)} without the held index ${claim.index}`
     this.#scene.breach('RG2 a clean master has every held record', what)
+  }
+
+  #waitsOn(host: Host, state: NodeState): void {
+    const key = waitOf(host, state)
+    const wait = this.#waits.get(key) ?? new CutOffs(state.config.election.suspectAfterMs)
+    wait.look(this.#scene.now(), !this.#canGetHeld(host))
+    this.#waits.set(key, wait)
   }
 
   #canGetHeld({ cluster, node }: Host): boolean {

@@ -58,8 +58,8 @@ export function doubtOf({ config, election, required, reshape }: NodeState, gran
 }
 
 /**
- * ID4: a grant to this node has raised no doubt, so an older statement without this node is out of date: it was added later, or has
- * recovered the cluster. If it stops before it leads, that statement must not count against its next grant.
+ * ID4: a grant to this node has raised no doubt, so an older statement without this node is out of date: the node was added later, or
+ * has recovered the cluster. If the node stops before it leads, that statement must not count against its next grant.
  */
 export function dropOutdatedReshape(turn: Turn, granted: Mastership): void {
   const { config, election, reshape } = turn.state

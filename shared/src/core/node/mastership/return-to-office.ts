@@ -67,7 +67,7 @@ function hasSeenPeers(state: NodeState): boolean {
   const { links, config, guard, returning, election } = state
   const { role } = guard
   if (role.role !== 'returning') return false
-  if (returning?.unlinked.some((node) => !role.shown.has(node))) return false
+  if ([...(returning?.unlinked ?? [])].some((node) => !role.shown.has(node))) return false
   if (returning?.resumed === true) {
     const isAwaited = (node: NodeId) => node !== config.election.node && !role.shown.has(node)
     if (!isShown(state) || election.view?.members.some(({ node }) => isAwaited(node))) return false

@@ -19,14 +19,20 @@ export interface Returning extends ActQuestions {
   /** The height that the other clusters had decided when enough of them had answered; null before. */
   readonly decided: Height | null
   /** Nodes of this cluster whose link has closed during the wait. They may have been about to show their logs. */
-  readonly unlinked: readonly NodeId[]
+  readonly unlinked: ReadonlySet<NodeId>
   /** When `return-waits` was last raised. */
   readonly toldAt: Instant
 }
 
 export function beginReturning(turn: Turn, required: RequiredSet, resumed: boolean): void {
   const { now } = turn.context
-  const told = { asked: new Map(), answered: new Set<ClusterId>(), seen: [], decided: null, unlinked: [] }
+  const told = {
+    asked: new Map(),
+    answered: new Set<ClusterId>(),
+    seen: [],
+    decided: null,
+    unlinked: new Set<NodeId>(),
+  }
   turn.state = { ...turn.state, returning: { resumed, since: now, toldAt: now, ...told } }
   runGuard(turn, { i: 'return', required })
 }
@@ -50,7 +56,6 @@ export function noteUnlinked(turn: Turn, peer: NodeId, cluster: ClusterId): void
   if (returning === null) return
   const asked = new Map(returning.asked)
   asked.delete(peer)
-  const isNew = cluster === config.election.cluster && !returning.unlinked.includes(peer)
-  const unlinked = isNew ? [...returning.unlinked, peer] : returning.unlinked
+  const unlinked = cluster === config.election.cluster ? new Set(returning.unlinked).add(peer) : returning.unlinked
   turn.state = { ...turn.state, returning: { ...returning, asked, unlinked } }
 }
