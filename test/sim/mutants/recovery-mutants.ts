@@ -38,7 +38,9 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
     'node/log/log-records.ts',
     "writeRecord(turn, { kind: 'token', credential, height: workingHeight(turn.state) }, release)",
     `turn.state = { ...turn.state, heldTokens: new Map(turn.state.heldTokens).set(cluster, { generation, epoch }) }
-  acknowledgeEpoch(turn, cluster)
+  const holder = turn.state.masterships.get(cluster)!.node
+  const message = { t: 'epochAck', cluster, token: { generation, epoch }, height: workingHeight(turn.state) } as const
+  if (recovering && turn.state.recovery === null && turn.state.links.has(holder)) turn.send.push({ s: 'peer', to: holder, message })
   writeRecord(turn, { kind: 'token', credential, height: workingHeight(turn.state) }, release)`,
   ),
   mutant(
