@@ -18,6 +18,7 @@ async function bundle(): Promise<string> {
   const folder = mkdtempSync(join(parent, 'baton-bench-'))
   process.once('exit', () => rmSync(folder, { recursive: true, force: true }))
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }')
-  await Promise.all([bundleCommand(folder), bundleDesk(folder)])
-  return join(folder, 'main.js')
+  const program = join(folder, 'main.js')
+  await Promise.all([bundleCommand(program), bundleDesk(folder)])
+  return program
 }

@@ -1,5 +1,6 @@
 /** Tests the published package: packed, installed without scripts and without a registry, and run from there. */
 
+import { isAscii } from 'node:buffer'
 import { spawn } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
@@ -50,6 +51,13 @@ describe('the package', () => {
       'types',
     ])
   })
+
+  it.each(['main.js', 'desk.js'])(
+    'has only ASCII in %s, so that a node keeps its source in half the memory',
+    (file) => {
+      expect(isAscii(readFileSync(join(folder, 'prefix/lib/node_modules/@baton/node/dist', file)))).toBe(true)
+    },
+  )
 
   it('[PKG2] prints its version', async () => {
     const { stdout, stderr } = await run(baton, ['--version'], { cwd: folder, env: ENV })

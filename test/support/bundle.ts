@@ -16,7 +16,7 @@ const PACKAGE = join(ROOT, 'node-runtime')
 /** The rest of the manual, to which the README links. */
 const MANUAL = ['SECURITY.md', 'CONTRIBUTING.md', 'docs']
 
-export const COMMON: BuildOptions = {
+const COMMON: BuildOptions = {
   absWorkingDir: ROOT,
   bundle: true,
   format: 'esm',
@@ -28,7 +28,7 @@ export const COMMON: BuildOptions = {
 }
 
 /** Some bundled packages are CommonJS and call `require` for Node's own modules. An ES module has no `require`. */
-export const REQUIRE = `import { createRequire as __createRequire } from 'node:module'
+const REQUIRE = `import { createRequire as __createRequire } from 'node:module'
 const require = __createRequire(import.meta.url)
 `
 
@@ -54,7 +54,7 @@ const LIBRARIES = {
 async function bundlePackage(dist: string = join(PACKAGE, 'dist')): Promise<string> {
   rmSync(dist, { recursive: true, force: true })
   mkdirSync(dist, { recursive: true })
-  const command = await bundleCommand(dist)
+  const command = await bundleCommand(join(dist, 'main.js'))
   await build({
     ...COMMON,
     platform: 'node',
@@ -91,19 +91,23 @@ async function bundlePackage(dist: string = join(PACKAGE, 'dist')): Promise<stri
   return dist
 }
 
-/** The command, as `main.js`. */
-export function bundleCommand(folder: string): ReturnType<typeof build> {
+export function bundleCommand(outfile: string, plugins: readonly Plugin[] = []): ReturnType<typeof build> {
   // They contain native code. Only `baton demo` needs the first two, which are large.
   const external = ['miniflare', 'esbuild', 'sodium-native']
-  return bundleThread('node-runtime/src/cli/main.ts', join(folder, 'main.js'), external)
+  return bundleThread('node-runtime/src/cli/main.ts', outfile, external, plugins)
 }
 
 /** The second thread of a node, into the folder of the bundled command. */
 export function bundleDesk(folder: string): ReturnType<typeof build> {
-  return bundleThread('node-runtime/src/daemon/desk/main.ts', join(folder, 'desk.js'), [])
+  return bundleThread('node-runtime/src/daemon/desk/main.ts', join(folder, 'desk.js'), [], [])
 }
 
-async function bundleThread(entry: string, outfile: string, external: string[]): ReturnType<typeof build> {
+async function bundleThread(
+  entry: string,
+  outfile: string,
+  external: string[],
+  plugins: readonly Plugin[],
+): ReturnType<typeof build> {
   const built = await build({
     ...COMMON,
     platform: 'node',
@@ -111,7 +115,7 @@ async function bundleThread(entry: string, outfile: string, external: string[]):
     outfile,
     external,
     banner: { js: REQUIRE },
-    plugins: [httpOnDemand],
+    plugins: [httpOnDemand, ...plugins],
   })
   // V8 keeps the source in memory, with two bytes for each character if a single one needs them. esbuild escapes none in comments and regular expressions.
   const escaped = (character: string) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`

@@ -4,9 +4,9 @@
  */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { build, type Plugin } from 'esbuild'
+import type { Plugin } from 'esbuild'
 import { bundleWorker } from '../../node-runtime/src/control-plane/bundled-worker.ts'
-import { bundleDesk, COMMON, REQUIRE, ROOT } from './bundle.ts'
+import { bundleCommand, bundleDesk } from './bundle.ts'
 
 /** The version that it reports. */
 export const PROGRAM_BEFORE = '0.0.0-before'
@@ -38,16 +38,7 @@ export async function bundleWorkerBefore(folder: string): Promise<string> {
 /** @returns the path of the command */
 export async function bundleVersionBefore(folder: string): Promise<string> {
   const outfile = join(folder, 'before.js')
-  await build({
-    ...COMMON,
-    absWorkingDir: ROOT,
-    platform: 'node',
-    entryPoints: ['node-runtime/src/cli/main.ts'],
-    outfile,
-    external: ['miniflare', 'esbuild'],
-    banner: { js: REQUIRE },
-    plugins: [oldestVersions],
-  })
+  await bundleCommand(outfile, [oldestVersions])
   await bundleDesk(folder)
   return outfile
 }

@@ -1,5 +1,6 @@
 import { spawnSync } from 'node:child_process'
 import { expect, test } from 'vitest'
+import { HEAP_OPTIONS } from '../../../node-runtime/src/cli/heap-options.ts'
 
 const MODULE = new URL('../../../node-runtime/src/cli/heap-growth.ts', import.meta.url).href
 
@@ -21,7 +22,7 @@ console.log(most / before)
 
 test('the heap of a node stays below three times its live data', () => {
   // Without helper threads, a collection does not end later on a busy machine.
-  const options = ['--max-semi-space-size=4', '--single-threaded-gc', '--expose-gc', '--input-type=module']
+  const options = [...HEAP_OPTIONS, '--single-threaded-gc', '--expose-gc', '--input-type=module']
   const run = spawnSync(process.execPath, [...options, '--eval', CHURN], { encoding: 'utf8' })
   expect(run.stderr).toBe('')
   expect(Number(run.stdout)).toBeGreaterThan(1)
