@@ -20,7 +20,7 @@ export class Offices {
   readonly #heard = new Map<ClusterId, { readonly token: Token; readonly at: number }>()
   /** By process: a node that restarts before another one is granted may continue under its token (RG2). */
   readonly #resigned = new Map<string, Token>()
-  /** The waits of new masters on an old disk, by process and token. */
+  /** The waits of new masters on an old disk, by node and token. A restart does not end one; leading does. */
   readonly #waits = new Map<string, CutOffs>()
   readonly #forgets: (cluster: ClusterId) => void
 
@@ -32,10 +32,12 @@ export class Offices {
 
   stepped(host: Host, before: NodeState, step: NodeStep): void {
     const { state } = step
-    if (host.wiped && state.returning?.resumed === false) this.#waitsOn(host, state)
+    if (host.wiped && state.returning !== null) this.#waitsOn(host, state, state.returning.resumed)
     if (state.guard.role.role !== 'leading') return
-    if (before.guard.role.role !== 'leading') this.#leads(host, step)
-    else if (state.guard.role.held > before.guard.role.held) this.#holdsMore(host, state.guard.role.required.syncSet)
+    if (before.guard.role.role !== 'leading') {
+      this.#leads(host, step)
+      this.#waits.delete(waitOf(host, state))
+    } else if (state.guard.role.held > before.guard.role.held) this.#holdsMore(host, state.guard.role.required.syncSet)
   }
 
   /** A resignation leaves the node. Everything that it signed must have left before. */
@@ -101,8 +103,9 @@ export class Offices {
     this.#scene.breach('RG2 a clean master has every held record', what)
   }
 
-  #waitsOn(host: Host, state: NodeState): void {
+  #waitsOn(host: Host, state: NodeState, resumed: boolean): void {
     const key = waitOf(host, state)
+    if (resumed && !this.#waits.has(key)) return
     const wait = this.#waits.get(key) ?? new CutOffs(state.config.election.suspectAfterMs)
     wait.look(this.#scene.now(), !this.#canGetHeld(host))
     this.#waits.set(key, wait)
@@ -118,7 +121,7 @@ export class Offices {
 }
 
 function waitOf(host: Host, { guard }: NodeState): string {
-  return `${processOf(host)} ${formatToken(guard.token)}`
+  return `${host.node} ${formatToken(guard.token)}`
 }
 
 function processOf({ node, life }: Host): string {
