@@ -36,12 +36,12 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
     'epoch-acknowledged-before-held',
     "another cluster's recovering epoch is acknowledged before it is held, so that a failover loses it",
     'node/log/log-records.ts',
-    "writeRecord(turn, { kind: 'token', credential, height: workingHeight(turn.state) }, release)",
+    "writeRecord(turn, { kind: 'token', credential, height }, release)",
     `turn.state = { ...turn.state, heldTokens: new Map(turn.state.heldTokens).set(cluster, { generation, epoch }) }
   const holder = turn.state.masterships.get(cluster)!.node
   const message = { t: 'epochAck', cluster, token: { generation, epoch }, height: workingHeight(turn.state) } as const
   if (recovering && turn.state.recovery === null && turn.state.links.has(holder)) turn.send.push({ s: 'peer', to: holder, message })
-  writeRecord(turn, { kind: 'token', credential, height: workingHeight(turn.state) }, release)`,
+  writeRecord(turn, { kind: 'token', credential, height }, release)`,
   ),
   mutant(
     'recovery-without-silence',

@@ -2,9 +2,11 @@ import { decodeCertificate } from '@baton/shared/codec/certificate'
 import { decodeRecord } from '@baton/shared/codec/record'
 import { mastershipOfVote } from '@baton/shared/core/node/peers/screen'
 import type { ClusterId, Epoch, Generation, Height, NodeId, Round } from '@baton/shared/ids'
+import { LIMITS } from '@baton/shared/limits'
 import { expect, test } from 'vitest'
 import { tellRejected } from '../../../node-runtime/src/daemon/peers/rejected-inputs.ts'
 import { describeWorld, violations } from '../../support/world/checks.ts'
+import { recordIn } from '../../support/world/decoded.ts'
 import type { Host } from '../../support/world/host.ts'
 import { epochOf, settledWorld, submitsUntilAcknowledged, syncSetOf } from '../../support/world/settled.ts'
 import { openCredential } from '../../support/world/statements.ts'
@@ -58,6 +60,30 @@ test('[NW1] a new master writes the tokens of other clusters to the log that it 
   ).toBe(true)
   world.run(200)
   expect(tokensInLog(world.host('c1-n2'), 2).toSorted()).toEqual(['c2 1', 'c3 1', 'c4 1'])
+})
+
+test('[NW1 RC1 GU6] a token that no block names yet stays in the log, with its first height, when a master that catches up compacts it', () => {
+  const world = settledWorld()
+  const master = world.host('c1-n1')
+  for (const { node } of world.nodesOf('c1')) if (node !== master.node) world.kill(node)
+  expect(world.run(3_000, () => syncSetOf(world, 'c1').length === 1)).toBe(true)
+  isolate(world, master.node)
+  const ahead = () => world.masterOf('c3')!.state.chain.tip.height - master.state.chain.tip.height
+  while (ahead() < 2 * LIMITS.logHeightsKept) {
+    world.submit('c3-n1', `key-${world.now}`)
+    world.run(50)
+  }
+  handOver(world, 'c2', 2)
+  const learnedAt = master.state.chain.tip.height + 1
+  world.mend(master.node, 'c3-n1')
+  expect(world.run(3_000, () => tokensInLog(master).includes('c2 2'))).toBe(true)
+  const { last } = master.state.guard
+  expect(world.run(3_000, () => master.disk.base.index >= last.index)).toBe(true)
+  expect(master.state.chain.tokens.entries.find(({ cluster }) => cluster === C2)?.epoch).toBe(1)
+  const records = master.disk.entries.map(recordIn).filter((record) => record.kind === 'token')
+  const { credential } = master.state.masterships.get(C2)!
+  expect(records.at(-1)).toEqual({ kind: 'token', credential, height: learnedAt })
+  expect(violations(world)).toEqual([])
 })
 
 test('[NW1] a node that dies before it has verified a token in its log knows the token after a restart', () => {

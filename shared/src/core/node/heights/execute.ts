@@ -13,6 +13,7 @@ import type { NodeInput } from '../io.ts'
 import { catchUpAfterBlock } from '../log/catch-up.ts'
 import { startCatchUp } from '../log/fetch-blocks.ts'
 import { keepBody } from '../log/interpret.ts'
+import { renewTokens } from '../log/log-records.ts'
 import { markResync, noteWholeLog } from '../log/resync.ts'
 import { runGuard } from '../log/run-guard.ts'
 import { renewSignature } from '../log/sign-for-engine.ts'
@@ -131,6 +132,7 @@ function compactLog(turn: Turn, height: Height): void {
   const old = due.filter(({ index }) => index < needed)
   const newest = old.at(-1)
   if (newest === undefined) return
+  renewTokens(turn)
   turn.state = { ...turn.state, executedAt: turn.state.executedAt.filter((entry) => !old.includes(entry)) }
   runGuard(turn, { i: 'compact', upTo: newest.index })
 }

@@ -5,6 +5,7 @@ import type { Mastership } from '../../../crypto/statement-types.ts'
 import type { Hash, Height, Round } from '../../../ids.ts'
 import type { Vote } from '../../consensus/messages.ts'
 import type { CommitCertificate } from '../../ledger/types.ts'
+import { isNamed } from '../peers/superseded.ts'
 import { workingHeight } from '../recovery/epoch-ack.ts'
 import { later, type Turn } from '../turn.ts'
 import { keepBody } from './interpret.ts'
@@ -42,9 +43,18 @@ export function logDecided(turn: Turn, certificate: CommitCertificate, certified
 
 /**
  * NW1: records the token of another cluster. A recovering token is acknowledged only when its record is held, so that a successor also
- * rejects the old token.
+ * rejects the old token. A token that is recorded again keeps its first height: the acknowledgements rest on it (RC1).
  */
 export function logToken(turn: Turn, { cluster, generation, epoch, recovering, credential }: Mastership): void {
   const release = recovering ? ({ r: 'token', cluster, token: { generation, epoch } } as const) : null
-  writeRecord(turn, { kind: 'token', credential, height: workingHeight(turn.state) }, release)
+  const height = turn.state.tokenHeights.get(credential.grant) ?? workingHeight(turn.state)
+  writeRecord(turn, { kind: 'token', credential, height }, release)
+}
+
+/** NW1: a follower that begins after a compaction learns tokens from blocks. So those that no block names yet are recorded again before it. */
+export function renewTokens(turn: Turn): void {
+  const { masterships, config } = turn.state
+  for (const [cluster, mastership] of masterships) {
+    if (cluster !== config.election.cluster && !isNamed(turn.state, mastership)) logToken(turn, mastership)
+  }
 }

@@ -10,6 +10,7 @@ import { beginWithoutLog } from '../log/resync.ts'
 import { runGuard, writeRecord } from '../log/run-guard.ts'
 import { loseSignatures } from '../log/sign-for-engine.ts'
 import { informAll, wantCurrentHeight } from '../peers/masters.ts'
+import { isNamed } from '../peers/superseded.ts'
 import { acknowledgeEpochs } from '../recovery/epoch-ack.ts'
 import { blankRecovery, sayRecovered } from '../recovery/recovery.ts'
 import { isLeading, type NodeState, tipHeight } from '../state.ts'
@@ -113,13 +114,14 @@ function announce(turn: Turn, token: Token, resumed: boolean): void {
 }
 
 /**
- * NW1: logs the tokens of other clusters that this node learned while it followed, before any act. After a restart they are in the log
- * already; only recovering ones are logged again, to learn when they are held (RC1).
+ * NW1: logs the tokens of other clusters that this node learned while it followed, before any act. After a restart it logs only those
+ * that no block names, since it may have learned them while it waited, and recovering ones, to learn when they are held (RC1).
  */
 function logTokens(turn: Turn, resumed: boolean): void {
   const { masterships, config } = turn.state
   for (const [cluster, mastership] of masterships) {
-    if (cluster !== config.election.cluster && (!resumed || mastership.recovering)) logToken(turn, mastership)
+    if (cluster === config.election.cluster) continue
+    if (!resumed || mastership.recovering || !isNamed(turn.state, mastership)) logToken(turn, mastership)
   }
 }
 

@@ -40,7 +40,8 @@ export function showSuperseded(turn: Turn, to: NodeId, votes: readonly Vote[]): 
   }
 }
 
-function isNamed({ chain }: NodeState, { cluster, ...token }: Mastership): boolean {
+/** Whether the chain names this token or a higher one. */
+export function isNamed({ chain }: NodeState, { cluster, ...token }: Mastership): boolean {
   const named = chain.tokens.entries.find((entry) => entry.cluster === cluster)
   return named !== undefined && compareTokens(token, named) <= 0
 }
