@@ -288,9 +288,11 @@ test('[RC3 GU1] the end of a recovery is reported only after everything that it 
   ).toBe(true)
   const { state } = host
   const recovery = state.recovery!
-  expect(recoveredBy(state)).toEqual({ kind: 'height', height: state.chain.tip.height })
-  expect(recoveredBy({ ...state, recovery: { ...recovery, heldHeight: recovery.horizon! } })).toBeNull()
-  expect(recoveredBy({ ...state, recovery: { ...recovery, horizon: state.chain.tip.height as Height } })).toBeNull()
+  expect(recoveredBy(state, world.now)).toEqual({ kind: 'height', height: state.chain.tip.height })
+  expect(recoveredBy({ ...state, recovery: { ...recovery, heldHeight: recovery.horizon! } }, world.now)).toBeNull()
+  expect(
+    recoveredBy({ ...state, recovery: { ...recovery, horizon: state.chain.tip.height as Height } }, world.now),
+  ).toBeNull()
 })
 
 test('[RC3 RG7] a view with another token ends no recovery', () => {

@@ -35,9 +35,15 @@ function precommitOf(host: Host, height: Height): string | null {
  * others have no polka and cannot decide without c1, because c4 is down. The third node of c1 was down and knows
  * nothing of the height.
  */
-function unseenPrecommit(): { readonly world: World; readonly height: Height; readonly block: string } {
+function unseenPrecommit(): {
+  readonly world: World
+  readonly height: Height
+  readonly block: string
+  readonly oldDisk: Host['disk']
+} {
   const world = worldToRecover()
   const height = untilTurnOfC1(world)
+  const oldDisk = world.host('c1-n1').disk.copy()
   killCluster(world, 'c4')
   world.kill('c1-n3')
   world.clog('c2-n1', 'c3-n1')
@@ -56,7 +62,7 @@ function unseenPrecommit(): { readonly world: World; readonly height: Height; re
   for (const node of world.hosts.keys()) if (!node.startsWith('c1')) world.mend('c1-n1', node)
   world.mend('c2-n1', 'c3-n1')
   world.start('c1-n3')
-  return { world, height, block }
+  return { world, height, block, oldDisk }
 }
 
 test.each(['c1-n1', 'c1-n2'])(
@@ -82,15 +88,36 @@ test.each(['c1-n1', 'c1-n2'])(
   },
 )
 
-test('[RC3] a node of the last clean sync set that becomes the recovering master itself has everything that it needs', () => {
-  const { world, height, block } = unseenPrecommit()
+test.each([
+  { first: 'c1-n1', second: 'c1-n2', taken: ['c1-n1', 'c1-n2'] },
+  { first: 'c1-n2', second: 'c1-n1', taken: ['c1-n2'] },
+])('[RC3 RG2] $first returns before $second: the log with more acts binds, not that of the old disk', (order) => {
+  const { world, height, block, oldDisk } = unseenPrecommit()
+  world.host('c1-n1').putBack(oldDisk)
+  const host = recovers(world, 'c1-n3')
+  world.run(2_000)
+  world.start(order.first)
+  world.run(800)
+  world.start(order.second)
+  recoveryEnds(world, host, 5_000)
+  expect(eventsOf(host, 'legacy-taken').map(({ from }) => from)).toEqual(order.taken)
+  decides(world, host, height, block)
+})
+
+test('[RC3 RG2] a recovering master of the last clean sync set keeps its own acts when it gets the log of an old disk', () => {
+  const { world, height, block, oldDisk } = unseenPrecommit()
+  world.host('c1-n1').putBack(oldDisk)
   recovers(world, 'c1-n3')
   world.kill('c1-n3')
-  // It is outside the sync set by now, so it must wait for recoverAfter like any other node, and learn of the grant.
   world.start('c1-n2')
   const host = recovers(world, 'c1-n2')
-  recoveryEnds(world, host, 1_000)
-  expect(epochOf(world, 'c1')).toBe(3)
+  world.start('c1-n1')
+  recoveryEnds(world, host, 5_000)
+  expect(eventsOf(host, 'legacy-taken').map(({ from }) => from)).toEqual(['c1-n1'])
+  decides(world, host, height, block)
+})
+
+function decides(world: World, host: Host, height: Height, block: string): void {
   expect(
     world.run(5_000, () => host.state.chain.tip.height >= height),
     describeWorld(world),
@@ -98,6 +125,19 @@ test('[RC3] a node of the last clean sync set that becomes the recovering master
   expect(host.store.block(height)?.hash).toBe(block)
   startCluster(world, 'c4')
   allIsWell(world)
+}
+
+test('[RC3] a node of the last clean sync set that becomes the recovering master itself has everything that it needs', () => {
+  const { world, height, block } = unseenPrecommit()
+  recovers(world, 'c1-n3')
+  world.kill('c1-n3')
+  // It is outside the sync set by now, so it must wait for recoverAfter like any other node, and learn of the grant.
+  world.start('c1-n2')
+  const host = recovers(world, 'c1-n2')
+  // It waits twice `suspectAfter` for the log of the old master.
+  recoveryEnds(world, host, 2_000)
+  expect(epochOf(world, 'c1')).toBe(3)
+  decides(world, host, height, block)
 })
 
 test('[RC3] the transferred records are in the log, so the end of recovery can be reported after a restart', () => {
@@ -110,13 +150,7 @@ test('[RC3] the transferred records are in the log, so the end of recovery can b
   world.kill('c1-n1')
   world.start(host.node)
   recoveryEnds(world, host, 5_000)
-  expect(
-    world.run(5_000, () => host.state.chain.tip.height >= height),
-    describeWorld(world),
-  ).toBe(true)
-  expect(host.store.block(height)?.hash).toBe(block)
-  startCluster(world, 'c4')
-  allIsWell(world)
+  decides(world, host, height, block)
 })
 
 test('[RC3 EL6] a log that was cut for one recovering master is not shown to the next one', () => {

@@ -4,14 +4,15 @@ import { decodeCertificate } from '../../../codec/certificate.ts'
 import { decodeRecord } from '../../../codec/record.ts'
 import { compareTokens, type Hash, type LogIndex, type NodeId, sameToken } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
+import type { LastClean } from '../../../protocol/control.ts'
 import type { Legacy } from '../../../protocol/peer.ts'
-import type { OwnRecord } from '../../consensus/resume.ts'
 import type { LogRecord } from '../../guard/records.ts'
 import type { LogPosition } from '../../guard/types.ts'
 import { NO_FACTS } from '../facts.ts'
 import { noteHeight } from '../peers/peer-heights.ts'
-import { completeLegacy, isWhole } from '../recovery/binding-acts.ts'
-import { lastClean, releaseLegacy } from '../recovery/recovery.ts'
+import { bindingActs, completeLegacy, isWhole } from '../recovery/binding-acts.ts'
+import { described, hasMoreActs } from '../recovery/longer-logs.ts'
+import { isOwnLogWhole, lastClean, releaseLegacy } from '../recovery/recovery.ts'
 import { isLeading, type LegacyMark, type NodeState, tipHeight } from '../state.ts'
 import { reject, sendTo, type Turn } from '../turn.ts'
 import { keepBody, learnToken } from './interpret.ts'
@@ -43,21 +44,15 @@ export function receiveLegacy(turn: Turn, from: NodeId, message: Legacy): void {
   }
   // The registry has not yet said whose logs count. The sender repeats its offer until then.
   if (clean === null) return
-  const taken = completeLegacy(turn.state)
-  if (taken !== null && compareTokens(taken.token, clean.token) > 0) {
-    const held = guard.role.role === 'leading' && guard.role.held >= taken.index
-    if (held || isOnlyDisk(turn.state)) releaseLegacy(turn, from)
-    return
-  }
   // The sender has compacted its acts up to its tip. This master must execute up to there first, since it votes only above that.
   if (tipHeight(turn.state) < message.height) {
     noteHeight(turn, from, message.height)
     return
   }
-  receiveChunk(turn, from, message)
+  receiveChunk(turn, from, message, clean)
 }
 
-function receiveChunk(turn: Turn, from: NodeId, message: Legacy): void {
+function receiveChunk(turn: Turn, from: NodeId, message: Legacy, clean: LastClean): void {
   const { recovery } = turn.state
   if (recovery === null) return
   const before = message.first ? { end: message.after, records: [] } : recovery.incoming.get(from)
@@ -69,7 +64,7 @@ function receiveChunk(turn: Turn, from: NodeId, message: Legacy): void {
     return
   }
   expect(turn, from, message.last ? null : incoming)
-  if (message.last) takeOver(turn, from, incoming, message.height)
+  if (message.last) weigh(turn, from, incoming.records, message.height, clean)
   else sendTo(turn, from, { t: 'legacyAck', token: message.token, index: incoming.end.index, done: false })
 }
 
@@ -80,7 +75,8 @@ function expect(turn: Turn, from: NodeId, incoming: IncomingLegacy | null): void
   const left = new Map(recovery.incoming)
   if (incoming === null) left.delete(from)
   else left.set(from, incoming)
-  turn.state = { ...turn.state, recovery: { ...recovery, incoming: left } }
+  const chunkAt = incoming === null ? recovery.chunkAt : turn.context.now
+  turn.state = { ...turn.state, recovery: { ...recovery, incoming: left, chunkAt } }
 }
 
 /** Null when the entries do not continue the log, or are too many or unreadable. */
@@ -119,8 +115,24 @@ function isOfUse(turn: Turn, record: LogRecord): boolean {
   }
 }
 
+/** A log has arrived whole. If this master has one already, that with more acts binds. */
+function weigh(turn: Turn, from: NodeId, offered: readonly LogRecord[], height: number, clean: LastClean): void {
+  const { state } = turn
+  const binding = bindingActs(state).map(({ record }) => record)
+  const taken = completeLegacy(state)
+  if (taken !== null && compareTokens(taken.token, clean.token) > 0 && !hasMoreActs(state, offered, binding)) {
+    const held = state.guard.role.role === 'leading' && state.guard.role.held >= taken.index
+    if (held || isOnlyDisk(state)) releaseLegacy(turn, from)
+    return
+  }
+  // The transfer is written also when this master's own acts go into it: after a restart, only a transferred log still counts.
+  const keepsOwn = isOwnLogWhole(state, clean) && hasMoreActs(state, binding, offered)
+  const isAct = ({ kind }: LogRecord) => kind === 'vote' || kind === 'proposal' || kind === 'polka'
+  takeOver(turn, from, keepsOwn ? [...offered.filter((record) => !isAct(record)), ...binding] : offered, height)
+}
+
 /** Writes everything in one turn and thus in one commit. A copy that ends in between has no `end` entry and cannot end the recovery. */
-function takeOver(turn: Turn, from: NodeId, { records }: IncomingLegacy, height: Legacy['height']): void {
+function takeOver(turn: Turn, from: NodeId, records: readonly LogRecord[], height: Legacy['height']): void {
   const problem = contradiction(turn, records)
   if (problem !== null) {
     reject(turn, { code: 'PEER_MALFORMED', why: `the log of ${from} cannot be taken over: ${problem}` })
@@ -192,11 +204,4 @@ function contradiction(turn: Turn, records: readonly LogRecord[]): string | null
     acts.set(place, value)
   }
   return null
-}
-
-function described(record: OwnRecord): { readonly place: string; readonly value: string } {
-  const at = `${record.height}/${record.round}`
-  return record.kind === 'vote'
-    ? { place: `${at} ${record.type}`, value: `${record.block}` }
-    : { place: `${at} proposal`, value: `${record.block} from ${record.validRound}` }
 }

@@ -22,6 +22,7 @@ import { type NodeState, tipHeight } from '../state.ts'
 import { reject, sendTo, type Turn } from '../turn.ts'
 import { completeLegacy, isWhole, type LogOrigin } from './binding-acts.ts'
 import { askWitnesses, isWitnessed, type Witnesses } from './log-witnesses.ts'
+import { awaitsLogs } from './longer-logs.ts'
 
 export interface Recovery {
   /** The highest height that each other cluster's master named when it acknowledged this token (RC1). */
@@ -33,6 +34,8 @@ export interface Recovery {
   /** What this node's own log was before the grant. It may be the log of a node of the last clean sync set (RC3). */
   readonly origin: LogOrigin
   readonly incoming: ReadonlyMap<NodeId, IncomingLegacy>
+  /** When a part of a log last arrived that was not its end. */
+  readonly chunkAt: Instant | null
   /** Acts of this cluster that others have seen; null until there is a log that could end the recovery. */
   readonly witnesses: Witnesses | null
   /** When the end was last reported to the arbiter. */
@@ -54,6 +57,7 @@ export function blankRecovery(state: NodeState, now: Instant): Recovery {
     heldHeight: 0,
     origin,
     incoming: new Map(),
+    chunkAt: null,
     witnesses: null,
     saidAt: null,
     quietSince: now,
@@ -112,11 +116,12 @@ function countedAcks(state: NodeState): readonly number[] {
 }
 
 /** RC3: what has ended the recovery; null while it lasts. The proof is held, so it is valid for a successor as well. */
-export function recoveredBy(state: NodeState): RecoveredBy | null {
+export function recoveredBy(state: NodeState, now: Instant): RecoveredBy | null {
   const { recovery, guard } = state
   if (recovery === null || guard.role.role !== 'leading') return null
   const from = wholeLog(state)
-  if (from !== null && isWitnessed(state)) return { kind: 'log', from }
+  if (from !== null && isWitnessed(state) && !awaitsLogs(state, lastClean(state)?.syncSet ?? [], now))
+    return { kind: 'log', from }
   const tip = tipHeight(state)
   const { horizon, heldHeight } = recovery
   if (horizon === null || tip <= horizon || heldHeight <= horizon) return null
@@ -138,9 +143,11 @@ function wholeLog(state: NodeState): NodeId | null {
   ) {
     return legacy.from
   }
-  const { node } = config.election
-  const isOwn = clean.syncSet.includes(node) && isWhole(recovery.origin, clean) && guard.role.barrier <= guard.role.held
-  return isOwn ? node : null
+  return isOwnLogWhole(state, clean) && guard.role.barrier <= guard.role.held ? config.election.node : null
+}
+
+export function isOwnLogWhole({ recovery, config }: NodeState, clean: LastClean): boolean {
+  return recovery !== null && clean.syncSet.includes(config.election.node) && isWhole(recovery.origin, clean)
 }
 
 /** The last clean sync set, whose logs count, if the registry shows it at this master's token. */
@@ -152,7 +159,7 @@ export function lastClean({ election, guard }: NodeState): LastClean | null {
 export function sayRecovered(turn: Turn): void {
   if (wholeLog(turn.state) !== null) askWitnesses(turn)
   const { recovery, election, guard } = turn.state
-  const by = recoveredBy(turn.state)
+  const by = recoveredBy(turn.state, turn.context.now)
   if (recovery === null || by === null || !election.authority.linkUp) return
   if (recovery.saidAt !== null && turn.context.now - recovery.saidAt < SAY_AGAIN_MS) return
   turn.state = { ...turn.state, recovery: { ...recovery, saidAt: turn.context.now } }

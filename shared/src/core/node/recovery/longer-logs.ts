@@ -1,0 +1,40 @@
+/**
+ * RC3: the first log that arrives may come from an old disk, and lack an act that no other cluster has seen. So the other nodes of the last
+ * clean sync set get time to show theirs, and the log with more acts binds.
+ */
+import type { Instant, NodeId } from '../../../ids.ts'
+import type { OwnRecord } from '../../consensus/resume.ts'
+import type { LogRecord } from '../../guard/records.ts'
+import { type NodeState, tipHeight } from '../state.ts'
+
+/** Whether a node of `syncSet` may still show its log. One that follows this master has shown it, or has none that counts. */
+export function awaitsLogs(
+  { recovery, guard: { role }, config }: NodeState,
+  syncSet: readonly NodeId[],
+  now: Instant,
+): boolean {
+  if (recovery === null || recovery.witnesses === null || role.role !== 'leading') return false
+  const { node, suspectAfterMs } = config.election
+  // An offer that came too early is repeated after `suspectAfter`.
+  if (now - Math.max(recovery.witnesses.since, recovery.chunkAt ?? 0) >= 2 * suspectAfterMs) return false
+  return syncSet.some((other) => other !== node && !role.followers.has(other))
+}
+
+/** Whether `log` has every act of `other` above the tip, and more. */
+export function hasMoreActs(state: NodeState, log: readonly LogRecord[], other: readonly LogRecord[]): boolean {
+  const [more, fewer] = [actsIn(state, log), actsIn(state, other)]
+  return more.size > fewer.size && [...fewer].every((act) => more.has(act))
+}
+
+function actsIn(state: NodeState, records: readonly LogRecord[]): ReadonlySet<string> {
+  const acts = records.filter((record) => record.kind === 'vote' || record.kind === 'proposal')
+  const open = acts.filter(({ height }) => height > tipHeight(state))
+  return new Set(open.map(described).map(({ place, value }) => `${place} ${value}`))
+}
+
+export function described(record: OwnRecord): { readonly place: string; readonly value: string } {
+  const at = `${record.height}/${record.round}`
+  return record.kind === 'vote'
+    ? { place: `${at} ${record.type}`, value: `${record.block}` }
+    : { place: `${at} proposal`, value: `${record.block} from ${record.validRound}` }
+}
