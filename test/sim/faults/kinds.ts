@@ -8,6 +8,7 @@ import { lateCopyFaults } from './late-copies.ts'
 import { linkFaults } from './links.ts'
 import { lostDiskFaults } from './lost-disks.ts'
 import { oldDiskFaults, oldMemberFaults, oldStandbyFaults } from './old-disks.ts'
+import { oldLogFaults } from './old-logs.ts'
 import { oldMasterFaults } from './old-masters.ts'
 import { operatorFaults } from './operators.ts'
 import { processFaults } from './processes.ts'
@@ -47,6 +48,7 @@ const LATER = {
   ...oldMemberFaults,
   ...firstStartFaults,
   ...oldStandbyFaults,
+  ...oldLogFaults,
 }
 
 export type FaultKind = keyof typeof FIRST | keyof typeof LATER
@@ -57,4 +59,5 @@ export const DRAWN_APART: ReadonlySet<string> = new Set(Object.keys(LATER))
 export const NEVER_DRAWN: ReadonlySet<FaultKind> = new Set([
   ...(Object.keys(theftFaults) as (keyof typeof theftFaults)[]),
   ...(Object.keys(oldMemberFaults) as (keyof typeof oldMemberFaults)[]),
+  ...(Object.keys(oldLogFaults) as (keyof typeof oldLogFaults)[]),
 ])

@@ -8,6 +8,8 @@ const wants = { focus: ONE, network: [4, 2], safetyMs: 8_000, loadEveryMs: 20 } 
 const ofMember = { ...wants, focus: ALL } as const
 const ORDERED: readonly FaultKind[] = ['putBackOrdered']
 const ofStandby = { ...wants, focus: ORDERED, network: [4, 3] } as const
+/** The chain of three clusters waits for the recovering one, so only a log ends its recovery. */
+const ofRecovery = { ...wants, focus: ['oldLogFirst'], network: [3, 3], safetyMs: 12_000 } as const
 
 export const OLD_DISK_MUTANTS: readonly Mutant[] = [
   mutant(
@@ -75,5 +77,21 @@ export const OLD_DISK_MUTANTS: readonly Mutant[] = [
   if (role.role === 'following' && role.attached) turn.state = { ...turn.state, current: true }
   const { current, resync, catchUp, decided } = turn.state\n`,
     ofStandby,
+  ),
+  mutant(
+    'first-log-binds',
+    'a recovering master keeps the first log that it gets, although another one has more acts',
+    'node/recovery/longer-logs.ts',
+    'more.size > fewer.size &&',
+    'false &&',
+    ofRecovery,
+  ),
+  mutant(
+    'other-logs-not-awaited',
+    'the first log ends a recovery at once, although it may come from an old disk',
+    'node/recovery/longer-logs.ts',
+    '>= 2 * suspectAfterMs',
+    '>= 0',
+    ofRecovery,
   ),
 ]
