@@ -129,6 +129,22 @@ test('[EL6] what a node acknowledged survives a restart of the authority', () =>
   expect(cluster.claim(B, { kind: 'refused' }, at(99))).toMatchObject({ code: 'NOT_ELECTABLE' })
 })
 
+test.each(['reports', 'claims'])(
+  '[EL6] a node that %s with a shorter log is still refused after a restart of the authority',
+  (does) => {
+    const cluster = foundedCluster()
+    cluster.report(B, at(100))
+    // Its next process opens a session before the old one has closed.
+    cluster.register(B)
+    if (does === 'reports') cluster.report(B, at(60))
+    else expect(cluster.claim(B, { kind: 'refused' }, at(60))).toMatchObject({ code: 'NOT_ELECTABLE' })
+    cluster.restart()
+    cluster.register(A)
+    cluster.close(A)
+    expect(cluster.claim(B, { kind: 'refused' }, at(60))).toMatchObject({ code: 'NOT_ELECTABLE' })
+  },
+)
+
 test('[RG3, EL6] reports are written with a new token or after a close, and otherwise at most once a minute', () => {
   const cluster = foundedCluster()
   const written = (writes: readonly RegistryWrite[]) => writes.filter((write) => write.w === 'acknowledged')

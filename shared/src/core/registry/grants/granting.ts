@@ -8,6 +8,7 @@ import { ordersAfter } from '../eligibility/orders.ts'
 import { pauseAt } from '../eligibility/pause.ts'
 import { recoveryAfter } from '../eligibility/recovery.ts'
 import { switchesAfter } from '../eligibility/switches.ts'
+import { flushReports } from '../members/reports.ts'
 import type { RegistryContext, RegistryInput, RegistryStep, RegistryWrite } from '../messages.ts'
 import { accepted, eventOf } from '../outcome.ts'
 import { evidenceOf, refuse } from '../refused-request.ts'
@@ -27,6 +28,11 @@ export function claim(state: Founded, input: Input<'claim'>, context: RegistryCo
   const verdict = judgeClaim(registry, state.hearing, input.claim, input.resignation, context)
   if (verdict.verdict === 'refuse') {
     const step = refuse(state, input, verdict.refusal)
+    if (verdict.refusal.code === 'NOT_ELECTABLE') {
+      // EL6: the node does not ask again while its log is the same. So the length that it was refused for must outlive this authority.
+      const { state: flushed, write, timers } = flushReports(state, context.now, who)
+      return { ...step, state: flushed, write, timers }
+    }
     return verdict.refusal.code === 'TOKEN_CONFLICT' ? contradicted(step, who, verdict.refusal.why, evidence) : step
   }
   if (verdict.verdict === 'repeat') {

@@ -54,7 +54,8 @@ export function hearReport(state: State, input: Input<'report'>, context: Regist
   // A truncation is written at once. Otherwise, after both have restarted, the authority would refuse the node for its truncated log.
   const shorter = written !== undefined && acknowledged.durableIndex < written.durableIndex
   const send: RegistrySend[] = behind ? [heard, { s: 'state', session }] : [heard]
-  return { ...flushReports(next, context.now, newToken || shorter ? node : null), send }
+  // A length that the node has lost is written too. Otherwise a restarted authority would take its log for a whole one.
+  return { ...flushReports(next, context.now, newToken || shorter || !complete ? node : null), send }
 }
 
 /** RG6: keeps the newest summary of votes that other clusters received; `recovery.ts` uses it. */
