@@ -11,6 +11,19 @@ import type { Result } from '@baton/shared/result'
 const blocks = new WeakMap<Uint8Array, Result<Block>>()
 const certificates = new WeakMap<Uint8Array, CommitCertificate>()
 const records = new WeakMap<LogEntry, LogRecord>()
+const undamaged = new WeakMap<Uint8Array, Uint8Array>()
+
+/** A copy with one bit flipped. The invariants go on reading what was written, since its node notices the damage only when it starts. */
+export function damaged(bytes: Uint8Array): Uint8Array {
+  const copy = Uint8Array.from(bytes)
+  copy[copy.length - 1] = (copy.at(-1) ?? 0) ^ 1
+  undamaged.set(copy, asWritten(bytes))
+  return copy
+}
+
+function asWritten(bytes: Uint8Array): Uint8Array {
+  return undamaged.get(bytes) ?? bytes
+}
 
 export function readBlock(bytes: Uint8Array): Result<Block> {
   const known = blocks.get(bytes)
@@ -22,7 +35,7 @@ export function readBlock(bytes: Uint8Array): Result<Block> {
 
 /** Throws if the bytes are not a block. */
 export function blockOf(bytes: Uint8Array): Block {
-  const read = readBlock(bytes)
+  const read = readBlock(asWritten(bytes))
   if (!read.ok) throw new Error(`not a block: ${read.why}`)
   return read.value
 }
@@ -31,7 +44,7 @@ export function blockOf(bytes: Uint8Array): Block {
 export function certificateIn(bytes: Uint8Array): CommitCertificate {
   const known = certificates.get(bytes)
   if (known !== undefined) return known
-  const decoded = decodeCertificate(bytes)
+  const decoded = decodeCertificate(asWritten(bytes))
   if (!decoded.ok) throw new Error(`not a certificate: ${decoded.why}`)
   certificates.set(bytes, decoded.value)
   return decoded.value
@@ -41,7 +54,7 @@ export function certificateIn(bytes: Uint8Array): CommitCertificate {
 export function recordIn(entry: LogEntry): LogRecord {
   const known = records.get(entry)
   if (known !== undefined) return known
-  const decoded = decodeRecord(entry.kind, entry.body)
+  const decoded = decodeRecord(entry.kind, asWritten(entry.body))
   if (!decoded.ok) throw new Error(`not a record: ${decoded.why}`)
   records.set(entry, decoded.value)
   return decoded.value

@@ -22,7 +22,7 @@ import {
 import type { NodeWrite } from '@baton/shared/ports/node-store'
 import { MemoryDisk, MemoryStore } from '../memory-store.ts'
 import { Clock } from './clock.ts'
-import { certificateIn } from './decoded.ts'
+import { certificateIn, damaged } from './decoded.ts'
 import type { HostPorts } from './host-ports.ts'
 
 /** What a master considers held. Checked against the disks when the batch leaves. */
@@ -189,9 +189,7 @@ export class Host {
     const at = index - base.index - 1
     const entry = entries[at]
     if (entry === undefined) return false
-    const body = Uint8Array.from(entry.body)
-    body[body.length - 1] = (body.at(-1) ?? 0) ^ 1
-    this.disk.entries = entries.with(at, { ...entry, body })
+    this.disk.entries = entries.with(at, { ...entry, body: damaged(entry.body) })
     this.#tornIn = this.life
     return true
   }
