@@ -26,7 +26,8 @@ export function forgetsByLeavingOut(
   if (!wiped || state.returning === null) return false
   const { registry } = world.authorities.get(cluster)!.state
   if (registry.status !== 'founded') return false
-  return registry.syncSet.some((node) => !syncSet.includes(node) && world.host(node).remembers)
+  const remembering = registry.syncSet.filter((node) => world.host(node).remembers)
+  return remembering.length > 0 && !remembering.some((node) => syncSet.includes(node))
 }
 
 /**
