@@ -147,3 +147,38 @@ test('[RG2] a standby on an old disk that is granted waits for the log of the ol
   expect(standby.has(last.index, last.hash)).toBe(true)
   expect(violations(world)).toEqual([])
 })
+
+test.each(['is granted', 'restarts as master'])(
+  '[RG2] a node on an old disk that %s, and then reaches nobody, waits for the logs once its network is back',
+  (how) => {
+    const world = settledWorld({ ...SETTING, seed: 1 })
+    submitsUntilAcknowledged(world, 3)
+    const master = world.masterOf('c1')!
+    const standby = world.nodesOf('c1').find((host) => host !== master)!
+    const [old, whole] = how === 'is granted' ? [standby, master] : [master, standby]
+    const foreign = [...world.hosts.values()].filter(({ cluster }) => cluster !== old.cluster)
+    putBack(world, [old], 100)
+    const { last } = whole.state.guard
+    for (const { node } of foreign) world.cut(old.node, node)
+    if (old === master) world.cutEdge(standby.node)
+    world.start(old.node)
+    expect(world.run(1_000, () => old.state.links.has(whole.node))).toBe(true)
+    world.clogOneWay(whole.node, old.node)
+    if (old === standby) {
+      world.authorities.get(old.cluster)!.input({ i: 'order', id: '1', node: master.node, cause: 'threshold', why: '' })
+    }
+    expect(world.run(3_000, () => old.state.returning !== null)).toBe(true)
+    world.cut(whole.node, old.node)
+    world.run(2_000)
+    expect(old.has(last.index, last.hash)).toBe(false)
+    for (const { node } of foreign) world.mend(old.node, node)
+    expect(world.run(1_000, () => old.state.returning?.answered.size !== 0)).toBe(true)
+    world.run(300)
+    expect(isLeading(old.state)).toBe(false)
+    expect(world.authorities.get(old.cluster)!.view()?.syncSet).toHaveLength(old === master ? 2 : 1)
+    world.mend(whole.node, old.node)
+    expect(world.run(3_000, () => isLeading(old.state))).toBe(true)
+    expect(old.has(last.index, last.hash)).toBe(true)
+    expect(violations(world)).toEqual([])
+  },
+)

@@ -2,10 +2,11 @@
 import { compareTokens, type Height, type Ms, type NodeId, sameToken, type Token, type Version } from '../../../ids.ts'
 import type { Proposal, Vote } from '../../consensus/messages.ts'
 import { awaited, hasSeenLogs } from '../../guard/returning.ts'
+import type { ReturningRole } from '../../guard/state.ts'
 import { startCatchUp } from '../log/fetch-blocks.ts'
 import { markResync } from '../log/resync.ts'
 import { runGuard } from '../log/run-guard.ts'
-import { askForActs, hasAnswers } from '../peers/act-questions.ts'
+import { askForActs, hasAnswers, isQuorum } from '../peers/act-questions.ts'
 import { isLogged } from '../recovery/binding-acts.ts'
 import { decidedElsewhere } from '../results/results.ts'
 import { type NodeState, tipHeight } from '../state.ts'
@@ -32,12 +33,13 @@ export function pursueReturn(turn: Turn): void {
   if (decided.size > 0 || unverified.size > 0) return
   const { now } = turn.context
   const heard = { ...returning, ...askForActs(turn, returning) }
-  turn.state = { ...turn.state, returning: heard }
+  const reachedAt = returning.reachedAt ?? (isQuorum(turn.state, heard.answered) ? now : null)
+  turn.state = { ...turn.state, returning: { ...heard, reachedAt } }
   turn.timers.push({ name: 'returning', after: LOOK_MS })
-  if (!hasAnswers(turn.state, now, heard)) return
-  // The guard's wait starts again with each part of a log that a node shows.
-  const since = guard.role.role === 'returning' ? guard.role.since : returning.since
-  const late = now - since >= config.election.suspectAfterMs
+  const { role } = guard
+  if (role.role !== 'returning' || reachedAt === null || !hasAnswers(turn.state, now, heard)) return
+  // Before the other clusters answered, this node may have been cut off from all. And the guard's wait starts again with each part of a log.
+  const late = now - Math.max(reachedAt, role.since) >= config.election.suspectAfterMs
   const missing = missingAct(turn.state)
   const complete = hasSeenLogs(guard) && (late || hasSeenPeers(turn.state))
   if (missing !== null) {
@@ -47,7 +49,13 @@ export function pursueReturn(turn: Turn): void {
     if (isBehind(turn)) return
     turn.state = { ...turn.state, returning: null }
     takeOfficeAgain(turn, returning.resumed)
-  } else if (guard.role.role === 'returning' && !guard.role.mayRemove) runGuard(turn, { i: 'mayRemove' })
+  } else if (!role.mayRemove && (late || awaitsOnlyDead(config.election.node, role))) runGuard(turn, { i: 'mayRemove' })
+}
+
+/** Nodes whose hosts refuse connections need no time. */
+function awaitsOnlyDead(self: NodeId, role: ReturningRole): boolean {
+  const nodes = awaited(self, role)
+  return nodes.length > 0 && nodes.every((node) => role.dead.has(node))
 }
 
 /** RG4: a node that a log of this cluster names as added is required too. The disk of this node may be older than its addition. */

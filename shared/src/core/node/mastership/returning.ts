@@ -16,6 +16,8 @@ export interface Returning extends ActQuestions {
   readonly resumed: boolean
   /** Acts of this cluster that others have seen, above the tip at that time. */
   readonly seen: readonly (Vote | Proposal)[]
+  /** When more than two thirds of all clusters had answered; null before. */
+  readonly reachedAt: Instant | null
   /** The height that the other clusters had decided when enough of them had answered; null before. */
   readonly decided: Height | null
   /** Nodes of this cluster whose link has closed during the wait. They may have been about to show their logs. */
@@ -33,7 +35,7 @@ export function beginReturning(turn: Turn, required: RequiredSet, resumed: boole
     decided: null,
     unlinked: new Set<NodeId>(),
   }
-  turn.state = { ...turn.state, returning: { resumed, since: now, toldAt: now, ...told } }
+  turn.state = { ...turn.state, returning: { resumed, since: now, reachedAt: null, toldAt: now, ...told } }
   runGuard(turn, { i: 'return', required })
 }
 

@@ -41,11 +41,15 @@ export function askForActs(turn: Turn, known: ActQuestions): Pick<ActQuestions, 
  * them may be the only one that has seen an act.
  */
 export function hasAnswers(
-  { config }: NodeState,
+  state: NodeState,
   now: Instant,
   { since, answered }: Pick<ActQuestions, 'since' | 'answered'>,
 ): boolean {
-  const answers = 1 + answered.size
-  const clusters = config.clusters.length
-  return answers === clusters || (now - since >= config.election.suspectAfterMs && answers >= quorum(clusters))
+  const { clusters, election } = state.config
+  return 1 + answered.size === clusters.length || (now - since >= election.suspectAfterMs && isQuorum(state, answered))
+}
+
+/** Whether these clusters and this node's own are more than two thirds. */
+export function isQuorum({ config }: NodeState, answered: ReadonlySet<ClusterId>): boolean {
+  return 1 + answered.size >= quorum(config.clusters.length)
 }
