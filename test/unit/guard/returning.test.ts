@@ -1,6 +1,7 @@
 /** RG2: a returning master reads the logs of its required set before it leads. GU3: a follower never lets held entries be cut. */
 import { hasSeenLogs } from '@baton/shared/core/guard/returning'
-import type { Version } from '@baton/shared/ids'
+import type { LogIndex, Version } from '@baton/shared/ids'
+import { LIMITS } from '@baton/shared/limits'
 import { describe, expect, test } from 'vitest'
 import { MemoryStore } from '../../support/memory-store.ts'
 import { A, B, C, GuardBench, led, required, token } from './bench.ts'
@@ -83,6 +84,41 @@ describe('a returning master', () => {
     bench.pump()
     expect(bench.take(A, 'logLost')).toHaveLength(1)
     expect(bench.state(A).role.role).toBe('returning')
+  })
+
+  test('[RG2 GU6] takes over a longer log that begins before its own, when both have compacted their barrier', () => {
+    const bench = led(new GuardBench([A, B, C]), [A, B], [B])
+    bench.append(A, 2 * LIMITS.appendEntries)
+    bench.pump()
+    bench.append(A, 2)
+    bench.pump()
+    bench.step(B, { i: 'compact', upTo: 2 as LogIndex })
+    bench.step(A, { i: 'compact', upTo: (2 * LIMITS.appendEntries) as LogIndex })
+    // This one reaches the standby, but not the disk of the master.
+    bench.append(A, 1, false)
+    bench.deliver()
+    bench.crash(A, 1)
+    expect(bench.state(B).last.index).toBe(bench.state(A).last.index + 1)
+    comesBack(bench)
+    bench.link(A, B)
+    bench.pump()
+    expect(bench.take(A, 'logLost')).toEqual([])
+    expect(hasSeenLogs(bench.state(A))).toBe(true)
+    expect(bench.state(A).last).toEqual(bench.state(B).last)
+  })
+
+  test('[RG2 EL6] has lost its log when that of its standby differs from it in the part that it has compacted', () => {
+    const bench = putBack()
+    // On its old disk it goes on alone, and writes other entries than the standby has.
+    bench.step(A, { i: 'return', required: required(1, 11, [A]) })
+    bench.resume(A)
+    bench.append(A, 2)
+    bench.step(A, { i: 'compact', upTo: (bench.state(A).last.index - 1) as LogIndex })
+    bench.crash(A, 1)
+    bench.step(A, { i: 'return', required: required(1, 12, [A, B]) })
+    bench.link(A, B)
+    bench.pump()
+    expect(bench.take(A, 'logLost')).toMatchObject([{ why: expect.stringContaining('it differs from this log at') }])
   })
 
   test('[RG2 RG4] also counts the nodes of a newer sync set that a peer reports, in addition to its own', () => {

@@ -55,6 +55,8 @@ export function hearLog(state: GuardState, from: NodeId, attach: Attach, context
   const isRequired = requiredNodes(state.policy.self, role.required).includes(from)
   if (!isRequired && !endsLater(attach, state)) return noteShown(state, role, from, null, context)
   const common = commonPosition(state, context.log, attach)
+  // Spans whose barrier is compacted do not show where two logs agree. That log then has this one's base, if they agree at all.
+  if (common === null && attach.base.index < state.base.index) return ask(state, from, attach.base)
   if (common === null || common.index < attach.base.index) {
     return lost(state, from, `it begins at ${attach.base.index}, and this log ends at ${state.last.index}`)
   }
@@ -70,14 +72,15 @@ export function hearOffer(state: GuardState, from: NodeId, context: GuardContext
 /** Takes over a chunk of what another log has beyond this one. */
 export function takeLog(state: GuardState, from: NodeId, message: LogShown, context: GuardContext): GuardStep {
   const { role } = state
-  if (
-    role.role !== 'returning' ||
-    !sameToken(message.token, state.token) ||
-    !isHere(state, context.log, message.after)
-  ) {
+  const { base } = state
+  const fits = message.after.index < base.index || isHere(state, context.log, message.after)
+  if (role.role !== 'returning' || !sameToken(message.token, state.token) || !fits) {
     return unchanged(state, { code: 'PEER_UNEXPECTED', why: `${from} shows a log that was not asked for` })
   }
   if (!isChain(message)) return unchanged(state, { code: 'PEER_MALFORMED', why: `the log of ${from} has a gap` })
+  if (message.entries.some(({ index, hash }) => index === base.index && hash !== base.hash)) {
+    return lost(state, from, `it differs from this log at ${base.index}, up to which this one is compacted`)
+  }
   // Where this log differs, its tail is removed: the other node lacks it, so it was never held.
   const merged = mergeEntries(state, message.entries, context)
   if (!merged.ok) return lost(state, from, `it differs from this log after the held index ${merged.after}`)

@@ -42,7 +42,7 @@ export interface LogPosition {
  */
 export interface TailSpan {
   readonly token: Token
-  /** Hash of the barrier entry that opens the span. */
+  /** Hash of the barrier entry that opens the span. If that is compacted, it may be the hash of a later entry, and differ between nodes. */
   readonly barrier: Hash
   readonly last: LogPosition
 }
