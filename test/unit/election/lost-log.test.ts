@@ -113,3 +113,14 @@ test('[RG6 EL6] a standby with a shorter log than the authority has seen claims 
   node.pass(2_000, empty)
   expect(asksAsLost(node)).toBe(true)
 })
+
+test('[RG2 RG6] a returning master that gives up its log after `recoverAfter` alone claims a recovery at once', () => {
+  const node = new LoneNode().leading()
+  for (const peer of [A, C]) node.feed({ i: 'linkDown', peer })
+  const answers = () =>
+    node.feed({ i: 'heardByAuthority', report: node.state.counters.report - 1, version: 1 as never })
+  node.pass(RECOVER_AFTER + HEARTBEAT, answers)
+  expect(node.role()).toBe('master')
+  node.feed({ i: 'logLost' })
+  expect(node.claims().at(-1)?.claim).toMatchObject({ evidence: { kind: 'lost' } })
+})

@@ -61,7 +61,7 @@ const master: Record<InputName, Cell> = {
   sessionClosed: STALLED,
   heardByAuthority: STALLED,
   logStatus: STALLED,
-  logLost: ['follower', 'suspecting', 'resigning'],
+  logLost: [...ANY_CANDIDATE, 'resigning'],
   stalled: STALLED,
   resign: ['resigning', 'stopped'],
   sealed: STALLED,
