@@ -19,6 +19,8 @@ beforeAll(async () => {
   network = await E2eNetwork.start({ clusters: [3, 1, 1, 1], preset: 'metro' })
   const signer = { network: network.files.genesis.network, pair: await generateKeyPair() }
   await network.client().submit((await signPut(signer, { key: 'first', value: '' })).bytes)
+  // The answer comes when the decision is held. The block is in a node's chain only when its status shows the height.
+  await waitFor('the first block', 10_000, async () => (await network.status(REBUILT))?.height || undefined)
   for (const { files } of network.nodes) await network.node(files.node).kill()
   last = await lengthen(network.files.genesis, network.files.nodes, { blocks: BLOCKS, records: 4 })
 })
