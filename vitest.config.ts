@@ -1,7 +1,7 @@
 import { cloudflareTest } from '@cloudflare/vitest-plugin'
 import { configDefaults, defineConfig } from 'vitest/config'
-import { missingEngines } from './test/support/installed-engines.ts'
-import { LONG } from './test/support/long.ts'
+import { missingEngines } from './test/checks/installed-engines.ts'
+import { LONG } from './test/checks/long.ts'
 import { testBindings } from './test/worker/network.ts'
 
 /** What the Worker and what is shared import: one that is missing here is only slower. */
@@ -19,7 +19,7 @@ const SLOW = [
   'test/worker/adversary/**',
   'test/worker/owner-rotation.test.ts',
 ]
-/** `test/support/engines.ts` says so. */
+/** `test/checks/engines.ts` says so. */
 const ENGINES = missingEngines().flatMap(({ test }) => test ?? [])
 const exclude = [...configDefaults.exclude, ...(LONG ? [] : SLOW)]
 

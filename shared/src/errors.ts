@@ -1,6 +1,6 @@
 /**
  * The code of every error that crosses a boundary. It says who has to act. The CLI maps it to cause, remedy and exit
- * status (`node-runtime/src/cli/explain-error.ts`), HTTP to a status.
+ * status (`node-runtime/src/program/explain-error.ts`), HTTP to a status.
  */
 
 export type ErrorOwner = 'config' | 'client' | 'peer' | 'storage' | 'fenced' | 'control-plane' | 'internal'

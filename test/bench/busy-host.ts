@@ -5,8 +5,8 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
-import { SteadyLoad } from '../support/e2e-load.ts'
-import { E2eNetwork } from '../support/e2e-network.ts'
+import { SteadyLoad } from '../support/e2e/load.ts'
+import { E2eNetwork } from '../support/e2e/network.ts'
 
 export interface BusyHostFigures {
   readonly minutes: number

@@ -8,9 +8,9 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { generateKeyPair } from '@baton/shared/crypto/keys'
 import type { BatonClient } from '../../node-runtime/src/client/baton-client.ts'
 import { signPut } from '../../node-runtime/src/client/sign.ts'
-import { waitFor } from '../../node-runtime/src/demo/wait.ts'
-import { E2eNetwork } from '../support/e2e-network.ts'
-import { lengthen } from '../support/longer-chain.ts'
+import { waitFor } from '../../node-runtime/src/local-network/wait.ts'
+import { lengthen } from '../support/e2e/longer-chain.ts'
+import { E2eNetwork } from '../support/e2e/network.ts'
 import { quantile, round } from './statistics.ts'
 
 export interface JoinOptions {

@@ -4,8 +4,8 @@
  */
 import { freezeMaster, killMaster, loseSite } from '../../node-runtime/src/demo/faults.ts'
 import { type Fault, networkStallMs, type SwitchFigures, switchFigures } from '../../node-runtime/src/demo/figures.ts'
-import type { DemoNetwork } from '../../node-runtime/src/demo/network.ts'
 import { readCommits } from '../../node-runtime/src/demo/scenario.ts'
+import type { DemoNetwork } from '../../node-runtime/src/local-network/network.ts'
 import { type BenchOptions, steadyLoad, withNetwork } from './bench-network.ts'
 import { type Summary, summarize } from './statistics.ts'
 

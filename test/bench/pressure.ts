@@ -8,7 +8,7 @@ import { generateKeyPair } from '@baton/shared/crypto/keys'
 import { LIMITS } from '@baton/shared/limits'
 import { Pool } from 'undici'
 import { signPut } from '../../node-runtime/src/client/sign.ts'
-import { E2eNetwork } from '../support/e2e-network.ts'
+import { E2eNetwork } from '../support/e2e/network.ts'
 import { publishedProgram } from './program.ts'
 
 export interface PressureFigures {

@@ -1,7 +1,7 @@
 /** The command as it is published. From the sources a node needs about 25 MB more memory. */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { bundleCommand, bundleDesk, ROOT } from '../support/bundle.ts'
+import { bundleCommand, bundleDesk, ROOT } from '../../node-runtime/scripts/bundle.ts'
 
 let bundled: Promise<string> | undefined
 

@@ -7,7 +7,7 @@ import { genesisHash } from '@baton/shared/genesis-schema'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { AuthorityClient } from '../../node-runtime/src/client/authority-client.ts'
-import { baton } from '../support/e2e-command.ts'
+import { baton } from '../support/e2e/command.ts'
 import { card, expectAccessible, go, launch, open, press, screenshot, shows, textOf, verdict } from './browser.ts'
 import { MARKUP, Scene } from './scene.ts'
 

@@ -3,7 +3,7 @@
  * do to the gaps between its heartbeats.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { consoleFiles } from '../../node-runtime/src/console/files.ts'
+import { consoleFiles } from '../../node-runtime/src/api/console-files.ts'
 import { steadyLoad, withNetwork } from '../bench/bench-network.ts'
 import { quantile } from '../bench/statistics.ts'
 import { launch } from './browser.ts'

@@ -5,11 +5,11 @@ import type { NodeCertificate } from '@baton/shared/crypto/statement-types'
 import { peekStatement, signStatement } from '@baton/shared/crypto/statements'
 import type { UnixMs } from '@baton/shared/ids'
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
-import { freePorts } from '../../node-runtime/src/demo/free-ports.ts'
+import { freePorts } from '../../node-runtime/src/local-network/free-ports.ts'
 import { createNetwork } from '../../node-runtime/src/network/init.ts'
-import { baton } from '../support/e2e-command.ts'
-import { acknowledgedHeight } from '../support/e2e-load.ts'
-import { E2eNetwork } from '../support/e2e-network.ts'
+import { baton } from '../support/e2e/command.ts'
+import { acknowledgedHeight } from '../support/e2e/load.ts'
+import { E2eNetwork } from '../support/e2e/network.ts'
 
 /** EX_CONFIG of sysexits. */
 const CONFIG_STATUS = 78

@@ -3,11 +3,11 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { KeyPair } from '@baton/shared/crypto/keys'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { loadKey } from '../../node-runtime/src/cli/load-key.ts'
 import { BatonClient } from '../../node-runtime/src/client/baton-client.ts'
-import { waitFor } from '../../node-runtime/src/demo/wait.ts'
-import { baton, type EndedCommand } from '../support/e2e-command.ts'
-import { E2eNetwork } from '../support/e2e-network.ts'
+import { loadKey } from '../../node-runtime/src/identity/load-key.ts'
+import { waitFor } from '../../node-runtime/src/local-network/wait.ts'
+import { baton, type EndedCommand } from '../support/e2e/command.ts'
+import { E2eNetwork } from '../support/e2e/network.ts'
 
 const WITHIN_MS = 30_000
 let network: E2eNetwork

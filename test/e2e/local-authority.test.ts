@@ -14,10 +14,10 @@ import {
   startLocalAuthority,
 } from '../../node-runtime/src/control-plane/local-authority.ts'
 import { COMPATIBILITY_DATE } from '../../node-runtime/src/control-plane/miniflare-options.ts'
-import { freePorts } from '../../node-runtime/src/demo/free-ports.ts'
+import { freePorts } from '../../node-runtime/src/local-network/free-ports.ts'
 import manifest from '../../package.json' with { type: 'json' }
-import { openSession } from '../support/authority-session.ts'
-import { AUTHORITY, C1, GENESIS, NETWORK } from '../support/fixed-network.ts'
+import { openSession } from '../support/connections/authority-session.ts'
+import { AUTHORITY, C1, GENESIS, NETWORK } from '../support/samples/fixed-network.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'baton-authority-'))
 const running: LocalAuthority[] = []

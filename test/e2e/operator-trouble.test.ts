@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { waitFor } from '../../node-runtime/src/demo/wait.ts'
-import { NOTHING_WRONG, SteadyLoad } from '../support/e2e-load.ts'
-import { E2eNetwork } from '../support/e2e-network.ts'
+import { waitFor } from '../../node-runtime/src/local-network/wait.ts'
+import { NOTHING_WRONG, SteadyLoad } from '../support/e2e/load.ts'
+import { E2eNetwork } from '../support/e2e/network.ts'
 
 /** Time for a clean stop, including the switch. */
 const STOP_MS_MAX = 5_000

@@ -8,8 +8,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import manifest from '../../node-runtime/package.json' with { type: 'json' }
-import { ENV, installPackage, run } from '../support/installed-package.ts'
-import { expectConsole } from '../support/served-console.ts'
+import { ENV, installPackage, run } from '../support/e2e/installed-package.ts'
+import { expectConsole } from '../support/e2e/served-console.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
 

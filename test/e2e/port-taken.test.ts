@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { freePorts } from '../../node-runtime/src/demo/free-ports.ts'
+import { freePorts } from '../../node-runtime/src/local-network/free-ports.ts'
 import { addressesOfPorts } from '../../node-runtime/src/network/addresses.ts'
 import { createNetwork } from '../../node-runtime/src/network/init.ts'
 

@@ -2,10 +2,10 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { generateKeyPair } from '@baton/shared/crypto/keys'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { loadKey } from '../../node-runtime/src/cli/load-key.ts'
-import { signBundle } from '../support/e2e-bundle.ts'
-import { baton, type EndedCommand } from '../support/e2e-command.ts'
-import { E2eNetwork } from '../support/e2e-network.ts'
+import { loadKey } from '../../node-runtime/src/identity/load-key.ts'
+import { signBundle } from '../support/e2e/bundle.ts'
+import { baton, type EndedCommand } from '../support/e2e/command.ts'
+import { E2eNetwork } from '../support/e2e/network.ts'
 
 let network: E2eNetwork
 let url: string

@@ -6,7 +6,7 @@ import { spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { SKIPPED } from '../support/skipped.ts'
+import { SKIPPED } from '../checks/skipped.ts'
 import { blocksOf, page } from '../tidy/markdown.ts'
 import { ROOT } from '../tidy/source-files.ts'
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
+import { times } from '../checks/long.ts'
 import { run } from '../sim/run/run.ts'
 import { drawSpec } from '../sim/run/spec.ts'
-import { times } from '../support/long.ts'
 
 /** `npm run sim` runs any number of seeds. */
 const SEEDS = times(40, 3)

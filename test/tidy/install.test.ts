@@ -3,7 +3,7 @@ import { chmodSync, cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import { whyInstall } from '../support/install-if-needed.mjs'
+import { whyInstall } from '../../node-runtime/scripts/install-if-needed.mjs'
 import { ROOT } from './source-files.ts'
 
 const LOCK = {
@@ -49,11 +49,14 @@ describe('install-if-needed', () => {
   })
 
   test('says what to do when npm fails', () => {
-    cpSync(join(ROOT, 'test/support/install-if-needed.mjs'), join(root, 'test/support/install-if-needed.mjs'))
+    cpSync(
+      join(ROOT, 'node-runtime/scripts/install-if-needed.mjs'),
+      join(root, 'node-runtime/scripts/install-if-needed.mjs'),
+    )
     const npm = join(root, 'npm')
     writeFileSync(npm, '#!/bin/sh\necho "npm error code ENOTFOUND" >&2\nexit 7\n')
     chmodSync(npm, 0o755)
-    const run = spawnSync(process.execPath, [join(root, 'test/support/install-if-needed.mjs')], {
+    const run = spawnSync(process.execPath, [join(root, 'node-runtime/scripts/install-if-needed.mjs')], {
       encoding: 'utf8',
       env: { PATH: `${root}:${process.env.PATH}` },
     })

@@ -2,7 +2,7 @@
 import { LIMITS } from '@baton/shared/limits'
 import type { Log } from '@baton/shared/ports/log'
 import { ALERT_SIGNATURE_HEADER, type AlertMessage, alertRetryMs, signAlert } from '@baton/shared/protocol/alert'
-import { exchange, failureOf } from './http-exchange.ts'
+import { exchange, failureOf } from '../http/http-exchange.ts'
 
 export interface AlertWebhookOptions {
   readonly url: string

@@ -3,11 +3,11 @@
  * decides the HTTP status.
  */
 
+import type { ClusterVote } from '@baton/shared/core/ledger/blocks/cluster-votes'
 import type { ResultParts } from '@baton/shared/core/ledger/chain'
-import type { ClusterVote } from '@baton/shared/core/ledger/cluster-votes'
-import type { DecidedHeader } from '@baton/shared/core/ledger/decided-header'
-import type { QueryAnswer } from '@baton/shared/core/ledger/queries'
-import type { ProvenTransaction } from '@baton/shared/core/ledger/transaction-proof'
+import type { DecidedHeader } from '@baton/shared/core/ledger/proofs/decided-header'
+import type { QueryAnswer } from '@baton/shared/core/ledger/proofs/queries'
+import type { ProvenTransaction } from '@baton/shared/core/ledger/proofs/transaction-proof'
 import type { AnyTransaction, Block, Receipt } from '@baton/shared/core/ledger/types'
 import type { Steps } from '@baton/shared/core/steps'
 import type { Credential } from '@baton/shared/crypto/statement-types'

@@ -3,13 +3,13 @@
 import { BatonError } from '@baton/shared/errors'
 import { httpDisagreement } from '@baton/shared/protocol/http'
 import { Hono } from 'hono'
-import { serveConsole } from '../console/serve.ts'
 import { answerError, reply } from './answer.ts'
 import type { ApiPorts } from './api-ports.ts'
 import { sourceOf } from './client-turns.ts'
 import { LEDGER_ROUTES, ledgerRoutes } from './ledger-routes.ts'
 import { STATE_PATHS } from './office.ts'
 import { type NodeRequest, OPERATOR_ROUTES, operatorRoutes } from './operator-routes.ts'
+import { serveConsole } from './serve-console.ts'
 
 export const ROUTES = [
   'POST /v1/transactions',

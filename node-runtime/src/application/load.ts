@@ -1,7 +1,7 @@
 /** Loads the application of a node: the built-in one, or the module that the configuration names. */
 import { pathToFileURL } from 'node:url'
 import type { Application } from '@baton/shared/core/ledger/application'
-import { RECORDS_AND_TRANSFERS, RecordsAndTransfers } from '@baton/shared/core/ledger/records-and-transfers'
+import { RECORDS_AND_TRANSFERS, RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-and-transfers'
 import { BatonError } from '@baton/shared/errors'
 import type { NodeConfig } from '../config/types.ts'
 import { APPLICATION_INTERFACE, type ApplicationModule } from './module.ts'

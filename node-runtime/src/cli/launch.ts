@@ -3,7 +3,7 @@
  * Entry of the published package. It checks the version of Node before it loads `main.js`, the bundle beside it: an older Node would
  * fail on a missing module.
  */
-import { missingHeapOptions } from './heap-options.ts'
+import { missingHeapOptions } from '../program/heap-options.ts'
 
 const NEEDED = 24
 

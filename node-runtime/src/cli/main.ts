@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 /** The `baton` command. The code of a command is imported when the command is called, so that each starts fast. */
-import { endQuietlyOnClosedPipe } from './command-io.ts'
+import { endQuietlyOnClosedPipe } from '../program/command-io.ts'
 import { withKeyAsOperand } from './key-operands.ts'
 import { buildProgram } from './program.ts'
 

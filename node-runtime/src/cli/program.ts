@@ -1,13 +1,13 @@
 import { Command, type CommanderError, InvalidArgumentError, Option } from 'commander'
-import { guarded, list } from './command-io.ts'
-import { addControlPlane } from './control-plane/program.ts'
+import { guarded, list } from '../program/command-io.ts'
+import { EXIT_USAGE } from '../program/exit-status.ts'
+import { VERSION } from '../program/version.ts'
+import { addControlPlane } from './create/commands.ts'
 import { ENCODING_OPTION, encodingOption } from './encoding-option.ts'
-import { EXIT_USAGE } from './exit-status.ts'
 import { addExamples, HELP } from './help.ts'
 import { collect, DEFAULT_URL, URL_HELP } from './node-urls.ts'
-import { addOperations, OPERATIONS } from './operations/program.ts'
-import { addAuthority, addJoin, addOwner, addRules, addToken } from './owner-commands.ts'
-import { VERSION } from './version.ts'
+import { addOperations, OPERATIONS } from './operate/commands.ts'
+import { addAuthority, addJoin, addOwner, addRules, addToken } from './owner/commands.ts'
 
 const STATUS_URL_HELP = `API address of any node, host:port; several show only these nodes (default: $BATON_URL, the node of this host, or ${DEFAULT_URL})`
 
@@ -21,7 +21,7 @@ export async function buildProgram(argv: readonly string[]): Promise<Command> {
     .exitOverride(exitAsUsage)
 
   if (![...COMMANDS, ...OPERATIONS].includes(argv[0] ?? '')) {
-    const { registerDemo } = await import('../demo/command.ts')
+    const { registerDemo } = await import('./create/demo.ts')
     registerDemo(program)
   }
   addNetwork(program)
@@ -83,13 +83,13 @@ function addNetwork(program: Command): void {
     )
     .option('--settings <file>', 'JSON file with settings of the ledger, such as {"unknown-keys": 0}')
     .option('--json', 'print the result as one JSON object')
-    .action(guarded(async (options) => (await import('./commands/network-init.ts')).networkInit(options)))
+    .action(guarded(async (options) => (await import('./create/network-init.ts')).networkInit(options)))
   network
     .command('run')
     .description('run the control plane and all nodes of a network on this machine, to try it; Ctrl-C stops them')
     .argument('<folder>', 'folder written by `baton network init`')
     .option('--no-control-plane', 'run only the nodes')
-    .action(guarded(async (folder, options) => (await import('./commands/network-run.ts')).networkRun(folder, options)))
+    .action(guarded(async (folder, options) => (await import('./create/network-run.ts')).networkRun(folder, options)))
 }
 
 function addConfig(program: Command): void {
@@ -100,7 +100,7 @@ function addConfig(program: Command): void {
     .description('check a configuration and the files that it names, and list all problems')
     .argument('<file>', 'the TOML file of a node')
     .option('--json', 'print one JSON object')
-    .action(guarded(async (file, options) => (await import('./commands/config-check.ts')).configCheck(file, options)))
+    .action(guarded(async (file, options) => (await import('./run/config-check.ts')).configCheck(file, options)))
 }
 
 function addKey(program: Command): void {
@@ -114,13 +114,13 @@ function addKey(program: Command): void {
       'encrypt the key; the passphrase is asked for, or read from the file in $BATON_PASSPHRASE_FILE',
     )
     .option('--json', 'print the public key as one JSON object')
-    .action(guarded(async (options) => (await import('./commands/key-create.ts')).keyCreate(options)))
+    .action(guarded(async (options) => (await import('./run/key-create.ts')).keyCreate(options)))
   key
     .command('rotate')
     .description('create the next key of a node, for the owner to certify; the current key stays in use')
     .requiredOption('--config <file>', 'the TOML file of the node')
     .option('--json', 'print the public key as one JSON object')
-    .action(guarded(async (options) => (await import('./commands/key-rotate.ts')).keyRotate(options)))
+    .action(guarded(async (options) => (await import('./run/key-rotate.ts')).keyRotate(options)))
   key
     .command('install')
     .description('install a new certificate and its key on a node; stop the node first')
@@ -131,7 +131,7 @@ function addKey(program: Command): void {
       'file written by `baton node replace-key` or `baton owner changes`; the node passes it on to the other nodes',
     )
     .option('--json', 'print one JSON object')
-    .action(guarded(async (options) => (await import('./commands/key-rotate.ts')).keyInstall(options)))
+    .action(guarded(async (options) => (await import('./run/key-rotate.ts')).keyInstall(options)))
 }
 
 function addRun(program: Command): void {
@@ -145,7 +145,7 @@ function addRun(program: Command): void {
         'wait for a port or an address that is not free yet, however long it takes; without it, give up after 5 s',
       ).env('BATON_WAIT'),
     )
-    .action(guarded(async (options) => (await import('./commands/run.ts')).run(options)))
+    .action(guarded(async (options) => (await import('./run/run.ts')).run(options)))
 }
 
 function addRebuild(program: Command): void {
@@ -155,7 +155,7 @@ function addRebuild(program: Command): void {
     .requiredOption('--config <file>', 'the TOML file of the node')
     .option('--yes', 'do not ask for confirmation')
     .option('--json', 'print one JSON object')
-    .action(guarded(async (options) => (await import('./commands/rebuild.ts')).rebuild(options)))
+    .action(guarded(async (options) => (await import('./run/rebuild.ts')).rebuild(options)))
 }
 
 function addCometbft(program: Command): void {
@@ -171,13 +171,13 @@ function addCometbft(program: Command): void {
   shared(group.command('adopt'))
     .description('stop a validator between two blocks, and let the cluster sign for it')
     .argument('<home>', 'folder of the CometBFT node that has signed so far')
-    .action(guarded(async (home, options) => (await import('./commands/cometbft.ts')).adopt(home, options)))
+    .action(guarded(async (home, options) => (await import('./run/cometbft.ts')).adopt(home, options)))
   shared(group.command('release'))
     .description('give the key back to the CometBFT node; stop all nodes of the cluster first')
-    .action(guarded(async (options) => (await import('./commands/cometbft.ts')).release(options)))
+    .action(guarded(async (options) => (await import('./run/cometbft.ts')).release(options)))
   shared(group.command('confirm-fenced'))
     .description('let a cluster sign again that does not know all that its validator has signed')
-    .action(guarded(async (options) => (await import('./commands/cometbft.ts')).confirmFenced(options)))
+    .action(guarded(async (options) => (await import('./run/cometbft.ts')).confirmFenced(options)))
 }
 
 function addStatus(program: Command): void {
@@ -187,7 +187,7 @@ function addStatus(program: Command): void {
     .option('--url <address>', STATUS_URL_HELP, collect)
     .option('--watch', 'show it again every two seconds, until interrupted')
     .option('--json', 'print one JSON object for each node that was asked; the first one has all nodes under "network"')
-    .action(guarded(async (options) => (await import('./commands/status.ts')).status(options)))
+    .action(guarded(async (options) => (await import('./inspect/status.ts')).status(options)))
 }
 
 function addSubmit(program: Command): void {
@@ -214,7 +214,7 @@ function addSubmit(program: Command): void {
     .option('--restart', 'discard the progress file and submit every line as a new transaction')
     .option('--retry-for <seconds>', 'how long to retry each transaction', wholeNumber, 60)
     .option('--json', 'print one JSON object for each line')
-    .action(guarded(async (file, options) => (await import('./commands/submit.ts')).submit(file, options)))
+    .action(guarded(async (file, options) => (await import('./chain/submit.ts')).submit(file, options)))
 }
 
 function addReads(program: Command): void {
@@ -227,14 +227,14 @@ function addReads(program: Command): void {
     .argument('<key>', 'which one, such as the key of the record')
     .option('--url <address>', URL_HELP, collect)
     .option('--json', 'print the whole answer, with its proof')
-    .action(guarded(async (kind, key, options) => (await import('./commands/query.ts')).query(kind, key, options)))
+    .action(guarded(async (kind, key, options) => (await import('./chain/query.ts')).query(kind, key, options)))
   program
     .command('block')
     .description('show a block')
     .argument('<height>', 'height of the block, or latest')
     .option('--url <address>', URL_HELP, collect)
     .option('--json', 'print the whole block')
-    .action(guarded(async (height, options) => (await import('./commands/block.ts')).block(height, options)))
+    .action(guarded(async (height, options) => (await import('./chain/block.ts')).block(height, options)))
 }
 
 function addExport(program: Command): void {
@@ -251,7 +251,7 @@ function addExport(program: Command): void {
     .option('--account <public-key>', 'only transfers from this account, and what names it as receiver')
     .option('--genesis <file>', 'genesis document: every block is then verified with it')
     .option('--url <address>', URL_HELP, collect)
-    .action(guarded(async (what, options) => (await import('./commands/export.ts')).exportChain(what, options)))
+    .action(guarded(async (what, options) => (await import('./chain/export.ts')).exportChain(what, options)))
 }
 
 function addConsole(program: Command): void {
@@ -271,7 +271,7 @@ function addConsole(program: Command): void {
       'file with an operator token; repeat it for more clusters (default: $BATON_OPERATOR_TOKEN_FILE)',
       collect,
     )
-    .action(guarded(async (options) => (await import('./commands/console.ts')).runConsole(options)))
+    .action(guarded(async (options) => (await import('./inspect/console.ts')).runConsole(options)))
 }
 
 function exitAsUsage(error: CommanderError): never {

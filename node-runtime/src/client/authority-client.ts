@@ -5,7 +5,7 @@ import type { Explanation } from '@baton/shared/core/registry/operators/explain'
 import type { ClusterId, NetworkId } from '@baton/shared/ids'
 import type { RegistryView } from '@baton/shared/protocol/control'
 import { z } from 'zod'
-import { AuthorityHttp, type Question } from '../adapters/authority-http.ts'
+import { AuthorityHttp, type Question } from '../http/authority-http.ts'
 
 export interface AuthorityClientOptions {
   /** `http://` or `https://`. */

@@ -1,5 +1,5 @@
 import { encodeCanonical } from '@baton/shared/codec/cbor'
-import type { OpenedHeader } from '@baton/shared/core/ledger/decided-header'
+import type { OpenedHeader } from '@baton/shared/core/ledger/proofs/decided-header'
 import type { Trust } from '@baton/shared/crypto/authority-keys'
 import type { KeyPair } from '@baton/shared/crypto/keys'
 import { BatonError, isErrorCode } from '@baton/shared/errors'

@@ -1,5 +1,5 @@
 /** Ranges of blocks, as a node shows them. */
-import type { ClusterVote } from '@baton/shared/core/ledger/cluster-votes'
+import type { ClusterVote } from '@baton/shared/core/ledger/blocks/cluster-votes'
 import type { AnyTransaction, Receipt } from '@baton/shared/core/ledger/types'
 import type { Hash, Height } from '@baton/shared/ids'
 

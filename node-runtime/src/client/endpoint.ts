@@ -1,8 +1,8 @@
 import { BatonError } from '@baton/shared/errors'
 import { type Agent, type Dispatcher, Pool, ProxyAgent } from 'undici'
-import { type ForwardProxy, proxyFor } from '../adapters/forward-proxy/proxy-for.ts'
 import { formatAddress } from '../config/address.ts'
-import { codedErrorIn, describeAnswer } from './coded-answer.ts'
+import { codedErrorIn, describeAnswer } from '../http/coded-answer.ts'
+import { type ForwardProxy, proxyFor } from '../http/forward-proxy/proxy-for.ts'
 import { tlsFailure } from './tls-failure.ts'
 
 /** PEM texts. */

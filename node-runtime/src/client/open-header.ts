@@ -1,7 +1,11 @@
 /** Checks, from genesis alone, that the network has decided a block header. */
 import { decodeCertificate } from '@baton/shared/codec/certificate'
 import { voteSignBytes } from '@baton/shared/codec/vote'
-import { type DecidedHeader, type OpenedHeader, openDecidedHeader } from '@baton/shared/core/ledger/decided-header'
+import {
+  type DecidedHeader,
+  type OpenedHeader,
+  openDecidedHeader,
+} from '@baton/shared/core/ledger/proofs/decided-header'
 import type { Trust } from '@baton/shared/crypto/authority-keys'
 import { fromBase64Url } from '@baton/shared/crypto/bytes'
 import { verifyCredential } from '@baton/shared/crypto/credential'

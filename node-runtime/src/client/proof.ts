@@ -1,7 +1,7 @@
 /** Verifies from genesis alone that a transaction is on the chain, and with which result. The node that answers need not be trusted. */
 import { decodeReceipt } from '@baton/shared/codec/receipt'
 import { decodeSigned, transactionId } from '@baton/shared/codec/transaction'
-import { verifyTransactionProof } from '@baton/shared/core/ledger/transaction-proof'
+import { verifyTransactionProof } from '@baton/shared/core/ledger/proofs/transaction-proof'
 import type { AnyTransaction, Receipt } from '@baton/shared/core/ledger/types'
 import { verifyInclusion } from '@baton/shared/core/merkle/merkle'
 import type { Trust } from '@baton/shared/crypto/authority-keys'

@@ -1,5 +1,9 @@
 /** Checks the proof of a query answer: the stored value of a key, or that the state has no such key. */
-import { type AnswerProof, type QueryAnswer, verifyAnswer as verifyEntry } from '@baton/shared/core/ledger/queries'
+import {
+  type AnswerProof,
+  type QueryAnswer,
+  verifyAnswer as verifyEntry,
+} from '@baton/shared/core/ledger/proofs/queries'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import * as id from '@baton/shared/id-schemas'
 import type { Hash, Height } from '@baton/shared/ids'

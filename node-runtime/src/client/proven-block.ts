@@ -1,8 +1,8 @@
 /** Verifies from genesis alone what a block has, with which results, and who signed it. */
 import { decodeReceipt } from '@baton/shared/codec/receipt'
 import { transactionId } from '@baton/shared/codec/transaction'
+import type { ClusterVote } from '@baton/shared/core/ledger/blocks/cluster-votes'
 import { resultHash } from '@baton/shared/core/ledger/chain'
-import type { ClusterVote } from '@baton/shared/core/ledger/cluster-votes'
 import type { Receipt } from '@baton/shared/core/ledger/types'
 import { merkleRoot } from '@baton/shared/core/merkle/merkle'
 import type { Trust } from '@baton/shared/crypto/authority-keys'

@@ -1,5 +1,10 @@
 /** The versions of a record of the built-in application, each proven by the transaction that wrote it. */
-import { decodeRecordEntry, type RecordVersion, recordKey, versionWrittenBy } from '@baton/shared/core/ledger/records'
+import {
+  decodeRecordEntry,
+  type RecordVersion,
+  recordKey,
+  versionWrittenBy,
+} from '@baton/shared/core/ledger/built-in/records'
 import { type AnyTransaction, actionsOf } from '@baton/shared/core/ledger/types'
 import type { Hash } from '@baton/shared/ids'
 import { notProven } from './open-header.ts'

@@ -1,5 +1,5 @@
 /** Searches for transactions. A node proves what it shows, but not that it shows everything. */
-import { namedIn } from '@baton/shared/core/ledger/named'
+import { namedIn } from '@baton/shared/core/ledger/built-in/named'
 import type { AnyTransaction } from '@baton/shared/core/ledger/types'
 import type { Height } from '@baton/shared/ids'
 import type { FoundTransactions, Search } from '../api/node-service.ts'

@@ -1,10 +1,10 @@
 /** Checks that the files named by the configuration exist, are readable and belong to this node. The daemon checks the signatures. */
 import { existsSync, readFileSync } from 'node:fs'
 import { peekCertificate } from '@baton/shared/crypto/certificate-chain'
-import { shellWord } from '../cli/shell-word.ts'
-import { modeOpenToOthers } from '../identity/open-to-others.ts'
 import { readText } from '../text/read-text.ts'
+import { shellWord } from '../text/shell-word.ts'
 import { reasonOf } from './file-error.ts'
+import { modeOpenToOthers } from './open-to-others.ts'
 import type { PartialConfig } from './partial.ts'
 import type { Problem } from './problems.ts'
 import { APPLICATION_FILE } from './schema.ts'

@@ -5,7 +5,7 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { Plugin } from 'esbuild'
-import { consoleFiles } from '../console/files.ts'
+import { consoleFiles } from '../api/console-files.ts'
 
 const IS_CHECKOUT = import.meta.filename.endsWith('.ts')
 

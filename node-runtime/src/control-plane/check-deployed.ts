@@ -5,7 +5,7 @@ import type { Genesis } from '@baton/shared/genesis'
 import { genesisHash } from '@baton/shared/genesis-schema'
 import { LIMITS } from '@baton/shared/limits'
 import { z } from 'zod'
-import { AuthorityHttp } from '../adapters/authority-http.ts'
+import { AuthorityHttp } from '../http/authority-http.ts'
 
 export interface Finding {
   readonly what: string

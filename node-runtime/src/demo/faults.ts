@@ -2,13 +2,15 @@
  * The faults of the demo and the bench. Each one causes the fault, waits until the chain continues without the lost nodes, restores them, and
  * waits until the network is whole.
  */
+
+import type { DemoNetwork } from '../local-network/network.ts'
+import { readStatus } from '../local-network/node-status.ts'
+import { nowMs } from '../local-network/now.ts'
+import type { ClusterEpoch } from '../local-network/timeline.ts'
+import { waitFor } from '../local-network/wait.ts'
+import { makeWrong, putRight } from '../local-network/wrong-application.ts'
 import type { NodeFiles } from '../network/init.ts'
-import type { ClusterEpoch, Fault } from './figures.ts'
-import type { DemoNetwork } from './network.ts'
-import { readStatus } from './node-status.ts'
-import { nowMs } from './now.ts'
-import { waitFor } from './wait.ts'
-import { makeWrong, putRight } from './wrong-application.ts'
+import type { Fault } from './figures.ts'
 
 const BAR_MS_MAX = 30_000
 

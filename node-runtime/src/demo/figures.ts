@@ -1,12 +1,8 @@
 /** Measures the effect of a fault, from the timeline and the certificates of decided blocks. */
-import type { Acknowledged } from './load.ts'
-import type { PlannedFigures } from './planned-figures.ts'
-import type { Timeline } from './timeline.ts'
 
-export interface ClusterEpoch {
-  readonly cluster: string
-  readonly epoch: number
-}
+import type { Acknowledged } from '../local-network/load/load.ts'
+import type { ClusterEpoch, Timeline } from '../local-network/timeline.ts'
+import type { PlannedFigures } from './planned-figures.ts'
 
 /** A fault or a planned change, as recorded by its case. */
 export interface Fault {

@@ -2,17 +2,17 @@
 import { join } from 'node:path'
 import type { ClusterId } from '@baton/shared/ids'
 import { IdentityClient } from '../identity/identity-client.ts'
+import { freePorts } from '../local-network/free-ports.ts'
+import type { DemoNetwork } from '../local-network/network.ts'
+import { readStatus } from '../local-network/node-status.ts'
+import { nowMs } from '../local-network/now.ts'
+import { waitFor } from '../local-network/wait.ts'
 import { addressesOfPorts } from '../network/addresses.ts'
 import type { NodeFiles } from '../network/init.ts'
 import { joinNetwork } from '../network/join.ts'
 import { makeJoinToken } from '../network/join-token.ts'
 import type { Tell } from './faults.ts'
 import type { Fault } from './figures.ts'
-import { freePorts } from './free-ports.ts'
-import type { DemoNetwork } from './network.ts'
-import { readStatus } from './node-status.ts'
-import { nowMs } from './now.ts'
-import { waitFor } from './wait.ts'
 
 const TOKEN_MS = 600_000
 /** Lower than the priority of the original nodes, so that they keep their roles. */

@@ -1,7 +1,9 @@
 /** Measures the effect of a planned switch on clients and on the votes of the cluster, and checks its limits. */
-import type { LoggedVote } from './checker/evidence.ts'
+
+import type { LoggedVote } from '../local-network/checker/evidence.ts'
+import type { ClusterEpoch } from '../local-network/timeline.ts'
 import type { EndedRequest } from './client-requests.ts'
-import type { ClusterEpoch, Fault, SwitchFigures } from './figures.ts'
+import type { Fault, SwitchFigures } from './figures.ts'
 
 export interface PlannedFigures {
   /** Client requests that failed between the order and the end of the case, also if a retry succeeded. */

@@ -1,7 +1,10 @@
 /** The result of a run: the JSON object that `--json` prints last, and lines of text. */
-import type { Judgement, LoggedVote, Verdict } from './checker/evidence.ts'
+import type { Judgement, LoggedVote, Verdict } from '../local-network/checker/evidence.ts'
+import type { Load } from '../local-network/load/load.ts'
+import { busyLine, isTooBusy, type MachineFigures } from '../local-network/machine-watch.ts'
+import type { Timeline } from '../local-network/timeline.ts'
 import type { EndedRequest } from './client-requests.ts'
-import type { CometbftFindings } from './cometbft/beside.ts'
+import type { CometbftFindings } from './cometbft-beside.ts'
 import {
   acknowledgedDuring,
   type Commits,
@@ -14,10 +17,7 @@ import {
   switchFigures,
   unexplainedSwitches,
 } from './figures.ts'
-import type { Load } from './load.ts'
-import { busyLine, isTooBusy, type MachineFigures } from './machine-watch.ts'
 import { plannedFigures, plannedProblems, type RequestCount, requestsDuring } from './planned-figures.ts'
-import type { Timeline } from './timeline.ts'
 
 export interface RunFacts {
   readonly network: string

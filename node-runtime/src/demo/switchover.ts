@@ -1,13 +1,15 @@
 /** A planned switch, requested the way an operator does it: from the control plane, with an operator token signed by the owner (ID7). */
+
 import { randomUUID } from 'node:crypto'
 import { AuthorityClient } from '../client/authority-client.ts'
 import { signOperatorToken } from '../identity/operator-token.ts'
+import type { Load } from '../local-network/load/load.ts'
+import type { DemoNetwork } from '../local-network/network.ts'
+import { nowMs } from '../local-network/now.ts'
+import type { ClusterEpoch } from '../local-network/timeline.ts'
+import { waitFor } from '../local-network/wait.ts'
 import type { Tell } from './faults.ts'
-import type { ClusterEpoch, Fault } from './figures.ts'
-import type { Load } from './load.ts'
-import type { DemoNetwork } from './network.ts'
-import { nowMs } from './now.ts'
-import { waitFor } from './wait.ts'
+import type { Fault } from './figures.ts'
 
 const TOKEN_MS = 600_000
 /** Answers to wait for after the network is whole. A request that the switch has affected has failed by then. */

@@ -7,7 +7,7 @@ import * as id from '@baton/shared/id-schemas'
 import type { ClusterId, Jws, NetworkId } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import { z } from 'zod'
-import { AuthorityHttp } from '../adapters/authority-http.ts'
+import { AuthorityHttp } from '../http/authority-http.ts'
 
 const nodeSchema = z.object({
   cluster: id.clusterId,

@@ -1,9 +1,9 @@
 /** Private keys on disk: JWK (nodes) or PKCS#8 PEM, readable by their owner only (ID2). */
 import { importPrivateJwk, importPrivatePem, type KeyPair } from '@baton/shared/crypto/keys'
 import { BatonError } from '@baton/shared/errors'
-import { shellWord } from '../cli/shell-word.ts'
+import { modeOpenToOthers } from '../config/open-to-others.ts'
 import { readText } from '../text/read-text.ts'
-import { modeOpenToOthers } from './open-to-others.ts'
+import { shellWord } from '../text/shell-word.ts'
 
 /** @throws BatonError IDENTITY_INVALID when it is missing, readable by others, or not an Ed25519 key */
 export async function readKeyFile(file: string): Promise<KeyPair> {

@@ -5,8 +5,8 @@ import { NoticeBook, type RefusedNotice } from '@baton/shared/crypto/notice-book
 import { BatonError } from '@baton/shared/errors'
 import type { Genesis } from '@baton/shared/genesis'
 import type { Jws } from '@baton/shared/ids'
-import { NodeNotices } from '../daemon/membership/node-notices.ts'
 import type { IdentityClient } from './identity-client.ts'
+import { NodeNotices } from './node-notices.ts'
 import { readStatements } from './statements-file.ts'
 
 export interface KnownNotices {

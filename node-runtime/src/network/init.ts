@@ -1,5 +1,5 @@
 import { join, resolve } from 'node:path'
-import { RECORDS_AND_TRANSFERS } from '@baton/shared/core/ledger/records-and-transfers'
+import { RECORDS_AND_TRANSFERS } from '@baton/shared/core/ledger/built-in/records-and-transfers'
 import { exportPrivateJwk, exportPrivatePem, generateKeyPair, type KeyPair } from '@baton/shared/crypto/keys'
 import { signStatement } from '@baton/shared/crypto/statements'
 import { BatonError } from '@baton/shared/errors'
@@ -14,14 +14,14 @@ import {
 } from '@baton/shared/genesis'
 import { parseGenesis } from '@baton/shared/genesis-schema'
 import type { ClusterId, NetworkId, NodeId, SiteId, UnixMs } from '@baton/shared/ids'
+import { type FileToWrite, writeNewFiles } from '../config/write-files.ts'
 import { controlPlaneFiles } from '../control-plane/folder.ts'
 import { createX509 } from '../identity/x509-create.ts'
 import { x509FileOf } from '../identity/x509-file.ts'
+import { systemdUnit } from '../program/systemd-unit.ts'
 import type { AddressOf } from './addresses.ts'
 import { configText, type NodeSettings } from './config-text.ts'
 import { type ClusterPlan, checkPlan, type NodePlan } from './plan.ts'
-import { systemdUnit } from './systemd-unit.ts'
-import { type FileToWrite, writeNewFiles } from './write-files.ts'
 
 export interface NetworkOptions {
   readonly network: string

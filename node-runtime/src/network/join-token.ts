@@ -9,7 +9,7 @@ import type { SignBytes } from '@baton/shared/crypto/statements'
 import type { Genesis } from '@baton/shared/genesis'
 import { genesisHash } from '@baton/shared/genesis-schema'
 import type { ClusterId, NodeId, SiteId, UnixMs } from '@baton/shared/ids'
-import { authorityUrlOf } from '../adapters/authority-url.ts'
+import { authorityUrlOf } from '../http/authority-url.ts'
 import { signAsOwner } from '../identity/owner-signer.ts'
 
 export interface JoinTokenRequest {

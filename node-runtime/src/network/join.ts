@@ -23,11 +23,11 @@ import { IdentityClient, type ListedNode } from '../identity/identity-client.ts'
 import { readKeyFile } from '../identity/key-file.ts'
 import { askNotices, keepNotices } from '../identity/known-notices.ts'
 import { ensureX509File } from '../identity/x509-file.ts'
+import { systemdUnit } from '../program/systemd-unit.ts'
 import type { NodeAddresses } from './addresses.ts'
 import { configText, type NodeSettings } from './config-text.ts'
 import { checkMayJoin } from './fixed-members.ts'
 import { hostOption } from './host-option.ts'
-import { systemdUnit } from './systemd-unit.ts'
 
 export interface JoinOptions {
   readonly token: string

@@ -1,6 +1,6 @@
-import { shellWord } from '../cli/shell-word.ts'
-import { formatTable } from '../cli/table.ts'
 import { isLoopback } from '../config/address.ts'
+import { shellWord } from '../text/shell-word.ts'
+import { formatTable } from '../text/table.ts'
 import type { NetworkFiles } from './init.ts'
 
 export interface Place {

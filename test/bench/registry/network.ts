@@ -8,7 +8,7 @@ import type { ClusterId, Jws, NetworkId, NodeId, SiteId, UnixMs } from '@baton/s
 import { LIMITS } from '@baton/shared/limits'
 import { bundleWorker } from '../../../node-runtime/src/control-plane/bundled-worker.ts'
 import { type LocalAuthority, startLocalAuthority } from '../../../node-runtime/src/control-plane/local-authority.ts'
-import { freePorts } from '../../../node-runtime/src/demo/free-ports.ts'
+import { freePorts } from '../../../node-runtime/src/local-network/free-ports.ts'
 
 export const NODES_PER_CLUSTER = 4
 

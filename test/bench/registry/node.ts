@@ -12,7 +12,7 @@ import type { RegistryView } from '@baton/shared/protocol/control'
 import { systemClock } from '../../../node-runtime/src/adapters/clock.ts'
 import { controlLink } from '../../../node-runtime/src/adapters/control-link.ts'
 import { masterPoll } from '../../../node-runtime/src/daemon/authority/master-poll.ts'
-import { waitFor } from '../../../node-runtime/src/demo/wait.ts'
+import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
 import type { Identity } from './network.ts'
 
 /** Simulates a chain that is never idle: this many heights per second are reported to the directory, and logs grow. */

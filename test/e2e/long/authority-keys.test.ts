@@ -6,10 +6,10 @@ import { verifyStatement } from '@baton/shared/crypto/statements'
 import type { PublicKey } from '@baton/shared/ids'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { BatonClient } from '../../../node-runtime/src/client/baton-client.ts'
-import { waitFor } from '../../../node-runtime/src/demo/wait.ts'
-import { baton } from '../../support/e2e-command.ts'
-import { NOTHING_WRONG, SteadyLoad } from '../../support/e2e-load.ts'
-import { E2eNetwork } from '../../support/e2e-network.ts'
+import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
+import { baton } from '../../support/e2e/command.ts'
+import { NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'
+import { E2eNetwork } from '../../support/e2e/network.ts'
 
 const PER_SECOND = 30
 const TOLD_MS_MAX = 30_000

@@ -1,8 +1,8 @@
 /** A chain with one validator, whose cluster has two nodes: no other member keeps the chain going. */
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { CometbftChain } from '../../../node-runtime/src/demo/cometbft/chain.ts'
-import { E2eNetwork } from '../../support/e2e-network.ts'
+import { CometbftChain } from '../../../node-runtime/src/local-network/cometbft/chain.ts'
+import { E2eNetwork } from '../../support/e2e/network.ts'
 
 let network: E2eNetwork
 let chain: CometbftChain

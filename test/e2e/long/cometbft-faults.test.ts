@@ -1,9 +1,9 @@
 /** Four members of a CometBFT chain, each a cluster of two nodes, lose masters, engines and a site while clients write. */
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { CometbftChain, killEngine } from '../../../node-runtime/src/demo/cometbft/chain.ts'
-import { SignedPlaces } from '../../../node-runtime/src/demo/cometbft/signatures.ts'
-import { E2eNetwork } from '../../support/e2e-network.ts'
+import { CometbftChain, killEngine } from '../../../node-runtime/src/local-network/cometbft/chain.ts'
+import { SignedPlaces } from '../../../node-runtime/src/local-network/cometbft/signatures.ts'
+import { E2eNetwork } from '../../support/e2e/network.ts'
 
 const MEMBERS = ['c1', 'c2', 'c3', 'c4'] as const
 const WRITE_MS = 100

@@ -9,11 +9,11 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { decodeRecord } from '@baton/shared/codec/record'
 import type { SignLock, SignRequest, SignStep } from '@baton/shared/core/signer/sign-rules'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { CometbftChain, killEngine } from '../../../node-runtime/src/demo/cometbft/chain.ts'
-import { waitFor } from '../../../node-runtime/src/demo/wait.ts'
-import { E2eNetwork } from '../../support/e2e-network.ts'
-import { enginesReady } from '../../support/engines-ready.ts'
-import { ForgetfulSigner } from '../../support/forgetful-signer.ts'
+import { CometbftChain, killEngine } from '../../../node-runtime/src/local-network/cometbft/chain.ts'
+import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
+import { E2eNetwork } from '../../support/e2e/network.ts'
+import { ForgetfulSigner } from '../../support/engines/forgetful-signer.ts'
+import { enginesReady } from '../../support/engines/ready.ts'
 
 const PLAIN = ['v2', 'v3', 'v4'] as const
 const WAIT_MS = 60_000

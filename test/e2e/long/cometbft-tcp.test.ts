@@ -2,10 +2,10 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { CHAIN_ID, CometbftChain } from '../../../node-runtime/src/demo/cometbft/chain.ts'
-import { freePorts } from '../../../node-runtime/src/demo/free-ports.ts'
-import { E2eNetwork } from '../../support/e2e-network.ts'
-import { enginesReady } from '../../support/engines-ready.ts'
+import { CHAIN_ID, CometbftChain } from '../../../node-runtime/src/local-network/cometbft/chain.ts'
+import { freePorts } from '../../../node-runtime/src/local-network/free-ports.ts'
+import { E2eNetwork } from '../../support/e2e/network.ts'
+import { enginesReady } from '../../support/engines/ready.ts'
 
 const PLAIN = ['v2', 'v3', 'v4'] as const
 const { COMETBFT_1 } = process.env

@@ -1,12 +1,12 @@
 /** A CometBFT validator comes under Baton, survives faults there, and leaves again. Three plain validators decide with it. */
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { adopt } from '../../../node-runtime/src/cli/commands/cometbft.ts'
-import { CometbftChain, killEngine } from '../../../node-runtime/src/demo/cometbft/chain.ts'
-import { waitFor } from '../../../node-runtime/src/demo/wait.ts'
-import { batonWithin } from '../../support/e2e-command.ts'
-import { E2eNetwork } from '../../support/e2e-network.ts'
-import { enginesReady } from '../../support/engines-ready.ts'
+import { adopt } from '../../../node-runtime/src/cli/run/cometbft.ts'
+import { CometbftChain, killEngine } from '../../../node-runtime/src/local-network/cometbft/chain.ts'
+import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
+import { batonWithin } from '../../support/e2e/command.ts'
+import { E2eNetwork } from '../../support/e2e/network.ts'
+import { enginesReady } from '../../support/engines/ready.ts'
 import { page, shellBlocksOf } from '../../tidy/markdown.ts'
 
 const PLAIN = ['v2', 'v3', 'v4'] as const

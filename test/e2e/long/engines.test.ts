@@ -1,12 +1,12 @@
 /** The same cases for every kind of engine: whatever happens to nodes and processes, the member takes part again, and never twice. */
 import { afterAll, beforeAll, describe, test } from 'vitest'
-import { waitFor } from '../../../node-runtime/src/demo/wait.ts'
-import { E2eNetwork } from '../../support/e2e-network.ts'
-import { missingEngines } from '../../support/installed-engines.ts'
-import { cometbftMember } from '../../support/members/cometbft.ts'
-import { embeddedMember } from '../../support/members/embedded.ts'
-import { EtcdMember } from '../../support/members/etcd.ts'
-import type { Member } from '../../support/members/member.ts'
+import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
+import { missingEngines } from '../../checks/installed-engines.ts'
+import { E2eNetwork } from '../../support/e2e/network.ts'
+import { cometbftMember } from '../../support/engines/cometbft.ts'
+import { embeddedMember } from '../../support/engines/embedded.ts'
+import { EtcdMember } from '../../support/engines/etcd.ts'
+import type { Member } from '../../support/engines/member.ts'
 
 interface Context {
   readonly network: E2eNetwork

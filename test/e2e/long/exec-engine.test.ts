@@ -1,8 +1,8 @@
 /** A Baton cluster is one member of an etcd cluster, with the commands of docs/engines/etcd.sh. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { waitFor } from '../../../node-runtime/src/demo/wait.ts'
-import { E2eNetwork } from '../../support/e2e-network.ts'
-import { EtcdMember } from '../../support/members/etcd.ts'
+import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
+import { E2eNetwork } from '../../support/e2e/network.ts'
+import { EtcdMember } from '../../support/engines/etcd.ts'
 
 const BOUND_MS = 60_000
 

@@ -1,8 +1,8 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { waitFor } from '../../../node-runtime/src/demo/wait.ts'
-import { NOTHING_WRONG, SteadyLoad } from '../../support/e2e-load.ts'
-import { E2eNetwork } from '../../support/e2e-network.ts'
+import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
+import { NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'
+import { E2eNetwork } from '../../support/e2e/network.ts'
 
 /** Instead of five minutes. A turn is a fifth of it, and a cluster asks in the first half of its turn. */
 const HOME_AFTER_MS = 20_000

@@ -2,11 +2,11 @@ import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { waitFor } from '../../../node-runtime/src/demo/wait.ts'
-import { NOTHING_WRONG, SteadyLoad } from '../../support/e2e-load.ts'
-import { E2eNetwork } from '../../support/e2e-network.ts'
+import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
+import { NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'
+import { E2eNetwork } from '../../support/e2e/network.ts'
 
-const WRONG_CLOCK = pathToFileURL(join(import.meta.dirname, '../../support/e2e-wrong-clock.ts')).href
+const WRONG_CLOCK = pathToFileURL(join(import.meta.dirname, '../../support/e2e/wrong-clock.ts')).href
 /** More than the clock of a node may be off without an alert, and less than what the authority refuses. */
 const AHEAD_MS = 4 * 60_000
 /** A node whose clock is ahead uses the authority's time, which allows at most one minute ahead. The rest is for a busy machine. */

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { E2eNetwork } from '../../support/e2e-network.ts'
-import { Twin } from '../../support/e2e-twin.ts'
+import { E2eNetwork } from '../../support/e2e/network.ts'
+import { Twin } from '../../support/e2e/twin.ts'
 
 let network: E2eNetwork
 beforeAll(async () => {

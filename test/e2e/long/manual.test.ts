@@ -3,8 +3,8 @@ import { createHmac } from 'node:crypto'
 import { copyFileSync, cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { ManualReader, type Step } from '../../support/manual-reader.ts'
-import { makeAuthority } from '../../support/x509.ts'
+import { makeAuthority } from '../../support/connections/x509.ts'
+import { ManualReader, type Step } from '../../support/manual/reader.ts'
 import { blocksOf, MANUAL, page, shellBlocksOf } from '../../tidy/markdown.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')

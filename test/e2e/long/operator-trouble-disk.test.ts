@@ -2,10 +2,10 @@ import { existsSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
-import { waitFor } from '../../../node-runtime/src/demo/wait.ts'
-import { NOTHING_WRONG, SteadyLoad } from '../../support/e2e-load.ts'
-import { E2eNetwork } from '../../support/e2e-network.ts'
-import { limitedDatabase, mountedDisk, type SmallDisk } from '../../support/e2e-small-disk.ts'
+import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
+import { NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'
+import { E2eNetwork } from '../../support/e2e/network.ts'
+import { limitedDatabase, mountedDisk, type SmallDisk } from '../../support/e2e/small-disk.ts'
 
 const DISK_BYTES = 2 * 1024 * 1024
 /** EX_IOERR of sysexits. */

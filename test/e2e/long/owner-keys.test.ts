@@ -5,10 +5,10 @@ import { importPrivateJwk } from '@baton/shared/crypto/keys'
 import type { PublicKey } from '@baton/shared/ids'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { BatonClient } from '../../../node-runtime/src/client/baton-client.ts'
-import { waitFor } from '../../../node-runtime/src/demo/wait.ts'
-import { baton, type EndedCommand } from '../../support/e2e-command.ts'
-import { NOTHING_WRONG, SteadyLoad } from '../../support/e2e-load.ts'
-import { E2eNetwork } from '../../support/e2e-network.ts'
+import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
+import { baton, type EndedCommand } from '../../support/e2e/command.ts'
+import { NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'
+import { E2eNetwork } from '../../support/e2e/network.ts'
 
 const PER_SECOND = 30
 /** Long enough to certify two nodes again on a busy machine. The test waits until the window ends. */

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { ENV, installPackage, run } from '../../support/installed-package.ts'
+import { ENV, installPackage, run } from '../../support/e2e/installed-package.ts'
 
 /** As for the other runs of the demo: the limit leaves time for busy machines. */
 const RUN_MS_MAX = 360_000

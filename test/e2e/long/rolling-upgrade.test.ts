@@ -10,9 +10,9 @@ import { PEER_PROTOCOL } from '@baton/shared/protocol/peer'
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
 import { BatonClient, type BatonClientOptions } from '../../../node-runtime/src/client/baton-client.ts'
 import { signPut } from '../../../node-runtime/src/client/sign.ts'
-import { NOTHING_WRONG, SteadyLoad } from '../../support/e2e-load.ts'
-import { E2eNetwork } from '../../support/e2e-network.ts'
-import { bundleVersionBefore, bundleWorkerBefore, PROGRAM_BEFORE } from '../../support/version-before.ts'
+import { NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'
+import { E2eNetwork } from '../../support/e2e/network.ts'
+import { bundleVersionBefore, bundleWorkerBefore, PROGRAM_BEFORE } from '../../support/released/version-before.ts'
 
 let folder: string
 let network: E2eNetwork

@@ -5,7 +5,7 @@
 import { cpSync, readFileSync, writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
-import { ManualReader, type Step } from '../../support/manual-reader.ts'
+import { ManualReader, type Step } from '../../support/manual/reader.ts'
 import { DOCUMENTS } from '../../tidy/markdown.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')

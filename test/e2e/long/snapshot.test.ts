@@ -6,9 +6,9 @@ import { LIMITS } from '@baton/shared/limits'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { BatonClient } from '../../../node-runtime/src/client/baton-client.ts'
 import { signPut } from '../../../node-runtime/src/client/sign.ts'
-import { waitFor } from '../../../node-runtime/src/demo/wait.ts'
-import { E2eNetwork } from '../../support/e2e-network.ts'
-import { lengthen } from '../../support/longer-chain.ts'
+import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
+import { lengthen } from '../../support/e2e/longer-chain.ts'
+import { E2eNetwork } from '../../support/e2e/network.ts'
 
 const BLOCKS = LIMITS.stateAheadMin + 500
 const REBUILT = 'c1-n3'

@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { systemdUnit, unitText } from '../../../node-runtime/src/network/systemd-unit.ts'
+import { systemdUnit, unitText } from '../../../node-runtime/src/program/systemd-unit.ts'
 
 const UNIT = systemdUnit('trade', 'c1-n1')
 /** Of 100: 0 is a service that may do nothing, 96 one without any restriction. */

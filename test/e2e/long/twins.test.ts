@@ -1,11 +1,11 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { readStatus } from '../../../node-runtime/src/demo/node-status.ts'
-import { waitFor } from '../../../node-runtime/src/demo/wait.ts'
-import { NOTHING_WRONG, SteadyLoad } from '../../support/e2e-load.ts'
-import { E2eNetwork } from '../../support/e2e-network.ts'
-import { Twin } from '../../support/e2e-twin.ts'
+import { readStatus } from '../../../node-runtime/src/local-network/node-status.ts'
+import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
+import { NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'
+import { E2eNetwork } from '../../support/e2e/network.ts'
+import { Twin } from '../../support/e2e/twin.ts'
 
 const PER_SECOND = 60
 const TAKEN_MS_MAX = 30_000

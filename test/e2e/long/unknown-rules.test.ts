@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { BatonClient } from '../../../node-runtime/src/client/baton-client.ts'
 import { loadKey, type Signer, signPut } from '../../../node-runtime/src/client/index.ts'
-import { waitFor } from '../../../node-runtime/src/demo/wait.ts'
-import { E2eNetwork } from '../../support/e2e-network.ts'
+import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
+import { E2eNetwork } from '../../support/e2e/network.ts'
 
 const PROGRAM_OLD = 'exit status 78'
 /** Enough blocks for every node to show its alert before the end. */

@@ -12,7 +12,7 @@ const certificateVotes = mutant(
 const executedAgain = mutant(
   'executed-twice',
   'a block may contain a transaction that was executed before',
-  'ledger/validate-block.ts',
+  'ledger/blocks/validate-block.ts',
   // biome-ignore lint/suspicious/noTemplateCurlyInString: source text
   "if (reader.transaction(id) !== null) return refuse('transactions', `${id} was executed before`)",
   '',
@@ -30,7 +30,7 @@ export const CONSENSUS_MUTANTS: readonly Mutant[] = [
   mutant(
     'earlier-creators-forgotten',
     'when version 2 begins, a record belongs to its last writer',
-    'ledger/earlier-records.ts',
+    'ledger/execution/earlier-records.ts',
     'if (version === 1) found.set(',
     'if (version > 0) found.set(',
   ),
@@ -76,7 +76,7 @@ export const CONSENSUS_MUTANTS: readonly Mutant[] = [
     patches: [
       ...certificateVotes.patches,
       {
-        file: 'shared/src/core/ledger/check-certificate.ts',
+        file: 'shared/src/core/ledger/blocks/check-certificate.ts',
         find: 'if (compareTokens(vote, entry) < 0) continue',
         replace: '',
       },
@@ -87,7 +87,7 @@ export const CONSENSUS_MUTANTS: readonly Mutant[] = [
     patches: [
       ...executedAgain.patches,
       {
-        file: 'shared/src/core/ledger/build-proposal.ts',
+        file: 'shared/src/core/ledger/blocks/build-proposal.ts',
         find: 'if (!fits || reader.transaction(signed.id) !== null) continue',
         replace: 'if (!fits) continue',
       },
@@ -96,7 +96,7 @@ export const CONSENSUS_MUTANTS: readonly Mutant[] = [
   mutant(
     'conflicting-result-accepted',
     'a block that builds on a different result gets votes',
-    'ledger/validate-block.ts',
+    'ledger/blocks/validate-block.ts',
     'if (header.result !== tip.result) {',
     'if (header.height < 0) {',
   ),

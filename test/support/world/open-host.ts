@@ -1,7 +1,7 @@
 /** The state of a node when its process starts, read from its disk. */
 import type { Application } from '@baton/shared/core/ledger/application'
 import { genesisChain } from '@baton/shared/core/ledger/chain'
-import { loadChain } from '@baton/shared/core/ledger/stored-chain'
+import { loadChain } from '@baton/shared/core/ledger/state/stored-chain'
 import { openNode } from '@baton/shared/core/node/open'
 import type { NodeState } from '@baton/shared/core/node/state'
 import { sha256 } from '@baton/shared/crypto/hash-node'

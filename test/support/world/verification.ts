@@ -1,7 +1,7 @@
 /** What a driver verifies about blocks before the core sees them. */
-import { checkCertificate, lookupIn, type MastershipLookup } from '@baton/shared/core/ledger/check-certificate'
-import { openTransactions } from '@baton/shared/core/ledger/open-transactions'
-import { applyMasterships, type TokenTable } from '@baton/shared/core/ledger/tokens'
+import { checkCertificate, lookupIn, type MastershipLookup } from '@baton/shared/core/ledger/blocks/check-certificate'
+import { openTransactions } from '@baton/shared/core/ledger/blocks/open-transactions'
+import { applyMasterships, type TokenTable } from '@baton/shared/core/ledger/blocks/tokens'
 import type { Block, CommitCertificate } from '@baton/shared/core/ledger/types'
 import type { BlockFacts } from '@baton/shared/core/node/facts'
 import type { CertifiedBlock } from '@baton/shared/core/node/io'

@@ -3,7 +3,7 @@
  * and faults on command. All decisions are made by production code.
  */
 import type { Application } from '@baton/shared/core/ledger/application'
-import { RecordsAndTransfers } from '@baton/shared/core/ledger/records-and-transfers'
+import { RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-and-transfers'
 import type { SignedTransaction } from '@baton/shared/core/ledger/types'
 import { knownCredentials } from '@baton/shared/core/node/mastership/mastership'
 import { isLeading } from '@baton/shared/core/node/state'

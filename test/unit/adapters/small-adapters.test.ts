@@ -7,7 +7,7 @@ import { nodeSigner } from '../../../node-runtime/src/adapters/signer.ts'
 import { stallDetector } from '../../../node-runtime/src/adapters/stall-detector.ts'
 import { namedTimers } from '../../../node-runtime/src/adapters/timers.ts'
 import { ed25519Verifier } from '../../../node-runtime/src/adapters/verifier/verifier.ts'
-import { NODE, OUTSIDER } from '../../support/fixed-network.ts'
+import { NODE, OUTSIDER } from '../../support/samples/fixed-network.ts'
 import { untilTrue } from './until-true.ts'
 
 const bytes = (text: string) => new TextEncoder().encode(text)

@@ -11,9 +11,9 @@ import { KnownKeys } from '../../../node-runtime/src/adapters/verifier/keys.ts'
 import { agreesWithOpenssl, loadSodium } from '../../../node-runtime/src/adapters/verifier/sodium.ts'
 import { sodiumCrew } from '../../../node-runtime/src/adapters/verifier/sodium-crew.ts'
 import { ed25519Verifier } from '../../../node-runtime/src/adapters/verifier/verifier.ts'
-import { bytesOf, expectOnlyWholeSignatures, SIGNATURE_VECTORS } from '../../support/ed25519-cases.ts'
-import { NODE } from '../../support/fixed-network.ts'
-import { times } from '../../support/long.ts'
+import { times } from '../../checks/long.ts'
+import { bytesOf, expectOnlyWholeSignatures, SIGNATURE_VECTORS } from '../../support/samples/ed25519-cases.ts'
+import { NODE } from '../../support/samples/fixed-network.ts'
 
 const openssl = ed25519Verifier(null)
 const VERIFIERS = [

@@ -1,7 +1,7 @@
 /** A node in memory for tests of the HTTP API. Every transaction gets a block of its own. */
 import { createHash } from 'node:crypto'
 import { encodeCertificate } from '@baton/shared/codec/certificate'
-import type { AnswerProof } from '@baton/shared/core/ledger/queries'
+import type { AnswerProof } from '@baton/shared/core/ledger/proofs/queries'
 import type { Block, Receipt } from '@baton/shared/core/ledger/types'
 import { BatonError } from '@baton/shared/errors'
 import type { Hash, Height, NetworkId, Round } from '@baton/shared/ids'

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { test } from 'vitest'
-import { times } from '../../support/long.ts'
+import { times } from '../../checks/long.ts'
 import { action, FIVE, History, THREE } from './history.ts'
 
 test.each([

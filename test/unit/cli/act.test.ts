@@ -1,6 +1,6 @@
 import { BatonError } from '@baton/shared/errors'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { type Act, perform } from '../../../node-runtime/src/cli/operations/act.ts'
+import { type Act, perform } from '../../../node-runtime/src/cli/operate/perform.ts'
 import type { ActRequest, AuthorityClient } from '../../../node-runtime/src/client/authority-client.ts'
 
 interface Said {

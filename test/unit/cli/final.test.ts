@@ -1,13 +1,13 @@
 import { generateKeyPair } from '@baton/shared/crypto/keys'
 import type { Notice } from '@baton/shared/crypto/notices'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { mayEnd } from '../../../node-runtime/src/cli/commands/final.ts'
-import { whatEnds } from '../../../node-runtime/src/cli/commands/what-ends.ts'
-import { confirm } from '../../../node-runtime/src/cli/operations/confirm.ts'
+import { confirm } from '../../../node-runtime/src/cli/confirm.ts'
+import { mayEnd } from '../../../node-runtime/src/cli/owner/notices/final.ts'
+import { whatEnds } from '../../../node-runtime/src/cli/owner/notices/what-ends.ts'
 import { plainHttpWarning } from '../../../node-runtime/src/cli/plain-http.ts'
 import type { ListedNode, ListedNodes } from '../../../node-runtime/src/identity/identity-client.ts'
 
-vi.mock('../../../node-runtime/src/cli/operations/confirm.ts', () => ({ confirm: vi.fn() }))
+vi.mock('../../../node-runtime/src/cli/confirm.ts', () => ({ confirm: vi.fn() }))
 
 const KEY = (await generateKeyPair()).publicKey
 

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { UnixMs } from '@baton/shared/ids'
 import { expect, onTestFinished, test } from 'vitest'
-import { ownNodes, whySilent } from '../../../node-runtime/src/cli/status/own-node.ts'
+import { ownNodes, whySilent } from '../../../node-runtime/src/cli/inspect/status/own-node.ts'
 import { writeStopReason } from '../../../node-runtime/src/daemon/twins/stop-reason.ts'
 import { certificateOf } from '../daemon/membership-fixture.ts'
 

@@ -1,6 +1,6 @@
 import type { OperatorToken } from '@baton/shared/crypto/statement-types'
 import { expect, test } from 'vitest'
-import { tokenWarning } from '../../../node-runtime/src/cli/operations/token-warning.ts'
+import { tokenWarning } from '../../../node-runtime/src/cli/token-warning.ts'
 
 const HOUR = 3_600_000
 const DAY = 24 * HOUR

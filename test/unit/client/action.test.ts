@@ -5,7 +5,7 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { parseAction, readActions } from '../../../node-runtime/src/client/action.ts'
 import { signActions } from '../../../node-runtime/src/client/sign.ts'
-import { HASH_A, NETWORK, OUTSIDER, OWNER_C1 } from '../../support/fixed-network.ts'
+import { HASH_A, NETWORK, OUTSIDER, OWNER_C1 } from '../../support/samples/fixed-network.ts'
 
 /** The stored text of a value, or why it is refused. */
 function stored(value: string): string {

@@ -8,7 +8,7 @@ import { apiCredentials } from '../../../node-runtime/src/cli/api-credentials.ts
 import { AuthorityClient } from '../../../node-runtime/src/client/authority-client.ts'
 import { BatonClient, type BatonClientOptions } from '../../../node-runtime/src/client/baton-client.ts'
 import { type ApiTexts, readSecrets } from '../../../node-runtime/src/config/api-secrets.ts'
-import { type Issued, makeAuthority, type TestAuthority } from '../../support/x509.ts'
+import { type Issued, makeAuthority, type TestAuthority } from '../../support/connections/x509.ts'
 import { createMemoryService, type MemoryService } from '../api/memory-service.ts'
 import { startApi } from '../api/start-api.ts'
 import { runBaton } from '../cli/run-baton.ts'

@@ -8,7 +8,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import type { NodeStatus } from '../../../node-runtime/src/api/node-service.ts'
 import type { ApiServer } from '../../../node-runtime/src/api/server.ts'
 import { BatonClient } from '../../../node-runtime/src/client/baton-client.ts'
-import { GENESIS, HASH_A, NETWORK, OUTSIDER } from '../../support/fixed-network.ts'
+import { GENESIS, HASH_A, NETWORK, OUTSIDER } from '../../support/samples/fixed-network.ts'
 import { createMemoryService, type MemoryService } from '../api/memory-service.ts'
 import { startApi } from '../api/start-api.ts'
 

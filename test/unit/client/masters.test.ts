@@ -20,7 +20,7 @@ import {
   OUTSIDER,
   OWNER_C1,
   OWNER_C2,
-} from '../../support/fixed-network.ts'
+} from '../../support/samples/fixed-network.ts'
 import { createMemoryService, type MemoryService } from '../api/memory-service.ts'
 import { startApi } from '../api/start-api.ts'
 

@@ -1,6 +1,6 @@
 /** The proof of a query answer, as the answer travels over HTTP. */
-import { answerQuery, type QueryAnswer } from '@baton/shared/core/ledger/queries'
-import { DEFAULT_BUCKETS } from '@baton/shared/core/ledger/state-tree'
+import { answerQuery, type QueryAnswer } from '@baton/shared/core/ledger/proofs/queries'
+import { DEFAULT_BUCKETS } from '@baton/shared/core/ledger/state/state-tree'
 import { beforeAll, expect, test } from 'vitest'
 import { stringify } from '../../../node-runtime/src/api/answer.ts'
 import { provenAnswer, verifyAnswer } from '../../../node-runtime/src/client/proven-answer.ts'

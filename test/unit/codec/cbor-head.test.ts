@@ -5,7 +5,7 @@ import { sha256 } from '@baton/shared/crypto/hash-node'
 import { LIMITS } from '@baton/shared/limits'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { mutateBytes, mutations } from '../../support/mutations.ts'
+import { mutateBytes, mutations } from '../../support/spoiling/mutations.ts'
 
 const leaf = fc.oneof(
   fc.maxSafeInteger(),

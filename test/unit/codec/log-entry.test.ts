@@ -7,8 +7,8 @@ import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { Epoch, Generation, Height, LogIndex, Round } from '@baton/shared/ids'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { C1, C1B, HASH_A, HASH_B, OPAQUE_JWS } from '../../support/fixed-network.ts'
 import { expectGolden } from '../../support/golden.ts'
+import { C1, C1B, HASH_A, HASH_B, OPAQUE_JWS } from '../../support/samples/fixed-network.ts'
 
 const token = { generation: 0 as Generation, epoch: 3 as Epoch }
 const height = 9 as Height

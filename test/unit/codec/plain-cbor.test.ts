@@ -4,7 +4,7 @@ import { decodePlain, encodePlain } from '@baton/shared/codec/plain-cbor'
 import { fromHex, toHex } from '@baton/shared/crypto/bytes'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { times } from '../../support/long.ts'
+import { times } from '../../checks/long.ts'
 
 const RUNS = { seed: 16, numRuns: times(20_000, 2_000) }
 const BOUNDS = [0, 23, 24, 255, 256, 65_535, 65_536, 2 ** 32 - 1, 2 ** 32, Number.MAX_SAFE_INTEGER - 1]

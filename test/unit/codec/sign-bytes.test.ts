@@ -3,8 +3,8 @@ import type { Proposal, Vote } from '@baton/shared/core/consensus/messages'
 import { toHex } from '@baton/shared/crypto/bytes'
 import type { ClusterId, Epoch, Generation, Height, NetworkId, Round } from '@baton/shared/ids'
 import { expect, test } from 'vitest'
-import { C1, HASH_A, HASH_B, NETWORK } from '../../support/fixed-network.ts'
 import { expectGolden } from '../../support/golden.ts'
+import { C1, HASH_A, HASH_B, NETWORK } from '../../support/samples/fixed-network.ts'
 
 const own = { cluster: C1, generation: 0 as Generation, epoch: 3 as Epoch, height: 9 as Height, round: 1 as Round }
 const vote: Omit<Vote, 'signature'> = { ...own, type: 'prevote', block: HASH_A }

@@ -2,7 +2,7 @@ import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { configText } from '../../../node-runtime/src/network/config-text.ts'
-import { makeAuthority } from '../../support/x509.ts'
+import { makeAuthority } from '../../support/connections/x509.ts'
 import { folder, GOOD, problemsIn } from './fixture.ts'
 
 let path: string

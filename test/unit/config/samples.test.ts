@@ -1,12 +1,12 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { RECORDS_AND_TRANSFERS } from '@baton/shared/core/ledger/records-and-transfers'
+import { RECORDS_AND_TRANSFERS } from '@baton/shared/core/ledger/built-in/records-and-transfers'
 import { TIMING_PRESETS } from '@baton/shared/genesis'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { parseConfig } from '../../../node-runtime/src/config/load.ts'
 import { KNOWN_KEYS } from '../../../node-runtime/src/config/schema.ts'
-import { systemdUnit } from '../../../node-runtime/src/network/systemd-unit.ts'
-import { makeAuthority } from '../../support/x509.ts'
+import { systemdUnit } from '../../../node-runtime/src/program/systemd-unit.ts'
+import { makeAuthority } from '../../support/connections/x509.ts'
 import { folder, GENESIS } from './fixture.ts'
 
 const SAMPLES = join(import.meta.dirname, '../../../node-runtime/samples')

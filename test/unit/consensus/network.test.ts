@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { times } from '../../support/long.ts'
+import { times } from '../../checks/long.ts'
 import { Random } from './random.ts'
 import { isGood } from './simulated-cluster.ts'
 import { SimulatedNetwork } from './simulated-network.ts'

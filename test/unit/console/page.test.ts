@@ -5,11 +5,11 @@ import { toBase64Url } from '@baton/shared/crypto/bytes'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { UnixMs } from '@baton/shared/ids'
 import { expect, test } from 'vitest'
-import { consoleFiles } from '../../../node-runtime/src/console/files.ts'
+import { consoleFiles } from '../../../node-runtime/src/api/console-files.ts'
 import { verifyEd25519 } from '../../../node-runtime/src/console/page/proof/signatures.ts'
 import { checkChain } from '../../../node-runtime/src/console/page/state/event-chain.ts'
 import { pollAfterMs } from '../../../node-runtime/src/console/page/state/pace.ts'
-import { bytesOf, SIGNATURE_VECTORS } from '../../support/ed25519-cases.ts'
+import { bytesOf, SIGNATURE_VECTORS } from '../../support/samples/ed25519-cases.ts'
 
 test('the first load has at most 60 kB with gzip, and the proof check 45 kB more', async () => {
   const bytes = { first: 0, proof: 0 }

@@ -7,7 +7,7 @@ import { signStatement } from '@baton/shared/crypto/statements'
 import type { Genesis } from '@baton/shared/genesis'
 import type { ClusterId, Epoch, Generation, UnixMs } from '@baton/shared/ids'
 import { expect, test } from 'vitest'
-import { AUTHORITY, C1, fixedKeyPair, GENESIS, NODE, OWNER_C1, PAYLOADS } from '../../support/fixed-network.ts'
+import { AUTHORITY, C1, fixedKeyPair, GENESIS, NODE, OWNER_C1, PAYLOADS } from '../../support/samples/fixed-network.ts'
 
 const NEXT = await fixedKeyPair(77)
 const CLUSTERS = ['c1', 'c2', 'c3', 'c4'] as unknown as readonly ClusterId[]

@@ -16,7 +16,7 @@ import {
   OWNER_C1,
   OWNER_C2,
   PAYLOADS,
-} from '../../support/fixed-network.ts'
+} from '../../support/samples/fixed-network.ts'
 
 const grantOf = (change: Partial<Grant> = {}, by: KeyPair = AUTHORITY) =>
   signStatement('grant', { ...PAYLOADS.grant, ...change }, by.privateKey)

@@ -2,7 +2,7 @@ import { toBase64Url, toUtf8 } from '@baton/shared/crypto/bytes'
 import { readJoinToken, writeJoinToken } from '@baton/shared/crypto/join-token-text'
 import { signStatement } from '@baton/shared/crypto/statements'
 import { expect, test } from 'vitest'
-import { DELEGATE, HASH_A, OWNER_C1, PAYLOADS } from '../../support/fixed-network.ts'
+import { DELEGATE, HASH_A, OWNER_C1, PAYLOADS } from '../../support/samples/fixed-network.ts'
 
 const seed = toBase64Url(new Uint8Array(32).fill(6))
 const statement = await signStatement('joinToken', PAYLOADS.joinToken, OWNER_C1.privateKey)

@@ -9,7 +9,7 @@ import {
   keyPairFromSeed,
 } from '@baton/shared/crypto/keys'
 import { expect, test } from 'vitest'
-import { NODE, OUTSIDER } from '../../support/fixed-network.ts'
+import { NODE, OUTSIDER } from '../../support/samples/fixed-network.ts'
 
 test('[ID2] a generated key can sign, and both of its files are read back as the same key', async () => {
   const pair = await generateKeyPair()

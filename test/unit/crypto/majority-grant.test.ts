@@ -6,6 +6,7 @@ import { signStatement } from '@baton/shared/crypto/statements'
 import { parseGenesis } from '@baton/shared/genesis-schema'
 import type { Jws, NodeId } from '@baton/shared/ids'
 import { describe, expect, test } from 'vitest'
+import { expectGolden } from '../../support/golden.ts'
 import {
   AUTHORITY,
   C1,
@@ -18,9 +19,17 @@ import {
   OUTSIDER,
   OWNER_C1,
   PAYLOADS,
-} from '../../support/fixed-network.ts'
-import { expectGolden } from '../../support/golden.ts'
-import { C1C, C1D, C1E, MEMBER_KEYS, OF_FIVE, signedBy, trustWith, voteOf } from '../../support/majority-members.ts'
+} from '../../support/samples/fixed-network.ts'
+import {
+  C1C,
+  C1D,
+  C1E,
+  MEMBER_KEYS,
+  OF_FIVE,
+  signedBy,
+  trustWith,
+  voteOf,
+} from '../../support/samples/majority-members.ts'
 
 const INVALID = { ok: false, code: 'STATEMENT_INVALID' }
 const THREE = [C1A, C1C, C1E]

@@ -8,8 +8,18 @@ import { withOwnerKeys } from '@baton/shared/crypto/owner-keys'
 import { signStatement } from '@baton/shared/crypto/statements'
 import type { Jws, NodeId, UnixMs } from '@baton/shared/ids'
 import { expect, test } from 'vitest'
-import { C1, C1A, C1B, C2, fixedKeyPair, NODE, OWNER_C1, OWNER_C2, PAYLOADS } from '../../support/fixed-network.ts'
-import { C1C, MEMBER_KEYS, trustWith, voteOf } from '../../support/majority-members.ts'
+import {
+  C1,
+  C1A,
+  C1B,
+  C2,
+  fixedKeyPair,
+  NODE,
+  OWNER_C1,
+  OWNER_C2,
+  PAYLOADS,
+} from '../../support/samples/fixed-network.ts'
+import { C1C, MEMBER_KEYS, trustWith, voteOf } from '../../support/samples/majority-members.ts'
 
 const [SECOND, THIRD, OTHER] = [await fixedKeyPair(81), await fixedKeyPair(82), await fixedKeyPair(83)]
 const OF_THREE = trustWith([C1A, C1B, C1C])

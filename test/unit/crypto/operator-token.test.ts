@@ -13,7 +13,7 @@ import {
   OWNER_C1,
   OWNER_C2,
   PAYLOADS,
-} from '../../support/fixed-network.ts'
+} from '../../support/samples/fixed-network.ts'
 
 const TOKEN = PAYLOADS.operatorToken
 const NOW = TOKEN.issuedAt

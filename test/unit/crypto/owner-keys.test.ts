@@ -23,7 +23,7 @@ import {
   OWNER_C1,
   OWNER_C2,
   PAYLOADS,
-} from '../../support/fixed-network.ts'
+} from '../../support/samples/fixed-network.ts'
 
 const [NEXT, LATER, THIEF] = [await fixedKeyPair(71), await fixedKeyPair(72), await fixedKeyPair(73)]
 const ISSUED = PAYLOADS.ownerRotation.issuedAt

@@ -3,9 +3,9 @@ import { signEd25519 } from '@baton/shared/crypto/ed25519'
 import type { StatementKind } from '@baton/shared/crypto/statement-types'
 import { peekStatement, signStatement, verifyStatement } from '@baton/shared/crypto/statements'
 import { expect, test } from 'vitest'
-import { NODE, OUTSIDER, PAYLOADS } from '../../support/fixed-network.ts'
 import { expectGolden } from '../../support/golden.ts'
-import { KINDS, SIGNERS, signedSamples } from '../../support/statement-samples.ts'
+import { NODE, OUTSIDER, PAYLOADS } from '../../support/samples/fixed-network.ts'
+import { KINDS, SIGNERS, signedSamples } from '../../support/samples/statement-samples.ts'
 
 const samples = await signedSamples()
 

@@ -21,7 +21,7 @@ import {
   OPAQUE_JWS,
   OUTSIDER,
   PAYLOADS,
-} from '../../support/fixed-network.ts'
+} from '../../support/samples/fixed-network.ts'
 import { STATE } from '../adapters/control-link/authority-server.ts'
 
 const TOKEN = { generation: 0, epoch: 4 } as Token

@@ -20,9 +20,9 @@ import {
   type AuthorityBridgePorts,
 } from '../../../node-runtime/src/daemon/authority/authority-bridge.ts'
 import type { Credentials } from '../../../node-runtime/src/daemon/verification/credentials.ts'
-import { NODE, OPAQUE_JWS, PAYLOADS } from '../../support/fixed-network.ts'
-import { times } from '../../support/long.ts'
-import { mutateText, mutateTree, mutations } from '../../support/mutations.ts'
+import { times } from '../../checks/long.ts'
+import { NODE, OPAQUE_JWS, PAYLOADS } from '../../support/samples/fixed-network.ts'
+import { mutateText, mutateTree, mutations } from '../../support/spoiling/mutations.ts'
 import type { Host } from '../../support/world/host.ts'
 import { settledWorld, submitsUntilAcknowledged } from '../../support/world/settled.ts'
 import { openCredential } from '../../support/world/statements.ts'

@@ -3,7 +3,7 @@ import type { Hash, Height, Ms, Round } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { BlockFiller } from '../../../node-runtime/src/daemon/transactions/block-filler.ts'
-import { Mempool } from '../../../node-runtime/src/engines/embedded/mempool.ts'
+import { Mempool } from '../../../node-runtime/src/daemon/transactions/mempool.ts'
 
 const PROPOSE_MS = 300 as Ms
 const FIRST = 0 as Round

@@ -8,7 +8,7 @@ import { LIMITS } from '@baton/shared/limits'
 import type { Log } from '@baton/shared/ports/log'
 import { expect, test } from 'vitest'
 import { CertificateWatch } from '../../../node-runtime/src/daemon/membership/certificate-watch.ts'
-import { AUTHORITY, C1, GENESIS, NODE, OWNER_C1, PAYLOADS } from '../../support/fixed-network.ts'
+import { AUTHORITY, C1, GENESIS, NODE, OWNER_C1, PAYLOADS } from '../../support/samples/fixed-network.ts'
 
 const DAY = 24 * 3_600_000
 const YEAR = 365 * DAY

@@ -1,7 +1,7 @@
 import type { NodeId } from '@baton/shared/ids'
 import { expect, test } from 'vitest'
 import { Greetings } from '../../../node-runtime/src/daemon/peers/greetings.ts'
-import { HASH_A } from '../../support/fixed-network.ts'
+import { HASH_A } from '../../support/samples/fixed-network.ts'
 import { introduce, startNode } from '../adapters/peer-links/mesh.ts'
 import { untilTrue } from '../adapters/until-true.ts'
 

@@ -9,7 +9,7 @@ import type { ControlNotice } from '@baton/shared/ports/control-link'
 import { readEquivocation } from '@baton/shared/protocol/findings'
 import { afterEach, expect, test, vi } from 'vitest'
 import { findingsReporter } from '../../../node-runtime/src/daemon/authority/findings-reporter.ts'
-import { C1, C1A, C2, C2A, HASH_A, NETWORK, NODE, OPAQUE_JWS } from '../../support/fixed-network.ts'
+import { C1, C1A, C2, C2A, HASH_A, NETWORK, NODE, OPAQUE_JWS } from '../../support/samples/fixed-network.ts'
 
 const TOKEN = { generation: 0, epoch: 3 } as const
 const OTHER = { generation: 0, epoch: 2 } as unknown as Token

@@ -6,7 +6,7 @@ import { openSeatStore } from '../../../node-runtime/src/adapters/seat-store.ts'
 import { openSqliteStore } from '../../../node-runtime/src/adapters/sqlite-store.ts'
 import type { NodeConfig } from '../../../node-runtime/src/config/types.ts'
 import { bindNode, bindSeat } from '../../../node-runtime/src/daemon/host/folder-owner.ts'
-import { RELEASED, unpackReleased } from '../../support/released-folders.ts'
+import { RELEASED, unpackReleased } from '../../support/released/folders.ts'
 import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
 
 /** A master of cluster c2 with a seat. Its data folder has no owner mark yet. */

@@ -20,8 +20,8 @@ import {
   OWNER_C1,
   OWNER_C2,
   PAYLOADS,
-} from '../../support/fixed-network.ts'
-import { forge, SMALL_ORDER_KEY } from '../../support/forge.ts'
+} from '../../support/samples/fixed-network.ts'
+import { forge, SMALL_ORDER_KEY } from '../../support/spoiling/forge.ts'
 
 const HIGH = { generation: 7 as Generation, epoch: 900 as Epoch }
 const grantOf = (change: Partial<Grant> = {}, by: KeyPair = AUTHORITY) =>

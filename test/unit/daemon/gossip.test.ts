@@ -3,7 +3,7 @@ import type { NodeId } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { Gossip, nextProposer } from '../../../node-runtime/src/daemon/transactions/gossip.ts'
-import { Mempool } from '../../../node-runtime/src/engines/embedded/mempool.ts'
+import { Mempool } from '../../../node-runtime/src/daemon/transactions/mempool.ts'
 import { settledWorld } from '../../support/world/settled.ts'
 
 beforeEach(() => void vi.useFakeTimers())

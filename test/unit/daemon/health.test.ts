@@ -1,7 +1,7 @@
 import type { Instant, UnixMs } from '@baton/shared/ids'
 import { expect, test } from 'vitest'
 import { type HealthPorts, healthOf, reasonsOf } from '../../../node-runtime/src/daemon/status/health.ts'
-import { NO_ALERTS } from '../../support/no-alerts.ts'
+import { NO_ALERTS } from '../../support/samples/no-alerts.ts'
 import { settledWorld } from '../../support/world/settled.ts'
 
 const [host] = settledWorld().hosts.values()

@@ -15,11 +15,11 @@ import { openSqliteStore } from '../../../node-runtime/src/adapters/sqlite-store
 import { ed25519Verifier } from '../../../node-runtime/src/adapters/verifier/verifier.ts'
 import { ClientTurns } from '../../../node-runtime/src/api/client-turns.ts'
 import { signPut } from '../../../node-runtime/src/client/sign.ts'
+import { TransactionProofs } from '../../../node-runtime/src/daemon/api-thread/transaction-proofs.ts'
+import { Mempool } from '../../../node-runtime/src/daemon/transactions/mempool.ts'
 import { Submissions } from '../../../node-runtime/src/daemon/transactions/submissions.ts'
-import { TransactionProofs } from '../../../node-runtime/src/daemon/transactions/transaction-proofs.ts'
-import { Mempool } from '../../../node-runtime/src/engines/embedded/mempool.ts'
-import { OUTSIDER } from '../../support/fixed-network.ts'
-import { times } from '../../support/long.ts'
+import { times } from '../../checks/long.ts'
+import { OUTSIDER } from '../../support/samples/fixed-network.ts'
 import { settledWorld } from '../../support/world/settled.ts'
 
 const PER_BLOCK = 500

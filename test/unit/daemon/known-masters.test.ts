@@ -3,7 +3,7 @@ import type { Mastership } from '@baton/shared/crypto/statement-types'
 import { expect, test } from 'vitest'
 import type { NodeConfig } from '../../../node-runtime/src/config/types.ts'
 import { knownMasters } from '../../../node-runtime/src/daemon/status/known-masters.ts'
-import { C1, C1A, C1B, C2, C2A, GENESIS, OPAQUE_JWS } from '../../support/fixed-network.ts'
+import { C1, C1A, C1B, C2, C2A, GENESIS, OPAQUE_JWS } from '../../support/samples/fixed-network.ts'
 
 const credential = { grant: OPAQUE_JWS, certificate: OPAQUE_JWS }
 

@@ -13,9 +13,9 @@ import type { MemberView } from '@baton/shared/protocol/control'
 import type { PeerMessage } from '@baton/shared/protocol/peer'
 import { onTestFinished } from 'vitest'
 import { Membership, type MembershipPorts } from '../../../node-runtime/src/daemon/membership/membership.ts'
-import { NodeNotices } from '../../../node-runtime/src/daemon/membership/node-notices.ts'
 import type { LoggedRefusal } from '../../../node-runtime/src/daemon/peers/refusal-log.ts'
-import { C1, C1B, DELEGATE, GENESIS, NODE, OWNER_C1, PAYLOADS } from '../../support/fixed-network.ts'
+import { NodeNotices } from '../../../node-runtime/src/identity/node-notices.ts'
+import { C1, C1B, DELEGATE, GENESIS, NODE, OWNER_C1, PAYLOADS } from '../../support/samples/fixed-network.ts'
 
 export const NOW = PAYLOADS.certificate.issuedAt
 

@@ -2,7 +2,18 @@ import type { Mastership } from '@baton/shared/crypto/statement-types'
 import { signStatement } from '@baton/shared/crypto/statements'
 import type { ClusterId, NodeId, UnixMs } from '@baton/shared/ids'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { C1, C1A, C1B, C2, C2A, DELEGATE, NODE, OUTSIDER, OWNER_C1, PAYLOADS } from '../../support/fixed-network.ts'
+import {
+  C1,
+  C1A,
+  C1B,
+  C2,
+  C2A,
+  DELEGATE,
+  NODE,
+  OUTSIDER,
+  OWNER_C1,
+  PAYLOADS,
+} from '../../support/samples/fixed-network.ts'
 import { certificateOf, memberOf, NOW, opened, revocationOf, underToken } from './membership-fixture.ts'
 
 test('[ID3] a backdated certificate from a join token cannot replace a known node', async () => {

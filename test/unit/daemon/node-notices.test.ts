@@ -7,7 +7,7 @@ import { signStatement } from '@baton/shared/crypto/statements'
 import type { UnixMs } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import { expect, onTestFinished, test } from 'vitest'
-import { NodeNotices } from '../../../node-runtime/src/daemon/membership/node-notices.ts'
+import { NodeNotices } from '../../../node-runtime/src/identity/node-notices.ts'
 import {
   AUTHORITY,
   C1,
@@ -19,7 +19,7 @@ import {
   OWNER_C1,
   OWNER_C2,
   PAYLOADS,
-} from '../../support/fixed-network.ts'
+} from '../../support/samples/fixed-network.ts'
 
 const revocationOf = (change: Partial<Revocation> = {}, by: KeyPair = OWNER_C1) =>
   signStatement('revocation', { ...PAYLOADS.revocation, ...change }, by.privateKey)

@@ -19,10 +19,11 @@ import { expect, onTestFinished, test } from 'vitest'
 import { ed25519Verifier } from '../../../node-runtime/src/adapters/verifier/verifier.ts'
 import { signPut } from '../../../node-runtime/src/client/sign.ts'
 import { ClaimRelay } from '../../../node-runtime/src/daemon/authority/claim-relay.ts'
-import { NodeNotices } from '../../../node-runtime/src/daemon/membership/node-notices.ts'
 import { PeerInbox, type PeerInboxPorts } from '../../../node-runtime/src/daemon/peers/peer-inbox.ts'
+import { Mempool } from '../../../node-runtime/src/daemon/transactions/mempool.ts'
 import { Submissions } from '../../../node-runtime/src/daemon/transactions/submissions.ts'
-import { Mempool } from '../../../node-runtime/src/engines/embedded/mempool.ts'
+import { NodeNotices } from '../../../node-runtime/src/identity/node-notices.ts'
+import { times } from '../../checks/long.ts'
 import {
   AUTHORITY,
   C1,
@@ -38,12 +39,18 @@ import {
   OWNER_C1,
   OWNER_C2,
   PAYLOADS,
-} from '../../support/fixed-network.ts'
-import { forge, payloadIn } from '../../support/forge.ts'
-import { times } from '../../support/long.ts'
-import { C1C } from '../../support/majority-members.ts'
-import { exchangeLeaves, jsonWay, type Mutation, mutateJson, mutateText, mutations } from '../../support/mutations.ts'
-import { spoiltFrame } from '../../support/spoilt-frame.ts'
+} from '../../support/samples/fixed-network.ts'
+import { C1C } from '../../support/samples/majority-members.ts'
+import { forge, payloadIn } from '../../support/spoiling/forge.ts'
+import {
+  exchangeLeaves,
+  jsonWay,
+  type Mutation,
+  mutateJson,
+  mutateText,
+  mutations,
+} from '../../support/spoiling/mutations.ts'
+import { spoiltFrame } from '../../support/spoiling/spoilt-frame.ts'
 import { untilTrue } from '../../support/until-true.ts'
 import { settledWorld } from '../../support/world/settled.ts'
 import { certificateOf, NOW, opened, revocationOf } from './membership-fixture.ts'

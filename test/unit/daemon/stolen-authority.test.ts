@@ -3,9 +3,9 @@ import { X509Certificate } from 'node:crypto'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { buildProposal } from '@baton/shared/core/ledger/build-proposal'
+import { buildProposal } from '@baton/shared/core/ledger/blocks/build-proposal'
+import { RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-and-transfers'
 import { genesisChain } from '@baton/shared/core/ledger/chain'
-import { RecordsAndTransfers } from '@baton/shared/core/ledger/records-and-transfers'
 import type { Block } from '@baton/shared/core/ledger/types'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { KeyPair } from '@baton/shared/crypto/keys'
@@ -18,11 +18,11 @@ import { genesisHash } from '@baton/shared/genesis-schema'
 import type { ClusterId, Jws, NodeId, UnixMs } from '@baton/shared/ids'
 import { expect, onTestFinished, test } from 'vitest'
 import { ed25519Verifier } from '../../../node-runtime/src/adapters/verifier/verifier.ts'
-import { NodeNotices } from '../../../node-runtime/src/daemon/membership/node-notices.ts'
 import { BlockVerifier } from '../../../node-runtime/src/daemon/verification/block-verifier.ts'
 import { Credentials } from '../../../node-runtime/src/daemon/verification/credentials.ts'
 import { verifyRecorded } from '../../../node-runtime/src/daemon/verification/verify-recorded.ts'
 import { checkPeerCertificate } from '../../../node-runtime/src/identity/check-peer.ts'
+import { NodeNotices } from '../../../node-runtime/src/identity/node-notices.ts'
 import { createX509 } from '../../../node-runtime/src/identity/x509-create.ts'
 import {
   AUTHORITY,
@@ -38,8 +38,8 @@ import {
   OWNER_C1,
   OWNER_C2,
   PAYLOADS,
-} from '../../support/fixed-network.ts'
-import { certificateOf } from '../../support/signed-chain.ts'
+} from '../../support/samples/fixed-network.ts'
+import { certificateOf } from '../../support/samples/signed-chain.ts'
 
 const NOW = PAYLOADS.certificate.issuedAt
 /** The key of the thief's own node. */

@@ -9,10 +9,10 @@ import type { PeerMessage } from '@baton/shared/protocol/peer'
 import { expect, onTestFinished, test } from 'vitest'
 import { ed25519Verifier } from '../../../node-runtime/src/adapters/verifier/verifier.ts'
 import { signPut } from '../../../node-runtime/src/client/sign.ts'
+import { Mempool } from '../../../node-runtime/src/daemon/transactions/mempool.ts'
 import { Submissions } from '../../../node-runtime/src/daemon/transactions/submissions.ts'
-import { Mempool } from '../../../node-runtime/src/engines/embedded/mempool.ts'
-import { OUTSIDER } from '../../support/fixed-network.ts'
 import { MemoryStore } from '../../support/memory-store.ts'
+import { OUTSIDER } from '../../support/samples/fixed-network.ts'
 import { settledWorld } from '../../support/world/settled.ts'
 
 const world = settledWorld()

@@ -8,8 +8,8 @@ import type { Height } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import type { FoundPlaces, Place, Search } from '../../../node-runtime/src/api/node-service.ts'
+import { TransactionIndex } from '../../../node-runtime/src/daemon/api-thread/transaction-index.ts'
 import type { DiskRoom } from '../../../node-runtime/src/daemon/host/disk-room.ts'
-import { TransactionIndex } from '../../../node-runtime/src/daemon/transactions/transaction-index.ts'
 import { ALICE, BOB, bundle, CAROL, Ledger, mint, OWNER, put, signed, transfer } from '../ledger/ledger-network.ts'
 
 let folder: string

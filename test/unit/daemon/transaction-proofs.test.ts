@@ -1,12 +1,12 @@
-import { answerInSteps, answerQuery } from '@baton/shared/core/ledger/queries'
-import { proveTransaction } from '@baton/shared/core/ledger/transaction-proof'
+import { answerInSteps, answerQuery } from '@baton/shared/core/ledger/proofs/queries'
+import { proveTransaction } from '@baton/shared/core/ledger/proofs/transaction-proof'
 import { finish } from '@baton/shared/core/steps'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { Hash } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import type { ChainReader } from '@baton/shared/ports/node-store'
 import { expect, test } from 'vitest'
-import { TransactionProofs } from '../../../node-runtime/src/daemon/transactions/transaction-proofs.ts'
+import { TransactionProofs } from '../../../node-runtime/src/daemon/api-thread/transaction-proofs.ts'
 import { ALICE, APPLICATION, Ledger, put, signed } from '../ledger/ledger-network.ts'
 
 const PER_BLOCK = 40

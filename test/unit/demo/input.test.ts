@@ -4,9 +4,9 @@ import { join } from 'node:path'
 import type { Action } from '@baton/shared/core/ledger/types'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { CASES, selectCases } from '../../../node-runtime/src/demo/cases/index.ts'
-import { inRounds, openInput } from '../../../node-runtime/src/demo/input.ts'
 import { checkEnough, reserveDuring, roundsFor } from '../../../node-runtime/src/demo/input-shares.ts'
-import { Load } from '../../../node-runtime/src/demo/load.ts'
+import { inRounds, openInput } from '../../../node-runtime/src/local-network/load/input.ts'
+import { Load } from '../../../node-runtime/src/local-network/load/load.ts'
 import { untilTrue } from '../../support/until-true.ts'
 
 let folder: string

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest'
-import type { Judgement } from '../../../node-runtime/src/demo/checker/evidence.ts'
 import type { Fault } from '../../../node-runtime/src/demo/figures.ts'
-import type { Load } from '../../../node-runtime/src/demo/load.ts'
-import { gapIn, type MachineFigures } from '../../../node-runtime/src/demo/machine-watch.ts'
 import { exitStatus, describe as lines, type RunFacts, runReport } from '../../../node-runtime/src/demo/report.ts'
-import { Timeline } from '../../../node-runtime/src/demo/timeline.ts'
+import type { Judgement } from '../../../node-runtime/src/local-network/checker/evidence.ts'
+import type { Load } from '../../../node-runtime/src/local-network/load/load.ts'
+import { gapIn, type MachineFigures } from '../../../node-runtime/src/local-network/machine-watch.ts'
+import { Timeline } from '../../../node-runtime/src/local-network/timeline.ts'
 import type { NodeFiles } from '../../../node-runtime/src/network/init.ts'
 
 const C1 = { node: 'c1-n2', cluster: 'c1', site: 'y' } as NodeFiles

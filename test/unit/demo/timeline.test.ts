@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { switchFigures } from '../../../node-runtime/src/demo/figures.ts'
-import { HEIGHTS_KEPT, Timeline } from '../../../node-runtime/src/demo/timeline.ts'
+import { HEIGHTS_KEPT, Timeline } from '../../../node-runtime/src/local-network/timeline.ts'
 import type { NodeFiles } from '../../../node-runtime/src/network/init.ts'
 
 const NODE = { node: 'c1-y1', cluster: 'c1', site: 'y' } as NodeFiles

@@ -1,7 +1,7 @@
 import { TIMING_PRESETS } from '@baton/shared/genesis'
 import type { NodeId } from '@baton/shared/ids'
 import { describe, expect, it } from 'vitest'
-import { times } from '../../support/long.ts'
+import { times } from '../../checks/long.ts'
 import { A, B, C, World } from './world.ts'
 
 const MINUTE_MS = 60_000

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
-import { adopt } from '../../../node-runtime/src/cli/commands/cometbft.ts'
+import { adopt } from '../../../node-runtime/src/cli/run/cometbft.ts'
 import { signedInFile } from '../../../node-runtime/src/engines/cometbft/home.ts'
 import { KeyFile } from '../../../node-runtime/src/engines/cometbft/key-file.ts'
 import { readOrder } from '../../../node-runtime/src/engines/cometbft/order-file.ts'

@@ -6,7 +6,7 @@ import type { OwnerRotation } from '@baton/shared/crypto/statement-types'
 import type { Height } from '@baton/shared/ids'
 import { expect, test } from 'vitest'
 import { minterLine } from '../../../node-runtime/src/identity/minter-transaction.ts'
-import { C1, HASH_A, NETWORK, OUTSIDER, OWNER_C1, OWNER_C2 } from '../../support/fixed-network.ts'
+import { C1, HASH_A, NETWORK, OUTSIDER, OWNER_C1, OWNER_C2 } from '../../support/samples/fixed-network.ts'
 
 const [from, to] = [OWNER_C1.publicKey, OUTSIDER.publicKey]
 const rotation = { network: NETWORK, cluster: C1, sequence: 1, from, to, until: 9 } as unknown as OwnerRotation

@@ -6,7 +6,7 @@ import { afterAll, expect, test } from 'vitest'
 import { openOwnerKey, sealOwnerKey } from '../../../node-runtime/src/identity/owner-key-file.ts'
 import { ownerSigner, signAsOwner } from '../../../node-runtime/src/identity/owner-signer.ts'
 import { readNewPassphrase, readPassphrase } from '../../../node-runtime/src/identity/passphrase.ts'
-import { GENESIS, OUTSIDER, OWNER_C1, OWNER_C2, PAYLOADS } from '../../support/fixed-network.ts'
+import { GENESIS, OUTSIDER, OWNER_C1, OWNER_C2, PAYLOADS } from '../../support/samples/fixed-network.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'baton-owner-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))

@@ -1,5 +1,5 @@
-import { checkCertificate, lookupIn } from '@baton/shared/core/ledger/check-certificate'
-import { applyMasterships, genesisTokens } from '@baton/shared/core/ledger/tokens'
+import { checkCertificate, lookupIn } from '@baton/shared/core/ledger/blocks/check-certificate'
+import { applyMasterships, genesisTokens } from '@baton/shared/core/ledger/blocks/tokens'
 import type { CommitCertificate } from '@baton/shared/core/ledger/types'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { Mastership } from '@baton/shared/crypto/statement-types'

@@ -1,4 +1,4 @@
-import { answerQuery } from '@baton/shared/core/ledger/queries'
+import { answerQuery } from '@baton/shared/core/ledger/proofs/queries'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { Height } from '@baton/shared/ids'
 import { expect, test } from 'vitest'

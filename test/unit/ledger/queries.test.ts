@@ -1,9 +1,9 @@
-import { answerQuery, type QueryAnswer, verifyAnswer } from '@baton/shared/core/ledger/queries'
+import { answerQuery, type QueryAnswer, verifyAnswer } from '@baton/shared/core/ledger/proofs/queries'
 import {
   type ProvenTransaction,
   proveTransaction,
   verifyTransactionProof,
-} from '@baton/shared/core/ledger/transaction-proof'
+} from '@baton/shared/core/ledger/proofs/transaction-proof'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { Hash, Height } from '@baton/shared/ids'
 import { beforeEach, expect, test } from 'vitest'

@@ -1,5 +1,5 @@
-import { RecordsAndTransfers } from '@baton/shared/core/ledger/records-and-transfers'
-import { isBeyondRules, unknownRules } from '@baton/shared/core/ledger/rules-votes'
+import { RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-and-transfers'
+import { isBeyondRules, unknownRules } from '@baton/shared/core/ledger/execution/rules-votes'
 import type { Action } from '@baton/shared/core/ledger/types'
 import type { PublicKey } from '@baton/shared/ids'
 import fc from 'fast-check'

@@ -1,5 +1,11 @@
-import { proveState, verifyStateProof } from '@baton/shared/core/ledger/state-proof'
-import { changeState, createStateTree, DEFAULT_BUCKETS, hashKey, stateRoot } from '@baton/shared/core/ledger/state-tree'
+import { proveState, verifyStateProof } from '@baton/shared/core/ledger/proofs/state-proof'
+import {
+  changeState,
+  createStateTree,
+  DEFAULT_BUCKETS,
+  hashKey,
+  stateRoot,
+} from '@baton/shared/core/ledger/state/state-tree'
 import type { HashFunction } from '@baton/shared/core/step'
 import { fromHex, toHex, toUtf8 } from '@baton/shared/crypto/bytes'
 import { sha256 } from '@baton/shared/crypto/hash-node'

@@ -15,8 +15,8 @@ import type { NetworkId, PublicKey } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { fixedKeyPair } from '../../support/fixed-network.ts'
 import { expectGolden } from '../../support/golden.ts'
+import { fixedKeyPair } from '../../support/samples/fixed-network.ts'
 import { ALICE, BOB, mint, NETWORK, put, replaceMinter, transfer } from './ledger-network.ts'
 
 const SIGNATURE = new Uint8Array(64).fill(7)

@@ -14,7 +14,7 @@ import { genesisHash } from '@baton/shared/genesis-schema'
 import type { Hash, Jws, NodeId, SiteId } from '@baton/shared/ids'
 import { expect, onTestFinished, test } from 'vitest'
 import { loadConfig } from '../../../node-runtime/src/config/load.ts'
-import { NodeNotices } from '../../../node-runtime/src/daemon/membership/node-notices.ts'
+import { NodeNotices } from '../../../node-runtime/src/identity/node-notices.ts'
 import { type JoinOptions, joinAddresses, joinNetwork } from '../../../node-runtime/src/network/join.ts'
 import {
   AUTHORITY,
@@ -29,7 +29,7 @@ import {
   OWNER_C1,
   OWNER_C2,
   PAYLOADS,
-} from '../../support/fixed-network.ts'
+} from '../../support/samples/fixed-network.ts'
 
 const AT = PAYLOADS.joinToken.issuedAt
 const TOKEN: Partial<JoinToken> = { node: 'c1-n9' as NodeId, site: 'x' as SiteId }

@@ -1,7 +1,7 @@
 /** A new network starts up, wherever its first messages are lost. What the registry has granted once is never granted again (RG2). */
 import type { ArbiterMessage } from '@baton/shared/core/arbiter/messages'
 import { describe, expect, test } from 'vitest'
-import { times } from '../../support/long.ts'
+import { times } from '../../checks/long.ts'
 import { describeWorld, violations } from '../../support/world/checks.ts'
 import type { Mishap, SessionStep } from '../../support/world/handshakes.ts'
 import type { Host } from '../../support/world/host.ts'

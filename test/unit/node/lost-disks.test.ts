@@ -1,7 +1,7 @@
 /** RG6: a cluster that has lost all its disks gets a master again. */
 import { isLeading } from '@baton/shared/core/node/state'
 import { describe, expect, test } from 'vitest'
-import { times } from '../../support/long.ts'
+import { times } from '../../checks/long.ts'
 import { describeWorld, violations } from '../../support/world/checks.ts'
 import type { Host } from '../../support/world/host.ts'
 import { loseDisks, memberRecovers, smallWorld } from '../../support/world/lost-disks.ts'

@@ -4,7 +4,7 @@ import { signStatement } from '@baton/shared/crypto/statements'
 import type { ClusterId, Epoch, Generation, Hash, Height, Instant, NodeId } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import { expect, test } from 'vitest'
-import { C1A, NETWORK, NODE } from '../../support/fixed-network.ts'
+import { C1A, NETWORK, NODE } from '../../support/samples/fixed-network.ts'
 
 const HASH = 'a'.repeat(64) as Hash
 const NOTHING: Gathered = { results: [], missed: [], reportedAt: 0 as Instant }

@@ -1,7 +1,7 @@
 /** RG2: a returning master leads only when its log is not an older copy, whatever disk it has. */
 import { isLeading } from '@baton/shared/core/node/state'
 import { expect, test } from 'vitest'
-import { times } from '../../support/long.ts'
+import { times } from '../../checks/long.ts'
 import { describeWorld, violations } from '../../support/world/checks.ts'
 import type { Host } from '../../support/world/host.ts'
 import { epochOf, settledWorld, submitsUntilAcknowledged } from '../../support/world/settled.ts'

@@ -13,9 +13,9 @@ import {
 } from '@baton/shared/protocol/arbiter/messages'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { OPAQUE_JWS } from '../../support/fixed-network.ts'
 import { expectGolden } from '../../support/golden.ts'
-import { MEMBER_KEYS } from '../../support/majority-members.ts'
+import { OPAQUE_JWS } from '../../support/samples/fixed-network.ts'
+import { MEMBER_KEYS } from '../../support/samples/majority-members.ts'
 import { A, B, C, RegistryUnderTest } from '../registry/fixture.ts'
 
 const KEYS = [...MEMBER_KEYS.values()].map(({ publicKey }) => publicKey)

@@ -16,8 +16,8 @@ import {
 import fc from 'fast-check'
 import { describe, expect, expectTypeOf, test } from 'vitest'
 import type { z } from 'zod'
-import { C1, C1A, NETWORK, OPAQUE_JWS, SITE_X } from '../../support/fixed-network.ts'
 import { expectGolden } from '../../support/golden.ts'
+import { C1, C1A, NETWORK, OPAQUE_JWS, SITE_X } from '../../support/samples/fixed-network.ts'
 
 const token = { generation: 0 as Generation, epoch: 3 as Epoch }
 const state: RegistryView = {

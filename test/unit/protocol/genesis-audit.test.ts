@@ -3,7 +3,7 @@ import { auditPolicyOf } from '@baton/shared/genesis-audit'
 import { parseGenesis } from '@baton/shared/genesis-schema'
 import { LIMITS } from '@baton/shared/limits'
 import { expect, test } from 'vitest'
-import { GENESIS } from '../../support/fixed-network.ts'
+import { GENESIS } from '../../support/samples/fixed-network.ts'
 
 const withAudit = (audit: unknown) => parseGenesis(JSON.stringify({ ...GENESIS, audit }))
 

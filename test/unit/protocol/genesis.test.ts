@@ -4,8 +4,8 @@ import { clusterOf, genesisHash, parseGenesis } from '@baton/shared/genesis-sche
 import { timingProblem } from '@baton/shared/genesis-timings'
 import type { ClusterId, NetworkId } from '@baton/shared/ids'
 import { expect, test } from 'vitest'
-import { AUTHORITY, C1, GENESIS, LAN, OWNER_C1 } from '../../support/fixed-network.ts'
 import { expectGolden } from '../../support/golden.ts'
+import { AUTHORITY, C1, GENESIS, LAN, OWNER_C1 } from '../../support/samples/fixed-network.ts'
 
 const [FIRST, SECOND] = GENESIS.clusters as [Genesis['clusters'][0], Genesis['clusters'][0]]
 const withSecond = (change: object) => ({ ...GENESIS, clusters: [FIRST, { ...SECOND, ...change }] })

@@ -7,10 +7,10 @@ import { decodePeer, encodePeer, encodePeerAs, peerCodec } from '@baton/shared/p
 import { PEER_MESSAGES } from '@baton/shared/protocol/peer-messages-codec'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
+import { times } from '../../checks/long.ts'
 import { expectGolden } from '../../support/golden.ts'
-import { times } from '../../support/long.ts'
-import { PEER_ARBITRARIES, peerMessage } from '../../support/peer-arbitraries.ts'
-import { PEER_SAMPLES } from '../../support/peer-samples.ts'
+import { PEER_SAMPLES } from '../../support/samples/peer-samples.ts'
+import { PEER_ARBITRARIES, peerMessage } from '../../support/spoiling/peer-arbitraries.ts'
 
 const TYPES = Object.keys(PEER_SAMPLES) as PeerMessage['t'][]
 const MALFORMED = { ok: false, code: 'PEER_MALFORMED' }

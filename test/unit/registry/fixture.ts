@@ -39,7 +39,7 @@ import type {
 } from '@baton/shared/ids'
 import type { OrderView } from '@baton/shared/protocol/control'
 import { expect } from 'vitest'
-import { MEMBER_KEYS } from '../../support/majority-members.ts'
+import { MEMBER_KEYS } from '../../support/samples/majority-members.ts'
 
 export const NETWORK = 'testnet' as NetworkId
 export const CLUSTER = 'c1' as ClusterId

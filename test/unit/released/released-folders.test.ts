@@ -12,7 +12,7 @@ import { loadApplication } from '../../../node-runtime/src/application/load.ts'
 import { coreConfig } from '../../../node-runtime/src/daemon/core-config.ts'
 import { bindSeat } from '../../../node-runtime/src/daemon/host/folder-owner.ts'
 import { openChain } from '../../../node-runtime/src/daemon/host/open-chain.ts'
-import { RELEASED, unpackReleased } from '../../support/released-folders.ts'
+import { RELEASED, unpackReleased } from '../../support/released/folders.ts'
 import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
 
 const FOLDERS = RELEASED.map((held) => [held.version, held.node, held] as const)

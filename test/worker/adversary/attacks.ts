@@ -2,7 +2,7 @@
 import type { ErrorCode } from '@baton/shared/errors'
 import type { ClusterId, UnixMs, Version } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
-import { forge, payloadIn } from '../../support/forge.ts'
+import { forge, payloadIn } from '../../support/spoiling/forge.ts'
 import { bring, directory, findingsOf, reportOf, twoVotes } from '../audited.ts'
 import { join, makeToken, nodeSubject, revocationOf, sendNotice, tokenNode } from '../identity-fixture.ts'
 import { keyOf } from '../network.ts'

@@ -2,8 +2,8 @@
 import type { RegistryEvent } from '@baton/shared/core/registry/messages'
 import { assembleGrant } from '@baton/shared/crypto/majority-grant'
 import type { Jws, NodeId, Token } from '@baton/shared/ids'
-import { forge } from '../../support/forge.ts'
-import { exchangeLeaves, type Mutation, mutateText, mutateTree } from '../../support/mutations.ts'
+import { forge } from '../../support/spoiling/forge.ts'
+import { exchangeLeaves, type Mutation, mutateText, mutateTree } from '../../support/spoiling/mutations.ts'
 import { type Members, TWO } from '../majority-fixture.ts'
 import { keyOf, MEMBERS, NETWORK, OWN_ARBITER } from '../network.ts'
 

@@ -4,7 +4,7 @@ import { count } from '@baton/shared/id-schemas'
 import type { ControlReply } from '@baton/shared/ports/control-link'
 import { registryViewSchema } from '@baton/shared/protocol/control-schemas'
 import { z } from 'zod'
-import type { HttpAnswer } from '../http-exchange.ts'
+import type { HttpAnswer } from '../../http/http-exchange.ts'
 
 const grantedSchema = z.object({ ok: z.literal(true), state: registryViewSchema })
 const errorSchema = z.object({

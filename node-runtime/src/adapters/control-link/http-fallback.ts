@@ -2,7 +2,7 @@
 import type { Jws } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import type { ControlReply } from '@baton/shared/ports/control-link'
-import { exchange, failureOf } from '../http-exchange.ts'
+import { exchange, failureOf } from '../../http/http-exchange.ts'
 import { replyOf, unreachable } from './http-answer.ts'
 
 export interface SignedRequest {

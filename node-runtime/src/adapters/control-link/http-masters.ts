@@ -3,7 +3,7 @@ import { masterTableJws } from '@baton/shared/id-schemas'
 import type { Jws } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import { z } from 'zod'
-import { exchange } from '../http-exchange.ts'
+import { exchange } from '../../http/http-exchange.ts'
 import { REQUEST_MS } from './constants.ts'
 
 const answerSchema = z.object({ table: masterTableJws })

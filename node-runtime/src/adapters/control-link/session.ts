@@ -8,8 +8,8 @@ import { CONTROL_PROTOCOL, type FromAuthority, type ToAuthority } from '@baton/s
 import { parseFromAuthority } from '@baton/shared/protocol/control-schemas'
 import { agreedVersion, disagreement, type ProtocolRange } from '@baton/shared/protocol/versions'
 import { WebSocket } from 'ws'
-import { tunnelAgent } from '../forward-proxy/tunnel-agent.ts'
-import { jsonOf } from '../http-exchange.ts'
+import { tunnelAgent } from '../../http/forward-proxy/tunnel-agent.ts'
+import { jsonOf } from '../../http/http-exchange.ts'
 import { FAREWELL_MS, HANDSHAKE_MS, QUEUE_BYTES } from './constants.ts'
 import { refusalIn } from './http-answer.ts'
 

@@ -2,7 +2,7 @@
 import { readFileSync, statSync } from 'node:fs'
 import { basename, join, relative } from 'node:path'
 import { build, type Plugin } from 'esbuild'
-import type { BuiltConsole } from '../files.ts'
+import type { BuiltConsole } from '../../api/console-files.ts'
 
 const ROOT = join(import.meta.dirname, '../../../..')
 const PAGE = join(import.meta.dirname, '../page')

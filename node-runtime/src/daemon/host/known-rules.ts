@@ -1,6 +1,6 @@
 /** LE19: a node stops before the first height whose rules its program does not know, and says so from the moment when the members have agreed on it. */
 import type { ChainState } from '@baton/shared/core/ledger/chain'
-import { isBeyondRules, unknownRules } from '@baton/shared/core/ledger/rules-votes'
+import { isBeyondRules, unknownRules } from '@baton/shared/core/ledger/execution/rules-votes'
 import { BatonError } from '@baton/shared/errors'
 
 /** The error with which the node ends at this tip; null: it can continue. */

@@ -1,7 +1,7 @@
 /** The chain that this node has stored or, without one, the state that genesis describes. */
 import type { Application } from '@baton/shared/core/ledger/application'
 import { genesisChain } from '@baton/shared/core/ledger/chain'
-import { loadChain } from '@baton/shared/core/ledger/stored-chain'
+import { loadChain } from '@baton/shared/core/ledger/state/stored-chain'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import { ownersOf } from '@baton/shared/genesis'
 import { genesisHash } from '@baton/shared/genesis-schema'

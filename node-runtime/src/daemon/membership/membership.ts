@@ -18,11 +18,11 @@ import type { NodeConfig } from '../../config/types.ts'
 import { replaceFile } from '../../identity/durable-file.ts'
 import { IdentityClient } from '../../identity/identity-client.ts'
 import { makeTlsIdentity, type NodeIdentity } from '../../identity/load-identity.ts'
+import type { NodeNotices } from '../../identity/node-notices.ts'
 import type { PeerWire } from '../peers/peer-wire.ts'
 import type { RefusalLog } from '../peers/refusal-log.ts'
 import { AddressBook } from './address-book.ts'
 import { CertificateWatch } from './certificate-watch.ts'
-import type { NodeNotices } from './node-notices.ts'
 
 export interface MembershipPorts {
   readonly config: NodeConfig

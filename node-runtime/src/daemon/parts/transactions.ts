@@ -2,10 +2,10 @@
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import { ed25519Verifier } from '../../adapters/verifier/verifier.ts'
 import { ClientTurns } from '../../api/client-turns.ts'
-import { Mempool } from '../../engines/embedded/mempool.ts'
 import { foreignMasters } from '../status/known-masters.ts'
 import { BlockFiller } from '../transactions/block-filler.ts'
 import { Gossip, nextProposer } from '../transactions/gossip.ts'
+import { Mempool } from '../transactions/mempool.ts'
 import { Submissions } from '../transactions/submissions.ts'
 import type { NodeParts } from './parts.ts'
 

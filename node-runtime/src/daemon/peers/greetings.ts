@@ -4,7 +4,7 @@ import type { NodeState } from '@baton/shared/core/node/state'
 import { type ErrorCode, isErrorCode } from '@baton/shared/errors'
 import type { Hash, NodeId } from '@baton/shared/ids'
 import { type Hello, PEER_PROTOCOL } from '@baton/shared/protocol/peer'
-import { VERSION } from '../../cli/version.ts'
+import { VERSION } from '../../program/version.ts'
 import type { RefusalLog } from './refusal-log.ts'
 
 export interface GreetingsPorts {

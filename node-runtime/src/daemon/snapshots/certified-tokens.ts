@@ -1,5 +1,5 @@
 /** The token table that belongs to what a peer has sent (LE20). */
-import { applyMasterships, genesisTokens, type TokenTable } from '@baton/shared/core/ledger/tokens'
+import { applyMasterships, genesisTokens, type TokenTable } from '@baton/shared/core/ledger/blocks/tokens'
 import type { HashFunction } from '@baton/shared/core/step'
 import type { Trust } from '@baton/shared/crypto/authority-keys'
 import type { Credential } from '@baton/shared/crypto/statement-types'

@@ -2,14 +2,15 @@
  * Fetches the blocks before the state that this node has taken (LE20), from the first one on, and stores them with their receipts. Nothing waits for them,
  * so the node takes its time.
  */
+
+import { credentialsChangedAt, tokenHistoryRow } from '@baton/shared/core/ledger/blocks/token-history'
+import type { TokenTable } from '@baton/shared/core/ledger/blocks/tokens'
 import {
   checkHistory,
   decodeHistoryPage,
   readHistoryPlace,
   writeHistoryPlace,
-} from '@baton/shared/core/ledger/history-pages'
-import { credentialsChangedAt, tokenHistoryRow } from '@baton/shared/core/ledger/token-history'
-import type { TokenTable } from '@baton/shared/core/ledger/tokens'
+} from '@baton/shared/core/ledger/state/history-pages'
 import type { Height, NodeId } from '@baton/shared/ids'
 import type { Log } from '@baton/shared/ports/log'
 import type { LedgerWrite, NodeStore } from '@baton/shared/ports/node-store'

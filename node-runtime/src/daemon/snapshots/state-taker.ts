@@ -4,10 +4,11 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { hashFromBytes, hashToBytes } from '@baton/shared/codec/hash-bytes'
-import { bucketHash, findLeaf, isSorted, LEAF_BYTES } from '@baton/shared/core/ledger/bucket'
-import { isSelfContained } from '@baton/shared/core/ledger/earlier-records'
-import { writeHistoryPlace } from '@baton/shared/core/ledger/history-pages'
-import { VOTES_KEY, votesIn } from '@baton/shared/core/ledger/rules-votes'
+import type { TokenTable } from '@baton/shared/core/ledger/blocks/tokens'
+import { isSelfContained } from '@baton/shared/core/ledger/execution/earlier-records'
+import { VOTES_KEY, votesIn } from '@baton/shared/core/ledger/execution/rules-votes'
+import { bucketHash, findLeaf, isSorted, LEAF_BYTES } from '@baton/shared/core/ledger/state/bucket'
+import { writeHistoryPlace } from '@baton/shared/core/ledger/state/history-pages'
 import {
   type CertifiedState,
   checkStateHead,
@@ -15,7 +16,7 @@ import {
   executedIn,
   type StateHead,
   writesFrom,
-} from '@baton/shared/core/ledger/state-pages'
+} from '@baton/shared/core/ledger/state/state-pages'
 import {
   bucketOf,
   createStateTree,
@@ -23,8 +24,7 @@ import {
   levelStart,
   type StateTree,
   stateRoot,
-} from '@baton/shared/core/ledger/state-tree'
-import type { TokenTable } from '@baton/shared/core/ledger/tokens'
+} from '@baton/shared/core/ledger/state/state-tree'
 import { isLeading, type NodeState } from '@baton/shared/core/node/state'
 import type { Height, NodeId } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'

@@ -8,10 +8,10 @@ import type { ClusterId } from '@baton/shared/ids'
 import type { ControlLink } from '@baton/shared/ports/control-link'
 import type { PeerLinks } from '@baton/shared/ports/peer-links'
 import { createMetrics, type Metrics } from '../../adapters/metrics.ts'
-import type { Mempool } from '../../engines/embedded/mempool.ts'
 import type { ClockWatch } from '../host/clock-watch.ts'
 import type { DiskRoomWatch } from '../host/disk-room.ts'
 import type { Membership } from '../membership/membership.ts'
+import type { Mempool } from '../transactions/mempool.ts'
 import { quarantineOf } from './health.ts'
 
 /** Who has to act on an input that the machine rejects, and on a submission that is refused. */

@@ -7,7 +7,7 @@
  */
 import type { Instant, Ms, Round } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
-import type { Mempool } from '../../engines/embedded/mempool.ts'
+import type { Mempool } from './mempool.ts'
 
 /** After a node was lost or a cluster got a new master, nothing waits for this long: that master votes again some blocks later. */
 const HURRY_MS = 2_000

@@ -8,7 +8,7 @@ import { type NodeState, tipHeight } from '@baton/shared/core/node/state'
 import type { Height, NodeId, Round } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import type { PeerMessage } from '@baton/shared/protocol/peer'
-import type { Mempool } from '../../engines/embedded/mempool.ts'
+import type { Mempool } from './mempool.ts'
 
 /** Transactions that follow another one within this time share a frame. */
 const GATHER_MS = 3

@@ -1,9 +1,10 @@
 /** A case of the demo: a fault or a planned change. Each case is a module of its own; `index.ts` lists them. */
+
+import type { Load } from '../../local-network/load/load.ts'
+import type { DemoNetwork } from '../../local-network/network.ts'
 import type { NetworkFiles } from '../../network/init.ts'
 import type { Tell } from '../faults.ts'
 import type { Fault } from '../figures.ts'
-import type { Load } from '../load.ts'
-import type { DemoNetwork } from '../network.ts'
 
 export interface CaseContext {
   readonly network: DemoNetwork

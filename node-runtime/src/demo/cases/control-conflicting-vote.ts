@@ -5,7 +5,7 @@ import type { Vote } from '@baton/shared/core/consensus/messages'
 import { signEd25519 } from '@baton/shared/crypto/ed25519'
 import { importPrivateJwk } from '@baton/shared/crypto/keys'
 import type { Hash } from '@baton/shared/ids'
-import { readVotes, VOTE_JOURNAL } from '../checker/read-votes.ts'
+import { readVotes, VOTE_JOURNAL } from '../../local-network/checker/read-votes.ts'
 import type { DemoCase } from './case.ts'
 
 export const controlConflictingVote: DemoCase = {

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
-import { waitFor } from '../wait.ts'
+import { waitFor } from '../../local-network/wait.ts'
 import type { DemoCase } from './case.ts'
 
 export const controlLostRow: DemoCase = {

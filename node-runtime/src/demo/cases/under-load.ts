@@ -1,6 +1,7 @@
 /** Every fault happens while transactions are in flight and more are to follow. */
-import type { Load } from '../load.ts'
-import { waitFor } from '../wait.ts'
+
+import type { Load } from '../../local-network/load/load.ts'
+import { waitFor } from '../../local-network/wait.ts'
 
 const IN_FLIGHT_MIN = 4
 /** Acknowledgements before the fault, for comparison. */

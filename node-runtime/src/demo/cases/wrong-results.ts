@@ -1,5 +1,5 @@
+import { installFaultyApplication } from '../../local-network/wrong-application.ts'
 import { spoilMaster } from '../faults.ts'
-import { installFaultyApplication } from '../wrong-application.ts'
 import type { DemoCase } from './case.ts'
 import { underLoad } from './under-load.ts'
 

@@ -1,6 +1,6 @@
 /** The actions behind the keys of the live view and the buttons of its console. Each returns the message to show. */
 import { BatonError } from '@baton/shared/errors'
-import type { DemoNetwork } from '../network.ts'
+import type { DemoNetwork } from '../../local-network/network.ts'
 import { askSwitchover } from '../switchover.ts'
 import type { Observer } from './observer.ts'
 

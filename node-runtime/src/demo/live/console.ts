@@ -1,10 +1,11 @@
 /** The console of the demo: with an operator token for every cluster, and buttons for the faults. */
-import { print } from '../../cli/command-io.ts'
+
 import { type LocalConsole, startLocalConsole } from '../../console/local/server.ts'
 import { Sources } from '../../console/local/sources.ts'
 import type { DemoFault } from '../../console/protocol.ts'
 import { signOperatorToken } from '../../identity/operator-token.ts'
-import type { DemoNetwork } from '../network.ts'
+import type { DemoNetwork } from '../../local-network/network.ts'
+import { print } from '../../program/command-io.ts'
 import type { Commands } from './commands.ts'
 
 const TOKEN_MS = 30 * 24 * 3_600_000

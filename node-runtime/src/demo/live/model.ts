@@ -1,5 +1,5 @@
 /** The data of the live view, from the status and events of the nodes and from the load. */
-import type { ClusterView } from '../node-status.ts'
+import type { ClusterView } from '../../local-network/node-status.ts'
 
 export type Lamp = 'up' | 'frozen' | 'down' | 'starting'
 

@@ -1,11 +1,12 @@
 /** Polls the nodes and builds the model of the live view. */
-import type { CometbftBeside } from '../cometbft/beside.ts'
-import type { Load } from '../load.ts'
-import type { DemoNetwork } from '../network.ts'
-import type { NodeProcess } from '../node-process.ts'
-import { clusterViews, type Statuses } from '../node-status.ts'
-import { nowMs } from '../now.ts'
-import type { TimedEvent } from '../timeline.ts'
+
+import type { Load } from '../../local-network/load/load.ts'
+import type { DemoNetwork } from '../../local-network/network.ts'
+import type { NodeProcess } from '../../local-network/node-process.ts'
+import { clusterViews, type Statuses } from '../../local-network/node-status.ts'
+import { nowMs } from '../../local-network/now.ts'
+import type { TimedEvent } from '../../local-network/timeline.ts'
+import type { CometbftBeside } from '../cometbft-beside.ts'
 import type { Lamp, LiveModel, SwitchLine } from './model.ts'
 
 /** The rate is measured over this period. */

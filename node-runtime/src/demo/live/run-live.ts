@@ -1,6 +1,6 @@
 /** The interactive demo: shows the network, and lets the user cause faults, until the user quits. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { DemoNetwork } from '../network.ts'
+import type { DemoNetwork } from '../../local-network/network.ts'
 import type { Commands } from './commands.ts'
 import type { Observer } from './observer.ts'
 import { renderLive } from './render.ts'

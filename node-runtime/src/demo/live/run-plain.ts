@@ -1,10 +1,10 @@
 /** The demo without a terminal: prints plain lines until a signal ends it. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { print } from '../../cli/command-io.ts'
-import type { CometbftBeside } from '../cometbft/beside.ts'
-import type { Load } from '../load.ts'
-import type { DemoNetwork } from '../network.ts'
-import { nowMs } from '../now.ts'
+import type { Load } from '../../local-network/load/load.ts'
+import type { DemoNetwork } from '../../local-network/network.ts'
+import { nowMs } from '../../local-network/now.ts'
+import { print } from '../../program/command-io.ts'
+import type { CometbftBeside } from '../cometbft-beside.ts'
 
 const LINE_MS = 2_000
 

@@ -2,7 +2,7 @@
 import https from 'node:https'
 import { json } from 'node:stream/consumers'
 import { z } from 'zod'
-import { http } from '../../adapters/node-http.ts'
+import { http } from '../../http/node-http.ts'
 
 const TIMEOUT_MS = 2_000
 const height = z.coerce.number().pipe(z.int().min(0))

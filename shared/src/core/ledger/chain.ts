@@ -4,9 +4,9 @@ import { hashToBytes } from '../../codec/hash-bytes.ts'
 import { type ClusterId, HASH_PATTERN, type Hash, type Height, type NetworkId, type PublicKey } from '../../ids.ts'
 import type { HashFunction } from '../step.ts'
 import type { Application } from './application.ts'
-import { genesisVotes, type RulesVotes } from './rules-votes.ts'
-import { createStateTree, DEFAULT_BUCKETS, type StateTree, stateRoot } from './state-tree.ts'
-import { genesisTokens, type TokenTable } from './tokens.ts'
+import { genesisTokens, type TokenTable } from './blocks/tokens.ts'
+import { genesisVotes, type RulesVotes } from './execution/rules-votes.ts'
+import { createStateTree, DEFAULT_BUCKETS, type StateTree, stateRoot } from './state/state-tree.ts'
 
 /** The parts that are hashed to the result hash of a height, so that each of them can be proven against it. */
 export interface ResultParts {

@@ -1,8 +1,8 @@
 /** Invariants of the ledger. Each check returns the names of the broken ones. Used in production, tests and the simulator. */
 import { compareTokens } from '../../ids.ts'
 import type { StateView } from './application.ts'
+import { ACCOUNT_PREFIX, decodeAccount, readMinted } from './built-in/transfers.ts'
 import type { ChainState } from './chain.ts'
-import { ACCOUNT_PREFIX, decodeAccount, readMinted } from './transfers.ts'
 import type { SignedTransaction } from './types.ts'
 
 export type LedgerInvariant =

@@ -1,6 +1,6 @@
 /** What the driver has verified about a block before the core sees it. */
 import type { Mastership } from '../../crypto/statement-types.ts'
-import type { MastershipLookup } from '../ledger/check-certificate.ts'
+import type { MastershipLookup } from '../ledger/blocks/check-certificate.ts'
 import type { Block, SignedTransaction } from '../ledger/types.ts'
 
 export interface BlockFacts {

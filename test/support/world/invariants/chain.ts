@@ -1,5 +1,5 @@
 /** Every height has one block and one result. An acknowledged transaction is in the chain exactly once, on every node that has reached its height. */
-import { openTransactions } from '@baton/shared/core/ledger/open-transactions'
+import { openTransactions } from '@baton/shared/core/ledger/blocks/open-transactions'
 import { type Block, type CommitCertificate, faultsTolerated, quorum } from '@baton/shared/core/ledger/types'
 import type { NodeSend } from '@baton/shared/core/node/io'
 import { sha256 } from '@baton/shared/crypto/hash-node'

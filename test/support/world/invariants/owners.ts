@@ -1,7 +1,7 @@
 /** LE14: from version 2 of the rules on, only the creator of a record changes it. The clients of a world give no record away. */
-import { openTransactions } from '@baton/shared/core/ledger/open-transactions'
-import { writtenBy } from '@baton/shared/core/ledger/records'
-import { rulesAt } from '@baton/shared/core/ledger/rules-votes'
+import { openTransactions } from '@baton/shared/core/ledger/blocks/open-transactions'
+import { writtenBy } from '@baton/shared/core/ledger/built-in/records'
+import { rulesAt } from '@baton/shared/core/ledger/execution/rules-votes'
 import type { NodeSend } from '@baton/shared/core/node/io'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { PublicKey } from '@baton/shared/ids'

@@ -12,7 +12,7 @@ import {
 import { parseToAuthority } from '@baton/shared/protocol/control-schemas'
 import { onTestFinished } from 'vitest'
 import { type WebSocket, WebSocketServer } from 'ws'
-import { C1, C1A, C1B, NETWORK, NODE, OPAQUE_JWS } from '../../../support/fixed-network.ts'
+import { C1, C1A, C1B, NETWORK, NODE, OPAQUE_JWS } from '../../../support/samples/fixed-network.ts'
 
 export const STATE = {
   network: NETWORK,

@@ -5,7 +5,7 @@ import { CONTROL_PROTOCOL } from '@baton/shared/protocol/control'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { systemClock } from '../../../../node-runtime/src/adapters/clock.ts'
 import { controlLink } from '../../../../node-runtime/src/adapters/control-link.ts'
-import { C1, C1A, NETWORK, NODE, OPAQUE_JWS } from '../../../support/fixed-network.ts'
+import { C1, C1A, NETWORK, NODE, OPAQUE_JWS } from '../../../support/samples/fixed-network.ts'
 import { untilTrue } from '../until-true.ts'
 import { STATE, startAuthority, type TestAuthority } from './authority-server.ts'
 

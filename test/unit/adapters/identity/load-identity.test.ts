@@ -7,7 +7,7 @@ import { describe, expect, test } from 'vitest'
 import { checkPeerCertificate } from '../../../../node-runtime/src/identity/check-peer.ts'
 import { type IdentitySource, loadIdentity } from '../../../../node-runtime/src/identity/load-identity.ts'
 import { x509FileOf } from '../../../../node-runtime/src/identity/x509-file.ts'
-import { C1, C1A, GENESIS, OUTSIDER, SITE_X } from '../../../support/fixed-network.ts'
+import { C1, C1A, GENESIS, OUTSIDER, SITE_X } from '../../../support/samples/fixed-network.ts'
 import { type Certified, certify, DAY_MS, NOW } from '../peer-links/mesh.ts'
 import { temporaryFolder } from '../sqlite/temporary-folder.ts'
 

@@ -3,7 +3,16 @@ import { signStatement } from '@baton/shared/crypto/statements'
 import type { Jws, NodeId, UnixMs } from '@baton/shared/ids'
 import { expect, test } from 'vitest'
 import { createX509 } from '../../../../node-runtime/src/identity/x509-create.ts'
-import { AUTHORITY, C1, C2, DELEGATE, NETWORK, OWNER_C1, OWNER_C2, PAYLOADS } from '../../../support/fixed-network.ts'
+import {
+  AUTHORITY,
+  C1,
+  C2,
+  DELEGATE,
+  NETWORK,
+  OWNER_C1,
+  OWNER_C2,
+  PAYLOADS,
+} from '../../../support/samples/fixed-network.ts'
 import { type Certified, certify, DAY_MS, introduce, NOW, peerAt, peersOf, startNode } from './mesh.ts'
 
 const YEAR_MS = 365 * DAY_MS

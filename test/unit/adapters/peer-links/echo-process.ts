@@ -7,7 +7,7 @@ import { signStatement } from '@baton/shared/crypto/statements'
 import type { Instant, NodeId, UnixMs } from '@baton/shared/ids'
 import { peerLinks } from '../../../../node-runtime/src/adapters/peer-links.ts'
 import { createX509 } from '../../../../node-runtime/src/identity/x509-create.ts'
-import { C1, C1B, GENESIS, NETWORK, OWNER_C1, SITE_X } from '../../../support/fixed-network.ts'
+import { C1, C1B, GENESIS, NETWORK, OWNER_C1, SITE_X } from '../../../support/samples/fixed-network.ts'
 
 const NOW = 1_770_000_000_000
 const keys = await generateKeyPair()

@@ -10,7 +10,7 @@ import { onTestFinished } from 'vitest'
 import { peerLinks, type TlsLinks } from '../../../../node-runtime/src/adapters/peer-links.ts'
 import type { TlsIdentity } from '../../../../node-runtime/src/identity/load-identity.ts'
 import { createX509 } from '../../../../node-runtime/src/identity/x509-create.ts'
-import { C1, GENESIS, NETWORK, OWNER_C1, SITE_X } from '../../../support/fixed-network.ts'
+import { C1, GENESIS, NETWORK, OWNER_C1, SITE_X } from '../../../support/samples/fixed-network.ts'
 
 export const NOW = 1_770_000_000_000 as UnixMs
 export const DAY_MS = 86_400_000

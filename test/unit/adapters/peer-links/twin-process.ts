@@ -2,7 +2,7 @@
 import type { ClusterId, Instant, NodeId, UnixMs } from '@baton/shared/ids'
 import { peerLinks } from '../../../../node-runtime/src/adapters/peer-links.ts'
 import type { TlsIdentity } from '../../../../node-runtime/src/identity/load-identity.ts'
-import { C1, GENESIS } from '../../../support/fixed-network.ts'
+import { C1, GENESIS } from '../../../support/samples/fixed-network.ts'
 
 export interface TwinArguments {
   readonly node: string

@@ -3,8 +3,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
-import { readLines } from '../../../../node-runtime/src/cli/submit/lines.ts'
-import { openProgress } from '../../../../node-runtime/src/cli/submit/progress-file.ts'
+import { openProgress } from '../../../../node-runtime/src/cli/chain/submit/progress-file.ts'
+import { readLines } from '../../../../node-runtime/src/input/lines.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'baton-progress-'))
 afterAll(() => rmSync(folder, { recursive: true }))

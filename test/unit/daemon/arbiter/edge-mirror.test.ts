@@ -6,7 +6,7 @@ import type { ControlNotice } from '@baton/shared/ports/control-link'
 import type { Log } from '@baton/shared/ports/log'
 import { expect, test } from 'vitest'
 import { EdgeMirror } from '../../../../node-runtime/src/daemon/arbiter/edge-mirror.ts'
-import { OPAQUE_JWS } from '../../../support/fixed-network.ts'
+import { OPAQUE_JWS } from '../../../support/samples/fixed-network.ts'
 import { A, RegistryUnderTest } from '../../registry/fixture.ts'
 
 const cluster = new RegistryUnderTest()

@@ -16,8 +16,8 @@ import {
   NETWORK,
   OUTSIDER,
   PAYLOADS,
-} from '../../../support/fixed-network.ts'
-import { C1C, MEMBER_KEYS, voteOf } from '../../../support/majority-members.ts'
+} from '../../../support/samples/fixed-network.ts'
+import { C1C, MEMBER_KEYS, voteOf } from '../../../support/samples/majority-members.ts'
 import { untilTrue as untilTrueWithin } from '../../../support/until-true.ts'
 import { asked, NAMES, RealMembers, TRUST, tokenOf } from './real-members.ts'
 

@@ -11,10 +11,10 @@ import { LIMITS } from '@baton/shared/limits'
 import { writeArbiterMessage } from '@baton/shared/protocol/arbiter/messages'
 import fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { C1A, C1B } from '../../../support/fixed-network.ts'
-import { forge, payloadIn } from '../../../support/forge.ts'
-import { times } from '../../../support/long.ts'
-import { C1C, MEMBER_KEYS } from '../../../support/majority-members.ts'
+import { times } from '../../../checks/long.ts'
+import { C1A, C1B } from '../../../support/samples/fixed-network.ts'
+import { C1C, MEMBER_KEYS } from '../../../support/samples/majority-members.ts'
+import { forge, payloadIn } from '../../../support/spoiling/forge.ts'
 import {
   exchangeLeaves,
   jsonWay,
@@ -22,7 +22,7 @@ import {
   mutateJson,
   mutateText,
   mutations,
-} from '../../../support/mutations.ts'
+} from '../../../support/spoiling/mutations.ts'
 import { untilTrue } from '../../../support/until-true.ts'
 import { asked, NAMES, RealMembers, tokenOf } from './real-members.ts'
 

@@ -11,10 +11,10 @@ import { ACTS } from '@baton/shared/protocol/operator-acts'
 import fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { ApiServer } from '../../../../node-runtime/src/api/server.ts'
-import { C1, C1B, NETWORK, OUTSIDER, OWNER_C1, OWNER_C2 } from '../../../support/fixed-network.ts'
-import { forge, payloadIn } from '../../../support/forge.ts'
-import { times } from '../../../support/long.ts'
-import { C1C } from '../../../support/majority-members.ts'
+import { times } from '../../../checks/long.ts'
+import { C1, C1B, NETWORK, OUTSIDER, OWNER_C1, OWNER_C2 } from '../../../support/samples/fixed-network.ts'
+import { C1C } from '../../../support/samples/majority-members.ts'
+import { forge, payloadIn } from '../../../support/spoiling/forge.ts'
 import {
   everyExchange,
   exchangeLeaves,
@@ -25,7 +25,7 @@ import {
   mutateText,
   mutateTree,
   mutations,
-} from '../../../support/mutations.ts'
+} from '../../../support/spoiling/mutations.ts'
 import { createMemoryService } from '../../api/memory-service.ts'
 import { bodyOf, exchange, type RawRequest, requestBytes, statusOf } from '../../api/raw-requests.ts'
 import { startApi } from '../../api/start-api.ts'

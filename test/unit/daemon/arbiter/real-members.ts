@@ -32,8 +32,8 @@ import { EdgeMirror } from '../../../../node-runtime/src/daemon/arbiter/edge-mir
 import { MemberBridge } from '../../../../node-runtime/src/daemon/arbiter/member-bridge.ts'
 import { RegistryViews } from '../../../../node-runtime/src/daemon/authority/registry-views.ts'
 import { Credentials } from '../../../../node-runtime/src/daemon/verification/credentials.ts'
-import { C1, C1A, C1B, LAN, NETWORK, OWNER_C1 } from '../../../support/fixed-network.ts'
-import { C1C, MEMBER_KEYS, trustWith } from '../../../support/majority-members.ts'
+import { C1, C1A, C1B, LAN, NETWORK, OWNER_C1 } from '../../../support/samples/fixed-network.ts'
+import { C1C, MEMBER_KEYS, trustWith } from '../../../support/samples/majority-members.ts'
 import { untilTrue } from '../../../support/until-true.ts'
 
 export const NAMES = [C1A, C1B, C1C] as const

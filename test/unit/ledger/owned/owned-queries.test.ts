@@ -1,5 +1,5 @@
 import type { QueryView } from '@baton/shared/core/ledger/application'
-import { RecordsAndTransfers } from '@baton/shared/core/ledger/records-and-transfers'
+import { RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-and-transfers'
 import { expect, test } from 'vitest'
 import { ALICE, BOB, C1, MEMBERS, OWNER1, OWNERS, Scene } from './scene.ts'
 

@@ -1,5 +1,5 @@
 /** Finds a transaction, block, record or account, and shows who signed the last blocks. */
-import type { RecordEntry } from '@baton/shared/core/ledger/records'
+import type { RecordEntry } from '@baton/shared/core/ledger/built-in/records'
 import { actionsOf, type BlockHeader } from '@baton/shared/core/ledger/types'
 import { HASH_PATTERN, PUBLIC_KEY_PATTERN } from '@baton/shared/ids'
 import type { Overview } from '@baton/shared/insight/overview'

@@ -1,5 +1,5 @@
 /** What the pages of the ledger and of a transaction both show. */
-import type { ClusterVote } from '@baton/shared/core/ledger/cluster-votes'
+import type { ClusterVote } from '@baton/shared/core/ledger/blocks/cluster-votes'
 import type { Receipt } from '@baton/shared/core/ledger/types'
 import { href } from '../state/route.ts'
 import { number, t } from '../text/language.ts'

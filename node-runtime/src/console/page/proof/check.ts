@@ -1,6 +1,6 @@
 /** Verifies a transaction from genesis, with the code of the client library. Loaded when it is first needed. */
 import './no-eval.ts'
-import type { ClusterVote } from '@baton/shared/core/ledger/cluster-votes'
+import type { ClusterVote } from '@baton/shared/core/ledger/blocks/cluster-votes'
 import { NoticeBook } from '@baton/shared/crypto/notice-book'
 import { genesisHash, parseGenesis } from '@baton/shared/genesis-schema'
 import type { Hash, Jws, UnixMs } from '@baton/shared/ids'

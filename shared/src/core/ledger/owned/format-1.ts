@@ -1,6 +1,7 @@
 /** Actions that only transactions of format 1 have. Under version 2 of the rules they go on working, with the rights of their key. */
-import type { Acted } from '../all-or-none.ts'
-import { executeMint, executeTransfer, readMinted } from '../transfers.ts'
+
+import { executeMint, executeTransfer, readMinted } from '../built-in/transfers.ts'
+import type { Acted } from '../execution/all-or-none.ts'
 import type { Action } from '../types.ts'
 import { type Acting, DONE, refuse, unauthorized } from './acting.ts'
 

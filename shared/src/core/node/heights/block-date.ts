@@ -5,7 +5,7 @@
 import type { Hash, Height } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
 import type { Proposal } from '../../consensus/messages.ts'
-import { type BlockRefusal, refuse } from '../../ledger/judgement.ts'
+import { type BlockRefusal, refuse } from '../../ledger/blocks/judgement.ts'
 import type { Block } from '../../ledger/types.ts'
 import { type NodeState, tipHeight } from '../state.ts'
 import type { Turn } from '../turn.ts'

@@ -2,7 +2,7 @@
 import type { ClusterId, NodeId, Token } from '../../../ids.ts'
 import type { AuditInput, ConsensusAct, Reporter } from '../../audit/types.ts'
 import type { Proposal, Vote } from '../../consensus/messages.ts'
-import { isProposersFault } from '../../ledger/judgement.ts'
+import { isProposersFault } from '../../ledger/blocks/judgement.ts'
 import type { NodeEvent } from '../io.ts'
 
 type Finding = Extract<AuditInput, { readonly i: 'evidence' | 'accusation' }>

@@ -1,0 +1,159 @@
+/**
+ * Builds the published package in `node-runtime/dist`: the command, each library entry with its types, the
+ * authentication node, the console, the sample input and the licenses of the bundled packages. `npm pack -w node-runtime` runs it
+ * (prepack).
+ */
+
+import { copyFileSync, cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { basename, join, relative } from 'node:path'
+import { type BuildOptions, build, type Plugin } from 'esbuild'
+import { builtConsole } from '../src/api/console-files.ts'
+import { withConsole } from '../src/control-plane/bundled-worker.ts'
+import { bundleTypes } from './bundle-types.ts'
+
+export const ROOT = join(import.meta.dirname, '../..')
+const PACKAGE = join(ROOT, 'node-runtime')
+/** The rest of the manual, to which the README links. */
+const MANUAL = ['SECURITY.md', 'CONTRIBUTING.md', 'docs']
+
+const COMMON: BuildOptions = {
+  absWorkingDir: ROOT,
+  bundle: true,
+  format: 'esm',
+  target: 'node24',
+  sourcemap: false,
+  legalComments: 'none',
+  logLevel: 'warning',
+  metafile: true,
+}
+
+/** Some bundled packages are CommonJS and call `require` for Node's own modules. An ES module has no `require`. */
+const REQUIRE = `import { createRequire as __createRequire } from 'node:module'
+const require = __createRequire(import.meta.url)
+`
+
+/** A bundle imports Node's modules at its start, also for code that runs late or never. See `http/node-http.ts` for what that costs. */
+const httpOnDemand: Plugin = {
+  name: 'http-on-demand',
+  setup({ onResolve, onLoad }) {
+    const namespace = 'on-demand'
+    onResolve({ filter: /^node:http2?$/ }, ({ path }) => ({ path, namespace }))
+    onLoad({ filter: /./, namespace }, ({ path }) => ({
+      contents: `module.exports = process.getBuiltinModule('${path}')`,
+    }))
+  },
+}
+
+/** Library entries of the package (`exports` in its manifest): source → file in `dist`. */
+const LIBRARIES = {
+  'node-runtime/src/client/index.ts': 'client.js',
+  'node-runtime/src/application/module.ts': 'application.js',
+} as const
+
+/** @returns the output folder */
+async function bundlePackage(dist: string = join(PACKAGE, 'dist')): Promise<string> {
+  rmSync(dist, { recursive: true, force: true })
+  mkdirSync(dist, { recursive: true })
+  const command = await bundleCommand(join(dist, 'main.js'))
+  await build({
+    ...COMMON,
+    platform: 'node',
+    entryPoints: ['node-runtime/src/cli/launch.ts'],
+    outfile: join(dist, 'baton.js'),
+    external: ['./main.js'],
+  })
+  const desk = await bundleDesk(dist)
+  const libraries = await Promise.all(
+    Object.entries(LIBRARIES).map(([entry, file]) =>
+      build({ ...COMMON, platform: 'node', entryPoints: [entry], outfile: join(dist, file), banner: { js: REQUIRE } }),
+    ),
+  )
+  bundleTypes(Object.keys(LIBRARIES), join(dist, 'types'))
+  const worker = await build({
+    ...COMMON,
+    platform: 'neutral',
+    conditions: ['workerd', 'worker', 'browser'],
+    mainFields: ['module', 'main'],
+    external: ['cloudflare:*', 'node:*'],
+    entryPoints: ['worker/src/packaged.ts'],
+    outfile: join(dist, 'authentication-node.js'),
+    plugins: [withConsole],
+  })
+  const { files, sources } = await builtConsole()
+  writeFileSync(join(dist, 'console.json'), JSON.stringify(files))
+  for (const file of ['local-network/load/receivables.jsonl', 'local-network/faulty-application.mjs']) {
+    copyFileSync(join(PACKAGE, 'src', file), join(dist, basename(file)))
+  }
+  writeFileSync(
+    join(dist, 'THIRD-PARTY-LICENSES.txt'),
+    licences([sources, ...[command, desk, worker, ...libraries].map(({ metafile }) => metafile!.inputs)]),
+  )
+  return dist
+}
+
+export function bundleCommand(outfile: string, plugins: readonly Plugin[] = []): ReturnType<typeof build> {
+  // They contain native code. Only `baton demo` needs the first two, which are large.
+  const external = ['miniflare', 'esbuild', 'sodium-native']
+  return bundleThread('node-runtime/src/cli/main.ts', outfile, external, plugins)
+}
+
+/** The second thread of a node, into the folder of the bundled command. */
+export function bundleDesk(folder: string): ReturnType<typeof build> {
+  return bundleThread('node-runtime/src/daemon/api-thread/main.ts', join(folder, 'desk.js'), [], [])
+}
+
+async function bundleThread(
+  entry: string,
+  outfile: string,
+  external: string[],
+  plugins: readonly Plugin[],
+): ReturnType<typeof build> {
+  const built = await build({
+    ...COMMON,
+    platform: 'node',
+    entryPoints: [entry],
+    outfile,
+    external,
+    banner: { js: REQUIRE },
+    plugins: [httpOnDemand, ...plugins],
+  })
+  // V8 keeps the source in memory, with two bytes for each character if a single one needs them. esbuild escapes none in comments and regular expressions.
+  const escaped = (character: string) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`
+  writeFileSync(outfile, readFileSync(outfile, 'utf8').replace(/[\u0080-\uffff]/g, escaped))
+  return built
+}
+
+/** The license texts of all packages that have code in the bundles. */
+function licences(bundles: readonly Readonly<Record<string, unknown>>[]): string {
+  const folders = new Set<string>()
+  for (const inputs of bundles) {
+    for (const input of Object.keys(inputs)) {
+      const match = /^(.*node_modules\/(?:@[^/]+\/)?[^/]+)\//.exec(relative(ROOT, join(ROOT, input)))
+      if (match !== null) folders.add(match[1]!)
+    }
+  }
+  return [...folders].sort().map(licenceOf).join('\n')
+}
+
+function licenceOf(folder: string): string {
+  const path = join(ROOT, folder)
+  const { name, version, license } = JSON.parse(readFileSync(join(path, 'package.json'), 'utf8')) as Record<
+    string,
+    string
+  >
+  const file = readdirSync(path).find((entry) => /^licen[cs]e/i.test(entry))
+  const text = file === undefined ? '' : `\n${readFileSync(join(path, file), 'utf8').trim()}\n`
+  return `==== ${name} ${version} (${license}) ====\n${text}`
+}
+
+/** npm packs only files of the package's own folder, so these are copied there while it packs. */
+const COPIED = ['README.md', 'LICENSE']
+
+if (import.meta.main) {
+  if (process.argv[2] === '--clean')
+    for (const file of [...COPIED, ...MANUAL]) rmSync(join(PACKAGE, file), { recursive: true, force: true })
+  else {
+    await bundlePackage()
+    for (const file of [...COPIED, ...MANUAL]) cpSync(join(ROOT, file), join(PACKAGE, file), { recursive: true })
+  }
+}

@@ -1,0 +1,180 @@
+import { setTimeout as pause } from 'node:timers/promises'
+import type { AnyTransaction } from '@baton/shared/core/ledger/types'
+import { BatonError } from '@baton/shared/errors'
+import type { Genesis } from '@baton/shared/genesis'
+import { type Hash, PUBLIC_KEY_PATTERN, type PublicKey } from '@baton/shared/ids'
+import { stringify } from '../../api/answer.ts'
+import type { Search } from '../../api/node-service.ts'
+import { BatonClient } from '../../client/baton-client.ts'
+import type { BlockPage } from '../../client/block-range.ts'
+import { proposalsOf } from '../../client/proven-history.ts'
+import { readGenesis } from '../../config/genesis-file.ts'
+import { apiCredentials } from '../api-credentials.ts'
+import { nodeUrls } from '../node-urls.ts'
+import { stopSignal } from '../stop-signal.ts'
+import { type Cell, CSV_START, csvLine } from './export/csv.ts'
+import { openOutput } from './export/output.ts'
+import { COLUMNS, type Exported, type ExportedBlock, ROWS } from './export/rows.ts'
+
+export interface ExportOptions {
+  readonly url?: readonly string[]
+  readonly from: number
+  readonly to?: number
+  readonly format: string
+  readonly out?: string
+  readonly genesis?: string
+  readonly key?: string
+  readonly sender?: string
+  readonly account?: string
+}
+
+const FORMATS = ['csv', 'jsonl']
+/** Long enough for a node that has just been started to catch up with the one that was asked before. */
+const RETRY_MS = 30_000
+const PAUSE_MS = 500
+
+/**
+ * Writes the blocks of a range one page after the other, so that the memory does not grow with the range. What is written ends with a whole block.
+ * @throws BatonError BAD_REQUEST, NOT_FOUND above the tip, CONFIG_INVALID when the file exists, UNREACHABLE, PROOF_INVALID …
+ */
+export async function exportChain(what: string, options: ExportOptions): Promise<void> {
+  const { from, format, out, genesis, url } = options
+  if (!Object.hasOwn(COLUMNS, what)) throw unknownChoice(what, 'exported', Object.keys(COLUMNS))
+  if (!FORMATS.includes(format)) throw unknownChoice(format, 'written', FORMATS)
+  const kind = what as Exported
+  const search = searchOf(kind, options)
+  const client = new BatonClient({
+    ...apiCredentials(),
+    ...(genesis === undefined ? {} : { genesis: trusted(genesis) }),
+    urls: nodeUrls(url),
+    retryForMs: RETRY_MS,
+  })
+  const stopped = stopSignal()
+  let next = from
+  let rows = 0
+  try {
+    const to = options.to ?? (await client.status()).height
+    const read = (height: number) => (genesis === undefined ? shown(client, height, to) : proven(client, height, to))
+    // Before the file is made: a wrong range leaves nothing behind.
+    let page = await read(from)
+    const output = await openOutput(out)
+    try {
+      if (format === 'csv') await output.write(`${CSV_START}${csvLine(COLUMNS[kind])}`)
+      for (;;) {
+        const blocks =
+          kind === 'records' ? await withProposals(client, page.blocks, genesis !== undefined) : page.blocks
+        const texts = blocks.flatMap((block) => ROWS[kind](block, search)).map(textIn(format, kind))
+        await output.write(texts.join(''))
+        rows += texts.length
+        next = page.next ?? to + 1
+        if (page.next === null || stopped.aborted) break
+        page = await whenThere(() => read(next))
+      }
+    } finally {
+      await output.close()
+    }
+    if (next <= to) process.exitCode = 130
+  } finally {
+    await client.close()
+    if (next > from) process.stderr.write(`${summary(rows, from, next, options.to)}\n`)
+  }
+}
+
+function summary(rows: number, from: number, next: number, to: number | undefined): string {
+  const more = to !== undefined && next > to ? '' : `; continue with --from ${next}`
+  return `${rows} ${rows === 1 ? 'row' : 'rows'} of the blocks ${from} to ${next - 1}${more}`
+}
+
+function textIn(format: string, kind: Exported) {
+  const columns: readonly string[] = COLUMNS[kind]
+  return (row: ReturnType<(typeof ROWS)[Exported]>[number]): string => {
+    const cells = columns.map((column) => row[column] ?? null)
+    if (format === 'csv') return csvLine(cells.map((cell) => (isObject(cell) ? stringify(cell) : cell)))
+    return `${stringify(Object.fromEntries(columns.map((column, at) => [column, cells[at]])))}\n`
+  }
+}
+
+function isObject(cell: Cell | object): cell is object {
+  return typeof cell === 'object' && cell !== null
+}
+
+async function shown(client: BatonClient, from: number, to: number): Promise<BlockPage<ExportedBlock>> {
+  const { blocks, next } = await client.blocks({ from, to })
+  return {
+    blocks: blocks.map(({ height, hash, header, votes, executed }) => {
+      const { previous, time, proposer } = header
+      return { height, hash, previous, time, proposer, votes, transactions: executed }
+    }),
+    next,
+  }
+}
+
+/** Adds the proposals that were approved: they have the values of the records that an approval writes. */
+async function withProposals(
+  client: BatonClient,
+  blocks: readonly ExportedBlock[],
+  isProven: boolean,
+): Promise<readonly ExportedBlock[]> {
+  const read = async (id: Hash) =>
+    isProven
+      ? (await client.provenTransaction(id)).transaction
+      : ((await client.transaction(id)) as { readonly transaction: AnyTransaction | null }).transaction
+  const all: ExportedBlock[] = []
+  for (const block of blocks) {
+    const proposals = new Map<Hash, AnyTransaction>()
+    for (const { transaction, receipt } of block.transactions) {
+      if (transaction === null || receipt?.ok !== true) continue
+      for (const [id, made] of await proposalsOf(transaction, read)) proposals.set(id, made)
+    }
+    all.push({ ...block, proposals })
+  }
+  return all
+}
+
+/** Waits for the block above the page, which certifies the results of its last one. */
+async function proven(client: BatonClient, from: number, to: number): Promise<BlockPage<ExportedBlock>> {
+  for (;;) {
+    const page = await client.provenBlocks({ from, to })
+    if (page.blocks.at(-1)?.transactions.every(({ receipt }) => receipt !== null)) return page
+    await pause(PAUSE_MS)
+  }
+}
+
+/** @throws BatonError GENESIS_INVALID */
+function trusted(file: string): Genesis {
+  const read = readGenesis(file)
+  if (read.ok) return read.value
+  throw read.error
+}
+
+/** The next node may be a little behind the one that has answered before. */
+async function whenThere<Page>(read: () => Promise<Page>): Promise<Page> {
+  const until = performance.now() + RETRY_MS
+  for (;;) {
+    try {
+      return await read()
+    } catch (error) {
+      const isBehind = error instanceof BatonError && error.code === 'NOT_FOUND'
+      if (!isBehind || performance.now() > until) throw error
+      await pause(PAUSE_MS)
+    }
+  }
+}
+
+/** @throws BatonError BAD_REQUEST */
+function searchOf(kind: Exported, { key, sender, account }: ExportOptions): Search | null {
+  const given = Object.entries({ key, sender, account }).filter(([, value]) => value !== undefined)
+  const [first] = given
+  if (first === undefined) return null
+  if (given.length > 1) throw new BatonError('BAD_REQUEST', 'give only one of --key, --sender and --account')
+  const [name, value] = first as [string, string]
+  if (kind === 'blocks') throw new BatonError('BAD_REQUEST', `--${name} chooses transactions or records, not blocks`)
+  if (name !== 'key' && !PUBLIC_KEY_PATTERN.test(value)) {
+    throw new BatonError('BAD_REQUEST', `--${name}: "${value}" is not a public key`)
+  }
+  return { [name]: value as PublicKey } as Search
+}
+
+function unknownChoice(text: string, done: string, choices: readonly string[]): BatonError {
+  return new BatonError('BAD_REQUEST', `"${text}" cannot be ${done}`, { remedy: `choose from: ${choices.join(', ')}` })
+}

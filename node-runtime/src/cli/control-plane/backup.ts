@@ -1,9 +1,0 @@
-import { backUpControlPlane } from '../../control-plane/backup.ts'
-import { type OutputOptions, print, printJson } from '../command-io.ts'
-
-/** @throws BatonError CONFIG_UNREADABLE, CONFIG_INVALID, STORAGE_FAILED */
-export async function backup(data: string, { out, json }: OutputOptions & { readonly out: string }): Promise<void> {
-  const databases = await backUpControlPlane(data, out)
-  if (json) printJson({ out, databases })
-  else print(`${databases} databases copied to ${out}`)
-}

@@ -1,0 +1,15 @@
+import { checkDeployed } from '../../control-plane/check-deployed.ts'
+import { authorityUrlOf } from '../../http/authority-url.ts'
+import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
+import { EXIT_STATUS } from '../../program/exit-status.ts'
+import { VERSION } from '../../program/version.ts'
+import { formatTable } from '../../text/table.ts'
+import { genesisOf } from '../owner/genesis-option.ts'
+
+/** Prints all findings. Ends with the status of the control plane when one is wrong. @throws BatonError GENESIS_INVALID, BAD_REQUEST */
+export async function check(url: string, options: OutputOptions & { readonly genesis: string }): Promise<void> {
+  const findings = await checkDeployed(authorityUrlOf(url), genesisOf(options.genesis), VERSION)
+  if (options.json) for (const finding of findings) printJson(finding)
+  else print(formatTable(findings.map(({ ok, what, detail }) => [ok ? 'ok' : 'WRONG', what, detail])))
+  if (findings.some(({ ok }) => !ok)) process.exitCode = EXIT_STATUS['control-plane']
+}

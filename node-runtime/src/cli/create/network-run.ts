@@ -1,0 +1,112 @@
+import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { closeSync, existsSync, openSync, readdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout } from 'node:timers/promises'
+import { BatonError } from '@baton/shared/errors'
+import { formatAddress } from '../../config/address.ts'
+import { loadConfig } from '../../config/load.ts'
+import type { NodeConfig } from '../../config/types.ts'
+import { isOnThisHost } from '../../network/next-steps.ts'
+import { print } from '../../program/command-io.ts'
+import { ENTRY } from '../../program/entry.ts'
+import { FINAL_STATUSES } from '../../program/exit-status.ts'
+import { EXIT_WITH_PARENT } from '../../program/exit-with-parent.ts'
+import { HEAP_OPTIONS } from '../../program/heap-options.ts'
+import { formatTable } from '../../text/table.ts'
+import { stopSignal } from '../stop-signal.ts'
+
+interface Part {
+  readonly name: string
+  readonly args: readonly string[]
+  readonly logFile: string
+}
+
+export interface NetworkRunOptions {
+  /** False: run only the nodes. */
+  readonly controlPlane: boolean
+}
+
+const RESTART_MS = 1_000
+
+/** Runs until SIGINT or SIGTERM. @throws BatonError CONFIG_UNREADABLE, CONFIG_INVALID */
+export async function networkRun(folder: string, { controlPlane }: NetworkRunOptions): Promise<void> {
+  const nodes = configsIn(folder)
+  const others = controlPlane ? controlPlaneOf(folder, nodes) : []
+  const stopped = stopSignal()
+  const ended = [...others, ...nodes.map(({ file, config }) => nodePart(file, config))].map((part) =>
+    keep(part, stopped),
+  )
+  const rows = nodes.map(({ config }) => [config.cluster, config.node, config.site, formatAddress(config.listen.api)])
+  print(formatTable([['CLUSTER', 'NODE', 'SITE', 'API'], ...rows]))
+  print(`\nEach node logs to ${folder}/nodes/NODE/node.log. Ctrl-C stops the network.`)
+  await Promise.all(ended)
+}
+
+/** Runs a part until `stopped`. As systemd would, it starts the part again unless an operator must act first. */
+async function keep(part: Part, stopped: AbortSignal): Promise<void> {
+  while (!stopped.aborted) {
+    const child = start(part)
+    const stop = () => child.kill('SIGTERM')
+    stopped.addEventListener('abort', stop)
+    const [status, signal] = (await once(child, 'exit')) as [number | null, string | null]
+    stopped.removeEventListener('abort', stop)
+    if (stopped.aborted) return
+    const isFinal = status !== null && (status === 0 || FINAL_STATUSES.includes(status))
+    const end = `${part.name} has ended (${signal ?? `status ${status}`})`
+    process.stderr.write(`${end}: ${isFinal ? `see ${part.logFile}` : 'starting it again'}\n`)
+    if (isFinal) return
+    await setTimeout(RESTART_MS, undefined, { signal: stopped }).catch(() => undefined)
+  }
+}
+
+interface ConfiguredNode {
+  readonly file: string
+  readonly config: NodeConfig
+}
+
+function configsIn(folder: string): readonly ConfiguredNode[] {
+  const nodes = join(folder, 'nodes')
+  const files = existsSync(nodes) ? readdirSync(nodes).map((name) => join(nodes, name, 'baton.toml')) : []
+  const found = files.filter((file) => existsSync(file)).sort()
+  if (found.length === 0) {
+    throw new BatonError('CONFIG_UNREADABLE', `${folder} has no nodes`, {
+      remedy: 'name the folder that `baton network init` wrote with --out',
+    })
+  }
+  return found.map((file) => {
+    const config = loadConfig(file)
+    if (config.ok) return { file, config: config.value }
+    throw config.error
+  })
+}
+
+/** Only if the nodes expect the control plane on this machine. */
+function controlPlaneOf(folder: string, nodes: readonly ConfiguredNode[]): readonly Part[] {
+  const url = nodes[0]!.config.authorityUrl
+  const { protocol, port } = new URL(url)
+  const controlPlane = join(folder, 'control-plane')
+  if (protocol !== 'http:' || !isOnThisHost(url) || !existsSync(controlPlane)) return []
+  const key = join(folder, 'authority/authority.key.json')
+  const options = ['--authority-key', key, '--listen', `127.0.0.1:${port || 80}`]
+  const args = ['control-plane', 'run', controlPlane, ...options]
+  return [{ name: 'the control plane', args, logFile: join(controlPlane, 'control-plane.log') }]
+}
+
+function nodePart(file: string, { node }: NodeConfig): Part {
+  return { name: node, args: ['run', '--config', file], logFile: join(file, '../node.log') }
+}
+
+function start({ args, logFile }: Part): ChildProcess {
+  const log = openSync(logFile, 'a')
+  try {
+    return spawn(process.execPath, [...HEAP_OPTIONS, ENTRY, ...args], {
+      // The open standard input ends the child when this process is killed. In a session of its own, Ctrl-C does not reach it.
+      stdio: ['pipe', log, log],
+      detached: true,
+      env: { ...process.env, [EXIT_WITH_PARENT]: '1' },
+    })
+  } finally {
+    closeSync(log)
+  }
+}

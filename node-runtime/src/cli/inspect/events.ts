@@ -1,0 +1,117 @@
+/** `baton events`: prints the event log of a cluster, or the part of it that an operator looks for. */
+import { BatonError } from '@baton/shared/errors'
+import { EVENT_KINDS } from '@baton/shared/protocol/event-kinds'
+import type { AuthorityClient, ToldEvent } from '../../client/authority-client.ts'
+import { nearest } from '../../config/nearest.ts'
+import { print, printJson } from '../../program/command-io.ts'
+import { connected, type OperatorOptions } from '../operator-connection.ts'
+
+export interface EventsOptions extends OperatorOptions {
+  readonly follow?: boolean
+  readonly after?: number
+  /** Show only events of these kinds. */
+  readonly kind?: readonly string[]
+  /** Show only this many events, the newest ones. */
+  readonly last?: number
+}
+
+const WAIT_SECONDS = 20
+
+/** Oldest event first. `--follow` runs until it is interrupted. @throws BatonError BAD_REQUEST for an unknown kind */
+export async function events(cluster: string, options: EventsOptions): Promise<void> {
+  const { follow, after = 0, kind: kinds, last } = options
+  checkKinds(kinds ?? [])
+  const isWanted = ({ event }: ToldEvent) => kinds === undefined || kinds.includes(event.event)
+  const shown = connected(options, async ({ client }) => {
+    let seen = after
+    if (last !== undefined) {
+      const newest = await newestEvents(client, cluster, { last, after, isWanted })
+      for (const event of newest.events) show(event, options)
+      if (follow !== true) return
+      seen = newest.seen
+    }
+    for (let wait = 0; ; ) {
+      const page = await client.events(cluster, seen, wait)
+      for (const event of page.filter(isWanted)) show(event, options)
+      seen = page.at(-1)?.seq ?? seen
+      if (page.length > 0) continue
+      if (follow !== true) return
+      wait = WAIT_SECONDS
+    }
+  })
+  await shown.catch((error: unknown) => {
+    if (!(error instanceof BatonError) || error.code !== 'NOT_FOUND') throw error
+    throw new BatonError('NOT_FOUND', 'a node has no event log', {
+      remedy:
+        'give the address of the control plane, which has the log of every cluster; a node writes events to its own log',
+      cause: error,
+    })
+  })
+}
+
+function checkKinds(kinds: readonly string[]): void {
+  const known: readonly string[] = EVENT_KINDS
+  const unknown = kinds.find((kind) => !known.includes(kind))
+  if (unknown === undefined) return
+  const parts = unknown.split('-').filter((part) => part.length > 3)
+  const near = new Set([nearest(unknown, known), ...known.filter((kind) => parts.some((part) => kind.includes(part)))])
+  const matches = [...near].filter((kind) => kind !== undefined)
+  throw new BatonError('BAD_REQUEST', `--kind: there are no events of the kind "${unknown}"`, {
+    remedy: matches.length > 0 ? `use ${matches.join(' or ')}` : `choose from: ${[...known].sort().join(', ')}`,
+  })
+}
+
+interface Newest {
+  /** Oldest first. */
+  readonly events: readonly ToldEvent[]
+  /** The number of the last event in the log. */
+  readonly seen: number
+}
+
+/** Reads the log backwards until it has enough events. */
+async function newestEvents(
+  client: AuthorityClient,
+  cluster: string,
+  { last, after, isWanted }: { last: number; after: number; isWanted: (event: ToldEvent) => boolean },
+): Promise<Newest> {
+  let found: readonly ToldEvent[] = []
+  let seen: number | null = null
+  for (let before: number | null = Number.MAX_SAFE_INTEGER; before !== null; ) {
+    const page = await client.eventsBefore(cluster, before)
+    if (page.previous === undefined) return newestOfAll(client, cluster, { last, after, isWanted })
+    seen ??= Math.max(after, page.events.at(-1)?.seq ?? 0)
+    found = [...page.events.filter((event) => event.seq > after && isWanted(event)), ...found]
+    const enough = found.length >= last || (page.events[0]?.seq ?? 0) <= after
+    before = enough ? null : page.previous
+  }
+  return { events: newestOf(found, last), seen: seen ?? after }
+}
+
+/** A control plane of an earlier version has only the whole log, from its start. */
+async function newestOfAll(
+  client: AuthorityClient,
+  cluster: string,
+  { last, after, isWanted }: Parameters<typeof newestEvents>[2],
+): Promise<Newest> {
+  let found: readonly ToldEvent[] = []
+  for (let seen = after; ; ) {
+    const page = await client.events(cluster, seen)
+    if (page.length === 0) return { events: found, seen }
+    found = newestOf([...found, ...page.filter(isWanted)], last)
+    seen = page.at(-1)!.seq
+  }
+}
+
+function newestOf(events: readonly ToldEvent[], count: number): readonly ToldEvent[] {
+  return events.slice(Math.max(0, events.length - count))
+}
+
+function show(told: ToldEvent, { json }: EventsOptions): void {
+  if (json === true) {
+    printJson(told)
+    return
+  }
+  const { seq, at, event } = told
+  const code = event.code === null ? '' : ` [${event.code}]`
+  print(`${seq}  ${new Date(at).toISOString()}  ${event.event}${code}  ${event.who}: ${event.why}`)
+}

@@ -1,0 +1,40 @@
+import { BatonError } from '@baton/shared/errors'
+import { type OutputOptions, print } from '../../program/command-io.ts'
+import { startOf } from './status/start.ts'
+import { Surveyor } from './status/survey.ts'
+import { type View, viewNetwork, viewNodes } from './status/view.ts'
+
+export interface StatusOptions extends OutputOptions {
+  readonly url?: readonly string[]
+  readonly watch?: boolean
+}
+
+const REFRESH_MS = 2_000
+const CLEAR_SCREEN = '\x1b[H\x1b[2J'
+
+/**
+ * Shows the whole network, which one node is enough to find; with several `--url`, only their nodes.
+ * @throws BatonError UNREACHABLE after the view, when a node that was named does not answer, or no node at all
+ */
+export async function status({ url, json = false, watch = false }: StatusOptions): Promise<void> {
+  const start = startOf(url)
+  const surveyor = new Surveyor(start.urls[0]?.startsWith('https://') === true ? 'https://' : '')
+  const onlyNamed = start.urls.length > 1 && url !== undefined
+  const look = () => (onlyNamed ? viewNodes(start.urls, json) : viewNetwork(surveyor, start, json))
+  if (watch) return follow(look, json)
+  const { lines, silent } = await look()
+  print(lines.join('\n'))
+  if (silent.length === 0) return
+  const remedy = silent.find((one) => one.remedy !== undefined)?.remedy
+  throw new BatonError('UNREACHABLE', silent.map(({ why }) => why).join('; '), remedy === undefined ? {} : { remedy })
+}
+
+/** Runs until it is interrupted. A node that is silent now may answer the next time. */
+async function follow(look: () => Promise<View>, json: boolean): Promise<never> {
+  const [before, after] = json ? ['', ''] : process.stdout.isTTY ? [CLEAR_SCREEN, ''] : ['', '\n']
+  for (;;) {
+    const { lines } = await look()
+    print(`${before}${lines.join('\n')}${after}`)
+    await new Promise((resolve) => setTimeout(resolve, REFRESH_MS))
+  }
+}

@@ -1,0 +1,107 @@
+/** Tables of nodes, and what is wrong with them in sentences. */
+import { formatToken } from '@baton/shared/ids'
+import type { Health } from '../../../api/node-service.ts'
+import { formatTable } from '../../../text/table.ts'
+import type { Answer, Told } from './ask-node.ts'
+import type { Linked, Surveyed } from './survey.ts'
+
+const HEADING = ['CLUSTER', 'NODE', 'SITE', 'ROLE', 'EPOCH', 'HEIGHT', 'SYNC SET', 'HEALTH']
+/** Where `LAG` stands among the columns of a network. */
+const AFTER_HEIGHT = HEADING.indexOf('HEIGHT') + 1
+
+/** Nodes that were asked one by one. */
+export function nodeTable(told: readonly Told[]): string {
+  const rows = told.map(({ url, answer }) => (answer === null ? silentRow('-', url) : row(answer)))
+  return formatTable([HEADING, ...rows])
+}
+
+/** All nodes of a network. LAG is how many blocks a node is behind the highest height. That the chain stands is not said of each node again. */
+export function networkTable(nodes: readonly Surveyed[], highest: number): string {
+  const rows = nodes.map(({ cluster, node, answer, linked }) => {
+    if (answer === null) {
+      const known = linked === null ? silentRow(cluster, node) : linkedRow(cluster, node, linked)
+      return known.toSpliced(AFTER_HEIGHT, 0, '-')
+    }
+    const lag = String(highest - answer.status.height)
+    return row({ ...answer, health: ofNode(answer.health) }).toSpliced(AFTER_HEIGHT, 0, lag)
+  })
+  return formatTable([HEADING.toSpliced(AFTER_HEIGHT, 0, 'LAG'), ...rows])
+}
+
+/** The clusters without a master, as far as the nodes that answer know. */
+export function masterlessLines(nodes: readonly Surveyed[]): readonly string[] {
+  const clusters = [...new Set(nodes.map(({ cluster }) => cluster))]
+  const leads = ({ answer, linked }: Surveyed) => answer?.status.role === 'master' || (linked?.token ?? null) !== null
+  const led = new Set(nodes.filter(leads).map(({ cluster }) => cluster))
+  return clusters
+    .filter((cluster) => !led.has(cluster))
+    .map((cluster) => {
+      const answers = nodes.flatMap((one) => (one.cluster === cluster ? (one.answer ?? []) : []))
+      return `${cluster}  no master: this member does not vote. ${wayOut(cluster, answers)}`
+    })
+}
+
+/** What gives a cluster its master back soonest. */
+function wayOut(cluster: string, answers: readonly Answer[]): string {
+  if (answers.some(({ health }) => problemsOf(health).some(({ code }) => code === 'paused'))) {
+    return `Switches are paused: run baton resume ${cluster}, and a standby takes over`
+  }
+  const cutOff = answers.find(({ status }) => status.arbiter?.inReach === false)
+  if (cutOff !== undefined) {
+    const edge = cutOff.status.arbiter.kind === 'edge'
+    const arbiter = edge ? 'the control plane is back' : 'it reaches a majority of the arbiter nodes'
+    const standby = answers.find(({ status }) => status.role === 'standby')?.status.node
+    if (standby !== undefined) return `${standby} takes over as soon as ${arbiter}`
+    return `No other node can take over before ${arbiter}: start its silent nodes, or bring that back`
+  }
+  return `Start its silent nodes; baton explain ${cluster} says what is missing`
+}
+
+/** One line for each problem, with all nodes that have it. */
+export function problemLines(nodes: readonly Surveyed[]): readonly string[] {
+  const having = new Map<string, string[]>()
+  for (const { node, answer, why, linked } of nodes) {
+    const silence = linked === null ? { code: 'silent', why } : { code: 'runs', why: CLOSED }
+    const said = answer === null ? [silence] : problemsOf(ofNode(answer.health))
+    for (const { code, why } of said) {
+      const line = `${code}: ${why}`
+      having.set(line, [...(having.get(line) ?? []), node])
+    }
+  }
+  return [...having].map(([line, names]) => `${names.join(', ')}  ${line}`)
+}
+
+function row({ status, health }: Answer): string[] {
+  const codes = [...(health.healthy ? ['ok'] : []), ...problemsOf(health).map(({ code }) => code)]
+  return [
+    status.cluster,
+    status.node,
+    status.site,
+    status.role,
+    formatToken(status),
+    String(status.height),
+    status.syncSet.join(','),
+    codes.join(','),
+  ]
+}
+
+/** The API of a node is usually open to its own member only. */
+const CLOSED = 'nodes that answer are linked with it, but its API does not answer this host'
+
+function linkedRow(cluster: string, node: string, { token, height }: Linked): string[] {
+  const role = token === null ? '-' : 'master'
+  return [cluster, node, '-', role, token === null ? '-' : formatToken(token), String(height ?? '-'), '-', 'runs']
+}
+
+function silentRow(cluster: string, node: string): string[] {
+  return [cluster, node, '-', 'silent', '-', '-', '-', 'no answer']
+}
+
+/** Without what concerns the whole chain. */
+function ofNode({ warnings = [], ...health }: Health): Health {
+  return { ...health, warnings: warnings.filter(({ code }) => code !== 'chain-stands') }
+}
+
+function problemsOf({ reasons, warnings = [] }: Health): Health['reasons'] {
+  return [...reasons, ...warnings]
+}

@@ -1,0 +1,80 @@
+/** One act of an operator (CLI9): a dry run, a confirmation if the act is dangerous, then the act itself. */
+import type { OperatorAction } from '@baton/shared/core/registry/messages'
+import { BatonError } from '@baton/shared/errors'
+import type { RegistryView } from '@baton/shared/protocol/control'
+import type { ActAnswer, AuthorityClient } from '../../client/authority-client.ts'
+import { print, printJson } from '../../program/command-io.ts'
+import { confirm } from '../confirm.ts'
+import type { OperatorOptions } from '../operator-connection.ts'
+
+export interface ActOptions extends OperatorOptions {
+  readonly reason?: string
+  readonly dryRun?: boolean
+  readonly yes?: boolean
+}
+
+export interface Act {
+  readonly name: OperatorAction['act']
+  readonly cluster: string
+  readonly fields?: Readonly<Record<string, unknown>>
+  /** The consequence, as a sentence. If given, a person must confirm the act. */
+  readonly danger?: string
+  /** The part of the registry that the decision depends on. If it has changed since the dry run, the act is not done (RG1). */
+  readonly seen?: (state: RegistryView) => unknown
+}
+
+/** The registry may also change in a part that does not matter for this act: then the act is repeated with the new version. */
+const ATTEMPTS = 5
+
+/** Prints the answer of the authority. Returns null for a dry run. @throws BatonError of the authority; BAD_REQUEST when not confirmed */
+export async function perform(client: AuthorityClient, act: Act, options: ActOptions): Promise<ActAnswer | null> {
+  const { name, cluster, fields = {}, danger, seen } = act
+  const why = options.reason ?? `baton ${name}`
+  const before = seen === undefined ? null : (await client.status(cluster)).state
+  const would = await client.act(cluster, name, { ...fields, why, dryRun: true })
+  if (options.dryRun === true) {
+    report(would, true, options)
+    return null
+  }
+  if (danger !== undefined) {
+    process.stderr.write(`${danger}\n`)
+    await confirm(cluster, options.yes)
+  }
+  for (let attempt = 1; ; attempt += 1) {
+    const now = seen === undefined ? null : (await client.status(cluster)).state
+    if (before !== null && now !== null && seen?.(now) !== seen?.(before)) {
+      throw new BatonError(
+        'STALE_VERSION',
+        `the registry of ${cluster} changed after you looked at it: nothing was done`,
+        {
+          remedy: `look again with \`baton explain ${cluster}\`, then repeat the command`,
+        },
+      )
+    }
+    try {
+      const against = now === null ? {} : { against: now.version }
+      const done = await client.act(cluster, name, { ...fields, why, dryRun: false, ...against })
+      report(done, false, options)
+      return done
+    } catch (error) {
+      if (!(error instanceof BatonError) || error.code !== 'STALE_VERSION' || attempt === ATTEMPTS) throw error
+    }
+  }
+}
+
+function report({ state, events }: ActAnswer, dryRun: boolean, { json }: ActOptions): void {
+  if (json === true) {
+    printJson({ dryRun, events, state })
+    return
+  }
+  for (const { event, who, why } of events) print(`${dryRun ? 'dry run: ' : ''}${event} (${who}: ${why})`)
+  if (state === null) return
+  const { cluster, master, syncSet, bars, frozen } = state
+  if (typeof frozen === 'string') {
+    // The recorded master and sync set are void while the registry is frozen (RG8).
+    print(`the registry is frozen, so no other node can take over: ${frozen}. What to do: baton explain ${cluster}`)
+    return
+  }
+  const barred = bars.length === 0 ? '' : `, barred ${bars.join(', ')}`
+  print(`master ${master}, sync set ${syncSet.join(', ')}${barred}`)
+}

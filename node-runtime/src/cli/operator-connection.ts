@@ -1,0 +1,67 @@
+/** Address of the control plane and the operator token: shared by all commands of operators. */
+import type { OperatorToken } from '@baton/shared/crypto/statement-types'
+import { peekStatement } from '@baton/shared/crypto/statements'
+import { BatonError } from '@baton/shared/errors'
+import { AuthorityClient } from '../client/authority-client.ts'
+import { reasonOf } from '../config/file-error.ts'
+import { authorityUrlOf } from '../http/authority-url.ts'
+import type { OutputOptions } from '../program/command-io.ts'
+import { readText } from '../text/read-text.ts'
+import { apiCredentials } from './api-credentials.ts'
+import { plainHttpWarning } from './plain-http.ts'
+import { tokenWarning } from './token-warning.ts'
+
+export interface OperatorOptions extends OutputOptions {
+  readonly authorityUrl?: string
+  /** File with the operator token. */
+  readonly token?: string
+}
+
+export interface Connection {
+  readonly client: AuthorityClient
+  /** The content of the token, not verified: the authority does that. */
+  readonly operator: OperatorToken
+}
+
+/** Runs `work` and closes the connection. @throws BatonError BAD_REQUEST, UNAUTHENTICATED, UNREACHABLE … */
+export async function connected<Result>(
+  options: OperatorOptions,
+  work: (connection: Connection) => Promise<Result>,
+): Promise<Result> {
+  const url = authorityUrlOf(options.authorityUrl ?? process.env.BATON_AUTHORITY_URL ?? '')
+  const { text, operator } = operatorTokenIn(options.token ?? process.env.BATON_OPERATOR_TOKEN_FILE ?? '')
+  for (const warning of [plainHttpWarning(url), tokenWarning(operator, Date.now())]) {
+    if (warning === null) continue
+    process.stderr.write(options.json ? `${JSON.stringify({ warning })}\n` : `warning: ${warning}\n`)
+  }
+  const client = new AuthorityClient({ url, network: operator.network, token: text, ...caOf(apiCredentials()) })
+  try {
+    return await work({ client, operator })
+  } finally {
+    await client.close()
+  }
+}
+
+/** The token in a file and its content, not verified. @throws BatonError UNAUTHENTICATED */
+export function operatorTokenIn(file: string): { readonly text: string; readonly operator: OperatorToken } {
+  const text = readToken(file)
+  const token = peekStatement('operatorToken', text)
+  if (!token.ok) throw new BatonError('UNAUTHENTICATED', `the file does not contain an operator token: ${token.why}`)
+  return { text, operator: token.payload }
+}
+
+/** For arbiter nodes that answer operators (MJ1). */
+function caOf({ tls }: ReturnType<typeof apiCredentials>): { readonly ca?: string } {
+  return tls?.ca === undefined ? {} : { ca: tls.ca }
+}
+
+function readToken(file: string): string {
+  const remedy =
+    'give --token FILE or set BATON_OPERATOR_TOKEN_FILE; the owner creates a token with `baton operator create`'
+  if (file === '') throw new BatonError('UNAUTHENTICATED', 'an operator token is required', { remedy })
+  try {
+    return readText(file).trim()
+  } catch (error) {
+    throw new BatonError('UNAUTHENTICATED', `the operator token ${file} cannot be read: ${reasonOf(error)}`, { remedy })
+  }
+}

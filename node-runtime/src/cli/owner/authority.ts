@@ -1,0 +1,81 @@
+/** ID1: owners of more than two thirds of the clusters replace the keys of the authority. Each signs on its own machine. */
+import { basename, dirname, resolve } from 'node:path'
+import { explainIssues, authorityKeys as schema } from '@baton/shared/crypto/statement-schemas'
+import type { AuthorityKeys } from '@baton/shared/crypto/statement-types'
+import { BatonError } from '@baton/shared/errors'
+import type { ClusterId } from '@baton/shared/ids'
+import { reasonOf } from '../../config/file-error.ts'
+import { writeNewFiles } from '../../config/write-files.ts'
+import { IdentityClient } from '../../identity/identity-client.ts'
+import { type OwnerKeyOptions, ownerSigner, signAsOwner } from '../../identity/owner-signer.ts'
+import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
+import { readText } from '../../text/read-text.ts'
+import { shellWord } from '../../text/shell-word.ts'
+import { genesisOf } from './genesis-option.ts'
+
+export interface ProposeOptions extends OutputOptions {
+  readonly genesis: string
+  readonly sequence: number
+  readonly keys: readonly string[]
+  readonly retire?: readonly string[]
+  readonly authorityUrl?: string
+  readonly out: string
+}
+
+/** @throws BatonError BAD_REQUEST, CONFIG_INVALID when the file exists, UNREACHABLE */
+export async function authorityPropose(options: ProposeOptions): Promise<void> {
+  const { keys, sequence, retire = [], authorityUrl, out, json } = options
+  const genesis = genesisOf(options.genesis)
+  if (retire.length > 0 && authorityUrl === undefined) {
+    throw new BatonError(
+      'BAD_REQUEST',
+      '--retire also needs --authority-url, to find the last grants that the retired keys signed',
+    )
+  }
+  const masters = authorityUrl === undefined ? [] : await new IdentityClient(authorityUrl, genesis.network).masters()
+  const upTo = masters.map(({ cluster, generation, epoch }) => ({ cluster, generation, epoch }))
+  const retired = retire.map((key) => ({ key, upTo }))
+  const proposal = read({ network: genesis.network, cluster: genesis.clusters[0]!.cluster, sequence, keys, retired })
+  const file = resolve(out)
+  writeNewFiles(dirname(file), [{ path: basename(file), content: `${JSON.stringify(proposal, null, 2)}\n` }])
+  if (json) return printJson({ file, ...proposal })
+  print(`${file} written. Next, the owners of more than two thirds of the clusters run:`)
+  print(
+    `  baton authority sign ${shellWord(out)} --cluster NAME --owner-key FILE --genesis ${shellWord(options.genesis)} --out NAME.jws`,
+  )
+}
+
+export interface SignOptions extends OutputOptions, OwnerKeyOptions {
+  readonly genesis: string
+  readonly cluster: string
+  readonly out: string
+}
+
+/** @throws BatonError BAD_REQUEST, CONFIG_UNREADABLE, IDENTITY_INVALID, PASSPHRASE_WRONG, SIGNER_FAILED */
+export async function authoritySign(file: string, options: SignOptions): Promise<void> {
+  const genesis = genesisOf(options.genesis)
+  const proposal = read({ ...parse(file), network: genesis.network, cluster: options.cluster as ClusterId })
+  const jws = await signAsOwner(genesis, 'authorityKeys', proposal, await ownerSigner(options), options.ownerChanges)
+  const out = resolve(options.out)
+  writeNewFiles(dirname(out), [{ path: basename(out), content: `${jws}\n` }])
+  if (options.json) return printJson({ file: out, ...proposal })
+  const command = `baton node send ${shellWord(options.out)} --genesis ${shellWord(options.genesis)} --authority-url URL`
+  print(`${out} written. Next: ${command}`)
+  print('Add the lines of all owners to control-plane/authority-changes.txt, then deploy or restart the control plane.')
+}
+
+function parse(file: string): object {
+  try {
+    return JSON.parse(readText(file)) as object
+  } catch (error) {
+    throw new BatonError('CONFIG_UNREADABLE', `the proposal ${file} cannot be read: ${reasonOf(error)}`, {
+      cause: error,
+    })
+  }
+}
+
+function read(proposal: object): AuthorityKeys {
+  const parsed = schema.safeParse(proposal)
+  if (parsed.success) return parsed.data
+  throw new BatonError('BAD_REQUEST', `the proposal is not valid: ${explainIssues(parsed.error)}`)
+}

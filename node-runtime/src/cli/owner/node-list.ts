@@ -1,0 +1,55 @@
+import { LIMITS } from '@baton/shared/limits'
+import { type AdmittedNode, IdentityClient, type ListedNode } from '../../identity/identity-client.ts'
+import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
+import { formatTable } from '../../text/table.ts'
+import { genesisOf } from './genesis-option.ts'
+
+export interface NodeListOptions extends OutputOptions {
+  readonly genesis: string
+  readonly authorityUrl: string
+  readonly cluster?: string
+}
+
+/** @throws BatonError GENESIS_INVALID, UNREACHABLE, and errors of the authority */
+export async function nodeList({ genesis: file, authorityUrl, cluster, json }: NodeListOptions): Promise<void> {
+  const genesis = genesisOf(file)
+  const client = new IdentityClient(authorityUrl, genesis.network)
+  const wanted = genesis.clusters.filter((each) => cluster === undefined || each.cluster === cluster)
+  const listed = await Promise.all(wanted.map((each) => client.allNodes(each.cluster)))
+  if (json) {
+    for (const { nodes, neverStarted } of listed) {
+      for (const node of nodes) printJson({ ...node, state: stateOf(node, Date.now()) })
+      for (const node of neverStarted) printJson({ ...UNKNOWN, ...node, state: stateOfAdmitted(node) })
+    }
+    return
+  }
+  const rows = listed.flatMap(({ nodes, neverStarted }) => [...nodes.map(row), ...neverStarted.map(rowOfAdmitted)])
+  print(formatTable([HEADING, ...rows]))
+}
+
+/** What the control plane learns only when a node starts. */
+const UNKNOWN = { site: null, role: null, expiresAt: null } as const
+
+const HEADING = ['CLUSTER', 'NODE', 'SITE', 'ROLE', 'STATE', 'EXPIRES', 'KEY']
+
+function row(node: ListedNode): string[] {
+  const expires = new Date(node.expiresAt).toISOString().slice(0, 10)
+  return [node.cluster, node.node, node.site, node.role, stateOf(node, Date.now()), expires, node.key]
+}
+
+function rowOfAdmitted(node: AdmittedNode): string[] {
+  return [node.cluster, node.node, '-', '-', stateOfAdmitted(node), '-', node.key]
+}
+
+function stateOfAdmitted({ revoked }: AdmittedNode): string {
+  return revoked ? 'revoked' : 'never started'
+}
+
+/** The first state that applies. */
+function stateOf({ revoked, expiresAt, barred, session }: ListedNode, now: number): string {
+  if (revoked) return 'revoked'
+  if (now >= expiresAt) return 'expired'
+  if (barred) return 'barred'
+  if (session !== 'open') return 'absent'
+  return expiresAt - now < LIMITS.expiryAlertMs ? 'expires soon' : 'present'
+}

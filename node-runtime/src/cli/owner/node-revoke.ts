@@ -1,0 +1,60 @@
+import { peekCertificate } from '@baton/shared/crypto/certificate-chain'
+import type { Revocation } from '@baton/shared/crypto/statement-types'
+import { BatonError } from '@baton/shared/errors'
+import type { Genesis } from '@baton/shared/genesis'
+import type { ClusterId, NodeId, PublicKey } from '@baton/shared/ids'
+import { IdentityClient } from '../../identity/identity-client.ts'
+import { readStatements } from '../../identity/statements-file.ts'
+import type { OwnerNoticeOptions } from './notices/owner-notice.ts'
+import { revoke } from './notices/revoke.ts'
+
+export interface NodeRevokeOptions extends OwnerNoticeOptions {
+  readonly node?: string
+  readonly key?: string
+  /** File with the certificate of the node, in place of its public key. */
+  readonly certificate?: string
+  readonly joinToken?: string
+}
+
+/** @throws BatonError UNKNOWN_NODE, and what `revoke` throws */
+export async function nodeRevoke(options: NodeRevokeOptions): Promise<void> {
+  await revoke(options, (genesis) => subjectOf(options, genesis))
+}
+
+async function subjectOf(options: NodeRevokeOptions, { network }: Genesis): Promise<Revocation['subject']> {
+  const { node, joinToken: token, certificate, cluster, authorityUrl } = options
+  if ((node === undefined) === (token === undefined)) {
+    throw new BatonError('BAD_REQUEST', 'name either a node, or a join token with --join-token')
+  }
+  if (token !== undefined) return { kind: 'token', token }
+  const name = node as NodeId
+  const key = certificate === undefined ? options.key : keyIn(certificate, name, cluster)
+  if (key !== undefined) return { kind: 'node', node: name, key: key as PublicKey }
+  if (authorityUrl === undefined) {
+    throw new BatonError(
+      'BAD_REQUEST',
+      'without --authority-url, give the public key of the node with --key, or its certificate with --certificate: `baton node list` shows the key',
+    )
+  }
+  const { nodes, neverStarted } = await new IdentityClient(authorityUrl, network).allNodes(cluster as ClusterId)
+  const listed = [...nodes, ...neverStarted].find((each) => each.node === name)
+  if (listed !== undefined) return { kind: 'node', node: name, key: listed.key }
+  throw new BatonError('UNKNOWN_NODE', `cluster ${cluster} has no node ${name}`, {
+    remedy:
+      'see `baton node list`. If the owner has certified the node and it has never started, give its certificate with --certificate, or its public key with --key',
+  })
+}
+
+/** @throws BatonError CONFIG_UNREADABLE, BAD_REQUEST when the certificate is that of another node */
+function keyIn(file: string, node: NodeId, cluster: string): PublicKey {
+  const [statement = ''] = readStatements('--certificate', file)
+  const read = peekCertificate(statement)
+  if (!read.ok)
+    throw new BatonError('BAD_REQUEST', `--certificate ${file} is not the certificate of a node: ${read.why}`)
+  const { value: found } = read
+  if (found.node === node && found.cluster === cluster) return found.key
+  throw new BatonError(
+    'BAD_REQUEST',
+    `--certificate ${file} is that of ${found.node} of ${found.cluster}, not of ${node} of ${cluster}`,
+  )
+}

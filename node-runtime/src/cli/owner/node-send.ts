@@ -1,0 +1,106 @@
+/** `baton node send`: sends notices that an owner has signed on an offline machine to the control plane (ID1, ID8). */
+import type { Trust } from '@baton/shared/crypto/authority-keys'
+import { withMemberKeys } from '@baton/shared/crypto/member-keys'
+import { type Notice, verifyNotice } from '@baton/shared/crypto/notices'
+import { withOwnerKeys } from '@baton/shared/crypto/owner-keys'
+import { type OwnerRotation, STATEMENT_TYPES } from '@baton/shared/crypto/statement-types'
+import { peekStatement, typeOf, verifyStatement } from '@baton/shared/crypto/statements'
+import { BatonError } from '@baton/shared/errors'
+import type { Genesis } from '@baton/shared/genesis'
+import type { Jws } from '@baton/shared/ids'
+import type { Result } from '@baton/shared/result'
+import { IdentityClient } from '../../identity/identity-client.ts'
+import { askNotices } from '../../identity/known-notices.ts'
+import { keepRecorded } from '../../identity/recorded-rotations.ts'
+import { readStatements } from '../../identity/statements-file.ts'
+import { print, printJson } from '../../program/command-io.ts'
+import { genesisOf } from './genesis-option.ts'
+import { type Ending, type FinalOptions, mayEnd } from './notices/final.ts'
+import { whatEnds } from './notices/what-ends.ts'
+
+export interface NoticeSendOptions extends FinalOptions {
+  readonly genesis: string
+  readonly authorityUrl: string
+  readonly out?: string
+}
+
+/**
+ * Sends one statement per line, in order: a new owner key comes before the statements that it signs. Repeats are idempotent.
+ * @throws BatonError CONFIG_UNREADABLE, BAD_REQUEST, STATEMENT_INVALID, UNREACHABLE, STORAGE_FAILED
+ */
+export async function noticeSend(file: string, options: NoticeSendOptions): Promise<void> {
+  const statements = linesOf(file)
+  const { out, json } = options
+  const rotation = statements.find(isRotation)
+  if (rotation !== undefined && out === undefined) {
+    throw new BatonError('BAD_REQUEST', `${file} replaces an owner key: give --out FILE for the recorded change`, {
+      remedy: 'commands that sign with the new key need that file as --owner-changes',
+    })
+  }
+  const genesis = genesisOf(options.genesis)
+  const client = new IdentityClient(options.authorityUrl, genesis.network)
+  if (!(await mayEnd(options, () => endings(client, genesis, file, statements)))) return
+  for (const statement of statements) {
+    // The key that signed this line may have been introduced by the previous line.
+    const { trust } = await askNotices(client, genesis)
+    const { kind, payload } = await verifiedIn(file, trust, statement)
+    const added = await client.notice(statement)
+    if (json) printJson({ kind, ...payload, added })
+    else print(`${kind} of the owner of ${payload.cluster} ${added ? 'sent' : 'was already known'}`)
+  }
+  if (rotation === undefined || out === undefined) return
+  const read = peekStatement('ownerRotation', rotation)
+  if (!read.ok) throw new BatonError(read.code, read.why)
+  const recorded = await keepRecorded(out, genesis, client, read.payload.cluster)
+  if (!json) print(`${recorded} written: pass it as --owner-changes to commands that sign with the new key`)
+}
+
+/** What all lines together end. Sends nothing. */
+async function endings(
+  client: IdentityClient,
+  genesis: Genesis,
+  file: string,
+  statements: readonly Jws[],
+): Promise<Ending> {
+  const known = await askNotices(client, genesis)
+  const ends: string[] = []
+  const clusters: string[] = []
+  let { trust } = known
+  for (const statement of statements) {
+    const final = await verifiedIn(file, trust, statement)
+    // The next line may be signed by a key that this one introduces.
+    if (final.kind === 'ownerRotation') trust = withOwnerKeys(trust, [final.payload])
+    if (final.kind === 'memberKey') trust = withMemberKeys(trust, [final.payload])
+    const { cluster } = final.payload
+    clusters.push(cluster)
+    if (known.statements.includes(statement)) ends.push(`already sent: ${final.kind} of the owner of ${cluster}`)
+    else ends.push(...whatEnds(final, await client.allNodes(cluster)))
+  }
+  return { cluster: clusters[0]!, ends }
+}
+
+async function verifiedIn(file: string, trust: Trust, statement: Jws): Promise<Notice> {
+  const said = await verified(trust, statement)
+  if (said.ok) return said.value
+  throw new BatonError(said.code, `${file} contains a line that is not a valid notice of an owner: ${said.why}`)
+}
+
+function linesOf(file: string): readonly Jws[] {
+  const lines = readStatements('the file', file)
+  if (lines.length > 0) return lines
+  throw new BatonError('STATEMENT_INVALID', `${file} is empty: it contains no notice of an owner`)
+}
+
+function isRotation(statement: Jws): boolean {
+  return typeOf(statement) === STATEMENT_TYPES.ownerRotation
+}
+
+/** For a rotation, only the signature is checked here. The control plane checks the order: it may already have recorded this one. */
+async function verified(trust: Trust, statement: Jws): Promise<Result<Notice>> {
+  if (!isRotation(statement)) return verifyNotice(trust, statement)
+  const read = peekStatement('ownerRotation', statement)
+  if (!read.ok) return read
+  const payload: OwnerRotation = read.payload
+  const signed = await verifyStatement('ownerRotation', statement, [payload.from])
+  return signed.ok ? { ok: true, value: { kind: 'ownerRotation', payload } } : signed
+}

@@ -1,0 +1,33 @@
+/** Dry run and confirmation of what can never be undone (CLI9). */
+import { type OutputOptions, print, printJson } from '../../../program/command-io.ts'
+import { confirm } from '../../confirm.ts'
+
+export interface FinalOptions extends OutputOptions {
+  readonly dryRun?: boolean
+  readonly yes?: boolean
+}
+
+export interface Ending {
+  readonly cluster: string
+  /** Sentences. */
+  readonly ends: readonly string[]
+}
+
+/**
+ * Returns false after a dry run. Asks only on a terminal: scripts that were written before this question existed have no `--yes`, and go on.
+ * @throws BatonError BAD_REQUEST when not confirmed
+ */
+export async function mayEnd(options: FinalOptions, look: () => Promise<Ending>): Promise<boolean> {
+  const { dryRun = false, yes, json } = options
+  const asks = yes !== true && process.stdin.isTTY === true && process.stderr.isTTY === true
+  if (!dryRun && !asks) return true
+  const { cluster, ends } = await look()
+  if (!dryRun) {
+    process.stderr.write(`This is final:\n${ends.map((end) => `  ${end}\n`).join('')}`)
+    await confirm(cluster, yes)
+    return true
+  }
+  if (json === true) printJson({ dryRun, cluster, ends })
+  else for (const end of ends) print(`dry run: ${end}`)
+  return false
+}

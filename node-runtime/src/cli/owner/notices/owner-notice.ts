@@ -1,0 +1,56 @@
+/** Permanent notices of an owner to all nodes (ID1, ID8, MJ1): signed, then sent, written to a file, or both. */
+import { basename, dirname, resolve } from 'node:path'
+import type { Notice } from '@baton/shared/crypto/notices'
+import { BatonError } from '@baton/shared/errors'
+import type { Genesis } from '@baton/shared/genesis'
+import type { ClusterId } from '@baton/shared/ids'
+import { LIMITS } from '@baton/shared/limits'
+import { writeNewFiles } from '../../../config/write-files.ts'
+import { IdentityClient, type ListedNodes } from '../../../identity/identity-client.ts'
+import { type OwnerKeyOptions, ownerSigner, signAsOwner } from '../../../identity/owner-signer.ts'
+import { print, printJson } from '../../../program/command-io.ts'
+import type { FinalOptions } from './final.ts'
+
+export interface OwnerNoticeOptions extends FinalOptions, OwnerKeyOptions {
+  readonly genesis: string
+  readonly cluster: string
+  readonly reason: string
+  readonly authorityUrl?: string
+  readonly out?: string
+}
+
+type Said = Exclude<Notice, { readonly kind: 'ownerRotation' }>
+
+/** Runs before any request or signature. @throws BatonError BAD_REQUEST */
+export function checkNoticeOptions({ authorityUrl, out, reason }: OwnerNoticeOptions): void {
+  if (authorityUrl === undefined && out === undefined) {
+    throw new BatonError('BAD_REQUEST', 'give --authority-url to send the notice, or --out to write it to a file')
+  }
+  if (reason.length > LIMITS.operatorTextCharacters) {
+    throw new BatonError('BAD_REQUEST', `--reason is longer than ${LIMITS.operatorTextCharacters} characters`)
+  }
+}
+
+export function nodesAt(authorityUrl: string, { network }: Genesis, cluster: ClusterId): Promise<ListedNodes> {
+  return new IdentityClient(authorityUrl, network).allNodes(cluster)
+}
+
+/** @param name of the notice, for the printed message */
+export async function sayAsOwner(
+  genesis: Genesis,
+  { kind, payload }: Said,
+  name: string,
+  options: OwnerNoticeOptions,
+): Promise<void> {
+  const { authorityUrl, out, json } = options
+  const statement = await signAsOwner(genesis, kind, payload, await ownerSigner(options), options.ownerChanges)
+  const file = out === undefined ? null : resolve(out)
+  if (file !== null) writeNewFiles(dirname(file), [{ path: basename(file), content: statement }])
+  const sent = authorityUrl !== undefined
+  if (sent) await new IdentityClient(authorityUrl, genesis.network).notice(statement)
+  if (json) printJson({ ...payload, sent, file })
+  else {
+    const done = [...(sent ? ['sent'] : []), ...(file === null ? [] : [`written to ${file}`])]
+    print(`${name} ${done.join(' and ')}`)
+  }
+}

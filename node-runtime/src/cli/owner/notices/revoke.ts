@@ -1,0 +1,34 @@
+/** Revocations by an owner (ID8). */
+import { randomBytes } from 'node:crypto'
+import { toBase64Url } from '@baton/shared/crypto/bytes'
+import type { Revocation } from '@baton/shared/crypto/statement-types'
+import type { Genesis } from '@baton/shared/genesis'
+import type { ClusterId, UnixMs } from '@baton/shared/ids'
+import { genesisOf } from '../genesis-option.ts'
+import { mayEnd } from './final.ts'
+import { checkNoticeOptions, nodesAt, type OwnerNoticeOptions, sayAsOwner } from './owner-notice.ts'
+import { whatEnds } from './what-ends.ts'
+
+/** @throws BatonError */
+export async function revoke(
+  options: OwnerNoticeOptions,
+  subjectOf: (genesis: Genesis) => Promise<Revocation['subject']>,
+): Promise<void> {
+  checkNoticeOptions(options)
+  const genesis = genesisOf(options.genesis)
+  const payload: Revocation = {
+    network: genesis.network,
+    cluster: options.cluster as ClusterId,
+    id: toBase64Url(randomBytes(12)),
+    subject: await subjectOf(genesis),
+    reason: options.reason,
+    at: Date.now() as UnixMs,
+  }
+  const { authorityUrl } = options
+  const may = await mayEnd(options, async () => {
+    const listed = authorityUrl === undefined ? null : await nodesAt(authorityUrl, genesis, payload.cluster)
+    return { cluster: payload.cluster, ends: whatEnds({ kind: 'revocation', payload }, listed) }
+  })
+  if (!may) return
+  await sayAsOwner(genesis, { kind: 'revocation', payload }, `revocation ${payload.id}`, options)
+}

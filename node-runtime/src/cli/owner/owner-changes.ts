@@ -1,0 +1,27 @@
+/** `baton owner changes` (ID1): writes the notices of owners since genesis to a file, for commands on an offline machine. */
+import { basename, dirname, resolve } from 'node:path'
+import { writeNewFiles } from '../../config/write-files.ts'
+import { IdentityClient } from '../../identity/identity-client.ts'
+import { askNotices } from '../../identity/known-notices.ts'
+import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
+import { genesisOf } from './genesis-option.ts'
+
+export interface ChangesOptions extends OutputOptions {
+  readonly genesis: string
+  readonly authorityUrl: string
+  readonly out: string
+}
+
+/** Writes only notices that verify. @throws BatonError UNREACHABLE, CONFIG_INVALID, STORAGE_FAILED */
+export async function ownerChanges({ genesis: genesisFile, authorityUrl, out, json }: ChangesOptions): Promise<void> {
+  const genesis = genesisOf(genesisFile)
+  const { statements } = await askNotices(new IdentityClient(authorityUrl, genesis.network), genesis)
+  const file = resolve(out)
+  const content = statements.map((statement) => `${statement}\n`).join('')
+  writeNewFiles(dirname(file), [{ path: basename(file), content }])
+  if (json) printJson({ file, statements: statements.length })
+  else
+    print(
+      `${statements.length} notice(s) of owners since genesis written to ${file}: pass it as --owner-changes to offline commands`,
+    )
+}

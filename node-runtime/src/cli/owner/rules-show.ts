@@ -1,0 +1,45 @@
+/** `baton rules` (LE19): which version of the rules is in force, and for which height the members have voted. */
+import type { RulesStatus } from '../../api/node-service.ts'
+import { BatonClient } from '../../client/baton-client.ts'
+import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
+import { formatTable } from '../../text/table.ts'
+import { apiCredentials } from '../api-credentials.ts'
+import { nodeUrls } from '../node-urls.ts'
+import { OLD_PROGRAM } from './rules/check-vote.ts'
+
+export interface RulesOptions extends OutputOptions {
+  readonly url?: readonly string[]
+}
+
+/** @throws BatonError UNREACHABLE */
+export async function rulesShow({ url, json = false }: RulesOptions): Promise<void> {
+  const client = new BatonClient({ ...apiCredentials(), urls: nodeUrls(url) })
+  try {
+    const { node, height, rules = OLD_PROGRAM } = await client.status()
+    if (json) return printJson({ node, height, ...rules })
+    print(`Version ${rules.version} of the rules is in force at height ${height}.`)
+    print(`The program of ${node} knows version ${rules.known}.`)
+    const versions = versionsIn(rules)
+    if (versions.length === 0) return print('No member has voted for a newer version.')
+    const rows = versions.map((version) => [version, beginOf(version, rules), votesFor(version, rules)])
+    print(`\n${formatTable([['VERSION', 'BEGINS', 'VOTES'], ...rows])}`)
+  } finally {
+    await client.close()
+  }
+}
+
+/** `c1 5000, c2 6000` */
+function votesFor(version: string, { named }: RulesStatus): string {
+  const votes = Object.entries(named).filter(([name]) => name.startsWith(`${version}/`))
+  return votes.length === 0
+    ? '-'
+    : votes.map(([name, height]) => `${name.slice(version.length + 1)} ${height}`).join(', ')
+}
+
+function versionsIn({ named, from }: RulesStatus): readonly string[] {
+  return [...new Set([...Object.keys(from), ...Object.keys(named).map((name) => name.split('/')[0]!)])].sort()
+}
+
+function beginOf(version: string, { from }: RulesStatus): string {
+  return from[version] === undefined ? 'not agreed yet' : `at height ${from[version]}`
+}

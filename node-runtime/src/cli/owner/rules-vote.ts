@@ -1,0 +1,84 @@
+/** `baton rules vote` (LE19): the owner of a cluster names the first height with a new version of the rules. */
+import { quorum } from '@baton/shared/core/ledger/types'
+import { BatonError } from '@baton/shared/errors'
+import type { PublicKey } from '@baton/shared/ids'
+import type { NodeStatus } from '../../api/node-service.ts'
+import { BatonClient } from '../../client/baton-client.ts'
+import { factsOf } from '../../client/chain-facts.ts'
+import { ownersOf } from '../../identity/known-notices.ts'
+import { type OwnerKeyOptions, ownerSigner } from '../../identity/owner-signer.ts'
+import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
+import { apiCredentials } from '../api-credentials.ts'
+import { type Survey, Surveyor } from '../inspect/status/survey.ts'
+import { nodeUrls } from '../node-urls.ts'
+import { genesisOf } from './genesis-option.ts'
+import { checkHeight, checkPrograms, OLD_PROGRAM } from './rules/check-vote.ts'
+import { signVote } from './rules/sign-vote.ts'
+
+export interface RulesVoteOptions extends OutputOptions, OwnerKeyOptions {
+  readonly at: number
+  readonly genesis: string
+  readonly url?: readonly string[]
+  readonly yes?: boolean
+}
+
+/**
+ * Asks all nodes first, because one whose program does not know the version stops at that height.
+ * @throws BatonError BAD_REQUEST when the vote would not count or would stop a node; IDENTITY_INVALID, UNREACHABLE …
+ */
+export async function rulesVote(version: number, options: RulesVoteOptions): Promise<void> {
+  const { at, yes = false, json = false } = options
+  const genesis = genesisOf(options.genesis)
+  const urls = nodeUrls(options.url)
+  const survey = await new Surveyor(urls[0]!.startsWith('https://') ? 'https://' : '').survey(urls)
+  const status = highestIn(survey)
+  checkHeight(version, at, yes, status)
+  checkPrograms(version, yes, survey.nodes)
+  const owners = await ownersOf(genesis, options.ownerChanges)
+  const vote = await signVote({ version, at }, factsOf(status, genesis), owners, await ownerSigner(options))
+  const client = new BatonClient({ ...apiCredentials(), urls })
+  try {
+    await checkMinter(client, vote.key)
+    const { id, height, receipt } = await client.submit(vote.transaction.bytes)
+    if (!receipt.ok) throw new BatonError('TRANSACTION_REJECTED', `${receipt.code}: ${receipt.why}`)
+    const { cluster } = vote
+    const { named } = status.rules ?? OLD_PROGRAM
+    const others = Object.entries(named).filter(
+      ([name]) => name.startsWith(`${version}/`) && name !== `${version}/${cluster}`,
+    )
+    const same = 1 + others.filter(([, wanted]) => wanted === at).length
+    const needed = quorum(genesis.clusters.length)
+    if (json) return printJson({ id, height, cluster, version, at, same, needed })
+    print(`${cluster} has voted for version ${version} of the rules from height ${at} on (block ${height}).`)
+    print(`${same} of ${genesis.clusters.length} members have voted for this height, and ${needed} are needed.`)
+    if (same >= needed && height < at) print(`So version ${version} begins at height ${at}.`)
+    for (const [name, wanted] of others) {
+      if (wanted !== at)
+        print(`${name.slice(2)} has voted for height ${wanted}: only votes for the same height count together.`)
+    }
+  } finally {
+    await client.close()
+  }
+}
+
+/** @throws BatonError UNREACHABLE */
+function highestIn({ asked, nodes }: Survey): NodeStatus {
+  const answers = nodes.flatMap(({ answer }) => answer?.status ?? []).sort((a, b) => b.height - a.height)
+  if (answers[0] !== undefined) return answers[0]
+  const { why = 'no node answers', remedy } = asked[0] ?? {}
+  throw new BatonError('UNREACHABLE', why, remedy === undefined ? {} : { remedy })
+}
+
+/** A new owner key has no vote before a transaction has made it the minter (LE13). */
+async function checkMinter(client: BatonClient, key: PublicKey): Promise<void> {
+  const { mints, replacedBy } = (await client.query(`minter/${key}`)).value as {
+    mints: boolean
+    replacedBy: string | null
+  }
+  if (mints) return
+  const why = replacedBy === null ? 'it never was a minter' : `${replacedBy} has replaced it`
+  throw new BatonError('BAD_REQUEST', `the key ${key} has no vote: ${why}`, {
+    remedy:
+      'sign with the key that mints for the member, or first make this one the minter: baton owner rotate-key --minter-out',
+  })
+}

@@ -1,0 +1,41 @@
+/** Signs the vote of a member with an owner key, which may be in a key service that does not say which key it is. */
+import { encodeTransaction } from '@baton/shared/codec/transaction'
+import type { Trust } from '@baton/shared/crypto/authority-keys'
+import { verifyEd25519 } from '@baton/shared/crypto/ed25519'
+import type { SignBytes } from '@baton/shared/crypto/statements'
+import { BatonError } from '@baton/shared/errors'
+import type { ClusterId, PublicKey } from '@baton/shared/ids'
+import { type ChainFacts, transactionFor } from '../../../client/chain-facts.ts'
+import { type ReadyTransaction, readyTransaction } from '../../../client/sign.ts'
+
+export interface Vote {
+  readonly cluster: ClusterId
+  readonly key: PublicKey
+  readonly transaction: ReadyTransaction
+}
+
+/** @throws BatonError IDENTITY_INVALID when no owner key of the network has signed */
+export async function signVote(
+  { version, at }: { readonly version: number; readonly at: number },
+  facts: ChainFacts,
+  { clusters }: Pick<Trust, 'clusters'>,
+  sign: SignBytes,
+): Promise<Vote> {
+  const owners = clusters.flatMap(({ cluster, ownerKeys }) => ownerKeys.map((key) => ({ cluster, key })))
+  const voteOf = async ({ cluster, key }: (typeof owners)[number]) => {
+    const put = { kind: 'put', key: `rules/${version}/${cluster}`, value: String(at) } as const
+    const transaction = transactionFor(facts, key, [put])
+    const bytes = encodeTransaction(transaction)
+    return { transaction, bytes, signature: await sign(bytes) }
+  }
+  // The first signature shows whose key it is: most often that of the first owner that could have it.
+  const first = await voteOf(owners[0]!)
+  for (const owner of owners) {
+    if (!(await verifyEd25519(owner.key, first.bytes, first.signature))) continue
+    const { transaction, bytes, signature } = owner === owners[0] ? first : await voteOf(owner)
+    return { ...owner, transaction: readyTransaction(transaction, bytes, signature) }
+  }
+  throw new BatonError('IDENTITY_INVALID', 'the key that signed is not an owner key of this network', {
+    remedy: 'if the owner key was replaced since genesis, also give --owner-changes',
+  })
+}

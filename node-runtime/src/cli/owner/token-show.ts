@@ -1,0 +1,19 @@
+import { readJoinToken } from '@baton/shared/crypto/join-token-text'
+import { BatonError } from '@baton/shared/errors'
+import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
+import { type JoinTokenOptions, joinTokenFrom } from '../join-token-input.ts'
+
+/** Does not verify the token, because that needs genesis. @throws BatonError TOKEN_INVALID, and as `joinTokenFrom` does */
+export async function tokenShow(
+  argument: string | undefined,
+  options: OutputOptions & JoinTokenOptions,
+): Promise<void> {
+  const read = await readJoinToken(await joinTokenFrom(argument, options))
+  if (!read.ok) throw new BatonError(read.code, read.why)
+  const { token, authority, genesis } = read.value
+  const { network, cluster, id, uses, site = null, node = null } = token
+  const expiresAt = new Date(token.expiresAt).toISOString()
+  const shown = { network, cluster, site, node, id, uses, expiresAt, authority, genesis }
+  if (options.json) return printJson(shown)
+  for (const [name, value] of Object.entries(shown)) print(`${name.padEnd(10)} ${value ?? 'any'}`)
+}

@@ -1,0 +1,29 @@
+import { relative } from 'node:path'
+import { joinAddresses, joinNetwork } from '../../network/join.ts'
+import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
+import { shellWord } from '../../text/shell-word.ts'
+import { type JoinTokenOptions, joinTokenFrom } from '../join-token-input.ts'
+
+export interface JoinCommandOptions extends OutputOptions, JoinTokenOptions {
+  readonly data: string
+  readonly host: string
+  readonly node?: string
+  readonly site?: string
+  readonly basePort: number
+  readonly priority: number
+}
+
+/** @throws BatonError as `joinTokenFrom` and `joinNetwork` do */
+export async function join(argument: string | undefined, options: JoinCommandOptions): Promise<void> {
+  const { data, host, basePort, json, tokenFile: _, ...rest } = options
+  const token = await joinTokenFrom(argument, options)
+  const joined = await joinNetwork({ ...rest, token, folder: data, addresses: joinAddresses(host, basePort) })
+  if (json) return printJson(joined)
+  const { node, cluster, site, configFile, expiresAt } = joined
+  const config = relative(process.cwd(), configFile) || configFile
+  print(
+    `${node} has joined ${cluster} at site ${site}. Its certificate renews automatically; it ends ${new Date(expiresAt).toISOString()}.`,
+  )
+  print(`Next: baton run --config ${shellWord(config)}`)
+  print('The node then catches up, and can be elected. `baton.service` in the same folder is a systemd unit.')
+}

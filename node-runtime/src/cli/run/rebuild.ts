@@ -1,0 +1,33 @@
+/** `baton rebuild` (RG9): a node whose results differ from the network gets the chain again. */
+import { setDatabaseAside } from '../../adapters/sqlite/set-aside.ts'
+import { loadConfig } from '../../config/load.ts'
+import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
+import { shellWord } from '../../text/shell-word.ts'
+import { confirm } from '../confirm.ts'
+
+export interface RebuildOptions extends OutputOptions {
+  readonly config: string
+  readonly yes?: boolean
+}
+
+/**
+ * For the cluster this equals a lost disk (EL6): the node cannot be elected until it has its log again.
+ * @throws BatonError CONFIG_INVALID, BAD_REQUEST, DATA_FOLDER_IN_USE, STORAGE_FAILED
+ */
+export async function rebuild({ config: file, yes, json }: RebuildOptions): Promise<void> {
+  const loaded = loadConfig(file)
+  if (!loaded.ok) throw loaded.error
+  const { node, cluster, dataFolder } = loaded.value
+  if (json !== true) {
+    print(`${node} will get the chain from its peers again, as a new node does, and check it against the certificates.`)
+    print('If it is barred for wrong results, it will execute all blocks from genesis on.')
+    print(
+      `Until then ${cluster} has one standby less. Rebuild one node at a time, while another node has the whole log.`,
+    )
+  }
+  await confirm(node, yes, 'repeat the command with --yes')
+  const aside = setDatabaseAside(dataFolder, new Date())
+  if (json) return printJson({ node, aside })
+  print(`The old database is in ${aside}. Delete it when the node agrees with the network again.`)
+  print(`Next, after you have corrected the program: baton run --config ${shellWord(file)}`)
+}

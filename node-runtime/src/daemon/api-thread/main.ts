@@ -1,0 +1,80 @@
+/** The desk: the thread that speaks HTTP with clients, and reads the chain for them (API16). */
+import { constants, getPriority, setPriority } from 'node:os'
+import { parentPort } from 'node:worker_threads'
+import type { LogMethod } from '@baton/shared/ports/log'
+import type { ChainReader } from '@baton/shared/ports/node-store'
+import { openReadOnlyChain } from '../../adapters/sqlite/read-only-chain.ts'
+import { connectThreads } from '../../adapters/thread-calls.ts'
+import { type ApiAccess, openAccess } from '../../api/access/access.ts'
+import { reportTo } from '../../api/answer.ts'
+import type { ChainService } from '../../api/node-service.ts'
+import { type ApiServer, serveApi } from '../../api/server.ts'
+import type { DeskCalls, DeskSettings, OfficeCalls } from './calls.ts'
+import { openIndex } from './open-index.ts'
+import type { TransactionIndex } from './transaction-index.ts'
+
+/** Steps of `nice` below the office: about a third of its share of a busy core. */
+const NICE = 5
+
+if (parentPort !== null) runDesk(parentPort)
+
+function runDesk(port: NonNullable<typeof parentPort>): void {
+  let reader: ReturnType<typeof openReadOnlyChain> | undefined
+  let access: ApiAccess | undefined
+  let api: ApiServer | undefined
+  let index: TransactionIndex | null = null
+  yieldToOffice()
+  const calls: DeskCalls = {
+    async open(settings) {
+      const log = { info: logAs('info'), warn: logAs('warn'), error: logAs('error') }
+      reader = openReadOnlyChain(settings.dataFolder)
+      access = await openAccess(settings, {
+        log,
+        expires: (atSeconds) => void office.certificateExpires(atSeconds),
+        renew: (tls) => api?.renew(tls),
+      })
+      index = openIndex(settings, reader, office, log)
+      api = await serveApi(office, onDemand(reader, settings, index), {
+        listen: settings.listen.api,
+        access,
+        report: reportTo(log),
+        refused: (request) => void office.refused(request),
+      })
+      index?.start()
+      return api.address
+    },
+    async close() {
+      access?.stop()
+      await api?.stop()
+      index?.stop()
+      reader?.close()
+    },
+  }
+  const office = connectThreads<OfficeCalls>(port, calls)
+
+  function logAs(level: Parameters<OfficeCalls['log']>[0]): LogMethod {
+    return (fields, sentence) => void office.log(level, fields, sentence)
+  }
+}
+
+/** Only Linux has a priority for each thread. Elsewhere this would lower the whole process. */
+function yieldToOffice(): void {
+  if (process.platform !== 'linux') return
+  try {
+    setPriority(Math.min(constants.priority.PRIORITY_LOW, getPriority() + NICE))
+  } catch {
+    // A filter of system calls may forbid it. The desk then has the priority of the office.
+  }
+}
+
+function onDemand(
+  reader: ChainReader,
+  settings: DeskSettings,
+  index: TransactionIndex | null,
+): () => Promise<ChainService> {
+  let made: Promise<ChainService> | undefined
+  return () => {
+    made ??= import('./chain-service.ts').then(({ chainService }) => chainService(reader, settings, index))
+    return made
+  }
+}

@@ -1,0 +1,93 @@
+import { FINAL_STATUSES } from './exit-status.ts'
+
+export interface UnitOptions {
+  /** The name of the unit without `.service`, and of the user that it runs as. */
+  readonly name: string
+  readonly user: string
+  readonly description: string
+  /** Command line. systemd looks for a program without a path in /usr/local/bin and /usr/bin. */
+  readonly start: string
+  /** Absolute, below /var/lib. The only folder that the service may write to. */
+  readonly folder: string
+  /** Why a stop may take a moment. */
+  readonly stop: string
+}
+
+/** The folder below which systemd keeps the state of services. */
+const STATE = '/var/lib/'
+
+/** A systemd unit for one node whose folder is under /var/lib/baton. */
+export function systemdUnit(network: string, node: string): string {
+  const folder = `${STATE}baton/${node}`
+  return unitText({
+    name: 'baton',
+    user: 'baton',
+    description: `Baton node ${node} of network ${network}`,
+    start: `baton run --config ${folder}/baton.toml`,
+    folder,
+    stop: 'On SIGTERM, a master switches to its standby before the process ends.',
+  })
+}
+
+/** A systemd unit for a command of Baton that runs until it is stopped. It ends with the statuses of `EXIT_STATUS`. */
+export function unitText({ name, user, description, start, folder, stop }: UnitOptions): string {
+  return `# systemd looks for \`node\` and \`baton\` in /usr/local/bin and /usr/bin. If they are elsewhere, link them there.
+# Copy the folder of this file to ${folder}, then run there, as root:
+#   systemd-sysusers --inline 'u ${user} - "Baton"'
+#   chown -R ${user}: ${folder}
+#   cp ${folder}/${name}.service /etc/systemd/system/
+#   systemctl daemon-reload && systemctl enable --now ${name}
+[Unit]
+Description=${description}
+Wants=network-online.target
+After=network-online.target
+# No limit on restarts: the cause of a failure may be gone at the next start.
+StartLimitIntervalSec=0
+
+[Service]
+Type=exec
+User=${user}
+ExecStart=${start}
+# Wait for a port or an address that is not free yet, however long it takes.
+Environment=BATON_WAIT=1
+# ${stop}
+TimeoutStopSec=30
+Restart=on-failure
+RestartSec=1
+# An operator must act first: wrong command line, identity in use elsewhere, wrong configuration.
+RestartPreventExitStatus=${FINAL_STATUSES.join(' ')}
+LimitNOFILE=65536
+
+# The service writes only to this folder. For another one, such as a data folder on its own disk: ReadWritePaths=FOLDER
+StateDirectory=${folder.slice(STATE.length)}
+StateDirectoryMode=0750
+UMask=0077
+ProtectSystem=strict
+ProtectHome=yes
+PrivateTmp=yes
+PrivateDevices=yes
+# A port below 1024 needs CAP_NET_BIND_SERVICE here and in AmbientCapabilities=.
+CapabilityBoundingSet=
+NoNewPrivileges=yes
+LockPersonality=yes
+ProtectClock=yes
+ProtectControlGroups=yes
+ProtectHostname=yes
+ProtectKernelLogs=yes
+ProtectKernelModules=yes
+ProtectKernelTunables=yes
+ProtectProc=invisible
+RemoveIPC=yes
+RestrictAddressFamilies=AF_INET AF_INET6 AF_UNIX AF_NETLINK
+RestrictNamespaces=yes
+RestrictRealtime=yes
+RestrictSUIDSGID=yes
+SystemCallArchitectures=native
+SystemCallFilter=@system-service
+SystemCallFilter=~@privileged
+SystemCallErrorNumber=EPERM
+
+[Install]
+WantedBy=multi-user.target
+`
+}

@@ -1,0 +1,70 @@
+/** Decides whether a transaction may enter a mempool. */
+import { decodeReceipt } from '../../../codec/receipt.ts'
+import type { Height } from '../../../ids.ts'
+import type { ChainReader } from '../../../ports/node-store.ts'
+import { type Failure, failure } from '../../../result.ts'
+import type { Application, CheckResult } from '../application.ts'
+import type { ChainState } from '../chain.ts'
+import { storedState } from '../execution/block-state.ts'
+import { rulesAt } from '../execution/rules-votes.ts'
+import { actionsOf, partOf, type Receipt, type SignedTransaction, senderOf } from '../types.ts'
+import { misfitIn } from './fits-chain.ts'
+
+/** `executed`: the transaction is already in the chain, so a retry is answered with its first receipt. */
+export type Admission =
+  | { readonly ok: true; readonly kind: 'new' }
+  | { readonly ok: true; readonly kind: 'executed'; readonly receipt: Receipt }
+  | Failure
+
+/**
+ * The driver verifies the signature afterwards. Fails with `TRANSACTION_NETWORK`, or with `TRANSACTION_REJECTED` when the application finds that the
+ * transaction cannot succeed any more.
+ */
+export function admitTransaction(
+  chain: Pick<ChainState, 'network' | 'genesis' | 'votes' | 'tip'>,
+  signed: SignedTransaction,
+  reader: Pick<ChainReader, 'transaction' | 'stateValue'>,
+  application: Application,
+): Admission {
+  const height = (chain.tip.height + 1) as Height
+  const misfit = misfitIn(chain, height, signed)
+  if (misfit?.fault === 'network') return failure('TRANSACTION_NETWORK', misfit.why)
+  const executed = reader.transaction(signed.id)
+  if (executed !== null && executed.receipt.length === 0) {
+    const why = `${signed.id} was executed at height ${executed.height}, and this node does not have the result`
+    return failure('NOT_HELD', why)
+  }
+  if (executed !== null) {
+    const receipt = decodeReceipt(executed.receipt)
+    return receipt.ok
+      ? { ok: true, kind: 'executed', receipt: receipt.value }
+      : failure('STORAGE_DAMAGED', `the receipt of ${signed.id}: ${receipt.why}`)
+  }
+  if (misfit !== null) return failure('TRANSACTION_REJECTED', misfit.why)
+  const check = checkAll(chain, height, signed, reader, application)
+  return check.ok ? { ok: true, kind: 'new' } : failure('TRANSACTION_REJECTED', `${check.code}: ${check.why}`)
+}
+
+function checkAll(
+  chain: Pick<ChainState, 'votes' | 'tip'>,
+  height: Height,
+  signed: SignedTransaction,
+  reader: Pick<ChainReader, 'stateValue'>,
+  application: Application,
+): CheckResult {
+  const view = storedState(reader, chain)
+  const rules = rulesAt(chain.votes, height)
+  if (rules >= 2 && application.accept !== undefined) {
+    const accepted = application.accept(
+      senderOf(signed),
+      { id: signed.id, height, index: 0, time: chain.tip.time, rules },
+      view,
+    )
+    if (!accepted.ok) return accepted
+  }
+  for (const action of actionsOf(signed.transaction)) {
+    const check = application.check(partOf(signed.transaction, action), view)
+    if (!check.ok) return check
+  }
+  return { ok: true }
+}

@@ -1,0 +1,63 @@
+/** The history of token tables (NW3). With it the certificates of old blocks can be checked without the chain. */
+import { encodeCanonical } from '../../../codec/cbor.ts'
+import type { FieldReader } from '../../../codec/field-reader.ts'
+import type { Credential } from '../../../crypto/statement-types.ts'
+import type { Height } from '../../../ids.ts'
+import { LIMITS } from '../../../limits.ts'
+import type { ChainReader, LedgerWrite } from '../../../ports/node-store.ts'
+import { SYSTEM_PREFIX } from '../execution/block-state.ts'
+import { storedField } from '../state/stored-field.ts'
+import { byName, type TokenTable } from './tokens.ts'
+
+/** Height of the last block that changed the table. */
+const CHANGED_KEY = `${SYSTEM_PREFIX}tokens-changed`
+
+type Reader = Pick<ChainReader, 'stateValue'>
+
+/** The writes for a block that changed the token table. Each row names the height of the previous one. */
+export function writeTokenHistory(table: TokenTable, height: Height, reader: Reader): readonly LedgerWrite[] {
+  return [
+    tokenHistoryRow(table, height, changedAt(reader)),
+    { w: 'state', key: CHANGED_KEY, value: encodeCanonical([height]) },
+  ]
+}
+
+/** @param before height of the previous row; 0: there is none */
+export function tokenHistoryRow(table: TokenTable, height: Height, before: Height): LedgerWrite {
+  const credentials = [...table.masterships.values()]
+    .sort((a, b) => byName(a.cluster, b.cluster))
+    .map(({ credential }) => [credential.grant, credential.certificate])
+  return { w: 'state', key: historyKey(height), value: encodeCanonical([before, credentials]) }
+}
+
+/** The credentials in the row of exactly this height. */
+export function credentialsChangedAt(reader: Reader, height: Height): readonly Credential[] {
+  return storedField(reader.stateValue(historyKey(height)), readRow)?.credentials ?? []
+}
+
+/** The credentials for the token table after the block of this height, sorted by cluster. Null when the store does not have them. */
+export function credentialsAt(reader: Reader, height: Height): readonly Credential[] | null {
+  let at = changedAt(reader)
+  while (at > 0) {
+    const row = storedField(reader.stateValue(historyKey(at)), readRow)
+    if (row === null || row.before >= at) return null
+    if (at <= height) return row.credentials
+    at = row.before
+  }
+  return null
+}
+
+function readRow(fields: FieldReader) {
+  return {
+    before: fields.height(),
+    credentials: fields.list(LIMITS.clusters, (item) => item.array((pair) => pair.credential())),
+  }
+}
+
+function changedAt(reader: Reader): Height {
+  return storedField(reader.stateValue(CHANGED_KEY), (fields) => fields.height()) ?? (0 as Height)
+}
+
+function historyKey(height: Height): string {
+  return `${SYSTEM_PREFIX}tokens/${height}`
+}

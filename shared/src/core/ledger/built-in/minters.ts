@@ -1,0 +1,84 @@
+/**
+ * Minters: the owner keys of genesis, and the keys that minters have named to replace them. Only transactions change the minters, so that all nodes
+ * know the same ones at every height. Notices of new owner keys (ID1) have no effect here, because they reach each node at a different time.
+ */
+import { encodeCanonical } from '../../../codec/cbor.ts'
+import { publicKeyBytes } from '../../../codec/public-key.ts'
+import type { Genesis } from '../../../genesis.ts'
+import { PUBLIC_KEY_PATTERN, type PublicKey } from '../../../ids.ts'
+import {
+  applicationFailure,
+  type CheckResult,
+  type ExecutionOutcome,
+  type QueryOutcome,
+  type QueryView,
+  type StateView,
+} from '../application.ts'
+import { storedField } from '../state/stored-field.ts'
+import type { Action } from '../types.ts'
+
+export type ReplaceMinter = Extract<Action, { kind: 'replace-minter' }>
+
+interface StoredMinter {
+  /** The key that has replaced this minter; null: it still mints. */
+  readonly replacedBy: PublicKey | null
+}
+
+export class Minters {
+  readonly #ofGenesis: ReadonlySet<PublicKey>
+
+  constructor(genesis: Pick<Genesis, 'clusters'>) {
+    this.#ofGenesis = new Set(genesis.clusters.flatMap(({ ownerKeys }) => ownerKeys))
+  }
+
+  mints(key: PublicKey, view: StateView): boolean {
+    const known = this.#of(key, view)
+    return known !== null && known.replacedBy === null
+  }
+
+  /** A refusal is final, because a key that has been a minter can never become one again. */
+  check(sender: PublicKey, { to }: ReplaceMinter, view: StateView): CheckResult {
+    if (!this.mints(sender, view)) return notMinter()
+    return this.#of(to, view) === null ? { ok: true } : known(to)
+  }
+
+  execute(sender: PublicKey, action: ReplaceMinter, view: StateView): ExecutionOutcome {
+    const checked = this.check(sender, action, view)
+    if (!checked.ok) return checked
+    const { to } = action
+    return { ok: true, writes: [write(sender, { replacedBy: to }), write(to, { replacedBy: null })] }
+  }
+
+  /** Returns `{mints, replacedBy}`. A key of genesis that was never replaced has no state entry, so the proof shows its absence. */
+  query(key: string, view: QueryView): QueryOutcome {
+    if (!PUBLIC_KEY_PATTERN.test(key)) return applicationFailure('BAD_REQUEST', `not a public key: ${key}`)
+    const minter = key as PublicKey
+    const value = { mints: this.mints(minter, view), replacedBy: this.#of(minter, view)?.replacedBy ?? null }
+    return { ok: true, value, key: minterKey(minter) }
+  }
+
+  /** Null: the key has never been a minter. */
+  #of(key: PublicKey, view: StateView): StoredMinter | null {
+    const stored = storedField(view.get(minterKey(key)), (fields) => ({
+      replacedBy: fields.nullable(() => fields.publicKey()),
+    }))
+    return stored ?? (this.#ofGenesis.has(key) ? { replacedBy: null } : null)
+  }
+}
+
+export function notMinter() {
+  return applicationFailure('NOT_A_MINTER', 'only owner keys of the genesis mint, or the keys that took their place')
+}
+
+export function minterKey(key: PublicKey): string {
+  return `m/${key}`
+}
+
+function known(to: PublicKey) {
+  return applicationFailure('KNOWN_MINTER', `${to} mints already, or has been replaced: name a key that never did`)
+}
+
+function write(key: PublicKey, { replacedBy }: StoredMinter) {
+  const value = encodeCanonical([replacedBy === null ? null : publicKeyBytes(replacedBy)])
+  return { key: minterKey(key), value }
+}

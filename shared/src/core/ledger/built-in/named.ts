@@ -1,0 +1,53 @@
+/** What a transaction can be found by, besides its sender: the records and the accounts that it names. */
+import type { PublicKey } from '../../../ids.ts'
+import { type AnyTransaction, actionsOf, type TransactionPart } from '../types.ts'
+
+export interface Named {
+  readonly records: ReadonlySet<string>
+  readonly accounts: ReadonlySet<PublicKey>
+}
+
+/** An approval names only its proposal, so it is not found by what that names. */
+export function namedIn(transaction: AnyTransaction): Named {
+  const named = { records: new Set<string>(), accounts: new Set<PublicKey>() }
+  for (const action of actionsOf(transaction)) collect(action, transaction.sender, named)
+  return named
+}
+
+function collect(
+  action: TransactionPart['action'],
+  sender: PublicKey,
+  named: { readonly records: Set<string>; readonly accounts: Set<PublicKey> },
+): void {
+  const { records, accounts } = named
+  switch (action.kind) {
+    case 'put':
+    case 'give':
+    case 'countersign':
+      records.add(action.key)
+      return
+    case 'transfer':
+      accounts.add(sender).add(action.to)
+      return
+    case 'pay':
+      accounts.add(action.from ?? sender).add(action.to)
+      return
+    case 'redeem':
+      accounts.add(action.from ?? sender)
+      return
+    case 'mint':
+    case 'issue':
+    case 'replace-minter':
+      accounts.add(action.to)
+      return
+    case 'admit':
+    case 'expel':
+      accounts.add(action.key)
+      return
+    case 'propose':
+      for (const one of action.actions) collect(one, sender, named)
+      return
+    default:
+      return
+  }
+}

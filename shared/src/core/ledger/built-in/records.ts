@@ -1,0 +1,182 @@
+/** Records: texts with keys. Writes can be conditional on the version, and each version can be found again by its transaction. */
+import { encodeCanonical } from '../../../codec/cbor.ts'
+import { hashToBytes } from '../../../codec/hash-bytes.ts'
+import { readWriters } from '../../../codec/owned-action.ts'
+import type { Hash, Height, PublicKey } from '../../../ids.ts'
+import { LIMITS } from '../../../limits.ts'
+import { finish, type Steps } from '../../steps.ts'
+import {
+  applicationFailure,
+  type CheckResult,
+  type ExecutionContext,
+  type ExecutionOutcome,
+  type QueryOutcome,
+  type QueryView,
+  type StateView,
+} from '../application.ts'
+import type { OwnedAction, PlainAction, Writers } from '../owned/types.ts'
+import { storedField } from '../state/stored-field.ts'
+import { type Action, type AnyTransaction, actionsOf, type Receipt } from '../types.ts'
+
+export type Put = Extract<Action, { kind: 'put' }>
+
+export interface RecordEntry {
+  /** The first value of a key has version 1. */
+  readonly version: number
+  readonly value: string
+  /** The transaction that wrote this version, and the height at which it was executed. */
+  readonly transaction: Hash
+  readonly height: Height
+  /** The transaction that wrote the previous version; null for version 1. */
+  readonly previous: Hash | null
+  /** Missing in records that were last written under version 1 of the rules (LE14). */
+  readonly writers?: Writers
+}
+
+/** A version as its transaction wrote it, with the key that signed that. */
+export interface RecordVersion extends RecordEntry {
+  readonly sender: PublicKey
+}
+
+export function recordKey(key: string): string {
+  return `r/${key}`
+}
+
+export function readRecord(view: StateView, key: string): RecordEntry | null {
+  return decodeRecordEntry(view.get(recordKey(key)))
+}
+
+export function decodeRecordEntry(bytes: Uint8Array | null): RecordEntry | null {
+  return storedField(bytes, (fields) => ({
+    version: fields.count(),
+    value: fields.text(LIMITS.recordValueBytes),
+    transaction: fields.hash(),
+    height: fields.height(),
+    previous: fields.nullable(() => fields.hash()),
+    ...(fields.hasMore() ? { writers: readWriters(fields) } : {}),
+  }))
+}
+
+/** Refuses a write for an older version than the current one: versions never fall, so it can never succeed. */
+export function checkPut(action: Put, view: StateView): CheckResult {
+  if (action.ifVersion === undefined) return { ok: true }
+  const version = readRecord(view, action.key)?.version ?? 0
+  return version > action.ifVersion ? conflict(action, version) : { ok: true }
+}
+
+export function executePut(action: Put, context: ExecutionContext, view: StateView): ExecutionOutcome {
+  const current = readRecord(view, action.key)
+  const version = current?.version ?? 0
+  if (action.ifVersion !== undefined && action.ifVersion !== version) return conflict(action, version)
+  const previous = current?.transaction ?? null
+  const value = encodeCanonical([
+    version + 1,
+    action.value,
+    hashToBytes(context.id),
+    context.height,
+    previous === null ? null : hashToBytes(previous),
+  ])
+  // The state keeps only the newest version. The receipt names the previous one, so that the history can be read from the receipts.
+  const data = previous === null ? { version: version + 1 } : { version: version + 1, previous }
+  return { ok: true, writes: [{ key: recordKey(action.key), value }], data }
+}
+
+export function queryRecord(key: string, view: QueryView): QueryOutcome {
+  return { ok: true, value: readRecord(view, key), key: recordKey(key) }
+}
+
+/** Returns up to `LIMITS.historyVersions` versions, newest first. `next` is the transaction with the next older one; null at the end. */
+export function queryHistory(key: string, view: QueryView): QueryOutcome {
+  const newest = readRecord(view, key)?.transaction ?? null
+  const rest = () => walkBack(newest, key, view)
+  const outcome = {
+    ok: true as const,
+    key: recordKey(key),
+    get value() {
+      return finish(rest())
+    },
+  }
+  // Not enumerable, so that an application that wraps this one can copy the outcome with another value, without copying `rest`.
+  return Object.defineProperty(outcome, 'rest', { get: rest })
+}
+
+/** Reads one version in each step, because each may be in another block, which must be read completely. */
+function* walkBack(newest: Hash | null, key: string, view: QueryView): Steps<unknown> {
+  const versions: RecordVersion[] = []
+  let next = newest
+  while (next !== null && versions.length < LIMITS.historyVersions) {
+    const version = versionWrittenBy(next, key, view)
+    if (version === null) break
+    versions.push(version)
+    next = version.previous
+    yield
+  }
+  return { versions, next }
+}
+
+/** The version of `key` that the transaction wrote; null when it wrote none. */
+export function versionWrittenBy(id: Hash, key: string, view: Pick<QueryView, 'executed'>): RecordVersion | null {
+  const executed = view.executed(id)
+  if (executed === null) return null
+  const { transaction, receipt } = executed
+  const proposal = (made: Hash) => view.executed(made)?.transaction ?? null
+  const written = writtenBy(transaction, receipt, proposal).find((put) => put.key === key)
+  if (written === undefined) return null
+  const { version, previous, value } = written
+  return { version, previous, value, transaction: id, height: receipt.height, sender: transaction.sender }
+}
+
+export interface WrittenVersion extends Pick<RecordEntry, 'version' | 'previous' | 'value'> {
+  readonly key: string
+}
+
+/**
+ * The versions of records that a transaction wrote.
+ * @param executed finds the transaction that has made a proposal: it names the actions that an approval executes
+ */
+export function writtenBy(
+  transaction: AnyTransaction,
+  receipt: Receipt,
+  executed: (id: Hash) => AnyTransaction | null = () => null,
+): readonly WrittenVersion[] {
+  return receipt.ok ? writtenWith(actionsOf(transaction), receipt.data, executed) : []
+}
+
+function writtenWith(
+  actions: readonly (Action | OwnedAction)[],
+  data: unknown,
+  executed: (id: Hash) => AnyTransaction | null,
+): readonly WrittenVersion[] {
+  return actions.flatMap((action, index) => {
+    const own = actions.length === 1 ? data : (data as readonly unknown[] | undefined)?.[index]
+    if (action.kind === 'put') {
+      const written = putData(own)
+      return written === null ? [] : [{ key: action.key, value: action.value, ...written }]
+    }
+    const proposal = own as { readonly executed?: unknown; readonly data?: unknown } | null | undefined
+    return proposal?.executed === true ? writtenWith(proposedIn(action, executed), proposal.data, executed) : []
+  })
+}
+
+function proposedIn(
+  action: Action | OwnedAction,
+  executed: (id: Hash) => AnyTransaction | null,
+): readonly PlainAction[] {
+  if (action.kind === 'propose') return action.actions
+  const transaction = action.kind === 'approve' ? executed(action.proposal) : null
+  if (transaction === null) return []
+  return actionsOf(transaction).flatMap((one) => (one.kind === 'propose' ? one.actions : []))
+}
+
+function putData(of: unknown): Pick<RecordEntry, 'version' | 'previous'> | null {
+  const data = of as { version?: unknown; previous?: unknown } | null | undefined
+  if (typeof data?.version !== 'number') return null
+  return { version: data.version, previous: typeof data.previous === 'string' ? (data.previous as Hash) : null }
+}
+
+function conflict(action: Put, version: number) {
+  return applicationFailure(
+    'VERSION_CONFLICT',
+    `record ${action.key} has version ${version}, the transaction asks for ${action.ifVersion}`,
+  )
+}

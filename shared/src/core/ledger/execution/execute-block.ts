@@ -1,0 +1,153 @@
+/** Executes a decided block, and returns its receipts, its result hash and everything that must be stored. */
+import { assert } from '../../../assert.ts'
+import { decodeReceipt, encodeReceipt } from '../../../codec/receipt.ts'
+import type { Mastership } from '../../../crypto/statement-types.ts'
+import type { Hash } from '../../../ids.ts'
+import type { ChainReader, LedgerWrite } from '../../../ports/node-store.ts'
+import { merkleRoot } from '../../merkle/merkle.ts'
+import type { HashFunction } from '../../step.ts'
+import type { Application } from '../application.ts'
+import { writeTokenHistory } from '../blocks/token-history.ts'
+import { applyMasterships } from '../blocks/tokens.ts'
+import { type ChainState, type ResultParts, resultHash } from '../chain.ts'
+import { chainInvariants } from '../invariants.ts'
+import { changeState, stateRoot } from '../state/state-tree.ts'
+import { writeRoots, writeTokens } from '../state/stored-chain.ts'
+import { damaged } from '../state/stored-field.ts'
+import type { Block, Receipt, SignedTransaction } from '../types.ts'
+import { BlockState } from './block-state.ts'
+import { earlierRecords } from './earlier-records.ts'
+import { executeTransaction } from './execute-transaction.ts'
+import { idChanges } from './executed-ids.ts'
+import { countVotes, rulesAt, voteChanges, writeVotes } from './rules-votes.ts'
+
+/** A decided block that continues the chain (`continuesChain`). */
+export interface DecidedBlock {
+  readonly block: Block
+  /** The transactions as `openTransactions` returned them. */
+  readonly transactions: readonly SignedTransaction[]
+  /** The verified masterships of `block.credentials`, one for each. */
+  readonly masterships: readonly Mastership[]
+  /** The encoded certificate that decided it. */
+  readonly certificate: Uint8Array
+}
+
+export interface ExecuteContext {
+  readonly hash: HashFunction
+  /** Must see the writes of all earlier blocks. */
+  readonly reader: ChainReader
+  readonly application: Application
+}
+
+export interface ExecutedBlock {
+  /** The chain state after the block. The one that was passed in must not be used again. */
+  readonly chain: ChainState
+  /** Must be stored together, before the next block is executed. */
+  readonly writes: readonly LedgerWrite[]
+  /** In the order of the transactions. */
+  readonly receipts: readonly Receipt[]
+  readonly result: Hash
+}
+
+interface Executions {
+  readonly receipts: readonly Receipt[]
+  readonly encoded: readonly Uint8Array[]
+  readonly writes: readonly LedgerWrite[]
+  /** The transactions without the repeated ones. */
+  readonly executed: readonly SignedTransaction[]
+}
+
+/** From version 2 of the rules on. Before, a repeated transaction gets its first receipt, which a node without earlier blocks does not have. */
+const REPEATED = { ok: false, code: 'REPEATED', why: 'the transaction was executed before' } as const
+
+/** Deterministic. Throws only when this node fails: because of its store (`STORAGE_*`) or a programming error. */
+export function executeBlock(chain: ChainState, decided: DecidedBlock, context: ExecuteContext): ExecutedBlock {
+  const { block, certificate } = decided
+  const { header } = block
+  const { hash, reader } = context
+  assert(chain.treeVersion === chain.tree.version, 'a block was already executed on this chain state')
+  assert(header.height === chain.tip.height + 1 && header.previous === chain.tip.hash, 'the block continues the chain')
+  assert(decided.transactions.length === block.transactions.length, 'a block is executed with its transactions')
+  const tokens = applyMasterships(hash, chain.tokens, decided.masterships)
+  assert(tokens.ok && tokens.value.hash === header.tokens, 'the masterships of a decided block match its header')
+
+  const rules = rulesAt(chain.votes, header.height)
+  const earlier = earlierRecords(chain, hash, reader)
+  const state = new BlockState(reader, chain, earlier.found)
+  const executions = executeAll(decided, rules, state, context)
+  const votes = countVotes(
+    chain.votes,
+    tokens.value.entries.length,
+    header.height,
+    decided.transactions,
+    (index) => executions.receipts[index]!,
+  )
+  const changes = new Map([...earlier.joining, ...state.changes()])
+  if (rules >= 2) {
+    const own = [
+      ...idChanges(header.height, executions.executed, reader),
+      ...voteChanges(chain.votes, votes, header.height),
+    ]
+    for (const [key, value] of own) changes.set(key, value)
+  }
+  const buckets = changeState(hash, chain.tree, changes, reader)
+  const parts: ResultParts = {
+    previous: chain.tip.result,
+    state: stateRoot(chain.tree),
+    receipts: merkleRoot(hash, executions.encoded),
+    height: header.height,
+  }
+  const result = resultHash(hash, parts)
+  const writes: LedgerWrite[] = [...executions.writes]
+  for (const [key, value] of earlier.found) writes.push({ w: 'state', key, value })
+  for (const [key, value] of changes) {
+    if (value !== earlier.joining.get(key)) writes.push({ w: 'state', key, value })
+  }
+  writes.push(...buckets, writeRoots(parts))
+  if (tokens.value !== chain.tokens) {
+    writes.push(writeTokens(tokens.value), ...writeTokenHistory(tokens.value, header.height, reader))
+  }
+  writes.push({ w: 'block', height: header.height, hash: block.hash, bytes: block.bytes, certificate, result })
+  writes.push(...writeVotes(chain.votes, votes, header.height))
+
+  const tip = { height: header.height, hash: block.hash, time: header.time, result, parts }
+  const next = { ...chain, tip, tokens: tokens.value, treeVersion: chain.tree.version, votes }
+  const broken = chainInvariants(chain, next)
+  assert(broken.length === 0, `after block ${header.height}: ${broken.join(', ')}`)
+  return { chain: next, writes, receipts: executions.receipts, result }
+}
+
+function executeAll(decided: DecidedBlock, rules: number, state: BlockState, context: ExecuteContext): Executions {
+  const { height, time } = decided.block.header
+  const receipts: Receipt[] = []
+  const encoded: Uint8Array[] = []
+  const writes: LedgerWrite[] = []
+  const executed: SignedTransaction[] = []
+  const first = new Map<Hash, number>()
+  for (const [index, signed] of decided.transactions.entries()) {
+    const { id } = signed
+    const before = first.get(id)
+    const stored = before === undefined ? context.reader.transaction(id)?.receipt : encoded[before]
+    if (stored !== undefined) {
+      // A transaction executes only once. A repeat changes nothing.
+      const again: Receipt = { id, height, index, ...REPEATED }
+      const firstReceipt = () => (before === undefined ? storedReceipt(stored) : receipts[before]!)
+      receipts.push(rules >= 2 ? again : firstReceipt())
+      encoded.push(rules >= 2 ? encodeReceipt(again) : stored)
+      continue
+    }
+    const execution = executeTransaction(signed, { id, height, index, time, rules }, state, context.application)
+    first.set(id, index)
+    executed.push(signed)
+    receipts.push(execution.receipt)
+    encoded.push(execution.encoded)
+    writes.push({ w: 'transaction', id, height, index, receipt: execution.encoded })
+  }
+  return { receipts, encoded, writes, executed }
+}
+
+function storedReceipt(bytes: Uint8Array): Receipt {
+  const receipt = decodeReceipt(bytes)
+  if (!receipt.ok) throw damaged(`a receipt: ${receipt.why}`)
+  return receipt.value
+}

@@ -1,0 +1,73 @@
+/** A block header with its proof: anyone who has genesis can check that the network has decided the block. */
+
+import { decodeStoredBlock } from '../../../codec/block.ts'
+import { encodeHeader, readHeader } from '../../../codec/block-header.ts'
+import { decodeCertificate } from '../../../codec/certificate.ts'
+import { decodeFields } from '../../../codec/decode-fields.ts'
+import type { Credential, Mastership } from '../../../crypto/statement-types.ts'
+import type { ClusterId, Hash, Height, NetworkId } from '../../../ids.ts'
+import type { ChainReader } from '../../../ports/node-store.ts'
+import { failure, type Result, success } from '../../../result.ts'
+import type { HashFunction } from '../../step.ts'
+import { checkCertificate, lookupIn, type VoteCheck } from '../blocks/check-certificate.ts'
+import { type ClusterVote, clusterVotes } from '../blocks/cluster-votes.ts'
+import { credentialsAt } from '../blocks/token-history.ts'
+import { applyMasterships, genesisTokens } from '../blocks/tokens.ts'
+import type { BlockHeader } from '../types.ts'
+
+export interface DecidedHeader {
+  /** The encoded header; its hash is the block hash. */
+  readonly header: Uint8Array
+  readonly certificate: Uint8Array
+  /** The credentials for the token table that the header names, sorted by cluster. */
+  readonly credentials: readonly Credential[]
+}
+
+/** Reads the header of a height with its proof. Null above the tip, and when the store has no history of tokens. */
+export function decidedHeader(hash: HashFunction, reader: ChainReader, height: Height): DecidedHeader | null {
+  const stored = reader.block(height)
+  const credentials = credentialsAt(reader, height)
+  const block = stored === null ? null : decodeStoredBlock(hash, stored.bytes)
+  if (stored === null || credentials === null || block?.ok !== true) return null
+  return { header: encodeHeader(block.value.header), certificate: stored.certificate, credentials }
+}
+
+export interface OpenedHeader {
+  readonly hash: Hash
+  readonly header: BlockHeader
+  readonly votes: readonly ClusterVote[]
+  /** The signatures that the caller must verify. All of them must be valid. */
+  readonly checks: readonly VoteCheck[]
+}
+
+/**
+ * Checks everything about a decided header except its signatures. `masterships` are the verified credentials of the header, in their order, and
+ * `late` those of its certificate. Never throws, because headers come from outside.
+ */
+export function openDecidedHeader(
+  hash: HashFunction,
+  network: { readonly network: NetworkId; readonly clusters: readonly ClusterId[] },
+  said: DecidedHeader,
+  masterships: readonly Mastership[],
+  late: readonly Mastership[],
+): Result<OpenedHeader> {
+  const header = decodeFields(said.header, readHeader)
+  if (!header.ok) return header
+  const certificate = decodeCertificate(said.certificate)
+  if (!certificate.ok) return certificate
+  const blockHash = hash(said.header)
+  if (header.value.network !== network.network)
+    return failure('PEER_MALFORMED', `the header is of network ${header.value.network}`)
+  if (certificate.value.block !== blockHash || certificate.value.height !== header.value.height) {
+    return failure('PEER_MALFORMED', 'the certificate is for another block')
+  }
+  const table = applyMasterships(hash, genesisTokens(hash, network.clusters), masterships)
+  if (!table.ok) return table
+  if (table.value.hash !== header.value.tokens) {
+    return failure('PEER_MALFORMED', 'the credentials do not match the token table that the header names')
+  }
+  const check = checkCertificate(certificate.value, table.value, lookupIn(late))
+  if (!check.ok) return check
+  const votes = clusterVotes(network.clusters, certificate.value, masterships, late)
+  return success({ hash: blockHash, header: header.value, votes, checks: check.checks })
+}

@@ -1,0 +1,101 @@
+/** Proves that a transaction is in a decided block, and that the network has agreed on its receipt. */
+import { decodeReceipt } from '../../../codec/receipt.ts'
+import type { Hash, Height } from '../../../ids.ts'
+import type { ChainReader } from '../../../ports/node-store.ts'
+import { type InclusionProof, inclusionIn, verifyInclusion } from '../../merkle/merkle.ts'
+import type { HashFunction } from '../../step.ts'
+import { finish } from '../../steps.ts'
+import { areResultParts, type ResultParts, resultHash } from '../chain.ts'
+import { damaged } from '../state/stored-field.ts'
+import type { Block, Receipt } from '../types.ts'
+import { type DecidedHeader, decidedHeader } from './decided-header.ts'
+import { type ProvenBlock, proveBlock } from './proven-block.ts'
+
+export interface TransactionProof {
+  /** Proves the transaction's bytes against `transactionsRoot` of the block header. */
+  readonly transaction: InclusionProof
+  /** Proves the encoded receipt against `parts.receipts`. */
+  readonly receipt: InclusionProof
+  /** The parts of the height's result hash, which the next block's header repeats. */
+  readonly parts: ResultParts
+}
+
+export interface ProvenTransaction {
+  readonly id: Hash
+  readonly height: Height
+  readonly index: number
+  readonly bytes: Uint8Array
+  readonly receipt: Receipt
+  /** The encoded receipt, as it was hashed. */
+  readonly receiptBytes: Uint8Array
+  readonly proof: TransactionProof
+  readonly block: Block
+  /** The encoded certificate that decided the block. */
+  readonly certificate: Uint8Array
+  readonly result: Hash
+  /** Proves the block, and with the next block also the result, to anyone who has genesis. Null when the store has no history of tokens. */
+  readonly evidence: { readonly block: DecidedHeader; readonly next: DecidedHeader | null } | null
+}
+
+/** Null when no executed block has the transaction. Throws `STORAGE_DAMAGED`. */
+export function proveTransaction(
+  hash: HashFunction,
+  reader: ChainReader,
+  genesisResult: Hash,
+  id: Hash,
+): ProvenTransaction | null {
+  const found = reader.transaction(id)
+  if (found === null) return null
+  const proven = finish(proveBlock(hash, reader, genesisResult, found.height))
+  return proveIn(proven, decidedHeader(hash, reader, (found.height + 1) as Height), reader, id)
+}
+
+/**
+ * Proves a transaction of this block with a single lookup, however large the block is. Throws `STORAGE_DAMAGED`.
+ * @param next the header of the next block; null while there is none
+ */
+export function proveIn(
+  proven: ProvenBlock,
+  next: DecidedHeader | null,
+  reader: Pick<ChainReader, 'transaction'>,
+  id: Hash,
+): ProvenTransaction {
+  const { block, certificate, result, parts, transactions, receipts, evidence } = proven
+  const { height } = block.header
+  const found = reader.transaction(id)
+  const receipt = found === null ? null : decodeReceipt(found.receipt)
+  const bytes = found?.height === height ? block.transactions[found.index] : undefined
+  if (found === null || receipt?.ok !== true || bytes === undefined) throw damaged(`${id} of block ${height}`)
+  const { index } = found
+  return {
+    id,
+    height,
+    index,
+    bytes,
+    receipt: receipt.value,
+    receiptBytes: found.receipt,
+    proof: { transaction: inclusionIn(transactions, index), receipt: inclusionIn(receipts, index), parts },
+    block,
+    certificate,
+    result,
+    evidence: evidence && { block: evidence, next },
+  }
+}
+
+/**
+ * Whether the block with `transactionsRoot` has the transaction, and the result hash `result` of that height includes its receipt. Never throws.
+ */
+export function verifyTransactionProof(
+  hash: HashFunction,
+  trusted: { readonly transactionsRoot: Hash; readonly result: Hash },
+  proven: Pick<ProvenTransaction, 'bytes' | 'receiptBytes' | 'proof'>,
+): boolean {
+  const { bytes, receiptBytes, proof } = proven
+  return (
+    verifyInclusion(hash, trusted.transactionsRoot, bytes, proof.transaction) &&
+    proof.receipt.index === proof.transaction.index &&
+    verifyInclusion(hash, proof.parts.receipts, receiptBytes, proof.receipt) &&
+    areResultParts(proof.parts) &&
+    resultHash(hash, proof.parts) === trusted.result
+  )
+}

@@ -1,0 +1,36 @@
+/** Runs `baton` commands that are expected to end by themselves. */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { join } from 'node:path'
+
+const MAIN = join(import.meta.dirname, '../../../node-runtime/src/cli/main.ts')
+const END_MS_MAX = 30_000
+
+export interface EndedCommand {
+  /** Null when the command did not end and was killed. */
+  readonly status: number | null
+  readonly output: string
+  readonly errors: string
+}
+
+/** Runs `baton …` until it ends, at most half a minute. */
+export function baton(...options: string[]): Promise<EndedCommand> {
+  return batonWithin(END_MS_MAX, ...options)
+}
+
+/** For a command that waits for something. */
+export async function batonWithin(boundMs: number, ...options: string[]): Promise<EndedCommand> {
+  const child = spawn(process.execPath, [MAIN, ...options], { stdio: ['ignore', 'pipe', 'pipe'] })
+  const deadline = setTimeout(() => child.kill('SIGKILL'), boundMs)
+  let output = ''
+  let errors = ''
+  child.stdout.on('data', (chunk: Buffer) => {
+    output += chunk.toString()
+  })
+  child.stderr.on('data', (chunk: Buffer) => {
+    errors += chunk.toString()
+  })
+  const [status] = (await once(child, 'close')) as [number | null]
+  clearTimeout(deadline)
+  return { status, output, errors }
+}

@@ -1,0 +1,145 @@
+/**
+ * Lengthens the chain of a stopped network by any number of blocks, signed by its masters, in a fraction of the time that their consensus would take.
+ * All nodes get the same chain.
+ */
+import { copyFileSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { decodeCertificate, encodeCertificate } from '@baton/shared/codec/certificate'
+import { decodeSigned, encodeTransaction, joinSignature } from '@baton/shared/codec/transaction'
+import { voteSignBytes } from '@baton/shared/codec/vote'
+import { buildProposal } from '@baton/shared/core/ledger/blocks/build-proposal'
+import { RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-and-transfers'
+import type { ChainState } from '@baton/shared/core/ledger/chain'
+import { executeBlock } from '@baton/shared/core/ledger/execution/execute-block'
+import type { OwnedAction } from '@baton/shared/core/ledger/owned/types'
+import { loadChain } from '@baton/shared/core/ledger/state/stored-chain'
+import type { Block, CommitCertificate, SignedTransaction } from '@baton/shared/core/ledger/types'
+import { signEd25519 } from '@baton/shared/crypto/ed25519'
+import { sha256 } from '@baton/shared/crypto/hash-node'
+import { generateKeyPair, importPrivateJwk, type KeyPair } from '@baton/shared/crypto/keys'
+import { type Genesis, ownersOf } from '@baton/shared/genesis'
+import { genesisHash } from '@baton/shared/genesis-schema'
+import type { ClusterId, Height, Round } from '@baton/shared/ids'
+import { DATABASE_FILE } from '../../../node-runtime/src/adapters/sqlite/schema.ts'
+import { adoptStateFile, STATE_FILE } from '../../../node-runtime/src/adapters/sqlite/state-file.ts'
+import { openSqliteStore, type SqliteStore } from '../../../node-runtime/src/adapters/sqlite-store.ts'
+import type { NodeFiles } from '../../../node-runtime/src/network/init.ts'
+
+export interface Longer {
+  readonly blocks: number
+  /** New records in each block. */
+  readonly records: number
+  /** Is told how long each block took to execute and store. */
+  readonly executed?: (ms: number) => void
+}
+
+const COMMIT_EVERY = 500
+
+/** Returns the last transaction. The network needs version 2 of the rules. */
+export async function lengthen(genesis: Genesis, nodes: readonly NodeFiles[], by: Longer): Promise<SignedTransaction> {
+  const stores = nodes.map((node) => {
+    const store = openSqliteStore({ folder: node.dataFolder })
+    const tip = store.tip()
+    store.close()
+    return { node, tip }
+  })
+  const longest = stores.reduce((best, one) => (one.tip > best.tip ? one : best)).node
+  const store = openSqliteStore({ folder: longest.dataFolder })
+  const last = await extend(genesis, nodes, store, by)
+  store.close()
+  for (const { dataFolder } of nodes.filter((node) => node !== longest)) {
+    copyFileSync(join(longest.dataFolder, DATABASE_FILE), join(dataFolder, STATE_FILE))
+    adoptStateFile(dataFolder)
+  }
+  return last
+}
+
+async function extend(
+  genesis: Genesis,
+  nodes: readonly NodeFiles[],
+  store: SqliteStore,
+  { blocks, records, executed: observe }: Longer,
+): Promise<SignedTransaction> {
+  const application = new RecordsAndTransfers(genesis)
+  const context = { hash: sha256, reader: store, application }
+  let chain: ChainState = loadChain(sha256, originOf(genesis, application), store)
+  const signers = await signersOf(chain, nodes)
+  const client = await generateKeyPair()
+  const stored = decodeCertificate(store.block(chain.tip.height)!.certificate)
+  if (!stored.ok) throw new Error(stored.why)
+  let lastCommit = stored.value
+  let last: SignedTransaction | null = null
+  for (let number = 0; number < blocks; number++) {
+    last = await importOf(client, chain, records)
+    const [proposer] = signers.keys()
+    const input = { proposer: proposer!, time: chain.tip.time + 50, transactions: [last], masterships: [], lastCommit }
+    const proposal = buildProposal(chain, input, context)
+    lastCommit = await certified(genesis, proposal.block, chain, signers)
+    const began = performance.now()
+    const executed = executeBlock(chain, { ...proposal, certificate: encodeCertificate(lastCommit) }, context)
+    if (!executed.receipts[0]!.ok) throw new Error(JSON.stringify(executed.receipts[0]))
+    store.apply(executed.writes)
+    if (number % COMMIT_EVERY === 0) store.commit()
+    observe?.(performance.now() - began)
+    chain = executed.chain
+  }
+  store.commit()
+  return last!
+}
+
+function originOf(genesis: Genesis, application: RecordsAndTransfers) {
+  const { network, clusters, rules } = genesis
+  const names = clusters.map(({ cluster }) => cluster)
+  return {
+    network,
+    genesis: genesisHash(sha256, genesis),
+    clusters: names,
+    owners: ownersOf(genesis),
+    application,
+    rules,
+  }
+}
+
+async function importOf(client: KeyPair, chain: ChainState, records: number): Promise<SignedTransaction> {
+  const height = chain.tip.height + 1
+  const actions = Array.from({ length: records }, (_, number): OwnedAction => {
+    return { kind: 'put', key: `import/${height}/${number}`, value: `{"amount":${1_000 + number},"currency":"EUR"}` }
+  })
+  const { network, genesis } = chain
+  const until = (height + 1_000) as Height
+  const unsigned = encodeTransaction({ network, genesis, sender: client.publicKey, nonce: '', until, actions })
+  const signed = decodeSigned(sha256, joinSignature(unsigned, await signEd25519(client.privateKey, unsigned)))
+  if (!signed.ok) throw new Error(signed.why)
+  return signed.value
+}
+
+async function signersOf(chain: ChainState, nodes: readonly NodeFiles[]): Promise<ReadonlyMap<ClusterId, KeyPair>> {
+  const signers = new Map<ClusterId, KeyPair>()
+  for (const { cluster, node } of chain.tokens.masterships.values()) {
+    const pair = await importPrivateJwk(readFileSync(nodes.find((one) => one.node === node)!.keyFile, 'utf8'))
+    if (!pair.ok) throw new Error(pair.why)
+    signers.set(cluster, pair.value)
+  }
+  return new Map([...signers].sort(([a], [b]) => (a < b ? -1 : 1)))
+}
+
+async function certified(
+  genesis: Genesis,
+  block: Block,
+  chain: ChainState,
+  signers: ReadonlyMap<ClusterId, KeyPair>,
+): Promise<CommitCertificate> {
+  const { height } = block.header
+  const round = 0 as Round
+  const votes = [...signers].map(async ([cluster, { privateKey }]) => {
+    const { generation, epoch } = chain.tokens.masterships.get(cluster)!
+    const vote = { cluster, generation, epoch, height, round, type: 'precommit', block: block.hash } as const
+    return {
+      cluster,
+      generation,
+      epoch,
+      signature: await signEd25519(privateKey, voteSignBytes(genesis.network, vote)),
+    }
+  })
+  return { height, round, block: block.hash, votes: await Promise.all(votes), credentials: [] }
+}

@@ -1,0 +1,90 @@
+/** An ABCI application with the results of CometBFT's `kvstore`, until it begins to compute wrong ones. */
+import { createServer, type Server } from 'node:net'
+import { BinaryWriter } from '@bufbuild/protobuf/wire'
+import {
+  bytesField,
+  delimited,
+  type Field,
+  firstFrame,
+  Message,
+  messageOf,
+  varintField,
+} from '../../../node-runtime/src/engines/cometbft/fields.ts'
+
+/** Numbers in the oneof of `Request`. That of the answer is the next one. */
+const REQUEST = {
+  info: 3,
+  initChain: 5,
+  commit: 11,
+  prepareProposal: 16,
+  processProposal: 17,
+  finalizeBlock: 20,
+} as const
+const MESSAGE_BYTES = 2 ** 24
+const HASH_BYTES = 8
+
+export class WrongApplication {
+  isWrong = false
+  readonly #server: Server
+  #transactions = 0
+  #height = 0
+  #hash = hashOf(0)
+
+  constructor(port: number) {
+    this.#server = createServer((socket) => {
+      let received = Buffer.alloc(0)
+      socket.on('error', () => undefined)
+      socket.on('data', (part) => {
+        received = Buffer.concat([received, part])
+        for (let frame = firstFrame(received, MESSAGE_BYTES); frame !== null; ) {
+          received = received.subarray(frame.end)
+          socket.write(delimited(this.#answer(new Message(frame.message))))
+          frame = firstFrame(received, MESSAGE_BYTES)
+        }
+      })
+    }).listen(port, '127.0.0.1')
+  }
+
+  stop(): void {
+    this.#server.close()
+  }
+
+  #answer(message: Message): Uint8Array {
+    const { number } = message.fields[0]!
+    const request = new Message(message.bytes(number))
+    return messageOf([bytesField(number + 1, messageOf(this.#fieldsFor(number, request)))])
+  }
+
+  #fieldsFor(number: number, request: Message): readonly Field[] {
+    switch (number) {
+      case REQUEST.info:
+        return [varintField(3, 1), varintField(4, this.#height), bytesField(5, this.#hash)]
+      case REQUEST.initChain:
+        return [bytesField(3, this.#hash)]
+      case REQUEST.prepareProposal:
+        return transactionsIn(request, 2).map((field) => ({ ...field, number: 1 }))
+      case REQUEST.processProposal:
+        return [varintField(1, 1)]
+      case REQUEST.finalizeBlock: {
+        const transactions = transactionsIn(request, 1)
+        this.#transactions += transactions.length
+        this.#height = request.integer(5)
+        this.#hash = hashOf(this.#transactions + (this.isWrong ? 1 : 0))
+        return [...transactions.map(() => bytesField(2, new Uint8Array(0))), bytesField(5, this.#hash)]
+      }
+      default:
+        return []
+    }
+  }
+}
+
+function transactionsIn({ fields }: Message, number: number): readonly Field[] {
+  return fields.filter((field) => field.number === number)
+}
+
+/** As `kvstore` does: the number of transactions so far. */
+function hashOf(transactions: number): Uint8Array {
+  const hash = new Uint8Array(HASH_BYTES)
+  hash.set(new BinaryWriter().sint64(transactions).finish())
+  return hash
+}

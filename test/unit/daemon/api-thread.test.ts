@@ -1,0 +1,121 @@
+/** The desk on a real thread, over a real database. The office is this thread. */
+import { execFileSync } from 'node:child_process'
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { getPriority, tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { Height } from '@baton/shared/ids'
+import { expect, onTestFinished, test } from 'vitest'
+import { DATABASE_FILE } from '../../../node-runtime/src/adapters/sqlite/schema.ts'
+import { openSqliteStore } from '../../../node-runtime/src/adapters/sqlite-store.ts'
+import { ClientTurns } from '../../../node-runtime/src/api/client-turns.ts'
+import type { NodeService } from '../../../node-runtime/src/api/node-service.ts'
+import { officeOf } from '../../../node-runtime/src/api/office.ts'
+import type { DeskSettings, OfficeCalls } from '../../../node-runtime/src/daemon/api-thread/calls.ts'
+import { startDesk } from '../../../node-runtime/src/daemon/api-thread/start.ts'
+import { settledWorld, submitsUntilAcknowledged } from '../../support/world/settled.ts'
+import { createMemoryService } from '../api/memory-service.ts'
+
+const world = settledWorld()
+submitsUntilAcknowledged(world, 1)
+const master = world.masterOf('c1')!
+
+async function running(changes: Partial<NodeService & Pick<OfficeCalls, 'log'>> = {}, port = 0) {
+  const dataFolder = mkdtempSync(join(tmpdir(), 'baton-desk-'))
+  const store = openSqliteStore({ folder: dataFolder })
+  onTestFinished(() => {
+    store.close()
+    rmSync(dataFolder, { recursive: true })
+  })
+  function readableTip(): Height {
+    store.commitWithoutSync()
+    return store.tip()
+  }
+  const ignore = async () => {}
+  const office = officeOf({ ...createMemoryService(), readableTip, ...changes }, new ClientTurns(), ignore)
+  const address = { host: '127.0.0.1', port }
+  const settings: DeskSettings = {
+    api: { names: null, files: {} },
+    listen: { api: address, peer: address },
+    advertise: { api: 'node:1', peer: 'node:2' },
+    dataFolder,
+    indexTransactions: true,
+    fetchHistory: true,
+    clusters: world.genesis.clusters.map(({ cluster }) => cluster),
+    genesisResult: master.state.chain.genesisResult,
+  }
+  const load = async () => ({ isBusy: false, room: null })
+  const failed = Promise.withResolvers<unknown>()
+  const calls = { ...office, log: changes.log ?? ignore, refused: ignore, certificateExpires: ignore, load }
+  const desk = await startDesk(settings, calls, failed.resolve)
+  onTestFinished(desk.stop)
+  return { desk, store, dataFolder, failed: failed.promise, url: `http://127.0.0.1:${desk.address.port}` }
+}
+
+test('[API16] a block can be read as soon as the office has executed it', async () => {
+  const { store, url } = await running()
+  const height = 1 as Height
+  const block = master.store.block(height)!
+  store.apply([{ w: 'block', height, ...block }])
+  const answer = await fetch(`${url}/v1/blocks/summaries`)
+  expect(await answer.json()).toMatchObject({ blocks: [{ height, hash: block.hash }] })
+}, 30_000)
+
+test('[API16] the desk speaks HTTP while the office is blocked, but never says for it that the node is master', async () => {
+  const { url } = await running()
+  const client = `
+    const ask = (path, signal) => fetch('${url}' + path, { signal }).then(({ status }) => status, ({ name }) => name)
+    console.log([await ask('/nothing'), await ask('/master', AbortSignal.timeout(200))].join())`
+  expect(execFileSync(process.execPath, ['-e', client], { encoding: 'utf8', timeout: 20_000 })).toBe(
+    '404,TimeoutError\n',
+  )
+}, 30_000)
+
+test('[API16] on Linux the desk has a lower priority than the office', async () => {
+  const before = getPriority()
+  await running()
+  expect(getPriority()).toBe(before)
+  if (process.platform !== 'linux') return
+  const isDesk = (thread: string) => readFileSync(`/proc/self/task/${thread}/comm`, 'utf8') === 'desk\n'
+  const priorities = readdirSync('/proc/self/task')
+    .filter(isDesk)
+    .map((thread) => getPriority(Number(thread)))
+  expect(priorities).toEqual([Math.min(before + 5, 19)])
+}, 30_000)
+
+test('[API7] a taken port is reported with its code and remedy', async () => {
+  const { desk } = await running()
+  const error = { code: 'PORT_TAKEN', remedy: expect.stringContaining('listen.api'), details: { key: 'listen.api' } }
+  await expect(running({}, desk.address.port)).rejects.toMatchObject(error)
+}, 30_000)
+
+test('[API8] after a stop, the desk does not keep the journal of the database', async () => {
+  const { desk, store, url, dataFolder } = await running()
+  expect((await fetch(`${url}/v1/blocks/1`)).status).toBe(404)
+  await desk.stop()
+  store.close()
+  expect(existsSync(join(dataFolder, `${DATABASE_FILE}-wal`))).toBe(false)
+}, 30_000)
+
+function throwing(): never {
+  throw { cannotBeCopied() {} }
+}
+
+test('[API3] an error of the office that cannot be copied is answered INTERNAL', async () => {
+  const { url } = await running({ query: throwing })
+  expect(await (await fetch(`${url}/v1/query?path=any`)).json()).toMatchObject({ error: 'INTERNAL' })
+}, 30_000)
+
+test('[API16] when the desk ends by an error, the office is told of a bug, not of a failed disk', async () => {
+  const { url, failed } = await running({ query: throwing, log: () => Promise.reject(new Error('no log')) })
+  await fetch(`${url}/v1/query?path=any`).catch(() => undefined)
+  expect(await failed).toMatchObject({ name: 'AssertionFailure', message: expect.stringContaining('no log') })
+}, 30_000)
+
+test('[API15, API16] the desk keeps the index, and a search finds what the office has executed just now', async () => {
+  const { store, url } = await running()
+  const search = async () => (await fetch(`${url}/v1/transactions?key=none`)).json()
+  await expect.poll(search).toMatchObject({ indexed: 0 })
+  const height = 1 as Height
+  store.apply([{ w: 'block', height, ...master.store.block(height)! }])
+  expect(await search()).toMatchObject({ indexed: height })
+}, 30_000)

@@ -1,0 +1,58 @@
+import type { SignedTransaction } from '@baton/shared/core/ledger/types'
+import type { Hash, Height } from '@baton/shared/ids'
+import { LIMITS } from '@baton/shared/limits'
+import { expect, test } from 'vitest'
+import { Mempool } from '../../../node-runtime/src/daemon/transactions/mempool.ts'
+
+function filled(count: number, bytes: number): Mempool {
+  const mempool = new Mempool()
+  for (let n = 0; n < count; n++) {
+    mempool.add({ id: String(n) as Hash, bytes: new Uint8Array(bytes), transaction: {} } as SignedTransaction)
+  }
+  return mempool
+}
+
+test('[LE9] a block takes the oldest transactions, limited in number and bytes so that it fits into one turn of the event loop', () => {
+  const many = filled(LIMITS.proposedTransactions + 5, 1)
+  expect(many.next(1 as Height).map(({ id }) => id)).toEqual(
+    Array.from({ length: LIMITS.proposedTransactions }, (_, n) => `${n}`),
+  )
+  const large = filled(100, LIMITS.transactionBytes)
+  expect(large.next(1 as Height)).toHaveLength(LIMITS.proposedBytes / LIMITS.transactionBytes)
+  large.remove(large.next(1 as Height).map(({ id }) => id))
+  expect(large.next(1 as Height)[0]?.id).toBe(String(LIMITS.proposedBytes / LIMITS.transactionBytes))
+  expect(filled(3, 10).next(1 as Height)).toHaveLength(3)
+})
+
+test('[LE9] a block takes fewer transactions when execution is slow, and more again when it is fast', () => {
+  const mempool = filled(LIMITS.proposedTransactions, 1)
+  const sizes = [0.25, 10, 1_000, 0.01, 0.01].map((eachMs) => {
+    for (let block = 0; block < 20; block++) mempool.executed(200, 200 * eachMs)
+    mempool.executed(1, 60_000)
+    return mempool.next(1 as Height).length
+  })
+  const { executionMs, proposedLeast, proposedTransactions } = LIMITS
+  expect(sizes).toEqual([4 * executionMs, proposedLeast, proposedLeast, proposedTransactions, proposedTransactions])
+})
+
+test('[LE9] a block takes as many actions as single transactions, and at least one transaction', () => {
+  const mempool = new Mempool()
+  const bundles = [LIMITS.transactionActions, 400, 400, 400].map((count, at) => {
+    const transaction = { actions: Array(count).fill({ kind: 'put' }), until: 9 }
+    return { id: `${at}` as Hash, bytes: new Uint8Array(10), transaction } as unknown as SignedTransaction
+  })
+  for (const signed of bundles) mempool.add(signed)
+  for (let block = 0; block < 20; block++) mempool.executed(200, (200 * LIMITS.executionMs) / 900)
+  expect(mempool.next(1 as Height).map(({ id }) => id)).toEqual(['0'])
+  mempool.remove(['0' as Hash])
+  expect(mempool.next(1 as Height).map(({ id }) => id)).toEqual(['1', '2'])
+})
+
+test('[LE9] a transaction leaves the mempool when its last height is over', () => {
+  const mempool = filled(2, 10)
+  const transaction = { actions: [], until: 7 }
+  mempool.add({ id: 'x' as Hash, bytes: new Uint8Array(10), transaction } as unknown as SignedTransaction)
+  expect(mempool.next(7 as Height)).toHaveLength(3)
+  expect(mempool.next(8 as Height)).toHaveLength(2)
+  expect(mempool.size).toBe(2)
+})

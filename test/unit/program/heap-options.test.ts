@@ -1,0 +1,47 @@
+import { spawnSync } from 'node:child_process'
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { HEAP_OPTIONS } from '../../../node-runtime/src/program/heap-options.ts'
+
+const SOURCES = join(import.meta.dirname, '../../../node-runtime/src')
+
+let folder: string
+beforeAll(() => {
+  folder = mkdtempSync(join(tmpdir(), 'baton-launch-'))
+  for (const file of ['cli/launch.ts', 'program/heap-options.ts']) cpSync(join(SOURCES, file), join(folder, file))
+  // In place of the bundle: it tells how it was started.
+  writeFileSync(
+    join(folder, 'cli/main.js'),
+    'console.log(JSON.stringify({ options: process.execArgv, words: process.argv.slice(2), pid: process.pid }))',
+  )
+  writeFileSync(join(folder, 'package.json'), '{ "type": "module" }')
+})
+afterAll(() => rmSync(folder, { recursive: true, force: true }))
+
+function launch(words: readonly string[], NODE_OPTIONS = ''): unknown {
+  const run = spawnSync(process.execPath, [join(folder, 'cli/launch.ts'), ...words], {
+    encoding: 'utf8',
+    env: { ...process.env, NODE_OPTIONS },
+  })
+  expect(run.stderr).toBe('')
+  return { ...JSON.parse(run.stdout), same: JSON.parse(run.stdout).pid === run.pid }
+}
+
+test('the installed command starts where `env` takes one word only, as on Alpine', () => {
+  expect(readFileSync(join(SOURCES, 'cli/launch.ts'), 'utf8').split('\n')[0]).toBe('#!/usr/bin/env node')
+})
+
+test('`baton run` runs with the heap options, in the process that was started', () => {
+  const words = ['run', '--config', 'a file.toml']
+  expect(launch(words)).toMatchObject({ options: HEAP_OPTIONS, words, same: true })
+})
+
+test('`baton run` keeps the heap options that the operator has chosen', () => {
+  expect(launch(['run'], '--max_semi_space_size=8')).toMatchObject({ options: [], same: true })
+})
+
+test('other commands start Node once', () => {
+  expect(launch(['status'])).toMatchObject({ options: [], words: ['status'] })
+})
