@@ -24,9 +24,9 @@ const CHECKS: readonly (readonly string[])[] = [
   ['node', 'test/monitoring/promtool.ts'],
   ['node', 'test/checks/engines.ts'],
 ]
-/** The simulator (the corpus, new seeds derived from the commit, a sample of the mutants, combinations of links) and the model. */
+/** The simulator (the corpus, seeds, a sample of the mutants, combinations of links) and the model. */
 const SIM: typeof CHECKS = [
-  ['node', 'test/sim/main.ts', '--of-commit', '--seeds', '60'],
+  ['node', 'test/sim/main.ts', '--seeds', '60'],
   ['node', 'test/sim/main.ts', '--mutants', '--sample', '8', '--seeds', '400'],
   ['node', 'test/sim/main.ts', '--links', '--every', '5'],
   ['node', 'test/model/main.ts'],

@@ -1,18 +1,18 @@
 /** Reads and checks the command line of the simulator. */
+import { availableParallelism } from 'node:os'
 import { parseArgs } from 'node:util'
 import { FAULT_KINDS } from './faults/kinds.ts'
 import { MUTANTS } from './mutants/list.ts'
-import { jobsByDefault } from './options.ts'
 import { MAJORITIES, type Overrides } from './run/overrides.ts'
 
 /** One line that says what is wrong with the command. */
 export class UsageError extends Error {}
 
 export interface SimArguments {
-  readonly mode: 'help' | 'replay' | 'links' | 'mutants' | 'campaign'
+  readonly mode: 'help' | 'replay' | 'hashes' | 'links' | 'mutants' | 'campaign'
   /** Null when not given: each mode has its own default. */
   readonly seeds: number | null
-  readonly first: number | null
+  readonly first: number
   readonly seed: number
   readonly hours: number | null
   readonly jobs: number
@@ -21,7 +21,6 @@ export interface SimArguments {
   readonly only: readonly string[] | null
   readonly json: boolean
   readonly corpus: boolean
-  readonly ofCommit: boolean
   readonly twiceAll: boolean
   readonly overrides: Overrides
 }
@@ -40,34 +39,38 @@ const OPTIONS = {
   safety: { type: 'string' },
   json: { type: 'boolean', default: false },
   mutants: { type: 'boolean', default: false },
+  hashes: { type: 'boolean', default: false },
   links: { type: 'boolean', default: false },
   real: { type: 'boolean', default: false },
   help: { type: 'boolean', default: false },
   'no-liveness': { type: 'boolean', default: false },
   'no-corpus': { type: 'boolean', default: false },
-  'of-commit': { type: 'boolean', default: false },
   'twice-all': { type: 'boolean', default: false },
 } as const
 
 /** Throws a `UsageError` for an unknown option or an invalid value. */
 export function readArguments(args: readonly string[]): SimArguments {
   const { values } = parsed(args)
-  const modes = [values.seed !== undefined && 'replay', values.links && 'links', values.mutants && 'mutants'] as const
+  const modes = [
+    values.seed !== undefined && 'replay',
+    values.hashes && 'hashes',
+    values.links && 'links',
+    values.mutants && 'mutants',
+  ] as const
   const asked = modes.filter((mode) => mode !== false)
-  if (asked.length > 1) throw new UsageError('--seed, --links and --mutants exclude each other')
+  if (asked.length > 1) throw new UsageError('--seed, --hashes, --links and --mutants exclude each other')
   return {
     mode: values.help ? 'help' : (asked[0] ?? 'campaign'),
     seeds: whole('seeds', values.seeds, 0),
-    first: whole('first', values.first, 0),
+    first: whole('first', values.first, 0) ?? 1,
     seed: whole('seed', values.seed, 0) ?? 0,
     hours: hours(values.hours),
-    jobs: whole('jobs', values.jobs, 1) ?? jobsByDefault(),
+    jobs: whole('jobs', values.jobs, 1) ?? availableParallelism(),
     every: whole('every', values.every, 1) ?? 1,
     sample: whole('sample', values.sample, 1),
     only: names('only', values.only, new Set(MUTANTS.map(({ name }) => name))),
     json: values.json,
     corpus: !values['no-corpus'],
-    ofCommit: values['of-commit'],
     twiceAll: values['twice-all'],
     overrides: overridesOf(values),
   }

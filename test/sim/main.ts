@@ -1,12 +1,11 @@
 /** `npm run sim`. The options are in `usage.ts`. */
 import { readArguments, type SimArguments, UsageError } from './arguments.ts'
 import { runCampaign } from './campaign.ts'
+import { printCorpusHashes } from './corpus-hashes.ts'
 import { tryAllLinks } from './links/try-all.ts'
 import { runMutants, sampleOf } from './mutants/run-mutants.ts'
 import { mutantTable } from './mutants/table.ts'
-import { seedsOfCommit } from './options.ts'
 import { replay } from './replay.ts'
-import { commitHash } from './report/commit.ts'
 import { tableOf } from './report/table.ts'
 import { USAGE } from './usage.ts'
 
@@ -31,18 +30,19 @@ async function main(asked: SimArguments): Promise<number> {
       return 0
     case 'replay':
       return replay(asked.seed, overrides, json)
+    case 'hashes':
+      return printCorpusHashes(jobs, json)
     case 'links':
       return tryAllLinks({ every: asked.every, json })
     case 'mutants': {
-      const only = asked.only ?? (asked.sample === null ? null : sampleOf(asked.sample))
+      const only = asked.only ?? (asked.sample === null ? null : sampleOf(asked.sample, first))
       const report = await runMutants({ only, jobs, seedsMax: seeds, command })
       console.log(json ? JSON.stringify(report) : mutantTable(report))
       return report.escaped.length + report.baseline.broken.length === 0 ? 0 : 1
     }
     case 'campaign': {
-      const from = asked.ofCommit ? seedsOfCommit(commitHash()) : (first ?? 1)
       const twiceEvery = asked.twiceAll ? 1 : 20
-      const report = await runCampaign({ first: from, seeds, hours, jobs, overrides, corpus, twiceEvery, command })
+      const report = await runCampaign({ first, seeds, hours, jobs, overrides, corpus, twiceEvery, command })
       console.log(json ? JSON.stringify(report) : tableOf(report))
       return report.violations.length === 0 ? 0 : 1
     }

@@ -3,8 +3,8 @@ export const USAGE = `npm run sim -- [options]: runs the corpus, then seeds of t
 
   --seeds 1000 --first 1 --json   seeds 1 to 1000 (default: 100 seeds from 1)
   --hours 8                       as many seeds as fit
-  --of-commit                     seeds derived from the commit
   --seed 7                        one seed, with everything that happened
+  --hashes                        the hash of the events of each entry of the corpus, to compare two versions of the core
   --mutants                       plants defects in the core, one at a time, and reports what caught them
   --links                         cuts every combination of a cluster's directed links
 
@@ -16,7 +16,7 @@ What is run:
   --no-liveness, --no-corpus      leaves out that part
   --twice-all                     runs every seed twice (default: one in 20); both runs must have the same hash
   --only NAME,NAME                only these mutants
-  --sample N                      N mutants, chosen by the commit
+  --sample N                      N mutants, chosen by the number in --first
   --every N                       with --links: one combination in N
 
 How:

@@ -5,7 +5,6 @@
 import { bundle } from '../jobs/bundle.ts'
 import { Pool } from '../jobs/pool.ts'
 import type { Task } from '../jobs/task.ts'
-import { seedsOfCommit } from '../options.ts'
 import { commitHash } from '../report/commit.ts'
 import { specOf } from '../run/overrides.ts'
 import { Baseline, type BaselineReport } from './baseline.ts'
@@ -46,10 +45,10 @@ export interface MutantReport {
 /** Far from the seeds of the corpus and of the campaigns. */
 const FIRST_SEED = 500_001
 
-/** A sample of mutants that changes with the commit. */
-export function sampleOf(count: number): readonly string[] {
+/** Consecutive mutants of the list, from a place that the seed chooses. */
+export function sampleOf(count: number, seed: number): readonly string[] {
   const names = MUTANTS.map(({ name }) => name)
-  const start = seedsOfCommit(commitHash()) % names.length
+  const start = seed % names.length
   return Array.from({ length: Math.min(count, names.length) }, (_, n) => names[(start + n) % names.length]!)
 }
 

@@ -20,6 +20,7 @@ test('a command of the simulator is parsed', () => {
     seed: 7,
     overrides: { safetyMs: 500, liveness: false },
   })
+  expect(readArguments(['--hashes'])).toMatchObject({ mode: 'hashes' })
   expect(readArguments(['--mutants', '--only', 'epoch-reused'])).toMatchObject({
     mode: 'mutants',
     only: ['epoch-reused'],
@@ -37,7 +38,7 @@ test.each([
   [['--network', '4'], '--network 4: needs 1 to 7 clusters x 1 to 5 nodes, for example 4x3'],
   [['--without', 'kill,nothing'], '--without nothing: there are kill, '],
   [['--only', 'nothing'], '--only nothing: there are released-before-held, '],
-  [['--links', '--mutants'], '--seed, --links and --mutants exclude each other'],
+  [['--links', '--mutants'], '--seed, --hashes, --links and --mutants exclude each other'],
 ])('%j is refused with a one-line message', (args, why) => {
   let said: unknown = null
   try {
