@@ -1,13 +1,11 @@
+import { PassThrough } from 'node:stream'
 import { generateKeyPair } from '@baton/shared/crypto/keys'
 import type { Notice } from '@baton/shared/crypto/notices'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { confirm } from '../../../node-runtime/src/cli/confirm.ts'
 import { mayEnd } from '../../../node-runtime/src/cli/owner/notices/final.ts'
 import { whatEnds } from '../../../node-runtime/src/cli/owner/notices/what-ends.ts'
 import { plainHttpWarning } from '../../../node-runtime/src/cli/plain-http.ts'
 import type { ListedNode, ListedNodes } from '../../../node-runtime/src/identity/identity-client.ts'
-
-vi.mock('../../../node-runtime/src/cli/confirm.ts', () => ({ confirm: vi.fn() }))
 
 const KEY = (await generateKeyPair()).publicKey
 
@@ -63,8 +61,10 @@ describe('what a final statement ends', () => {
 })
 
 describe('a final command', () => {
-  const terminal = (isTTY: boolean) => {
-    Object.defineProperty(process.stdin, 'isTTY', { value: isTTY, configurable: true })
+  const terminal = (isTTY: boolean, typed = '') => {
+    const stdin = Object.assign(new PassThrough(), { isTTY })
+    stdin.write(typed)
+    vi.spyOn(process, 'stdin', 'get').mockReturnValue(stdin as never)
     Object.defineProperty(process.stderr, 'isTTY', { value: isTTY, configurable: true })
   }
   let printed = ''
@@ -78,17 +78,17 @@ describe('a final command', () => {
     vi.spyOn(process.stderr, 'write').mockImplementation(write)
   })
   afterEach(() => {
-    vi.restoreAllMocks()
-    vi.mocked(confirm).mockClear()
     terminal(false)
+    vi.restoreAllMocks()
   })
   const look = vi.fn(async () => ({ cluster: 'c1', ends: ['the key can never be used again'] }))
 
   it('[CLI9] says on a terminal what it will end, and asks', async () => {
-    terminal(true)
+    terminal(true, 'c1\n')
     expect(await mayEnd({}, look)).toBe(true)
-    expect(printed).toBe('This is final:\n  the key can never be used again\n')
-    expect(confirm).toHaveBeenCalledWith('c1', undefined)
+    expect(printed).toMatch(/^This is final:\n {2}the key can never be used again\n.*Type c1 to continue: /)
+    terminal(true, 'c2\n')
+    await expect(mayEnd({}, look)).rejects.toThrow('not confirmed')
   })
 
   it('[CLI9] goes on without a question with --yes, and without a terminal, as scripts of earlier versions expect', async () => {
@@ -96,7 +96,7 @@ describe('a final command', () => {
     expect(await mayEnd({ yes: true }, look)).toBe(true)
     terminal(false)
     expect(await mayEnd({}, look)).toBe(true)
-    expect([printed, vi.mocked(confirm).mock.calls]).toEqual(['', []])
+    expect(printed).toBe('')
   })
 
   it('[CLI9] ends after a dry run', async () => {
