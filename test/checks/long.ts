@@ -1,7 +1,4 @@
-/**
- * `.ci/run` sets `BATON_LONG=1`: searches and repeated tests then run longer. Without it, `npm test` does the same with
- * fewer repetitions, so that it takes only minutes.
- */
+/** `.ci/full` sets `BATON_LONG=1`: random and repeated tests then run several times as long as in `npm test`. */
 export const LONG = process.env.BATON_LONG === '1'
 
 /** The number of repetitions: `long` under `BATON_LONG=1`, else `short`. */

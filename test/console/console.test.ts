@@ -9,6 +9,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { AuthorityClient } from '../../node-runtime/src/client/authority-client.ts'
 import { baton } from '../support/e2e/command.ts'
 import { card, expectAccessible, go, launch, open, press, screenshot, shows, textOf, verdict } from './browser.ts'
+import { visitEveryPage } from './every-page.ts'
 import { MARKUP, Scene } from './scene.ts'
 
 const scene = new Scene()
@@ -330,32 +331,11 @@ describe('acts', () => {
 })
 
 test.each([
-  ['en-US', 'light', 1280],
   ['en-US', 'dark', 360],
   ['zh-CN', 'dark', 1280],
   ['zh-CN', 'light', 360],
 ] as const)('axe-core finds nothing on any page: %s, %s, %i px', async (locale, colorScheme, width) => {
-  const page = await open(browser, scene.url, { locale, colorScheme, viewport: { width, height: 800 } })
-  await card(page, locale === 'en-US' ? 'Clusters and sites' : '集群与站点').waitFor()
-  // axe-core cannot judge elements that are replaced while it runs.
-  await press(page, locale === 'en-US' ? 'Pause updates' : '暂停刷新')
-  const routes = {
-    now: '',
-    cluster: '',
-    'what-if': 'site=x',
-    ledger: 'q=invoice/',
-    transaction: `id=${scene.record.id}`,
-    events: 'kind=acts',
-  }
-  for (const [name, query] of Object.entries(routes)) {
-    await go(page, `${name}?${query}`)
-    await page.locator(`[aria-current=page][href="#/${name}"]`).waitFor()
-    if (name === 'transaction') {
-      await page.locator('section .primary').click()
-      await page.locator('section .verdict.good').waitFor()
-    }
-    await expectAccessible(page, `${name}-${locale}-${colorScheme}`)
-  }
+  await visitEveryPage(browser, scene, { locale, colorScheme, width })
 })
 
 test('language and theme can be chosen and stay; a printed report is light and has no controls', async () => {

@@ -15,6 +15,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
 import { type Signer, signPut } from '../../node-runtime/src/client/sign.ts'
 import { readKeyFile } from '../../node-runtime/src/identity/key-file.ts'
 import { waitFor } from '../../node-runtime/src/local-network/wait.ts'
+import { seedOr } from '../checks/seed.ts'
 import { foreignIdentity, Impostor, identityOf } from '../support/e2e/impostor.ts'
 import { acknowledgedHeight, NOTHING_WRONG, SteadyLoad } from '../support/e2e/load.ts'
 import { E2eNetwork } from '../support/e2e/network.ts'
@@ -210,7 +211,6 @@ describe('a stranger at the peer port of a running node', () => {
 
 describe('an authenticated peer that sends garbage', () => {
   /** Fixed, so that a failure can be reproduced. */
-  const seed = 20_260_731
   const FRAMES = 300
   const MALFORMED = 'baton_rejected_inputs_total{code="PEER_MALFORMED"}'
   const BROKEN_LINKS = 'baton_peer_links_closed_total{reason="protocol"}'
@@ -222,7 +222,10 @@ describe('an authenticated peer that sends garbage', () => {
     await network.node('c1-n2').kill()
     const impostor = await Impostor.inPlaceOf(network, 'c1-n2')
     try {
-      for (const frame of [...garbage(), ...fc.sample(peerMessage, { seed, numRuns: FRAMES }).map(encodePeer)]) {
+      for (const frame of [
+        ...garbage(),
+        ...fc.sample(peerMessage, { seed: seedOr(20_260_731), numRuns: FRAMES }).map(encodePeer),
+      ]) {
         impostor.broadcast(frame)
       }
       await impostor.drained()
@@ -243,7 +246,7 @@ describe('an authenticated peer that sends garbage', () => {
 
     network.start('c1-n2')
     await network.whole()
-    expect(await load.judge(), `seed ${seed}`).toMatchObject(NOTHING_WRONG)
+    expect(await load.judge()).toMatchObject(NOTHING_WRONG)
     expect(load.failures).toEqual([])
     expect(network.nodes.map(({ pid, files }) => files.node === 'c1-n2' || pids.includes(pid))).not.toContain(false)
   })

@@ -1,21 +1,16 @@
 /**
  * Lets Prometheus itself judge what the package gives it: the alert rules, what they report in the scenes of `alerts.yml`, and the configuration in
- * docs/operating.md. Ends with `SKIPPED` where `promtool` is not installed.
+ * docs/operating.md.
  */
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { SKIPPED } from '../checks/skipped.ts'
 import { blocksOf, page } from '../tidy/markdown.ts'
 import { ROOT } from '../tidy/source-files.ts'
 
 const RULES = join(ROOT, 'node-runtime/monitoring/alerts.yml')
 
-if (spawnSync('promtool', ['--version']).error !== undefined) {
-  console.log('promtool is not installed: apt-get install --no-install-recommends prometheus')
-  process.exit(SKIPPED)
-}
 const folder = mkdtempSync(join(tmpdir(), 'baton-promtool-'))
 try {
   promtool('check', 'rules', RULES)
@@ -26,7 +21,8 @@ try {
 }
 
 function promtool(...command: string[]): void {
-  const { status } = spawnSync('promtool', command, { stdio: 'inherit' })
+  const { status, error } = spawnSync('promtool', command, { stdio: 'inherit' })
+  if (error !== undefined) throw new Error('promtool does not start; `.ci/full manual` installs it', { cause: error })
   if (status !== 0) process.exitCode = 1
 }
 

@@ -8,10 +8,9 @@ import { E2eNetwork } from '../../support/e2e/network.ts'
 import { enginesReady } from '../../support/engines/ready.ts'
 
 const PLAIN = ['v2', 'v3', 'v4'] as const
-const { COMETBFT_1 } = process.env
 const VERSIONS = [
   { version: '0.38', program: undefined },
-  ...(COMETBFT_1 === undefined ? [] : [{ version: '1.0', program: COMETBFT_1 }]),
+  { version: '1.0', program: process.env.COMETBFT_1 },
 ]
 
 describe.each(VERSIONS)('CometBFT $version', ({ program }) => {

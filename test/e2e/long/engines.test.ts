@@ -1,7 +1,6 @@
 /** The same cases for every kind of engine: whatever happens to nodes and processes, the member takes part again, and never twice. */
 import { afterAll, beforeAll, describe, test } from 'vitest'
 import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
-import { missingEngines } from '../../checks/installed-engines.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 import { cometbftMember } from '../../support/engines/cometbft.ts'
 import { embeddedMember } from '../../support/engines/embedded.ts'
@@ -13,15 +12,12 @@ interface Context {
   readonly member: Member
 }
 
-const missing = new Set(missingEngines().map(({ engine }) => engine))
-const MEMBERS = (
-  [
-    ['embedded', embeddedMember],
-    ['cometbft', () => cometbftMember()],
-    ['cometbft 1.0', () => cometbftMember(process.env.COMETBFT_1)],
-    ['etcd', () => new EtcdMember()],
-  ] as const
-).filter(([name]) => name === 'embedded' || !missing.has(name))
+const MEMBERS = [
+  ['embedded', embeddedMember],
+  ['cometbft', () => cometbftMember()],
+  ['cometbft 1.0', () => cometbftMember(process.env.COMETBFT_1)],
+  ['etcd', () => new EtcdMember()],
+] as const
 
 async function killAtNext(network: E2eNetwork, node: string, name: string): Promise<void> {
   const before = network.events(node).length

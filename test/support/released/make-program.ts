@@ -17,7 +17,9 @@ if (isMainThread) await run({ config: process.argv.at(-1) })`
 const deskInside: Plugin = {
   name: 'desk-inside',
   setup({ onLoad }) {
-    onLoad({ filter: /daemon\/api-thread\/file\.ts$/ }, () => ({ contents: 'export const DESK_FILE = import.meta.filename' }))
+    onLoad({ filter: /daemon\/api-thread\/file\.ts$/ }, () => ({
+      contents: 'export const DESK_FILE = import.meta.filename',
+    }))
   },
 }
 

@@ -6,6 +6,7 @@ import type { PublicKey } from '@baton/shared/ids'
 import type { SignedMessage } from '@baton/shared/ports/signing'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { seedOr } from '../../checks/seed.ts'
 import vectors from '../../golden/ed25519.json' with { type: 'json' }
 import { NODE } from './fixed-network.ts'
 
@@ -30,7 +31,7 @@ export async function expectOnlyWholeSignatures(verify: (signed: SignedMessage) 
     ]
     expect(await Promise.all(samples.map(verify))).toEqual([true, false, false, false])
   })
-  await fc.assert(property, { seed: 6, numRuns: 200 })
+  await fc.assert(property, { seed: seedOr(6), numRuns: 200 })
 }
 
 export function registerStrictnessCases(): void {

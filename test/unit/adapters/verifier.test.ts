@@ -12,6 +12,7 @@ import { agreesWithOpenssl, loadSodium } from '../../../node-runtime/src/adapter
 import { sodiumCrew } from '../../../node-runtime/src/adapters/verifier/sodium-crew.ts'
 import { ed25519Verifier } from '../../../node-runtime/src/adapters/verifier/verifier.ts'
 import { times } from '../../checks/long.ts'
+import { seedOr } from '../../checks/seed.ts'
 import { bytesOf, expectOnlyWholeSignatures, SIGNATURE_VECTORS } from '../../support/samples/ed25519-cases.ts'
 import { NODE } from '../../support/samples/fixed-network.ts'
 
@@ -72,7 +73,7 @@ describe.each(VERIFIERS)('%s', (_name, verifier) => {
         const one = { key: signer.publicKey, message, signature }
         expect(verifier.verify(one)).toBe(openssl.verify(one))
       }),
-      { numRuns: times(2_000, 200), seed: 7 },
+      { numRuns: times(2_000, 200), seed: seedOr(7) },
     )
   })
 })

@@ -25,6 +25,7 @@ import { nodeService } from '../../../node-runtime/src/daemon/status/node-servic
 import { Mempool } from '../../../node-runtime/src/daemon/transactions/mempool.ts'
 import { Submissions } from '../../../node-runtime/src/daemon/transactions/submissions.ts'
 import { times } from '../../checks/long.ts'
+import { seedOr } from '../../checks/seed.ts'
 import { PAYLOADS } from '../../support/samples/fixed-network.ts'
 import { mutateBytes, mutateText, mutateTree, mutations } from '../../support/spoiling/mutations.ts'
 import { settledWorld } from '../../support/world/settled.ts'
@@ -221,7 +222,7 @@ test.each(Object.keys(SAMPLES))(
         expect(mempool.size).toBe(0)
         expect(host.disk.tip).toBe(before)
       })
-      await fc.assert(property, { numRuns: times(400, 25) })
+      await fc.assert(property, { seed: seedOr(1), numRuns: times(400, 25) })
     }
   },
 )
@@ -233,7 +234,7 @@ test('[API2] bytes that are not an HTTP request are refused with a code', async 
   const property = fc.asyncProperty(fc.uint8Array({ minLength: 1, maxLength: 300 }).filter(isSaid), async (noise) => {
     expect(judged(await exchange(Uint8Array.of(...noise, 13, 10, 13, 10)), 'noise')).toBeGreaterThanOrEqual(400)
   })
-  await fc.assert(property, { numRuns: times(1_000, 40) })
+  await fc.assert(property, { seed: seedOr(1), numRuns: times(1_000, 40) })
   const huge = `GET /health HTTP/1.1\r\nhost: x\r\nx: ${'y'.repeat(20_000)}\r\n\r\n`
   expect(judged(await exchange(Buffer.from(huge)), 'huge headers')).toBe(431)
 })
@@ -255,7 +256,7 @@ test('[API2, API8] a request with corrupted bytes, or whose headers or body do n
     const request = mutateBytes(requestBytes(method, sample.path, sample, bodyOf(sample)), changes)
     if (isSaid(request)) judged(await exchange(request, port), Buffer.from(request).toString('latin1'))
   })
-  await fc.assert(property, { numRuns: times(300, 15) })
+  await fc.assert(property, { seed: seedOr(1), numRuns: times(300, 15) })
   expect((await fetch(`http://127.0.0.1:${port}/health`)).status).toBe(200)
   await impatient.stop(0)
 }, 120_000)

@@ -1,6 +1,7 @@
 import fc from 'fast-check'
 import { test } from 'vitest'
 import { times } from '../../checks/long.ts'
+import { seedOr } from '../../checks/seed.ts'
 import { action, FIVE, History, THREE } from './history.ts'
 
 test.each([
@@ -15,7 +16,7 @@ test.each([
         history.run(actions)
         history.settle()
       }),
-      { numRuns: times(1_000, 25) },
+      { seed: seedOr(1), numRuns: times(1_000, 25) },
     )
   },
 )

@@ -9,6 +9,7 @@ import { readArbiterMessage, readSeat, writeArbiterMessage, writeSeat } from '@b
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { times } from '../../checks/long.ts'
+import { seedOr } from '../../checks/seed.ts'
 import { placesIn, replacedAt, valueAt } from '../../support/spoiling/mutations.ts'
 import { A, B, C, foundedMembers, type Members } from './fixture.ts'
 import { action, FIVE, History, THREE } from './history.ts'
@@ -116,7 +117,7 @@ test.each([
     for (const name of names) members.restart(name)
     members.advance(1_000)
   })
-  fc.assert(property, { numRuns: times(250, 30) })
+  fc.assert(property, { seed: seedOr(1), numRuns: times(250, 30) })
 })
 
 function historyOf(names: readonly (typeof A)[]) {

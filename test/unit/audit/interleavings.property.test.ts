@@ -1,5 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { seedOr } from '../../checks/seed.ts'
 import { AuditUnderTest, by, entry, heard, SEVEN } from './fixture.ts'
 
 const cluster = fc.constantFrom(...SEVEN)
@@ -52,7 +53,7 @@ test('[NW4, NW5] in any order of reports, only one order stands, for a cluster a
       orders += given.size
       if (audit.kinds().includes('too-many-suspects')) alerts += 1
     }),
-    { numRuns: 300, seed: 20261026 },
+    { numRuns: 300, seed: seedOr(20261026) },
   )
   expect(orders).toBeGreaterThan(50)
   expect(alerts).toBeGreaterThan(10)

@@ -3,6 +3,7 @@ import type { ClusterId, Height } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { seedOr } from '../../checks/seed.ts'
 import { AuditUnderTest, by, CLUSTERS, entry, heard } from './fixture.ts'
 
 /** Processes reports in order. Returns the last state and the mismatches. */
@@ -114,6 +115,7 @@ test('[NW4] any order of reports finds the same mismatches, and never a result t
           .sort(),
       ).toEqual(wrong)
     }),
+    { seed: seedOr(1) },
   )
 })
 

@@ -5,6 +5,7 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { parseAction, readActions } from '../../../node-runtime/src/client/action.ts'
 import { signActions } from '../../../node-runtime/src/client/sign.ts'
+import { seedOr } from '../../checks/seed.ts'
 import { HASH_A, NETWORK, OUTSIDER, OWNER_C1 } from '../../support/samples/fixed-network.ts'
 
 /** The stored text of a value, or why it is refused. */
@@ -45,6 +46,7 @@ describe('the value of a record', () => {
         const text = stored(JSON.stringify(value, null, indent))
         expect(text).toBe(JSON.stringify(value))
       }),
+      { seed: seedOr(1) },
     )
   })
 

@@ -5,6 +5,7 @@ import { sha256 } from '@baton/shared/crypto/hash-node'
 import { LIMITS } from '@baton/shared/limits'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { seedOr } from '../../checks/seed.ts'
 import { mutateBytes, mutations } from '../../support/spoiling/mutations.ts'
 
 const leaf = fc.oneof(
@@ -38,7 +39,7 @@ test('[LE1] values are counted while an encoding is decoded, and one too many is
     expect(decodeCanonical(bytes, values)).toEqual({ ok: true, value })
     expect(decodeCanonical(bytes, values - 1)).toEqual({ ok: false, why: `more than ${values - 1} values` })
   })
-  fc.assert(property, { numRuns: 200 })
+  fc.assert(property, { seed: seedOr(1), numRuns: 200 })
 })
 
 test('[LE1] decoding stops reading at the allowed number of values', () => {
@@ -71,5 +72,5 @@ test('[API4] byte strings are read from an array exactly when the whole encoding
       expect(members).toEqual(isList ? (decoded as { value: unknown }).value : null)
     },
   )
-  fc.assert(property, { numRuns: 500 })
+  fc.assert(property, { seed: seedOr(1), numRuns: 500 })
 })

@@ -2,6 +2,7 @@ import { decodeCanonical, encodeCanonical } from '@baton/shared/codec/cbor'
 import { fromHex, toHex } from '@baton/shared/crypto/bytes'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { seedOr } from '../../checks/seed.ts'
 
 const value = fc.letrec((tie) => ({
   any: fc.oneof(
@@ -22,6 +23,7 @@ test('every value can be decoded again', () => {
       const decoded = decodeCanonical(encodeCanonical(sample))
       expect(decoded.ok && toHex(encodeCanonical(decoded.value))).toBe(toHex(encodeCanonical(sample)))
     }),
+    { seed: seedOr(1) },
   )
 })
 

@@ -7,6 +7,7 @@ import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { Epoch, Generation, Height, LogIndex, Round } from '@baton/shared/ids'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { seedOr } from '../../checks/seed.ts'
 import { expectGolden } from '../../support/golden.ts'
 import { C1, C1B, HASH_A, HASH_B, OPAQUE_JWS } from '../../support/samples/fixed-network.ts'
 
@@ -85,7 +86,7 @@ test('[GU3] any bytes are either the only encoding of a record, or refused', () 
         else expect(decoded.code).toBe('PEER_MALFORMED')
       }
     }),
-    { numRuns: 1_000 },
+    { seed: seedOr(1), numRuns: 1_000 },
   )
 })
 

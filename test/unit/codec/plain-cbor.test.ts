@@ -5,8 +5,9 @@ import { fromHex, toHex } from '@baton/shared/crypto/bytes'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { times } from '../../checks/long.ts'
+import { seedOr } from '../../checks/seed.ts'
 
-const RUNS = { seed: 16, numRuns: times(20_000, 2_000) }
+const RUNS = times(20_000, 2_000)
 const BOUNDS = [0, 23, 24, 255, 256, 65_535, 65_536, 2 ** 32 - 1, 2 ** 32, Number.MAX_SAFE_INTEGER - 1]
 const HARD_TEXT = ['', '__proto__', 'constructor', '10', '9', '\ufeffa', 'a\ufeff', '\ufffd', 'a\ud800', '银行', '😀']
 const text = fc.oneof(
@@ -51,7 +52,7 @@ test('every value has the same encoding, or the same error, with and without the
     fc.property(fc.oneof(value, value, strange), (sample) => {
       expect(outcome(encodeCanonical, sample)).toBe(outcome(encodeAny, sample))
     }),
-    RUNS,
+    { seed: seedOr(16), numRuns: RUNS },
   )
   const circular: unknown[] = []
   circular.push(circular, circular)
@@ -70,7 +71,7 @@ test('whole, changed and cut encodings give the same value or the same refusal w
       expectSameDecoding(bytes.with(at, byte))
       expectSameDecoding(bytes.subarray(0, at))
     }),
-    RUNS,
+    { seed: seedOr(16), numRuns: RUNS },
   )
 })
 

@@ -1,6 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { times } from '../../checks/long.ts'
+import { seedOr } from '../../checks/seed.ts'
 import { Random } from './random.ts'
 import { isGood } from './simulated-cluster.ts'
 import { SimulatedNetwork } from './simulated-network.ts'
@@ -50,7 +51,7 @@ test('[NW3 GU7] agreement, validity and termination hold with lost and reordered
         if (state.kind === 'decided' && state.round > 0) seen.rounds += 1
       }
     }),
-    { numRuns: times(150, 60), endOnFailure: true },
+    { seed: seedOr(1), numRuns: times(150, 60), endOnFailure: true },
   )
   // Runs in which nothing happened would prove nothing.
   expect(Math.min(...Object.values(seen)), JSON.stringify(seen)).toBeGreaterThan(0)

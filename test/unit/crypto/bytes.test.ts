@@ -1,6 +1,7 @@
 import { fromBase64Url, fromHex, fromUtf8, sameBytes, toBase64Url, toHex, toUtf8 } from '@baton/shared/crypto/bytes'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
+import { seedOr } from '../../checks/seed.ts'
 
 const anyBytes = fc.uint8Array({ maxLength: 100 })
 
@@ -13,6 +14,7 @@ describe('bytes as text', () => {
         expect(fromHex(toHex(bytes))).toEqual(bytes)
         expect(fromBase64Url(toBase64Url(bytes))).toEqual(bytes)
       }),
+      { seed: seedOr(1) },
     )
   })
 
@@ -26,6 +28,7 @@ describe('bytes as text', () => {
           if (hex !== null) expect(toHex(hex)).toBe(candidate)
         }
       }),
+      { seed: seedOr(1) },
     )
   })
 

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { seedOr } from '../../checks/seed.ts'
 
 test('the hash of several parts is the hash of their concatenation, short or long', () => {
   const part = fc.oneof(
@@ -12,6 +13,7 @@ test('the hash of several parts is the hash of their concatenation, short or lon
     fc.property(fc.array(part, { maxLength: 4 }), (parts) => {
       expect(sha256(...parts)).toBe(createHash('sha256').update(Buffer.concat(parts)).digest('hex'))
     }),
+    { seed: seedOr(1) },
   )
 })
 

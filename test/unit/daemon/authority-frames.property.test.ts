@@ -21,6 +21,7 @@ import {
 } from '../../../node-runtime/src/daemon/authority/authority-bridge.ts'
 import type { Credentials } from '../../../node-runtime/src/daemon/verification/credentials.ts'
 import { times } from '../../checks/long.ts'
+import { seedOr } from '../../checks/seed.ts'
 import { NODE, OPAQUE_JWS, PAYLOADS } from '../../support/samples/fixed-network.ts'
 import { mutateText, mutateTree, mutations } from '../../support/spoiling/mutations.ts'
 import type { Host } from '../../support/world/host.ts'
@@ -165,12 +166,15 @@ test.each(KINDS)(
         expect(write, `${rejected.code}: ${rejected.why}`).toEqual([])
       }
     })
-    await fc.assert(property, { numRuns: times(1_500, 80) })
+    await fc.assert(property, { seed: seedOr(1), numRuns: times(1_500, 80) })
   },
 )
 
 test('[ID4] invalid messages from its authority stop no process of a cluster', async () => {
-  const frames = fc.sample(fc.tuple(fc.constantFrom(...KINDS), mutations), { numRuns: times(3_000, 300), seed: 11 })
+  const frames = fc.sample(fc.tuple(fc.constantFrom(...KINDS), mutations), {
+    numRuns: times(3_000, 300),
+    seed: seedOr(11),
+  })
   const hosts = world.nodesOf('c1')
   for (const [at, [t, changes]] of frames.entries()) {
     const host = hosts[at % hosts.length]!

@@ -6,6 +6,7 @@ import { expect, test } from 'vitest'
 import { Greetings } from '../../../node-runtime/src/daemon/peers/greetings.ts'
 import type { LoggedRefusal } from '../../../node-runtime/src/daemon/peers/refusal-log.ts'
 import { times } from '../../checks/long.ts'
+import { seedOr } from '../../checks/seed.ts'
 import { C1B, C2A, HASH_A, HASH_B } from '../../support/samples/fixed-network.ts'
 import { C1C } from '../../support/samples/majority-members.ts'
 import { mutations } from '../../support/spoiling/mutations.ts'
@@ -71,6 +72,6 @@ test('[API3] a corrupted greeting changes only what is known of its sender, and 
     const others = refused.splice(0).map(({ event, source }) => [event, source])
     expect(others).toEqual(decoded.message.genesis === HASH_A ? [] : [['other-genesis', from]])
   })
-  fc.assert(property, { numRuns: times(20_000, 2_000) })
+  fc.assert(property, { seed: seedOr(1), numRuns: times(20_000, 2_000) })
   expect(last.size).toBe(NODES.length)
 })

@@ -19,6 +19,7 @@ import { PeerInbox } from '../../../node-runtime/src/daemon/peers/peer-inbox.ts'
 import { BlockVerifier } from '../../../node-runtime/src/daemon/verification/block-verifier.ts'
 import type { Credentials } from '../../../node-runtime/src/daemon/verification/credentials.ts'
 import { times } from '../../checks/long.ts'
+import { seedOr } from '../../checks/seed.ts'
 import { PEER_SAMPLES } from '../../support/samples/peer-samples.ts'
 import { mutations } from '../../support/spoiling/mutations.ts'
 import { spoiltFrame } from '../../support/spoiling/spoilt-frame.ts'
@@ -160,13 +161,13 @@ test.each(TYPES)(
         expect(write, `${rejected.code}: ${rejected.why}`).toEqual([])
       }
     })
-    await fc.assert(property, { numRuns: times(2_000, 150) })
+    await fc.assert(property, { seed: seedOr(1), numRuns: times(2_000, 150) })
   },
 )
 
 test('[NW1] a network that a lying node floods with corrupted frames keeps working and violates no invariant', async () => {
   const everything = [...heard.values()].flat()
-  const frames = fc.sample(fc.tuple(fc.nat(), fc.boolean(), mutations), { numRuns: times(4_000, 400), seed: 7 })
+  const frames = fc.sample(fc.tuple(fc.nat(), fc.boolean(), mutations), { numRuns: times(4_000, 400), seed: seedOr(7) })
   const targets = [...world.hosts.values()].filter(({ cluster }) => cluster !== 'c2')
   for (const [at, [pick, deep, changes]] of frames.entries()) {
     const host = targets[at % targets.length]!

@@ -24,6 +24,7 @@ import { Mempool } from '../../../node-runtime/src/daemon/transactions/mempool.t
 import { Submissions } from '../../../node-runtime/src/daemon/transactions/submissions.ts'
 import { NodeNotices } from '../../../node-runtime/src/identity/node-notices.ts'
 import { times } from '../../checks/long.ts'
+import { seedOr } from '../../checks/seed.ts'
 import {
   AUTHORITY,
   C1,
@@ -164,7 +165,7 @@ test('[ID4, ID8] roster: a notice needs its owner’s signature, and an address 
     expect([...membership.notices(), ...told.flat()].filter((notice) => !signed.has(notice))).toEqual([])
     expectBook(membership.book.peers())
   })
-  await fc.assert(property, { numRuns: times(3_000, 500) })
+  await fc.assert(property, { seed: seedOr(1), numRuns: times(3_000, 500) })
   await hear(C2A, encodePeer(sound))
   expect(membership.notices()).toEqual(expect.arrayContaining(notices.map(({ statement }) => statement)))
   const again = new NodeNotices({ genesis: GENESIS, dataFolder, onTaken: () => {} })
@@ -220,7 +221,7 @@ test('[RG2, ID8] relayClaim: a claim is relayed unchanged and answered, unless t
     expect(reply).toMatchObject({ ok: true, value: { t: 'reply', request: message.request } })
     if (from === C1C) expect(reply).toMatchObject({ value: { code: 'CERTIFICATE_REVOKED' } })
   })
-  await fc.assert(property, { numRuns: times(2_000, 400) })
+  await fc.assert(property, { seed: seedOr(1), numRuns: times(2_000, 400) })
 })
 
 test('[RG2] relayReply: only an answer from a peer that was asked counts, and only if an authority could have sent it', async () => {
@@ -265,7 +266,7 @@ test('[RG2] relayReply: only an answer from a peer that was asked counts, and on
     const code = expected.ok || isErrorCode(expected.code) ? expected.code : 'INTERNAL'
     expect(await asked).toEqual({ ...expected, ...(expected.ok ? {} : { code }) })
   })
-  await fc.assert(property, { numRuns: times(2_000, 400) })
+  await fc.assert(property, { seed: seedOr(1), numRuns: times(2_000, 400) })
 })
 
 /** The submissions of a node, as its daemon handles them. */
@@ -311,7 +312,7 @@ test('[GU4, API3] transactions: a transaction without its sender’s signature f
     const expected = fresh.filter((each) => signed.has(Buffer.from(each.bytes).toString('hex')))
     expect(new Set(waiting())).toEqual(new Set(expected.map((each) => each.id)))
   })
-  await fc.assert(property, { numRuns: times(3_000, 500) })
+  await fc.assert(property, { seed: seedOr(1), numRuns: times(3_000, 500) })
 })
 
 test('[API3] submit: every sender gets one answer, with a receipt or a code, unless its valid transaction waits for its block', async () => {
@@ -342,7 +343,7 @@ test('[API3] submit: every sender gets one answer, with a receipt or a code, unl
       else expect(idOf(message.transaction)).toBe(id)
       if (host === standby) expect(outcome).toMatchObject({ ok: false, code: 'NOT_MASTER', master: master.node })
     })
-    await fc.assert(property, { numRuns: times(1_500, 250) })
+    await fc.assert(property, { seed: seedOr(1), numRuns: times(1_500, 250) })
   }
 })
 
@@ -389,5 +390,5 @@ test('[API3, GU2] submitResult: only the master that was asked can answer a clie
         expect(result.code).toBe(message.outcome.code)
     }
   })
-  await fc.assert(property, { numRuns: times(2_000, 400) })
+  await fc.assert(property, { seed: seedOr(1), numRuns: times(2_000, 400) })
 })

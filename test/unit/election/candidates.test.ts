@@ -2,6 +2,7 @@ import { type Candidate, compareCandidates } from '@baton/shared/core/election/c
 import type { LogIndex, NodeId, Version } from '@baton/shared/ids'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { seedOr } from '../../checks/seed.ts'
 import { A, B, C, grantOf, HEARTBEAT, LoneNode, SUSPECT_AFTER, viewOf } from './lone-node.ts'
 
 const index = (value: number) => value as LogIndex
@@ -39,6 +40,7 @@ describe('the order of candidates', () => {
         expect(Math.sign(compareCandidates(a, b))).toBe(-Math.sign(compareCandidates(b, a)) + 0)
         if (compareCandidates(a, b) < 0 && compareCandidates(b, c) < 0) expect(compareCandidates(a, c)).toBeLessThan(0)
       }),
+      { seed: seedOr(1) },
     )
   })
 })

@@ -1,6 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { times } from '../../checks/long.ts'
+import { seedOr } from '../../checks/seed.ts'
 import { A, B, C, World } from './world.ts'
 
 const NODES = [A, B, C]
@@ -64,7 +65,7 @@ describe('any sequence of faults', () => {
         world.advance(1_000)
         expect(world.held(), world.describe()).toBeGreaterThan(held)
       }),
-      { numRuns: Number(process.env.ELECTION_RUNS ?? times(40, 15)), seed: 7 },
+      { numRuns: Number(process.env.ELECTION_RUNS ?? times(40, 15)), seed: seedOr(7) },
     )
   }, 120_000)
 })

@@ -1,6 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { OrderedDispatch } from '../../../node-runtime/src/input/ordered-dispatch.ts'
+import { seedOr } from '../../checks/seed.ts'
 
 test('tasks with the same key run in order and never at the same time, the limit holds, and every task runs', async () => {
   await fc.assert(
@@ -26,6 +27,6 @@ test('tasks with the same key run in order and never at the same time, the limit
         for (const numbers of order.values()) expect(numbers).toEqual([...numbers].sort((a, b) => a - b))
       },
     ),
-    { numRuns: 50 },
+    { seed: seedOr(1), numRuns: 50 },
   )
 })

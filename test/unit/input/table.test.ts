@@ -8,6 +8,7 @@ import { readLine } from '../../../node-runtime/src/cli/chain/submit/prepare-lin
 import { type Mapping, readMapping, recordMapping } from '../../../node-runtime/src/input/csv/mapping.ts'
 import { TableSplitter } from '../../../node-runtime/src/input/csv/split-table.ts'
 import { countLines, readLines } from '../../../node-runtime/src/input/lines.ts'
+import { seedOr } from '../../checks/seed.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'baton-table-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -228,5 +229,6 @@ test('[CLI13] the parser gives back what was written, however the file comes in 
       const read = found.map((line) => Object.values((JSON.parse(line.text) as { put: { value: object } }).put.value))
       expect(read).toEqual(rows.map((row, at) => [`${at}`, ...row]))
     }),
+    { seed: seedOr(1) },
   )
 })

@@ -9,6 +9,7 @@ import type { Hash, Height, Round } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { seedOr } from '../../checks/seed.ts'
 import { expectGolden } from '../../support/golden.ts'
 import {
   ALICE,
@@ -94,7 +95,7 @@ test('[LE3] every hash has exactly one body: no other bytes decode to a block wi
       if (decoded.ok && decoded.value.hash === block.hash) expect(toHex(bytes)).toBe(toHex(block.bytes))
       if (!decoded.ok) expect(decoded.code).toBe('PEER_MALFORMED')
     }),
-    { numRuns: 1_000 },
+    { seed: seedOr(1), numRuns: 1_000 },
   )
 })
 
@@ -120,6 +121,7 @@ test('[LE2] truncated, extended and random bytes are refused without an exceptio
       // Too short for a receipt: the id alone has 32 bytes.
       expect(decodeReceipt(bytes.subarray(0, 32)).ok).toBe(false)
     }),
+    { seed: seedOr(1) },
   )
 })
 
@@ -145,7 +147,7 @@ test('[LE2] changed certificates and receipts never cause an exception', () => {
         if (!decoded.ok) expect(decoded.code).toBe('PEER_MALFORMED')
       }
     }),
-    { numRuns: 500 },
+    { seed: seedOr(1), numRuns: 500 },
   )
 })
 

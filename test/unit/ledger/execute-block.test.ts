@@ -69,7 +69,7 @@ const wrongOutcomes: [string, () => unknown][] = [
   [
     'throws',
     () => {
-      throw new Error(`at ${Math.random()}`)
+      throw new Error(`at ${crypto.randomUUID()}`)
     },
   ],
   ['answers nothing', () => undefined],

@@ -5,6 +5,7 @@ import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { Hash } from '@baton/shared/ids'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { seedOr } from '../../checks/seed.ts'
 
 /** The leaves of the reference tree of certificate-transparency, and the roots of its first n leaves. */
 const REFERENCE_LEAVES = [
@@ -48,7 +49,10 @@ test('[LE3] the root matches RFC 6962, checked against the reference tree', () =
 })
 
 test('[LE3] the root matches the recursive definition for any list', () => {
-  fc.assert(fc.property(leafLists, (leaves) => merkleRoot(sha256, leaves) === definition(sha256, leaves)))
+  fc.assert(
+    fc.property(leafLists, (leaves) => merkleRoot(sha256, leaves) === definition(sha256, leaves)),
+    { seed: seedOr(1) },
+  )
 })
 
 test('[LE3] every leaf has a proof, which is invalid for any other leaf, position, size or root', () => {
@@ -69,6 +73,7 @@ test('[LE3] every leaf has a proof, which is invalid for any other leaf, positio
         expect(elsewhere && toHex(leaves[moved] ?? new Uint8Array(99)) !== toHex(leaf)).toBe(false)
       }
     }),
+    { seed: seedOr(1) },
   )
 })
 

@@ -8,6 +8,7 @@ import type { NetworkId, PublicKey } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { seedOr } from '../../checks/seed.ts'
 import { ALICE, APPLICATION, BOB, CAROL, Ledger, mint, OWNER, put, signed, transfer } from './ledger-network.ts'
 
 const view = (ledger: Ledger): QueryView => queryView(sha256, ledger.store, ledger.chain)
@@ -230,6 +231,7 @@ test('[LE12] accounts and outcomes match a simple model', () => {
         expect(account).toEqual({ balance, sequence: model.sequences.get(person) ?? 0 })
       }
     }),
+    { seed: seedOr(1) },
   )
   expect(moved).toBeGreaterThan(100)
 })
@@ -245,6 +247,7 @@ test('[LE12] the sum of all balances always equals the minted amount', () => {
         expect(stateInvariants(state, ledger.disk.state.keys())).toEqual([])
       }
     }),
+    { seed: seedOr(1) },
   )
 })
 
@@ -269,7 +272,7 @@ test('[LE6] two nodes agree on every block, also when one of them restarts befor
         expect(b.receipts).toEqual(a.receipts)
       }
     }),
-    { numRuns: 50 },
+    { seed: seedOr(1), numRuns: 50 },
   )
 })
 
@@ -288,7 +291,7 @@ test('[LE6] transfers and accounts have the same result, however the transaction
       const accounts = (ledger: Ledger) => PEOPLE.map((person) => query(ledger, `account/${person}`))
       expect(accounts(parts)).toEqual(accounts(whole))
     }),
-    { numRuns: 50 },
+    { seed: seedOr(1), numRuns: 50 },
   )
 })
 

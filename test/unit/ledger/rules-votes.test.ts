@@ -4,6 +4,7 @@ import type { Action } from '@baton/shared/core/ledger/types'
 import type { PublicKey } from '@baton/shared/ids'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { seedOr } from '../../checks/seed.ts'
 import { ALICE, CLUSTERS, Ledger, ORIGIN, publicKey, put, replaceMinter, signed } from './ledger-network.ts'
 
 const OWNERS = [...ORIGIN.owners.keys()]
@@ -88,6 +89,6 @@ test('[LE19] a node that was upgraded in the middle has the same count as one th
         expect(ledger.reloaded().votes).toEqual(votes)
       }
     }),
-    { seed: 19, numRuns: 150 },
+    { seed: seedOr(19), numRuns: 150 },
   )
 })

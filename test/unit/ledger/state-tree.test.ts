@@ -12,6 +12,7 @@ import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { Hash } from '@baton/shared/ids'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { seedOr } from '../../checks/seed.ts'
 import { MemoryStore } from '../../support/memory-store.ts'
 
 const BUCKETS = 256
@@ -59,6 +60,7 @@ test('[LE8] the root is that of the whole map, whatever the order and grouping o
       const atOnce = run([[...map]])
       expect(toHex(atOnce.tree.nodes)).toBe(toHex(tree.nodes))
     }),
+    { seed: seedOr(1) },
   )
 })
 
@@ -68,6 +70,7 @@ test('[LE8] a tree that is rebuilt from the stored buckets is the same', () => {
       const { store, tree } = run(changes)
       expect(toHex(createStateTree(sha256, BUCKETS, store.bucketHashes()).nodes)).toBe(toHex(tree.nodes))
     }),
+    { seed: seedOr(1) },
   )
 })
 
@@ -92,6 +95,7 @@ test('[LE8] presence and absence can be proven, and nothing else', () => {
       more.set(proof.leaves)
       expect(says(value, root, { ...proof, leaves: more.fill(0xff, proof.leaves.length) })).toBe(false)
     }),
+    { seed: seedOr(1) },
   )
 })
 

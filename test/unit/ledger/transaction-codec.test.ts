@@ -15,6 +15,7 @@ import type { NetworkId, PublicKey } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { seedOr } from '../../checks/seed.ts'
 import { expectGolden } from '../../support/golden.ts'
 import { fixedKeyPair } from '../../support/samples/fixed-network.ts'
 import { ALICE, BOB, mint, NETWORK, put, replaceMinter, transfer } from './ledger-network.ts'
@@ -83,6 +84,7 @@ test('[LE1] every transaction is decoded unchanged, with its exact bytes', () =>
         value: { id: sha256(encodeTransaction(transaction)), transaction, signature, bytes },
       })
     }),
+    { seed: seedOr(1) },
   )
 })
 
@@ -94,6 +96,7 @@ test('[LE1] a copy with a new signature has the same id, and a change to any oth
       const same = toHex(encodeTransaction(a)) === toHex(encodeTransaction(b))
       expect(transactionId(sha256, encodeSigned(b, SIGNATURE)) === id).toBe(same)
     }),
+    { seed: seedOr(1) },
   )
 })
 
@@ -111,14 +114,17 @@ test('[LE2] changed bytes never cause an exception, and only the original encodi
         else expect(decoded.code).toBe('TRANSACTION_MALFORMED')
       },
     ),
-    { numRuns: 500 },
+    { seed: seedOr(1), numRuns: 500 },
   )
 })
 
 test('[LE2] random and truncated bytes never cause an exception', () => {
   const whole = encodeSigned({ network: NETWORK, sender: ALICE, nonce: '', action: put('k', 'v') }, SIGNATURE)
   for (let length = 0; length < whole.length; length++) expect(decode(whole.subarray(0, length)).ok).toBe(false)
-  fc.assert(fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => !decode(bytes).ok))
+  fc.assert(
+    fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => !decode(bytes).ok),
+    { seed: seedOr(1) },
+  )
 })
 
 const key = fromBase64Url(ALICE)!

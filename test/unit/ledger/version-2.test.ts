@@ -13,6 +13,7 @@ import type { Hash, Height, PublicKey } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { seedOr } from '../../checks/seed.ts'
 import { ALICE, BOB, bundle, CAROL, CLUSTERS, Ledger, ORIGIN, put, replaceMinter, signed } from './ledger-network.ts'
 
 const OWNERS = [...ORIGIN.owners.keys()]
@@ -107,7 +108,7 @@ test('[LE14, LE19] version 2 begins at its height on a living chain: each record
       const view = queryView(sha256, late.store, late.chain)
       for (const key of creators.keys()) expect(readOwnedRecord(view, key)).toMatchObject({ value: 'mine' })
     }),
-    { seed: 14, numRuns: 60 },
+    { seed: seedOr(14), numRuns: 60 },
   )
 })
 

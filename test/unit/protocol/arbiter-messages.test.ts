@@ -13,6 +13,7 @@ import {
 } from '@baton/shared/protocol/arbiter/messages'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
+import { seedOr } from '../../checks/seed.ts'
 import { expectGolden } from '../../support/golden.ts'
 import { OPAQUE_JWS } from '../../support/samples/fixed-network.ts'
 import { MEMBER_KEYS } from '../../support/samples/majority-members.ts'
@@ -108,6 +109,7 @@ test('[MJ1] no text causes an exception, and a text above the limit is not parse
       expect(readArbiterMessage(text)).toMatchObject({ ok: false, code: 'PEER_MALFORMED' })
       expect(readValue(text)).toMatchObject({ ok: false, code: 'BAD_REQUEST' })
     }),
+    { seed: seedOr(1) },
   )
   const large = ' '.repeat(LIMITS.registerCharacters + 1)
   expect(readSeat(large)).toMatchObject({ ok: false, code: 'STORAGE_DAMAGED' })

@@ -16,6 +16,7 @@ import {
 import fc from 'fast-check'
 import { describe, expect, expectTypeOf, test } from 'vitest'
 import type { z } from 'zod'
+import { seedOr } from '../../checks/seed.ts'
 import { expectGolden } from '../../support/golden.ts'
 import { C1, C1A, NETWORK, OPAQUE_JWS, SITE_X } from '../../support/samples/fixed-network.ts'
 
@@ -152,6 +153,7 @@ describe.each([
       fc.property(fc.oneof(fc.string(), fc.json()), (text) => {
         expect(parse(text)).toMatchObject({ ok: false, code })
       }),
+      { seed: seedOr(1) },
     )
   })
 

@@ -8,6 +8,7 @@ import { PEER_MESSAGES } from '@baton/shared/protocol/peer-messages-codec'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { times } from '../../checks/long.ts'
+import { seedOr } from '../../checks/seed.ts'
 import { expectGolden } from '../../support/golden.ts'
 import { PEER_SAMPLES } from '../../support/samples/peer-samples.ts'
 import { PEER_ARBITRARIES, peerMessage } from '../../support/spoiling/peer-arbitraries.ts'
@@ -68,6 +69,7 @@ describe.each(TYPES)('%s', (type) => {
       fc.property(PEER_ARBITRARIES[type] as fc.Arbitrary<PeerMessage>, (message) => {
         expect(decodePeer(encodePeer(message))).toEqual({ ok: true, message })
       }),
+      { seed: seedOr(1) },
     )
   })
 
@@ -108,7 +110,7 @@ test('[ID6] any bytes are either the only encoding of a message, or refused', ()
       if (decoded.ok) expect(encodePeer(decoded.message)).toEqual(Uint8Array.from(bytes))
       else expect(decoded).toMatchObject(MALFORMED)
     }),
-    { numRuns: times(2_000, 500) },
+    { seed: seedOr(1), numRuns: times(2_000, 500) },
   )
 })
 

@@ -1,6 +1,7 @@
 import { agreedVersion, disagreement } from '@baton/shared/protocol/versions'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { seedOr } from '../../checks/seed.ts'
 
 const range = fc.tuple(fc.nat(20), fc.nat(5)).map(([min, more]) => ({ min, max: min + more }))
 
@@ -13,6 +14,7 @@ test('[PV1] two sides agree on the highest version that both support, whichever 
       expect(agreedVersion(a, b)).toBe(common.at(-1) ?? null)
       expect(agreedVersion(b, a)).toBe(agreedVersion(a, b))
     }),
+    { seed: seedOr(1) },
   )
 })
 

@@ -12,6 +12,7 @@ import {
 } from '@baton/shared/ids'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { seedOr } from '../../checks/seed.ts'
 import { A, B, C, CLUSTER, D, NETWORK, outcomeOf, POLICY, REQUEST, RegistryUnderTest, token } from './fixture.ts'
 
 const E = 'c1-e' as NodeId
@@ -127,7 +128,7 @@ test('[RG1, RG2, RG4, RG6, RG8, RG9, RG10] in any order, each token has one hold
       }
     }
   }
-  fc.assert(fc.property(fc.nat(NODES.length), histories, holds), { numRuns: 400, seed: 20261023 })
+  fc.assert(fc.property(fc.nat(NODES.length), histories, holds), { numRuns: 400, seed: seedOr(20261023) })
   // The random histories must reach the rare situations.
   for (const [what, times] of Object.entries(seen)) expect(times, what).toBeGreaterThan(5)
 }, 60_000)

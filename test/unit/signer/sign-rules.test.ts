@@ -9,6 +9,7 @@ import {
 import type { Epoch, Generation, Hash } from '@baton/shared/ids'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { seedOr } from '../../checks/seed.ts'
 
 const token = (epoch: number) => ({ generation: 0 as Generation, epoch: epoch as Epoch })
 const [A, B] = ['a', 'b'].map((letter) => letter.repeat(64) as Hash) as [Hash, Hash]
@@ -99,6 +100,6 @@ test('[SG1, SG2] whatever is asked and whoever leads, no two contents share a pl
         if (step === 'precommit' && block !== null) locks.set(height, { block, epoch: cluster.epoch })
       }
     }),
-    { numRuns: 500, seed: 15 },
+    { numRuns: 500, seed: seedOr(15) },
   )
 })

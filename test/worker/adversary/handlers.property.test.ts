@@ -12,6 +12,7 @@ import fc from 'fast-check'
 import { beforeAll, expect, test, vi } from 'vitest'
 import { CLOSE } from '../../../worker/src/objects/authority/sessions/sockets.ts'
 import { NetworkDirectory } from '../../../worker/src/objects/network-directory.ts'
+import { seedOr } from '../../checks/seed.ts'
 import { mutations } from '../../support/spoiling/mutations.ts'
 import { accusation, directory, eventsOf, findingsOf, RIGHT, reportOf, twoVotes } from '../audited.ts'
 import { eventually } from '../eventually.ts'
@@ -117,7 +118,7 @@ test('[RG11, ID5] a corrupted answer to a new challenge is refused with a code, 
     expect(await membersOf(GREETED), text).toEqual(members)
     expect(await durable(GREETED), text).toEqual(before)
   })
-  await fc.assert(property, { numRuns: RUNS })
+  await fc.assert(property, { seed: seedOr(1), numRuns: RUNS })
 })
 
 const SPOKEN = {
@@ -185,7 +186,7 @@ test.each(['results', 'findings'] as const)(
       expect(await eventsOf('equivocation'), text).toEqual(proven)
       expect(await eventsOf('order-given')).toEqual([])
     })
-    await fc.assert(property, { numRuns: RUNS })
+    await fc.assert(property, { seed: seedOr(1), numRuns: RUNS })
     heard.mockRestore()
   },
 )
@@ -245,5 +246,5 @@ test('[RG11, ID8] of the notices that a node sends, those signed by the owner ar
     if (sound.length > 0) before = null
     else expect(await durable(NOTICED), text).toEqual(before)
   })
-  await fc.assert(property, { numRuns: RUNS })
+  await fc.assert(property, { seed: seedOr(1), numRuns: RUNS })
 })

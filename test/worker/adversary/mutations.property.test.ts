@@ -11,6 +11,7 @@ import { parseToAuthority, toAuthoritySchema } from '@baton/shared/protocol/cont
 import fc from 'fast-check'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { createApp } from '../../../worker/src/app.ts'
+import { seedOr } from '../../checks/seed.ts'
 import { forge, payloadIn } from '../../support/spoiling/forge.ts'
 import { type Mutation, mutateText, mutateTree, mutations } from '../../support/spoiling/mutations.ts'
 import { keyOf } from '../network.ts'
@@ -154,7 +155,7 @@ test.each(Object.keys(ROUTES))(
       // The request was changed but is still valid.
       else if (request.method !== 'GET') before = null
     })
-    await fc.assert(property, { numRuns: RUNS })
+    await fc.assert(property, { seed: seedOr(1), numRuns: RUNS })
   },
 )
 
@@ -220,6 +221,6 @@ test.each(Object.keys(FRAMES) as ToAuthority['t'][])(
       if (!parsed.ok || parsed.value.t !== 'report') expect(await durable(cluster), text).toEqual(before)
       else before = null
     })
-    await fc.assert(property, { numRuns: RUNS })
+    await fc.assert(property, { seed: seedOr(1), numRuns: RUNS })
   },
 )

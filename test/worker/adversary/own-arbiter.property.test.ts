@@ -11,6 +11,7 @@ import { parseToAuthority } from '@baton/shared/protocol/control-schemas'
 import { actStatus, restoreRefusal } from '@baton/shared/protocol/operator-acts'
 import fc from 'fast-check'
 import { afterEach, beforeAll, beforeEach, expect, test } from 'vitest'
+import { seedOr } from '../../checks/seed.ts'
 import { forge, payloadIn } from '../../support/spoiling/forge.ts'
 import { exchangeLeaves, type Mutation, mutateText, mutateTree, mutations } from '../../support/spoiling/mutations.ts'
 import { eventually } from '../eventually.ts'
@@ -146,7 +147,7 @@ test('[RG11, MJ1] a corrupted value is either refused with a code or covered by 
     await mirrored()
     before = null
   })
-  await fc.assert(property, { numRuns: RUNS })
+  await fc.assert(property, { seed: seedOr(1), numRuns: RUNS })
 })
 
 test('[RG11, MJ1, ID7] a corrupted answer of an arbiter node is passed on if it can be read; otherwise a later answer is accepted', async () => {
@@ -183,7 +184,7 @@ test('[RG11, MJ1, ID7] a corrupted answer of an arbiter node is passed on if it 
     await expectAnswer(answer, heard?.outcome ?? other, text)
     expect(await durable(OWN_ARBITER), text).toEqual(before)
   })
-  await fc.assert(property, { numRuns: RUNS })
+  await fc.assert(property, { seed: seedOr(1), numRuns: RUNS })
 })
 
 /** No arbiter node is connected that could be asked. */
@@ -249,7 +250,7 @@ test.each(ACT_NAMES)(
       await refusalIn(answer, JSON.stringify(changes))
       expect(await durable(OWN_ARBITER)).toEqual(before)
     })
-    await fc.assert(property, { numRuns: RUNS / 2 })
+    await fc.assert(property, { seed: seedOr(1), numRuns: RUNS / 2 })
   },
 )
 
@@ -263,5 +264,5 @@ test('[RG11, MJ1, ID7] reading calls about a cluster with arbiter nodes: a corru
     await refusalIn(await spoiltCall(call, way, changes), JSON.stringify(changes))
     expect(await durable(OWN_ARBITER)).toEqual(before)
   })
-  await fc.assert(property, { numRuns: RUNS })
+  await fc.assert(property, { seed: seedOr(1), numRuns: RUNS })
 })

@@ -12,6 +12,7 @@ import { parseFromAuthority, parseToAuthority } from '@baton/shared/protocol/con
 import fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { times } from '../../../checks/long.ts'
+import { seedOr } from '../../../checks/seed.ts'
 import { C1A, C1B } from '../../../support/samples/fixed-network.ts'
 import { C1C } from '../../../support/samples/majority-members.ts'
 import { everyExchange, jsonWay, mutateJson, mutateText, mutations } from '../../../support/spoiling/mutations.ts'
@@ -110,7 +111,7 @@ test.each<'directory' | Act>(['directory', ...ACTS])(
       const token = mutateText(authorization, changes)
       await expectJudged(way === null ? JSON.stringify(askOf(kind, token)) : mutateJson(askOf(kind), way, changes))
     })
-    await fc.assert(property, { numRuns: times(150, 25) })
+    await fc.assert(property, { seed: seedOr(1), numRuns: times(150, 25) })
   },
 )
 
@@ -162,7 +163,7 @@ test('[MJ1, RG6] what the directory reports about votes elsewhere is passed on u
     else if (frame.value.t === 'foreignSilence') await tell(frame.value)
     expectSound()
   })
-  await fc.assert(property, { numRuns: times(200, 30) })
+  await fc.assert(property, { seed: seedOr(1), numRuns: times(200, 30) })
 })
 
 test('[MJ1] after all these messages, each node can read its disk and knows what was decided', async () => {

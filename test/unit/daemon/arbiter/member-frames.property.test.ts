@@ -12,6 +12,7 @@ import { writeArbiterMessage } from '@baton/shared/protocol/arbiter/messages'
 import fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { times } from '../../../checks/long.ts'
+import { seedOr } from '../../../checks/seed.ts'
 import { C1A, C1B } from '../../../support/samples/fixed-network.ts'
 import { C1C, MEMBER_KEYS } from '../../../support/samples/majority-members.ts'
 import { forge, payloadIn } from '../../../support/spoiling/forge.ts'
@@ -136,7 +137,7 @@ test.each(KINDS)(
       await members.hear(node, others[from]!, mutateJson(sound, way, changes))
       expectAlive()
     })
-    await fc.assert(property, { numRuns: times(400, 25) })
+    await fc.assert(property, { seed: seedOr(1), numRuns: times(400, 25) })
     // The nodes continue to work with whatever they hold by now.
     await Promise.all(NAMES.map((node) => act(node)))
     await expectDisks()
@@ -228,7 +229,7 @@ test.each(ANSWERS)(
       await members.hear(C1A, from, signed === null ? mutateJson(sound, way, changes) : writeArbiterMessage(signed))
       expectAlive()
     })
-    await fc.assert(property, { numRuns: times(150, 20) })
+    await fc.assert(property, { seed: seedOr(1), numRuns: times(150, 20) })
     await expectDisks()
   },
 )

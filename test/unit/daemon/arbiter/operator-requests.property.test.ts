@@ -12,6 +12,7 @@ import fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { ApiServer } from '../../../../node-runtime/src/api/server.ts'
 import { times } from '../../../checks/long.ts'
+import { seedOr } from '../../../checks/seed.ts'
 import { C1, C1B, NETWORK, OUTSIDER, OWNER_C1, OWNER_C2 } from '../../../support/samples/fixed-network.ts'
 import { C1C } from '../../../support/samples/majority-members.ts'
 import { forge, payloadIn } from '../../../support/spoiling/forge.ts'
@@ -156,7 +157,7 @@ test.each(ROUTES.map(([role, request]) => [request().path, role, request] as con
       expect(status).toBeOneOf(token.length > 15_000 ? [400, 401, 431] : [400, 401, 403, 404])
       expect([body.state, body.lines, changed]).toEqual([undefined, undefined, false])
     })
-    await fc.assert(property, { numRuns: times(300, 40) })
+    await fc.assert(property, { seed: seedOr(1), numRuns: times(300, 40) })
   },
 )
 
@@ -179,7 +180,7 @@ test.each(NAMES_OF_ACTS)(
       const { value, body } = post(act)
       await expectJudged(way === null ? mutateBytes(body, changes) : Buffer.from(mutateJson(value, way, changes)))
     })
-    await fc.assert(property, { numRuns: times(100, 15) })
+    await fc.assert(property, { seed: seedOr(1), numRuns: times(100, 15) })
   },
 )
 
@@ -192,7 +193,7 @@ test('[MJ1, API2] a corrupted path is either a valid route or refused with a cod
     const { status, changed } = await ask({ ...request, token, path })
     if (status !== 200) expect(changed).toBe(false)
   })
-  await fc.assert(property, { numRuns: times(300, 40) })
+  await fc.assert(property, { seed: seedOr(1), numRuns: times(300, 40) })
 })
 
 test('[MJ1] after all these requests, each node can read its disk and knows what was decided', async () => {

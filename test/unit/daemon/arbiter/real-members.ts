@@ -172,7 +172,7 @@ export class RealMembers {
     const shown = { genesis: book.trust, credentials, enqueue, onMembers: async () => {}, log: SILENT }
     const bridge = new MemberBridge({
       config: { member: self, network: NETWORK, cluster: C1, founder: C1A, policy: POLICY, members: NAMES },
-      life: `${node}/${Math.random()}`,
+      life: `${node}/${crypto.randomUUID()}`,
       trust: book.trust,
       privateKey: keys.privateKey,
       clock: systemClock,

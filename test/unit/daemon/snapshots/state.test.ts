@@ -30,6 +30,7 @@ import { StateServer } from '../../../../node-runtime/src/daemon/snapshots/state
 import { StateTaker } from '../../../../node-runtime/src/daemon/snapshots/state-taker.ts'
 import { Credentials } from '../../../../node-runtime/src/daemon/verification/credentials.ts'
 import { waitFor } from '../../../../node-runtime/src/local-network/wait.ts'
+import { seedOr } from '../../../checks/seed.ts'
 import { OUTSIDER } from '../../../support/samples/fixed-network.ts'
 import { CLUSTERS, certificateOf, masterOf, signedGenesis } from '../../../support/samples/signed-chain.ts'
 
@@ -202,7 +203,7 @@ test('[LE20] a page with one changed byte is refused, whichever it is', async ()
         expect(outcome).toMatch(/cannot be taken/)
       },
     ),
-    { numRuns: 20, seed: 20 },
+    { numRuns: 20, seed: seedOr(20) },
   )
 })
 

@@ -6,6 +6,7 @@ import type { Hash, Height, NetworkId } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { seedOr } from '../../../checks/seed.ts'
 import { expectGolden } from '../../../support/golden.ts'
 import { ALICE, BOB, C1 } from './scene.ts'
 
@@ -62,7 +63,7 @@ test('[LE2] bytes from any source are decoded to a transaction that encodes to t
       if (decoded.ok) expect(encodeBundle(decoded.value)).toEqual(bytes)
       else expect(decoded.code).toBe('TRANSACTION_MALFORMED')
     }),
-    { seed: 2, numRuns: 500 },
+    { seed: seedOr(2), numRuns: 500 },
   )
 })
 

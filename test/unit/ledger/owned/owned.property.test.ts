@@ -5,6 +5,7 @@ import type { OwnedAction, Party, PlainAction, ProposalAction } from '@baton/sha
 import type { Hash, Height } from '@baton/shared/ids'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { seedOr } from '../../../checks/seed.ts'
 import { ALICE, BOB, C1, CAROL, MEMBERS, OWNERS, Scene } from './scene.ts'
 
 const KEYS = [...OWNERS, ALICE, BOB, CAROL]
@@ -93,6 +94,6 @@ test('[LE14, LE16, LE17] balances sum to what is issued, accounts only fall when
         }
       }
     }),
-    { numRuns: 300, seed: 14 },
+    { numRuns: 300, seed: seedOr(14) },
   )
 })

@@ -1,0 +1,107 @@
+/** What `npm test`, `.ci/run` and `.ci/full` consist of. `test/README.md` describes each section. */
+import { matchesGlob } from 'node:path'
+import { sourceFiles } from '../tidy/source-files.ts'
+import type { ToolName } from './tools.ts'
+
+export interface Section {
+  readonly name: string
+  /** The time limit, without installations. It is meant for a hang, and leaves room for a busy machine. */
+  readonly minutesMax: number
+  readonly needs?: readonly ToolName[]
+  /** Run first, one after another. */
+  readonly commands?: readonly string[]
+  /** Test files for vitest. */
+  readonly files?: readonly string[]
+}
+
+const SOURCES = sourceFiles('test', /\.test\.ts$/)
+export const TEST_FILES = SOURCES.map(({ path }) => path).sort()
+
+/** Slow, and rarely broken: only `.ci/full` runs them. */
+const SLOW = files(
+  'unit/cli/{majority-network,operators,owner-rotate-offline,submit}',
+  'unit/daemon/arbiter/*.property',
+  'unit/node/{first-start,lost-disks,planned-switchover,twins}',
+  'worker/adversary/**/*',
+  'worker/owner-rotation',
+)
+
+/** With another seed or more repetitions, these prove something new. */
+const RANDOM = SOURCES.filter(({ text }) => /\b(seedOr|times|expectOnlyWholeSignatures)\(/.test(text)).map(
+  ({ path }) => path,
+)
+
+export const NPM_TEST: readonly Section[] = [
+  { name: 'check', minutesMax: 5, commands: ['npm run --silent check', 'wrangler deploy --dry-run'] },
+  { name: 'tidy', minutesMax: 5, files: files('tidy/**/*') },
+  { name: 'unit', minutesMax: 15, files: without(files('{unit,scenario,contract,property}/**/*'), SLOW) },
+  { name: 'worker', minutesMax: 10, files: without(files('worker/**/*'), SLOW) },
+  { name: 'e2e', minutesMax: 15, files: files('e2e/*') },
+]
+
+export const LANDING: readonly Section[] = [
+  { name: 'test', minutesMax: 20, commands: ['npm test'] },
+  { name: 'corpus', minutesMax: 10, commands: ['node test/sim/main.ts --first 1 --seeds 20'] },
+  { name: 'traces', minutesMax: 5, files: files('model/*') },
+  { name: 'packaged-demo', minutesMax: 8, files: long('packaged-demo') },
+  { name: 'rolling-upgrade', minutesMax: 12, files: long('rolling-upgrade*') },
+  { name: 'cometbft', minutesMax: 6, needs: ['cometbft-0.38'], files: long('cometbft-lock') },
+  { name: 'pages', minutesMax: 6, needs: ['chromium'], files: files('console/pages') },
+]
+
+export function fullParts(seed: number): readonly Section[] {
+  const landing = filesOf(LANDING)
+  const named: readonly Omit<Section, 'minutesMax'>[] = [
+    { name: 'properties', files: [...new Set([...SLOW, ...without(RANDOM, files('tidy/**/*'))])] },
+    {
+      name: 'simulator',
+      commands: [
+        `node test/sim/main.ts --no-corpus --first ${seed} --seeds 60`,
+        `node test/sim/main.ts --mutants --first ${seed} --sample 8 --seeds 400`,
+        'node test/sim/main.ts --links --every 5',
+      ],
+    },
+    { name: 'model', commands: [`node test/model/main.ts --seed ${seed}`] },
+    { name: 'console', needs: ['chromium'], files: without(files('console/*'), landing) },
+    {
+      name: 'engines',
+      needs: ['cometbft-0.38', 'cometbft-1.0', 'etcd'],
+      files: without(long('*cometbft*', 'engines', 'exec-engine'), landing),
+    },
+    { name: 'demo', files: without(long('demo-*'), long('*cometbft*')) },
+    {
+      name: 'manual',
+      needs: ['promtool', 'systemd-analyze'],
+      commands: ['node test/monitoring/promtool.ts'],
+      files: long('manual', 'one-machine', 'samples', 'systemd-unit', 'control-plane'),
+    },
+    {
+      name: 'operations',
+      files: long('*-keys', '*operators', 'join', 'restore', 'home', 'activation', 'unknown-rules'),
+    },
+  ]
+  const faults = { name: 'faults', files: without(long('*'), [...landing, ...filesOf(named)]) }
+  return [...named, faults].map((part) => ({ ...part, minutesMax: 25 }))
+}
+
+export function filesOf(sections: readonly Pick<Section, 'files'>[]): readonly string[] {
+  return sections.flatMap((section) => section.files ?? [])
+}
+
+/** @param patterns below `test/`, without `.test.ts`. One that matches no file throws, so that a renamed file does not change its section unseen. */
+function files(...patterns: readonly string[]): readonly string[] {
+  return patterns.flatMap((pattern) => {
+    const found = TEST_FILES.filter((file) => matchesGlob(file, `test/${pattern}.test.ts`))
+    if (found.length === 0)
+      throw new Error(`test/checks/sections.ts names test/${pattern}.test.ts, which does not exist`)
+    return found
+  })
+}
+
+function long(...patterns: readonly string[]): readonly string[] {
+  return files(...patterns.map((pattern) => `e2e/long/${pattern}`))
+}
+
+function without(all: readonly string[], others: readonly string[]): readonly string[] {
+  return all.filter((file) => !others.includes(file))
+}

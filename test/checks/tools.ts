@@ -1,0 +1,89 @@
+/** The programs that tests need besides npm's packages, and how a check installs them on Debian. */
+import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs'
+import { homedir } from 'node:os'
+import { delimiter, join } from 'node:path'
+import { cometbftProgram, INSTALL_COMETBFT } from '../../node-runtime/src/local-network/cometbft/program.ts'
+import { runCommand } from './command.ts'
+import { failed, type Outcome } from './outcome.ts'
+
+/** Outside the checkout, so that a new clone builds nothing again. */
+const CACHE = join(process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 'baton-checks')
+const INSTALL_MS_MAX = 600_000
+const APT_GET = 'apt-get -qq -o DPkg::Lock::Timeout=120'
+
+interface Tool {
+  /** Each is a path, or a name that is looked for in PATH. */
+  readonly programs: readonly string[]
+  /** Runs in an empty folder. */
+  readonly script: string
+  /** What that folder becomes when the script has succeeded. Null: the script installs for the whole machine. */
+  readonly folder: string | null
+}
+
+const TOOLS = {
+  'cometbft-0.38': cometbft(INSTALL_COMETBFT, cometbftProgram() ?? undefined),
+  'cometbft-1.0': cometbft(INSTALL_COMETBFT.replace(/@.*/, '@v1.0.1'), process.env.COMETBFT_1),
+  etcd: unpacked(['etcd', 'etcdctl'], 'etcd-server etcd-client'),
+  promtool: unpacked(['promtool'], 'prometheus'),
+  chromium: installed(process.env.CHROMIUM ?? 'chromium', 'chromium'),
+  'systemd-analyze': installed('systemd-analyze', 'systemd'),
+} satisfies Record<string, Tool>
+
+export type ToolName = keyof typeof TOOLS
+
+/** The variables by which tests find the tools. */
+export function toolEnvironment(): { PATH: string; COMETBFT: string; COMETBFT_1: string } {
+  const cached = [TOOLS.etcd, TOOLS.promtool].map(({ folder }) => join(folder!, 'usr/bin'))
+  return {
+    PATH: [process.env.PATH, ...cached].join(delimiter),
+    COMETBFT: TOOLS['cometbft-0.38'].programs[0]!,
+    COMETBFT_1: TOOLS['cometbft-1.0'].programs[0]!,
+  }
+}
+
+export function missingPrograms(name: ToolName): readonly string[] {
+  const folders = toolEnvironment().PATH.split(delimiter)
+  const exists = (program: string) =>
+    program.includes('/') ? existsSync(program) : folders.some((folder) => existsSync(join(folder, program)))
+  return TOOLS[name].programs.filter((program) => !exists(program))
+}
+
+export async function install(name: ToolName): Promise<Outcome> {
+  const { script, folder } = TOOLS[name]
+  mkdirSync(CACHE, { recursive: true })
+  // An interrupted installation must not look like a finished one.
+  const cwd = mkdtempSync(join(CACHE, 'unfinished-'))
+  try {
+    const env = { ...process.env, DEBIAN_FRONTEND: 'noninteractive' }
+    const { problem, output } = await runCommand(['sh', '-ec', script], {
+      cwd,
+      env,
+      limitMs: INSTALL_MS_MAX,
+      shown: false,
+    })
+    if (problem !== null) return failed(`install ${name}`, `${output}\n\`${script}\` ${problem}`)
+    if (folder !== null && !existsSync(folder)) renameSync(cwd, folder)
+  } finally {
+    rmSync(cwd, { recursive: true, force: true })
+  }
+  const missing = missingPrograms(name)
+  if (missing.length > 0) return failed(`install ${name}`, `${missing.join(' and ')} is missing after \`${script}\``)
+  return { passed: 0, failures: [] }
+}
+
+/** @param given a program that the machine has already */
+function cometbft(goInstall: string, given: string | undefined): Tool {
+  const folder = join(CACHE, `cometbft-${goInstall.split('@v')[1]}`)
+  return { programs: [given ?? join(folder, 'cometbft')], script: `GOBIN="$PWD" ${goInstall}`, folder }
+}
+
+/** For packages whose installation would start a server. */
+function unpacked(programs: readonly string[], packages: string): Tool {
+  const script = `${APT_GET} update; ${APT_GET} download ${packages}; for deb in *.deb; do dpkg -x "$deb" .; rm "$deb"; done`
+  return { programs, script, folder: join(CACHE, programs[0]!) }
+}
+
+function installed(program: string, debianPackage: string): Tool {
+  const script = `${APT_GET} update; ${APT_GET} install -y --no-install-recommends ${debianPackage}`
+  return { programs: [program], script, folder: null }
+}
