@@ -88,15 +88,15 @@ export function nodeStoreContract(name: string, create: () => StoreHarness): voi
     test('[EL5, RG8] keeps promises after a commit and a restart', () => {
       const own = { token: NEXT_TOKEN, node: 'c1-a' as NodeId }
       commit(
-        { w: 'ownToken', own: { token: TOKEN, node: 'c1-b' as NodeId } },
-        { w: 'ownToken', own },
-        { w: 'required', required },
-        { w: 'reshape', reshape: recorded(7) },
-        { w: 'reshape', reshape: recorded(8) },
-        { w: 'mastership', mastership: mastership('c1', 1) },
-        { w: 'mastership', mastership: mastership('c2', 1) },
-        { w: 'mastership', mastership: mastership('c1', 2) },
-        { w: 'resync', needed: true, why: 'a torn log' },
+        { kind: 'ownToken', own: { token: TOKEN, node: 'c1-b' as NodeId } },
+        { kind: 'ownToken', own },
+        { kind: 'required', required },
+        { kind: 'reshape', reshape: recorded(7) },
+        { kind: 'reshape', reshape: recorded(8) },
+        { kind: 'mastership', mastership: mastership('c1', 1) },
+        { kind: 'mastership', mastership: mastership('c2', 1) },
+        { kind: 'mastership', mastership: mastership('c1', 2) },
+        { kind: 'resync', needed: true, why: 'a torn log' },
       )
       reopen()
       const loaded = store.load()
@@ -106,21 +106,25 @@ export function nodeStoreContract(name: string, create: () => StoreHarness): voi
         new Map([mastership('c1', 2), mastership('c2', 1)].map((known) => [known.cluster, known])),
       )
       expect(new Map(store.masterships())).toEqual(byCluster)
-      commit({ w: 'resync', needed: false, why: '' }, { w: 'reshape', reshape: null })
+      commit({ kind: 'resync', needed: false, why: '' }, { kind: 'reshape', reshape: null })
       reopen()
       expect(store.load()).toMatchObject({ resyncNeeded: false, reshape: null })
     })
 
     test('[EL5] keeps the answered challenges after a commit and a restart, the latest ones last', () => {
-      commit({ w: 'challenges', challenges: ['first'] }, { w: 'challenges', challenges: ['first', 'second'] })
-      store.apply([{ w: 'challenges', challenges: ['never committed'] }])
+      commit({ kind: 'challenges', challenges: ['first'] }, { kind: 'challenges', challenges: ['first', 'second'] })
+      store.apply([{ kind: 'challenges', challenges: ['never committed'] }])
       reopen()
       expect(store.load().challenges).toEqual(['first', 'second'])
     })
 
     test('[RC3] keeps the marks of recovery after a commit and a restart, the newest of each', () => {
-      commit({ w: 'recovered', token: TOKEN }, { w: 'crossed', token: TOKEN }, { w: 'crossed', token: NEXT_TOKEN })
-      store.apply([{ w: 'recovered', token: NEXT_TOKEN }])
+      commit(
+        { kind: 'recovered', token: TOKEN },
+        { kind: 'crossed', token: TOKEN },
+        { kind: 'crossed', token: NEXT_TOKEN },
+      )
+      store.apply([{ kind: 'recovered', token: NEXT_TOKEN }])
       reopen()
       expect(store.load()).toMatchObject({ recovered: TOKEN, crossed: NEXT_TOKEN })
     })
@@ -151,7 +155,7 @@ export function nodeStoreContract(name: string, create: () => StoreHarness): voi
       commit(...old.map(entry))
       const last = { index: old[1]!.index, hash: old[1]!.hash, token: TOKEN }
       const other = chain(2, ['barrier', 'vote'], last, NEXT_TOKEN)
-      commit({ w: 'truncate', after: 2 as LogIndex }, ...other.map(entry))
+      commit({ kind: 'truncate', after: 2 as LogIndex }, ...other.map(entry))
       reopen()
       expect(store.load().entries).toEqual([...old.slice(0, 2), ...other])
     })
@@ -159,7 +163,7 @@ export function nodeStoreContract(name: string, create: () => StoreHarness): voi
     test('[GU6] compaction removes the entries up to the new base and keeps its hash and token', () => {
       const entries = chain(6)
       commit(...entries.map(entry))
-      commit({ w: 'compact', base: baseAt(entries[3]!) })
+      commit({ kind: 'compact', base: baseAt(entries[3]!) })
       reopen()
       expect(store.load()).toMatchObject({ base: baseAt(entries[3]!), entries: entries.slice(4) })
       expect(store.entries(1 as LogIndex, 6 as LogIndex, 1_000)).toEqual(entries.slice(4))
@@ -169,7 +173,7 @@ export function nodeStoreContract(name: string, create: () => StoreHarness): voi
       commit(...chain(3).map(entry))
       const base: LogBase = { index: 40 as LogIndex, hash: hashOf('elsewhere'), token: NEXT_TOKEN }
       const next = chain(1, ['vote'], base, NEXT_TOKEN)
-      commit({ w: 'resetLog', base }, ...next.map(entry))
+      commit({ kind: 'resetLog', base }, ...next.map(entry))
       reopen()
       expect(store.load()).toMatchObject({ base, entries: next })
     })
@@ -199,7 +203,7 @@ export function nodeStoreContract(name: string, create: () => StoreHarness): voi
     test('finds blocks and transactions by height and id, and the tip is the highest block', () => {
       const receipt = bytes(9, 9)
       const id = hashOf('tx')
-      commit({ w: 'transaction', id, height: 1 as Height, index: 4, receipt }, block(1))
+      commit({ kind: 'transaction', id, height: 1 as Height, index: 4, receipt }, block(1))
       commit(block(2))
       reopen()
       expect(store.tip()).toBe(2)
@@ -225,7 +229,7 @@ export function nodeStoreContract(name: string, create: () => StoreHarness): voi
 
     test('replaces buckets, and removes an empty one together with its hash', () => {
       commit(bucket(3, 1), bucket(65_535, 2), bucket(7, 3))
-      commit(bucket(3, 4), { w: 'bucket', bucket: 7, leaves: bytes(), hash: new Uint8Array(32) })
+      commit(bucket(3, 4), { kind: 'bucket', bucket: 7, leaves: bytes(), hash: new Uint8Array(32) })
       reopen()
       expect(store.bucketLeaves(3)).toEqual(new Uint8Array(64).fill(4))
       expect(store.bucketLeaves(7)).toBeNull()
@@ -247,7 +251,7 @@ export function nodeStoreContract(name: string, create: () => StoreHarness): voi
 
     test('applies the writes of one batch in order', () => {
       const entries = chain(3)
-      commit(...entries.map(entry), { w: 'truncate', after: 1 as LogIndex }, state('a', null), state('a', bytes(1)))
+      commit(...entries.map(entry), { kind: 'truncate', after: 1 as LogIndex }, state('a', null), state('a', bytes(1)))
       reopen()
       expect(store.load().entries).toEqual(entries.slice(0, 1))
       expect(store.stateValue('a')).toEqual(bytes(1))
@@ -299,15 +303,15 @@ function baseAt({ index, hash, token }: LogEntry): LogBase {
 }
 
 function entry(value: LogEntry): NodeWrite {
-  return { w: 'entry', entry: value }
+  return { kind: 'entry', entry: value }
 }
 
 function state(key: string, value: Uint8Array | null): LedgerWrite {
-  return { w: 'state', key, value }
+  return { kind: 'state', key, value }
 }
 
 function bucket(number: number, fill: number): LedgerWrite {
-  return { w: 'bucket', bucket: number, leaves: new Uint8Array(64).fill(fill), hash: new Uint8Array(32).fill(fill) }
+  return { kind: 'bucket', bucket: number, leaves: new Uint8Array(64).fill(fill), hash: new Uint8Array(32).fill(fill) }
 }
 
 function stored(height: number) {
@@ -320,5 +324,5 @@ function stored(height: number) {
 }
 
 function block(height: number): LedgerWrite {
-  return { w: 'block', height: height as Height, ...stored(height) }
+  return { kind: 'block', height: height as Height, ...stored(height) }
 }

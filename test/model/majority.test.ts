@@ -86,7 +86,7 @@ function beginsFresh(members: Members, move: RegisterMove): Members {
   if (!move.name.endsWith('loses its disk')) return members
   const node = nodeOf(move)
   const seat = { promised: { counter: 1, node: NODES[0] }, accepted: null }
-  const states = new Map(members.states).set(node, { ...stateOf(members, node), seat, standing: { s: 'fresh' } })
+  const states = new Map(members.states).set(node, { ...stateOf(members, node), seat, standing: { kind: 'fresh' } })
   return { ...members, states, disks: new Map(members.disks).set(node, seat), lost: [] }
 }
 

@@ -87,7 +87,7 @@ function cleanOutside(cluster: Cluster): Cluster {
 
 function shrinkAtOnce(cluster: Cluster, move: Move): Cluster {
   const at = place(cluster, NODES[0])
-  if (!move.name.startsWith('a takes') || at.guard.role.role !== 'leading') return cluster
+  if (!move.name.startsWith('a takes') || at.guard.role.kind !== 'leading') return cluster
   const required = { ...at.guard.role.required, syncSet: [NODES[0]] }
   return withPlace(cluster, NODES[0], { guard: { ...at.guard, role: { ...at.guard.role, required } } })
 }

@@ -46,7 +46,7 @@ export class Narrator implements WorldObserver {
     this.#height = Math.max(this.#height, state.chain.tip.height)
     if (!this.watched.has(host.cluster)) return
     for (const event of events) this.#nodeSays(host, event)
-    if (input.i === 'resign' && rejected !== undefined) this.#tell(host.node, `does not hand over: ${rejected.why}`)
+    if (input.kind === 'resign' && rejected !== undefined) this.#tell(host.node, `does not hand over: ${rejected.why}`)
   }
 
   registryStepped(authority: WorldAuthority, _before: RegistryState, _input: RegistryInput, step: RegistryStep): void {
@@ -59,7 +59,7 @@ export class Narrator implements WorldObserver {
   audited(_before: AuditState, _input: AuditInput, { events, send }: AuditStep): void {
     for (const event of events) this.#tell('directory', auditSentence(event))
     for (const each of send) {
-      if (each.s !== 'order') continue
+      if (each.kind !== 'order') continue
       const { order, bars } = each
       this.#tell('directory', `orders a switch away from ${order.node}${bars ? ', and bars it' : ''}: ${order.why}`)
     }

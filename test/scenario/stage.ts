@@ -69,7 +69,7 @@ export class Stage {
     narrator.watch(() => world.now)
     const standbys = (host: Host) => {
       const { role } = host.state.guard
-      return role.role === 'leading' ? role.required.syncSet.length : 0
+      return role.kind === 'leading' ? role.required.syncSet.length : 0
     }
     const whole = () =>
       unsettled(world).length === 0 &&
@@ -159,12 +159,12 @@ function standing({ node, alive, frozen, state }: Host): string {
     ? 'is down'
     : frozen
       ? 'is frozen'
-      : guard.role.role === 'leading'
+      : guard.role.kind === 'leading'
         ? `is master, epoch ${guard.token.epoch}, needs ${[...guard.role.required.syncSet, ...guard.role.required.pending].join(', ')}`
-        : guard.role.role === 'following'
+        : guard.role.kind === 'following'
           ? `follows ${guard.role.master}${guard.role.attached ? '' : ', not attached'}`
           : 'is sealed'
-  const more = [election.role.r === 'follower' || election.role.r === 'master' ? '' : election.role.r]
+  const more = [election.role.kind === 'follower' || election.role.kind === 'master' ? '' : election.role.kind]
   if (alive && resync !== null) more.push(`must re-sync: ${resync}`)
   return `${node} ${[what, ...more.filter((text) => text !== '')].join(', ')}`
 }
@@ -197,11 +197,11 @@ const COMMANDS: Readonly<Record<string, Command>> = {
   mend: ({ world }, [a = '', b = '']) => (b === 'edge' ? world.mendEdge(a) : world.mend(a, b)),
   edge: ({ world }, [way]) => (way === 'down' ? world.cutEdge() : world.mendEdge()),
   resign(stage, [node = '', , to]) {
-    stage.world.host(node).feed({ i: 'resign', to: (to ?? null) as never, leaving: false })
+    stage.world.host(node).feed({ kind: 'resign', to: (to ?? null) as never, leaving: false })
   },
   /** The process was stalled for this long, because of its event loop or its disk. */
   stall(stage, [node = '', time]) {
-    stage.world.host(node).feed({ i: 'stalled', ms: milliseconds(time) })
+    stage.world.host(node).feed({ kind: 'stalled', ms: milliseconds(time) })
   },
   /** An operator's request to the authority of c1. */
   order: (stage, [node = '']) => stage.operate({ act: 'order', id: `order-1`, node: node as NodeId }),
@@ -259,7 +259,7 @@ const CONDITIONS: Readonly<Record<string, (stage: Stage, words: readonly string[
     return () => {
       const { registry } = world.authorities.get(cluster)!.state
       const role = world.masterOf(cluster)?.state.guard.role
-      if (registry.status !== 'founded' || role?.role !== 'leading' || role.reshaping !== null) return false
+      if (registry.status !== 'founded' || role?.kind !== 'leading' || role.reshaping !== null) return false
       return [registry.syncSet, role.required.syncSet].every((set) => [...set].sort().join(' ') === wanted)
     }
   },

@@ -22,9 +22,9 @@ const FIRST_BASE: LogBase = {
   token: { generation: 0 as Generation, epoch: 0 as Epoch },
 }
 
-type StoredBlock = Omit<Extract<NodeWrite, { w: 'block' }>, 'w' | 'height'>
-type StoredTransaction = Omit<Extract<NodeWrite, { w: 'transaction' }>, 'w' | 'id'>
-type StoredBucket = Omit<Extract<NodeWrite, { w: 'bucket' }>, 'w' | 'bucket'>
+type StoredBlock = Omit<Extract<NodeWrite, { kind: 'block' }>, 'kind' | 'height'>
+type StoredTransaction = Omit<Extract<NodeWrite, { kind: 'transaction' }>, 'kind' | 'id'>
+type StoredBucket = Omit<Extract<NodeWrite, { kind: 'bucket' }>, 'kind' | 'bucket'>
 
 export class MemoryDisk {
   own: OwnToken | null = null
@@ -167,7 +167,7 @@ export class MemoryStore implements NodeStore {
 
   #apply(write: NodeWrite): void {
     const disk = this.#disk
-    switch (write.w) {
+    switch (write.kind) {
       case 'ownToken':
         this.#set('own', write.own)
         break

@@ -83,7 +83,7 @@ function evidence(number: number, height: number): AuditInput {
   const cluster = CLUSTERS[number]!
   const by: Reporter = { cluster, ...OLD, node: `${cluster}-a` as NodeId }
   const act = { height, round: 0, type: 'prevote' } as never
-  return { i: 'evidence', act, first: { by, value: RIGHT }, second: { by, value: null } }
+  return { kind: 'evidence', act, first: { by, value: RIGHT }, second: { by, value: null } }
 }
 
 const FROM = { cluster: CLUSTERS[11], node: `${CLUSTERS[11]}-a` as NodeId }
@@ -99,7 +99,7 @@ test('[NW4] ten minutes of agreeing masters cause no write', async () => {
         const by: Reporter = { cluster, ...OLD, node: `${cluster}-a` as NodeId }
         const results = [{ height: height as Height, block: RIGHT, result: RIGHT }]
         const heard = CLUSTERS.map((other) => ({ cluster: other, forMs: 10 }))
-        stage.audience.hear('results', by, success([{ input: { i: 'report', by, results, missed: [], heard } }]))
+        stage.audience.hear('results', by, success([{ input: { kind: 'report', by, results, missed: [], heard } }]))
       }
       stage.nowMs += 6_000
     }

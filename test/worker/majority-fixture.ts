@@ -23,7 +23,7 @@ export class Members {
   async found(): Promise<void> {
     this.nodes = await Promise.all(['a', 'b', 'c'].map((letter) => TestNode.make(OWN_ARBITER, letter)))
     this.decide({
-      i: 'create',
+      kind: 'create',
       network: NETWORK,
       cluster: OWN_ARBITER,
       founder: founderOf(OWN_ARBITER),
@@ -38,7 +38,7 @@ export class Members {
         key: keys.publicKey,
         expiresAt: 4_102_444_800_000 as UnixMs,
       }
-      this.decide({ i: 'memberSeen', member: { ...member, ...said }, nonce: `${node}/1` })
+      this.decide({ kind: 'memberSeen', member: { ...member, ...said }, nonce: `${node}/1` })
     }
   }
 

@@ -102,7 +102,7 @@ test('[MJ1] an invalid value is not mirrored: too few signers, another grant, th
 test('[MJ1, NW2] a value signed by a majority is mirrored with its events, and the master table shows it with the signatures', async () => {
   const b = await connected('b')
   const events = members.decide({
-    i: 'order',
+    kind: 'order',
     id: 'o1',
     node: C,
     cause: 'threshold',
@@ -214,7 +214,7 @@ test('[MJ1, RG9, NW5] an order of the directory is forwarded, and accepted when 
   const answer = stub.order(OWN_ARBITER, order, true)
   const { request, ask } = await b.take('ask')
   expect(ask).toEqual({ kind: 'order', order, bars: true })
-  const events = members.decide({ i: 'order', ...order })
+  const events = members.decide({ kind: 'order', ...order })
   b.send({ t: 'mirror', value: await members.value(), events })
   b.send({ t: 'asked', request, outcome: { ok: true }, events: [] })
   expect(await answer).toMatchObject({ ok: true, value: { taken: true, stands: true } })

@@ -14,7 +14,7 @@ function reported(length: number) {
   const statements = new Map<string, Jws>()
   for (const cluster of SEVEN) {
     const results = [entry(5, cluster === 'c1' ? 'bad' : 'good')]
-    const input = { i: 'report', by: by(cluster), results, missed: [], heard: [] } as const satisfies AuditInput
+    const input = { kind: 'report', by: by(cluster), results, missed: [], heard: [] } as const satisfies AuditInput
     const statement = cluster.repeat(length / cluster.length) as Jws
     statements.set(cluster, statement)
     audit.send(input)

@@ -32,7 +32,7 @@ export interface SqliteStoreOptions {
 export type SqliteStore = NodeStore & OwnedDatabase & Pick<GroupCommit, 'commitInBackground' | 'commitWithoutSync'>
 
 /** One writer for every kind of write: the compiler reports a missing one. */
-type Writers = { readonly [Kind in NodeWrite['w']]: (write: Extract<NodeWrite, { readonly w: Kind }>) => void }
+type Writers = { readonly [Kind in NodeWrite['kind']]: (write: Extract<NodeWrite, { readonly kind: Kind }>) => void }
 
 /**
  * Opens or creates the store. After a failed write or commit, the store rejects every further write with the same error. Open it again to continue
@@ -125,7 +125,7 @@ function storeOver(database: DatabaseSync, options: SqliteStoreOptions, unlock: 
     apply(writes) {
       if (writes.length === 0) return
       transaction.write(() => {
-        for (const write of writes) (writers[write.w] as (write: NodeWrite) => void)(write)
+        for (const write of writes) (writers[write.kind] as (write: NodeWrite) => void)(write)
       })
     },
     commit: transaction.commit,

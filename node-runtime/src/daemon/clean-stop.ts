@@ -14,12 +14,12 @@ const LOOK_MS = 10
 
 /** Clean stop: the standby becomes master while this node still answers for the old token. EL8 does not delay this switch. */
 export async function cleanStop({ state, enqueue, now }: CleanStopPorts): Promise<void> {
-  enqueue({ i: 'resign', to: null, leaving: true })
+  enqueue({ kind: 'resign', to: null, leaving: true })
   const until = now() + SUCCESSOR_MS
   while (now() < until) {
     await new Promise((resolve) => setTimeout(resolve, LOOK_MS))
     const { election } = state()
-    if (election.role.r === 'stopped') return
+    if (election.role.kind === 'stopped') return
     if (!isLeading(state()) && election.own?.node !== election.config.node) return
   }
 }

@@ -41,7 +41,7 @@ export interface DriverPorts {
 const BATCH_MAX = 256
 /** Writes that follow from decided blocks (see `isPromise`) wait at most this long for a commit. Under load the next promise comes first. */
 const LAZY_COMMIT_MS = 100
-const TICK = { i: 'timer', name: 'election:tick' } as const satisfies NodeInput
+const TICK = { kind: 'timer', name: 'election:tick' } as const satisfies NodeInput
 
 export class Driver {
   #state: NodeState
@@ -63,7 +63,7 @@ export class Driver {
   constructor(state: NodeState, ports: DriverPorts) {
     this.#state = state
     this.#ports = ports
-    this.#timers = namedTimers(ports, (name) => this.enqueue({ i: 'timer', name }))
+    this.#timers = namedTimers(ports, (name) => this.enqueue({ kind: 'timer', name }))
   }
 
   get state(): NodeState {
@@ -82,12 +82,12 @@ export class Driver {
   enqueue(input: NodeInput): void {
     if (this.#stopped) return
     // There is one `work` input per transaction. One in the queue is enough for all that have arrived.
-    if (input.i === 'work') {
+    if (input.kind === 'work') {
       if (this.#hasWork) return
       this.#hasWork = true
     }
     // Other clusters wait for a signed act, so it leaves before this node reads on.
-    if (input.i === 'signed') this.#queue.splice(this.#ahead++, 0, input)
+    if (input.kind === 'signed') this.#queue.splice(this.#ahead++, 0, input)
     else this.#queue.push(input)
     this.#schedule()
   }
@@ -170,7 +170,7 @@ export class Driver {
 
   /** EL1: a master's heartbeat leaves before the inputs that wait, any of which may take long. */
   #tickFirst(): void {
-    const fired = this.#queue.findIndex((input) => input.i === 'timer' && input.name === TICK.name)
+    const fired = this.#queue.findIndex((input) => input.kind === 'timer' && input.name === TICK.name)
     if (fired !== -1 && fired < this.#ahead) return
     if (fired !== -1) this.#queue.splice(fired, 1)
     this.#queue.splice(this.#ahead++, 0, TICK)
@@ -179,12 +179,12 @@ export class Driver {
   #step(input: NodeInput): NodeStep {
     const { store, application, hash, now, perform, executed, rejected } = this.#ports
     const context: NodeContext = { now: now(), hash, log: store, chain: store, application }
-    if (input.i === 'work') this.#hasWork = false
+    if (input.kind === 'work') this.#hasWork = false
     const step = nodeStep(this.#state, input, context)
     this.#state = step.state
     for (const send of step.stream ?? []) perform(send, this)
     store.apply(step.write)
-    for (const send of step.send) if (send.s === 'executed') executed(send.receipts.length, now() - context.now)
+    for (const send of step.send) if (send.kind === 'executed') executed(send.receipts.length, now() - context.now)
     if (step.rejected !== undefined) rejected(step.rejected, input)
     this.#awaited.get(input)?.()
     this.#awaited.delete(input)
@@ -194,7 +194,7 @@ export class Driver {
   #carryOut({ send: sends, timers, events }: NodeStep): void {
     if (this.#stopped) return
     for (const send of sends) {
-      if (send.s === 'self') this.enqueue(send.input)
+      if (send.kind === 'self') this.enqueue(send.input)
       else this.#ports.perform(send, this)
     }
     for (const { name, after } of timers) this.#setTimer(name, after)
@@ -205,7 +205,7 @@ export class Driver {
   #setTimer(name: NodeTimer, after: Ms | null): void {
     this.#timers.set(name, after)
     if (!name.startsWith('consensus:')) return
-    const fired = this.#queue.findIndex((input) => input.i === 'timer' && input.name === name)
+    const fired = this.#queue.findIndex((input) => input.kind === 'timer' && input.name === name)
     if (fired !== -1) this.#queue.splice(fired, 1)
   }
 
@@ -235,7 +235,7 @@ export class Driver {
 
 /** True for what must be on disk before anything is sent. The rest is derived from decided blocks and can wait for the next commit. */
 function isPromise(write: NodeWrite): boolean {
-  switch (write.w) {
+  switch (write.kind) {
     case 'block':
     case 'transaction':
     case 'state':

@@ -15,6 +15,6 @@ export class HeartbeatPace {
 
   isDue({ role, lastTickAt, config }: ElectionState, now: Instant): boolean {
     const beats = now < this.#busyUntil ? LIMITS.busyHeartbeats : 1
-    return role.r === 'master' && now - lastTickAt >= config.heartbeatMs / beats
+    return role.kind === 'master' && now - lastTickAt >= config.heartbeatMs / beats
   }
 }

@@ -40,7 +40,7 @@ export function linkHandler(ports: LinkHandlerPorts): PeerLinksHandler {
       linkedClusters.set(peer.node, peer.cluster)
       const { node, cluster, protocol } = peer
       enqueue({
-        i: 'link',
+        kind: 'link',
         peer: node,
         cluster,
         up: true,
@@ -60,7 +60,7 @@ export function linkHandler(ports: LinkHandlerPorts): PeerLinksHandler {
       linkClosed(node, said)
       member?.linkClosed(node)
       const cluster = linkedClusters.get(node)
-      if (cluster !== undefined) enqueue({ i: 'link', peer: node, cluster, up: false })
+      if (cluster !== undefined) enqueue({ kind: 'link', peer: node, cluster, up: false })
     },
     onTwin: (by, place) => twins?.tried(by, place),
     onRefused(refused) {

@@ -64,7 +64,7 @@ export class Outbox {
   perform(send: NodeSend, driver: Driver): void {
     const { arbiter, mempool, filler, gossip, submissions, inbox, results, blockTime, links, state, network, engine } =
       this.#ports
-    switch (send.s) {
+    switch (send.kind) {
       case 'self':
         driver.enqueue(send.input)
         return
@@ -73,7 +73,7 @@ export class Outbox {
         this.#ports.wire.send(send.to, send.message)
         return
       case 'probe':
-        void links.probe(send.peer).then((result) => driver.enqueue({ i: 'probed', peer: send.peer, result }))
+        void links.probe(send.peer).then((result) => driver.enqueue({ kind: 'probed', peer: send.peer, result }))
         return
       case 'report':
         arbiter.report(send.message)
@@ -109,7 +109,13 @@ export class Outbox {
       case 'getTransactions': {
         const { height, round } = send
         filler.fill(round, () =>
-          driver.enqueue({ i: 'transactions', height, round, transactions: mempool.next(height), time: blockTime() }),
+          driver.enqueue({
+            kind: 'transactions',
+            height,
+            round,
+            transactions: mempool.next(height),
+            time: blockTime(),
+          }),
         )
         return
       }
@@ -120,7 +126,7 @@ export class Outbox {
         void this.#verifyCredentials(send, driver)
         return
       case 'heightStarted':
-        if (mempool.size > 0) driver.enqueue({ i: 'work' })
+        if (mempool.size > 0) driver.enqueue({ kind: 'work' })
         gossip.flush()
         return
       case 'executed': {
@@ -149,7 +155,7 @@ export class Outbox {
     }
   }
 
-  #count(receipts: Extract<NodeSend, { s: 'executed' }>['receipts']): void {
+  #count(receipts: Extract<NodeSend, { kind: 'executed' }>['receipts']): void {
     const failed = receipts.filter(({ ok }) => !ok).length
     const { metrics } = this.#ports
     metrics.add('baton_transactions_total', receipts.length - failed, { result: 'ok' })
@@ -159,24 +165,27 @@ export class Outbox {
   /** GU2: the record of this act is held. The signature is made in the turn in which the act is released. */
   #sign(token: Token, act: UnsignedAct, driver: Driver): void {
     const { signer, network, blocks } = this.#ports
-    if (act.act === 'vote') {
+    if (act.kind === 'vote') {
       const vote = { ...act.vote, signature: signer.sign(voteSignBytes(network, act.vote)) }
       if (vote.type === 'precommit') blocks.signed(vote, signer.publicKey)
-      driver.enqueue({ i: 'signed', token, signed: { act: 'vote', vote } })
+      driver.enqueue({ kind: 'signed', token, signed: { kind: 'vote', vote } })
       return
     }
     const signature = signer.sign(proposalSignBytes(network, act.proposal))
-    driver.enqueue({ i: 'signed', token, signed: { act: 'proposal', proposal: { ...act.proposal, signature } } })
+    driver.enqueue({ kind: 'signed', token, signed: { kind: 'proposal', proposal: { ...act.proposal, signature } } })
   }
 
-  async #signResignation({ resignation }: Extract<NodeSend, { s: 'signResignation' }>, driver: Driver): Promise<void> {
+  async #signResignation(
+    { resignation }: Extract<NodeSend, { kind: 'signResignation' }>,
+    driver: Driver,
+  ): Promise<void> {
     const signed = await signStatement('resignation', resignation, this.#ports.privateKey)
     const { generation, epoch } = resignation
-    driver.enqueue({ i: 'resignationSigned', token: { generation, epoch }, resignation: signed })
+    driver.enqueue({ kind: 'resignationSigned', token: { generation, epoch }, resignation: signed })
   }
 
   async #verifyCertificate(
-    { block, certificate }: Extract<NodeSend, { s: 'verifyCertificate' }>,
+    { block, certificate }: Extract<NodeSend, { kind: 'verifyCertificate' }>,
     driver: Driver,
   ): Promise<void> {
     const { blocks, state } = this.#ports
@@ -184,13 +193,13 @@ export class Outbox {
     const facts = await blocks.decided(block, certificate, state().chain.tokens)
     driver.enqueue(
       facts.ok
-        ? { i: 'certified', height, block: block.hash, ok: true, why: '', facts: facts.value }
-        : { i: 'certified', height, block: block.hash, ok: false, why: facts.why, facts: NO_FACTS },
+        ? { kind: 'certified', height, block: block.hash, ok: true, why: '', facts: facts.value }
+        : { kind: 'certified', height, block: block.hash, ok: false, why: facts.why, facts: NO_FACTS },
     )
   }
 
   async #verifyCredentials(
-    { credentials }: Extract<NodeSend, { s: 'verifyCredentials' }>,
+    { credentials }: Extract<NodeSend, { kind: 'verifyCredentials' }>,
     driver: Driver,
   ): Promise<void> {
     const grants: VerifiedGrant[] = []
@@ -201,7 +210,7 @@ export class Outbox {
       else wrong.push(credential)
     }
     // Wrong credentials are reported after the valid ones: a height that waited for both then begins with everything that is known.
-    if (grants.length > 0) driver.enqueue({ i: 'granted', from: null, grants })
-    if (wrong.length > 0) driver.enqueue({ i: 'unverifiable', credentials: wrong })
+    if (grants.length > 0) driver.enqueue({ kind: 'granted', from: null, grants })
+    if (wrong.length > 0) driver.enqueue({ kind: 'unverifiable', credentials: wrong })
   }
 }

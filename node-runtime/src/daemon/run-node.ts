@@ -119,7 +119,7 @@ async function start(node: NodeParts): Promise<void> {
   const api = await node.status.listen()
   // Checked first: a taken port is the first thing to fix, whichever process has it.
   await checkPeerAddress(config.listen.peer)
-  node.enqueue({ i: 'start', nonceSeed: randomBytes(16).toString('base64url') })
+  node.enqueue({ kind: 'start', nonceSeed: randomBytes(16).toString('base64url') })
   node.control.control.start()
   // ID9: another process may run with the key of this node, so the node dials no peer before it is admitted.
   await node.identity.twins.admitted()

@@ -15,6 +15,6 @@ export function revokedInputs(registry: Registry, revocations: Pick<Revocations,
     const { id, cluster, reason } = revocation
     // Revoking a join token can order switches away from several masters, so the id of the order includes the node.
     const named = `${id}:${node}`.slice(0, LIMITS.nonceCharacters)
-    return [{ i: 'revoked', id: named, node, key, by: `owner of ${cluster}`, why: reason }]
+    return [{ kind: 'revoked', id: named, node, key, by: `owner of ${cluster}`, why: reason }]
   })
 }

@@ -20,33 +20,33 @@ export interface OwnToken {
 
 /** Writes that must be on stable storage before anything that depends on them leaves the node. */
 export type PromiseWrite =
-  | { readonly w: 'ownToken'; readonly own: OwnToken }
+  | { readonly kind: 'ownToken'; readonly own: OwnToken }
   /** EL5: all challenges that this node has answered while it knew no token, oldest first. Replaces the stored list. */
-  | { readonly w: 'challenges'; readonly challenges: readonly string[] }
-  | { readonly w: 'required'; readonly required: RequiredSet }
-  | { readonly w: 'entry'; readonly entry: LogEntry }
+  | { readonly kind: 'challenges'; readonly challenges: readonly string[] }
+  | { readonly kind: 'required'; readonly required: RequiredSet }
+  | { readonly kind: 'entry'; readonly entry: LogEntry }
   /** Delete entries above `after` (GU3). */
-  | { readonly w: 'truncate'; readonly after: LogIndex }
+  | { readonly kind: 'truncate'; readonly after: LogIndex }
   /** Delete all entries and continue from `base`, after a follower has caught up by blocks. */
-  | { readonly w: 'resetLog'; readonly base: LogBase }
+  | { readonly kind: 'resetLog'; readonly base: LogBase }
   /** The highest known mastership of a cluster, the own one included (NW1). */
-  | { readonly w: 'mastership'; readonly mastership: Mastership }
+  | { readonly kind: 'mastership'; readonly mastership: Mastership }
   /** RC3: the authority has recorded the end of the recovery that this master began under `token`. */
-  | { readonly w: 'recovered'; readonly token: Token }
+  | { readonly kind: 'recovered'; readonly token: Token }
   /**
    * RC3: from here on the log follows the recovering master of `token`. Entries of the last clean epoch may be cut, so
    * this log is no longer a complete record of what the cluster signed.
    */
-  | { readonly w: 'crossed'; readonly token: Token }
+  | { readonly kind: 'crossed'; readonly token: Token }
   /** The newest sync-set statement that the registry has recorded (RG8, ID4); null once a grant has outdated it. */
-  | { readonly w: 'reshape'; readonly reshape: RecordedReshape | null }
+  | { readonly kind: 'reshape'; readonly reshape: RecordedReshape | null }
   /** EL6: whether this node must re-sync before it can be elected, and why. */
-  | { readonly w: 'resync'; readonly needed: boolean; readonly why: string }
+  | { readonly kind: 'resync'; readonly needed: boolean; readonly why: string }
 
 /** Writes derived from decided blocks. They are committed with the next promise and need no fsync of their own. */
 export type LedgerWrite =
   | {
-      readonly w: 'block'
+      readonly kind: 'block'
       readonly height: Height
       readonly hash: Hash
       readonly bytes: Uint8Array
@@ -54,17 +54,17 @@ export type LedgerWrite =
       readonly result: Hash
     }
   | {
-      readonly w: 'transaction'
+      readonly kind: 'transaction'
       readonly id: Hash
       readonly height: Height
       readonly index: number
       readonly receipt: Uint8Array
     }
-  | { readonly w: 'state'; readonly key: string; readonly value: Uint8Array | null }
+  | { readonly kind: 'state'; readonly key: string; readonly value: Uint8Array | null }
   /** The sorted leaves of one bucket of the state tree. */
-  | { readonly w: 'bucket'; readonly bucket: number; readonly leaves: Uint8Array; readonly hash: Uint8Array }
+  | { readonly kind: 'bucket'; readonly bucket: number; readonly leaves: Uint8Array; readonly hash: Uint8Array }
   /** Delete entries up to `base.index` and keep the base (GU6). */
-  | { readonly w: 'compact'; readonly base: LogBase }
+  | { readonly kind: 'compact'; readonly base: LogBase }
 
 export type NodeWrite = PromiseWrite | LedgerWrite
 

@@ -14,9 +14,9 @@ export function foundCluster(): Cluster {
   const none = { wire: new Map(), requests: [], arrivals: 0, broken: [], truth: { from: 1, hashes: [] } }
   let cluster: Cluster = { registry, places, views: [view], ...none }
   const { token, version, syncSet } = view
-  cluster = runGuard(cluster, a, { i: 'lead', token, syncSet, version, nonce: nonceOf(a, 1) })
+  cluster = runGuard(cluster, a, { kind: 'lead', token, syncSet, version, nonce: nonceOf(a, 1) })
   for (const node of [b, c])
-    cluster = lose(runGuard(cluster, node, { i: 'follow', token, master: a, across: false }), node, a)
+    cluster = lose(runGuard(cluster, node, { kind: 'follow', token, master: a, across: false }), node, a)
   return cluster
 }
 
@@ -29,8 +29,9 @@ export function learn(cluster: Cluster, node: NodeId, view: View): Cluster {
   const crossed = cuts && !owes && !isOwn(node, at, view) ? token : at.live.crossed
   const own = { token, node: master }
   const promised = withPlace(cluster, node, { live: { ...at.live, own, crossed } })
-  if (isOwn(node, at, view)) return runGuard(promised, node, { i: 'lead', token, syncSet, version, nonce: view.nonce })
-  return runGuard(promised, node, { i: 'follow', token, master: owes ? null : master, across: cuts })
+  if (isOwn(node, at, view))
+    return runGuard(promised, node, { kind: 'lead', token, syncSet, version, nonce: view.nonce })
+  return runGuard(promised, node, { kind: 'follow', token, master: owes ? null : master, across: cuts })
 }
 
 /** Only the process that claimed becomes master. */
@@ -55,7 +56,7 @@ export function cross(cluster: Cluster, node: NodeId): Cluster {
   const at = place(cluster, node)
   const { token, node: master } = at.live.own
   const marked = withPlace(cluster, node, { live: { ...at.live, crossed: token } })
-  return runGuard(marked, node, { i: 'follow', token, master, across: true })
+  return runGuard(marked, node, { kind: 'follow', token, master, across: true })
 }
 
 /** The grant that started an epoch. */
@@ -73,14 +74,14 @@ export function news(cluster: Cluster, node: NodeId): readonly View[] {
   return cluster.views.filter((view) => {
     const order = compareTokens(view.token, guard.token)
     if (order !== 0) return order > 0 && grantOf(cluster, view.token) === view
-    return guard.role.role === 'leading' && view.version > guard.role.required.version
+    return guard.role.kind === 'leading' && view.version > guard.role.required.version
   })
 }
 
 export function hear(cluster: Cluster, node: NodeId, view: View): Cluster {
   if (compareTokens(view.token, place(cluster, node).guard.token) > 0) return learn(cluster, node, view)
   const { token, version, syncSet } = view
-  return runGuard(cluster, node, { i: 'registry', token, version, syncSet })
+  return runGuard(cluster, node, { kind: 'registry', token, version, syncSet })
 }
 
 /** A claim for the epoch after the one that the node promised, based on a version that it knows. */
@@ -118,10 +119,10 @@ export function restart(cluster: Cluster, node: NodeId): Cluster {
   const { own, required, crossed } = disk
   const up = withPlace(cluster, node, { running: true, life: life + 1, guard: openGuard(policyOf(node), disk) })
   if (own.node === node && required !== null && sameToken(required.token, own.token)) {
-    const resumed = runGuard(up, node, { i: 'resume', required, nonce: nonceOf(node, life + 1) })
-    return required.pending.length === 0 ? resumed : runGuard(resumed, node, { i: 'authorityUp' })
+    const resumed = runGuard(up, node, { kind: 'resume', required, nonce: nonceOf(node, life + 1) })
+    return required.pending.length === 0 ? resumed : runGuard(resumed, node, { kind: 'authorityUp' })
   }
   const across = crossed !== null && sameToken(crossed, own.token)
   const master = owesItsLog(up, node) ? null : own.node
-  return runGuard(up, node, { i: 'follow', token: own.token, master, across })
+  return runGuard(up, node, { kind: 'follow', token: own.token, master, across })
 }

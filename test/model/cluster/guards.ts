@@ -37,7 +37,7 @@ export function commitPlace(cluster: Cluster, node: NodeId): Cluster {
 }
 
 function leave(cluster: Cluster, node: NodeId, send: GuardSend): Cluster {
-  switch (send.s) {
+  switch (send.kind) {
     case 'peer': {
       // The receiving process does not run.
       if (!place(cluster, send.to).running) return cluster
@@ -62,7 +62,7 @@ function leave(cluster: Cluster, node: NodeId, send: GuardSend): Cluster {
 export function openGuard(policy: GuardPolicy, disk: Disk): GuardState {
   let ends: Pick<GuardState, 'base' | 'last' | 'spans'> = { base: EMPTY_BASE, last: EMPTY_BASE, spans: [] }
   for (const entry of disk.entries) ends = extend(ends, entry)
-  const role = { role: 'following', master: null, attached: false, across: false } as const
+  const role = { kind: 'following', master: null, attached: false, across: false } as const
   return { policy, token: disk.own.token, ...ends, knownHeld: EMPTY_BASE.index, role }
 }
 
@@ -81,7 +81,7 @@ export function deliver(cluster: Cluster, from: NodeId, to: NodeId): Cluster {
   const [message, ...rest] = cluster.wire.get(key) ?? []
   if (message === undefined) throw new Error(`nothing on the way from ${from} to ${to}`)
   const taken = { ...cluster, wire: new Map(cluster.wire).set(key, rest) }
-  return runGuard(taken, to, { i: 'message', from, message })
+  return runGuard(taken, to, { kind: 'message', from, message })
 }
 
 export function deliverAll(cluster: Cluster, from: NodeId, to: NodeId): Cluster {
@@ -105,7 +105,7 @@ export function breakLink(cluster: Cluster, one: NodeId, other: NodeId): Cluster
     [one, other],
     [other, one],
   ] as const) {
-    if (place(after, at).running) after = runGuard(after, at, { i: 'linkDown', peer })
+    if (place(after, at).running) after = runGuard(after, at, { kind: 'linkDown', peer })
   }
   return lose(after, one, other)
 }
@@ -122,10 +122,10 @@ function readerOf({ entries }: Disk): LogReader {
 function applyWrites(disk: Disk, writes: readonly GuardWrite[]): Disk {
   let { required, entries } = disk
   for (const write of writes) {
-    if (write.w === 'required') required = write.required
-    else if (write.w === 'entry') entries = [...entries, write.entry]
-    else if (write.w === 'truncate') entries = entries.slice(0, write.after)
-    else throw new Error(`no guard writes ${write.w} here`)
+    if (write.kind === 'required') required = write.required
+    else if (write.kind === 'entry') entries = [...entries, write.entry]
+    else if (write.kind === 'truncate') entries = entries.slice(0, write.after)
+    else throw new Error(`no guard writes ${write.kind} here`)
   }
   return { ...disk, required, entries }
 }

@@ -39,10 +39,10 @@ export function foundRegistry(): RegistryState {
   const send = (input: RegistryInput): void => {
     state = step(state, input, { now: 0 as Instant, wallClock: 0 as UnixMs }).state
   }
-  send({ i: 'create', ...NAMES, founder: NODES[0], policy: POLICY })
+  send({ kind: 'create', ...NAMES, founder: NODES[0], policy: POLICY })
   for (const node of [...NODES].reverse()) {
-    send({ i: 'memberSeen', member: memberOf(node), nonce: `${node}/1` })
-    send({ i: 'sessionOpened', node, session: node })
+    send({ kind: 'memberSeen', member: memberOf(node), nonce: `${node}/1` })
+    send({ kind: 'sessionOpened', node, session: node })
   }
   for (const node of NODES) send(reportOf(state, node))
   return state
@@ -53,20 +53,20 @@ export function arrive(cluster: Cluster, request: Request, heard: readonly NodeI
   const now = nowOf(cluster) as Instant
   let { registry } = cluster
   const wallClock = now as number as UnixMs
-  const silence = { i: 'foreignSilence', reporters: 3, clusters: 4, silentForMs: 60_000 } as const
+  const silence = { kind: 'foreignSilence', reporters: 3, clusters: 4, silentForMs: 60_000 } as const
   registry = step(registry, silence, { now, wallClock }).state
   for (const node of heard) registry = step(registry, reportOf(registry, node), { now, wallClock }).state
   const input: RegistryInput =
     request.kind === 'claim'
-      ? { i: 'claim', from: FROM, claim: request.claim, resignation: null }
-      : { i: 'reshape', from: FROM, reshape: request.reshape, statement: 'signed.by.master' as never }
+      ? { kind: 'claim', from: FROM, claim: request.claim, resignation: null }
+      : { kind: 'reshape', from: FROM, reshape: request.reshape, statement: 'signed.by.master' as never }
   return record({ ...cluster, registry, requests: cluster.requests.filter((one) => one !== request) }, input, now)
 }
 
 /** RC3: the master reports that its recovery has ended. */
-export function endRecovery(cluster: Cluster, by: Extract<RegistryInput, { i: 'recovered' }>['by']): Cluster {
+export function endRecovery(cluster: Cluster, by: Extract<RegistryInput, { kind: 'recovered' }>['by']): Cluster {
   const registry = founded(cluster.registry)
-  const input: RegistryInput = { i: 'recovered', from: FROM, node: registry.master, token: tokenOf(registry), by }
+  const input: RegistryInput = { kind: 'recovered', from: FROM, node: registry.master, token: tokenOf(registry), by }
   return record(cluster, input, nowOf(cluster) as Instant)
 }
 
@@ -108,7 +108,7 @@ function reportOf(state: RegistryState, node: NodeId): RegistryInput {
   const role = registry.master === node ? ('master' as const) : ('follower' as const)
   const said = { report: 1, token: tokenOf(registry), role, stalled: false, height: 0 }
   const report = { ...said, durableIndex: 0 as never, heardMasterMs: null, heardSyncSetMs: null }
-  return { i: 'report', node, session: node, report }
+  return { kind: 'report', node, session: node, report }
 }
 
 export function memberOf(node: NodeId): Member {

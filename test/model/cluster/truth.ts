@@ -4,7 +4,7 @@ import { type Cluster, isLeading, type Place, place } from './types.ts'
 
 /** Hashes of the entries that this master holds and has on its own disk, so that they may have left the cluster. */
 function heldHashes(at: Place): readonly Hash[] {
-  if (at.guard.role.role !== 'leading') return []
+  if (at.guard.role.kind !== 'leading') return []
   return at.disk.entries.slice(0, at.guard.role.held).map((entry) => entry.hash)
 }
 
@@ -12,7 +12,7 @@ function heldHashes(at: Place): readonly Hash[] {
 export function hold(cluster: Cluster, node: NodeId): Cluster {
   const at = place(cluster, node)
   const { truth } = cluster
-  if (!isLeading(at) || at.guard.token.epoch < truth.from || at.guard.role.role !== 'leading') return cluster
+  if (!isLeading(at) || at.guard.token.epoch < truth.from || at.guard.role.kind !== 'leading') return cluster
   const length = Math.min(at.guard.role.held, at.disk.entries.length)
   const shared = Math.min(length, truth.hashes.length)
   if (shared > 0 && at.disk.entries[shared - 1]!.hash !== truth.hashes[shared - 1]) {

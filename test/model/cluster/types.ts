@@ -9,7 +9,7 @@ import type { OwnToken } from '@baton/shared/ports/node-store'
 
 export const NODES = ['a', 'b', 'c'] as unknown as readonly [NodeId, NodeId, NodeId]
 
-export type PeerMessage = Extract<GuardSend, { s: 'peer' }>['message']
+export type PeerMessage = Extract<GuardSend, { kind: 'peer' }>['message']
 
 /** What survives the process. */
 export interface Disk {
@@ -75,7 +75,7 @@ export function place(cluster: Cluster, node: NodeId): Place {
 }
 
 export function isLeading(at: Place): boolean {
-  return at.running && at.guard.role.role === 'leading'
+  return at.running && at.guard.role.kind === 'leading'
 }
 
 export function withPlace(cluster: Cluster, node: NodeId, change: Partial<Place>): Cluster {

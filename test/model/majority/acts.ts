@@ -34,14 +34,14 @@ export function run(members: Members, node: NodeId, input: ArbiterInput, now = S
   for (const { seat } of taken.write) disks.set(node, seat)
   const wire = new Map(members.wire)
   for (const letter of taken.send.flatMap((send) => lettersOf(node, send))) wire.set(letterKey(letter), letter)
-  const asks = taken.state.standing.s === 'asking'
+  const asks = taken.state.standing.kind === 'asking'
   const lost = asks ? members.lost : members.lost.filter((one) => one !== node)
   return watch({ ...members, states, disks, wire, lost }, node)
 }
 
 function lettersOf(from: NodeId, send: ArbiterSend): readonly Letter[] {
-  if (send.s === 'member') return [{ from, to: send.to, message: send.message }]
-  if (send.s !== 'accepted') return []
+  if (send.kind === 'member') return [{ from, to: send.to, message: send.message }]
+  if (send.kind !== 'accepted') return []
   const { to, ballot, sign } = send
   return [{ from, to, message: { m: 'accepted', ballot, signature: sign === null ? null : `signed by ${from}` } }]
 }
@@ -65,12 +65,12 @@ export function arrive(members: Members, which: string, again = false): Members 
   const wire = new Map(members.wire)
   if (!again) wire.delete(which)
   const { from, to, message } = letter
-  return run({ ...members, wire }, to, { i: 'message', from, message })
+  return run({ ...members, wire }, to, { kind: 'message', from, message })
 }
 
 export function ask(members: Members, node: NodeId, kind: string): Members {
   const wish = kind === 'claim' ? claimOf(members, node) : kind === 'found' ? founding(node) : confirming(node)
-  return run(members, node, { i: 'ask', ask: wish })
+  return run(members, node, { kind: 'ask', ask: wish })
 }
 
 /** Claims on top of what this node knows to be decided, as the master or as the node to which the master has resigned. */
@@ -86,28 +86,28 @@ function claimOf(members: Members, node: NodeId): RegistryInput {
   const evidence = own ? ({ kind: 'own' } as const) : ({ kind: 'resigned' } as const)
   const claim = { ...NAMES, ...wanted, evidence }
   const resignation = own ? null : { ...NAMES, generation, epoch, node: master, to: node }
-  return { i: 'claim', from: FROM, claim, resignation } as RegistryInput
+  return { kind: 'claim', from: FROM, claim, resignation } as RegistryInput
 }
 
 function founding(node: NodeId): RegistryInput {
-  return { i: 'memberSeen', member: memberOf(node), nonce: `1${node}` }
+  return { kind: 'memberSeen', member: memberOf(node), nonce: `1${node}` }
 }
 
 /** Changes nothing: it reads the decided value. */
 function confirming(node: NodeId): RegistryInput {
-  return { i: 'confirm', from: FROM, node, token: { generation: 1, epoch: 1 } as never }
+  return { kind: 'confirm', from: FROM, node, token: { generation: 1, epoch: 1 } as never }
 }
 
 export function again(members: Members, node: NodeId): Members {
-  return run(members, node, { i: 'timer', name: 'proposal' })
+  return run(members, node, { kind: 'timer', name: 'proposal' })
 }
 
 export function giveUp(members: Members, node: NodeId): Members {
-  return run(members, node, { i: 'timer', name: 'proposal' }, LIMITS.arbiterAskMs as number as Instant)
+  return run(members, node, { kind: 'timer', name: 'proposal' }, LIMITS.arbiterAskMs as number as Instant)
 }
 
 export function recall(members: Members, node: NodeId): Members {
-  return run(members, node, { i: 'timer', name: 'recall' })
+  return run(members, node, { kind: 'timer', name: 'recall' })
 }
 
 /** A new process with the same disk. */

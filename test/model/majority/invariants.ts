@@ -57,7 +57,7 @@ function known(members: Members, decided: readonly Value[]): readonly string[] {
 
 /** Whichever nodes promise, the next proposal builds on everything decided: a lost disk has not removed a decision. */
 function takenUp(members: Members, decided: readonly Value[]): readonly string[] {
-  const able = NODES.filter((node) => stateOf(members, node).standing.s !== 'asking')
+  const able = NODES.filter((node) => stateOf(members, node).standing.kind !== 'asking')
   const groups = [able, ...NODES.map((left) => able.filter((node) => node !== left))]
   return groups.flatMap((group) => {
     const held = group.flatMap((node) => valueAt(members.disks.get(node)!.accepted) ?? [])

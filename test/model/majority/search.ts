@@ -84,8 +84,8 @@ function movesOfMember(members: Members, node: NodeId): readonly RegisterMove[] 
   const { standing, proposal, decided, seat } = stateOf(members, node)
   const moves: RegisterMove[] = [{ name: `${node} restarts`, spends: 'faults', make: (now) => restart(now, node) }]
   // A majority may not know what an old copy lacks. The guarantee that nothing is lost applies when all others have answered.
-  const couldVote = standing.s === 'asking' && standing.told.size > 0 && seat.accepted !== null
-  if (standing.s === 'asking' && !(couldVote && members.lost.includes(node)))
+  const couldVote = standing.kind === 'asking' && standing.told.size > 0 && seat.accepted !== null
+  if (standing.kind === 'asking' && !(couldVote && members.lost.includes(node)))
     moves.push({ name: `${node} asks all`, spends: null, make: (now) => recall(now, node) })
   if (members.lost.every((one) => one === node)) {
     moves.push({ name: `${node} loses its disk`, spends: 'faults', make: (now) => wipe(now, node) })
@@ -93,7 +93,7 @@ function movesOfMember(members: Members, node: NodeId): readonly RegisterMove[] 
       moves.push({ name: `${node} is put back`, spends: 'faults', make: (now) => putBack(now, node) })
     }
   }
-  if (standing.s === 'asking') return moves
+  if (standing.kind === 'asking') return moves
   if (proposal !== null) {
     return [
       ...moves,

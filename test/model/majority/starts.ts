@@ -39,7 +39,7 @@ function foundedMembers(): Members {
   let members = toldByAll(threeMembers({ promised: ballot, accepted: first }))
   for (const node of NODES) {
     const from = node === A ? B : A
-    members = run(members, node, { i: 'message', from, message: { m: 'decided', decided: first } })
+    members = run(members, node, { kind: 'message', from, message: { m: 'decided', decided: first } })
   }
   return members
 }
@@ -49,11 +49,11 @@ function firstRegistry(): Created {
   const send = (input: RegistryInput): void => {
     state = step(state, input, { now: 0 as Instant, wallClock: 0 as UnixMs }).state
   }
-  send({ i: 'create', ...NAMES, founder: A, policy: POLICY })
-  for (const node of [C, B, A]) send({ i: 'memberSeen', member: memberOf(node), nonce: `1${node}` })
+  send({ kind: 'create', ...NAMES, founder: A, policy: POLICY })
+  for (const node of [C, B, A]) send({ kind: 'memberSeen', member: memberOf(node), nonce: `1${node}` })
   const { version, ...registry } = founded(state)
   const reshape = { ...NAMES, ...tokenOf({ version, ...registry }), version, node: A, syncSet: NODES }
-  send({ i: 'reshape', from: FROM, reshape, statement: 'signed.by.a' as Jws })
+  send({ kind: 'reshape', from: FROM, reshape, statement: 'signed.by.a' as Jws })
   const last = founded(state)
   if (last.syncSet.length !== NODES.length) throw new Error('the sync set was not recorded')
   return last
@@ -71,7 +71,7 @@ function toldByAll(started: Members): Members {
     for (const from of NODES) {
       if (from === node) continue
       const message = { m: 'memory', life: `${node}/1`, ...members.disks.get(from)! } as const
-      members = run(members, node, { i: 'message', from, message })
+      members = run(members, node, { kind: 'message', from, message })
     }
   }
   return members

@@ -111,11 +111,11 @@ export function acceptedOf(accepted: Accepted | null): SpecAccepted {
 
 function memberOf(state: ArbiterState, disk: Seat): SpecMember {
   const { standing, toldBy, life, counter, decided, proposal } = state
-  const told = standing.s === 'asking' ? [...standing.told] : []
+  const told = standing.kind === 'asking' ? [...standing.told] : []
   const memories = told.map(([node, one]) => [node, seatOf(one)] as const)
   return {
     ...seatOf(disk),
-    standing: standing.s,
+    standing: standing.kind,
     told: Object.fromEntries(memories),
     toldBy: sorted([...toldBy]),
     life: lifeOf(life),
@@ -131,10 +131,10 @@ function seatOf({ promised, accepted }: Seat): { readonly promised: number; read
 
 function proposalOf(proposal: Proposal | null): SpecProposal {
   if (proposal === null) return IDLE
-  const under = { ...IDLE, phase: proposal.p, ask: askOf(proposal.ask) }
-  if (proposal.p === 'waiting') return under
+  const under = { ...IDLE, phase: proposal.kind, ask: askOf(proposal.ask) }
+  if (proposal.kind === 'waiting') return under
   const ballot = ballotOf(proposal.ballot)
-  if (proposal.p === 'preparing') {
+  if (proposal.kind === 'preparing') {
     const promises = [...proposal.promises].map(([node, { accepted }]) => [node, acceptedOf(accepted)] as const)
     return { ...under, ballot, promises: Object.fromEntries(promises) }
   }
@@ -144,8 +144,8 @@ function proposalOf(proposal: Proposal | null): SpecProposal {
 }
 
 function askOf(ask: Ask): SpecAsk {
-  if (ask?.i === 'claim') return { kind: 'claim', after: ask.claim.epoch - 1 }
-  return { kind: ask?.i === 'memberSeen' ? 'found' : 'read', after: 0 }
+  if (ask?.kind === 'claim') return { kind: 'claim', after: ask.claim.epoch - 1 }
+  return { kind: ask?.kind === 'memberSeen' ? 'found' : 'read', after: 0 }
 }
 
 function messageOf({ from, to, message }: Letter): SpecMessage {

@@ -29,7 +29,7 @@ export function comparedOf({ views, requests, hosts }: SpecState): Compared {
 
 function hostOf(at: Place): Omit<SpecHost, 'handed'> {
   const { guard, live, disk, life } = at
-  const leading = at.running && guard.role.role === 'leading' ? guard.role : null
+  const leading = at.running && guard.role.kind === 'leading' ? guard.role : null
   const { required } = live
   return {
     promised: live.own.token.epoch,
@@ -43,12 +43,12 @@ function hostOf(at: Place): Omit<SpecHost, 'handed'> {
       syncSet: sorted(required?.syncSet ?? []),
       pending: sorted(required?.pending ?? []),
     },
-    role: at.running ? guard.role.role : 'down',
+    role: at.running ? guard.role.kind : 'down',
     life,
     known: at.running ? guard.knownHeld : 0,
     held: leading?.held ?? 0,
     acked: Object.fromEntries(NODES.map((node) => [node, leading?.followers.get(node)?.acked.index ?? -1])),
-    asked: leading?.reshaping?.step === 'asked' ? sorted(leading.reshaping.syncSet) : [],
+    asked: leading?.reshaping?.kind === 'asked' ? sorted(leading.reshaping.syncSet) : [],
     suspects: sorted([...(leading?.suspects ?? [])]),
   }
 }

@@ -5,13 +5,13 @@ import { type Cluster, NODES } from '../cluster/types.ts'
 
 /** The link of a follower to its master comes up, and the follower shows its log. */
 export function attach(cluster: Cluster, node: NodeId, master: NodeId): Cluster {
-  return deliverAll(runGuard(lose(cluster, node, master), node, { i: 'linkUp', peer: master }), node, master)
+  return deliverAll(runGuard(lose(cluster, node, master), node, { kind: 'linkUp', peer: master }), node, master)
 }
 
 /** The candidate is offered once, so that the guard adds no further node by itself. */
 export function add(cluster: Cluster, node: NodeId, master: NodeId): Cluster {
-  const adding = runGuard(cluster, master, { i: 'candidates', nodes: [node] })
-  return runGuard(adding, master, { i: 'candidates', nodes: [] })
+  const adding = runGuard(cluster, master, { kind: 'candidates', nodes: [node] })
+  return runGuard(adding, master, { kind: 'candidates', nodes: [] })
 }
 
 /** Drops what a node asks of its new master right away, because the link is not up yet. */

@@ -3,13 +3,13 @@ import { encodeRecord } from '@baton/shared/codec/record'
 import type { GuardInput } from '@baton/shared/core/guard/machine-types'
 import type { Hash, Height, Round } from '@baton/shared/ids'
 
-type Append = Extract<GuardInput, { i: 'append' }>
+type Append = Extract<GuardInput, { kind: 'append' }>
 
 /** The value of a vote is the first digit of its block hash. */
 export function voteFor(height: number, value: number): Append {
   const block = `${value}`.padEnd(64, '0') as Hash
   const vote = { kind: 'vote', height: height as Height, round: 0 as Round, type: 'precommit', block } as const
-  return { i: 'append', kind: 'vote', body: encodeRecord(vote) }
+  return { kind: 'append', entryKind: 'vote', body: encodeRecord(vote) }
 }
 
 export function voteValue(block: Hash | null): number {
@@ -18,7 +18,7 @@ export function voteValue(block: Hash | null): number {
 
 /** The guard does not read certificates, so one byte with the height is enough. */
 export function decided(height: number): Append {
-  return { i: 'append', kind: 'decided', body: Uint8Array.of(height) }
+  return { kind: 'append', entryKind: 'decided', body: Uint8Array.of(height) }
 }
 
 export function heightOfDecided(certificate: Uint8Array): number {

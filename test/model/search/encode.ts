@@ -39,10 +39,10 @@ function placeText({ running, life, guard, live, disk, waiting }: Place): string
   if (!running) return `down${common}`
   const parts = [common, live === disk ? '=' : diskText(live), tokenText(guard.token), guard.knownHeld, waiting.length]
   const { role } = guard
-  if (role.role === 'following') parts.push('f', role.master ?? '-', role.attached ? 1 : 0, role.across ? 1 : 0)
-  else if (role.role === 'sealed') parts.push('s')
+  if (role.kind === 'following') parts.push('f', role.master ?? '-', role.attached ? 1 : 0, role.across ? 1 : 0)
+  else if (role.kind === 'sealed') parts.push('s')
   // Masters of the model continue at once. The wait before that belongs to the node (`core/node/mastership/returning.ts`).
-  else if (role.role === 'returning') parts.push('r', requiredText(role.required))
+  else if (role.kind === 'returning') parts.push('r', requiredText(role.required))
   else {
     parts.push(
       'l',
@@ -76,9 +76,9 @@ function requiredText(required: RequiredSet | null): string {
 }
 
 function reshapingText(
-  reshaping: NonNullable<Extract<Place['guard']['role'], { role: 'leading' }>['reshaping']>,
+  reshaping: NonNullable<Extract<Place['guard']['role'], { kind: 'leading' }>['reshaping']>,
 ): string {
-  if (reshaping.step === 'adding') return `adding${reshaping.node}${reshaping.from}`
+  if (reshaping.kind === 'adding') return `adding${reshaping.node}${reshaping.from}`
   return `asked${setText(reshaping.syncSet)}v${reshaping.version}`
 }
 

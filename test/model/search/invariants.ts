@@ -43,9 +43,9 @@ function cleanGrants({ views }: Cluster): readonly string[] {
 function requiredCovers(cluster: Cluster): readonly string[] {
   const last = cluster.views.at(-1)!
   const { guard, running } = place(cluster, last.master)
-  if (!running || guard.role.role !== 'leading' || !sameToken(guard.token, last.token)) return []
+  if (!running || guard.role.kind !== 'leading' || !sameToken(guard.token, last.token)) return []
   const { required, reshaping } = guard.role
-  const counted = [...required.syncSet, ...required.pending, ...(reshaping?.step === 'adding' ? [reshaping.node] : [])]
+  const counted = [...required.syncSet, ...required.pending, ...(reshaping?.kind === 'adding' ? [reshaping.node] : [])]
   const missing = last.syncSet.filter((node) => !counted.includes(node))
   return missing.map((node) => `RG4: ${last.master} does not require ${node}, which may be elected`)
 }

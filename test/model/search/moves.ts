@@ -48,7 +48,7 @@ function nodeMoves(cluster: Cluster, node: NodeId, bounds: Bounds, spent: Spent,
   for (const view of news(cluster, node)) {
     may(`${node} hears ${view.token.epoch}/${view.version}`, (now) => hear(now, node, view))
   }
-  if (seeksItsMaster(cluster, node)) may(`${node} asks to be attached`, (now) => runGuard(now, node, { i: 'timer' }))
+  if (seeksItsMaster(cluster, node)) may(`${node} asks to be attached`, (now) => runGuard(now, node, { kind: 'timer' }))
   if (isLeading(at)) leadingMoves(cluster, node, spent, may)
   else if (owesItsLog(cluster, node)) may(`${node} has shown its log`, (now) => cross(now, node))
   if (isLeading(at) || at.guard.token.epoch >= bounds.epochs) return
@@ -61,7 +61,7 @@ function nodeMoves(cluster: Cluster, node: NodeId, bounds: Bounds, spent: Spent,
 /** The node is not attached, its master runs, and its last request was lost or answered. */
 function seeksItsMaster(cluster: Cluster, node: NodeId): boolean {
   const { role } = place(cluster, node).guard
-  if (role.role !== 'following' || role.attached || role.master === null || role.master === node) return false
+  if (role.kind !== 'following' || role.attached || role.master === null || role.master === node) return false
   const asked = cluster.wire.get(`${node}>${role.master}`) ?? []
   return place(cluster, role.master).running && !asked.some((message) => message.t === 'attach')
 }
@@ -71,19 +71,19 @@ function leadingMoves(cluster: Cluster, node: NodeId, spent: Spent, may: May): v
   const height = spent.records + 1
   may(`${node} writes`, (now) => runGuard(now, node, voteFor(height, 1), false), 'records')
   if (at.waiting.length > 0 || at.live !== at.disk) may(`${node} syncs`, (now) => commitPlace(now, node))
-  if (at.guard.role.role !== 'leading') return
+  if (at.guard.role.kind !== 'leading') return
   const { required, suspects } = at.guard.role
   for (const peer of required.syncSet) {
     if (peer === node || suspects.has(peer)) continue
     may(
       `${node} takes ${peer} for dead`,
-      (now) => runGuard(breakLink(now, node, peer), node, { i: 'dead', peer }),
+      (now) => runGuard(breakLink(now, node, peer), node, { kind: 'dead', peer }),
       'faults',
     )
   }
   if (at.guard.role.candidates.length === 0) {
     const others = NODES.filter((peer) => peer !== node)
-    may(`${node} looks for standbys`, (now) => runGuard(now, node, { i: 'candidates', nodes: others }))
+    may(`${node} looks for standbys`, (now) => runGuard(now, node, { kind: 'candidates', nodes: others }))
   }
 }
 
@@ -93,6 +93,6 @@ function claimed(cluster: Cluster, node: NodeId, known: Cluster['views'][number]
 
 /** The link comes up again at once, and the follower attaches again. */
 function relink(cluster: Cluster, one: NodeId, other: NodeId): Cluster {
-  const up = runGuard(cluster, one, { i: 'linkUp', peer: other })
-  return runGuard(up, other, { i: 'linkUp', peer: one })
+  const up = runGuard(cluster, one, { kind: 'linkUp', peer: other })
+  return runGuard(up, other, { kind: 'linkUp', peer: one })
 }

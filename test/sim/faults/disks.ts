@@ -103,7 +103,7 @@ function syncSets({ world }: Stage, cluster: ClusterId): readonly (readonly Node
     .sort((a, b) => compareTokens(b.token, a.token) || b.version - a.version)
   const asked = hosts.flatMap(({ state }) => {
     const { role } = state.guard
-    return role.role === 'leading' && role.reshaping?.step === 'asked' ? [role.reshaping.syncSet] : []
+    return role.kind === 'leading' && role.reshaping?.kind === 'asked' ? [role.reshaping.syncSet] : []
   })
   return [...recorded, ...(newest === undefined ? [] : [newest.syncSet]), ...asked]
 }
@@ -116,7 +116,7 @@ export function mayBeOld(stage: Stage, host: Host): boolean {
 function isPending(stage: Stage, { cluster, node }: Host): boolean {
   return stage.world.nodesOf(cluster).some(({ disk, state }) => {
     const role = state.guard.role
-    const inMemory = role.role === 'leading' && role.required.pending.includes(node)
+    const inMemory = role.kind === 'leading' && role.required.pending.includes(node)
     return inMemory || (disk.required?.pending.includes(node) ?? false)
   })
 }

@@ -67,7 +67,7 @@ export const oldMasterFaults = {
         stage.once(mayHandOver, 2, RECOVERS_WITHIN_MS, () => {
           const resigns = () => {
             if (knows(false)()) return
-            world.masterOf(cluster)?.feed({ i: 'resign', to: null, leaving: false })
+            world.masterOf(cluster)?.feed({ kind: 'resign', to: null, leaving: false })
             stage.soon(100, resigns)
           }
           resigns()

@@ -12,7 +12,7 @@ export function orderAgainstMaster(stage: Stage, cluster: ClusterId): NodeId | n
   if (registry.status !== 'founded') return null
   const { master } = registry
   const id = `threshold-${stage.story.length}`
-  authority.input({ i: 'order', id, node: master, cause: 'threshold', why: 'as the directory would' })
+  authority.input({ kind: 'order', id, node: master, cause: 'threshold', why: 'as the directory would' })
   return master
 }
 

@@ -47,7 +47,7 @@ export const processFaults = {
       const host = stage.hosts.filter(({ alive, state }) => alive && isLeading(state))
       if (host.length === 0) return null
       const master = random.pick(host)
-      master.feed({ i: 'resign', to: null, leaving: false })
+      master.feed({ kind: 'resign', to: null, leaving: false })
       return master.node
     },
   },
@@ -76,7 +76,7 @@ export const processFaults = {
       const { cluster } = stage.victim(random)
       const adding = () => {
         const role = stage.world.masterOf(cluster)?.state.guard.role
-        return role?.role === 'leading' && role.required.pending.length > 0
+        return role?.kind === 'leading' && role.required.pending.length > 0
       }
       const draws = [random.next(), random.next(), random.next()] as const
       const afterMs = random.between(0, 6)
@@ -117,7 +117,7 @@ function disturbAddition(
   const { world } = stage
   const host = world.masterOf(cluster)
   const role = host?.state.guard.role
-  if (host === null || role?.role !== 'leading') return
+  if (host === null || role?.kind !== 'leading') return
   const [added] = role.required.pending
   if (cutEdge < 0.6) {
     world.cutEdge(host.node)

@@ -48,7 +48,7 @@ class Revocation {
     this.#knowing.add(other)
     if (other.cluster !== this.#host.cluster) return
     other.revoked = new Set([this.#host.node])
-    other.feed({ i: 'revoked', nodes: [this.#host.node] })
+    other.feed({ kind: 'revoked', nodes: [this.#host.node] })
   }
 
   /** The owner has certified another key. */
@@ -58,7 +58,7 @@ class Revocation {
     for (const other of this.#cut) world.mend(other.node, this.#host.node)
     for (const other of this.#knowing) {
       other.revoked = new Set()
-      if (other.cluster === this.#host.cluster) other.feed({ i: 'revoked', nodes: [] })
+      if (other.cluster === this.#host.cluster) other.feed({ kind: 'revoked', nodes: [] })
     }
     world.authorities.get(this.#host.cluster)!.revoked.delete(this.#host.node)
     world.reconnect(this.#host.node)

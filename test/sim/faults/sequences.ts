@@ -44,7 +44,7 @@ export const sequenceFaults = {
       })
       const before = master.state.masterships.get(other.cluster)
       const knows = () => master.alive && master.state.masterships.get(other.cluster) !== before
-      other.feed({ i: 'resign', to: null, leaving: false })
+      other.feed({ kind: 'resign', to: null, leaving: false })
       stage.once(knows, 1, CHANGES_WITHIN_MS, () =>
         stage.soon(heldAfter, () => {
           if (!stage.mayFail(master)) return
@@ -79,7 +79,7 @@ export const sequenceFaults = {
         const now = world.masterOf(master.cluster)
         return now !== null && now !== master && syncSetOf(stage, master.cluster).length > 1
       }
-      master.feed({ i: 'resign', to: null, leaving: false })
+      master.feed({ kind: 'resign', to: null, leaving: false })
       stage.once(succeeded, 5, CHANGES_WITHIN_MS, () => {
         const now = world.masterOf(master.cluster)
         if (now !== null && stage.mayFail(now)) stage.kill(now, deadFor)

@@ -98,6 +98,6 @@ const DISTURBANCES: readonly Disturbance[] = [
     stage.during(forMs, () => authority.operate({ act: 'resume' }))
   },
   function masterResigns(stage, { cluster }) {
-    stage.world.masterOf(cluster)?.feed({ i: 'resign', to: null, leaving: false })
+    stage.world.masterOf(cluster)?.feed({ kind: 'resign', to: null, leaving: false })
   },
 ]

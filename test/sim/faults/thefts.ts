@@ -56,7 +56,7 @@ function isShownAway({ world }: Stage, host: Host): boolean {
   const { reshaped, arbiter } = world.authorities.get(host.cluster)!
   if (arbiter === 'majority' || reshaped === null || !sameToken(reshaped.reshape, registry)) return false
   const { own, view, role, asked } = host.state.election
-  if (role.r !== 'follower' || asked !== null || view?.version !== registry.version) return false
+  if (role.kind !== 'follower' || asked !== null || view?.version !== registry.version) return false
   return own !== null && sameToken(own.token, registry) && !registry.syncSet.includes(host.node)
 }
 
@@ -72,8 +72,8 @@ function lure(stage: Stage, host: Host): void {
   })
   const view = host.state.election.view!
   const version = (view.version + 1) as Version
-  host.feed({ i: 'authority', up: true })
-  host.feed({ i: 'view', view: { ...view, version, syncSet: [view.master, host.node] } })
+  host.feed({ kind: 'authority', up: true })
+  host.feed({ kind: 'view', view: { ...view, version, syncSet: [view.master, host.node] } })
   const { life } = host
   const asks = () => host.life === life && host.state.election.asked !== null
   stage.once(asks, 5, ASKS_WITHIN_MS, () => grantAsked(host))
@@ -96,5 +96,5 @@ function grantAsked(host: Host): void {
     issuedAt: 0 as Grant['issuedAt'],
   }
   const opened = openCredential(credentialOf(grant))
-  if (opened !== null) host.feed({ i: 'granted', from: null, grants: [opened] })
+  if (opened !== null) host.feed({ kind: 'granted', from: null, grants: [opened] })
 }

@@ -74,7 +74,7 @@ export class Traitors {
         : [{ ...all, cluster: victim.cluster, generation: victim.generation, epoch: victim.epoch }]
     const by = { cluster, generation, epoch, node }
     const accusations = results.map(({ height }) => {
-      return { i: 'accusation', by, against: victim, height: height as Height, round: 0 as Round } as const
+      return { kind: 'accusation', by, against: victim, height: height as Height, round: 0 as Round } as const
     })
     return { report: { ...report, missed }, accusations }
   }

@@ -6,7 +6,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     'token-not-persisted',
     'a new token takes effect without being written',
     'election/mastership.ts',
-    "  turn.write({ w: 'ownToken', own })\n",
+    "  turn.write({ kind: 'ownToken', own })\n",
     '',
   ),
   mutant(
@@ -14,7 +14,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     'any copy of a grant that names this node makes it master, also after a restart',
     'election/mastership.ts',
     'return asked !== null && grant.nonce === asked.nonce && compareTokens(tokenOf(grant), asked.token) === 0',
-    "return role.r !== 'master'",
+    "return role.kind !== 'master'",
   ),
   mutant(
     'lower-token-accepted',
@@ -30,9 +30,9 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     'resumes-without-required-set',
     'a restarted master uses the sync set of its grant instead of the one on its disk',
     'node/mastership/leadership.ts',
-    "runGuard(turn, { i: 'resume', required, nonce: processNonce(turn, required.token) })",
+    "runGuard(turn, { kind: 'resume', required, nonce: processNonce(turn, required.token) })",
     `const alone = { ...required, syncSet: [turn.state.config.election.node], pending: [] }
-  runGuard(turn, { i: 'resume', required: alone, nonce: processNonce(turn, required.token) })`,
+  runGuard(turn, { kind: 'resume', required: alone, nonce: processNonce(turn, required.token) })`,
   ),
   mutant(
     'empty-disk-is-whole',
@@ -45,7 +45,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     'resync-not-persisted',
     'a restart forgets that the node must re-sync',
     'node/log/resync.ts',
-    "  turn.write.push({ w: 'resync', needed: true, why })\n",
+    "  turn.write.push({ kind: 'resync', needed: true, why })\n",
     '',
   ),
   mutant(

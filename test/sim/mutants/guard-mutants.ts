@@ -57,7 +57,7 @@ export const GUARD_MUTANTS: readonly Mutant[] = [
     'clients get an answer when a decided block is written, not when it is held',
     'node/log/log-records.ts',
     `  const entry = { index: index as never, certificate, certified, asked: false }`,
-    `  turn.send.push({ s: 'heldHeight', height: certificate.height })
+    `  turn.send.push({ kind: 'heldHeight', height: certificate.height })
   const entry = { index: index as never, certificate, certified, asked: false }`,
   ),
   mutant(
@@ -78,7 +78,7 @@ export const GUARD_MUTANTS: readonly Mutant[] = [
     'addition-not-on-disk',
     'an addition is requested before the master has stored that the node counts',
     'guard/sync-set.ts',
-    "return { ...asked, write: [{ w: 'required', required }, ...asked.write] }",
+    "return { ...asked, write: [{ kind: 'required', required }, ...asked.write] }",
     'return asked',
   ),
   mutant(

@@ -74,7 +74,7 @@ export const OLD_DISK_MUTANTS: readonly Mutant[] = [
     'node/log/resync.ts',
     '  const { current, resync, catchUp, decided } = turn.state\n',
     `  const { role } = turn.state.guard
-  if (role.role === 'following' && role.attached) turn.state = { ...turn.state, current: true }
+  if (role.kind === 'following' && role.attached) turn.state = { ...turn.state, current: true }
   const { current, resync, catchUp, decided } = turn.state\n`,
     ofStandby,
   ),

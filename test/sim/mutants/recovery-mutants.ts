@@ -40,7 +40,7 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
     `turn.state = { ...turn.state, heldTokens: new Map(turn.state.heldTokens).set(cluster, { generation, epoch }) }
   const holder = turn.state.masterships.get(cluster)!.node
   const message = { t: 'epochAck', cluster, token: { generation, epoch }, height: workingHeight(turn.state) } as const
-  if (recovering && turn.state.recovery === null && turn.state.links.has(holder)) turn.send.push({ s: 'peer', to: holder, message })
+  if (recovering && turn.state.recovery === null && turn.state.links.has(holder)) turn.send.push({ kind: 'peer', to: holder, message })
   writeRecord(turn, { kind: 'token', credential, height }, release)`,
   ),
   mutant(

@@ -1,7 +1,7 @@
 /** Defects of what a cluster signs for a foreign engine (SG1 to SG3). */
 import { type Mutant, mutant } from './mutant.ts'
 
-const HELD = "writeRecord(turn, { kind: 'signature', state }, { r: 'signature', request, date })\n}\n\n/** SG3"
+const HELD = "writeRecord(turn, { kind: 'signature', state }, { kind: 'signature', request, date })\n}\n\n/** SG3"
 
 export const SIGNER_MUTANTS: readonly Mutant[] = [
   mutant(
@@ -24,6 +24,6 @@ export const SIGNER_MUTANTS: readonly Mutant[] = [
     'node/log/sign-for-engine.ts',
     HELD,
     `writeRecord(turn, { kind: 'signature', state }, null)
-  turn.send.push({ s: 'signature', token: turn.state.guard.token, request, date })\n}\n\n/** SG3`,
+  turn.send.push({ kind: 'signature', token: turn.state.guard.token, request, date })\n}\n\n/** SG3`,
   ),
 ]

@@ -15,7 +15,7 @@ export function diagnose(world: World, clusters: readonly ClusterId[], before: R
   for (const cluster of clusters) {
     const master = world.masterOf(cluster)!
     const role = master.state.guard.role
-    if (role.role === 'leading' && role.unheldSince !== null) {
+    if (role.kind === 'leading' && role.unheldSince !== null) {
       return `${cluster} has nothing held: ${role.required.syncSet} and ${role.required.pending} must store it`
     }
     if (master.state.resync !== null) return `the master of ${cluster} must re-sync: ${master.state.resync}`
@@ -37,17 +37,17 @@ function whyNoMaster(world: World, cluster: ClusterId): string {
     const host = world.host(node)
     if (!host.alive) return `${node} is down`
     const { resync, election } = host.state
-    return resync === null ? `${node} is ${election.role.r}${refusal(host)}` : `${node} must re-sync (${resync})`
+    return resync === null ? `${node} is ${election.role.kind}${refusal(host)}` : `${node} must re-sync (${resync})`
   })
   const others = world.nodesOf(cluster).filter(({ node }) => !registry.syncSet.includes(node))
   const claiming = others
-    .filter(({ alive, state }) => alive && state.election.role.r === 'claiming')
+    .filter(({ alive, state }) => alive && state.election.role.kind === 'claiming')
     .map((host) => `${host.node} outside the sync set claims${refusal(host)}`)
   return `the registry names ${registry.master}; ${[...electable, ...claiming].join('; ')}`
 }
 
 /** The authority's last answer to a claim of this host. */
 function refusal({ events }: Host): string {
-  const said = events.findLast(({ event }) => 'e' in event && event.e === 'claimRefused')?.event
-  return said !== undefined && 'e' in said && said.e === 'claimRefused' ? `, refused ${said.code}: ${said.why}` : ''
+  const said = events.findLast(({ event }) => event.kind === 'claimRefused')?.event
+  return said !== undefined && said.kind === 'claimRefused' ? `, refused ${said.code}: ${said.why}` : ''
 }

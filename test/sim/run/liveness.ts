@@ -106,7 +106,7 @@ function waitsForAnOperator(world: World, spec: RunSpec, since: number, late = f
     const master = world.masterOf(cluster)
     if (master === null) return late
     return master.events.some(({ at, event }) => {
-      return at >= since && 'event' in event && event.event === 'recovery-stuck'
+      return at >= since && event.kind === 'recovery-stuck'
     })
   })
 }

@@ -36,7 +36,7 @@ export class Trace implements WorldObserver {
     if (state === before && send.length + write.length + stream.length === 0) return
     for (const event of events) this.#noteNode(event)
     const { last } = state.guard
-    this.#mix(nameNumber(host.node), nameNumber(input.i), last.index, state.chain.tip.height)
+    this.#mix(nameNumber(host.node), nameNumber(input.kind), last.index, state.chain.tip.height)
     this.#mix(send.length, write.length, stream.length, hashNumber(last.hash))
     this.#event()
   }
@@ -48,16 +48,17 @@ export class Trace implements WorldObserver {
     for (const { event, code } of events) this.note(code === null ? `registry ${event}` : `registry ${event} ${code}`)
     const { registry } = state
     const version = registry.status === 'absent' ? -1 : registry.version
-    this.#mix(nameNumber(authority.cluster), nameNumber(input.i), version, send.length + 16 * write.length)
+    this.#mix(nameNumber(authority.cluster), nameNumber(input.kind), version, send.length + 16 * write.length)
     this.#event()
   }
 
   audited(before: AuditState, input: AuditInput, { state, send, write, events }: AuditStep): void {
     for (const { event } of events) this.note(`audit ${event}`)
-    for (const each of send) if (each.s === 'order') this.note(each.bars ? 'audit order' : 'audit order without a bar')
+    for (const each of send)
+      if (each.kind === 'order') this.note(each.bars ? 'audit order' : 'audit order without a bar')
     if (state === before && send.length + write.length === 0) return
     const about = 'by' in input ? nameNumber(input.by.node) : 0
-    this.#mix(nameNumber(input.i), about, state.reports.size, send.length + 16 * write.length)
+    this.#mix(nameNumber(input.kind), about, state.reports.size, send.length + 16 * write.length)
     this.#event()
   }
 
@@ -71,14 +72,10 @@ export class Trace implements WorldObserver {
   }
 
   #noteNode(event: NodeEvent): void {
-    if ('e' in event) {
-      const { e } = event
-      this.note(e === 'claimRefused' ? `claim refused ${event.code}` : `election ${e}`)
-    } else if ('kind' in event) {
-      if (event.kind !== 'roundEntered') this.note(`consensus ${event.kind}`)
-      else if (event.round > 0) this.note(event.round > 3 ? 'consensus round above 3' : 'consensus round above 0')
-    } else if (event.event === 'promoted') this.note(event.resumed ? 'resumed' : 'promoted')
-    else this.note(event.event)
+    if (event.kind === 'claimRefused') this.note(`claim refused ${event.code}`)
+    else if (event.kind === 'promoted') this.note(event.resumed ? 'resumed' : 'promoted')
+    else if (event.kind !== 'roundEntered') this.note(event.kind)
+    else if (event.round > 0) this.note(event.round > 3 ? 'round above 3' : 'round above 0')
   }
 
   #event(): void {

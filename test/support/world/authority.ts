@@ -81,7 +81,7 @@ export class EdgeAuthority implements WorldAuthority {
     this.clock = new Clock(ports.now)
     this.state = startAuthority({ status: 'absent' }, this.clock.now())
     this.#registryOnDisk = this.state.registry
-    this.input({ i: 'create', network, cluster, founder, policy })
+    this.input({ kind: 'create', network, cluster, founder, policy })
   }
 
   view(): RegistryView | null {
@@ -130,10 +130,10 @@ export class EdgeAuthority implements WorldAuthority {
 
   operate(action: OperatorAction): void {
     const from = { channel: 'an operator', request: 1 }
-    this.input({ i: 'operator', from, by: 'the operator', why: 'simulated', action })
+    this.input({ kind: 'operator', from, by: 'the operator', why: 'simulated', action })
     // RG8: the directory is asked before the nodes.
     if (isRestoring(this.state.registry) && this.#published !== null) {
-      this.input({ i: 'directoryKnows', grant: this.#published })
+      this.input({ kind: 'directoryKnows', grant: this.#published })
     }
   }
 
@@ -159,25 +159,25 @@ export class EdgeAuthority implements WorldAuthority {
     this.state = done.state
     this.#registryOnDisk = done.state.registry
     for (const write of done.write) {
-      if (write.w !== 'grant') continue
+      if (write.kind !== 'grant') continue
       const { generation, epoch, node, recovering } = write.grant
       this.grants.push({ generation, epoch, node, recovering, at: this.#ports.now() })
     }
-    if (input.i === 'reshape' && done.write.some(({ w }) => w === 'reshape')) {
+    if (input.kind === 'reshape' && done.write.some(({ kind }) => kind === 'reshape')) {
       this.reshaped = { reshape: input.reshape, statement: input.statement }
     }
     if (done.events.some(({ event }) => event === 'restore-accepted')) this.givenUpBelow = generationOf(done.state)
     this.#ports.stepped(this, before, input, done)
     const view = this.view()
     for (const send of done.send) {
-      if (send.s === 'directory' && view !== null) {
+      if (send.kind === 'directory' && view !== null) {
         this.#published = newestGrant(this.state)
         this.#ports.granted(view)
       }
       this.#say(send, this.sessions, view)
     }
     for (const { after } of done.timers) if (after !== null) this.#tick(after)
-    if (done.send.some(({ s }) => s === 'directory')) this.#enforce()
+    if (done.send.some(({ kind }) => kind === 'directory')) this.#enforce()
   }
 
   /** A revoked node gets no grant and no session. A revoked master keeps its session until it has been replaced. */
@@ -188,14 +188,14 @@ export class EdgeAuthority implements WorldAuthority {
       if (member === undefined) continue
       const id = `revocation-${this.#revocations}:${node}`
       if (member.revoked !== true) {
-        this.input({ i: 'revoked', id, node, key: member.key, by: 'the owner', why: 'simulated' })
+        this.input({ kind: 'revoked', id, node, key: member.key, by: 'the owner', why: 'simulated' })
       }
       if (registry.status === 'founded' && registry.master === node) continue
       for (const [session, held] of this.sessions) {
         if (held !== node) continue
         this.sessions.delete(session)
         this.#ports.dropped(node, session)
-        this.input({ i: 'sessionClosed', node, session })
+        this.input({ kind: 'sessionClosed', node, session })
       }
     }
   }
@@ -221,10 +221,10 @@ export class EdgeAuthority implements WorldAuthority {
 
   #say(send: RegistrySend, sessions: Map<string, NodeId>, view: RegistryView | null): void {
     for (const [session, node] of sessions) {
-      const to = 'session' in send ? send.session : send.s === 'reply' ? send.to.channel : session
+      const to = 'session' in send ? send.session : send.kind === 'reply' ? send.to.channel : session
       if (to === session) this.#ports.deliver(node, session, send, view)
     }
-    if (send.s !== 'closeSession') return
+    if (send.kind !== 'closeSession') return
     const node = sessions.get(send.session)
     sessions.delete(send.session)
     if (node !== undefined) this.#ports.dropped(node, send.session)
@@ -239,7 +239,7 @@ export class EdgeAuthority implements WorldAuthority {
     this.#ports.after(after, () => {
       if (this.#lives !== life || this.#ticksAt !== at) return
       this.#ticksAt = null
-      this.input({ i: 'tick' })
+      this.input({ kind: 'tick' })
     })
   }
 }

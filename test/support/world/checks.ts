@@ -42,7 +42,7 @@ export function unsettled(world: World): readonly string[] {
     const leading = hosts.filter(({ alive, state }) => alive && isLeading(state))
     if (leading.length !== 1) found.push(`${cluster} has ${leading.length} masters`)
     const role = leading[0]?.state.guard.role
-    if (role?.role === 'leading' && role.required.syncSet.length <= standbys) {
+    if (role?.kind === 'leading' && role.required.syncSet.length <= standbys) {
       found.push(`${cluster} has only ${role.required.syncSet} in its sync set`)
     }
     for (const { node, alive, state } of hosts) {
@@ -59,15 +59,15 @@ export function describeWorld(world: World): string {
   const hosts = [...world.hosts.values()].map(({ node, alive, frozen, state: s }) => {
     const { guard } = s
     const role = guard.role
-    const follows = role.role === 'following' ? ` ${role.master} ${role.attached ? 'attached' : 'loose'}` : ''
+    const follows = role.kind === 'following' ? ` ${role.master} ${role.attached ? 'attached' : 'loose'}` : ''
     const leads =
-      role.role === 'leading'
+      role.kind === 'leading'
         ? ` v${role.required.version} sync ${role.required.syncSet} pending ${role.required.pending} held ${role.held}` +
           ` ${JSON.stringify(role.reshaping)} suspects ${[...role.suspects]}` +
           ` followers ${[...role.followers].map(([n, f]) => `${n}:${f.acked.index}/${f.sent}`)}`
         : ''
     return (
-      `${node} ${alive ? (frozen ? 'frozen' : 'up') : 'down'} ${s.election.role.r} ${role.role}${follows}` +
+      `${node} ${alive ? (frozen ? 'frozen' : 'up') : 'down'} ${s.election.role.kind} ${role.kind}${follows}` +
       ` token ${guard.token.epoch} log ${guard.base.index}..${guard.last.index} known held ${guard.knownHeld}` +
       ` ${s.consensus.kind} tip ${s.chain.tip.height} decided ${[...s.decided.keys()]}${leads}` +
       `${s.resync === null ? '' : ` resync ${s.resync}`}` +

@@ -29,8 +29,8 @@ import type { Schedule } from './schedule.ts'
 import type { Signer } from './signatures.ts'
 import { keyOf, openCredential } from './statements.ts'
 
-type Master = Extract<AuditInput, { readonly i: 'master' }>
-type Accusation = Extract<AuditInput, { readonly i: 'accusation' }>
+type Master = Extract<AuditInput, { readonly kind: 'master' }>
+type Accusation = Extract<AuditInput, { readonly kind: 'accusation' }>
 
 /** What a lying master reports to the directory instead of the truth. */
 export type Slander = (
@@ -73,7 +73,7 @@ export class WorldDirectory {
     const tick = () => {
       ports.schedule.after(everyMs, tick)
       for (const host of ports.hosts.values()) this.#report(host)
-      if (ports.up()) this.#step({ i: 'tick' })
+      if (ports.up()) this.#step({ kind: 'tick' })
     }
     ports.schedule.after(everyMs, tick)
   }
@@ -93,13 +93,13 @@ export class WorldDirectory {
       const { cluster, generation, epoch, node, recovering } = grant
       const known = this.#masters.get(cluster)
       if (known !== undefined && compareTokens(grant, known.by) <= 0) return
-      const master: Master = { i: 'master', by: { cluster, generation, epoch, node }, recovering }
+      const master: Master = { kind: 'master', by: { cluster, generation, epoch, node }, recovering }
       this.#masters.set(cluster, master)
       this.#step(master)
     })
   }
 
-  gather(host: Host, { entry, missed }: Extract<NodeSend, { s: 'result' }>): void {
+  gather(host: Host, { entry, missed }: Extract<NodeSend, { kind: 'result' }>): void {
     this.#gathered.set(host, { life: host.life, gathered: gather(this.#gatheredBy(host), entry, missed) })
   }
 
@@ -108,7 +108,7 @@ export class WorldDirectory {
     if (events.length === 0 || !isLeading(host.state)) return
     for (const event of events) {
       const finding = findingOf(event, reporterOf(host), (cluster, token) => this.#holderOf(cluster, token))
-      if (finding === null || ('kind' in event && event.kind === 'equivocation' && !this.#verifies(event))) continue
+      if (finding === null || (event.kind === 'equivocation' && !this.#verifies(event))) continue
       this.#from(host, reporterOf(host), finding)
     }
   }
@@ -125,7 +125,7 @@ export class WorldDirectory {
     const by = reporterOf(host)
     reports(host, due.report)
     this.#from(host, by, {
-      i: 'report',
+      kind: 'report',
       by,
       results: results as readonly ResultEntry[],
       missed: missed as readonly MissedRun[],
@@ -161,18 +161,18 @@ export class WorldDirectory {
   #tell(send: AuditSend): void {
     const { authorities } = this.#ports
     const authority = authorities.get(send.cluster)!
-    if (send.s === 'foreignSilence') {
+    if (send.kind === 'foreignSilence') {
       const { reporters, clusters, silentForMs } = send
-      this.#carry(() => authority.input({ i: 'foreignSilence', reporters, clusters, silentForMs }))
+      this.#carry(() => authority.input({ kind: 'foreignSilence', reporters, clusters, silentForMs }))
       return
     }
     const { order, bars } = send
     this.#carry(() => {
-      authority.input({ i: 'order', ...order, bars })
+      authority.input({ kind: 'order', ...order, bars })
       const answer = () => {
         const { registry } = authority.state
         const taken = registry.status === 'founded' && registry.ordersSeen.includes(order.id)
-        this.#carry(() => this.#step({ i: taken ? 'orderTaken' : 'orderEnded', id: order.id }))
+        this.#carry(() => this.#step({ kind: taken ? 'orderTaken' : 'orderEnded', id: order.id }))
       }
       // MJ1: arbiter nodes need time to decide.
       if (authority.arbiter === 'majority') this.#ports.schedule.after(DECIDED_MS, answer)

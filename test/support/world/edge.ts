@@ -80,7 +80,7 @@ export class Edge {
       welcomed: (...welcome) => this.#welcomed(...welcome),
       broke: (host, session) => {
         this.#tellClosed(host, session)
-        host.feed({ i: 'authority', up: false })
+        host.feed({ kind: 'authority', up: false })
         this.#comeBack(host)
       },
     })
@@ -102,18 +102,18 @@ export class Edge {
   /** The node has stored what it answers to this challenge (EL5). */
   answerChallenge(host: Host, challenge: string): void {
     const majority = this.#majority(host)
-    if (majority !== null) majority.feed(host, { i: 'remembered' })
+    if (majority !== null) majority.feed(host, { kind: 'remembered' })
     else this.#handshakes.answer(host, challenge)
   }
 
   #welcomed(host: Host, session: string, view: RegistryView | null): void {
     host.session = session
-    host.feed({ i: 'authority', up: true })
+    host.feed({ kind: 'authority', up: true })
     const shown = opened(host)
     this.#inOrder(`>${session}`, () => {
-      if (this.#hearsFrom(host)) this.#authority(host).input({ i: 'shown', node: host.node, session, ...shown })
+      if (this.#hearsFrom(host)) this.#authority(host).input({ kind: 'shown', node: host.node, session, ...shown })
     })
-    this.#hear(host, { s: 'state', session }, view)
+    this.#hear(host, { kind: 'state', session }, view)
   }
 
   /** The open session, or the one that is being opened. */
@@ -131,7 +131,7 @@ export class Edge {
     if (majority !== null) return
     this.#handshakes.end(host)
     this.#tellClosed(host, session)
-    host.feed({ i: 'authority', up: false })
+    host.feed({ kind: 'authority', up: false })
   }
 
   #tellClosed(host: Host, session: string): void {
@@ -139,7 +139,7 @@ export class Edge {
     authority.sessions.delete(session)
     if (!this.#hearsFrom(host)) return
     const { schedule, latencyMs } = this.#ports
-    schedule.after(latencyMs(), () => authority.input({ i: 'sessionClosed', node: host.node, session }))
+    schedule.after(latencyMs(), () => authority.input({ kind: 'sessionClosed', node: host.node, session }))
   }
 
   /** The authority has ended the session. The host notices and reconnects. */
@@ -148,7 +148,7 @@ export class Edge {
     if (this.#sessionOf(host) !== session || !this.#ways.carries(node, 'answers')) return
     host.session = null
     this.#handshakes.end(host)
-    host.feed({ i: 'authority', up: false })
+    host.feed({ kind: 'authority', up: false })
     this.#comeBack(host)
   }
 
@@ -202,12 +202,12 @@ export class Edge {
     const host = this.#hostOf(node, session)
     if (this.#sessionOf(host) !== session) return
     // Changed state is sent until it arrives. An answer may be lost for good.
-    if (send.s !== 'broadcast' && send.s !== 'state' && this.#chance(this.adversity.loss)) return
+    if (send.kind !== 'broadcast' && send.kind !== 'state' && this.#chance(this.adversity.loss)) return
     const hear = () => {
       if (host.session === session && this.#ways.carries(node, 'answers')) this.#hear(host, send, view)
     }
     this.#inOrder(`<${session}`, hear)
-    const late = send.s === 'broadcast' || send.s === 'state' || send.s === 'reply'
+    const late = send.kind === 'broadcast' || send.kind === 'state' || send.kind === 'reply'
     if (late && this.#chance(this.adversity.lateness ?? 0))
       this.#ports.schedule.after(LATE_MS * this.#ports.draw(), hear)
   }
@@ -221,7 +221,7 @@ export class Edge {
       if (session === null) continue
       this.#inOrder(`directory ${session}`, () => {
         if (host.session !== session || !this.#ways.carries(host.node, 'answers')) return
-        host.feed({ i: 'granted', from: null, grants: [grant] })
+        host.feed({ kind: 'granted', from: null, grants: [grant] })
       })
     }
   }
@@ -232,31 +232,31 @@ export class Edge {
     return authority instanceof WorldMajority ? authority : null
   }
 
-  report(host: Host, report: Extract<Parameters<WorldAuthority['input']>[0], { i: 'report' }>['report']): void {
+  report(host: Host, report: Extract<Parameters<WorldAuthority['input']>[0], { kind: 'report' }>['report']): void {
     const majority = this.#majority(host)
-    if (majority !== null) majority.feed(host, { i: 'report', report })
+    if (majority !== null) majority.feed(host, { kind: 'report', report })
     else {
       this.#toAuthority(host, (authority, session) =>
-        authority.input({ i: 'report', node: host.node, session, report }),
+        authority.input({ kind: 'report', node: host.node, session, report }),
       )
     }
   }
 
-  confirm(host: Host, token: Extract<Parameters<WorldAuthority['input']>[0], { i: 'confirm' }>['token']): void {
+  confirm(host: Host, token: Extract<Parameters<WorldAuthority['input']>[0], { kind: 'confirm' }>['token']): void {
     this.#toAuthority(host, (authority, channel) =>
-      authority.input({ i: 'confirm', from: { channel, request: NO_REQUEST }, node: host.node, token }),
+      authority.input({ kind: 'confirm', from: { channel, request: NO_REQUEST }, node: host.node, token }),
     )
   }
 
   recovered(host: Host, token: Token, by: RecoveredBy): void {
     this.#toAuthority(host, (authority, channel) =>
-      authority.input({ i: 'recovered', from: { channel, request: NO_REQUEST }, node: host.node, token, by }),
+      authority.input({ kind: 'recovered', from: { channel, request: NO_REQUEST }, node: host.node, token, by }),
     )
   }
 
   verified(host: Host, token: Token, height: number): void {
     this.#toAuthority(host, (authority, channel) =>
-      authority.input({ i: 'verified', from: { channel, request: NO_REQUEST }, node: host.node, token, height }),
+      authority.input({ kind: 'verified', from: { channel, request: NO_REQUEST }, node: host.node, token, height }),
     )
   }
 
@@ -264,7 +264,7 @@ export class Edge {
     const reshape: Reshape = { network: this.#ports.network, cluster: host.cluster, node: host.node, ...asked }
     const ask = (authority: Asked, channel: string) =>
       authority.input({
-        i: 'reshape',
+        kind: 'reshape',
         from: { channel, request: NO_REQUEST },
         reshape,
         statement: signReshape(reshape),
@@ -275,7 +275,7 @@ export class Edge {
   unreachable(host: Host, request: number): void {
     const { life } = host
     const outcome = { ok: false, code: 'UNREACHABLE', why: 'no session', retryAfterMs: null, state: null } as const
-    this.#ports.schedule.after(5, () => host.life === life && host.feed({ i: 'claimReply', request, outcome }))
+    this.#ports.schedule.after(5, () => host.life === life && host.feed({ kind: 'claimReply', request, outcome }))
   }
 
   /** Sends a claim over the host's own session, or through a linked peer that has one. */
@@ -285,7 +285,7 @@ export class Edge {
     const resigned = claim.evidence.kind === 'resigned' ? openResignation(claim.evidence.resignation) : null
     if (majority !== null) {
       const from = { channel: host.node, request }
-      majority.feed(host, { i: 'ask', ask: { i: 'claim', from, claim, resignation: resigned } })
+      majority.feed(host, { kind: 'ask', ask: { kind: 'claim', from, claim, resignation: resigned } })
       return
     }
     const way = host.session !== null ? host : this.#ports.relays(host).find(({ session }) => session !== null)
@@ -295,7 +295,7 @@ export class Edge {
     }
     const relayed = way === host ? request : FIRST_RELAYED + this.#relayed.push({ host, life, request }) - 1
     const ask = (authority: Asked, channel: string) =>
-      authority.input({ i: 'claim', from: { channel, request: relayed }, claim, resignation: resigned })
+      authority.input({ kind: 'claim', from: { channel, request: relayed }, claim, resignation: resigned })
     this.#toAuthority(way, ask, true)
   }
 
@@ -305,16 +305,16 @@ export class Edge {
     const reshape = reshaped !== null && view !== null && sameToken(reshaped.reshape, view) ? reshaped : undefined
     const syncSet = view?.recorded ? openSyncSet(view.recorded) : undefined
     const learn = () => {
-      if (grant !== null) host.feed({ i: 'granted', from: null, grants: [grant] })
+      if (grant !== null) host.feed({ kind: 'granted', from: null, grants: [grant] })
     }
-    switch (send.s) {
+    switch (send.kind) {
       case 'heard':
-        host.feed({ i: 'heardByAuthority', report: send.report, version: view?.version ?? (0 as never) })
+        host.feed({ kind: 'heardByAuthority', report: send.report, version: view?.version ?? (0 as never) })
         return
       case 'broadcast':
       case 'state':
         learn()
-        if (view !== null) host.feed({ i: 'view', view, reshape, syncSet })
+        if (view !== null) host.feed({ kind: 'view', view, reshape, syncSet })
         return
       case 'reply': {
         const relayed = this.#relayed[send.to.request - FIRST_RELAYED]
@@ -329,13 +329,14 @@ export class Edge {
         const { request } = send.to
         const { outcome } = send
         if (request === NO_REQUEST) {
-          if (view !== null) host.feed({ i: 'view', view, reshape, syncSet })
-        } else if (!outcome.ok) host.feed({ i: 'claimReply', request, outcome: { ...outcome, state: view }, reshape })
-        else if (view !== null) host.feed({ i: 'claimReply', request, outcome: { ok: true, state: view }, reshape })
+          if (view !== null) host.feed({ kind: 'view', view, reshape, syncSet })
+        } else if (!outcome.ok)
+          host.feed({ kind: 'claimReply', request, outcome: { ...outcome, state: view }, reshape })
+        else if (view !== null) host.feed({ kind: 'claimReply', request, outcome: { ok: true, state: view }, reshape })
         return
       }
       case 'sessionClosed':
-        host.feed({ i: 'sessionClosed', node: send.node })
+        host.feed({ kind: 'sessionClosed', node: send.node })
         return
       case 'closeSession':
       case 'directory':
@@ -348,7 +349,7 @@ export class Edge {
     const { session } = host
     const majority = this.#majority(host)
     if (majority !== null) {
-      act({ input: (ask) => majority.feed(host, { i: 'ask', ask }) }, host.node)
+      act({ input: (ask) => majority.feed(host, { kind: 'ask', ask }) }, host.node)
       return
     }
     if (session === null) return

@@ -62,7 +62,7 @@ export class Engines {
     if (!asks.alive || asks.frozen) return
     this.#requests += 1
     this.#asked.set(keyOf(asks, this.#requests), ask)
-    asks.feed({ i: 'signRequest', request: this.#requests, ask })
+    asks.feed({ kind: 'signRequest', request: this.#requests, ask })
   }
 
   /** RG6: no earlier master can sign any more. A network of one cluster has nobody who would tell such a master that it is replaced. */
@@ -76,7 +76,7 @@ export class Engines {
     const height = Math.max(this.#heightOf(host.cluster), this.#world.watch.signedHeight(host.cluster))
     const place: SignPlace = { height, round: 99, step: 'precommit' }
     this.#heights.set(host.cluster, height + 1)
-    host.feed({ i: 'signedBefore', request: this.#requests, place, lock: null })
+    host.feed({ kind: 'signedBefore', request: this.#requests, place, lock: null })
   }
 
   #heightOf(cluster: ClusterId): number {

@@ -53,7 +53,7 @@ export class Handshakes {
     this.#attempts.set(host, session)
     schedule.after(HANDSHAKE_MS, () => this.#break(host, session))
     this.#say(host, session, 'challenge', toHost, () => {
-      if (this.of(host) === session && reaches(host)) host.feed({ i: 'challenged', challenge: challengeOf(session) })
+      if (this.of(host) === session && reaches(host)) host.feed({ kind: 'challenged', challenge: challengeOf(session) })
     })
   }
 
@@ -69,8 +69,8 @@ export class Handshakes {
       if (greeted || !hearsFrom(host) || authority.revoked.has(host.node)) return
       greeted = true
       authority.sessions.set(session, host.node)
-      authority.input({ i: 'memberSeen', nonce: challenge, member: memberOf(host) })
-      authority.input({ i: 'sessionOpened', node: host.node, session })
+      authority.input({ kind: 'memberSeen', nonce: challenge, member: memberOf(host) })
+      authority.input({ kind: 'sessionOpened', node: host.node, session })
       const view = authority.view()
       this.#say(host, session, 'welcome', toHost, () => {
         if (this.of(host) !== session || !reaches(host)) return

@@ -36,7 +36,7 @@ export interface HeldClaim {
 
 const BATCH_MAX = 256
 const LAZY_COMMIT_MS = 25
-const PROMISES_NOTHING: ReadonlySet<NodeWrite['w']> = new Set(['block', 'transaction', 'state', 'bucket', 'compact'])
+const PROMISES_NOTHING: ReadonlySet<NodeWrite['kind']> = new Set(['block', 'transaction', 'state', 'bucket', 'compact'])
 
 export class Host {
   readonly node: NodeId
@@ -118,8 +118,8 @@ export class Host {
     this.#committed()
     this.state = open(this.store)
     this.#ports.began(this, remembered)
-    this.feed({ i: 'start', nonceSeed: `seed-${this.place}-${this.life}` })
-    if (this.revoked.size > 0) this.feed({ i: 'revoked', nodes: [...this.revoked] })
+    this.feed({ kind: 'start', nonceSeed: `seed-${this.place}-${this.life}` })
+    if (this.revoked.size > 0) this.feed({ kind: 'revoked', nodes: [...this.revoked] })
   }
 
   /** The process dies and loses what was not committed. */
@@ -246,7 +246,7 @@ export class Host {
       if (this.life !== life) return
       this.#apply(step.write)
       for (const write of step.write) {
-        if (PROMISES_NOTHING.has(write.w)) derived = true
+        if (PROMISES_NOTHING.has(write.kind)) derived = true
         else promises = true
       }
       leaving.push(...this.#leaving(step))
@@ -292,7 +292,7 @@ export class Host {
     const held = this.#heldClaim(step)
     if (held !== null) acts.push(() => this.#ports.held(this, held))
     for (const send of step.send) {
-      acts.push(send.s === 'self' ? () => this.feed(send.input) : () => this.#ports.perform(this, send))
+      acts.push(send.kind === 'self' ? () => this.feed(send.input) : () => this.#ports.perform(this, send))
     }
     for (const { name, after } of step.timers) acts.push(() => this.#setTimer(name, after))
     const at = this.#ports.schedule.now
@@ -302,7 +302,7 @@ export class Host {
 
   /** The position that this step newly considers held, with the hash of its entry. */
   #heldClaim({ state: { guard } }: NodeStep): HeldClaim | null {
-    if (guard.role.role !== 'leading') return null
+    if (guard.role.kind !== 'leading') return null
     const { held, barrier } = guard.role
     const known = this.#claimed
     if (known !== null && known.index === held && sameToken(known.token, guard.token)) return null
@@ -314,14 +314,15 @@ export class Host {
 
   #apply(writes: readonly NodeWrite[]): void {
     for (const write of writes) {
-      if (write.w === 'compact') this.#drop(write.base.index)
-      if (write.w === 'entry') this.#uncommittedFrom = Math.min(this.#uncommittedFrom, write.entry.index)
-      if (write.w === 'truncate') this.#uncommittedFrom = Math.min(this.#uncommittedFrom, write.after + 1)
-      if (write.w === 'resetLog') this.#uncommittedFrom = 0
+      if (write.kind === 'compact') this.#drop(write.base.index)
+      if (write.kind === 'entry') this.#uncommittedFrom = Math.min(this.#uncommittedFrom, write.entry.index)
+      if (write.kind === 'truncate') this.#uncommittedFrom = Math.min(this.#uncommittedFrom, write.after + 1)
+      if (write.kind === 'resetLog') this.#uncommittedFrom = 0
     }
     if (writes.length === 0) return
     this.store.apply(writes)
-    if (writes.some(({ w }) => w === 'truncate' || w === 'resetLog' || w === 'compact')) this.#ports.diskChanged(this)
+    if (writes.some(({ kind }) => kind === 'truncate' || kind === 'resetLog' || kind === 'compact'))
+      this.#ports.diskChanged(this)
   }
 
   /** A compaction takes effect with its commit. A crash before it would bring these entries back. */
@@ -392,7 +393,7 @@ export class Host {
     this.#inLife(this.clock.inTrueMs(after), () => {
       if (this.#timers.get(name) !== id) return
       this.#timers.delete(name)
-      this.feed({ i: 'timer', name: name as never })
+      this.feed({ kind: 'timer', name: name as never })
     })
   }
 

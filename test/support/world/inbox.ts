@@ -34,26 +34,26 @@ export class Inbox {
       case 'hello':
       case 'inform': {
         const grants = message.credentials.map(openCredential).filter((grant) => grant !== null)
-        if (grants.length > 0) host.feed({ i: 'granted', from, grants })
+        if (grants.length > 0) host.feed({ kind: 'granted', from, grants })
         return
       }
       case 'handover': {
         const resignation = openResignation(message.resignation)
         if (resignation === null || resignation.node !== from) return
         const { to } = resignation
-        host.feed({ i: 'handover', from, token: resignation, to, resignation: message.resignation })
+        host.feed({ kind: 'handover', from, token: resignation, to, resignation: message.resignation })
         return
       }
       case 'syncSet': {
         const syncSet = openSyncSet(message.statement)
         const master = host.state.masterships.get(host.cluster)
         const known = master !== undefined && syncSet !== undefined && sameToken(syncSet.recorded, master)
-        if (known && syncSet.recorded.cluster === host.cluster) host.feed({ i: 'syncSet', from, syncSet })
+        if (known && syncSet.recorded.cluster === host.cluster) host.feed({ kind: 'syncSet', from, syncSet })
         return
       }
       case 'blocks': {
         const blocks = certifiedBlocks(message, host.state, this.#signer)
-        host.feed({ i: 'blocks', from, request: message.request, height: message.height as Height, blocks })
+        host.feed({ kind: 'blocks', from, request: message.request, height: message.height as Height, blocks })
         return
       }
       case 'acts':
@@ -72,7 +72,7 @@ export class Inbox {
       case 'arbiter':
         return
       default:
-        host.feed({ i: 'peer', from, message })
+        host.feed({ kind: 'peer', from, message })
     }
   }
 
@@ -85,8 +85,8 @@ export class Inbox {
   /** A vote whose token is not valid here is passed on as unverified. The core rejects it, even if the token has become valid by then. */
   #vote(host: Host, from: NodeId, vote: Vote): void {
     const signer = mastershipOfVote(host.state, vote)
-    if (signer === null) host.feed({ i: 'vote', from, vote, verified: false })
-    else if (this.#signer.isVote(signer.key, vote)) host.feed({ i: 'vote', from, vote })
+    if (signer === null) host.feed({ kind: 'vote', from, vote, verified: false })
+    else if (this.#signer.isVote(signer.key, vote)) host.feed({ kind: 'vote', from, vote })
   }
 
   #acts(
@@ -101,8 +101,8 @@ export class Inbox {
       ...votes.filter((vote) => this.#signer.isVote(keyOf(vote) ?? NOBODY, vote)),
       ...proposals.filter((proposal) => this.#signer.isProposal(keyOf(proposal) ?? NOBODY, proposal)),
     ]
-    if (grants.length > 0) host.feed({ i: 'granted', from, grants })
-    host.feed({ i: 'acts', from, height, acts: signed })
+    if (grants.length > 0) host.feed({ kind: 'granted', from, grants })
+    host.feed({ kind: 'acts', from, height, acts: signed })
   }
 
   #proposal(host: Host, from: NodeId, message: ProposalMessage): void {
@@ -121,6 +121,6 @@ export class Inbox {
     const block = decoded.value
     if (block.hash !== proposal.block) return
     const facts = factsOfProposed(block, host.state, this.#signer)
-    host.feed({ i: 'proposal', from, proposal, block, facts, clock: host.clock.wall() })
+    host.feed({ kind: 'proposal', from, proposal, block, facts, clock: host.clock.wall() })
   }
 }

@@ -16,7 +16,7 @@ export function smallWorld(options: Pick<WorldOptions, 'clusters' | 'nodes'> & P
   const settled = () =>
     clustersOf(world).every((cluster) => {
       const role = world.masterOf(cluster)?.state.guard.role
-      return role?.role === 'leading' && role.required.syncSet.length >= full && role.required.pending.length === 0
+      return role?.kind === 'leading' && role.required.syncSet.length >= full && role.required.pending.length === 0
     })
   expect(world.run(10_000, settled), describeWorld(world)).toBe(true)
   submitsUntilAcknowledged(world, 3)

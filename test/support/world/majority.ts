@@ -106,8 +106,8 @@ export class WorldMajority implements WorldAuthority {
   }
 
   link(host: Host, peer: NodeId, up: boolean): void {
-    this.#members.get(host.node)?.feed({ i: 'link', peer, up })
-    if (!up) host.feed({ i: 'sessionClosed', node: peer })
+    this.#members.get(host.node)?.feed({ kind: 'link', peer, up })
+    if (!up) host.feed({ kind: 'sessionClosed', node: peer })
   }
 
   /**
@@ -176,10 +176,10 @@ export class WorldMajority implements WorldAuthority {
   /** A request or report of this host's node. */
   feed(host: Host, input: ArbiterInput): void {
     const member = this.#members.get(host.node)
-    const known = input.i === 'report' ? host.state.masterships.get(this.cluster) : undefined
+    const known = input.kind === 'report' ? host.state.masterships.get(this.cluster) : undefined
     const proven = known === undefined ? null : openCredential(known.credential)
     if (known !== undefined && proven !== null) {
-      member?.feed({ i: 'granted', grant: proven.grant, credential: known.credential })
+      member?.feed({ kind: 'granted', grant: proven.grant, credential: known.credential })
     }
     member?.feed(input)
   }
@@ -192,23 +192,23 @@ export class WorldMajority implements WorldAuthority {
 
   /** Input from the control plane: orders, an operator's request, and which votes other clusters receive (RG6). */
   input(input: RegistryInput): void {
-    if (input.i === 'foreignSilence') {
+    if (input.kind === 'foreignSilence') {
       for (const member of this.#members.values()) member.feed(input)
-    } else if (input.i === 'order' || input.i === 'operator') {
+    } else if (input.kind === 'order' || input.kind === 'operator') {
       const asked = [...this.#members.values()].find(({ state, host }) => state?.up === true && !host.frozen)
-      asked?.feed({ i: 'ask', ask: input })
+      asked?.feed({ kind: 'ask', ask: input })
     }
   }
 
   /** An operator's request at this arbiter node. */
   ask(host: Host, action: OperatorAction): void {
     const from = { channel: 'an operator', request: NO_REQUEST }
-    this.feed(host, { i: 'ask', ask: { i: 'operator', from, by: 'the operator', why: 'simulated', action } })
+    this.feed(host, { kind: 'ask', ask: { kind: 'operator', from, by: 'the operator', why: 'simulated', action } })
   }
 
   operate(action: OperatorAction): void {
     const from = { channel: 'an operator', request: NO_REQUEST }
-    this.input({ i: 'operator', from, by: 'the operator', why: 'simulated', action })
+    this.input({ kind: 'operator', from, by: 'the operator', why: 'simulated', action })
   }
 
   backup(): Registry {
@@ -260,8 +260,8 @@ export class WorldMajority implements WorldAuthority {
   /** When a proposal has enough promises and gets its value, records what the value is based on. */
   #stepped({ host }: Member, before: ArbiterState, input: ArbiterInput, { state }: ArbiterStep): void {
     const { proposal } = state
-    if (proposal?.p !== 'accepting' || before.proposal?.p !== 'preparing') return
-    if (input.i !== 'message' || input.message.m !== 'promise') return
+    if (proposal?.kind !== 'accepting' || before.proposal?.kind !== 'preparing') return
+    if (input.kind !== 'message' || input.message.m !== 'promise') return
     const { accepted, hearing } = input.message
     const promises = new Map<NodeId, Promised>(before.proposal.promises).set(input.from, { accepted, hearing })
     const base = basisOf(this.#names, promises)?.base ?? null
@@ -283,24 +283,25 @@ export class WorldMajority implements WorldAuthority {
     this.state = { registry, hearing }
     const ago = this.#ports.now() - at
     this.clock = Object.assign(new Clock(() => (this.#ports.now() - ago) as Instant), clock)
-    const write: RegistryStep['write'][number][] = [{ w: 'cluster', registry }]
+    const write: RegistryStep['write'][number][] = [{ kind: 'cluster', registry }]
     const was = before.registry.status === 'founded' ? before.registry.lastGrant : null
     const takesUp = before.registry.status === 'founded' && before.registry.restore !== null
     if (registry.status === 'founded' && !takesUp && (was === null || !sameToken(was, registry.lastGrant))) {
       const { generation, epoch, node, recovering } = registry.lastGrant
       this.grants.push({ generation, epoch, node, recovering, at: this.#ports.now() })
-      write.push({ w: 'grant', grant: registry.lastGrant })
+      write.push({ kind: 'grant', grant: registry.lastGrant })
     }
     const reshaped = registry.status === 'founded' ? registry.syncSetVersion : null
     const since = before.registry.status === 'founded' ? before.registry.syncSetVersion : null
-    if (ask?.i === 'reshape' && reshaped !== since) this.reshaped = { reshape: ask.reshape, statement: ask.statement }
-    const input: RegistryInput = ask ?? { i: 'tick' }
+    if (ask?.kind === 'reshape' && reshaped !== since)
+      this.reshaped = { reshape: ask.reshape, statement: ask.statement }
+    const input: RegistryInput = ask ?? { kind: 'tick' }
     this.#ports.stepped(this, before, input, { state: this.state, write, send: [], timers: [], events })
   }
 
   #perform(member: Member, send: ArbiterSend): void {
     const { host } = member
-    switch (send.s) {
+    switch (send.kind) {
       case 'member':
         this.#say(host, send.to, send.message)
         return
@@ -317,11 +318,11 @@ export class WorldMajority implements WorldAuthority {
         this.#tell(member, send.decided)
         return
       case 'heard':
-        host.feed({ i: 'heardByAuthority', report: send.report, version: send.version })
+        host.feed({ kind: 'heardByAuthority', report: send.report, version: send.version })
         return
       case 'session':
-        if (send.up && member.state !== null) host.feed({ i: 'challenged', challenge: member.state.life })
-        host.feed({ i: 'authority', up: send.up })
+        if (send.up && member.state !== null) host.feed({ kind: 'challenged', challenge: member.state.life })
+        host.feed({ kind: 'authority', up: send.up })
         return
     }
   }
@@ -331,7 +332,7 @@ export class WorldMajority implements WorldAuthority {
     const arrive = () => {
       const member = this.#members.get(to)
       if (member === undefined || !this.#isSigned(member, from.node, message)) return
-      member.feed({ i: 'message', from: from.node, message })
+      member.feed({ kind: 'message', from: from.node, message })
     }
     if (from.node === to) this.#ports.schedule.after(0, arrive)
     else this.#ports.carry(from, to, arrive)
@@ -341,7 +342,7 @@ export class WorldMajority implements WorldAuthority {
   #isSigned({ state }: Member, from: NodeId, message: ArbiterMessage): boolean {
     if (message.m !== 'accepted' || message.signature === null) return true
     const { proposal } = state ?? {}
-    if (proposal?.p !== 'accepting') return true
+    if (proposal?.kind !== 'accepting') return true
     const sign = whatToSign({ ballot: message.ballot, value: proposal.value })
     return sign !== null && signVote(from, sign) === message.signature
   }
@@ -357,8 +358,8 @@ export class WorldMajority implements WorldAuthority {
       this.#ports.granted(view)
     }
     const grant = openCredential(view.credential)
-    if (grant !== null) host.feed({ i: 'granted', from: null, grants: [grant] })
-    host.feed({ i: 'view', view, reshape: this.#reshapeIn(view) })
+    if (grant !== null) host.feed({ kind: 'granted', from: null, grants: [grant] })
+    host.feed({ kind: 'view', view, reshape: this.#reshapeIn(view) })
   }
 
   #reshapeIn(view: RegistryView): RecordedReshape | undefined {
@@ -368,14 +369,14 @@ export class WorldMajority implements WorldAuthority {
   }
 
   #reply({ host, state }: Member, send: RegistrySend): void {
-    if (send.s !== 'reply' || send.to.request === NO_REQUEST) return
+    if (send.kind !== 'reply' || send.to.request === NO_REQUEST) return
     const decided = state?.decided ?? null
     const view = decided === null ? null : viewOfDecided(decided)
     const reshape = view === null ? undefined : this.#reshapeIn(view)
     const { request } = send.to
     const { outcome } = send
-    if (!outcome.ok) host.feed({ i: 'claimReply', request, outcome: { ...outcome, state: view }, reshape })
-    else if (view !== null) host.feed({ i: 'claimReply', request, outcome: { ok: true, state: view }, reshape })
+    if (!outcome.ok) host.feed({ kind: 'claimReply', request, outcome: { ...outcome, state: view }, reshape })
+    else if (view !== null) host.feed({ kind: 'claimReply', request, outcome: { ok: true, state: view }, reshape })
   }
 }
 

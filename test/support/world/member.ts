@@ -89,7 +89,7 @@ export class Member {
       return
     }
     this.state = step.state
-    if (step.state.standing.s !== 'asking') this.replaced = null
+    if (step.state.standing.kind !== 'asking') this.replaced = null
     this.#ports.stepped(this, before, input, step)
     const { schedule, commitMs } = this.#ports
     const ms = step.write.length > 0 ? commitMs() * this.host.diskSlowness : 0
@@ -138,13 +138,13 @@ export class Member {
       if (this.#timers.get(name) !== id) return
       this.#timers.delete(name)
       if (name === 'recall' && this.replaced !== null && this.#hasHeardMajority()) this.#ports.unsure(this)
-      else this.feed({ i: 'timer', name })
+      else this.feed({ kind: 'timer', name })
     })
   }
 
   #hasHeardMajority(): boolean {
     const { standing, config } = this.state ?? {}
-    return standing?.s === 'asking' && standing.told.size + 1 >= majorityOf(config!.members)
+    return standing?.kind === 'asking' && standing.told.size + 1 >= majorityOf(config!.members)
   }
 
   #inLife(ms: number, run: () => void): void {

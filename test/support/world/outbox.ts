@@ -45,7 +45,7 @@ export class Outbox {
 
   perform(host: Host, send: NodeSend): void {
     const { edge, inbox, watch } = this.#ports
-    switch (send.s) {
+    switch (send.kind) {
       case 'self':
         host.feed(send.input)
         return
@@ -63,7 +63,7 @@ export class Outbox {
         this.#provideTransactions(host, send)
         return
       case 'heightStarted':
-        if (host.mempool.size > 0) host.feed({ i: 'work' })
+        if (host.mempool.size > 0) host.feed({ kind: 'work' })
         return
       case 'executed':
         for (const { id } of send.receipts) host.mempool.delete(id)
@@ -80,7 +80,7 @@ export class Outbox {
         const { block, certificate } = send
         const checked = factsOfDecided(block, certificate, host.state.chain.tokens, this.#ports.signer)
         host.feed({
-          i: 'certified',
+          kind: 'certified',
           height: block.header.height,
           block: block.hash,
           ok: checked !== null,
@@ -91,13 +91,13 @@ export class Outbox {
       }
       case 'verifyCredentials': {
         const grants = send.credentials.map(openCredential).filter((grant) => grant !== null)
-        host.feed({ i: 'granted', from: null, grants })
+        host.feed({ kind: 'granted', from: null, grants })
         return
       }
       case 'signResignation': {
         const { resignation } = send
         watch.resigned(host, resignation)
-        host.feed({ i: 'resignationSigned', token: resignation, resignation: signResignation(resignation) })
+        host.feed({ kind: 'resignationSigned', token: resignation, resignation: signResignation(resignation) })
         return
       }
       case 'report':
@@ -136,12 +136,12 @@ export class Outbox {
     }
   }
 
-  #provideTransactions(host: Host, { height, round }: Extract<NodeSend, { s: 'getTransactions' }>): void {
+  #provideTransactions(host: Host, { height, round }: Extract<NodeSend, { kind: 'getTransactions' }>): void {
     const { schedule, gatherMs } = this.#ports
     const { life } = host
     const provide = () => {
       const transactions = [...host.mempool.values()]
-      if (host.life === life) host.feed({ i: 'transactions', height, round, transactions, time: host.clock.wall() })
+      if (host.life === life) host.feed({ kind: 'transactions', height, round, transactions, time: host.clock.wall() })
     }
     const waits = round === 0 && gatherMs > 0 && host.mempool.size > 0
     if (!waits) provide()
@@ -161,20 +161,20 @@ export class Outbox {
     const silent = links.isSilent(host.node, to)
     schedule.after(silent ? PROBE_MS.silent : PROBE_MS.answered, () => {
       const result = silent ? 'timeout' : this.#ports.host(to).alive ? 'open' : 'refused'
-      if (host.life === life) host.feed({ i: 'probed', peer: to, result })
+      if (host.life === life) host.feed({ kind: 'probed', peer: to, result })
     })
   }
 
-  #sign(host: Host, { token, act }: Extract<NodeSend, { s: 'sign' }>): void {
+  #sign(host: Host, { token, act }: Extract<NodeSend, { kind: 'sign' }>): void {
     const { watch, signer } = this.#ports
     watch.signed(host, token, act)
     const key = keyOf(host.node)
-    if (act.act === 'vote') {
+    if (act.kind === 'vote') {
       const vote = { ...act.vote, signature: signer.vote(key, act.vote) }
-      host.feed({ i: 'signed', token, signed: { act: 'vote', vote } })
+      host.feed({ kind: 'signed', token, signed: { kind: 'vote', vote } })
     } else {
       const proposal = { ...act.proposal, signature: signer.proposal(key, act.proposal) }
-      host.feed({ i: 'signed', token, signed: { act: 'proposal', proposal } })
+      host.feed({ kind: 'signed', token, signed: { kind: 'proposal', proposal } })
     }
   }
 }

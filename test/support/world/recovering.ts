@@ -49,13 +49,11 @@ export function recoveryEnds(world: World, host: Host, withinMs = 20_000): void 
   ).toBe(true)
 }
 
-type Named = Extract<NodeEvent, { event: string }>
-
-export function eventsOf<Name extends Named['event']>(
+export function eventsOf<Name extends NodeEvent['kind']>(
   host: Host,
   name: Name,
-): readonly Extract<Named, { event: Name }>[] {
-  return host.events.map(({ event }) => event).filter((event) => 'event' in event && event.event === name) as never
+): readonly Extract<NodeEvent, { kind: Name }>[] {
+  return host.events.map(({ event }) => event).filter((event) => event.kind === name) as never
 }
 
 /** Heights of the acts that this node wrote under `epoch`, in log order. */
@@ -70,7 +68,7 @@ export function actsUnder(host: Host, epoch: number): readonly number[] {
 export function operate(world: World, cluster: string, action: OperatorAction): void {
   const authority = [...world.authorities.values()].find((one) => one.cluster === cluster)!
   const from = { channel: 'an operator', request: 1 }
-  authority.input({ i: 'operator', from, by: 'ops', why: 'a test', action })
+  authority.input({ kind: 'operator', from, by: 'ops', why: 'a test', action })
 }
 
 /** Restarts all nodes and checks that every cluster has one master and a full sync set, and that nothing was lost or violated. */

@@ -23,7 +23,7 @@ export function clustersOf(world: World): readonly string[] {
 
 export function syncSetOf(world: World, cluster: string): readonly string[] {
   const role = world.masterOf(cluster)?.state.guard.role
-  return role?.role === 'leading' ? role.required.syncSet : []
+  return role?.kind === 'leading' ? role.required.syncSet : []
 }
 
 export function epochOf(world: World, cluster: string): number {

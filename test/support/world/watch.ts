@@ -116,7 +116,7 @@ export class Watch {
     this.#stolen.stepped(host, before, input, step)
     this.#foreign.stepped(host, before, step.state)
     this.#offices.stepped(host, before, step)
-    if (input.i === 'vote') this.#counted.stepped(host, before, input, step)
+    if (input.kind === 'vote') this.#counted.stepped(host, before, input, step)
     if (step.events.length > 0) this.#recoveries.stepped(host, step)
   }
 
@@ -188,12 +188,12 @@ export class Watch {
     this.#offices.signed(host, token)
     this.#foreign.signed(host, token)
     this.#recoveries.signed(host, token)
-    const { height } = unsigned.act === 'vote' ? unsigned.vote : unsigned.proposal
+    const { height } = unsigned.kind === 'vote' ? unsigned.vote : unsigned.proposal
     this.#recoveries.signedAt(host, token, height)
-    if (unsigned.act === 'vote') this.#votes.signed(host, unsigned.vote)
+    if (unsigned.kind === 'vote') this.#votes.signed(host, unsigned.vote)
   }
 
-  executed(host: Host, executed: Extract<NodeSend, { s: 'executed' }>): void {
+  executed(host: Host, executed: Extract<NodeSend, { kind: 'executed' }>): void {
     this.evaluations += 1
     this.#chain.executed(host, executed)
   }
@@ -261,7 +261,7 @@ export class Watch {
 /** After a recovering grant, or when a restore ends before all nodes have answered, held records may be lost. */
 function givesUp({ write, events }: RegistryStep): boolean {
   return (
-    write.some((each) => each.w === 'grant' && each.grant.recovering) ||
+    write.some((each) => each.kind === 'grant' && each.grant.recovering) ||
     events.some(({ event }) => event === 'restore-accepted')
   )
 }

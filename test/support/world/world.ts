@@ -78,7 +78,7 @@ export class World {
       draw: () => network.next(),
       opened: (host, peer) => this.#opened(host, peer),
       closed: (host, peer) => {
-        host.feed({ i: 'link', peer: peer.node, cluster: peer.cluster, up: false })
+        host.feed({ kind: 'link', peer: peer.node, cluster: peer.cluster, up: false })
         this.#majorities.link(host, peer, false)
       },
       arrived: (host, from, message) => inbox.receive(host, from, message),
@@ -146,7 +146,7 @@ export class World {
         options.observer?.stepped(host, before, input, step)
         this.directory.found(host, step.events)
         if (step.rejected !== undefined)
-          this.rejected.push({ node: host.node, ...step.rejected, why: `${input.i}: ${step.rejected.why}` })
+          this.rejected.push({ node: host.node, ...step.rejected, why: `${input.kind}: ${step.rejected.why}` })
       },
       failed: (host: Host, error: unknown) => {
         if (!this.#failsQuietly) watch.failed(host, error)
@@ -266,7 +266,7 @@ export class World {
     for (const each of this.hosts.values()) {
       if (!each.alive || !isLeading(each.state) || (!late && each.store.transaction(signed.id) !== null)) continue
       each.mempool.set(signed.id, signed)
-      each.feed({ i: 'work' })
+      each.feed({ kind: 'work' })
     }
   }
 
@@ -429,7 +429,7 @@ export class World {
   }
 
   #opened(host: Host, peer: Host): void {
-    host.feed({ i: 'link', peer: peer.node, cluster: peer.cluster, up: true })
+    host.feed({ kind: 'link', peer: peer.node, cluster: peer.cluster, up: true })
     this.#majorities.link(host, peer, true)
     const credentials = knownCredentials(host.state.masterships)
     if (credentials.length > 0) this.#links.send(host, peer.node, { t: 'inform', credentials })

@@ -83,21 +83,21 @@ export class Members {
       members: [...this.names].sort(),
     }
     this.states.set(name, startArbiter(config, this.disks.get(name)!, `life-${this.#lives}`, this.now as Instant))
-    if (this.remembers) this.feed(name, { i: 'remembered' })
+    if (this.remembers) this.feed(name, { kind: 'remembered' })
   }
 
   /** Opens the node's links to every peer that it can reach. Both ends learn of it. */
   link(name: NodeId): void {
     for (const peer of this.names) {
       if (peer === name || !this.reaches(name, peer)) continue
-      this.feed(name, { i: 'link', peer, up: true })
-      this.feed(peer, { i: 'link', peer: name, up: true })
+      this.feed(name, { kind: 'link', peer, up: true })
+      this.feed(peer, { kind: 'link', peer: name, up: true })
     }
   }
 
   /** Restarts the process. Messages to it are lost, and its disk stays. */
   restart(name: NodeId): void {
-    for (const peer of this.names) if (peer !== name) this.feed(peer, { i: 'link', peer: name, up: false })
+    for (const peer of this.names) if (peer !== name) this.feed(peer, { kind: 'link', peer: name, up: false })
     this.#begin(name)
     this.link(name)
   }
@@ -125,8 +125,8 @@ export class Members {
     for (const name of names)
       for (const peer of this.names) {
         if (peer === name) continue
-        this.feed(name, { i: 'link', peer, up: false })
-        this.feed(peer, { i: 'link', peer: name, up: false })
+        this.feed(name, { kind: 'link', peer, up: false })
+        this.feed(peer, { kind: 'link', peer: name, up: false })
       }
     this.letters.splice(0, this.letters.length, ...this.letters.filter((l) => this.reaches(l.from, l.to)))
   }
@@ -172,7 +172,7 @@ export class Members {
 
   arrive({ from, to, message }: Letter): void {
     if (this.checksVotes && message.m === 'accepted' && !this.#isWanted(to, from, message)) return
-    if (this.reaches(from, to)) this.feed(to, { i: 'message', from, message })
+    if (this.reaches(from, to)) this.feed(to, { kind: 'message', from, message })
   }
 
   /** Lets time pass. Timers fire in order, and all messages arrive. */
@@ -195,20 +195,20 @@ export class Members {
   ring(key: string): void {
     this.#timers.delete(key)
     const [node, name] = key.split(' ') as [NodeId, ArbiterTimer]
-    this.feed(node, { i: 'timer', name })
+    this.feed(node, { kind: 'timer', name })
   }
 
   /** Returns the request number, under which the outcome is stored. */
   ask(name: NodeId, input: (request: number) => RegistryInput): number {
     this.#requests += 1
-    this.feed(name, { i: 'ask', ask: input(this.#requests) })
+    this.feed(name, { kind: 'ask', ask: input(this.#requests) })
     return this.#requests
   }
 
   claim(node: NodeId, evidence: ClaimEvidence, overrides: Partial<Claim> = {}): number {
     const { generation, epoch, version } = this.known(node)
     return this.ask(node, (request) => ({
-      i: 'claim',
+      kind: 'claim',
       from: { channel: node, request },
       resignation: null,
       claim: {
@@ -231,7 +231,7 @@ export class Members {
     const { generation, epoch, version } = this.known(node)
     const reshape: Reshape = { network: NETWORK, cluster: CLUSTER, generation, epoch, version, node, syncSet }
     return this.ask(node, (request) => ({
-      i: 'reshape',
+      kind: 'reshape',
       from: { channel: node, request },
       reshape,
       statement: 'signed.reshape.x' as Jws,
@@ -239,14 +239,14 @@ export class Members {
   }
 
   confirm(node: NodeId, token: Token): number {
-    return this.ask(node, (request) => ({ i: 'confirm', from: { channel: node, request }, node, token }))
+    return this.ask(node, (request) => ({ kind: 'confirm', from: { channel: node, request }, node, token }))
   }
 
   /** An operator's request to this node to pause switches, or to resume them when `ms` is negative. Each has a different reason. */
   pause(node: NodeId, ms: number): number {
     const action = ms > 0 ? ({ act: 'pause', until: (this.now + ms) as UnixMs } as const) : ({ act: 'resume' } as const)
     return this.ask(node, (request) => ({
-      i: 'operator',
+      kind: 'operator',
       from: { channel: node, request },
       by: node,
       why: `asked in ${request}`,
@@ -269,7 +269,7 @@ export class Members {
       heardSyncSetMs: null,
       ...overrides,
     }
-    this.feed(node, { i: 'report', report })
+    this.feed(node, { kind: 'report', report })
     return this.#reports
   }
 
@@ -292,7 +292,7 @@ export class Members {
   }
 
   #perform(from: NodeId, send: ArbiterSend): void {
-    switch (send.s) {
+    switch (send.kind) {
       case 'member':
         this.#post({ from, to: send.to, message: send.message })
         return
@@ -303,7 +303,7 @@ export class Members {
         return
       }
       case 'registry':
-        if (send.send.s === 'reply') this.outcomes.set(send.send.to.request, send.send.outcome)
+        if (send.send.kind === 'reply') this.outcomes.set(send.send.to.request, send.send.outcome)
         return
       case 'decided':
         this.told.push({ node: from, decided: send.decided })
@@ -318,7 +318,7 @@ export class Members {
 
   #isWanted(to: NodeId, from: NodeId, { ballot, signature }: Extract<ArbiterMessage, { m: 'accepted' }>): boolean {
     const { proposal } = this.states.get(to)!
-    if (proposal?.p !== 'accepting' || signature === null) return true
+    if (proposal?.kind !== 'accepting' || signature === null) return true
     const sign = whatToSign({ ballot, value: proposal.value })
     return sign === null || signature === signatureOf(from, sign)
   }

@@ -65,10 +65,10 @@ function messageOf(members: Members, { kind, above, proven, which }: Lie): Arbit
     case 'promise': {
       // Sent to a node that waits for it.
       const asked = [...members.states.values()].flatMap(({ proposal: theirs }) =>
-        theirs?.p === 'preparing' ? [theirs] : [],
+        theirs?.kind === 'preparing' ? [theirs] : [],
       )
       const [waiting] = asked
-      const own = proposal?.p === 'preparing' ? proposal.promises.get(LIAR) : undefined
+      const own = proposal?.kind === 'preparing' ? proposal.promises.get(LIAR) : undefined
       const hearing = own?.hearing ?? { listeningMs: 9, reports: [], links: [], grantedMs: 1, foreignSilence: null }
       return waiting === undefined ? null : { m: 'promise', ballot: waiting.ballot, accepted, hearing }
     }

@@ -19,7 +19,7 @@ describe('founding', () => {
     const members = new Members([A, B, C], false)
     members.deliver()
     expect([...members.disks.values()].map(({ accepted }) => accepted)).toEqual([null, null, null])
-    members.feed(A, { i: 'remembered' })
+    members.feed(A, { kind: 'remembered' })
     members.deliver()
     expect(members.known(C)).toMatchObject({ epoch: 1, master: A })
   })
@@ -104,7 +104,7 @@ describe('the rules of the registry, applied by arbiter nodes', () => {
 
   test('[MJ1, RG3] a master does not count as dead while one node of the majority has a link to it', () => {
     const members = foundedMembers()
-    members.feed(B, { i: 'link', peer: A, up: false })
+    members.feed(B, { kind: 'link', peer: A, up: false })
     const request = members.claim(B, { kind: 'refused' })
     // The master does not answer, and C has a link to it.
     const mute = members.letters.filter(({ to }) => to !== A)

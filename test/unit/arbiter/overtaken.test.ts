@@ -42,7 +42,7 @@ describe('a register that has forgotten a grant', () => {
   test('[MJ1, RG8] continues from the grant as soon as a node proves it: the cluster recovers, and no log can end that recovery early', () => {
     const { members, proven } = allPutBack()
     expect(members.known(C)).toMatchObject({ epoch: 1, master: A })
-    members.feed(C, { i: 'granted', ...proven })
+    members.feed(C, { kind: 'granted', ...proven })
     members.report(C)
     members.advance(1_000)
     for (const node of members.names) {
@@ -54,7 +54,7 @@ describe('a register that has forgotten a grant', () => {
 
   test('[MJ1, RG1] makes the next grant above it, as a recovering one', () => {
     const { members, proven } = allPutBack()
-    for (const node of members.names) members.feed(node, { i: 'granted', ...proven })
+    for (const node of members.names) members.feed(node, { kind: 'granted', ...proven })
     members.report(B)
     members.advance(1_000)
     const request = members.claim(B, OWN)
@@ -66,7 +66,7 @@ describe('a register that has forgotten a grant', () => {
 
   test('[MJ1, RG2] refuses a claim for the forgotten token', () => {
     const { members, proven } = allPutBack()
-    members.feed(A, { i: 'granted', ...proven })
+    members.feed(A, { kind: 'granted', ...proven })
     const request = members.claim(A, OWN)
     members.advance(1_000)
     expect(members.outcomes.get(request)).toMatchObject({ ok: false, code: 'UNREACHABLE' })
@@ -82,7 +82,7 @@ describe('a register that has forgotten a grant', () => {
     const proven = provenBy(members, B)
     members.mend(A)
     members.letters.splice(0)
-    members.feed(A, { i: 'granted', ...proven })
+    members.feed(A, { kind: 'granted', ...proven })
     members.report(A)
     members.advance(1_000)
     expect(members.known(A)).toMatchObject({ epoch: 2, master: B, recovery: null })
@@ -94,7 +94,7 @@ describe('a register that has forgotten a grant', () => {
     const proven = provenBy(members, C)
     const empty = new Members()
     empty.restartTogether(...empty.names)
-    for (const node of empty.names) empty.feed(node, { i: 'granted', ...proven })
+    for (const node of empty.names) empty.feed(node, { kind: 'granted', ...proven })
     empty.advance(2_000)
     expect(empty.known(B)).toMatchObject({ generation: 1, epoch: 1, master: A, lastGrant: { recovering: true } })
   })

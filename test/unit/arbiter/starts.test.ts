@@ -9,7 +9,7 @@ const REFUSED = { kind: 'refused' } as const
 const E = 'c1-e' as NodeId
 
 function standing(members: Members, node: NodeId): string {
-  return members.states.get(node)!.standing.s
+  return members.states.get(node)!.standing.kind
 }
 
 /** B has taken over from A. `copies` are the disks from before that. */
@@ -39,9 +39,9 @@ describe('an arbiter node that starts', () => {
     expect(standing(members, C)).toBe('asking')
     const before = members.disks.get(C)
     const ballot = { counter: 900, node: B }
-    members.feed(C, { i: 'message', from: B, message: { m: 'prepare', ballot } })
+    members.feed(C, { kind: 'message', from: B, message: { m: 'prepare', ballot } })
     const { value } = before!.accepted!
-    members.feed(C, { i: 'message', from: B, message: { m: 'accept', ballot, value, founding: false } })
+    members.feed(C, { kind: 'message', from: B, message: { m: 'accept', ballot, value, founding: false } })
     expect(members.letters.filter(is('promise'))).toEqual([])
     expect(members.disks.get(C)).toBe(before)
     members.advance(1_000)
@@ -107,8 +107,8 @@ describe('an arbiter node that starts', () => {
       { counter: old.counter + 10, node: D },
       { counter: old.counter + 20, node: B },
     ]
-    members.feed(C, { i: 'message', from: B, message: { m: 'prepare', ballot: higher } })
-    members.feed(D, { i: 'message', from: D, message: { m: 'accept', ballot: lower, value, founding: false } })
+    members.feed(C, { kind: 'message', from: B, message: { m: 'prepare', ballot: higher } })
+    members.feed(D, { kind: 'message', from: D, message: { m: 'accept', ballot: lower, value, founding: false } })
     members.letters.splice(0)
     members.restart(C)
     members.advance(1_000)
@@ -127,7 +127,7 @@ describe('an arbiter node that starts', () => {
     const { life } = members.states.get(C)!
     const ballot = { counter: before.promised!.counter + 50, node: B }
     const accepted = { ballot, value: before.accepted!.value }
-    members.feed(C, { i: 'message', from: B, message: { m: 'memory', life, promised: ballot, accepted } })
+    members.feed(C, { kind: 'message', from: B, message: { m: 'memory', life, promised: ballot, accepted } })
     members.advance(1_000)
     expect(members.disks.get(C)).toBe(before)
   })
@@ -175,7 +175,7 @@ describe('an arbiter node that starts', () => {
     const members = foundedMembers()
     const asOf6bc14a0 = (node: NodeId) => {
       members.restart(node)
-      members.states.set(node, { ...members.states.get(node)!, standing: { s: 'seated' } })
+      members.states.set(node, { ...members.states.get(node)!, standing: { kind: 'seated' } })
     }
     for (const node of members.names) asOf6bc14a0(node)
     members.advance(1_000)

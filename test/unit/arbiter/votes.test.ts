@@ -39,21 +39,21 @@ describe('votes', () => {
     const promised = members.disks.get(C)!.promised!
     expect(promised.counter).toBeGreaterThanOrEqual(first.counter)
     const lower = { counter: first.counter - 1, node: B }
-    members.feed(C, { i: 'message', from: B, message: { m: 'prepare', ballot: lower } })
+    members.feed(C, { kind: 'message', from: B, message: { m: 'prepare', ballot: lower } })
     expect(members.letters.at(-1)).toMatchObject({ to: B, message: { m: 'refused', ballot: lower, promised } })
     const { value } = members.disks.get(C)!.accepted!
-    members.feed(C, { i: 'message', from: B, message: { m: 'accept', ballot: lower, value, founding: false } })
+    members.feed(C, { kind: 'message', from: B, message: { m: 'accept', ballot: lower, value, founding: false } })
     expect(members.letters.at(-1)).toMatchObject({ to: B, message: { m: 'refused', ballot: lower, promised } })
   })
 
   test('[MJ1] a ballot is never promised twice, and never in the name of another node', () => {
     const members = withoutMaster()
     const ballot = { counter: 900, node: B }
-    members.feed(C, { i: 'message', from: B, message: { m: 'prepare', ballot } })
-    members.feed(C, { i: 'message', from: B, message: { m: 'prepare', ballot } })
+    members.feed(C, { kind: 'message', from: B, message: { m: 'prepare', ballot } })
+    members.feed(C, { kind: 'message', from: B, message: { m: 'prepare', ballot } })
     expect(members.letters.map(({ message: { m } }) => m)).toEqual(['promise', 'refused'])
     members.letters.splice(0)
-    members.feed(C, { i: 'message', from: B, message: { m: 'prepare', ballot: { counter: 901, node: A } } })
+    members.feed(C, { kind: 'message', from: B, message: { m: 'prepare', ballot: { counter: 901, node: A } } })
     expect(members.letters).toEqual([])
     expect(members.disks.get(C)!.promised).toEqual(ballot)
   })
@@ -106,7 +106,7 @@ describe('votes', () => {
     const late = members.letters.filter(is('accepted', B))
     expect(late).toHaveLength(1)
     members.letters.splice(0)
-    members.feed(B, { i: 'timer', name: 'proposal' })
+    members.feed(B, { kind: 'timer', name: 'proposal' })
     pass(members, is('prepare', D))
     pass(members, is('prepare', E))
     pass(members, is('promise'))
@@ -133,10 +133,10 @@ describe('votes', () => {
     // Neither is decided: C and D accepted the older value, E the newer one.
     for (const to of [C, D]) {
       const message = { m: 'accept', ballot: older, value: marked(90), founding: false } as const
-      members.feed(to, { i: 'message', from: C, message })
+      members.feed(to, { kind: 'message', from: C, message })
     }
     members.feed(E, {
-      i: 'message',
+      kind: 'message',
       from: D,
       message: { m: 'accept', ballot: newer, value: marked(91), founding: false },
     })
@@ -164,14 +164,14 @@ describe('an arbiter node that has lost its disk', () => {
     members.cut(C)
     members.wipe(B)
     members.deliver()
-    expect(members.states.get(B)!.standing.s).toBe('asking')
+    expect(members.states.get(B)!.standing.kind).toBe('asking')
     const request = members.confirm(A, members.known(A))
     members.advance(3_000)
     // Only A has a vote, because B has forgotten its promises.
     expect(members.outcomes.get(request)).toMatchObject({ ok: false, code: 'UNREACHABLE' })
     members.mend(C)
     members.advance(1_000)
-    expect(members.states.get(B)!.standing.s).toBe('seated')
+    expect(members.states.get(B)!.standing.kind).toBe('seated')
     const again = members.confirm(A, members.known(A))
     members.advance(1_000)
     expect(members.outcomes.get(again)).toEqual({ ok: true })
@@ -180,7 +180,7 @@ describe('an arbiter node that has lost its disk', () => {
   test('[MJ1] promises what any other node has promised, so a ballot that it may have promised before stays valid', () => {
     const members = foundedMembers()
     const ballot = { counter: 500, node: C }
-    members.feed(A, { i: 'message', from: C, message: { m: 'prepare', ballot } })
+    members.feed(A, { kind: 'message', from: C, message: { m: 'prepare', ballot } })
     members.letters.splice(0)
     members.wipe(B)
     members.advance(1_000)
@@ -201,7 +201,7 @@ describe('an arbiter node that has lost its disk', () => {
     members.wipe(C)
     pass(members, is('recall', B))
     pass(members, is('accept', D))
-    expect(members.states.get(B)!.proposal).toMatchObject({ p: 'waiting' })
+    expect(members.states.get(B)!.proposal).toMatchObject({ kind: 'waiting' })
     expect(members.outcomes.get(request)).toBeUndefined()
   })
 })
@@ -213,19 +213,19 @@ describe('a cluster that is being founded', () => {
     for (const lost of [B, A]) {
       members.wipe(lost)
       passAll(members, ({ message }) => message.m !== 'accept')
-      expect(members.states.get(lost)!.standing.s).toBe('seated')
+      expect(members.states.get(lost)!.standing.kind).toBe('seated')
       expect(members.disks.get(lost)!.accepted!.value.registry).toEqual(first)
     }
   })
 
   test('[MJ1] gives a node that was left out the decision of the others', () => {
     const members = withoutAcceptance(C)
-    members.feed(A, { i: 'timer', name: 'proposal' })
+    members.feed(A, { kind: 'timer', name: 'proposal' })
     passAll(members, ({ to }) => to !== C)
     expect(members.known(A)).toMatchObject({ epoch: 1, master: A })
-    expect(members.states.get(C)!.standing.s).toBe('fresh')
+    expect(members.states.get(C)!.standing.kind).toBe('fresh')
     pass(members, is('decided', C))
-    expect(members.states.get(C)!.standing.s).toBe('seated')
+    expect(members.states.get(C)!.standing.kind).toBe('seated')
     expect(members.disks.get(C)!.accepted).toEqual(members.states.get(A)!.decided)
   })
 
@@ -238,7 +238,7 @@ describe('a cluster that is being founded', () => {
     members.wipe(C)
     pass(members, is('recall'))
     pass(members, is('memory', C))
-    expect(members.states.get(C)!.standing.s).toBe('fresh')
+    expect(members.states.get(C)!.standing.kind).toBe('fresh')
     expect(members.disks.get(C)).toEqual({ promised, accepted: null })
   })
 })
@@ -270,11 +270,11 @@ test('[MJ1] a proposal between distant nodes is not restarted before their answe
   const told = [A, C].reduce(
     (state, from) => {
       const message = { m: 'memory', life: 'life', ...seat } as const
-      return arbiterStep(state, { i: 'message', from, message }, at(0)).state
+      return arbiterStep(state, { kind: 'message', from, message }, at(0)).state
     },
     startArbiter(config, seat, 'life', 0 as Instant),
   )
-  const asked = arbiterStep(told, { i: 'ask', ask: { i: 'tick' } }, at(0))
+  const asked = arbiterStep(told, { kind: 'ask', ask: { kind: 'tick' } }, at(0))
   expect(asked.timers).toEqual([{ name: 'proposal', after: 1_250 }])
   // Within four round trips, a timeout of 250 ms would have ended eight times.
   expect(asked.state.proposal?.until).toBe(5_000)

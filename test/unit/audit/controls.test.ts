@@ -24,20 +24,20 @@ function watched(tampered: (done: AuditStep, input: AuditInput) => AuditStep) {
     state = done.state
     audits.stepped(input, done)
   }
-  const master = (cluster: string, epoch = 1) => send({ i: 'master', by: by(cluster, epoch), recovering: false })
+  const master = (cluster: string, epoch = 1) => send({ kind: 'master', by: by(cluster, epoch), recovering: false })
   for (const cluster of SEVEN) master(cluster)
   const errors = (cluster: string, count: number) => {
     for (let height = 1; height <= count; height++) {
       const act = { height: height as Height, round: 0 as Round, type: 'prevote' } as const
       const first = { by: by(cluster), value: 'x' as Hash }
-      send({ i: 'evidence', act, first, second: { ...first, value: null } })
+      send({ kind: 'evidence', act, first, second: { ...first, value: null } })
     }
   }
   return { found, errors, master }
 }
 
 const order = (cluster: string): AuditSend => ({
-  s: 'order',
+  kind: 'order',
   cluster: by(cluster).cluster,
   order: { id: `${cluster}-1-threshold`, node: by(cluster).node, cause: 'threshold', why: 'a control' },
   bars: true,
@@ -52,7 +52,7 @@ test('[NW5] a correct audit breaks no invariant', () => {
 })
 
 test('[NW5] control: an order below the threshold is detected', () => {
-  const { found, errors } = watched((done, { i }) => (i === 'evidence' ? { ...done, send: [order('c2')] } : done))
+  const { found, errors } = watched((done, { kind }) => (kind === 'evidence' ? { ...done, send: [order('c2')] } : done))
   errors('c2', 1)
   expect(found).toEqual(['NW5 an order needs the threshold'])
 })
@@ -67,7 +67,7 @@ test('[NW5] control: a missing order at the threshold is detected', () => {
 
 test('[NW5] control: a second order while one stands is detected', () => {
   const { found, errors } = watched((done, input) => {
-    const isLast = input.i === 'evidence' && input.first.by.cluster === 'c3' && input.act.height === 3
+    const isLast = input.kind === 'evidence' && input.first.by.cluster === 'c3' && input.act.height === 3
     return isLast ? { ...done, send: [order('c3')] } : done
   })
   errors('c2', 3)

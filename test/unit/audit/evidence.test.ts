@@ -23,16 +23,16 @@ test('[NW3, NW4] the same vote under two tokens is one vote; two different ones 
   const audit = new AuditUnderTest()
   audit.master('c2', 2)
   const first = { by: by('c2', 1), value: 'x' as Hash }
-  const same = audit.send({ i: 'evidence', act, first, second: { by: by('c2', 2), value: 'x' as Hash } })
+  const same = audit.send({ kind: 'evidence', act, first, second: { by: by('c2', 2), value: 'x' as Hash } })
   expect(same.rejected?.code).toBe('BAD_REQUEST')
-  audit.send({ i: 'evidence', act, first: { by: by('c2', 2), value: null }, second: first })
+  audit.send({ kind: 'evidence', act, first: { by: by('c2', 2), value: null }, second: first })
   expect(audit.events).toMatchObject([{ event: 'equivocation', by: { node: 'c2-2' } }])
 })
 
 test('[NW4] messages of two different clusters, or of an unknown one, prove nothing', () => {
   const audit = new AuditUnderTest()
   const first = { by: by('c2'), value: 'x' as Hash }
-  const other = audit.send({ i: 'evidence', act, first, second: { by: by('c3'), value: null } })
+  const other = audit.send({ kind: 'evidence', act, first, second: { by: by('c3'), value: null } })
   expect(other.rejected?.code).toBe('BAD_REQUEST')
   expect(audit.equivocates('c9', 5).rejected?.code).toBe('UNKNOWN_CLUSTER')
   expect(audit.events).toEqual([])

@@ -55,34 +55,34 @@ export class AuditUnderTest {
   }
 
   master(cluster: string, epoch = 1, recovering = false): AuditStep {
-    return this.send({ i: 'master', by: by(cluster, epoch), recovering })
+    return this.send({ kind: 'master', by: by(cluster, epoch), recovering })
   }
 
   report(reporter: Reporter, results: readonly ResultEntry[], words: readonly HeardEntry[] = []): AuditStep {
-    return this.send({ i: 'report', by: reporter, results, missed: [], heard: words })
+    return this.send({ kind: 'report', by: reporter, results, missed: [], heard: words })
   }
 
   /** Reports a correct result for a height that the master `of` has missed. */
   reportMissed(reporter: Reporter, height: number, of: Reporter): AuditStep {
     const { cluster, generation, epoch } = of
     const missed = [{ cluster, generation, epoch, from: height as Height, to: height as Height }]
-    return this.send({ i: 'report', by: reporter, results: [entry(height)], missed, heard: [] })
+    return this.send({ kind: 'report', by: reporter, results: [entry(height)], missed, heard: [] })
   }
 
   /** A contradiction of this cluster at a height, which counts as one error. */
   equivocates(cluster: string, height: number, epoch = 1): AuditStep {
     const act = { height: height as Height, round: 0 as Round, type: 'prevote' } as const
     const first = { by: by(cluster, epoch), value: 'x' as Hash }
-    return this.send({ i: 'evidence', act, first, second: { ...first, value: null } })
+    return this.send({ kind: 'evidence', act, first, second: { ...first, value: null } })
   }
 
   accuses(accuser: string, accused: string, height: number, epoch = 1): AuditStep {
     const against = by(accused, epoch)
-    return this.send({ i: 'accusation', by: by(accuser), against, height: height as Height, round: 0 as Round })
+    return this.send({ kind: 'accusation', by: by(accuser), against, height: height as Height, round: 0 as Round })
   }
 
-  get orders(): readonly Extract<AuditSend, { s: 'order' }>[] {
-    return this.sends.flatMap((each) => (each.s === 'order' ? [each] : []))
+  get orders(): readonly Extract<AuditSend, { kind: 'order' }>[] {
+    return this.sends.flatMap((each) => (each.kind === 'order' ? [each] : []))
   }
 
   kinds(): readonly AuditEvent['event'][] {

@@ -19,7 +19,7 @@ describe('the threshold', () => {
     expect(audit.kinds().at(-1)).toBe('threshold-passed')
     expect(audit.orders).toEqual([
       {
-        s: 'order',
+        kind: 'order',
         cluster: 'c2',
         order: { id: 'c2-1-threshold', node: 'c2-1', cause: 'threshold', why: '3 × equivocation' },
         bars: true,
@@ -100,8 +100,8 @@ describe('an automatic order', () => {
     const step = audit.master('c2', 2)
     expect(audit.orders.map(({ cluster }) => cluster)).toEqual(['c2', 'c5'])
     expect(step.write).toMatchObject([
-      { w: 'standing', order: null },
-      { w: 'standing', order: { order: { id: 'c5-1-threshold' } } },
+      { kind: 'standing', order: null },
+      { kind: 'standing', order: { order: { id: 'c5-1-threshold' } } },
     ])
   })
 
@@ -118,9 +118,9 @@ describe('an automatic order', () => {
     const audit = new AuditUnderTest(SEVEN)
     errors(audit, 'c2', 3)
     errors(audit, 'c5', 3)
-    audit.send({ i: 'orderEnded', id: 'another' })
+    audit.send({ kind: 'orderEnded', id: 'another' })
     expect(audit.orders).toHaveLength(1)
-    audit.send({ i: 'orderEnded', id: 'c2-1-threshold' })
+    audit.send({ kind: 'orderEnded', id: 'c2-1-threshold' })
     expect(audit.orders.map(({ cluster }) => cluster)).toEqual(['c2', 'c5'])
   })
 
@@ -133,7 +133,7 @@ describe('an automatic order', () => {
     errors(audit, 'c2', 3)
     audit.master('c7', 4)
     // The standing order may never have arrived, so it is sent again.
-    expect(audit.orders).toEqual([{ s: 'order', cluster: 'c7', order, bars: true }])
+    expect(audit.orders).toEqual([{ kind: 'order', cluster: 'c7', order, bars: true }])
     audit.master('c7', 5)
     expect(audit.orders.map(({ cluster }) => cluster)).toEqual(['c7', 'c2'])
   })
@@ -142,18 +142,18 @@ describe('an automatic order', () => {
     const audit = new AuditUnderTest()
     errors(audit, 'c2', 3)
     audit.now += LIMITS.orderAgainMs - 1
-    audit.send({ i: 'tick' })
+    audit.send({ kind: 'tick' })
     expect(audit.orders).toHaveLength(1)
     audit.now += 1
-    audit.send({ i: 'tick' })
+    audit.send({ kind: 'tick' })
     expect(audit.orders[1]).toEqual(audit.orders[0])
-    audit.send({ i: 'orderTaken', id: 'another' })
+    audit.send({ kind: 'orderTaken', id: 'another' })
     audit.now += LIMITS.orderAgainMs
-    audit.send({ i: 'tick' })
+    audit.send({ kind: 'tick' })
     expect(audit.orders).toHaveLength(3)
-    audit.send({ i: 'orderTaken', id: 'c2-1-threshold' })
+    audit.send({ kind: 'orderTaken', id: 'c2-1-threshold' })
     audit.now += LIMITS.orderAgainMs
-    expect(audit.send({ i: 'tick' }).send).toEqual([])
+    expect(audit.send({ kind: 'tick' }).send).toEqual([])
   })
 })
 
@@ -178,10 +178,10 @@ describe('too many suspects', () => {
     errors(audit, 'c3', 3)
     expect(audit.orders).toHaveLength(1)
     audit.now += WINDOW / 2 - 1
-    audit.send({ i: 'tick' })
+    audit.send({ kind: 'tick' })
     expect(audit.orders).toHaveLength(1)
     audit.now += 1
-    audit.send({ i: 'tick' })
+    audit.send({ kind: 'tick' })
     expect(audit.orders.map(({ cluster }) => cluster)).toEqual(['c2', 'c3'])
   })
 

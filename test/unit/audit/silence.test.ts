@@ -10,7 +10,7 @@ function silenceOf(audit: AuditUnderTest, cluster: string) {
 }
 
 function told(audit: AuditUnderTest) {
-  return audit.sends.flatMap((each) => (each.s === 'foreignSilence' ? [each] : []))
+  return audit.sends.flatMap((each) => (each.kind === 'foreignSilence' ? [each] : []))
 }
 
 test('[RG6] the silence of a cluster is the shortest one that any other master reports', () => {
@@ -69,13 +69,13 @@ test('[RG6] an authority is told repeatedly of a long silence that more than f m
   audit.report(by('c2'), [], [heard('c1', AFTER)])
   expect(told(audit)).toEqual([])
   audit.report(by('c3'), [], [heard('c1', AFTER)])
-  const silent = { s: 'foreignSilence', cluster: 'c1', reporters: 2, clusters: 4, silentForMs: AFTER }
+  const silent = { kind: 'foreignSilence', cluster: 'c1', reporters: 2, clusters: 4, silentForMs: AFTER }
   expect(told(audit)).toEqual([silent])
   audit.now += AFTER / 6 - 1
   audit.report(by('c2'), [], [heard('c1', AFTER + 5_000)])
   expect(told(audit)).toHaveLength(1)
   audit.now += 1
-  audit.send({ i: 'tick' })
+  audit.send({ kind: 'tick' })
   expect(told(audit)).toHaveLength(2)
   audit.report(by('c4'), [], [heard('c1', 3)])
   expect(told(audit).at(-1)).toMatchObject({ reporters: 3, silentForMs: 3 })

@@ -81,13 +81,13 @@ describe('an alert', () => {
   test('[RC4] caused by an event is raised at once, stays in /health for a while, and ends with its cause', () => {
     const stage = new Stage()
     const token = { generation: 0, epoch: 2 } as never
-    stage.alerts.observe({ event: 'recovery-stuck', token, height: 7 as never, missing: [] })
-    stage.alerts.observe({ event: 'recovery-stuck', token, height: 7 as never, missing: [] })
+    stage.alerts.observe({ kind: 'recovery-stuck', token, height: 7 as never, missing: [] })
+    stage.alerts.observe({ kind: 'recovery-stuck', token, height: 7 as never, missing: [] })
     expect(stage.posted).toMatchObject([{ code: 'recovery-stuck', raised: true }])
     expect(stage.alerts.reasons()).toMatchObject([{ code: 'recovery-stuck' }])
     stage.look(60_000)
     expect(stage.posted).toHaveLength(1)
-    stage.alerts.observe({ event: 'recovery-ended', token, height: 9 as never })
+    stage.alerts.observe({ kind: 'recovery-ended', token, height: 9 as never })
     stage.look(1_000)
     expect(stage.alerts.reasons()).toEqual([])
     expect(stage.posted.map(({ raised }) => raised)).toEqual([true, false])
@@ -96,8 +96,8 @@ describe('an alert', () => {
   test("[GU4] says when the result of this node differs from its master's, and what to do when it differs from the network's", () => {
     const stage = new Stage()
     const [own, master] = ['a'.repeat(64), 'b'.repeat(64)] as never[]
-    stage.alerts.observe({ event: 'differs-from-master', height: 7 as never, own: own!, master: master! })
-    stage.alerts.observe({ event: 'differs-from-certificate', height: 8 as never, fault: 'result' as never, why: 'x' })
+    stage.alerts.observe({ kind: 'differs-from-master', height: 7 as never, own: own!, master: master! })
+    stage.alerts.observe({ kind: 'differs-from-certificate', height: 8 as never, fault: 'result' as never, why: 'x' })
     expect(stage.alerts.reasons()).toMatchObject([
       { code: 'differs-from-master', why: expect.stringContaining('another result at height 7') },
       { code: 'differs-from-network', why: expect.stringContaining('baton rebuild') },
@@ -107,7 +107,7 @@ describe('an alert', () => {
   test('caused by an event ends by itself after a while', () => {
     const stage = new Stage()
     stage.alerts.observe({
-      event: 'differs-from-certificate',
+      kind: 'differs-from-certificate',
       height: 7 as never,
       fault: 'result' as never,
       why: 'other',

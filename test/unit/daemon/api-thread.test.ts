@@ -55,7 +55,7 @@ test('[API16] a block can be read as soon as the office has executed it', async 
   const { store, url } = await running()
   const height = 1 as Height
   const block = master.store.block(height)!
-  store.apply([{ w: 'block', height, ...block }])
+  store.apply([{ kind: 'block', height, ...block }])
   const answer = await fetch(`${url}/v1/blocks/summaries`)
   expect(await answer.json()).toMatchObject({ blocks: [{ height, hash: block.hash }] })
 }, 30_000)
@@ -116,6 +116,6 @@ test('[API15, API16] the desk keeps the index, and a search finds what the offic
   const search = async () => (await fetch(`${url}/v1/transactions?key=none`)).json()
   await expect.poll(search).toMatchObject({ indexed: 0 })
   const height = 1 as Height
-  store.apply([{ w: 'block', height, ...master.store.block(height)! }])
+  store.apply([{ kind: 'block', height, ...master.store.block(height)! }])
   expect(await search()).toMatchObject({ indexed: height })
 }, 30_000)

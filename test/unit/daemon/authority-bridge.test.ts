@@ -59,8 +59,8 @@ test('[RC3] the end of a recovery is reported to the authority, and the node get
   await settle()
   expect(asked).toEqual([{ t: 'recovered', token: TOKEN, by: { kind: 'log', from: 'c1-a' } }])
   expect(fed).toEqual([
-    { i: 'granted', from: null, grants: [GRANT] },
-    { i: 'view', view: STATE },
+    { kind: 'granted', from: null, grants: [GRANT] },
+    { kind: 'view', view: STATE },
   ])
 })
 
@@ -76,7 +76,7 @@ test("[RG9] the same applies to a barred node's verification; a refusal is logge
   await bridge.verified(TOKEN, 7 as never)
   await settle()
   expect(asked).toEqual([{ t: 'verified', token: TOKEN, height: 7 }])
-  expect(fed.at(-1)).toEqual({ i: 'view', view: STATE })
+  expect(fed.at(-1)).toEqual({ kind: 'view', view: STATE })
   expect(warned).toEqual([{ event: 'verified-refused', code: 'NOT_ELECTABLE' }])
 })
 
@@ -142,13 +142,13 @@ test('[ID1] statements of the authority under an unknown key are accepted after 
   const table = await signStatement('masterTable', { network: NETWORK, version: 1, masters }, OUTSIDER.privateKey)
   bridge.onUp({ ...welcome, masters: table, state: STATE, protocol: 3 })
   await expect.poll(() => warned).toMatchObject([{ event: 'table-refused' }, { event: 'grant-refused' }])
-  const grants = () => fed.filter(({ i }) => i === 'granted')
+  const grants = () => fed.filter(({ kind }) => kind === 'granted')
   expect(grants()).toEqual([])
   known.now = true
   bridge.learnAgain()
   await expect.poll(grants).toEqual([
-    { i: 'granted', from: null, grants: [GRANT] },
-    { i: 'granted', from: null, grants: [GRANT] },
+    { kind: 'granted', from: null, grants: [GRANT] },
+    { kind: 'granted', from: null, grants: [GRANT] },
   ])
   bridge.learnAgain()
   await settle()
@@ -172,7 +172,7 @@ test('[RG8] a statement in a view is accepted only when its master has signed it
   const seen = async (jws: typeof statement | null, syncSet: readonly NodeId[] = [C1A, C1B]) => {
     const view = { ...STATE, syncSet, reshape: jws }
     bridge.onState(view)
-    await expect.poll(() => fed.at(-1)).toMatchObject({ i: 'view', view })
+    await expect.poll(() => fed.at(-1)).toMatchObject({ kind: 'view', view })
     return fed.at(-1)
   }
   expect(await seen(statement)).toMatchObject({ reshape: { reshape, statement } })
@@ -202,7 +202,7 @@ test('[ID4] the same applies to the statement in the answer to a claim, because 
   const stale = { ok: false, code: 'STALE_VERSION', why: 'recorded is 7', retryAfterMs: null, state } as const
   const { bridge, fed } = bridgeTo(stale, { credentials, genesis: GENESIS, privateKey: OUTSIDER.privateKey })
   await bridge.claim(4, PAYLOADS.claim)
-  const answered = { i: 'claimReply', request: 4, outcome: stale, reshape: { reshape, statement } }
+  const answered = { kind: 'claimReply', request: 4, outcome: stale, reshape: { reshape, statement } }
   await expect.poll(() => fed.at(-1)).toEqual(answered)
 })
 
@@ -215,7 +215,7 @@ test('[RG4] the authority’s statement about the sync set is passed on with the
   const seen = async (jws: Jws | null) => {
     const view = { ...STATE, recorded: jws }
     bridge.onState(view)
-    await expect.poll(() => fed.at(-1)).toMatchObject({ i: 'view', view })
+    await expect.poll(() => fed.at(-1)).toMatchObject({ kind: 'view', view })
     return fed.at(-1)
   }
   const statement = await signStatement('syncSet', recorded, AUTHORITY.privateKey)

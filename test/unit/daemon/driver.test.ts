@@ -16,7 +16,7 @@ async function proposing() {
   expect(world.run(10_000, () => world.masterOf('c1')?.state.consensus.kind === 'waiting')).toBe(true)
   const host = world.masterOf('c1')!
   const syncs: PromiseWithResolvers<void>[] = []
-  const sent: NodeSend['s'][] = []
+  const sent: NodeSend['kind'][] = []
   const flushedAt: NodeState[] = []
   const failures: unknown[] = []
   /** Time passes only when the test says so, or by `stepMs` in each step. */
@@ -36,9 +36,9 @@ async function proposing() {
     store,
     application: world.application,
     perform(send, to) {
-      sent.push(send.s)
-      if (send.s !== 'getTransactions') return
-      to.enqueue({ i: 'transactions', height: send.height, round: send.round, transactions: [], time: 1 as UnixMs })
+      sent.push(send.kind)
+      if (send.kind !== 'getTransactions') return
+      to.enqueue({ kind: 'transactions', height: send.height, round: send.round, transactions: [], time: 1 as UnixMs })
     },
     checkStall() {},
     flush: () => void flushedAt.push(driver.state),
@@ -48,7 +48,7 @@ async function proposing() {
     fail: (error) => failures.push(error),
   })
   onTestFinished(() => driver.stop())
-  driver.enqueue({ i: 'work' })
+  driver.enqueue({ kind: 'work' })
   await expect.poll(() => syncs.length).toBe(1)
   return { driver, sync: syncs[0]!, syncs, sent, failures, time, flushedAt }
 }
@@ -63,7 +63,7 @@ test('[GU2] an act is signed after the sync of its record, and what came before 
 
 test('[GU1] the machine takes no step while the disk syncs', async () => {
   const { driver, sync } = await proposing()
-  const taken = driver.take({ i: 'engine', ready: false })
+  const taken = driver.take({ kind: 'engine', ready: false })
   await turn()
   await turn()
   expect(driver.state.engineReady).toBe(true)
@@ -102,8 +102,8 @@ test('a timeout that fires during a commit is dropped when the committed step ha
   const { token } = driver.state.guard
   const { record } = driver.state.acts.at(-1)!
   const proposal = { ...record, ...token, cluster, signature: new Uint8Array(64) } as unknown as Proposal
-  await driver.take({ i: 'signed', token, signed: { act: 'proposal', proposal } })
-  driver.enqueue({ i: 'timer', name: 'consensus:propose' })
+  await driver.take({ kind: 'signed', token, signed: { kind: 'proposal', proposal } })
+  driver.enqueue({ kind: 'timer', name: 'consensus:propose' })
   syncs[1]!.resolve()
   await driver.committed
   expect(driver.queued).toBe(0)
@@ -121,10 +121,10 @@ test('[EL2] a signed act passes the inputs that wait, but neither a stall nor an
         return Reflect.get(target, field)
       },
     })
-  const signed = { i: 'signed', token: { generation: 0, epoch: 0 } }
-  const last = driver.take(noted('waiting', { i: 'execute' }))
+  const signed = { kind: 'signed', token: { generation: 0, epoch: 0 } }
+  const last = driver.take(noted('waiting', { kind: 'execute' }))
   driver.enqueue(noted('first', signed))
-  driver.enqueueFirst(noted('stall', { i: 'stalled', ms: 1 }))
+  driver.enqueueFirst(noted('stall', { kind: 'stalled', ms: 1 }))
   driver.enqueue(noted('second', signed))
   sync.resolve()
   await driver.committed
@@ -136,7 +136,7 @@ test('[EL2] a signed act passes the inputs that wait, but neither a stall nor an
 test('[EL1] a heartbeat that is due leaves before the inputs that wait', async () => {
   const { driver, sync, time, flushedAt } = await proposing()
   const { lastTickAt, config } = driver.state.election
-  const taken = driver.take({ i: 'engine', ready: false })
+  const taken = driver.take({ kind: 'engine', ready: false })
   time.passedMs += config.heartbeatMs
   sync.resolve()
   await taken
@@ -150,7 +150,7 @@ test('[EL1] after a long turn a master sends its heartbeats earlier, for a while
   const beatsAfter = async (ms: number) => {
     const before = driver.state.election.lastTickAt
     time.passedMs += ms
-    await driver.take({ i: 'execute' })
+    await driver.take({ kind: 'execute' })
     return driver.state.election.lastTickAt > before
   }
   const early = heartbeatMs / LIMITS.busyHeartbeats + 1

@@ -32,7 +32,7 @@ function reporting(options: { leads?: boolean; connected?: boolean } = {}) {
   const election = { network: NETWORK, cluster: C1, node: C1A }
   const state = {
     config: { election },
-    guard: { token: TOKEN, role: { role: leads ? 'leading' : 'following' } },
+    guard: { token: TOKEN, role: { kind: leads ? 'leading' : 'following' } },
     masterships: new Map([[C2, MASTER]]),
     superseded: [],
     chain: { tokens: { masterships: new Map() } },
@@ -66,7 +66,7 @@ function equivocation(height: number): NodeEvent {
 
 function invalid(height: number, fault: 'transactions' | 'result' = 'transactions'): NodeEvent {
   const at = { height: height as Height, round: 1 as Round }
-  return { event: 'invalid-proposal', cluster: C2, token: OTHER as never, ...at, fault, why: 'wrong' }
+  return { kind: 'invalid-proposal', cluster: C2, token: OTHER as never, ...at, fault, why: 'wrong' }
 }
 
 async function statements(sent: readonly ControlNotice[]): Promise<Findings[]> {

@@ -54,7 +54,7 @@ async function brought(credentials: readonly Credential[]) {
 test('[NW1] a valid one is passed on to the node', async () => {
   const { heard, refused } = await brought([await credential()])
   expect(refused).toEqual([])
-  expect(heard[0]).toMatchObject({ i: 'granted', from: C2A, grants: [{ mastership: { ...HIGH, node: C1A } }] })
+  expect(heard[0]).toMatchObject({ kind: 'granted', from: C2A, grants: [{ mastership: { ...HIGH, node: C1A } }] })
 })
 
 test.each<[string, string, () => Promise<Credential>]>([
@@ -92,9 +92,9 @@ test('[NW1] messages behind a grant wait until the machine has it, so that the f
   const heard: string[] = []
   const stepped = Promise.withResolvers<void>()
   const inbox = new PeerInbox({
-    enqueue: ({ i }) => heard.push(i),
-    take({ i }) {
-      heard.push(i)
+    enqueue: ({ kind }) => heard.push(kind),
+    take({ kind }) {
+      heard.push(kind)
       return stepped.promise
     },
     credentials: new Credentials(GENESIS),

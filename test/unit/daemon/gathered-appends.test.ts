@@ -27,8 +27,8 @@ function master(syncSet = [A, B]) {
   )
   function write(count: number, bytes = 1): void {
     for (let written = 0; written < count; written++) {
-      const { stream = [] } = bench.step(A, { i: 'append', kind: 'body', body: new Uint8Array(bytes) })
-      for (const one of stream) if (one.s === 'peer') wire.send(one.to, one.message)
+      const { stream = [] } = bench.step(A, { kind: 'append', entryKind: 'body', body: new Uint8Array(bytes) })
+      for (const one of stream) if (one.kind === 'peer') wire.send(one.to, one.message)
     }
   }
   const got = (node: NodeId) => sent.filter(([to]) => to === node).map(([, message]) => message)
@@ -41,7 +41,7 @@ test('[GU1] a standby gets each entry at once, and an ordinary node the same log
   expect(got(B)).toHaveLength(30)
   vi.advanceTimersByTime(100)
   expect(got(C).length).toBeLessThanOrEqual(5)
-  for (const message of got(C)) bench.step(C, { i: 'message', from: A, message: message as Append })
+  for (const message of got(C)) bench.step(C, { kind: 'message', from: A, message: message as Append })
   expect(bench.log(C)).toEqual(bench.log(A))
 })
 

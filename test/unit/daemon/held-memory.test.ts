@@ -72,7 +72,7 @@ function daemon() {
     const receipts = all.map((bytes, index): Receipt => {
       return { id: transactionId(sha256, bytes), height: height as Height, index, ok: true }
     })
-    store.apply(receipts.map((each) => ({ w: 'transaction', ...each, receipt: encodeReceipt(each) })))
+    store.apply(receipts.map((each) => ({ kind: 'transaction', ...each, receipt: encodeReceipt(each) })))
     mempool.remove(receipts.map(({ id }) => id))
     submissions.executed(height as Height, receipts)
     return receipts

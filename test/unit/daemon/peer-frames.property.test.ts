@@ -46,7 +46,7 @@ const world = settledWorld({
 beforeAll(() => {
   submitsUntilAcknowledged(world, 3)
   world.kill('c2-n3')
-  world.masterOf('c1')!.feed({ i: 'resign', to: null, leaving: false })
+  world.masterOf('c1')!.feed({ kind: 'resign', to: null, leaving: false })
   world.run(1_000)
   submitsUntilAcknowledged(world, 2)
   world.start('c2-n3')

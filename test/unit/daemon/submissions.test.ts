@@ -43,7 +43,7 @@ function submissionsOf(host: typeof master) {
   function execute(...ids: readonly Hash[]): readonly Receipt[] {
     height++
     const receipts = ids.map((id, index): Receipt => ({ id, height: height as Height, index, ok: true }))
-    store.apply(receipts.map((each) => ({ w: 'transaction', ...each, receipt: encodeReceipt(each) })))
+    store.apply(receipts.map((each) => ({ kind: 'transaction', ...each, receipt: encodeReceipt(each) })))
     mempool.remove(ids)
     submissions.executed(height as Height, receipts)
     return receipts

@@ -88,9 +88,9 @@ test('[RG4] a peer of the same cluster passes it on to the node once; forged one
   const { receive, fed, refused, state } = inbox()
   const statement = await signed()
   receive(C1B, statement)
-  await expect.poll(() => fed).toMatchObject([{ i: 'syncSet', from: C1B, syncSet: { statement } }])
+  await expect.poll(() => fed).toMatchObject([{ kind: 'syncSet', from: C1B, syncSet: { statement } }])
   const [first] = fed
-  if (first?.i === 'syncSet') state.syncSetWord = first.syncSet
+  if (first?.kind === 'syncSet') state.syncSetWord = first.syncSet
   receive(C1B, statement)
   receive('c2-a' as NodeId, await signed({ version: 8 as Version }))
   receive(C1B, await signed({ version: 9 as Version }, OUTSIDER))

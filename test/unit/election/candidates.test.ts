@@ -49,16 +49,16 @@ describe('a candidate', () => {
   const bars: [string, (node: LoneNode) => void][] = [
     [
       'outside the sync set',
-      (node) => node.feed({ i: 'view', view: viewOf(grantOf(A, 1, { version: 11 as Version, syncSet: [A, C] })) }),
+      (node) => node.feed({ kind: 'view', view: viewOf(grantOf(A, 1, { version: 11 as Version, syncSet: [A, C] })) }),
     ],
     [
       'barred',
-      (node) => node.feed({ i: 'view', view: viewOf(grantOf(A, 1, { version: 11 as Version }), { bars: [B] }) }),
+      (node) => node.feed({ kind: 'view', view: viewOf(grantOf(A, 1, { version: 11 as Version }), { bars: [B] }) }),
     ],
   ]
   it('[SG4] whose engine lacks blocks never claims', () => {
     const node = new LoneNode().following()
-    node.feed({ i: 'logStatus', log: { ...node.state.log, engineBehind: true } })
+    node.feed({ kind: 'logStatus', log: { ...node.state.log, engineBehind: true } })
     node.killMaster()
     node.pass(5_000, () => node.hear(C))
     expect(node.claims()).toEqual([])
@@ -77,7 +77,7 @@ describe('a candidate', () => {
     const node = new LoneNode({ noFailover: true }).following()
     node.pass(HEARTBEAT)
     expect(node.messages('heartbeat').at(-1)?.message).toMatchObject({ electable: false })
-    node.feed({ i: 'linkDown', peer: C })
+    node.feed({ kind: 'linkDown', peer: C })
     node.killMaster()
     node.pass(10 * SUSPECT_AFTER)
     expect(node.claims()).toEqual([])
@@ -86,13 +86,13 @@ describe('a candidate', () => {
 
   it('[EL6] a node with an incomplete log does not claim until it is complete', () => {
     const node = new LoneNode().following()
-    node.feed({ i: 'logStatus', log: { ...node.state.log, complete: false } })
-    node.feed({ i: 'linkDown', peer: C })
+    node.feed({ kind: 'logStatus', log: { ...node.state.log, complete: false } })
+    node.feed({ kind: 'linkDown', peer: C })
     node.killMaster()
     node.pass(SUSPECT_AFTER)
     expect(node.claims()).toEqual([])
     expect(node.messages('preVote')).toEqual([])
-    node.feed({ i: 'logStatus', log: { ...node.state.log, complete: true } })
+    node.feed({ kind: 'logStatus', log: { ...node.state.log, complete: true } })
     expect(node.claims()).toHaveLength(1)
   })
 
@@ -103,7 +103,7 @@ describe('a candidate', () => {
     expect(node.role()).toBe('suspecting')
     expect(node.last?.timers).toContainEqual({ name: 'stand', after: HEARTBEAT })
     node.now += HEARTBEAT
-    node.feed({ i: 'timer', name: 'stand' })
+    node.feed({ kind: 'timer', name: 'stand' })
     expect(node.role()).toBe('preVoting')
   })
 
@@ -120,7 +120,7 @@ describe('a candidate', () => {
   it('[EL7] the claim names the best electable node outside the sync set as the next standby', () => {
     const node = new LoneNode().following()
     node.killMaster()
-    node.feed({ i: 'preVoteAnswer', from: C, message: node.answer(true) })
+    node.feed({ kind: 'preVoteAnswer', from: C, message: node.answer(true) })
     expect(node.claims()[0]?.claim).toMatchObject({ node: B, coming: C, epoch: 2, version: 10, durableIndex: 100 })
   })
 
@@ -128,7 +128,7 @@ describe('a candidate', () => {
     const node = new LoneNode().following()
     node.hear(C, { electable: false })
     node.killMaster()
-    node.feed({ i: 'preVoteAnswer', from: C, message: node.answer(true) })
+    node.feed({ kind: 'preVoteAnswer', from: C, message: node.answer(true) })
     expect(node.claims()[0]?.claim.coming).toBeNull()
   })
 })

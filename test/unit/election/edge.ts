@@ -45,7 +45,7 @@ export class Edge {
       syncReplicas: 1,
     } as const
     const policy = { ...TIMING_PRESETS.lan, ...more }
-    this.#step({ i: 'create', network: NETWORK, cluster: CLUSTER, founder, policy })
+    this.#step({ kind: 'create', network: NETWORK, cluster: CLUSTER, founder, policy })
   }
 
   stop(): void {
@@ -55,7 +55,7 @@ export class Edge {
     for (const { node, process } of this.#clients.hosts.values()) {
       if (process === null || process.session === null) continue
       process.session = null
-      this.#clients.deliver(node, EDGE_MS, { i: 'authorityDown' })
+      this.#clients.deliver(node, EDGE_MS, { kind: 'authorityDown' })
     }
   }
 
@@ -108,36 +108,36 @@ export class Edge {
       key: node as string as PublicKey,
       expiresAt: Number.MAX_SAFE_INTEGER as UnixMs,
     }
-    this.#clients.deliver(node, EDGE_MS, { i: 'challenged', challenge: session })
-    this.#clients.deliver(node, EDGE_MS, { i: 'authorityUp' })
-    this.#step({ i: 'memberSeen', member, nonce: session })
-    this.#step({ i: 'sessionOpened', node, session })
+    this.#clients.deliver(node, EDGE_MS, { kind: 'challenged', challenge: session })
+    this.#clients.deliver(node, EDGE_MS, { kind: 'authorityUp' })
+    this.#step({ kind: 'memberSeen', member, nonce: session })
+    this.#step({ kind: 'sessionOpened', node, session })
     this.#tell(node)
   }
 
   closeSession(node: NodeId, session: string, ms: number): void {
-    this.#later(ms, { i: 'sessionClosed', node, session })
+    this.#later(ms, { kind: 'sessionClosed', node, session })
   }
 
   report({ node, process }: Host, report: Report): void {
     if (process?.session && this.reaches(node)) {
-      this.#later(EDGE_MS, { i: 'report', node, session: process.session, report })
+      this.#later(EDGE_MS, { kind: 'report', node, session: process.session, report })
     }
   }
 
   claim(node: NodeId, request: number, claim: Claim, resignation: Resignation | null): void {
-    this.#later(EDGE_MS, { i: 'claim', from: { channel: node, request }, claim, resignation })
+    this.#later(EDGE_MS, { kind: 'claim', from: { channel: node, request }, claim, resignation })
   }
 
   confirm(node: NodeId, request: number, token: Token): void {
-    if (this.reaches(node)) this.#later(EDGE_MS, { i: 'confirm', from: { channel: node, request }, node, token })
+    if (this.reaches(node)) this.#later(EDGE_MS, { kind: 'confirm', from: { channel: node, request }, node, token })
   }
 
   reshape({ node }: Host, { token, required }: Leading, syncSet: readonly NodeId[]): void {
     if (!this.reaches(node)) return
     const reshape = { network: NETWORK, cluster: CLUSTER, ...token, version: required.version, node, syncSet }
     const from = { channel: node, request: RESHAPES }
-    this.#later(EDGE_MS, { i: 'reshape', from, reshape, statement: 'reshape' as Jws })
+    this.#later(EDGE_MS, { kind: 'reshape', from, reshape, statement: 'reshape' as Jws })
   }
 
   #later(ms: number, input: RegistryInput): void {
@@ -154,13 +154,13 @@ export class Edge {
 
   #route(send: RegistrySend): void {
     const open = [...this.#clients.hosts.values()].filter((host) => host.process?.session && !this.#cut.has(host.node))
-    switch (send.s) {
+    switch (send.kind) {
       case 'reply': {
         const node = send.to.channel as NodeId
         const state = this.#tell(node)
         if (send.to.request >= RESHAPES) return
         const outcome = send.outcome.ok ? { ok: true as const, state: state! } : { ...send.outcome, state }
-        this.#clients.deliver(node, EDGE_MS, { i: 'claimReply', request: send.to.request, outcome })
+        this.#clients.deliver(node, EDGE_MS, { kind: 'claimReply', request: send.to.request, outcome })
         return
       }
       case 'broadcast':
@@ -174,13 +174,13 @@ export class Edge {
         const { version } = this.registry()
         for (const { node, process } of open) {
           if (process?.session === session) {
-            this.#clients.deliver(node, EDGE_MS, { i: 'heardByAuthority', report, version })
+            this.#clients.deliver(node, EDGE_MS, { kind: 'heardByAuthority', report, version })
           }
         }
         return
       }
       case 'sessionClosed':
-        for (const host of open) this.#clients.deliver(host.node, EDGE_MS, { i: 'sessionClosed', node: send.node })
+        for (const host of open) this.#clients.deliver(host.node, EDGE_MS, { kind: 'sessionClosed', node: send.node })
         return
       case 'closeSession':
       case 'directory':
@@ -194,8 +194,8 @@ export class Edge {
     if (registry?.status !== 'founded') return null
     const grant = this.#grant(registry)
     const view = viewOf(registry, grant.mastership.credential)
-    this.#clients.deliver(node, EDGE_MS, { i: 'grantSeen', ...grant })
-    this.#clients.deliver(node, EDGE_MS, { i: 'view', view })
+    this.#clients.deliver(node, EDGE_MS, { kind: 'grantSeen', ...grant })
+    this.#clients.deliver(node, EDGE_MS, { kind: 'view', view })
     this.#clients.time.after(EDGE_MS, () => {
       const host = this.#clients.hosts.get(node)
       if (host?.process?.leading && !host.frozen) this.#clients.reshaped(host, host.process.leading, view)

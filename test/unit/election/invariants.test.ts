@@ -7,7 +7,7 @@ import { describe, expect, it } from 'vitest'
 import { A, B, C, grantOf, heartbeatOf, LoneNode, MASTER_TTL, token, viewOf } from './lone-node.ts'
 
 /** A node in each role, brought there by the machine itself. */
-const IN_ROLE: Record<Exclude<Role['r'], 'starting'>, () => LoneNode> = {
+const IN_ROLE: Record<Exclude<Role['kind'], 'starting'>, () => LoneNode> = {
   follower: () => new LoneNode().following(),
   suspecting: () => {
     const node = new LoneNode().following({ syncSet: [A, C] })
@@ -21,23 +21,23 @@ const IN_ROLE: Record<Exclude<Role['r'], 'starting'>, () => LoneNode> = {
   },
   claiming: () => {
     const node = IN_ROLE.preVoting()
-    node.feed({ i: 'preVoteAnswer', from: C, message: node.answer(true) })
+    node.feed({ kind: 'preVoteAnswer', from: C, message: node.answer(true) })
     return node
   },
   master: () => new LoneNode().leading(),
   resigning: () => {
     const node = new LoneNode().leading()
-    node.feed({ i: 'resign', to: null, leaving: false })
+    node.feed({ kind: 'resign', to: null, leaving: false })
     return node
   },
   stopped: () => {
     const node = new LoneNode().following()
-    node.feed({ i: 'resign', to: null, leaving: true })
+    node.feed({ kind: 'resign', to: null, leaving: true })
     return node
   },
   frozen: () => {
     const node = new LoneNode().following()
-    node.feed({ i: 'grantSeen', ...grantOf(C, 1) })
+    node.feed({ kind: 'grantSeen', ...grantOf(C, 1) })
     return node
   },
 }
@@ -47,29 +47,29 @@ function inputs(node: LoneNode): Record<Exclude<InputName, 'started'>, ElectionI
   const preVote = { t: 'preVote', token: own, attempt: 1, durableIndex: 5 as never, lost: false } as const
   const refusal = { ok: false, code: 'MASTER_ALIVE', why: '', retryAfterMs: 5, state: null } as const
   return {
-    grantSeen: { i: 'grantSeen', ...grantOf(C, 9) },
-    view: { i: 'view', view: viewOf(grantOf(A, 1, { version: 15 as never, syncSet: [A] })) },
-    claimReply: { i: 'claimReply', request: node.state.counters.request - 1, outcome: refusal },
-    linkUp: { i: 'linkUp', peer: A },
-    linkDown: { i: 'linkDown', peer: C },
-    probeResult: { i: 'probeResult', peer: A, result: 'open' },
-    heartbeat: { i: 'heartbeat', from: A, message: heartbeatOf({ role: 'master', token: own }) },
-    preVote: { i: 'preVote', from: C, message: preVote },
-    preVoteAnswer: { i: 'preVoteAnswer', from: C, message: node.answer(true) },
-    handover: { i: 'handover', from: A, token: own, to: B, resignation: 'resignation' as Jws },
-    challenged: { i: 'challenged', challenge: 'challenge' },
-    authorityUp: { i: 'authorityUp' },
-    authorityDown: { i: 'authorityDown' },
-    revoked: { i: 'revoked', nodes: [A, B] },
-    sessionClosed: { i: 'sessionClosed', node: A },
-    heardByAuthority: { i: 'heardByAuthority', report: 1, version: 1 as never },
-    logStatus: { i: 'logStatus', log: { ...node.state.log, complete: false } },
-    logLost: { i: 'logLost' },
-    stalled: { i: 'stalled', ms: 10_000 },
-    resign: { i: 'resign', to: null, leaving: true },
-    sealed: { i: 'sealed', token: own },
-    resignationSigned: { i: 'resignationSigned', token: own, resignation: 'resignation' as Jws },
-    timer: { i: 'timer', name: 'tick' },
+    grantSeen: { kind: 'grantSeen', ...grantOf(C, 9) },
+    view: { kind: 'view', view: viewOf(grantOf(A, 1, { version: 15 as never, syncSet: [A] })) },
+    claimReply: { kind: 'claimReply', request: node.state.counters.request - 1, outcome: refusal },
+    linkUp: { kind: 'linkUp', peer: A },
+    linkDown: { kind: 'linkDown', peer: C },
+    probeResult: { kind: 'probeResult', peer: A, result: 'open' },
+    heartbeat: { kind: 'heartbeat', from: A, message: heartbeatOf({ role: 'master', token: own }) },
+    preVote: { kind: 'preVote', from: C, message: preVote },
+    preVoteAnswer: { kind: 'preVoteAnswer', from: C, message: node.answer(true) },
+    handover: { kind: 'handover', from: A, token: own, to: B, resignation: 'resignation' as Jws },
+    challenged: { kind: 'challenged', challenge: 'challenge' },
+    authorityUp: { kind: 'authorityUp' },
+    authorityDown: { kind: 'authorityDown' },
+    revoked: { kind: 'revoked', nodes: [A, B] },
+    sessionClosed: { kind: 'sessionClosed', node: A },
+    heardByAuthority: { kind: 'heardByAuthority', report: 1, version: 1 as never },
+    logStatus: { kind: 'logStatus', log: { ...node.state.log, complete: false } },
+    logLost: { kind: 'logLost' },
+    stalled: { kind: 'stalled', ms: 10_000 },
+    resign: { kind: 'resign', to: null, leaving: true },
+    sealed: { kind: 'sealed', token: own },
+    resignationSigned: { kind: 'resignationSigned', token: own, resignation: 'resignation' as Jws },
+    timer: { kind: 'timer', name: 'tick' },
   }
 }
 
@@ -97,7 +97,7 @@ describe('the transition table', () => {
 
   it('[EL5] refuses every input before `started`, and `started` twice', () => {
     const node = new LoneNode()
-    expect(() => node.feed({ i: 'authorityDown' })).toThrow('role starting')
+    expect(() => node.feed({ kind: 'authorityDown' })).toThrow('role starting')
     node.started()
     expect(() => node.started()).toThrow('started in role follower')
   })
@@ -108,7 +108,7 @@ describe('the invariants', () => {
   const leading = new LoneNode().leading()
   const broken = (before: ElectionState, input: ElectionInput, change: Partial<ElectionStep>): string[] =>
     brokenInStep(before, input, { ...electionStep(before, input, { now: 10_001 as Instant }), ...change })
-  const quiet: ElectionInput = { i: 'authorityDown' }
+  const quiet: ElectionInput = { kind: 'authorityDown' }
 
   it('[EL5] hold for every step of the machine', () => {
     expect(brokenInState(leading.state)).toEqual([])
@@ -122,7 +122,7 @@ describe('the invariants', () => {
   })
 
   it('[EL5] detect a new token that was not written', () => {
-    const input: ElectionInput = { i: 'grantSeen', ...grantOf(C, 2) }
+    const input: ElectionInput = { kind: 'grantSeen', ...grantOf(C, 2) }
     expect(broken(following.state, input, { write: [] })).toContain(
       'EL5: a new token is written in the step that takes it',
     )
@@ -130,7 +130,7 @@ describe('the invariants', () => {
 
   it('[EL5] detect a master without a grant', () => {
     const own = { token: token(1), node: B }
-    const role: Role = { r: 'master', token: token(1), since: 1 as Instant }
+    const role: Role = { kind: 'master', token: token(1), since: 1 as Instant }
     const found = broken(following.state, quiet, { state: { ...following.state, own, grant: null, role } })
     expect(found).toContain('EL5: a node becomes master only by a grant, or by resuming after a restart')
     expect(found).toContain('RG8: a token never changes its node')
@@ -138,13 +138,13 @@ describe('the invariants', () => {
   })
 
   it('[EL5] detect a master that steps down without saying so', () => {
-    const found = broken(leading.state, { i: 'grantSeen', ...grantOf(C, 3) }, { send: [] })
+    const found = broken(leading.state, { kind: 'grantSeen', ...grantOf(C, 3) }, { send: [] })
     expect(found).toContain('EL5: a node that is no longer master steps down')
   })
 
   it('[RG3] detect a resignation that was signed before the guard stopped', () => {
     const resignation = { ...token(2), node: B, to: C } as never
-    const found = broken(leading.state, quiet, { send: [{ s: 'signResignation', resignation }] })
+    const found = broken(leading.state, quiet, { send: [{ kind: 'signResignation', resignation }] })
     expect(found).toContain('RG3: a resignation is signed after the guard has stopped')
   })
 
@@ -152,7 +152,7 @@ describe('the invariants', () => {
     const node = IN_ROLE.claiming()
     const { claim, request } = node.claims()[0]!
     const state = { ...node.state, log: { ...node.state.log, complete: false } }
-    const found = broken(node.state, quiet, { state, send: [{ s: 'claim', request, claim }] })
+    const found = broken(node.state, quiet, { state, send: [{ kind: 'claim', request, claim }] })
     expect(found).toContain(
       'RG6: a claim has the evidence `lost` exactly if its node lacks the records of the sync set',
     )

@@ -132,20 +132,20 @@ export class LoneNode {
     return step
   }
 
-  started(more: Partial<Extract<ElectionInput, { i: 'started' }>> = {}): this {
+  started(more: Partial<Extract<ElectionInput, { kind: 'started' }>> = {}): this {
     const log = { durableIndex: 100 as LogIndex, height: 10, complete: true, cannotHoldSince: null }
-    this.feed({ i: 'started', own: null, resume: false, nonceSeed: 'seed', log, ...more })
+    this.feed({ kind: 'started', own: null, resume: false, nonceSeed: 'seed', log, ...more })
     return this
   }
 
   /** Becomes a follower of `a` at epoch 1, with links to all nodes and to the authority. */
   following(more: Partial<RegistryView> = {}): this {
     this.started()
-    this.feed({ i: 'linkUp', peer: A })
-    this.feed({ i: 'linkUp', peer: C })
-    this.feed({ i: 'authorityUp' })
-    this.feed({ i: 'grantSeen', ...grantOf(A, 1) })
-    this.feed({ i: 'view', view: viewOf(grantOf(A, 1), more) })
+    this.feed({ kind: 'linkUp', peer: A })
+    this.feed({ kind: 'linkUp', peer: C })
+    this.feed({ kind: 'authorityUp' })
+    this.feed({ kind: 'grantSeen', ...grantOf(A, 1) })
+    this.feed({ kind: 'view', view: viewOf(grantOf(A, 1), more) })
     this.hear(A, { role: 'master' })
     this.hear(C)
     return this.clear()
@@ -155,23 +155,23 @@ export class LoneNode {
   leading(syncSet: readonly NodeId[] = [B, C]): this {
     this.following()
     this.killMaster()
-    this.feed({ i: 'preVoteAnswer', from: C, message: this.answer(true) })
+    this.feed({ kind: 'preVoteAnswer', from: C, message: this.answer(true) })
     const grant = grantOf(B, 2, { nonce: this.claims()[0]!.claim.nonce, syncSet })
-    this.feed({ i: 'grantSeen', ...grant })
-    this.feed({ i: 'view', view: viewOf(grant) })
-    this.feed({ i: 'linkUp', peer: A })
+    this.feed({ kind: 'grantSeen', ...grant })
+    this.feed({ kind: 'view', view: viewOf(grant) })
+    this.feed({ kind: 'linkUp', peer: A })
     this.hear(A, { token: token(2) })
     this.hear(C, { token: token(2) })
     return this.clear()
   }
 
   hear(from: NodeId, more: Partial<Heartbeat> = {}): ElectionStep {
-    return this.feed({ i: 'heartbeat', from, message: heartbeatOf(more) })
+    return this.feed({ kind: 'heartbeat', from, message: heartbeatOf(more) })
   }
 
   killMaster(): void {
-    this.feed({ i: 'linkDown', peer: A })
-    this.feed({ i: 'probeResult', peer: A, result: 'refused' })
+    this.feed({ kind: 'linkDown', peer: A })
+    this.feed({ kind: 'probeResult', peer: A, result: 'refused' })
   }
 
   answer(granted: boolean, why = '') {
@@ -184,7 +184,7 @@ export class LoneNode {
     for (const end = this.now + ms; this.now < end; ) {
       this.now = Math.min(end, this.now + HEARTBEAT)
       each()
-      this.feed({ i: 'timer', name: 'tick' })
+      this.feed({ kind: 'timer', name: 'tick' })
     }
     return this
   }
@@ -195,11 +195,11 @@ export class LoneNode {
   }
 
   role(): string {
-    return this.state.role.r
+    return this.state.role.kind
   }
 
-  of<Kind extends ElectionSend['s']>(kind: Kind): Extract<ElectionSend, { s: Kind }>[] {
-    return this.sent.filter((send): send is Extract<ElectionSend, { s: Kind }> => send.s === kind)
+  of<Kind extends ElectionSend['kind']>(kind: Kind): Extract<ElectionSend, { kind: Kind }>[] {
+    return this.sent.filter((send): send is Extract<ElectionSend, { kind: Kind }> => send.kind === kind)
   }
 
   claims() {

@@ -9,12 +9,12 @@ const RECOVER_AFTER = 30_000
 function emptied(master = A, syncSet = [A, B]): LoneNode {
   const node = new LoneNode()
   node.started()
-  for (const peer of [A, C]) node.feed({ i: 'linkUp', peer })
-  node.feed({ i: 'authorityUp' })
-  node.feed({ i: 'logStatus', log: { ...node.state.log, durableIndex: 0 as LogIndex, complete: false } })
+  for (const peer of [A, C]) node.feed({ kind: 'linkUp', peer })
+  node.feed({ kind: 'authorityUp' })
+  node.feed({ kind: 'logStatus', log: { ...node.state.log, durableIndex: 0 as LogIndex, complete: false } })
   const grant = grantOf(master, 1, { syncSet })
-  node.feed({ i: 'grantSeen', ...grant })
-  node.feed({ i: 'view', view: viewOf(grant) })
+  node.feed({ kind: 'grantSeen', ...grant })
+  node.feed({ kind: 'view', view: viewOf(grant) })
   return node.clear()
 }
 
@@ -43,7 +43,7 @@ describe('a node that has lost its log', () => {
       expect(node.claims()).toEqual([])
       node.pass(3 * HEARTBEAT, allEmpty(node))
       expect(asksAsLost(node)).toBe(true)
-      for (const from of [A, C]) node.feed({ i: 'preVoteAnswer', from, message: node.answer(true) })
+      for (const from of [A, C]) node.feed({ kind: 'preVoteAnswer', from, message: node.answer(true) })
       expect(node.claims()[0]?.claim).toMatchObject({ epoch: 2, evidence: { kind: 'lost' } })
     },
   )
@@ -54,7 +54,7 @@ describe('a node that has lost its log', () => {
       for (const peer of [A, C]) node.hear(peer, { electable: peer === whole })
     })
     expect(asksAsLost(node)).toBe(false)
-    node.feed({ i: 'linkDown', peer: whole })
+    node.feed({ kind: 'linkDown', peer: whole })
     const other = () => node.hear(whole === A ? C : A, { electable: false })
     node.pass(RECOVER_AFTER - HEARTBEAT, other)
     expect(asksAsLost(node)).toBe(false)
@@ -64,11 +64,11 @@ describe('a node that has lost its log', () => {
 
   test('[RG6 GU5] does not claim before it has executed the chain', () => {
     const node = emptied()
-    node.feed({ i: 'logStatus', log: { ...node.state.log, lags: true } })
+    node.feed({ kind: 'logStatus', log: { ...node.state.log, lags: true } })
     node.pass(2 * RECOVER_AFTER, allEmpty(node))
     expect(asksAsLost(node)).toBe(false)
     const { lags: _, ...log } = node.state.log
-    node.feed({ i: 'logStatus', log })
+    node.feed({ kind: 'logStatus', log })
     expect(asksAsLost(node)).toBe(true)
   })
 
@@ -76,7 +76,7 @@ describe('a node that has lost its log', () => {
     const node = emptied()
     const order = { id: 'order-1', node: A, cause: 'operator', why: 'maintenance' } as const
     const grant = grantOf(A, 1, { version: 11 as never })
-    node.feed({ i: 'view', view: viewOf(grant, { orders: [order], bars: [A] }) })
+    node.feed({ kind: 'view', view: viewOf(grant, { orders: [order], bars: [A] }) })
     node.pass(RECOVER_AFTER + 2 * HEARTBEAT, allEmpty(node))
     expect(asksAsLost(node)).toBe(true)
   })
@@ -84,17 +84,17 @@ describe('a node that has lost its log', () => {
   test('[EL6] does not become master by a clean grant and continues to claim; by a recovering grant it does', () => {
     const node = emptied()
     node.pass(RECOVER_AFTER + 2 * HEARTBEAT, allEmpty(node))
-    for (const from of [A, C]) node.feed({ i: 'preVoteAnswer', from, message: node.answer(true) })
+    for (const from of [A, C]) node.feed({ kind: 'preVoteAnswer', from, message: node.answer(true) })
     const { nonce } = node.claims()[0]!.claim
     const grant = grantOf(B, 2, { nonce, syncSet: [B] })
     const recovering = new LoneNode()
     recovering.state = node.state
     recovering.now = node.now
-    node.feed({ i: 'grantSeen', ...grant })
+    node.feed({ kind: 'grantSeen', ...grant })
     expect(node.of('becomeMaster')).toEqual([])
     expect(node.role()).toBe('suspecting')
     const { mastership } = grant
-    recovering.feed({ i: 'grantSeen', ...grant, mastership: { ...mastership, recovering: true } })
+    recovering.feed({ kind: 'grantSeen', ...grant, mastership: { ...mastership, recovering: true } })
     expect(recovering.of('becomeMaster')).toHaveLength(1)
   })
 })
@@ -102,11 +102,11 @@ describe('a node that has lost its log', () => {
 test('[RG6 EL6] a standby with a shorter log than the authority has seen claims as `lost` when no other node has a complete one', () => {
   const node = new LoneNode().following()
   node.killMaster()
-  node.feed({ i: 'preVoteAnswer', from: C, message: node.answer(true) })
+  node.feed({ kind: 'preVoteAnswer', from: C, message: node.answer(true) })
   const { request } = node.claims()[0]!
   const why = 'its log ends at 100, but it has acknowledged 200 in this epoch'
   const outcome = { ok: false, code: 'NOT_ELECTABLE', why, retryAfterMs: null, state: null } as const
-  node.clear().feed({ i: 'claimReply', request, outcome })
+  node.clear().feed({ kind: 'claimReply', request, outcome })
   const empty = () => node.hear(C, { electable: false })
   node.pass(RECOVER_AFTER - 1_000, empty)
   expect(node.claims()).toEqual([])
@@ -116,11 +116,11 @@ test('[RG6 EL6] a standby with a shorter log than the authority has seen claims 
 
 test('[RG2 RG6] a returning master that gives up its log after `recoverAfter` alone claims a recovery at once', () => {
   const node = new LoneNode().leading()
-  for (const peer of [A, C]) node.feed({ i: 'linkDown', peer })
+  for (const peer of [A, C]) node.feed({ kind: 'linkDown', peer })
   const answers = () =>
-    node.feed({ i: 'heardByAuthority', report: node.state.counters.report - 1, version: 1 as never })
+    node.feed({ kind: 'heardByAuthority', report: node.state.counters.report - 1, version: 1 as never })
   node.pass(RECOVER_AFTER + HEARTBEAT, answers)
   expect(node.role()).toBe('master')
-  node.feed({ i: 'logLost' })
+  node.feed({ kind: 'logLost' })
   expect(node.claims().at(-1)?.claim).toMatchObject({ evidence: { kind: 'lost' } })
 })

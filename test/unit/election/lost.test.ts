@@ -10,11 +10,11 @@ const D = 'd' as NodeId
 function outside(more: { readonly noFailover?: boolean } = {}): LoneNode {
   const node = new LoneNode(more)
   node.started()
-  for (const peer of [A, C, D]) node.feed({ i: 'linkUp', peer })
-  node.feed({ i: 'authorityUp' })
+  for (const peer of [A, C, D]) node.feed({ kind: 'linkUp', peer })
+  node.feed({ kind: 'authorityUp' })
   const grant = grantOf(A, 1, { syncSet: [A, D] })
-  node.feed({ i: 'grantSeen', ...grant })
-  node.feed({ i: 'view', view: viewOf(grant) })
+  node.feed({ kind: 'grantSeen', ...grant })
+  node.feed({ kind: 'view', view: viewOf(grant) })
   node.hear(A, { role: 'master' })
   node.hear(C)
   node.hear(D)
@@ -22,8 +22,8 @@ function outside(more: { readonly noFailover?: boolean } = {}): LoneNode {
 }
 
 function loseBoth(node: LoneNode): void {
-  for (const peer of [A, D]) node.feed({ i: 'linkDown', peer })
-  node.feed({ i: 'probeResult', peer: A, result: 'refused' })
+  for (const peer of [A, D]) node.feed({ kind: 'linkDown', peer })
+  node.feed({ kind: 'probeResult', peer: A, result: 'refused' })
 }
 
 const stillThere = (node: LoneNode) => () => node.hear(C)
@@ -33,7 +33,7 @@ function preVote(lost: boolean, durableIndex = 100) {
 }
 
 function answersTo(node: LoneNode, from: NodeId, lost: boolean, durableIndex?: number): boolean | undefined {
-  node.clear().feed({ i: 'preVote', from, message: preVote(lost, durableIndex) })
+  node.clear().feed({ kind: 'preVote', from, message: preVote(lost, durableIndex) })
   const [answer] = node.messages('preVoteAnswer')
   return answer?.message.t === 'preVoteAnswer' ? answer.message.granted : undefined
 }
@@ -49,7 +49,7 @@ describe('a node outside the sync set', () => {
     expect(
       node.messages('preVote').map(({ peer, message }) => [peer, message.t === 'preVote' && message.lost]),
     ).toEqual([[C, true]])
-    node.feed({ i: 'preVoteAnswer', from: C, message: node.answer(true) })
+    node.feed({ kind: 'preVoteAnswer', from: C, message: node.answer(true) })
     const claim = node.claims()[0]!.claim as Claim
     expect(claim).toMatchObject({ epoch: 2, version: 10, evidence: { kind: 'lost' } })
     expect(claim.evidence.kind === 'lost' && claim.evidence.forMs).toBeGreaterThanOrEqual(RECOVER_AFTER)
@@ -59,7 +59,7 @@ describe('a node outside the sync set', () => {
     const node = outside()
     const planned = { id: 's-1', to: B, by: 'ann', why: 'kernel', at: 0 as never, until: 9_000 as never, due: true }
     const grant = grantOf(A, 1, { syncSet: [A, D], version: 11 as never })
-    node.feed({ i: 'view', view: viewOf(grant, { switchover: planned }) })
+    node.feed({ kind: 'view', view: viewOf(grant, { switchover: planned }) })
     loseBoth(node)
     node.pass(RECOVER_AFTER + HEARTBEAT, stillThere(node))
     expect(node.messages('preVote').map(({ message }) => message.t === 'preVote' && message.lost)).toEqual([true])
@@ -67,8 +67,8 @@ describe('a node outside the sync set', () => {
 
   test('[RG6] does not claim as `lost` while an electable standby is heard, whatever happened to the master', () => {
     const node = outside()
-    node.feed({ i: 'linkDown', peer: A })
-    node.feed({ i: 'probeResult', peer: A, result: 'refused' })
+    node.feed({ kind: 'linkDown', peer: A })
+    node.feed({ kind: 'probeResult', peer: A, result: 'refused' })
     node.pass(2 * RECOVER_AFTER, () => {
       node.hear(C)
       node.hear(D)
@@ -110,21 +110,21 @@ describe('a node outside the sync set', () => {
     const node = outside()
     loseBoth(node)
     node.pass(RECOVER_AFTER + 2 * HEARTBEAT, stillThere(node))
-    node.feed({ i: 'preVoteAnswer', from: C, message: node.answer(true) })
+    node.feed({ kind: 'preVoteAnswer', from: C, message: node.answer(true) })
     const { request } = node.claims()[0]!
     const outcome = { ok: false, code: 'NOT_ELECTABLE', why: 'not yet', retryAfterMs: 2_000, state: null } as const
-    node.clear().feed({ i: 'claimReply', request, outcome })
+    node.clear().feed({ kind: 'claimReply', request, outcome })
     node.pass(1_900, stillThere(node))
     expect(node.messages('preVote')).toEqual([])
     node.pass(200, stillThere(node))
     expect(node.messages('preVote').length).toBeGreaterThan(0)
-    node.feed({ i: 'preVoteAnswer', from: C, message: node.answer(true) })
+    node.feed({ kind: 'preVoteAnswer', from: C, message: node.answer(true) })
     expect(node.claims()).toHaveLength(1)
   })
 
   test.each([{ noFailover: true }, { complete: false }])('[RG6 EL6] does not claim with %o', (more) => {
     const node = outside('noFailover' in more ? more : {})
-    if ('complete' in more) node.feed({ i: 'logStatus', log: { ...node.state.log, complete: false } })
+    if ('complete' in more) node.feed({ kind: 'logStatus', log: { ...node.state.log, complete: false } })
     loseBoth(node)
     node.pass(2 * RECOVER_AFTER, stillThere(node))
     expect(node.messages('preVote')).toEqual([])
@@ -135,7 +135,7 @@ describe('a node outside the sync set', () => {
     const node = outside()
     loseBoth(node)
     node.now += 700
-    node.clear().feed({ i: 'timer', name: 'report' })
+    node.clear().feed({ kind: 'timer', name: 'report' })
     expect(node.of('report')[0]?.message).toMatchObject({ heardMasterMs: null, heardSyncSetMs: 700 })
   })
 })
@@ -143,11 +143,11 @@ describe('a node outside the sync set', () => {
 test('[EL6 RG6] a node that the authority has refused tells its peers, so that they do not wait for it', () => {
   const node = new LoneNode().following()
   const says = () => {
-    node.clear().feed({ i: 'timer', name: 'tick' })
+    node.clear().feed({ kind: 'timer', name: 'tick' })
     return node.messages('heartbeat').map(({ message }) => message.t === 'heartbeat' && message.electable)
   }
   node.killMaster()
-  node.feed({ i: 'preVoteAnswer', from: C, message: node.answer(true) })
+  node.feed({ kind: 'preVoteAnswer', from: C, message: node.answer(true) })
   const { request } = node.claims()[0]!
   expect(says()).toEqual([true])
   const outcome = {
@@ -157,9 +157,9 @@ test('[EL6 RG6] a node that the authority has refused tells its peers, so that t
     retryAfterMs: null,
     state: null,
   } as const
-  node.feed({ i: 'claimReply', request, outcome })
+  node.feed({ kind: 'claimReply', request, outcome })
   expect(says()).toEqual([false])
-  node.feed({ i: 'logStatus', log: { ...node.state.log, durableIndex: 200 as LogIndex } })
+  node.feed({ kind: 'logStatus', log: { ...node.state.log, durableIndex: 200 as LogIndex } })
   expect(says()).toEqual([true])
 })
 
@@ -168,7 +168,7 @@ describe('orders and pauses', () => {
 
   test('[RG9] a standby claims because of an order against a master that it still hears, without a pre-vote', () => {
     const node = new LoneNode().following()
-    node.feed({ i: 'view', view: viewOf(grantOf(A, 1, { version: 11 as never }), { orders: [order], bars: [A] }) })
+    node.feed({ kind: 'view', view: viewOf(grantOf(A, 1, { version: 11 as never }), { orders: [order], bars: [A] }) })
     expect(node.messages('preVote')).toEqual([])
     expect(node.claims()[0]?.claim.evidence).toEqual({ kind: 'ordered', order: 'order-1' })
   })
@@ -176,9 +176,9 @@ describe('orders and pauses', () => {
   test('[RG9] an order against an earlier master has no effect', () => {
     const node = new LoneNode().following({ orders: [{ ...order, node: C }] })
     expect(node.claims()).toEqual([])
-    node.feed({ i: 'view', view: viewOf(grantOf(A, 1, { version: 11 as never }), { orders: [order] }) })
+    node.feed({ kind: 'view', view: viewOf(grantOf(A, 1, { version: 11 as never }), { orders: [order] }) })
     const next = grantOf(C, 2, { syncSet: [C, B] })
-    node.clear().feed({ i: 'grantSeen', ...next })
+    node.clear().feed({ kind: 'grantSeen', ...next })
     node.hear(C, { role: 'master', token: token(2) })
     expect(node.role()).toBe('follower')
   })
@@ -186,7 +186,7 @@ describe('orders and pauses', () => {
   test('[RG9 EL4] a barred node never claims', () => {
     const node = new LoneNode().following()
     node.feed({
-      i: 'view',
+      kind: 'view',
       view: viewOf(grantOf(A, 1, { version: 11 as never }), { orders: [order], bars: [A, B] }),
     })
     node.pass(5_000, () => node.hear(C))
@@ -198,17 +198,17 @@ describe('orders and pauses', () => {
     const grant = node.state.grant!
     const view = viewOf({ ...grant, version: 31 as never }, { orders: [{ ...order, node: B }], bars: [B] })
     node.hear(C, { token: token(2), electable: false })
-    node.feed({ i: 'view', view })
+    node.feed({ kind: 'view', view })
     expect(node.role()).toBe('master')
     // RG10: no grant is made during a pause.
     const pause = { by: 'ops', why: 'rack move', until: 999_999 as never }
-    node.feed({ i: 'view', view: { ...view, version: 32 as never, pause } })
+    node.feed({ kind: 'view', view: { ...view, version: 32 as never, pause } })
     node.hear(C, { token: token(2) })
     expect(node.role()).toBe('master')
     // EL6: a standby gets the rest of its log only from a master that has not resigned.
-    node.feed({ i: 'view', view: { ...view, version: 33 as never } })
+    node.feed({ kind: 'view', view: { ...view, version: 33 as never } })
     expect(node.role()).toBe('master')
-    node.feed({ i: 'logStatus', log: { ...node.state.log, barrierHeld: true } })
+    node.feed({ kind: 'logStatus', log: { ...node.state.log, barrierHeld: true } })
     node.pass(50, () => node.hear(C, { token: token(2) }))
     expect(node.role()).toBe('resigning')
     expect(node.of('sealGuard')).toHaveLength(1)
@@ -217,15 +217,15 @@ describe('orders and pauses', () => {
   test('[RG10] a claim refused because of a pause is repeated every masterTtl, and at once when the pause has ended', () => {
     const node = new LoneNode().following()
     const pause = { by: 'ops', why: 'rack move', until: 999_999 as never }
-    node.feed({ i: 'view', view: viewOf(grantOf(A, 1, { version: 11 as never }), { pause }) })
+    node.feed({ kind: 'view', view: viewOf(grantOf(A, 1, { version: 11 as never }), { pause }) })
     node.killMaster()
-    node.feed({ i: 'preVoteAnswer', from: C, message: node.answer(true) })
+    node.feed({ kind: 'preVoteAnswer', from: C, message: node.answer(true) })
     const { request } = node.claims()[0]!
     const outcome = { ok: false, code: 'PAUSED', why: 'paused', retryAfterMs: 600_000, state: null } as const
-    node.clear().feed({ i: 'claimReply', request, outcome })
+    node.clear().feed({ kind: 'claimReply', request, outcome })
     node.pass(200, () => node.hear(C))
     expect(node.claims()).toEqual([])
-    node.feed({ i: 'view', view: viewOf(grantOf(A, 1, { version: 12 as never })) })
+    node.feed({ kind: 'view', view: viewOf(grantOf(A, 1, { version: 12 as never })) })
     expect(node.claims()).toHaveLength(1)
   })
 })
@@ -235,7 +235,7 @@ describe('a restored registry', () => {
 
   test('[RG8] its master claims a token of the new generation, and remains master meanwhile', () => {
     const node = new LoneNode().leading()
-    node.feed({ i: 'view', view: restored() })
+    node.feed({ kind: 'view', view: restored() })
     expect(node.role()).toBe('master')
     const claim = node.claims()[0]!.claim
     expect(claim).toMatchObject({ generation: 1, epoch: 3, version: 5, evidence: { kind: 'own' } })
@@ -244,7 +244,7 @@ describe('a restored registry', () => {
     node.pass(200)
     expect(node.claims()).toHaveLength(2)
     const grant = grantOf(B, 3, { nonce: claim.nonce, syncSet: [B, C] })
-    node.feed({ i: 'grantSeen', ...grant, mastership: { ...grant.mastership, ...token(3, 1) } })
+    node.feed({ kind: 'grantSeen', ...grant, mastership: { ...grant.mastership, ...token(3, 1) } })
     expect(node.state.own?.token).toEqual(token(3, 1))
     expect(node.of('becomeMaster')).toHaveLength(1)
     expect(node.of('stepDown').map(({ token: ended }) => ended)).toEqual([token(2)])
@@ -252,16 +252,16 @@ describe('a restored registry', () => {
 
   test('[RG8] no node claims from a frozen registry, and a node that the registry does not name as master does not claim as one', () => {
     const node = new LoneNode().leading()
-    node.feed({ i: 'view', view: restored({ frozen: 'a higher token was shown' }) })
-    node.feed({ i: 'view', view: restored({ version: 6, master: C }) })
+    node.feed({ kind: 'view', view: restored({ frozen: 'a higher token was shown' }) })
+    node.feed({ kind: 'view', view: restored({ version: 6, master: C }) })
     node.pass(3_000)
     expect(node.claims()).toEqual([])
   })
 
   test('[RG8 EL6] a master that must re-sync claims no new token', () => {
     const node = new LoneNode().leading()
-    node.feed({ i: 'logStatus', log: { ...node.state.log, complete: false } })
-    node.feed({ i: 'view', view: restored() })
+    node.feed({ kind: 'logStatus', log: { ...node.state.log, complete: false } })
+    node.feed({ kind: 'view', view: restored() })
     node.pass(3_000)
     expect(node.claims()).toEqual([])
     expect(node.role()).toBe('master')
@@ -269,18 +269,18 @@ describe('a restored registry', () => {
 
   test('[RG8] a standby claims the next token of the new generation', () => {
     const node = new LoneNode().following()
-    node.feed({ i: 'view', view: viewOf(grantOf(A, 1, { version: 3 as never }), { generation: 1 as never }) })
+    node.feed({ kind: 'view', view: viewOf(grantOf(A, 1, { version: 3 as never }), { generation: 1 as never }) })
     node.killMaster()
-    node.feed({ i: 'preVoteAnswer', from: C, message: node.answer(true) })
+    node.feed({ kind: 'preVoteAnswer', from: C, message: node.answer(true) })
     expect(node.claims()[0]?.claim).toMatchObject({ generation: 1, epoch: 2, version: 3 })
   })
 
   test('[RG8] a standby claims that token also when the restored registry knows only an older master', () => {
     const node = new LoneNode().following()
     const older = { generation: 1 as never, master: C, epoch: 0 as never }
-    node.feed({ i: 'view', view: viewOf(grantOf(A, 1, { version: 3 as never }), older) })
+    node.feed({ kind: 'view', view: viewOf(grantOf(A, 1, { version: 3 as never }), older) })
     node.killMaster()
-    node.feed({ i: 'preVoteAnswer', from: C, message: node.answer(true) })
+    node.feed({ kind: 'preVoteAnswer', from: C, message: node.answer(true) })
     expect(node.claims()[0]?.claim).toMatchObject({ generation: 1, epoch: 1, version: 3 })
   })
 })

@@ -6,19 +6,19 @@ import { A, B, C, grantOf, LoneNode, token, viewOf } from './lone-node.ts'
 function claiming(): LoneNode {
   const node = new LoneNode().following()
   node.killMaster()
-  node.feed({ i: 'preVoteAnswer', from: C, message: node.answer(true) })
+  node.feed({ kind: 'preVoteAnswer', from: C, message: node.answer(true) })
   return node
 }
 
-const see = (node: LoneNode, grant: KnownGrant) => node.feed({ i: 'grantSeen', ...grant })
+const see = (node: LoneNode, grant: KnownGrant) => node.feed({ kind: 'grantSeen', ...grant })
 
 describe('a grant', () => {
   it("[EL5] for this process's own claim makes it master, with the token written in the same step", () => {
     const node = claiming()
     const grant = grantOf(B, 2, { nonce: node.claims()[0]!.claim.nonce })
     const step = see(node, grant)
-    expect(step.write).toEqual([{ w: 'ownToken', own: { token: token(2), node: B } }])
-    expect(step.send[0]).toEqual({ s: 'becomeMaster', grant })
+    expect(step.write).toEqual([{ kind: 'ownToken', own: { token: token(2), node: B } }])
+    expect(step.send[0]).toEqual({ kind: 'becomeMaster', grant })
     expect(node.role()).toBe('master')
   })
 
@@ -37,7 +37,7 @@ describe('a grant', () => {
   it('[EL5] makes it master however late it arrives, also when the old master has been heard again', () => {
     const node = claiming()
     const { nonce } = node.claims()[0]!.claim
-    node.feed({ i: 'linkUp', peer: A })
+    node.feed({ kind: 'linkUp', peer: A })
     node.hear(A, { role: 'master' })
     expect(node.role()).toBe('follower')
     see(node, grantOf(B, 2, { nonce }))
@@ -46,9 +46,9 @@ describe('a grant', () => {
 
   it('[EL5] for an earlier process makes no master: this process claims the next epoch instead', () => {
     const node = new LoneNode().started({ own: { token: token(1), node: A }, nonceSeed: 'after the restart' })
-    node.feed({ i: 'authorityUp' })
+    node.feed({ kind: 'authorityUp' })
     const step = see(node, grantOf(B, 2, { nonce: 'seed-0-2' }))
-    expect(step.send.some((send) => send.s === 'becomeMaster')).toBe(false)
+    expect(step.send.some((send) => send.kind === 'becomeMaster')).toBe(false)
     expect(node.claims()[0]?.claim).toMatchObject({ epoch: 3, evidence: { kind: 'own' } })
   })
 
@@ -61,10 +61,10 @@ describe('a grant', () => {
 
   it('[EL5] makes the founder master for any challenge that it has answered, with or without a resulting session', () => {
     const node = new LoneNode().started()
-    node.feed({ i: 'challenged', challenge: 'first' })
-    node.feed({ i: 'authorityDown' })
-    node.feed({ i: 'challenged', challenge: 'second' })
-    node.feed({ i: 'authorityUp' })
+    node.feed({ kind: 'challenged', challenge: 'first' })
+    node.feed({ kind: 'authorityDown' })
+    node.feed({ kind: 'challenged', challenge: 'second' })
+    node.feed({ kind: 'authorityUp' })
     see(node, grantOf(B, 1, { nonce: 'first', syncSet: [B] }))
     expect(node.role()).toBe('master')
     expect(node.claims()).toEqual([])
@@ -72,18 +72,18 @@ describe('a grant', () => {
 
   it('[EL5] while no token is known, a challenge is written in the same step that releases its answer', () => {
     const node = new LoneNode().started()
-    const step = node.feed({ i: 'challenged', challenge: 'first' })
-    expect(step.write).toEqual([{ w: 'challenges', challenges: ['first'] }])
-    expect(step.send).toEqual([{ s: 'answerChallenge', challenge: 'first' }])
+    const step = node.feed({ kind: 'challenged', challenge: 'first' })
+    expect(step.write).toEqual([{ kind: 'challenges', challenges: ['first'] }])
+    expect(step.send).toEqual([{ kind: 'answerChallenge', challenge: 'first' }])
     see(node, grantOf(A, 1))
-    const later = node.feed({ i: 'challenged', challenge: 'second' })
+    const later = node.feed({ kind: 'challenged', challenge: 'second' })
     expect(later.write).toEqual([])
-    expect(later.send).toEqual([{ s: 'answerChallenge', challenge: 'second' }])
+    expect(later.send).toEqual([{ kind: 'answerChallenge', challenge: 'second' }])
   })
 
   it('[EL5] the first grant makes its founder master only once, and a copy of it only informs', () => {
     const node = new LoneNode().started()
-    node.feed({ i: 'challenged', challenge: 'first' })
+    node.feed({ kind: 'challenged', challenge: 'first' })
     const grant = grantOf(B, 1, { nonce: 'first', syncSet: [B] })
     see(node, grant)
     see(node, grantOf(A, 2))
@@ -94,7 +94,7 @@ describe('a grant', () => {
   it('[RG2] a restarted master continues under its token only if the guard allows it', () => {
     const own = { token: token(4), node: B }
     const resumed = new LoneNode().started({ own, resume: true })
-    expect(resumed.of('resumeMaster')).toEqual([{ s: 'resumeMaster', token: token(4) }])
+    expect(resumed.of('resumeMaster')).toEqual([{ kind: 'resumeMaster', token: token(4) }])
     expect(resumed.role()).toBe('master')
     const barred = new LoneNode().started({ own, resume: false })
     expect(barred.role()).not.toBe('master')
@@ -107,7 +107,7 @@ describe('a grant', () => {
     expect(step.rejected).toMatchObject({ code: 'LOWER_TOKEN' })
     expect(step.write).toEqual([])
     expect(node.state.own).toEqual({ token: token(5), node: C })
-    expect(node.feed({ i: 'view', view: viewOf(grantOf(B, 4)) }).rejected).toMatchObject({ code: 'LOWER_TOKEN' })
+    expect(node.feed({ kind: 'view', view: viewOf(grantOf(B, 4)) }).rejected).toMatchObject({ code: 'LOWER_TOKEN' })
   })
 
   it('[EL5] a generation takes precedence over an epoch', () => {
@@ -123,8 +123,8 @@ describe('a grant', () => {
     const node = new LoneNode().leading()
     const step = see(node, grantOf(C, 3))
     const successor = { token: token(3), node: C }
-    expect(step.send[0]).toEqual({ s: 'stepDown', token: token(2), reason: 'higherToken', successor })
-    expect(step.write).toEqual([{ w: 'ownToken', own: successor }])
+    expect(step.send[0]).toEqual({ kind: 'stepDown', token: token(2), reason: 'higherToken', successor })
+    expect(step.write).toEqual([{ kind: 'ownToken', own: successor }])
     expect(node.role()).toBe('follower')
   })
 
@@ -132,9 +132,9 @@ describe('a grant', () => {
     const node = new LoneNode().leading()
     const step = see(node, grantOf(C, 2))
     expect(step.rejected).toMatchObject({ code: 'TOKEN_CONFLICT' })
-    expect(step.events).toContainEqual(expect.objectContaining({ e: 'tokenConflict', code: 'TOKEN_CONFLICT' }))
-    expect(step.send[0]).toMatchObject({ s: 'stepDown', reason: 'tokenConflict' })
-    expect(node.state.role).toEqual({ r: 'frozen', token: token(2), nodes: [B, C] })
+    expect(step.events).toContainEqual(expect.objectContaining({ kind: 'tokenConflict', code: 'TOKEN_CONFLICT' }))
+    expect(step.send[0]).toMatchObject({ kind: 'stepDown', reason: 'tokenConflict' })
+    expect(node.state.role).toEqual({ kind: 'frozen', token: token(2), nodes: [B, C] })
     expect(see(node, grantOf(B, 3)).rejected).toMatchObject({ code: 'TOKEN_CONFLICT' })
     expect(node.role()).toBe('frozen')
   })

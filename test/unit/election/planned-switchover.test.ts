@@ -15,7 +15,7 @@ const PLANNED: SwitchoverView = {
 
 /** A view in which master `a` continues at epoch 1. */
 const told = (switchover: SwitchoverView | null, more: Partial<RegistryView> = {}) =>
-  ({ i: 'view', view: viewOf(grantOf(A, 1, { version: 21 as never }), { switchover, ...more }) }) as const
+  ({ kind: 'view', view: viewOf(grantOf(A, 1, { version: 21 as never }), { switchover, ...more }) }) as const
 
 const hearMaster = (node: LoneNode) => () => void node.hear(A, { role: 'master' })
 
@@ -31,9 +31,9 @@ describe('a planned switch', () => {
   it('[EL8] does not make the master resign: it continues until it sees the grant', () => {
     const node = new LoneNode().leading()
     const view = viewOf(grantOf(B, 2, { version: 21 as never, syncSet: [B, C] }), { switchover: { ...PLANNED, to: C } })
-    node.feed({ i: 'view', view })
+    node.feed({ kind: 'view', view })
     expect(node.role()).toBe('master')
-    node.feed({ i: 'grantSeen', ...grantOf(C, 3) })
+    node.feed({ kind: 'grantSeen', ...grantOf(C, 3) })
     expect(node.of('stepDown')[0]).toMatchObject({ reason: 'higherToken' })
     expect(node.role()).toBe('follower')
   })
@@ -54,7 +54,7 @@ describe('a planned switch', () => {
 
   it('[RG7, EL8] of another token than the highest known is ignored', () => {
     const node = new LoneNode().following()
-    node.feed({ i: 'grantSeen', ...grantOf(C, 2) })
+    node.feed({ kind: 'grantSeen', ...grantOf(C, 2) })
     node.clear()
     node.feed(told(PLANNED))
     expect(node.claims()).toEqual([])
@@ -63,7 +63,7 @@ describe('a planned switch', () => {
   it('[RG7, EL8] ends with any grant that is seen, although the last view still shows it', () => {
     const node = new LoneNode().following()
     node.feed(told(PLANNED))
-    node.feed({ i: 'grantSeen', ...grantOf(C, 2) })
+    node.feed({ kind: 'grantSeen', ...grantOf(C, 2) })
     node.clear()
     node.pass(3 * HEARTBEAT, () => node.hear(C, { role: 'master', token: token(2) }))
     expect(node.role()).toBe('follower')
@@ -76,7 +76,7 @@ describe('a planned switch', () => {
     const { request } = node.claims()[0]!
     const refusal = { ok: false, code: 'STATEMENT_INVALID', why: 'dropped', retryAfterMs: null } as const
     const { view } = told(null, { version: 22 as never })
-    node.clear().feed({ i: 'claimReply', request, outcome: { ...refusal, state: view } })
+    node.clear().feed({ kind: 'claimReply', request, outcome: { ...refusal, state: view } })
     node.pass(40 * HEARTBEAT, hearMaster(node))
     expect(node.claims()).toEqual([])
     expect(node.role()).toBe('follower')

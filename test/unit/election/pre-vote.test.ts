@@ -6,14 +6,16 @@ const question = (epoch = 1, durableIndex = 100) =>
   ({ t: 'preVote', token: token(epoch), attempt: 7, durableIndex: durableIndex as LogIndex, lost: false }) as const
 
 function answerTo(node: LoneNode, from = C, message: ReturnType<typeof question> = question()) {
-  node.clear().feed({ i: 'preVote', from, message })
+  node.clear().feed({ kind: 'preVote', from, message })
   return node.messages('preVoteAnswer')[0]?.message as { granted: boolean; why: string }
 }
 
 it('[EL3 EL5] a node sends nothing under a token that it does not have on disk', () => {
   const node = new LoneNode().following()
   expect(answerTo(node, C, question(2))).toBe(undefined)
-  expect(node.feed({ i: 'preVote', from: C, message: question(2) }).rejected).toMatchObject({ code: 'PEER_UNEXPECTED' })
+  expect(node.feed({ kind: 'preVote', from: C, message: question(2) }).rejected).toMatchObject({
+    code: 'PEER_UNEXPECTED',
+  })
 })
 
 describe('asking for a pre-vote', () => {
@@ -22,7 +24,7 @@ describe('asking for a pre-vote', () => {
     node.killMaster()
     expect(node.messages('preVote').map((send) => send.peer)).toEqual([C])
     expect(node.claims()).toEqual([])
-    node.feed({ i: 'preVoteAnswer', from: C, message: node.answer(true) })
+    node.feed({ kind: 'preVoteAnswer', from: C, message: node.answer(true) })
     expect(node.claims()).toHaveLength(1)
   })
 
@@ -30,9 +32,9 @@ describe('asking for a pre-vote', () => {
     const node = new LoneNode().following()
     node.killMaster()
     for (let round = 1; round < 20; round += 1) {
-      node.feed({ i: 'preVoteAnswer', from: C, message: node.answer(false, 'the master is heard') })
+      node.feed({ kind: 'preVoteAnswer', from: C, message: node.answer(false, 'the master is heard') })
       node.pass(HEARTBEAT, () => node.hear(C))
-      node.feed({ i: 'timer', name: 'preVote' })
+      node.feed({ kind: 'timer', name: 'preVote' })
     }
     expect(node.claims()).toEqual([])
     expect(node.messages('preVote')).toHaveLength(20)
@@ -42,18 +44,18 @@ describe('asking for a pre-vote', () => {
     const node = new LoneNode().following()
     node.killMaster()
     node.now += HEARTBEAT - 1
-    expect(node.feed({ i: 'timer', name: 'preVote' }).timers).toEqual([{ name: 'preVote', after: 1 }])
+    expect(node.feed({ kind: 'timer', name: 'preVote' }).timers).toEqual([{ name: 'preVote', after: 1 }])
     expect(node.claims()).toEqual([])
     node.now += 1
-    node.feed({ i: 'timer', name: 'preVote' })
+    node.feed({ kind: 'timer', name: 'preVote' })
     expect(node.claims()).toHaveLength(1)
   })
 
   it('[EL3] a refusal that is withdrawn in the same round releases the claim at once', () => {
     const node = new LoneNode().following()
     node.killMaster()
-    node.feed({ i: 'preVoteAnswer', from: C, message: node.answer(false, 'the master is heard') })
-    node.feed({ i: 'preVoteAnswer', from: C, message: node.answer(true) })
+    node.feed({ kind: 'preVoteAnswer', from: C, message: node.answer(false, 'the master is heard') })
+    node.feed({ kind: 'preVoteAnswer', from: C, message: node.answer(true) })
     expect(node.claims()).toHaveLength(1)
   })
 
@@ -61,13 +63,13 @@ describe('asking for a pre-vote', () => {
     const node = new LoneNode().following()
     node.killMaster()
     node.now += HEARTBEAT
-    node.feed({ i: 'timer', name: 'preVote' })
+    node.feed({ kind: 'timer', name: 'preVote' })
     expect(node.claims()).toHaveLength(1)
   })
 
   it('[EL3] without a peer to ask, it claims at once', () => {
     const node = new LoneNode().following()
-    node.feed({ i: 'linkDown', peer: C })
+    node.feed({ kind: 'linkDown', peer: C })
     node.killMaster()
     expect(node.claims()).toHaveLength(1)
   })
@@ -76,9 +78,9 @@ describe('asking for a pre-vote', () => {
     const node = new LoneNode().following()
     node.killMaster()
     const right = node.answer(true)
-    node.feed({ i: 'preVoteAnswer', from: C, message: { ...right, attempt: right.attempt - 1 } })
-    node.feed({ i: 'preVoteAnswer', from: A, message: right })
-    node.feed({ i: 'preVoteAnswer', from: C, message: { ...right, token: token(2) } })
+    node.feed({ kind: 'preVoteAnswer', from: C, message: { ...right, attempt: right.attempt - 1 } })
+    node.feed({ kind: 'preVoteAnswer', from: A, message: right })
+    node.feed({ kind: 'preVoteAnswer', from: C, message: { ...right, token: token(2) } })
     expect(node.claims()).toEqual([])
   })
 })
@@ -95,7 +97,7 @@ describe('answering a pre-vote', () => {
     const node = new LoneNode().leading()
     expect(answerTo(node, C, question(2))).toMatchObject({ granted: false, why: 'this node is the master' })
     const log = { ...node.state.log, cannotHoldSince: (node.now - SUSPECT_AFTER) as never }
-    node.feed({ i: 'logStatus', log })
+    node.feed({ kind: 'logStatus', log })
     node.pass(SUSPECT_AFTER, () => node.hear(C, { token: token(2) }))
     expect(answerTo(node, C, question(2))).toMatchObject({ granted: true })
   })
@@ -103,7 +105,7 @@ describe('answering a pre-vote', () => {
   it('[EL3] hearing the master ends with the link: the node then agrees at once, and withdraws a refusal', () => {
     const node = new LoneNode().following({ syncSet: [A, C] })
     expect(answerTo(node)).toMatchObject({ granted: false })
-    node.clear().feed({ i: 'linkDown', peer: A })
+    node.clear().feed({ kind: 'linkDown', peer: A })
     expect(node.messages('preVoteAnswer')[0]).toMatchObject({ peer: C, message: { granted: true, attempt: 7 } })
     node.clear().pass(HEARTBEAT)
     expect(node.messages('preVoteAnswer')).toEqual([])
@@ -111,14 +113,14 @@ describe('answering a pre-vote', () => {
 
   it('[EL3] a host that still accepts connections counts as heard, so a refusal stands while the reconnect is open', () => {
     const node = new LoneNode().following({ syncSet: [A, C] })
-    node.feed({ i: 'linkDown', peer: A })
-    node.feed({ i: 'probeResult', peer: A, result: 'open' })
+    node.feed({ kind: 'linkDown', peer: A })
+    node.feed({ kind: 'probeResult', peer: A, result: 'open' })
     expect(answerTo(node)).toMatchObject({ granted: false })
   })
 
   it('[NW1] refuses a node with an older token, and sends it the higher grant', () => {
     const node = new LoneNode().following()
-    node.feed({ i: 'grantSeen', ...grantOf(C, 2) })
+    node.feed({ kind: 'grantSeen', ...grantOf(C, 2) })
     expect(answerTo(node, A, question(1))).toMatchObject({ granted: false })
     expect(node.messages('inform')[0]).toMatchObject({ peer: A, message: { credentials: [{ grant: 'grant:2:c' }] } })
   })

@@ -6,45 +6,45 @@ const JWS = 'resignation' as Jws
 
 function handingOver(leaving = false): LoneNode {
   const node = new LoneNode().leading()
-  node.feed({ i: 'resign', to: null, leaving })
-  node.feed({ i: 'sealed', token: token(2) })
-  node.feed({ i: 'resignationSigned', token: token(2), resignation: JWS })
+  node.feed({ kind: 'resign', to: null, leaving })
+  node.feed({ kind: 'sealed', token: token(2) })
+  node.feed({ kind: 'resignationSigned', token: token(2), resignation: JWS })
   return node
 }
 
 describe('a resigning master', () => {
   it('[RG3] signs its resignation only after the guard has stopped, and names its successor', () => {
     const node = new LoneNode().leading()
-    node.feed({ i: 'resign', to: C, leaving: false })
+    node.feed({ kind: 'resign', to: C, leaving: false })
     expect(node.of('sealGuard')).toHaveLength(1)
     expect(node.of('signResignation')).toEqual([])
-    node.feed({ i: 'sealed', token: token(1) })
+    node.feed({ kind: 'sealed', token: token(1) })
     expect(node.of('signResignation')).toEqual([])
-    node.feed({ i: 'sealed', token: token(2) })
+    node.feed({ kind: 'sealed', token: token(2) })
     expect(node.of('signResignation')[0]?.resignation).toMatchObject({ node: B, to: C, epoch: 2 })
   })
 
   it('[RG11] says why in its resignation, in a text of limited length', () => {
     const node = new LoneNode().leading()
     const why = 'the engine cannot take part: '.padEnd(2_000, 'x')
-    node.feed({ i: 'resign', to: C, leaving: false, why })
-    node.feed({ i: 'sealed', token: token(2) })
+    node.feed({ kind: 'resign', to: C, leaving: false, why })
+    node.feed({ kind: 'sealed', token: token(2) })
     expect(node.of('signResignation')[0]?.resignation.why).toBe(why.slice(0, 1_024))
   })
 
   it('[RG3] sends its messages as a follower from then on', () => {
     const node = new LoneNode().leading()
-    node.feed({ i: 'resign', to: C, leaving: false })
+    node.feed({ kind: 'resign', to: C, leaving: false })
     expect(node.messages('heartbeat').at(-1)?.message).toMatchObject({ role: 'follower' })
   })
 
   it('[RG3] gives up the resignation in time, although the timer fired slightly early', () => {
     const node = handingOver()
     node.now += MASTER_TTL - 1
-    expect(node.feed({ i: 'timer', name: 'handover' }).timers).toContainEqual({ name: 'handover', after: 1 })
+    expect(node.feed({ kind: 'timer', name: 'handover' }).timers).toContainEqual({ name: 'handover', after: 1 })
     expect(node.role()).toBe('resigning')
     node.now += 1
-    node.feed({ i: 'timer', name: 'handover' })
+    node.feed({ kind: 'timer', name: 'handover' })
     expect(node.role()).not.toBe('resigning')
   })
 
@@ -52,7 +52,7 @@ describe('a resigning master', () => {
     const node = handingOver()
     node.pass(3 * HEARTBEAT)
     expect(node.messages('handover')).toHaveLength(4)
-    node.clear().feed({ i: 'grantSeen', ...grantOf(C, 3) })
+    node.clear().feed({ kind: 'grantSeen', ...grantOf(C, 3) })
     expect(node.of('stepDown')[0]).toMatchObject({ reason: 'handedOver', token: token(2) })
     expect(node.role()).toBe('follower')
     node.clear().pass(HEARTBEAT)
@@ -61,31 +61,31 @@ describe('a resigning master', () => {
 
   it('[RG3] that leaves ends up stopped, and sends nothing more', () => {
     const node = handingOver(true)
-    const step = node.feed({ i: 'grantSeen', ...grantOf(C, 3) })
+    const step = node.feed({ kind: 'grantSeen', ...grantOf(C, 3) })
     expect(node.role()).toBe('stopped')
     expect(step.timers).toContainEqual({ name: 'tick', after: null })
-    expect(node.feed({ i: 'timer', name: 'tick' }).send).toEqual([])
+    expect(node.feed({ kind: 'timer', name: 'tick' }).send).toEqual([])
   })
 
   it('[RG3] never acts again under the resigned token: when no node takes over, it claims as `own`', () => {
     const node = handingOver()
     node.pass(MASTER_TTL, () => node.hear(C, { token: token(2) }))
-    node.feed({ i: 'timer', name: 'handover' })
+    node.feed({ kind: 'timer', name: 'handover' })
     expect(node.of('stepDown')[0]).toMatchObject({ reason: 'resigned' })
     expect(node.claims().at(-1)?.claim).toMatchObject({ epoch: 3, evidence: { kind: 'own' } })
   })
 
   it('[EL4] refuses a successor that cannot be elected, and stays master', () => {
     const node = new LoneNode().leading()
-    expect(node.feed({ i: 'resign', to: A, leaving: false }).rejected).toMatchObject({ code: 'NOT_ELECTABLE' })
+    expect(node.feed({ kind: 'resign', to: A, leaving: false }).rejected).toMatchObject({ code: 'NOT_ELECTABLE' })
     expect(node.role()).toBe('master')
     const follower = new LoneNode().following()
-    expect(follower.feed({ i: 'resign', to: C, leaving: false }).rejected).toMatchObject({ code: 'NOT_MASTER' })
+    expect(follower.feed({ kind: 'resign', to: C, leaving: false }).rejected).toMatchObject({ code: 'NOT_MASTER' })
   })
 
   it('[RG2] that leaves without a possible successor does not resign, so it may continue when it is back', () => {
     const node = new LoneNode().leading([B])
-    node.feed({ i: 'resign', to: null, leaving: true })
+    node.feed({ kind: 'resign', to: null, leaving: true })
     expect(node.role()).toBe('stopped')
     expect(node.of('signResignation')).toEqual([])
     expect(node.of('stepDown')[0]).toMatchObject({ reason: 'stopping' })
@@ -95,7 +95,7 @@ describe('a resigning master', () => {
 describe('the successor named in a resignation', () => {
   it('[RG3] claims at once on the word of the master, without a pre-vote', () => {
     const node = new LoneNode().following()
-    node.feed({ i: 'handover', from: A, token: token(1), to: B, resignation: JWS })
+    node.feed({ kind: 'handover', from: A, token: token(1), to: B, resignation: JWS })
     expect(node.claims()[0]?.claim.evidence).toEqual({ kind: 'resigned', resignation: JWS })
     expect(node.messages('preVote')).toEqual([])
   })
@@ -103,7 +103,7 @@ describe('the successor named in a resignation', () => {
   it('[EL7] names the old master as the next standby when that one stays', () => {
     const node = new LoneNode().following()
     node.hear(C, { electable: false })
-    node.feed({ i: 'handover', from: A, token: token(1), to: B, resignation: JWS })
+    node.feed({ kind: 'handover', from: A, token: token(1), to: B, resignation: JWS })
     expect(node.claims()[0]?.claim.coming).toBe(A)
   })
 
@@ -113,7 +113,7 @@ describe('the successor named in a resignation', () => {
     ['to another node', { from: A, token: token(1), to: C }],
   ])('[RG3] a resignation %s changes nothing', (_, handover) => {
     const node = new LoneNode().following()
-    const step = node.feed({ i: 'handover', resignation: JWS, ...handover })
+    const step = node.feed({ kind: 'handover', resignation: JWS, ...handover })
     expect(step.rejected).toMatchObject({ code: 'PEER_UNEXPECTED' })
     expect(node.claims()).toEqual([])
     expect(node.role()).toBe('follower')

@@ -11,7 +11,7 @@ const LAN = TIMING_PRESETS.lan
 /** The milliseconds from `since` until `node` became master. */
 function masterAfter(world: World, node: NodeId, since: number): number {
   const seen = world.seen.find(
-    (one) => one.at >= since && one.node === node && one.event.e === 'role' && one.event.to === 'master',
+    (one) => one.at >= since && one.node === node && one.event.kind === 'role' && one.event.to === 'master',
   )
   if (seen === undefined) throw new Error(`${node} never became master: ${world.describe()}`)
   return seen.at - since
@@ -91,7 +91,7 @@ describe('a cluster of three', () => {
 
   it('[RG3] hands over cleanly: the guard stops before the resignation is signed, no timeout is needed, and the old master becomes standby', () => {
     const { world, since } = settled()
-    world.input(A, { i: 'resign', to: B, leaving: false })
+    world.input(A, { kind: 'resign', to: B, leaving: false })
     world.until(() => world.role(B) === 'master', LAN.heartbeatMs)
     expect(masterAfter(world, B, since)).toBeLessThan(20)
     world.until(() => world.role(A) === 'follower', LAN.heartbeatMs)
@@ -102,7 +102,7 @@ describe('a cluster of three', () => {
 
   it('[RG3] a process that leaves hands over first, and is not named as the next standby', () => {
     const { world } = settled()
-    world.input(A, { i: 'resign', to: null, leaving: true })
+    world.input(A, { kind: 'resign', to: null, leaving: true })
     world.until(() => world.role(A) === 'stopped', LAN.heartbeatMs)
     expect(world.registry()).toMatchObject({ master: B, epoch: 2, coming: C })
   })
@@ -151,7 +151,7 @@ describe('a cluster of three', () => {
     world.stopAuthority()
     world.host(B).disk.required = null
     world.start(B)
-    world.input(B, { i: 'grantSeen', ...grant! })
+    world.input(B, { kind: 'grantSeen', ...grant! })
     world.advance(3_000)
     expect(world.role(B)).not.toBe('master')
     expect(world.masters()).toEqual([])

@@ -24,7 +24,7 @@ function perform(world: World, one: Act): void {
   if ('node' in one) {
     if (one.do === 'handOver') {
       if (world.role(one.node) === 'master' && !world.host(one.node).frozen) {
-        world.input(one.node, { i: 'resign', to: null, leaving: false })
+        world.input(one.node, { kind: 'resign', to: null, leaving: false })
       }
     } else world[one.do](one.node)
   } else if ('link' in one) world[one.do](...one.link)

@@ -91,7 +91,7 @@ export class World {
     }
     const mine = own !== null && own.node === node && required !== null && sameToken(required.token, own.token)
     const nonceSeed = `${node}#${host.incarnations}`
-    this.#run(host, { i: 'started', own, resume: mine && host.logComplete, nonceSeed, log: logStatus(host) })
+    this.#run(host, { kind: 'started', own, resume: mine && host.logComplete, nonceSeed, log: logStatus(host) })
     this.#work(host, host.incarnations)
   }
 
@@ -110,7 +110,7 @@ export class World {
     host.waiting.length = 0
     for (const peer of this.hosts.keys()) {
       if (!this.#connected.delete(pair(node, peer)) || this.#cut.has(pair(node, peer))) continue
-      this.#deliver(peer, 1, { i: 'linkDown', peer: node })
+      this.#deliver(peer, 1, { kind: 'linkDown', peer: node })
     }
     if (process.session !== null && !this.edge.isCut(node)) this.edge.closeSession(node, process.session, EDGE_MS)
   }
@@ -133,8 +133,8 @@ export class World {
     this.#cut.add(pair(a, b))
     this.time.after(LINK_DEAD_MS, () => {
       if (!this.#cut.has(pair(a, b)) || !this.#connected.delete(pair(a, b))) return
-      this.#deliver(a, 0, { i: 'linkDown', peer: b })
-      this.#deliver(b, 0, { i: 'linkDown', peer: a })
+      this.#deliver(a, 0, { kind: 'linkDown', peer: b })
+      this.#deliver(b, 0, { kind: 'linkDown', peer: a })
     })
   }
 
@@ -149,7 +149,7 @@ export class World {
       const { process } = this.host(node)
       if (process === null || process.session !== session || session === null || !this.edge.isCut(node)) return
       process.session = null
-      this.#deliver(node, 0, { i: 'authorityDown' })
+      this.#deliver(node, 0, { kind: 'authorityDown' })
       this.edge.closeSession(node, session, 0)
     })
   }
@@ -197,7 +197,7 @@ export class World {
   }
 
   role(node: NodeId): string {
-    return this.host(node).process?.state.role.r ?? 'down'
+    return this.host(node).process?.state.role.kind ?? 'down'
   }
 
   /** The epoch of the token on disk. */
@@ -241,20 +241,20 @@ export class World {
   #run(host: Host, input: ElectionInput): void {
     const { process } = host
     if (process === null) return
-    if (input.i !== 'started') this.#apply(host, process, { i: 'logStatus', log: logStatus(host) })
+    if (input.kind !== 'started') this.#apply(host, process, { kind: 'logStatus', log: logStatus(host) })
     this.#apply(host, process, input)
   }
 
   #apply(host: Host, process: Process, input: ElectionInput): void {
     const step = electionStep(process.state, input, { now: this.time.now })
     process.state = step.state
-    for (const write of step.write) if (write.w === 'ownToken') host.disk.own = write.own
+    for (const write of step.write) if (write.kind === 'ownToken') host.disk.own = write.own
     for (const event of step.events) this.seen.push({ at: this.time.now, node: host.node, event })
     for (const { name, after } of step.timers) {
       process.timers.get(name)?.()
       process.timers.delete(name)
       if (after === null) continue
-      const fire = () => this.#run(host, { i: 'timer', name })
+      const fire = () => this.#run(host, { kind: 'timer', name })
       process.timers.set(name, this.#later(host.node, after, fire, true))
     }
     for (const send of step.send) this.#route(host, process, send)
@@ -268,7 +268,7 @@ export class World {
 
   #route(host: Host, process: Process, send: ElectionSend): void {
     const { node } = host
-    switch (send.s) {
+    switch (send.kind) {
       case 'peer':
         this.#message(node, send.peer, send.message)
         return
@@ -300,13 +300,13 @@ export class World {
         return
       case 'sealGuard':
         if (process.leading !== null) process.leading.sealed = true
-        this.#deliver(node, 0, { i: 'sealed', token: send.token })
+        this.#deliver(node, 0, { kind: 'sealed', token: send.token })
         return
       case 'signResignation': {
         const { resignation } = send
         const jws = `resignation:${formatToken(resignation)}:${resignation.to}` as Jws
         this.#resignations.set(jws, resignation)
-        this.#deliver(node, 0, { i: 'resignationSigned', token: resignation, resignation: jws })
+        this.#deliver(node, 0, { kind: 'resignationSigned', token: resignation, resignation: jws })
         return
       }
     }
@@ -335,32 +335,32 @@ export class World {
 
   /** The greeting on a link has the highest credential that its sender knows (NW2). */
   #greet(self: Host, peer: Host): void {
-    this.#run(self, { i: 'linkUp', peer: peer.node })
+    this.#run(self, { kind: 'linkUp', peer: peer.node })
     const grant = peer.process?.state.grant
-    if (grant) this.#deliver(self.node, PEER_MS, { i: 'grantSeen', ...grant })
+    if (grant) this.#deliver(self.node, PEER_MS, { kind: 'grantSeen', ...grant })
   }
 
-  #message(from: NodeId, to: NodeId, message: Extract<ElectionSend, { s: 'peer' }>['message']): void {
+  #message(from: NodeId, to: NodeId, message: Extract<ElectionSend, { kind: 'peer' }>['message']): void {
     if (!this.#linked(from, to)) return
     switch (message.t) {
       case 'heartbeat':
-        this.#deliver(to, PEER_MS, { i: 'heartbeat', from, message })
+        this.#deliver(to, PEER_MS, { kind: 'heartbeat', from, message })
         return
       case 'preVote':
-        this.#deliver(to, PEER_MS, { i: 'preVote', from, message })
+        this.#deliver(to, PEER_MS, { kind: 'preVote', from, message })
         return
       case 'preVoteAnswer':
-        this.#deliver(to, PEER_MS, { i: 'preVoteAnswer', from, message })
+        this.#deliver(to, PEER_MS, { kind: 'preVoteAnswer', from, message })
         return
       case 'handover': {
         const { resignation, token } = message
         const { to: heir } = this.#resignations.get(resignation)!
-        this.#deliver(to, PEER_MS, { i: 'handover', from, token, to: heir, resignation })
+        this.#deliver(to, PEER_MS, { kind: 'handover', from, token, to: heir, resignation })
         return
       }
       case 'inform':
         for (const { grant } of message.credentials) {
-          this.#deliver(to, PEER_MS, { i: 'grantSeen', ...this.edge.grantOf(grant) })
+          this.#deliver(to, PEER_MS, { kind: 'grantSeen', ...this.edge.grantOf(grant) })
         }
         return
     }
@@ -368,7 +368,7 @@ export class World {
 
   #probe(from: NodeId, peer: NodeId): void {
     const result = this.#cut.has(pair(from, peer)) ? 'timeout' : this.host(peer).process === null ? 'refused' : 'open'
-    this.#deliver(from, result === 'timeout' ? LAN.heartbeatMs : PROBE_MS, { i: 'probeResult', peer, result })
+    this.#deliver(from, result === 'timeout' ? LAN.heartbeatMs : PROBE_MS, { kind: 'probeResult', peer, result })
   }
 
   /** Sends the claim directly to the authority, or through a linked peer that can reach it. */
@@ -376,7 +376,7 @@ export class World {
     const relays = [...this.hosts.keys()].filter((peer) => this.#linked(node, peer) && !this.host(peer).frozen)
     if (![node, ...relays].some((hop) => this.edge.reaches(hop))) {
       const outcome = { ok: false, code: 'UNREACHABLE', why: 'no route', retryAfterMs: null, state: null } as const
-      this.#deliver(node, LAN.heartbeatMs, { i: 'claimReply', request, outcome })
+      this.#deliver(node, LAN.heartbeatMs, { kind: 'claimReply', request, outcome })
       return
     }
     const { evidence } = claim

@@ -24,7 +24,7 @@ export function required(epoch: number, version: number, syncSet: NodeId[], pend
 
 interface Sent {
   readonly from: NodeId
-  readonly send: Extract<GuardSend, { s: 'peer' }>
+  readonly send: Extract<GuardSend, { kind: 'peer' }>
 }
 
 class Place {
@@ -46,7 +46,7 @@ function openGuard(policy: GuardPolicy, disk: MemoryDisk, promised: Token): Guar
     token: promised,
     ...ends,
     knownHeld: disk.base.index,
-    role: { role: 'following', master: null, attached: false, across: false },
+    role: { kind: 'following', master: null, attached: false, across: false },
   }
 }
 
@@ -80,7 +80,7 @@ export class GuardBench {
 
   role(node: NodeId): LeadingRole {
     const { role } = this.state(node)
-    if (role.role !== 'leading') throw new Error(`${node} is ${role.role}`)
+    if (role.kind !== 'leading') throw new Error(`${node} is ${role.kind}`)
     return role
   }
 
@@ -104,20 +104,20 @@ export class GuardBench {
 
   lead(node: NodeId, epoch: number, syncSet: NodeId[], version = epoch * 10): GuardStep {
     const nonce = `${node}/${epoch}`
-    return this.step(node, { i: 'lead', token: token(epoch), syncSet, version: version as Version, nonce })
+    return this.step(node, { kind: 'lead', token: token(epoch), syncSet, version: version as Version, nonce })
   }
 
   follow(node: NodeId, epoch: number, master: NodeId | null, across = false): GuardStep {
-    return this.step(node, { i: 'follow', token: token(epoch), master, across })
+    return this.step(node, { kind: 'follow', token: token(epoch), master, across })
   }
 
   /** Appends `count` small records. */
   append(node: NodeId, count = 1, commit = true): void {
-    for (let n = 0; n < count; n++) this.step(node, { i: 'append', kind: 'vote', body: this.#vote() }, commit)
+    for (let n = 0; n < count; n++) this.step(node, { kind: 'append', entryKind: 'vote', body: this.#vote() }, commit)
   }
 
   registry(node: NodeId, epoch: number, version: number, syncSet: NodeId[]): GuardStep {
-    return this.step(node, { i: 'registry', token: token(epoch), version: version as Version, syncSet })
+    return this.step(node, { kind: 'registry', token: token(epoch), version: version as Version, syncSet })
   }
 
   /** The process dies, loses what it has not committed, and starts again. */
@@ -131,7 +131,7 @@ export class GuardBench {
       if (from === node || send.to === node) this.wire.splice(at, 1)
     }
     for (const peer of this.#places.keys()) {
-      if (peer !== node) this.step(peer, { i: 'linkDown', peer: node })
+      if (peer !== node) this.step(peer, { kind: 'linkDown', peer: node })
     }
   }
 
@@ -139,17 +139,17 @@ export class GuardBench {
   resume(node: NodeId): GuardStep {
     const place = this.place(node)
     place.lives += 1
-    return this.step(node, { i: 'resume', required: place.disk.required!, nonce: `${node} again ${place.lives}` })
+    return this.step(node, { kind: 'resume', required: place.disk.required!, nonce: `${node} again ${place.lives}` })
   }
 
   link(a: NodeId, b: NodeId): void {
-    this.step(a, { i: 'linkUp', peer: b })
-    this.step(b, { i: 'linkUp', peer: a })
+    this.step(a, { kind: 'linkUp', peer: b })
+    this.step(b, { kind: 'linkUp', peer: a })
   }
 
   unlink(a: NodeId, b: NodeId): void {
-    this.step(a, { i: 'linkDown', peer: b })
-    this.step(b, { i: 'linkDown', peer: a })
+    this.step(a, { kind: 'linkDown', peer: b })
+    this.step(b, { kind: 'linkDown', peer: a })
   }
 
   /** Delivers all messages, and those that they cause. Fails when this does not end. */
@@ -162,7 +162,7 @@ export class GuardBench {
 
   deliver(): void {
     const { from, send } = this.wire.shift()!
-    if (this.passes(from, send.to, send.message)) this.step(send.to, { i: 'message', from, message: send.message })
+    if (this.passes(from, send.to, send.message)) this.step(send.to, { kind: 'message', from, message: send.message })
   }
 
   wait(ms: number): void {
@@ -179,17 +179,17 @@ export class GuardBench {
   }
 
   /** What a node has requested or released since the last call. */
-  take<S extends GuardSend['s']>(node: NodeId, s: S): readonly Extract<GuardSend, { s: S }>[] {
+  take<S extends GuardSend['kind']>(node: NodeId, s: S): readonly Extract<GuardSend, { kind: S }>[] {
     const all = this.said.get(node) ?? []
     this.said.set(
       node,
-      all.filter((send) => send.s !== s),
+      all.filter((send) => send.kind !== s),
     )
-    return all.filter((send) => send.s === s) as never
+    return all.filter((send) => send.kind === s) as never
   }
 
   #leave(from: NodeId, send: GuardSend): void {
-    if (send.s === 'peer') this.wire.push({ from, send })
+    if (send.kind === 'peer') this.wire.push({ from, send })
     else this.said.set(from, [...(this.said.get(from) ?? []), send])
   }
 

@@ -5,7 +5,7 @@ import { A, B, C, type GuardBench, led, token } from './bench.ts'
 
 /** The node removes entries up to `index`. */
 function compact(bench: GuardBench, node: typeof A, index: number): void {
-  bench.step(node, { i: 'compact', upTo: index as LogIndex })
+  bench.step(node, { kind: 'compact', upTo: index as LogIndex })
   expect(bench.state(node).base.index).toBe(index)
 }
 
@@ -54,7 +54,7 @@ test('[GU5 GU6] a follower that needs compacted entries is told to fetch blocks 
   compact(bench, A, LIMITS.appendEntries * 2)
   bench.passes = () => true
   bench.step(A, {
-    i: 'message',
+    kind: 'message',
     from: C,
     message: { t: 'appendAck', token: token(1), durable: bench.log(C).at(-1)! },
   })
@@ -71,7 +71,7 @@ test('[GU5] a node whose log ends below the base continues from the base when it
   bench.link(A, C)
   bench.pump()
   const [catchUp] = bench.take(C, 'catchUp')
-  bench.step(C, { i: 'rebase', base: catchUp!.base })
+  bench.step(C, { kind: 'rebase', base: catchUp!.base })
   bench.pump()
   expect(bench.log(C)).toEqual(bench.log(A))
   expect(bench.state(C).base).toEqual(bench.state(A).base)
@@ -85,7 +85,7 @@ test('[GU3 GU5] continuing from a base never drops entries that match it, becaus
   const before = bench.log(B)
   const base = bench.state(A).base
   // The base reaches B late, as after a long catch-up.
-  bench.step(B, { i: 'rebase', base })
+  bench.step(B, { kind: 'rebase', base })
   expect(bench.log(B)).toEqual(before.filter(({ index }) => index > 20))
   expect(bench.state(B).last).toEqual(bench.state(A).last)
 })
@@ -111,9 +111,9 @@ test('[GU6] a master keeps the entries that a required node may still need, also
   bench.passes = (from) => from !== B
   bench.append(A, 10)
   bench.pump()
-  bench.step(A, { i: 'compact', upTo: 18 as LogIndex })
+  bench.step(A, { kind: 'compact', upTo: 18 as LogIndex })
   expect(bench.state(A).base.index).toBe(bench.role(A).followers.get(B)!.acked.index)
   bench.unlink(A, B)
-  bench.step(A, { i: 'compact', upTo: 18 as LogIndex })
+  bench.step(A, { kind: 'compact', upTo: 18 as LogIndex })
   expect(bench.state(A).base.index).toBeLessThan(18)
 })

@@ -7,11 +7,11 @@ test('[EL5 GU1] entries and acknowledgements under a lower token are refused', (
   bench.append(A)
   const [append] = bench.wire.splice(0)
   bench.follow(B, 2, C)
-  const refused = bench.step(B, { i: 'message', from: A, message: append!.send.message })
+  const refused = bench.step(B, { kind: 'message', from: A, message: append!.send.message })
   expect(refused.rejected?.code).toBe('LOWER_TOKEN')
   expect(refused.write).toEqual([])
   const ack = { t: 'appendAck', token: token(0), durable: bench.log(B).at(-1)! } as const
-  expect(bench.step(A, { i: 'message', from: B, message: ack }).rejected?.code).toBe('LOWER_TOKEN')
+  expect(bench.step(A, { kind: 'message', from: B, message: ack }).rejected?.code).toBe('LOWER_TOKEN')
 })
 
 test('[GU3] a new master’s log begins with a barrier, and followers truncate their logs to match', () => {
@@ -38,7 +38,7 @@ test('[GU3] entries that would truncate the log below a held index are refused, 
   const entries = [{ ...second!, hash: 'f'.repeat(64) as Hash }]
   const before = bench.log(B)
   const message = { t: 'append', token: token(1), after, entries, held: 0 as LogIndex } as const
-  expect(bench.step(B, { i: 'message', from: A, message })).toMatchObject({
+  expect(bench.step(B, { kind: 'message', from: A, message })).toMatchObject({
     rejected: { code: 'NOT_HELD' },
     write: [],
     send: [],
@@ -68,14 +68,14 @@ test('[GU1] an acknowledgement sent before the master restarted does not count',
   const bench = led()
   bench.append(A, 2, false)
   const streamed = bench.wire.splice(0)
-  for (const { send } of streamed) bench.step(send.to, { i: 'message', from: A, message: send.message })
+  for (const { send } of streamed) bench.step(send.to, { kind: 'message', from: A, message: send.message })
   const late = bench.wire.splice(0).filter(({ from }) => from === B)
   expect(late.length).toBeGreaterThan(0)
   bench.crash(A, 1)
   bench.resume(A)
   bench.link(A, B)
   for (const { send } of late) {
-    bench.step(A, { i: 'message', from: B, message: send.message })
+    bench.step(A, { kind: 'message', from: B, message: send.message })
     expect(bench.role(A).held).toBeLessThan(bench.state(A).last.index)
   }
 })
@@ -87,7 +87,7 @@ test('[GU1 GU3] an acknowledgement for a different entry at the same index does 
   bench.pump()
   const { held } = bench.role(A)
   const durable = { index: bench.state(A).last.index, hash: 'f'.repeat(64) as Hash }
-  const refused = bench.step(A, { i: 'message', from: B, message: { t: 'appendAck', token: token(1), durable } })
+  const refused = bench.step(A, { kind: 'message', from: B, message: { t: 'appendAck', token: token(1), durable } })
   expect(refused.rejected?.code).toBe('PEER_UNEXPECTED')
   expect(bench.role(A).held).toBe(held)
 })
@@ -104,7 +104,7 @@ test('[GU3] a follower acknowledges only entries that the master’s message has
     entries: [first!],
     held: 0 as LogIndex,
   } as const
-  bench.step(B, { i: 'message', from: A, message })
+  bench.step(B, { kind: 'message', from: A, message })
   expect(bench.wire.at(-1)?.send.message).toMatchObject({ t: 'appendAck', durable: { index: 1, hash: first!.hash } })
 })
 
@@ -114,7 +114,7 @@ test('[GU5] a follower that asked before its master led repeats the request unti
   bench.pump()
   bench.lead(A, 1, [A])
   bench.wait(300)
-  bench.step(B, { i: 'timer' })
+  bench.step(B, { kind: 'timer' })
   bench.pump()
   expect(bench.state(B).role).toMatchObject({ attached: true })
   expect(bench.log(B)).toEqual(bench.log(A))
@@ -122,7 +122,7 @@ test('[GU5] a follower that asked before its master led repeats the request unti
 
 test('[EL5] the current token does not make a master a follower, and a lower one has no effect', () => {
   const bench = led()
-  expect(bench.follow(A, 1, B).state.role.role).toBe('leading')
+  expect(bench.follow(A, 1, B).state.role.kind).toBe('leading')
   bench.follow(B, 2, C)
   expect(bench.follow(B, 1, A).rejected?.code).toBe('LOWER_TOKEN')
   expect(bench.state(B)).toMatchObject({ token: token(2), role: { master: C } })

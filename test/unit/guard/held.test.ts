@@ -25,7 +25,7 @@ test('[GU2] nothing is released before it is held, and then everything up to it 
   bench.passes = () => true
   bench.append(A)
   bench.pump()
-  expect(bench.take(A, 'released')).toEqual([{ s: 'released', upTo: bench.state(A).last.index }])
+  expect(bench.take(A, 'released')).toEqual([{ kind: 'released', upTo: bench.state(A).last.index }])
 })
 
 test('[GU1] a node outside the required set does not count', () => {
@@ -63,7 +63,7 @@ test('[RG5] with durability `required`, nothing is held while the master is alon
   bench.append(A, 2)
   bench.pump()
   expect(bench.role(A).held).toBe(0)
-  bench.step(A, { i: 'candidates', nodes: [B] })
+  bench.step(A, { kind: 'candidates', nodes: [B] })
   bench.pump()
   expect(bench.take(A, 'reshape').at(-1)?.syncSet).toEqual([A, B])
   expect(bench.role(A).held).toBe(0)
@@ -112,7 +112,7 @@ test('[GU1] the held index never decreases, whichever nodes join, leave or recon
   rises()
   bench.registry(A, 1, 20, [A])
   rises()
-  bench.step(A, { i: 'candidates', nodes: [C] })
+  bench.step(A, { kind: 'candidates', nodes: [C] })
   rises()
   bench.append(A)
   rises()
@@ -124,7 +124,7 @@ test('[GU2] a sealed guard releases nothing more', () => {
   bench.append(A)
   bench.pump()
   bench.take(A, 'released')
-  bench.step(A, { i: 'seal' })
+  bench.step(A, { kind: 'seal' })
   bench.passes = () => true
   bench.link(A, B)
   bench.pump()

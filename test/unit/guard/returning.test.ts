@@ -25,7 +25,7 @@ function putBack(bench = led(new GuardBench([A, B, C]), [A, B], [B])): GuardBenc
 }
 
 function comesBack(bench: GuardBench): void {
-  bench.step(A, { i: 'return', required: bench.place(A).disk.required! })
+  bench.step(A, { kind: 'return', required: bench.place(A).disk.required! })
 }
 
 describe('a returning master', () => {
@@ -33,7 +33,7 @@ describe('a returning master', () => {
     const bench = putBack()
     expect(bench.log(A).length).toBeLessThan(bench.log(B).length)
     comesBack(bench)
-    expect(bench.state(A).role.role).toBe('returning')
+    expect(bench.state(A).role.kind).toBe('returning')
     bench.link(A, B)
     bench.pump()
     expect(bench.log(A)).toEqual(bench.log(B))
@@ -50,11 +50,11 @@ describe('a returning master', () => {
     bench.pump()
     bench.crash(B, 1)
     bench.append(A, 5)
-    bench.step(B, { i: 'return', required: required(2, 40, [B]) })
+    bench.step(B, { kind: 'return', required: required(2, 40, [B]) })
     bench.resume(B)
     const kept = bench.log(B)
     bench.crash(B, 2)
-    bench.step(B, { i: 'return', required: required(2, 41, [B, A]) })
+    bench.step(B, { kind: 'return', required: required(2, 41, [B, A]) })
     bench.crash(A, 1)
     bench.follow(A, 2, B)
     bench.link(A, B)
@@ -68,22 +68,24 @@ describe('a returning master', () => {
     const bench = putBack()
     comesBack(bench)
     bench.wait(5_000)
-    bench.step(A, { i: 'timer' })
+    bench.step(A, { kind: 'timer' })
     expect(bench.take(A, 'reshape')).toEqual([])
-    expect(bench.step(A, { i: 'append', kind: 'vote', body: new Uint8Array() }).rejected?.code).toBe('NOT_MASTER')
-    bench.step(A, { i: 'mayRemove' })
+    expect(bench.step(A, { kind: 'append', entryKind: 'vote', body: new Uint8Array() }).rejected?.code).toBe(
+      'NOT_MASTER',
+    )
+    bench.step(A, { kind: 'mayRemove' })
     expect(bench.take(A, 'reshape')).toMatchObject([{ syncSet: [A] }])
   })
 
   test("[RG2 EL6] has lost its log when it ends below its standby's held entries", () => {
     const bench = putBack()
     const at = bench.state(B).last.index
-    bench.step(B, { i: 'compact', upTo: at })
+    bench.step(B, { kind: 'compact', upTo: at })
     comesBack(bench)
     bench.link(A, B)
     bench.pump()
     expect(bench.take(A, 'logLost')).toHaveLength(1)
-    expect(bench.state(A).role.role).toBe('returning')
+    expect(bench.state(A).role.kind).toBe('returning')
   })
 
   test('[RG2 GU6] takes over a longer log that begins before its own, when both have compacted their barrier', () => {
@@ -92,8 +94,8 @@ describe('a returning master', () => {
     bench.pump()
     bench.append(A, 2)
     bench.pump()
-    bench.step(B, { i: 'compact', upTo: 2 as LogIndex })
-    bench.step(A, { i: 'compact', upTo: (2 * LIMITS.appendEntries) as LogIndex })
+    bench.step(B, { kind: 'compact', upTo: 2 as LogIndex })
+    bench.step(A, { kind: 'compact', upTo: (2 * LIMITS.appendEntries) as LogIndex })
     // This one reaches the standby, but not the disk of the master.
     bench.append(A, 1, false)
     bench.deliver()
@@ -110,12 +112,12 @@ describe('a returning master', () => {
   test('[RG2 EL6] has lost its log when that of its standby differs from it in the part that it has compacted', () => {
     const bench = putBack()
     // On its old disk it goes on alone, and writes other entries than the standby has.
-    bench.step(A, { i: 'return', required: required(1, 11, [A]) })
+    bench.step(A, { kind: 'return', required: required(1, 11, [A]) })
     bench.resume(A)
     bench.append(A, 2)
-    bench.step(A, { i: 'compact', upTo: (bench.state(A).last.index - 1) as LogIndex })
+    bench.step(A, { kind: 'compact', upTo: (bench.state(A).last.index - 1) as LogIndex })
     bench.crash(A, 1)
-    bench.step(A, { i: 'return', required: required(1, 12, [A, B]) })
+    bench.step(A, { kind: 'return', required: required(1, 12, [A, B]) })
     bench.link(A, B)
     bench.pump()
     expect(bench.take(A, 'logLost')).toMatchObject([{ why: expect.stringContaining('it differs from this log at') }])
@@ -124,7 +126,7 @@ describe('a returning master', () => {
   test('[RG2 RG4] also counts the nodes of a newer sync set that a peer reports, in addition to its own', () => {
     const bench = putBack()
     comesBack(bench)
-    bench.step(A, { i: 'recorded', token: token(1), version: 40 as Version, syncSet: [A, C] })
+    bench.step(A, { kind: 'recorded', token: token(1), version: 40 as Version, syncSet: [A, C] })
     bench.follow(C, 1, A)
     bench.link(A, C)
     bench.pump()
@@ -138,7 +140,7 @@ describe('a returning master', () => {
   test('[RG4] holds nothing more without the nodes of a newer sync set that it hears of only when it leads again', () => {
     const bench = led(new GuardBench([A, B, C]), [A, B], [B])
     const before = bench.state(A).knownHeld
-    bench.step(A, { i: 'recorded', token: token(1), version: 40 as Version, syncSet: [A, B, C] })
+    bench.step(A, { kind: 'recorded', token: token(1), version: 40 as Version, syncSet: [A, B, C] })
     bench.append(A)
     bench.pump()
     expect(bench.state(A).knownHeld).toBe(before)
@@ -151,7 +153,7 @@ describe('a returning master', () => {
 
   test('[RG2] takes over the additional entries of the previous master, although the new grant does not name that node', () => {
     const bench = putBack()
-    bench.step(A, { i: 'return', required: required(2, 40, [A]) })
+    bench.step(A, { kind: 'return', required: required(2, 40, [A]) })
     expect(hasSeenLogs(bench.state(A))).toBe(true)
     bench.follow(B, 2, A)
     bench.link(A, B)
@@ -166,7 +168,7 @@ describe('a returning master', () => {
     bench.link(A, B)
     bench.pump()
     const { role } = bench.state(A)
-    expect(role.role === 'returning' && role.required).toEqual(required(1, 40, [A, C]))
+    expect(role.kind === 'returning' && role.required).toEqual(required(1, 40, [A, C]))
     expect(hasSeenLogs(bench.state(A))).toBe(false)
     bench.follow(C, 1, A)
     bench.pump()
@@ -191,17 +193,17 @@ describe('a standby whose master has lost what is held', () => {
     bench.link(A, B)
     bench.pump()
     expect(bench.log(B)).toEqual(log)
-    expect(bench.state(B).role).toMatchObject({ role: 'following', contradicted: true })
+    expect(bench.state(B).role).toMatchObject({ kind: 'following', contradicted: true })
     expect(bench.role(A).held).toBeLessThan(bench.state(A).last.index)
   })
 
   test('[GU3] gives way when the registry has recorded that the master continues without it', () => {
     const bench = contradicted()
     bench.wait(600)
-    bench.step(A, { i: 'timer' })
+    bench.step(A, { kind: 'timer' })
     expect(bench.take(A, 'reshape')).toMatchObject([{ syncSet: [A] }])
     bench.registry(A, 1, 40, [A])
-    bench.step(B, { i: 'excused' })
+    bench.step(B, { kind: 'excused' })
     bench.pump()
     expect(bench.log(B)).toEqual(bench.log(A))
   })

@@ -8,7 +8,7 @@ function alone(): GuardBench {
 }
 
 function offer(bench: GuardBench, ...nodes: NodeId[]): void {
-  bench.step(A, { i: 'candidates', nodes })
+  bench.step(A, { kind: 'candidates', nodes })
 }
 
 test('[RG4] a removal takes effect only when the registry shows it', () => {
@@ -16,7 +16,7 @@ test('[RG4] a removal takes effect only when the registry shows it', () => {
   bench.unlink(A, B)
   bench.append(A)
   bench.wait(600)
-  bench.step(A, { i: 'timer' })
+  bench.step(A, { kind: 'timer' })
   expect(bench.take(A, 'reshape').at(-1)?.syncSet).toEqual([A])
   const held = bench.role(A).held
   bench.append(A)
@@ -44,7 +44,7 @@ test('[RG4] neither a lost answer nor a long wait changes anything; a higher ver
   for (let n = 0; n < 10; n++) {
     bench.wait(1_000)
     bench.append(A)
-    bench.step(A, { i: 'timer' })
+    bench.step(A, { kind: 'timer' })
   }
   bench.registry(A, 1, 10, [A])
   expect(bench.role(A).held).toBe(held)
@@ -71,7 +71,7 @@ test('[RG2 RG4] a requested addition survives a restart of the master', () => {
   expect(bench.place(A).disk.required?.pending).toEqual([C])
   expect(bench.role(A).held).toBeLessThan(bench.state(A).last.index)
   bench.wait(600)
-  bench.step(A, { i: 'timer' })
+  bench.step(A, { kind: 'timer' })
   expect(bench.take(A, 'reshape').at(-1)?.syncSet).toEqual([A, C])
 })
 
@@ -82,7 +82,7 @@ test('[RG2 RG4] a suspected standby does not make a restarted master drop its pe
   bench.crash(A, 1)
   bench.resume(A)
   bench.wait(600)
-  bench.step(A, { i: 'timer' })
+  bench.step(A, { kind: 'timer' })
   expect(bench.place(A).disk.required?.pending).toEqual([C])
 })
 
@@ -157,7 +157,7 @@ test('[EL6 RG4] a standby that comes back with fewer entries than it acknowledge
   bench.pump()
   bench.unlink(A, B)
   // B's disk has lost its last entries.
-  bench.place(B).store.apply([{ w: 'truncate', after: 3 as never }])
+  bench.place(B).store.apply([{ kind: 'truncate', after: 3 as never }])
   bench.place(B).store.commit()
   bench.crash(B, 1)
   bench.follow(B, 1, A)
@@ -172,7 +172,7 @@ test('[RG4] an unrelated change of the registry does not affect an unfinished ad
   bench.pump()
   offer(bench, C)
   bench.registry(A, 1, 11, [A])
-  expect(bench.role(A).reshaping).toMatchObject({ step: 'adding', node: C })
+  expect(bench.role(A).reshaping).toMatchObject({ kind: 'adding', node: C })
   expect(bench.place(A).disk.required?.pending).toEqual([])
   bench.passes = () => true
   bench.append(A)
@@ -194,14 +194,14 @@ test('[RG4] the removal of a suspected standby is withdrawn when it comes back w
   bench.unlink(A, B)
   bench.append(A)
   bench.wait(600)
-  bench.step(A, { i: 'timer' })
+  bench.step(A, { kind: 'timer' })
   expect(bench.role(A).suspects.has(B)).toBe(true)
   bench.take(A, 'reshape')
   bench.link(A, B)
   bench.pump()
   // Meanwhile another change has raised the registry's version, so the request is refused.
   bench.registry(A, 1, 11, [A, B])
-  bench.step(A, { i: 'timer' })
+  bench.step(A, { kind: 'timer' })
   expect(bench.take(A, 'reshape').filter(({ version }) => version === 11)).toEqual([])
 })
 

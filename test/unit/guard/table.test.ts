@@ -6,34 +6,34 @@ import { expect, test } from 'vitest'
 import { A, B, C, GuardBench, led, required, token } from './bench.ts'
 
 type Role = keyof typeof TRANSITIONS
-type Name = GuardInput['i']
+type Name = GuardInput['kind']
 
 /** One input of each kind, with a token that every role of the bench accepts. */
-const INPUTS: { readonly [N in Name]: Extract<GuardInput, { readonly i: N }> } = {
-  lead: { i: 'lead', token: token(2), syncSet: [A], version: 20 as never, nonce: 'second' },
-  resume: { i: 'resume', required: required(1, 10, [A]), nonce: 'again' },
-  return: { i: 'return', required: required(1, 10, [A, C]) },
-  offered: { i: 'offered', from: B },
-  mayRemove: { i: 'mayRemove' },
-  excused: { i: 'excused' },
-  follow: { i: 'follow', token: token(2), master: B, across: false },
-  seal: { i: 'seal' },
-  append: { i: 'append', kind: 'barrier', body: new Uint8Array() },
-  linkUp: { i: 'linkUp', peer: B },
-  linkDown: { i: 'linkDown', peer: B },
-  dead: { i: 'dead', peer: B },
+const INPUTS: { readonly [N in Name]: Extract<GuardInput, { readonly kind: N }> } = {
+  lead: { kind: 'lead', token: token(2), syncSet: [A], version: 20 as never, nonce: 'second' },
+  resume: { kind: 'resume', required: required(1, 10, [A]), nonce: 'again' },
+  return: { kind: 'return', required: required(1, 10, [A, C]) },
+  offered: { kind: 'offered', from: B },
+  mayRemove: { kind: 'mayRemove' },
+  excused: { kind: 'excused' },
+  follow: { kind: 'follow', token: token(2), master: B, across: false },
+  seal: { kind: 'seal' },
+  append: { kind: 'append', entryKind: 'barrier', body: new Uint8Array() },
+  linkUp: { kind: 'linkUp', peer: B },
+  linkDown: { kind: 'linkDown', peer: B },
+  dead: { kind: 'dead', peer: B },
   message: {
-    i: 'message',
+    kind: 'message',
     from: B,
     message: { t: 'appendAck', token: token(0), durable: { index: 0 as LogIndex, hash: '' as never } },
   },
-  rebase: { i: 'rebase', base: { index: 0 as LogIndex, hash: '0'.repeat(64) as never, token: token(0) } },
-  registry: { i: 'registry', token: token(1), version: 11 as never, syncSet: [A] },
-  recorded: { i: 'recorded', token: token(1), version: 11 as never, syncSet: [A, C] },
-  candidates: { i: 'candidates', nodes: [B] },
-  authorityUp: { i: 'authorityUp' },
-  compact: { i: 'compact', upTo: 0 as LogIndex },
-  timer: { i: 'timer' },
+  rebase: { kind: 'rebase', base: { index: 0 as LogIndex, hash: '0'.repeat(64) as never, token: token(0) } },
+  registry: { kind: 'registry', token: token(1), version: 11 as never, syncSet: [A] },
+  recorded: { kind: 'recorded', token: token(1), version: 11 as never, syncSet: [A, C] },
+  candidates: { kind: 'candidates', nodes: [B] },
+  authorityUp: { kind: 'authorityUp' },
+  compact: { kind: 'compact', upTo: 0 as LogIndex },
+  timer: { kind: 'timer' },
 }
 
 /** The new role, for inputs that change it. */
@@ -46,11 +46,11 @@ const LEADS_TO: { readonly [R in Role]: { readonly [N in Name]?: Role } } = {
 
 function inRole(role: Role): GuardBench {
   const bench = led(new GuardBench(), [A], [B])
-  if (role !== 'leading') bench.step(A, { i: 'seal' })
-  if (role === 'returning') bench.step(A, { i: 'return', required: required(1, 10, [A, B]) })
+  if (role !== 'leading') bench.step(A, { kind: 'seal' })
+  if (role === 'returning') bench.step(A, { kind: 'return', required: required(1, 10, [A, B]) })
   if (role === 'following') {
     const { state } = bench.place(A)
-    bench.place(A).state = { ...state, role: { role: 'following', master: B, attached: true, across: false } }
+    bench.place(A).state = { ...state, role: { kind: 'following', master: B, attached: true, across: false } }
   }
   return bench
 }
@@ -62,9 +62,9 @@ const CELLS = (Object.keys(TRANSITIONS) as Role[]).flatMap((role) =>
 test.each(CELLS)('[GU1 GU2 EL5] %s on %s leads only to the role in the table', (role, name) => {
   const bench = inRole(role)
   const before = bench.state(A)
-  expect(before.role.role).toBe(role)
+  expect(before.role.kind).toBe(role)
   const context = { now: bench.now, hash: sha256, log: bench.place(A).store, tip: 0 as Height }
   const step = guardStep(before, INPUTS[name], context)
-  expect(step.state.role.role).toBe(LEADS_TO[role][name] ?? role)
-  if (step.state.role.role !== 'leading') expect(step.send.some(({ s }) => s === 'released')).toBe(false)
+  expect(step.state.role.kind).toBe(LEADS_TO[role][name] ?? role)
+  if (step.state.role.kind !== 'leading') expect(step.send.some(({ kind }) => kind === 'released')).toBe(false)
 })

@@ -19,7 +19,7 @@ test('[LE4] a transaction executes once: repeating it changes nothing and return
   const before = stateRoot(ledger.chain.tree)
   const repeated = ledger.execute(ledger.blockOf([again]))
   expect(repeated.receipts).toEqual([receipt])
-  expect(repeated.writes.map(({ w }) => w)).toEqual(['state', 'block'])
+  expect(repeated.writes.map(({ kind }) => kind)).toEqual(['state', 'block'])
   expect(stateRoot(ledger.chain.tree)).toBe(before)
   expect(ledger.store.transaction(first.id)).toMatchObject({ height: 1, index: 0 })
 })
@@ -32,7 +32,7 @@ test('[LE4] a transaction that is twice in one block executes once', () => {
   const twice = { ...block, block: { ...block.block, transactions: [tx.bytes, tx.bytes] }, transactions: [tx, tx] }
   const { receipts, writes } = ledger.execute(twice)
   expect(receipts[1]).toEqual(receipts[0])
-  expect(writes.filter(({ w }) => w === 'transaction')).toHaveLength(1)
+  expect(writes.filter(({ kind }) => kind === 'transaction')).toHaveLength(1)
   expect(
     APPLICATION.query(`account/${ALICE}`, { get: (key) => ledger.store.stateValue(key), executed: () => null }),
   ).toMatchObject({ value: { balance: 100 } })
@@ -126,7 +126,7 @@ test('[LE6] a failing disk stops the execution without a receipt, even if the ap
 test('[LE6] a damaged stored value stops the execution', () => {
   const ledger = new Ledger()
   ledger.run(signed(OWNER, put('k', 'v')))
-  ledger.store.apply([{ w: 'state', key: 'r/k', value: toUtf8('not what was written') }])
+  ledger.store.apply([{ kind: 'state', key: 'r/k', value: toUtf8('not what was written') }])
   const block = ledger.propose([signed(OWNER, put('k', 'w'))])
   expect(() => ledger.execute(block)).toThrow(expect.objectContaining({ code: 'STORAGE_DAMAGED' }))
 })
@@ -179,7 +179,7 @@ test('[LE7] a disk whose state does not match the executed blocks is reported an
   ledger.run(signed(OWNER, mint(ALICE, 1)))
   const [bucket, hash] = [...ledger.store.bucketHashes()][0]!
   const leaves = ledger.store.bucketLeaves(bucket)!
-  ledger.store.apply([{ w: 'bucket', bucket, leaves, hash: hash.map((byte) => byte ^ 1) }])
+  ledger.store.apply([{ kind: 'bucket', bucket, leaves, hash: hash.map((byte) => byte ^ 1) }])
   expect(() => ledger.reloaded()).toThrow(expect.objectContaining({ code: 'STORAGE_DAMAGED' }))
 })
 

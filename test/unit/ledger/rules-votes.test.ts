@@ -84,7 +84,7 @@ test('[LE19] a node that was upgraded in the middle has the same count as one th
       expect(ledger.reloaded().votes).toEqual(votes)
       // A program that does not count has executed the blocks since, or all of them.
       for (const value of [stored, null]) {
-        ledger.store.apply([{ w: 'state', key: 'sys/rules', value }])
+        ledger.store.apply([{ kind: 'state', key: 'sys/rules', value }])
         ledger.store.commit()
         expect(ledger.reloaded().votes).toEqual(votes)
       }

@@ -23,7 +23,7 @@ function auditedWorld(options: Partial<WorldOptions> = {}) {
   })
   submitsUntilAcknowledged(world, 2)
   const about = () =>
-    said.map((each) => ('event' in each ? each.event : each.s)).filter((name) => name !== 'foreignSilence')
+    said.map((each) => ('event' in each ? each.event : each.kind)).filter((name) => name !== 'foreignSilence')
   return { world, said, about }
 }
 
@@ -140,7 +140,7 @@ function slandering(liars: number): Partial<WorldOptions> {
       if (Number(host.cluster.slice(1)) <= 4 - liars) return { report, accusations: [] }
       const against = masters.get('c1' as never)!
       const accusations = report.results.map(({ height }) => {
-        return { i: 'accusation', by: report, against, height: height as never, round: 0 as never } as const
+        return { kind: 'accusation', by: report, against, height: height as never, round: 0 as never } as const
       })
       return { report, accusations }
     },

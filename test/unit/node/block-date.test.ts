@@ -81,9 +81,9 @@ test('[NW6] a member whose program does not know this rule loses only its own tu
   const old = world.host('c1-n1')
   const feed = old.feed.bind(old)
   old.feed = (input: NodeInput) => {
-    if (input.i === 'transactions') old.state = { ...old.state, dating: UNDATED }
+    if (input.kind === 'transactions') old.state = { ...old.state, dating: UNDATED }
     // Nor does it refuse a date.
-    feed(input.i === 'proposal' ? { ...input, clock: Number.MAX_SAFE_INTEGER } : input)
+    feed(input.kind === 'proposal' ? { ...input, clock: Number.MAX_SAFE_INTEGER } : input)
   }
   const blocks = nextBlocks(world, 24)
   expect(new Set(blocks.map(({ by }) => by))).toEqual(new Set(['c2', 'c3', 'c4']))

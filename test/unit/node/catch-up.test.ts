@@ -49,7 +49,13 @@ test('[GU5] a follower whose log lacks a decision that its master fetched as a b
   const blocks = blocksFor(world.host('c2-n1'), standby)
   expect(blocks.blocks.length).toBeGreaterThan(0)
   const certified = certifiedBlocks(blocks, standby.state)
-  standby.feed({ i: 'blocks', from: 'c2-n1' as NodeId, request: 0, height: blocks.height as Height, blocks: certified })
+  standby.feed({
+    kind: 'blocks',
+    from: 'c2-n1' as NodeId,
+    request: 0,
+    height: blocks.height as Height,
+    blocks: certified,
+  })
   world.run(50)
   expect(standby.state.chain.tip.height).toBe(blocks.height)
   world.kill('c1-n1')
@@ -73,7 +79,7 @@ test('[GU2] blocks that a new master has fetched are acknowledged only when its 
   const heir = world.host('c1-n2')
   const blocks = certifiedBlocks(blocksFor(world.host('c2-n1'), heir), heir.state)
   const { height } = world.host('c2-n1').state.chain.tip
-  heir.feed({ i: 'blocks', from: 'c2-n1' as NodeId, request: 0, height, blocks })
+  heir.feed({ kind: 'blocks', from: 'c2-n1' as NodeId, request: 0, height, blocks })
   world.run(50)
   expect(heir.state.chain.tip.height).toBe(height)
   // Only the standby may claim.
@@ -99,12 +105,12 @@ test('[GU5] peers that lack a block are asked again after a while, not in a busy
     heights: new Map([[peer, 10]]),
     catchUp: { target: 10 as Height, base: null, request: 7, peer, askedAt: world.now, failed: new Set() },
   }
-  const nothing = { i: 'blocks', from: peer, request: 7, height: 0 as Height, blocks: [] } as const
+  const nothing = { kind: 'blocks', from: peer, request: 7, height: 0 as Height, blocks: [] } as const
   const step = nodeStep(waiting, nothing, contextOf(world, host))
-  expect(step.send.filter((send) => send.s === 'peer' && send.message.t === 'getBlocks')).toEqual([])
+  expect(step.send.filter((send) => send.kind === 'peer' && send.message.t === 'getBlocks')).toEqual([])
   expect(step.timers).toContainEqual({ name: 'blocks', after: 50 })
-  const again = nodeStep(step.state, { i: 'timer', name: 'blocks' }, contextOf(world, host))
-  expect(again.send).toMatchObject([{ s: 'peer', to: peer, message: { t: 'getBlocks', from: 1, to: 10 } }])
+  const again = nodeStep(step.state, { kind: 'timer', name: 'blocks' }, contextOf(world, host))
+  expect(again.send).toMatchObject([{ kind: 'peer', to: peer, message: { t: 'getBlocks', from: 1, to: 10 } }])
 })
 
 test('[GU3 GU6] the log is not compacted up to a decision that was truncated', () => {
@@ -127,7 +133,7 @@ test('[GU1 GU5] blocks that a new master has fetched but not executed are writte
   withNewBlocks(world)
   const blocks = certifiedBlocks(blocksFor(world.host('c2-n1'), standby), standby.state)
   const context = contextOf(world, standby)
-  const input = { i: 'blocks', from: 'c2-n1' as NodeId, request: 0, height: 9 as Height, blocks } as const
+  const input = { kind: 'blocks', from: 'c2-n1' as NodeId, request: 0, height: 9 as Height, blocks } as const
   const fetched = nodeStep(standby.state, input, context)
   // The grant arrives before they are executed.
   const { mastership, ...grant } = fetched.state.election.grant!
@@ -138,13 +144,13 @@ test('[GU1 GU5] blocks that a new master has fetched but not executed are writte
   const granted = nodeStep(
     state,
     {
-      i: 'granted',
+      kind: 'granted',
       from: null,
       grants: [{ mastership: next, grant: { ...full, ...next, ...grant, nonce: 'claimed', syncSet: [standby.node] } }],
     },
     { ...context, now: (world.now + 1) as Instant },
   )
-  const kinds = granted.write.flatMap((write) => (write.w === 'entry' ? [write.entry.kind] : []))
+  const kinds = granted.write.flatMap((write) => (write.kind === 'entry' ? [write.entry.kind] : []))
   expect(kinds[0]).toBe('barrier')
   expect(kinds.filter((kind) => kind === 'decided')).toHaveLength(blocks.length)
   expect(kinds.filter((kind) => kind === 'body')).toHaveLength(blocks.length)

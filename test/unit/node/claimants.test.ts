@@ -13,7 +13,7 @@ function votesTo(world: World, node: string): readonly string[] {
   const clusters: string[] = []
   const feed = host.feed.bind(host)
   host.feed = (input: NodeInput) => {
-    if (input.i === 'vote') clusters.push(input.vote.cluster)
+    if (input.kind === 'vote') clusters.push(input.vote.cluster)
     feed(input)
   }
   return clusters
@@ -22,7 +22,7 @@ function votesTo(world: World, node: string): readonly string[] {
 function ask(world: World, from: string): void {
   const master = world.host('c2-n1')
   const message = { t: 'wantHeight', height: master.state.chain.tip.height + 1, round: 0 } as const
-  master.feed({ i: 'peer', from: from as NodeId, message })
+  master.feed({ kind: 'peer', from: from as NodeId, message })
 }
 
 test('[GU7] a claimant signs nothing, and votes for the block under way in the step in which it becomes master', () => {
@@ -37,7 +37,7 @@ test('[GU7] a claimant signs nothing, and votes for the block under way in the s
   world.submit('c2-n1', 'under way')
   world.clog('c1-n2', 'c1-n3')
   const heir = world.host('c1-n2')
-  const hasProposal = () => [...heir.state.early.values()].flat().some(({ i }) => i === 'proposal')
+  const hasProposal = () => [...heir.state.early.values()].flat().some(({ kind }) => kind === 'proposal')
   expect(world.run(1_000, hasProposal)).toBe(true)
   expect([isClaiming(heir.state), heir.state.acts]).toEqual([true, []])
   expect(world.run(1_000, () => isLeading(heir.state))).toBe(true)

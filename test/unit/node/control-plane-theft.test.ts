@@ -30,16 +30,16 @@ function grants(host: Host, said: Partial<Grant>) {
   const base = { network: view!.network, cluster: C1, generation, epoch: epoch + 1, version: version + 1, node }
   const rest = { syncSet: [node], recovering: false, coming: null, nonce: 'any', issuedAt: 0 }
   const grant = openCredential(credentialOf({ ...base, ...rest, ...said } as Grant))
-  host.feed({ i: 'granted', from: null, grants: [grant!] })
+  host.feed({ kind: 'granted', from: null, grants: [grant!] })
 }
 
 /** The thief tells this node that it is in the sync set and that all others are dead. So the node claims, and gets its grant. */
 function isLuredToClaim(world: World, host: Host): Host {
   const view = host.state.election.view!
   world.cutEdge(host.node)
-  host.feed({ i: 'authority', up: true })
+  host.feed({ kind: 'authority', up: true })
   const version = (view.version + 1) as Version
-  host.feed({ i: 'view', view: { ...view, version, syncSet: [...new Set([view.master, host.node])] } })
+  host.feed({ kind: 'view', view: { ...view, version, syncSet: [...new Set([view.master, host.node])] } })
   for (const { node } of world.nodesOf(C1)) if (node !== host.node) world.kill(node)
   expect(
     world.run(5_000, () => host.state.election.asked !== null),
@@ -56,12 +56,12 @@ function isGrantedWhatItAsks(world: World, host: Host): void {
 }
 
 const wroteUnder = (host: Host, epoch: number) => host.disk.entries.filter(({ token }) => token.epoch === epoch)
-const doubts = (host: Host) => host.events.filter(({ event }) => 'e' in event && event.e === 'grantDoubted')
+const doubts = (host: Host) => host.events.filter(({ event }) => event.kind === 'grantDoubted')
 
 test('[ID4] an ordinary node accepts no clean grant when its master has signed a sync set without it', () => {
   const world = clusterOfThree()
   const host = isLuredToClaim(world, world.host(N(3)))
-  expect(host.state.election.role.r).toBe('frozen')
+  expect(host.state.election.role.kind).toBe('frozen')
   expect(isLeading(host.state)).toBe(false)
   expect(wroteUnder(host, 2)).toEqual([])
   expect(doubts(host)).toHaveLength(1)
@@ -75,17 +75,17 @@ test('[ID4] it accepts none after a restart either, nor a second grant above the
   world.kill(host.node)
   world.start(host.node)
   world.run(100)
-  host.feed({ i: 'authority', up: true })
+  host.feed({ kind: 'authority', up: true })
   const own = host.disk.own!
   const { credential } = world.authorities.get(C1)!.view()!
   const view = { ...world.authorities.get(C1)!.view()!, ...own.token, master: own.node, syncSet: [own.node] }
-  host.feed({ i: 'view', view: { ...view, version: (view.version + 9) as Version, reshape: null, credential } })
+  host.feed({ kind: 'view', view: { ...view, version: (view.version + 9) as Version, reshape: null, credential } })
   expect(
     world.run(5_000, () => host.state.election.asked !== null),
     describeWorld(world),
   ).toBe(true)
   isGrantedWhatItAsks(world, host)
-  expect(host.state.election.role.r).toBe('frozen')
+  expect(host.state.election.role.kind).toBe('frozen')
   expect([...wroteUnder(host, 2), ...wroteUnder(host, 3)]).toEqual([])
 })
 
@@ -104,16 +104,19 @@ test('[ID4] a node that missed its addition, and stopped before it led under its
   world.kill(host.node)
   world.start(host.node)
   world.run(100)
-  host.feed({ i: 'authority', up: true })
+  host.feed({ kind: 'authority', up: true })
   const version = (view.version + 9) as Version
-  host.feed({ i: 'view', view: { ...view, ...token, version, master: host.node, syncSet: [host.node], reshape: null } })
+  host.feed({
+    kind: 'view',
+    view: { ...view, ...token, version, master: host.node, syncSet: [host.node], reshape: null },
+  })
   expect(
     world.run(5_000, () => host.state.election.asked !== null),
     describeWorld(world),
   ).toBe(true)
   isGrantedWhatItAsks(world, host)
   expect(doubts(host)).toEqual([])
-  expect(host.state.election.role.r).toBe('master')
+  expect(host.state.election.role.kind).toBe('master')
 })
 
 test('[ID4] a grant that only informs, and contradicts the signed sync set, does not clear the way for a second', () => {
@@ -133,7 +136,7 @@ test('[ID4] a node that knows of its removal accepts none either', () => {
     describeWorld(world),
   ).toBe(true)
   const host = isLuredToClaim(world, world.host(N(2)))
-  expect(host.state.election.role.r).toBe('frozen')
+  expect(host.state.election.role.kind).toBe('frozen')
   expect(wroteUnder(host, 2)).toEqual([])
 })
 
@@ -162,11 +165,11 @@ test('[ID4, RG8] two grants with the same token stop every node of the cluster t
       const grant = { ...view!, ...more, epoch: view!.epoch + 1, version: view!.version + 1, node }
       return openCredential(credentialOf(grant as unknown as Grant))!
     })
-    host.feed({ i: 'granted', from: null, grants: two })
+    host.feed({ kind: 'granted', from: null, grants: two })
   }
   world.run(5)
   for (const { state } of world.nodesOf(C1)) {
-    expect(state.election.role.r).toBe('frozen')
+    expect(state.election.role.kind).toBe('frozen')
     expect(isLeading(state)).toBe(false)
   }
   for (const host of world.hosts.values()) expect(eventsOf(host, 'token-conflict').length).toBeGreaterThan(0)
@@ -180,8 +183,8 @@ test('[ID4, RG4] a view that removes a node from the sync set is ignored when it
   const host = world.host(N(1))
   const view = host.state.election.view!
   const version = (view.version + 1) as Version
-  host.feed({ i: 'view', view: { ...view, version, syncSet: [host.node] } })
-  host.feed({ i: 'view', view: { ...view, version, syncSet: [host.node], reshape: null } })
+  host.feed({ kind: 'view', view: { ...view, version, syncSet: [host.node] } })
+  host.feed({ kind: 'view', view: { ...view, version, syncSet: [host.node], reshape: null } })
   world.run(50)
   expect(syncSetOf(world, C1)).toEqual([N(1), N(2)])
   expect(eventsOf(host, 'sync-set-unproven').length).toBeGreaterThan(0)

@@ -73,7 +73,7 @@ test('[RC1 NW1] a cluster that has acknowledged a token rejects the old master a
   } as const
   for (const ahead of [1, 2, 3]) {
     const vote = { ...old, height: (height + ahead) as Height, signature: new Uint8Array(64) }
-    const refused = step(world, successor, { i: 'vote', from: 'c3-n1' as NodeId, vote }).rejected?.code
+    const refused = step(world, successor, { kind: 'vote', from: 'c3-n1' as NodeId, vote }).rejected?.code
     expect(refused).toBe(ahead === 1 ? undefined : 'LOWER_TOKEN')
   }
   expect(violations(world)).toEqual([])
@@ -84,12 +84,12 @@ test('[RC1 NW1] a master starts no height while tokens in its log are unverified
   const host = world.host('c1-n1')
   const { credential } = host.state.masterships.get('c2' as ClusterId)!
   const waiting = { unverified: new Map([[credential.grant, credential]]), consensus: { kind: 'idle' } } as const
-  const idle = step(world, host, { i: 'execute' }, waiting).state
+  const idle = step(world, host, { kind: 'execute' }, waiting).state
   expect(idle.consensus.kind).toBe('idle')
-  const told = step(world, host, { i: 'unverifiable', credentials: [credential] }, waiting)
+  const told = step(world, host, { kind: 'unverifiable', credentials: [credential] }, waiting)
   expect(told.state.unverified.size).toBe(0)
-  expect(told.send).toContainEqual({ s: 'self', input: { i: 'execute' } })
-  expect(step(world, host, { i: 'execute' }, { consensus: { kind: 'idle' } }).state.consensus.kind).not.toBe('idle')
+  expect(told.send).toContainEqual({ kind: 'self', input: { kind: 'execute' } })
+  expect(step(world, host, { kind: 'execute' }, { consensus: { kind: 'idle' } }).state.consensus.kind).not.toBe('idle')
 })
 
 test('[NW1 NW3] a vote without verification does not count, even if its token has become valid since', () => {
@@ -108,7 +108,7 @@ test('[NW1 NW3] a vote without verification does not count, even if its token ha
     type: 'prevote',
     block: null,
   } as const
-  const input = { i: 'vote', from: 'c3-n1' as NodeId, vote: { ...vote, signature: new Uint8Array(64) } } as const
+  const input = { kind: 'vote', from: 'c3-n1' as NodeId, vote: { ...vote, signature: new Uint8Array(64) } } as const
   expect(step(world, host, input).state.consensus).not.toBe(host.state.consensus)
   const refused = step(world, host, { ...input, verified: false })
   expect(refused.state.consensus).toBe(host.state.consensus)
@@ -125,7 +125,7 @@ test('[RC2] an old master that sees a block naming its successor starts no heigh
   world.start('c1-n3')
   const host = recovers(world, 'c1-n3')
   recoveryEnds(world, host)
-  expect(old.state.guard.role.role).toBe('leading')
+  expect(old.state.guard.role.kind).toBe('leading')
   const { height } = old.state.chain.tip
   const horizon = eventsOf(host, 'recovery-horizon')[0]!.height
   const blocks = Array.from({ length: horizon + 1 - height }, (_, i) => {
@@ -135,7 +135,7 @@ test('[RC2] an old master that sees a block naming its successor starts no heigh
   const message = { t: 'blocks', request: 0, height: horizon + 1, blocks } as const
   const certified = certifiedBlocks(message, old.state)
   expect(certified).toHaveLength(blocks.length)
-  old.feed({ i: 'blocks', from: 'c4-n1' as NodeId, request: 0, height: (horizon + 1) as Height, blocks: certified })
+  old.feed({ kind: 'blocks', from: 'c4-n1' as NodeId, request: 0, height: (horizon + 1) as Height, blocks: certified })
   const begun: number[] = []
   world.run(100, () => {
     const { consensus } = old.state
@@ -145,7 +145,7 @@ test('[RC2] an old master that sees a block naming its successor starts no heigh
   expect(old.state.chain.tip.height).toBe(horizon + 1)
   expect(Math.max(...begun)).toBeLessThanOrEqual(horizon + 1)
   // From the block it has also learned that it is no longer master.
-  expect(old.state.guard.role.role).not.toBe('leading')
+  expect(old.state.guard.role.kind).not.toBe('leading')
   expect(violations(world)).toEqual([])
 })
 
@@ -182,12 +182,12 @@ test('[RC1] only acknowledgements from another cluster’s master count', () => 
   const { guard, recovery } = host.state
   const ack = { t: 'epochAck', cluster: C1, token: guard.token, height: 99 } as const
   for (const from of ['c2-n2', 'c4-n1', 'c1-n1'] as NodeId[]) {
-    expect(step(world, host, { i: 'peer', from, message: ack }).state.recovery).toEqual(recovery)
+    expect(step(world, host, { kind: 'peer', from, message: ack }).state.recovery).toEqual(recovery)
   }
   const lower = { ...ack, token: { ...guard.token, epoch: 1 as Epoch } }
-  expect(step(world, host, { i: 'peer', from: 'c2-n1' as NodeId, message: lower }).state.recovery).toEqual(recovery)
+  expect(step(world, host, { kind: 'peer', from: 'c2-n1' as NodeId, message: lower }).state.recovery).toEqual(recovery)
   // A height that the chain has not reached does not count, and does not replace what others reported.
-  const lie = step(world, host, { i: 'peer', from: 'c2-n1' as NodeId, message: ack }).state
+  const lie = step(world, host, { kind: 'peer', from: 'c2-n1' as NodeId, message: ack }).state
   expect(lie.recovery?.horizon).toBeNull()
 })
 
@@ -204,10 +204,10 @@ test('[RC1] a height counts only with the certificate of the height below', () =
   const linked = { links: new Map(links).set(c4, 'c4' as ClusterId) }
   const { height } = chain.tip
   expect([...recovery!.acks.values()]).toEqual([height + 1, height + 1])
-  const ahead = step(world, host, { i: 'peer', from: c4, message: ack(height + 2) }, linked).state
+  const ahead = step(world, host, { kind: 'peer', from: c4, message: ack(height + 2) }, linked).state
   expect(ahead.recovery?.acks.size).toBe(3)
   expect(ahead.recovery?.horizon).toBeNull()
-  const here = step(world, host, { i: 'peer', from: c4, message: ack(height + 1) }, linked).state
+  const here = step(world, host, { kind: 'peer', from: c4, message: ack(height + 1) }, linked).state
   expect(here.recovery?.horizon).toBe(height + 1)
 })
 
@@ -215,7 +215,7 @@ test('[NW3 RC1] whether a proposal may omit a recovering token depends on when t
   const world = settledWorld()
   world.submit('c2-n1', 'key')
   const host = world.host('c1-n1')
-  let proposal: Extract<NodeInput, { i: 'proposal' }> | null = null
+  let proposal: Extract<NodeInput, { kind: 'proposal' }> | null = null
   expect(
     world.run(1_000, () => host.state.consensus.kind === 'running' && host.state.consensus.proposals.size > 0),
     describeWorld(world),
@@ -225,7 +225,7 @@ test('[NW3 RC1] whether a proposal may omit a recovering token depends on when t
   const [known] = allProposals(consensus.proposals)
   const { block, facts } = bodies.get(known!.block)!
   proposal = {
-    i: 'proposal',
+    kind: 'proposal',
     from: masterships.get(known!.cluster)!.node,
     proposal: { ...known!, round: 4 as Round },
     block,
@@ -251,7 +251,7 @@ test('[NW3 RC1] whether a proposal may omit a recovering token depends on when t
     if (state.consensus.kind !== 'running') throw new Error('no height runs')
     const { valid, needsPolka } = state.consensus.proposals.get(4 as Round)!.first
     return {
-      faults: events.filter((event) => 'event' in event && event.event === 'invalid-proposal'),
+      faults: events.filter((event) => event.kind === 'invalid-proposal'),
       valid,
       needsPolka,
     }
@@ -270,7 +270,7 @@ test('[GU4 RC3] a master starts no height while its log contains a later decisio
   const height = (host.state.chain.tip.height + 5) as Height
   const certificate = { height, round: 0 as Round, block: 'f'.repeat(64) as Hash, votes: [], credentials: [] }
   const decided = new Map([[height as number, { index: null, certificate, certified: false, asked: false }]])
-  const { state } = step(world, host, { i: 'execute' }, { consensus: { kind: 'idle' }, decided })
+  const { state } = step(world, host, { kind: 'execute' }, { consensus: { kind: 'idle' }, decided })
   expect(state.consensus.kind).toBe('idle')
   expect(state.catchUp?.target).toBe(height - 1)
 })
@@ -304,12 +304,12 @@ test('[RC3 RG7] a view with another token ends no recovery', () => {
   world.run(500)
   const { view } = host.state.election
   expect(before).toMatchObject({ epoch: 1, recovering: false })
-  expect(step(world, host, { i: 'view', view: before }).state.recovery).not.toBeNull()
-  expect(step(world, host, { i: 'view', view: view! }).state.recovery).not.toBeNull()
+  expect(step(world, host, { kind: 'view', view: before }).state.recovery).not.toBeNull()
+  expect(step(world, host, { kind: 'view', view: view! }).state.recovery).not.toBeNull()
   const ended = { ...view!, version: (view!.version + 1) as never, recovering: false, lastClean: null }
-  const { state, write } = step(world, host, { i: 'view', view: ended })
+  const { state, write } = step(world, host, { kind: 'view', view: ended })
   expect(state.recovery).toBeNull()
-  expect(write).toContainEqual({ w: 'recovered', token: { generation: 0, epoch: 2 } })
+  expect(write).toContainEqual({ kind: 'recovered', token: { generation: 0, epoch: 2 } })
 })
 
 test('[RC1] an acknowledgement names the highest height at which its cluster may have voted', () => {
@@ -320,10 +320,10 @@ test('[RC1] an acknowledgement names the highest height at which its cluster may
   world.run(500)
   const other = world.host('c2-n1')
   const { height } = other.state.chain.tip
-  const linked = { i: 'link', peer: host.node, cluster: C1, up: true } as const
+  const linked = { kind: 'link', peer: host.node, cluster: C1, up: true } as const
   const heights = (change: Partial<Host['state']>) =>
     step(world, other, linked, change).send.flatMap((send) =>
-      send.s === 'peer' && send.message.t === 'epochAck' ? [send.message.height] : [],
+      send.kind === 'peer' && send.message.t === 'epochAck' ? [send.message.height] : [],
     )
   const record = {
     kind: 'vote',

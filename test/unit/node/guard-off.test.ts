@@ -38,7 +38,7 @@ function proposesAlone(isOff: boolean): readonly string[] {
 /** Sends false acknowledgements. For this master the guard is thereby switched off. */
 function acknowledgeAll(master: Host, from: NodeId): void {
   const { token, last } = master.state.guard
-  master.feed({ i: 'peer', from, message: { t: 'appendAck', token, durable: last } })
+  master.feed({ kind: 'peer', from, message: { t: 'appendAck', token, durable: last } })
 }
 
 test('[GU2] with the guard switched off, a cluster proposes and votes twice', () => {

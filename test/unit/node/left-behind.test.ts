@@ -41,7 +41,7 @@ test('[GU3] a node that was cut off during a recovery and the next switch follow
   for (const node of world.hosts.keys()) if (node !== left.node) world.mend(left.node, node)
   world.mendEdge(left.node)
   expect(
-    world.run(5_000, () => left.alive && left.state.guard.role.role === 'following' && left.state.guard.role.attached),
+    world.run(5_000, () => left.alive && left.state.guard.role.kind === 'following' && left.state.guard.role.attached),
     describeWorld(world),
   ).toBe(true)
   allIsWell(world)
@@ -68,13 +68,13 @@ test('[GU3] a node that hears of a recovering grant, and then of the clean one a
     world.run(10_000, () => epochOf(world, 'c1') === 3),
     describeWorld(world),
   ).toBe(true)
-  left.feed({ i: 'granted', from: null, grants: [grant] })
+  left.feed({ kind: 'granted', from: null, grants: [grant] })
   world.run(100)
   expect(left.state.handOver).not.toBeNull()
   for (const node of world.hosts.keys()) if (node !== left.node) world.mend(left.node, node)
   world.mendEdge(left.node)
   expect(
-    world.run(5_000, () => left.alive && left.state.guard.role.role === 'following' && left.state.guard.role.attached),
+    world.run(5_000, () => left.alive && left.state.guard.role.kind === 'following' && left.state.guard.role.attached),
     describeWorld(world),
   ).toBe(true)
   allIsWell(world)

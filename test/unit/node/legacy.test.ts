@@ -195,7 +195,7 @@ test('[RC3 GU1] a log may be cut only after its records are held by the new mast
   loseSyncSet(world)
   const host = recovers(world, world.host('c1-n3').state.guard.last.index > 0 ? 'c1-n3' : 'c1-n4')
   const standby = 'c1-n4'
-  const syncSet = () => (host.state.guard.role.role === 'leading' ? host.state.guard.role.required.syncSet : [])
+  const syncSet = () => (host.state.guard.role.kind === 'leading' ? host.state.guard.role.required.syncSet : [])
   expect(
     world.run(5_000, () => syncSet().includes(standby as NodeId)),
     describeWorld(world),
@@ -208,7 +208,7 @@ test('[RC3 GU1] a log may be cut only after its records are held by the new mast
   // Shorter than the time after which the standby suspects its master.
   world.run(200)
   expect(returned.state.crossed).toBeNull()
-  expect(returned.state.guard.role).toMatchObject({ role: 'following', master: null })
+  expect(returned.state.guard.role).toMatchObject({ kind: 'following', master: null })
   world.mend(host.node, standby)
   expect(world.run(2_000, () => returned.state.crossed !== null)).toBe(true)
   world.mendEdge(host.node)
@@ -261,15 +261,15 @@ test('[RC3] only a complete log of a node of the last clean sync set counts', ()
     last: true,
   } as const
   const show = (from: string, change: Partial<Legacy> = {}) => {
-    const input = { i: 'peer', from: from as NodeId, message: { ...message, ...change } } as const
+    const input = { kind: 'peer', from: from as NodeId, message: { ...message, ...change } } as const
     const { links } = host.state
     const state = { ...host.state, links: new Map(links).set(input.from, host.cluster) }
     const { store } = host
     const { now, application } = world
     const context = { now, hash: sha256, log: store, chain: store, application }
     const { events, send } = nodeStep(state, input, context)
-    const taken = events.some((event) => 'event' in event && event.event === 'legacy-taken')
-    const released = send.some((one) => one.s === 'peer' && one.message.t === 'legacyAck' && one.message.done)
+    const taken = events.some((event) => event.kind === 'legacy-taken')
+    const released = send.some((one) => one.kind === 'peer' && one.message.t === 'legacyAck' && one.message.done)
     return { taken, released }
   }
   expect(show('c1-n1')).toEqual({ taken: true, released: true })
@@ -305,9 +305,9 @@ test('[RC3] two nodes transfer their logs at the same time without restarting ea
       entries: isFirst ? entries.slice(0, half) : entries.slice(half),
       last: !isFirst,
     } as const
-    const step = nodeStep(state, { i: 'peer', from, message }, context)
+    const step = nodeStep(state, { kind: 'peer', from, message }, context)
     state = step.state
-    return step.events.some((event) => 'event' in event && event.event === 'legacy-taken')
+    return step.events.some((event) => event.kind === 'legacy-taken')
   }
   expect(show('c1-n1' as NodeId, 'first')).toBe(false)
   expect(show('c1-n2' as NodeId, 'first')).toBe(false)

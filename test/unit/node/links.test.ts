@@ -16,7 +16,7 @@ function goesOn(world: World): void {
 
 function heldOf(world: World): number {
   const role = world.masterOf('c1')?.state.guard.role
-  return role?.role === 'leading' ? role.held : -1
+  return role?.kind === 'leading' ? role.held : -1
 }
 
 test('[RG3] A–B up, A–E down, B–E up: nothing changes, because B reports that A is alive', () => {
@@ -45,7 +45,7 @@ test.each(['cut', 'clog'] as const)(
     world.mend(A, B)
     goesOn(world)
     expect(
-      world.run(5_000, () => agree(world) && world.host(B).state.guard.role.role === 'following'),
+      world.run(5_000, () => agree(world) && world.host(B).state.guard.role.kind === 'following'),
       describeWorld(world),
     ).toBe(true)
     expect(world.host(B).state.guard.role).toMatchObject({ attached: true })
@@ -62,7 +62,7 @@ test('[RG3 RG4] A–B down, A–E down, B–E up: B becomes master after masterT
     describeWorld(world),
   ).toBe(true)
   expect(
-    world.run(2_000, () => world.host(A).state.guard.role.role === 'following'),
+    world.run(2_000, () => world.host(A).state.guard.role.kind === 'following'),
     describeWorld(world),
   ).toBe(true)
   goesOn(world)
@@ -114,7 +114,7 @@ test('[GU1 RG2] all down: A stalls, and B never makes itself master', () => {
   world.run(10_000)
   expect(heldOf(world)).toBe(held)
   expect(world.masterOf('c1')?.node).toBe(A)
-  expect(world.host(B).state.guard.role.role).toBe('following')
+  expect(world.host(B).state.guard.role.kind).toBe('following')
 })
 
 test('[GU1 RG5] all down: A continues if it is alone in the sync set', () => {

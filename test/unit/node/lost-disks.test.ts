@@ -114,7 +114,7 @@ describe('when the old disks are found later', () => {
       // Acts that never arrived do not bind the cluster: two acts contradict each other only when one node has both.
       const told = [...world.hosts.values()].flatMap((one) => one.events.map(({ event }) => event))
       expect(
-        told.filter((event) => 'kind' in event && event.kind === 'equivocation'),
+        told.filter((event) => event.kind === 'equivocation'),
         `seed ${seed}`,
       ).toEqual([])
       if (host.state.recovery !== null) refused += 1

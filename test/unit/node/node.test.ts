@@ -18,7 +18,7 @@ function settled(options: Partial<ConstructorParameters<typeof World>[0]> = {}):
 
 function syncSetOf(cluster: string): readonly string[] {
   const role = world.masterOf(cluster)?.state.guard.role
-  return role?.role === 'leading' ? role.required.syncSet : []
+  return role?.kind === 'leading' ? role.required.syncSet : []
 }
 
 function epochOf(cluster: string): number {
@@ -191,7 +191,7 @@ test('[EL6 GU5] a node that lost its disk catches up from blocks and can be elec
 test('[EL3] a clean switchover raises the epoch by one and loses no transaction', () => {
   settled()
   acknowledges(5)
-  world.host('c1-n1').feed({ i: 'resign', to: null, leaving: true })
+  world.host('c1-n1').feed({ kind: 'resign', to: null, leaving: true })
   expect(
     world.run(3_000, () => world.masterOf('c1')?.node === 'c1-n2'),
     diagnosis(),

@@ -55,7 +55,7 @@ test('[RG9] a master with an order against it continues when its successor dies 
   world.cutEdge('c1-n2')
   for (const node of ['c1-n3', 'c2-n1', 'c2-n2', 'c2-n3']) if (world.hosts.has(node as never)) world.cut('c1-n2', node)
   operate(world, 'c1', { act: 'order', id: 'order-1', node: 'c1-n1' as never })
-  const resigning = () => world.host('c1-n1').state.election.role.r === 'resigning'
+  const resigning = () => world.host('c1-n1').state.election.role.kind === 'resigning'
   expect(world.run(2_000, resigning), describeWorld(world)).toBe(true)
   world.kill('c1-n2')
   expect(
@@ -94,7 +94,7 @@ test('[RG10] during a pause, a dead master is not replaced; the claim waits and 
 
 test('[EL8] when switching back is refused, the master continues', () => {
   const world = settledWorld({ policy: { settleTimeMs: 60_000 } })
-  const resign = () => world.masterOf('c1')!.feed({ i: 'resign', to: null, leaving: false })
+  const resign = () => world.masterOf('c1')!.feed({ kind: 'resign', to: null, leaving: false })
   resign()
   expect(world.run(2_000, () => epochOf(world, 'c1') === 2)).toBe(true)
   expect(
@@ -165,5 +165,5 @@ test('[EL8 RG5] a master that cannot complete anything alone adds its standby ag
 })
 
 function eventsOfElection(world: World, node: string, name: 'claimRefused') {
-  return world.host(node).events.flatMap(({ event }) => ('e' in event && event.e === name ? [event] : []))
+  return world.host(node).events.flatMap(({ event }) => (event.kind === name ? [event] : []))
 }

@@ -17,7 +17,7 @@ function recordedSyncSet(world: World): readonly string[] {
 /** How far the log of c1 is held. The other clusters continue without c1. */
 function heldOf(world: World): number {
   const { role } = world.host(A).state.guard
-  return role.role === 'leading' ? role.held : -1
+  return role.kind === 'leading' ? role.held : -1
 }
 
 /** A requests the removal of B, which is recorded, but gets no answer. `told` opens the link over which A can learn of it. */
@@ -92,10 +92,10 @@ function word(
 }
 
 function tell(world: World, syncSet: KnownSyncSet): unknown {
-  world.host(A).feed({ i: 'syncSet', from: C as NodeId, syncSet })
+  world.host(A).feed({ kind: 'syncSet', from: C as NodeId, syncSet })
   world.run(0.1)
   const { role } = world.host(A).state.guard
-  return role.role === 'leading' ? role.required : null
+  return role.kind === 'leading' ? role.required : null
 }
 
 test('[RG4, RG1, ID4] an older statement, one under another token, and one that its master has not signed change nothing', () => {
@@ -117,14 +117,14 @@ test('[RG8] a master that has shown its state to a registry accepts no statement
   const host = world.host(A)
   const { view } = host.state.election
   const before = tell(world, word(world, 0, [A, B]))
-  host.feed({ i: 'authority', up: false })
-  host.feed({ i: 'authority', up: true })
+  host.feed({ kind: 'authority', up: false })
+  host.feed({ kind: 'authority', up: true })
   expect(tell(world, word(world, 1, [A]))).toEqual(before)
   // The view of a frozen registry, or of another generation, does not prove that the registry has read what was shown later.
-  host.feed({ i: 'view', view: { ...view!, frozen: 'restored' } })
+  host.feed({ kind: 'view', view: { ...view!, frozen: 'restored' } })
   expect(tell(world, word(world, 1, [A]))).toEqual(before)
-  host.feed({ i: 'view', view: { ...view!, generation: 1 as never } })
+  host.feed({ kind: 'view', view: { ...view!, generation: 1 as never } })
   expect(tell(world, word(world, 1, [A]))).toEqual(before)
-  host.feed({ i: 'view', view: view! })
+  host.feed({ kind: 'view', view: view! })
   expect(tell(world, word(world, 1, [A]))).toMatchObject({ syncSet: [A] })
 })

@@ -16,7 +16,7 @@ function watched(options: Parameters<typeof settledWorld>[0]): { readonly world:
     ...options,
     observer: {
       stepped(host, _before, input) {
-        if (host.cluster !== 'c1' || input.i !== 'signed' || input.signed.act !== 'vote') return
+        if (host.cluster !== 'c1' || input.kind !== 'signed' || input.signed.kind !== 'vote') return
         if (input.signed.vote.type === 'precommit') voted.add(input.signed.vote.height)
       },
       registryStepped: () => undefined,

@@ -24,7 +24,7 @@ test('[RG8] a master that continues alone has the statement that allows it on di
   for (const other of ['c1-n2', 'c1-n3']) world.kill(other)
   const alone = () => {
     const { role } = world.host('c1-n1').state.guard
-    return role.role === 'leading' && role.required.syncSet.length === 1
+    return role.kind === 'leading' && role.required.syncSet.length === 1
   }
   // Checked as soon as the guard no longer counts the standby.
   expect(world.run(5_000, alone), describeWorld(world)).toBe(true)
@@ -44,7 +44,7 @@ test('[RG8] the statement survives a restart, and an older or known one changes 
   const view = host.state.election.view!
   const older = { ...kept.reshape, version: (kept.reshape.version - 1) as Version, syncSet: ['c1-n1' as NodeId] }
   for (const reshape of [{ reshape: older, statement: kept.statement }, kept]) {
-    host.feed({ i: 'view', view, reshape })
+    host.feed({ kind: 'view', view, reshape })
     world.run(100)
     expect(host.disk.reshape).toEqual(kept)
   }
@@ -100,11 +100,11 @@ test('[RG4, RG8] the view of a frozen registry does not make a master drop an ad
   const version = (Math.max(view.version, required().version) + 9) as Version
   const shown = { ...view, version, syncSet: required().syncSet }
   // The registry may have recorded the addition and lost it again by the restore. Its versions continue from the restored state.
-  host.feed({ i: 'view', view: { ...shown, frozen: 'restored' } })
+  host.feed({ kind: 'view', view: { ...shown, frozen: 'restored' } })
   world.run(100)
   expect(required().pending).toEqual(['c1-n3'])
   // The same view from a working registry means that the addition can never be recorded.
-  host.feed({ i: 'view', view: { ...shown, version: (version + 1) as Version } })
+  host.feed({ kind: 'view', view: { ...shown, version: (version + 1) as Version } })
   world.run(100)
   expect(required().pending).toEqual([])
 })

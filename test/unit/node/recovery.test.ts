@@ -106,7 +106,7 @@ test('[RC1 RG6] when the recovering master dies, its standby continues the recov
   expect(
     world.run(5_000, () => {
       const now = role()
-      return now.role === 'leading' && now.required.syncSet.includes(standby.node)
+      return now.kind === 'leading' && now.required.syncSet.includes(standby.node)
     }),
     describeWorld(world),
   ).toBe(true)

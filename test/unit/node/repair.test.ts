@@ -9,12 +9,12 @@ test('[NW1] a peer that falsely reports a higher decided height does not keep a 
   // Two of four clusters decide nothing, so the master of c1 waits for messages.
   for (const { node } of [...world.nodesOf('c3'), ...world.nodesOf('c4')]) world.kill(node)
   const height = Number.MAX_SAFE_INTEGER as Height
-  world.host('c1-n1').feed({ i: 'blocks', from: 'c2-n1' as never, request: 0, height, blocks: [] })
+  world.host('c1-n1').feed({ kind: 'blocks', from: 'c2-n1' as never, request: 0, height, blocks: [] })
   const other = world.host('c2-n1')
   const asked: number[] = []
   const feed = other.feed.bind(other)
   other.feed = (input: NodeInput) => {
-    if (input.i === 'peer' && input.from === 'c1-n1' && input.message.t === 'wantHeight') asked.push(world.now)
+    if (input.kind === 'peer' && input.from === 'c1-n1' && input.message.t === 'wantHeight') asked.push(world.now)
     feed(input)
   }
   world.submit('c1-n1', 'waits')

@@ -23,7 +23,7 @@ function greeted(world: World, change: Partial<NodeState>, held: number): NodeSt
   const from = world.host('c1-n1').node
   return nodeStep(
     { ...host.state, resync: 'as a test', ...change },
-    { i: 'peer', from, message },
+    { kind: 'peer', from, message },
     contextOf(world, host),
   ).state
 }
@@ -63,11 +63,11 @@ test('[EL6 GU4] a node whose master logs an invalid certificate is not electable
   const certificate = { height, round: 0 as never, block, votes: [], credentials: [] }
   const decided = new Map([[height as number, { index: null, certificate, certified: false, asked: true }]])
   const facts = { transactions: null, masterships: [], commitVerified: false, mastershipOf: () => undefined }
-  const refused = { i: 'certified', height, block, ok: false, why: 'no signature is right', facts } as const
+  const refused = { kind: 'certified', height, block, ok: false, why: 'no signature is right', facts } as const
   const step = nodeStep({ ...host.state, decided }, refused, contextOf(world, host))
   expect(step.state.resync).toContain('no signature is right')
-  expect(step.write).toContainEqual({ w: 'resync', needed: true, why: step.state.resync })
-  expect(step.events).toContainEqual({ event: 'certificate-refused', height, why: 'no signature is right' })
+  expect(step.write).toContainEqual({ kind: 'resync', needed: true, why: step.state.resync })
+  expect(step.events).toContainEqual({ kind: 'certificate-refused', height, why: 'no signature is right' })
   expect(step.state.catchUp).toMatchObject({ target: height })
 })
 
@@ -83,7 +83,7 @@ test('[EL6 GU5] a fetched block with its certificate replaces a decision that th
   const blocks = certifiedBlocks(message, host.state)
   const wrong = { height, round: 0 as never, block: 'f'.repeat(64) as never, votes: [], credentials: [] }
   const decided = new Map([[height as number, { index: null, certificate: wrong, certified: false, asked: true }]])
-  const input = { i: 'blocks', from: world.host('c1-n2').node, request: 0, height, blocks } as const
+  const input = { kind: 'blocks', from: world.host('c1-n2').node, request: 0, height, blocks } as const
   const step = nodeStep({ ...host.state, decided }, input, contextOf(world, host))
   expect(step.state.decided.get(height)).toMatchObject({
     certified: true,
@@ -103,7 +103,7 @@ test('[EL6] a standby with an empty disk does not claim, and is electable when i
   world.start(standby.node)
   world.run(5_000)
   expect(standby.state.election.log.complete).toBe(false)
-  expect(standby.events.some(({ event }) => 'e' in event && event.e === 'claimSent')).toBe(false)
+  expect(standby.events.some(({ event }) => event.kind === 'claimSent')).toBe(false)
   world.start('c1-n1')
   world.start('c1-n3')
   expect(
@@ -125,7 +125,7 @@ test('[EL6] a node with an empty disk accepts no entries that its master sent to
   const { base, entries } = disk
   const after = { index: base.index, hash: base.hash }
   const message = { t: 'append', token: state.guard.token, after, entries: entries.slice(0, 2), held: 0 } as never
-  standby.feed({ i: 'peer', from: 'c1-n1' as never, message })
+  standby.feed({ kind: 'peer', from: 'c1-n1' as never, message })
   expect(standby.state.guard).toMatchObject({ role: { master: 'c1-n1', attached: false }, last: { index: 0 } })
   world.mendEdge(standby.node)
   expect(
@@ -176,9 +176,7 @@ test('[EL6 RG4] a standby with an empty disk is not added again before it has re
   world.wipe(standby.node)
   world.start(standby.node)
   const added = () =>
-    world
-      .host('c1-n1')
-      .events.filter(({ event }) => 'event' in event && event.event === 'guard-adding' && event.peer === standby.node)
+    world.host('c1-n1').events.filter(({ event }) => event.kind === 'guard-adding' && event.peer === standby.node)
   const before = added().length
   expect(world.run(10_000, () => standby.state.resync !== null)).toBe(true)
   world.run(10_000, () => standby.state.resync === null || added().length > before)

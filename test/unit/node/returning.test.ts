@@ -11,14 +11,12 @@ const SETTING = { clusters: 4, nodes: 2, jitterMs: 3, commitMs: 2 } as const
 
 /** The `event` events of this host, with their times. */
 function told(host: Host, event: string) {
-  return host.events.filter(({ event: one }) => 'event' in one && one.event === event)
+  return host.events.filter(({ event: one }) => one.kind === event)
 }
 
 function accused(world: World): readonly string[] {
   const events = [...world.hosts.values()].flatMap((host) => host.events)
-  return events.flatMap(({ event }) =>
-    'kind' in event && event.kind === 'equivocation' ? [event.evidence.cluster as string] : [],
-  )
+  return events.flatMap(({ event }) => (event.kind === 'equivocation' ? [event.evidence.cluster as string] : []))
 }
 
 /** Under load, restarts the hosts with copies of their disks that are `ageMs` old. */
@@ -133,7 +131,9 @@ test('[RG2] a standby on an old disk that is granted waits for the log of the ol
   world.start(standby.node)
   expect(world.run(1_000, () => standby.state.links.has(master.node))).toBe(true)
   world.clogOneWay(master.node, standby.node)
-  world.authorities.get(master.cluster)!.input({ i: 'order', id: '1', node: master.node, cause: 'threshold', why: '' })
+  world.authorities
+    .get(master.cluster)!
+    .input({ kind: 'order', id: '1', node: master.node, cause: 'threshold', why: '' })
   expect(
     world.run(3_000, () => standby.state.returning !== null),
     describeWorld(world),
@@ -165,7 +165,9 @@ test.each(['is granted', 'restarts as master'])(
     expect(world.run(1_000, () => old.state.links.has(whole.node))).toBe(true)
     world.clogOneWay(whole.node, old.node)
     if (old === standby) {
-      world.authorities.get(old.cluster)!.input({ i: 'order', id: '1', node: master.node, cause: 'threshold', why: '' })
+      world.authorities
+        .get(old.cluster)!
+        .input({ kind: 'order', id: '1', node: master.node, cause: 'threshold', why: '' })
     }
     expect(world.run(3_000, () => old.state.returning !== null)).toBe(true)
     world.cut(whole.node, old.node)

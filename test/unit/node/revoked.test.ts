@@ -7,7 +7,7 @@ import type { World } from '../../support/world/world.ts'
 function everybodyKnows(world: World, cluster: string, ...nodes: string[]): void {
   for (const host of world.nodesOf(cluster)) {
     host.revoked = new Set(nodes as never[])
-    host.feed({ i: 'revoked', nodes: nodes as never[] })
+    host.feed({ kind: 'revoked', nodes: nodes as never[] })
   }
 }
 
@@ -57,7 +57,7 @@ test('[ID8, RG4] a revoked node is not added to the sync set, and may come back 
     describeWorld(world),
   ).toBe(true)
   // What the node says about itself does not count: it may not know of the revocation, or hide it.
-  world.host('c1-n1').feed({ i: 'revoked', nodes: ['c1-n2'] as never[] })
+  world.host('c1-n1').feed({ kind: 'revoked', nodes: ['c1-n2'] as never[] })
   world.start('c1-n2')
   world.run(8_000)
   expect(syncSetOf(world, 'c1')).toEqual(['c1-n1'])

@@ -28,11 +28,11 @@ class TestEngine {
   asks(host: Host, height: number, step: SignRequest['step'], block: Hash | null): boolean {
     const content = sha256(Buffer.from(`${step} ${block}`))
     const ask = { height, round: 0, step, block, content, date: Uint8Array.of(1) }
-    return this.#isAnswered((request) => host.feed({ i: 'signRequest', request, ask }))
+    return this.#isAnswered((request) => host.feed({ kind: 'signRequest', request, ask }))
   }
 
   tells(host: Host, place: SignPlace): boolean {
-    return this.#isAnswered((request) => host.feed({ i: 'signedBefore', request, place, lock: null }))
+    return this.#isAnswered((request) => host.feed({ kind: 'signedBefore', request, place, lock: null }))
   }
 
   #isAnswered(feed: (request: number) => void): boolean {

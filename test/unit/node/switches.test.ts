@@ -59,7 +59,7 @@ test('[GU2 EL3] a switchover while records wait to be held: the old master signs
   const host = world.host('c1-n1')
   expect(host.state.releases.length).toBeGreaterThan(0)
   const { signatures } = world.watch
-  host.feed({ i: 'resign', to: null, leaving: false })
+  host.feed({ kind: 'resign', to: null, leaving: false })
   world.run(20)
   expect(isLeading(host.state)).toBe(false)
   expect(host.state.releases).toEqual([])
@@ -94,12 +94,12 @@ test('[RG5] with durability `required`, a cluster whose standby is dead complete
     describeWorld(world),
   ).toBe(true)
   const role = world.masterOf('c1')!.state.guard.role
-  const held = role.role === 'leading' ? role.held : -1
+  const held = role.kind === 'leading' ? role.held : -1
   // The other three clusters continue.
   submitsUntilAcknowledged(world, 3)
   world.run(2_000)
   const after = world.masterOf('c1')!.state.guard.role
-  expect(after.role === 'leading' ? after.held : null).toBe(held)
+  expect(after.kind === 'leading' ? after.held : null).toBe(held)
   world.start('c1-n2')
   submitsUntilAcknowledged(world, 3)
   becomesWhole(world)
@@ -119,7 +119,7 @@ test('[RG4] no node is added while the authority is unreachable, so that its dea
   world.kill('c1-n2')
   submitsUntilAcknowledged(world, 3)
   const role = world.masterOf('c1')!.state.guard.role
-  expect(role.role === 'leading' && role.held).toBe(world.masterOf('c1')!.state.guard.last.index)
+  expect(role.kind === 'leading' && role.held).toBe(world.masterOf('c1')!.state.guard.last.index)
 })
 
 test('[RG4] a standby that falls silent under load is replaced, although the guard is never idle', () => {
@@ -151,7 +151,7 @@ test('[EL6 GU5] nodes that restart after a compaction attach to each other again
   const fetched = world
     .nodesOf('c1')
     .flatMap(({ events }) =>
-      events.filter(({ event }) => 'event' in event && event.event === 'catching-up' && event.from <= chain.tip.height),
+      events.filter(({ event }) => event.kind === 'catching-up' && event.from <= chain.tip.height),
     )
   expect(fetched).toEqual([])
 }, 30_000)

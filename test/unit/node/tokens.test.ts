@@ -20,7 +20,7 @@ function handOver(world: World, cluster: string, epoch: number): void {
     describeWorld(world),
   ).toBe(true)
   world.run(200)
-  world.masterOf(cluster)!.feed({ i: 'resign', to: null, leaving: false })
+  world.masterOf(cluster)!.feed({ kind: 'resign', to: null, leaving: false })
   expect(
     world.run(3_000, () => epochOf(world, cluster) === epoch),
     describeWorld(world),
@@ -124,11 +124,11 @@ test('[NW1 NW2] a master that was cut off steps down as soon as any node shows i
     world.run(5_000, () => world.masterOf('c1')?.node === 'c1-n2'),
     describeWorld(world),
   ).toBe(true)
-  expect(world.host('c1-n1').state.guard.role.role).toBe('leading')
+  expect(world.host('c1-n1').state.guard.role.kind).toBe('leading')
   // Neither its own cluster nor the control plane tells it, but a master of another cluster.
   world.mend('c1-n1', 'c3-n1')
   world.run(50)
-  expect(world.host('c1-n1').state.guard.role.role).toBe('following')
+  expect(world.host('c1-n1').state.guard.role.kind).toBe('following')
   expect(violations(world)).toEqual([])
 })
 
@@ -140,12 +140,12 @@ test('[EL5] an old grant that is delivered again after a restart makes no master
   world.kill(host.node)
   world.start(host.node)
   world.run(100)
-  host.feed({ i: 'granted', from: null, grants: [old] })
+  host.feed({ kind: 'granted', from: null, grants: [old] })
   world.run(300)
-  expect(host.state.guard.role.role).toBe('following')
+  expect(host.state.guard.role.kind).toBe('following')
   expect(host.disk.own).toMatchObject({ node: 'c1-n2', token: { epoch: 2 } })
   expect(world.rejected.some(({ node, why }) => node === host.node && why.startsWith('granted'))).toBe(true)
-  const brought = { i: 'granted', from: 'c1-n2' as NodeId, grants: [old] } as const
+  const brought = { kind: 'granted', from: 'c1-n2' as NodeId, grants: [old] } as const
   host.feed(brought)
   const { code, why } = world.rejected.at(-1)!
   const told: unknown[] = []
@@ -313,7 +313,7 @@ test('[NW3] a certificate has the credential of a vote whose cluster has switche
   ).toBe(true)
   const master = world.host('c1-n1')
   expect(master.state.chain.tip.height).toBe(1)
-  world.masterOf('c2')!.feed({ i: 'resign', to: null, leaving: false })
+  world.masterOf('c2')!.feed({ kind: 'resign', to: null, leaving: false })
   expect(
     world.run(100, () => master.state.masterships.get(C2)?.epoch === 3),
     describeWorld(world),
@@ -328,5 +328,5 @@ test('[NW3] a certificate has the credential of a vote whose cluster has switche
     world.run(3_000, () => follower.state.chain.tip.height === master.state.chain.tip.height),
     describeWorld(world),
   ).toBe(true)
-  expect(follower.events.filter(({ event }) => 'event' in event && event.event === 'certificate-refused')).toEqual([])
+  expect(follower.events.filter(({ event }) => event.kind === 'certificate-refused')).toEqual([])
 })

@@ -26,9 +26,7 @@ function apart(liars: readonly string[]): World {
 
 function accused(world: World): readonly string[] {
   const events = [...world.hosts.values()].filter(({ traitor }) => !traitor).flatMap((host) => host.events)
-  return events.flatMap(({ event }) =>
-    'kind' in event && event.kind === 'equivocation' ? [event.evidence.cluster as string] : [],
-  )
+  return events.flatMap(({ event }) => (event.kind === 'equivocation' ? [event.evidence.cluster as string] : []))
 }
 
 test('[NW4] both copies of a master lead and contradict each other; this is detected, and the chain does not fork', () => {

@@ -97,7 +97,7 @@ test('[EL6] a truncation is written at once', () => {
   cluster.register(B)
   cluster.report(B, at(100))
   const { write } = cluster.report(B, at(90))
-  expect(write).toEqual([{ w: 'acknowledged', node: B, acknowledged: { token: token(1), ...at(90) } }])
+  expect(write).toEqual([{ kind: 'acknowledged', node: B, acknowledged: { token: token(1), ...at(90) } }])
 })
 
 test.each([
@@ -147,14 +147,14 @@ test.each(['reports', 'claims'])(
 
 test('[RG3, EL6] reports are written with a new token or after a close, and otherwise at most once a minute', () => {
   const cluster = foundedCluster()
-  const written = (writes: readonly RegistryWrite[]) => writes.filter((write) => write.w === 'acknowledged')
+  const written = (writes: readonly RegistryWrite[]) => writes.filter((write) => write.kind === 'acknowledged')
   const quiet = cluster.report(B, at(11))
   expect(written(quiet.write)).toEqual([])
   expect(quiet.timers).toEqual([{ name: 'flush', after: LIMITS.reportWriteMs }])
   cluster.now += LIMITS.reportWriteMs - 1
   expect(written(cluster.report(B, at(12)).write)).toEqual([])
   cluster.now += 1
-  expect(written(cluster.send({ i: 'tick' }).write)).toMatchObject([{ node: B, acknowledged: { durableIndex: 12 } }])
+  expect(written(cluster.send({ kind: 'tick' }).write)).toMatchObject([{ node: B, acknowledged: { durableIndex: 12 } }])
   expect(written(cluster.report(B, at(13)).write)).toEqual([])
   expect(written(cluster.close(B).write)).toMatchObject([{ node: B, acknowledged: { durableIndex: 13 } }])
   cluster.claim(A, { kind: 'own' })
@@ -164,11 +164,11 @@ test('[RG3, EL6] reports are written with a new token or after a close, and othe
 test('[EL6] waiting reports are written together, as soon as one of them has waited long enough', () => {
   const cluster = foundedCluster()
   const written = (writes: readonly RegistryWrite[]) =>
-    writes.flatMap((write) => (write.w === 'acknowledged' ? write.node : []))
+    writes.flatMap((write) => (write.kind === 'acknowledged' ? write.node : []))
   cluster.report(A, at(20))
   cluster.report(B, at(20))
   cluster.now += LIMITS.reportWriteMs
-  cluster.send({ i: 'tick' })
+  cluster.send({ kind: 'tick' })
   cluster.report(B, at(21))
   cluster.now += LIMITS.reportWriteMs / 2
   cluster.report(A, at(22))

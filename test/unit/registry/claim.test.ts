@@ -22,8 +22,8 @@ describe('a grant', () => {
     const { version } = cluster
     expect(cluster.claim(B, REFUSED)).toEqual({ ok: true })
     expect(cluster.registry).toMatchObject({ epoch: 2, version: version + 1, master: B, syncSet: [B, C] })
-    expect(cluster.last?.send.map((send) => send.s)).toEqual(['reply', 'broadcast', 'directory'])
-    expect(cluster.last?.write.map((write) => write.w)).toEqual([
+    expect(cluster.last?.send.map((send) => send.kind)).toEqual(['reply', 'broadcast', 'directory'])
+    expect(cluster.last?.write.map((write) => write.kind)).toEqual([
       'grant',
       'cluster',
       'acknowledged',
@@ -38,7 +38,7 @@ describe('a grant', () => {
     cluster.close(A)
     const second = cluster.claimOf(C, REFUSED)
     expect(cluster.claim(B, REFUSED)).toEqual({ ok: true })
-    const late = outcomeOf(cluster.send({ i: 'claim', from: REQUEST, claim: second, resignation: null }))
+    const late = outcomeOf(cluster.send({ kind: 'claim', from: REQUEST, claim: second, resignation: null }))
     expect(late).toMatchObject({ ok: false, code: 'STALE_VERSION' })
     expect(cluster.registry.master).toBe(B)
   })
@@ -46,14 +46,14 @@ describe('a grant', () => {
   test('[RG1] is returned again for a repeated claim with the same nonce, and no second one is made', () => {
     const cluster = afterTheMasterDied()
     const claim = cluster.claimOf(B, REFUSED)
-    cluster.send({ i: 'claim', from: REQUEST, claim, resignation: null })
+    cluster.send({ kind: 'claim', from: REQUEST, claim, resignation: null })
     const before = cluster.registry
-    const again = cluster.send({ i: 'claim', from: REQUEST, claim, resignation: null })
+    const again = cluster.send({ kind: 'claim', from: REQUEST, claim, resignation: null })
     expect(outcomeOf(again)).toEqual({ ok: true })
     expect(again.write).toEqual([])
     expect(cluster.registry).toBe(before)
     const other = { ...claim, nonce: 'of another process' }
-    const refused = outcomeOf(cluster.send({ i: 'claim', from: REQUEST, claim: other, resignation: null }))
+    const refused = outcomeOf(cluster.send({ kind: 'claim', from: REQUEST, claim: other, resignation: null }))
     expect(refused).toMatchObject({ ok: false, code: 'STALE_VERSION' })
   })
 
@@ -157,10 +157,15 @@ describe('evidence', () => {
       { ...resignation, cluster: 'c2' as ClusterId },
     ]
     for (const given of wrong) {
-      const answer = outcomeOf(cluster.send({ i: 'claim', from: REQUEST, claim, resignation: given }))
+      const answer = outcomeOf(cluster.send({ kind: 'claim', from: REQUEST, claim, resignation: given }))
       expect(answer).toMatchObject({ ok: false, code: 'STATEMENT_INVALID' })
     }
-    const granted = cluster.send({ i: 'claim', from: REQUEST, claim, resignation: { ...resignation, why: 'bad disk' } })
+    const granted = cluster.send({
+      kind: 'claim',
+      from: REQUEST,
+      claim,
+      resignation: { ...resignation, why: 'bad disk' },
+    })
     expect(outcomeOf(granted)).toEqual({ ok: true })
     expect(granted.events[0]?.why).toBe(`${A} resigned: bad disk`)
   })
@@ -177,7 +182,7 @@ describe('evidence', () => {
     const cluster = foundedCluster()
     const older = cluster.session(A)
     cluster.register(A)
-    expect(cluster.send({ i: 'sessionClosed', node: A, session: older }).send).toEqual([])
+    expect(cluster.send({ kind: 'sessionClosed', node: A, session: older }).send).toEqual([])
     expect(cluster.claim(B, REFUSED)).toMatchObject({ ok: false, code: 'MASTER_ALIVE' })
   })
 

@@ -97,20 +97,20 @@ export class RegistryUnderTest {
     expect(brokenInvariants(before, taken)).toEqual([])
     this.state = taken.state
     this.last = taken
-    for (const write of taken.write) if (write.w === 'grant') this.granted.push(write.grant)
+    for (const write of taken.write) if (write.kind === 'grant') this.granted.push(write.grant)
     return taken
   }
 
   create(): RegistryStep {
-    return this.send({ i: 'create', network: NETWORK, cluster: CLUSTER, founder: A, policy: this.policy })
+    return this.send({ kind: 'create', network: NETWORK, cluster: CLUSTER, founder: A, policy: this.policy })
   }
 
   /** Registers a node with a new session. */
   register(node: NodeId, overrides: Partial<Member> = {}): RegistryStep {
     this.sessions += 1
     const session = `session-${this.sessions}`
-    const seen = this.send({ i: 'memberSeen', member: member(node, overrides), nonce: `challenge-${session}` })
-    this.send({ i: 'sessionOpened', node, session })
+    const seen = this.send({ kind: 'memberSeen', member: member(node, overrides), nonce: `challenge-${session}` })
+    this.send({ kind: 'sessionOpened', node, session })
     return seen
   }
 
@@ -121,7 +121,7 @@ export class RegistryUnderTest {
   }
 
   close(node: NodeId): RegistryStep {
-    return this.send({ i: 'sessionClosed', node, session: this.session(node) })
+    return this.send({ kind: 'sessionClosed', node, session: this.session(node) })
   }
 
   report(node: NodeId, overrides: Partial<Report> = {}): RegistryStep {
@@ -136,7 +136,7 @@ export class RegistryUnderTest {
       heardSyncSetMs: null,
       ...overrides,
     }
-    return this.send({ i: 'report', node, session: this.session(node), report })
+    return this.send({ kind: 'report', node, session: this.session(node), report })
   }
 
   claimOf(node: NodeId, evidence: ClaimEvidence, overrides: Partial<Claim> = {}): Claim {
@@ -158,7 +158,7 @@ export class RegistryUnderTest {
 
   claim(node: NodeId, evidence: ClaimEvidence, overrides: Partial<Claim> = {}): Outcome {
     const claim = this.claimOf(node, evidence, overrides)
-    return outcomeOf(this.send({ i: 'claim', from: REQUEST, claim, resignation: null }))
+    return outcomeOf(this.send({ kind: 'claim', from: REQUEST, claim, resignation: null }))
   }
 
   reshape(syncSet: readonly NodeId[], overrides: Partial<Reshape> = {}): Outcome {
@@ -173,7 +173,7 @@ export class RegistryUnderTest {
       syncSet,
       ...overrides,
     }
-    return outcomeOf(this.send({ i: 'reshape', from: REQUEST, reshape, statement: 'signed.reshape.x' as Jws }))
+    return outcomeOf(this.send({ kind: 'reshape', from: REQUEST, reshape, statement: 'signed.reshape.x' as Jws }))
   }
 
   /** The master resigns to `node`, which claims with the resignation. */
@@ -183,26 +183,26 @@ export class RegistryUnderTest {
     const { generation, epoch } = lastGrant
     const resignation: Resignation = { network: NETWORK, cluster: CLUSTER, generation, epoch, node: master, to: node }
     const claim = this.claimOf(node, { kind: 'resigned', resignation: 'x.y.z' as Jws }, overrides)
-    return outcomeOf(this.send({ i: 'claim', from: REQUEST, claim, resignation }))
+    return outcomeOf(this.send({ kind: 'claim', from: REQUEST, claim, resignation }))
   }
 
   order(id: string, node: NodeId): RegistryStep {
-    return this.send({ i: 'order', id, node, cause: 'threshold', why: 'too many errors' })
+    return this.send({ kind: 'order', id, node, cause: 'threshold', why: 'too many errors' })
   }
 
   operator(action: OperatorAction): Outcome {
-    return outcomeOf(this.send({ i: 'operator', from: REQUEST, by: 'ann', why: 'maintenance', action }))
+    return outcomeOf(this.send({ kind: 'operator', from: REQUEST, by: 'ann', why: 'maintenance', action }))
   }
 
   verified(node: NodeId, at = this.token): Outcome {
-    return outcomeOf(this.send({ i: 'verified', from: REQUEST, node, token: at, height: 7 }))
+    return outcomeOf(this.send({ kind: 'verified', from: REQUEST, node, token: at, height: 7 }))
   }
 
   /** The node shows in its current session what it holds. */
   shows(node: NodeId, grant: GrantRecord | null, reshape: Partial<Reshape> | null = null): RegistryStep {
     const shownGrant = grant === null ? null : grantOf(grant)
     const shownReshape = reshape === null || grant === null ? null : reshapeOf(grant, reshape)
-    return this.send({ i: 'shown', node, session: this.session(node), grant: shownGrant, reshape: shownReshape })
+    return this.send({ kind: 'shown', node, session: this.session(node), grant: shownGrant, reshape: shownReshape })
   }
 
   /** The storage is put back to an earlier state, and the authority starts with that older registry. */
@@ -215,12 +215,12 @@ export class RegistryUnderTest {
   }
 
   recovered(node: NodeId, by: RecoveredBy, at = this.token): Outcome {
-    return outcomeOf(this.send({ i: 'recovered', from: REQUEST, node, token: at, by }))
+    return outcomeOf(this.send({ kind: 'recovered', from: REQUEST, node, token: at, by }))
   }
 
   /** Reports of other clusters about the votes of this one, combined by the directory. */
   elsewhere(silentForMs: number, reporters = 3, clusters = 4): RegistryStep {
-    return this.send({ i: 'foreignSilence', reporters, clusters, silentForMs })
+    return this.send({ kind: 'foreignSilence', reporters, clusters, silentForMs })
   }
 
   /** The authority restarts with the same disk. */
@@ -252,7 +252,7 @@ export function reshapeOf(grant: GrantRecord, overrides: Partial<Reshape>): Resh
 }
 
 export function outcomeOf(taken: RegistryStep): Outcome {
-  const reply = taken.send.find((send) => send.s === 'reply')
+  const reply = taken.send.find((send) => send.kind === 'reply')
   if (reply === undefined) throw new Error('no reply')
   return reply.outcome
 }

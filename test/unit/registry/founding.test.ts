@@ -4,12 +4,12 @@ import { A, B, foundedCluster, outcomeOf, REQUEST, RegistryUnderTest, token } fr
 test('[RG2] grants epoch 1 once, to the founder named at creation, with only itself in the sync set', () => {
   const cluster = new RegistryUnderTest()
   cluster.create()
-  expect(cluster.register(B).write.some((write) => write.w === 'grant')).toBe(false)
+  expect(cluster.register(B).write.some((write) => write.kind === 'grant')).toBe(false)
   expect(cluster.state.registry.status).toBe('unfounded')
-  const grants = cluster.register(A).write.filter((write) => write.w === 'grant')
+  const grants = cluster.register(A).write.filter((write) => write.kind === 'grant')
   expect(grants).toHaveLength(1)
   expect(cluster.registry).toMatchObject({ epoch: 1, master: A, syncSet: [A], coming: null, recovery: null })
-  expect(cluster.register(A).write.filter((write) => write.w === 'grant')).toHaveLength(0)
+  expect(cluster.register(A).write.filter((write) => write.kind === 'grant')).toHaveLength(0)
   expect(cluster.registry.epoch).toBe(1)
 })
 
@@ -22,7 +22,7 @@ test('[RG2, EL5] the founder’s grant repeats the challenge of the session that
 
 test('[RG2] refuses requests before the founding', () => {
   const cluster = new RegistryUnderTest()
-  const confirm = { i: 'confirm', from: REQUEST, node: A, token: token(1) } as const
+  const confirm = { kind: 'confirm', from: REQUEST, node: A, token: token(1) } as const
   expect(outcomeOf(cluster.send(confirm))).toMatchObject({ ok: false, code: 'UNKNOWN_CLUSTER' })
   cluster.create()
   expect(outcomeOf(cluster.send(confirm))).toMatchObject({ ok: false, code: 'NOT_ELECTABLE' })
@@ -42,7 +42,7 @@ test('[RG1] a new node, or a new address of a node, raises the version, and an u
   expect(cluster.version).toBe(before)
   const step = cluster.register(B, { peerAddress: 'moved:1' })
   expect(cluster.version).toBe(before + 1)
-  expect(step.send).toContainEqual({ s: 'broadcast' })
+  expect(step.send).toContainEqual({ kind: 'broadcast' })
 })
 
 test('[RG2] the number of nodes in a cluster is limited', () => {

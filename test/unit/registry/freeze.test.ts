@@ -26,7 +26,7 @@ describe('a registry is frozen by', () => {
       const step = cluster.report(C, { ...said, heardMasterMs: 0 })
       expect(step.rejected?.code).toBe('TOKEN_CONFLICT')
       expect(step.events.map(({ event }) => event)).toEqual(['report-conflict', 'frozen'])
-      expect(step.send.map(({ s }) => s)).toEqual(['heard', 'broadcast'])
+      expect(step.send.map(({ kind }) => kind)).toEqual(['heard', 'broadcast'])
       expect(cluster.registry).toMatchObject({ version: version + 1, frozen: expect.stringContaining(C) })
       expect(cluster.report(C, { ...said }).events).toEqual([])
       expect(cluster.version).toBe(version + 1)
@@ -54,7 +54,7 @@ describe('a registry is frozen by', () => {
       expect(cluster.shows(B, grant).rejected?.code).toBe('TOKEN_CONFLICT')
       expect(cluster.registry.frozen).not.toBeNull()
       const other = foundedCluster()
-      other.send({ i: 'directoryKnows', grant: grantOf(grant) })
+      other.send({ kind: 'directoryKnows', grant: grantOf(grant) })
       expect(other.registry.frozen).not.toBeNull()
     }
   })
@@ -83,14 +83,14 @@ describe('a registry is frozen by', () => {
     cluster.report(C, { token: token(1), durableIndex: 3 as LogIndex })
     cluster.shows(C, first)
     cluster.shows(A, cluster.registry.lastGrant)
-    cluster.send({ i: 'directoryKnows', grant: grantOf(first) })
+    cluster.send({ kind: 'directoryKnows', grant: grantOf(first) })
     const foreign = { ...grantOf({ ...first, ...token(9) }), cluster: 'c2' as ClusterId }
-    cluster.send({ i: 'directoryKnows', grant: foreign })
+    cluster.send({ kind: 'directoryKnows', grant: foreign })
     const session = cluster.session(C)
-    expect(cluster.send({ i: 'shown', node: C, session, grant: foreign, reshape: null }).rejected?.code).toBe(
+    expect(cluster.send({ kind: 'shown', node: C, session, grant: foreign, reshape: null }).rejected?.code).toBe(
       'STATEMENT_INVALID',
     )
-    const late = cluster.send({ i: 'shown', node: C, session: 'older', grant: null, reshape: null })
+    const late = cluster.send({ kind: 'shown', node: C, session: 'older', grant: null, reshape: null })
     expect(late.rejected?.code).toBe('PEER_UNEXPECTED')
     expect(cluster.registry.frozen).toBeNull()
   })
@@ -109,7 +109,7 @@ describe('a frozen registry', () => {
     expect(cluster.claim(B, REFUSED)).toMatchObject(FROZEN)
     expect(cluster.claim(A, { kind: 'own' })).toMatchObject(FROZEN)
     expect(cluster.reshape([A])).toMatchObject(FROZEN)
-    expect(outcomeOf(cluster.send({ i: 'confirm', from: REQUEST, node: A, token: token(1) }))).toMatchObject(FROZEN)
+    expect(outcomeOf(cluster.send({ kind: 'confirm', from: REQUEST, node: A, token: token(1) }))).toMatchObject(FROZEN)
     expect(cluster.recovered(A, { kind: 'height', height: 3 })).toMatchObject(FROZEN)
     expect(cluster.verified(B)).toMatchObject(FROZEN)
     expect(cluster.last?.events).toMatchObject([{ event: 'verified-refused', code: 'CLUSTER_FROZEN' }])
@@ -141,9 +141,9 @@ describe('a frozen registry', () => {
     cluster.register(B)
     const report = { report: 1, token: token(5), role: 'follower', stalled: false, height: 9 } as const
     const heard = { heardMasterMs: null, heardSyncSetMs: null, durableIndex: 7 as LogIndex }
-    cluster.send({ i: 'report', node: B, session: cluster.session(B), report: { ...report, ...heard } })
+    cluster.send({ kind: 'report', node: B, session: cluster.session(B), report: { ...report, ...heard } })
     expect(cluster.state.registry).toMatchObject({ status: 'unfounded', frozen: expect.stringContaining(B) })
-    expect(cluster.register(A).write.some(({ w }) => w === 'grant')).toBe(false)
+    expect(cluster.register(A).write.some(({ kind }) => kind === 'grant')).toBe(false)
     expect(cluster.state.registry.status).toBe('unfounded')
   })
 })
@@ -153,7 +153,7 @@ test('[RG8] a reshape counts only when it names this cluster', () => {
   const { lastGrant } = cluster.registry
   const reshape = { ...reshapeOf(lastGrant, { version: 99 as Version }), network: 'othernet' as typeof NETWORK }
   const session = cluster.session(A)
-  const step = cluster.send({ i: 'shown', node: A, session, grant: grantOf(lastGrant), reshape })
+  const step = cluster.send({ kind: 'shown', node: A, session, grant: grantOf(lastGrant), reshape })
   expect(step.rejected?.code).toBe('STATEMENT_INVALID')
   expect(cluster.registry).toMatchObject({ cluster: CLUSTER, frozen: null })
 })

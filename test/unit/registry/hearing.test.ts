@@ -79,10 +79,10 @@ test('[RG3] the grace time does not end while no standby has reported', () => {
 test('[RG3] answers every report, and sends the state to a node with an older one', () => {
   const cluster = foundedCluster()
   const session = cluster.session(B)
-  expect(cluster.report(B, { report: 7 }).send).toEqual([{ s: 'heard', session, report: 7 }])
+  expect(cluster.report(B, { report: 7 }).send).toEqual([{ kind: 'heard', session, report: 7 }])
   expect(cluster.report(B, { report: 8, token: token(0) }).send).toEqual([
-    { s: 'heard', session, report: 8 },
-    { s: 'state', session },
+    { kind: 'heard', session, report: 8 },
+    { kind: 'state', session },
   ])
 })
 
@@ -99,14 +99,14 @@ test('[RG3] ignores a report from a superseded session', () => {
     heardMasterMs: null,
     heardSyncSetMs: null,
   } as const
-  const late = cluster.send({ i: 'report', node: A, session, report: { ...report, durableIndex: 10 as LogIndex } })
+  const late = cluster.send({ kind: 'report', node: A, session, report: { ...report, durableIndex: 10 as LogIndex } })
   expect(late.rejected?.code).toBe('PEER_UNEXPECTED')
 })
 
 test('[RG3] the newest session of a node wins, and the older one is closed', () => {
   const cluster = foundedCluster()
   const older = cluster.session(B)
-  const opened = cluster.send({ i: 'sessionOpened', node: B, session: 'newer' })
-  expect(opened.send).toEqual([{ s: 'closeSession', session: older, why: 'superseded' }])
-  expect(cluster.close(B).send).toEqual([{ s: 'sessionClosed', node: B }])
+  const opened = cluster.send({ kind: 'sessionOpened', node: B, session: 'newer' })
+  expect(opened.send).toEqual([{ kind: 'closeSession', session: older, why: 'superseded' }])
+  expect(cluster.close(B).send).toEqual([{ kind: 'sessionClosed', node: B }])
 })

@@ -246,7 +246,7 @@ function perform(cluster: RegistryUnderTest, each: Action): void {
         durableIndex: each.index as LogIndex,
         coming: each.coming,
       }
-      const step = cluster.send({ i: 'claim', from: REQUEST, claim, resignation })
+      const step = cluster.send({ kind: 'claim', from: REQUEST, claim, resignation })
       const outcome = outcomeOf(step)
       const now = cluster.state.registry
       if (outcome.ok) expect(now).toMatchObject({ master: claimant, lastGrant: { nonce: claim.nonce } })
@@ -258,7 +258,7 @@ function perform(cluster: RegistryUnderTest, each: Action): void {
       const by = each.by ?? (registry.status === 'founded' ? registry.master : A)
       const syncSet = each.syncSet.includes(by) ? each.syncSet : [by, ...each.syncSet]
       const outcome = cluster.send({
-        i: 'reshape',
+        kind: 'reshape',
         from: REQUEST,
         reshape: {
           network: NETWORK,
@@ -274,7 +274,7 @@ function perform(cluster: RegistryUnderTest, each: Action): void {
       return
     }
     case 'confirm': {
-      const outcome = cluster.send({ i: 'confirm', from: REQUEST, node: each.node, token: at(each.epoch) })
+      const outcome = cluster.send({ kind: 'confirm', from: REQUEST, node: each.node, token: at(each.epoch) })
       if (outcomeOf(outcome).ok) expect(cluster.registry.master).toBe(each.node)
       return
     }
@@ -286,7 +286,7 @@ function perform(cluster: RegistryUnderTest, each: Action): void {
       cluster.now += POLICY.startupGraceMs / 2
       return
     case 'tick':
-      cluster.send({ i: 'tick' })
+      cluster.send({ kind: 'tick' })
       return
   }
 }

@@ -89,7 +89,7 @@ test('[RG11] name and reason of an operator are limited in length, because they 
   const cluster = foundedCluster()
   for (const text of [{ by: 'x'.repeat(257) }, { why: 'x'.repeat(257) }]) {
     const asked = {
-      i: 'operator',
+      kind: 'operator',
       from: REQUEST,
       by: 'ann',
       why: 'a test',

@@ -12,7 +12,7 @@ describe('an order', () => {
     const step = cluster.order('o-1', A)
     expect(cluster.registry).toMatchObject({ version: version + 1, master: A, bars: [A] })
     expect(cluster.registry.orders).toEqual([{ id: 'o-1', node: A, cause: 'threshold', why: 'too many errors' }])
-    expect(step.send).toEqual([{ s: 'broadcast' }])
+    expect(step.send).toEqual([{ kind: 'broadcast' }])
     expect(step.events).toMatchObject([{ event: 'ordered', who: A, why: 'too many errors' }])
   })
 
@@ -113,7 +113,7 @@ describe('an order', () => {
 
   test('[RG9, NW5] because of missed votes switches the master and bars no node', () => {
     const cluster = foundedCluster()
-    cluster.send({ i: 'order', id: 'o-1', node: A, cause: 'threshold', why: '3 × missed-votes', bars: false })
+    cluster.send({ kind: 'order', id: 'o-1', node: A, cause: 'threshold', why: '3 × missed-votes', bars: false })
     expect(cluster.registry).toMatchObject({ bars: [], orders: [{ id: 'o-1', node: A }] })
     expect(cluster.claim(B, ordered('o-1'))).toEqual({ ok: true })
     expect(cluster.registry).toMatchObject({ master: B, orders: [], bars: [] })

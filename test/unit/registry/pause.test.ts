@@ -14,7 +14,7 @@ function paused(forMs = 60_000) {
 test('[RG10] has an author, a reason and an end, and all nodes are told', () => {
   const cluster = paused()
   expect(cluster.registry.pause).toEqual({ by: 'ann', why: 'maintenance', until: cluster.now + 60_000 })
-  expect(cluster.last?.send.map(({ s }) => s)).toEqual(['reply', 'broadcast'])
+  expect(cluster.last?.send.map(({ kind }) => kind)).toEqual(['reply', 'broadcast'])
   expect(cluster.last?.events).toMatchObject([{ event: 'paused', who: 'ann', why: 'maintenance' }])
 })
 
@@ -58,10 +58,10 @@ test('[RG10] ends by itself at its end time: the next grant or tick removes it',
 
   const idle = paused()
   idle.now += 59_999
-  idle.send({ i: 'tick' })
+  idle.send({ kind: 'tick' })
   expect(idle.registry.pause).not.toBeNull()
   idle.now += 1
-  expect(idle.send({ i: 'tick' }).events).toMatchObject([{ event: 'pause-expired', who: 'ann' }])
+  expect(idle.send({ kind: 'tick' }).events).toMatchObject([{ event: 'pause-expired', who: 'ann' }])
   expect(idle.registry.pause).toBeNull()
 })
 

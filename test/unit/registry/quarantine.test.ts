@@ -25,7 +25,7 @@ describe('the reason of a bar', () => {
 
   test('[RG9, NW5] is missing when there is no bar', () => {
     const cluster = foundedCluster()
-    cluster.send({ i: 'order', id: 'o-1', node: A, cause: 'threshold', why: '3 × missed-votes', bars: false })
+    cluster.send({ kind: 'order', id: 'o-1', node: A, cause: 'threshold', why: '3 × missed-votes', bars: false })
     expect(cluster.registry).toMatchObject({ bars: [], quarantine: [] })
   })
 })
@@ -87,7 +87,7 @@ describe('an eviction', () => {
 describe('an act of an operator', () => {
   const act = (against: Version) =>
     ({
-      i: 'operator',
+      kind: 'operator',
       from: REQUEST,
       by: 'ann',
       why: 'a test',
@@ -106,7 +106,7 @@ describe('an act of an operator', () => {
   test('[RG11, ID7] is an event with the role and the token id of the operator', () => {
     const cluster = foundedCluster()
     const action = { act: 'pause', until: (cluster.now + 1_000) as UnixMs } as const
-    cluster.send({ i: 'operator', from: REQUEST, by: 'ann', why: 'a test', action, role: 'operator', token: 't-1' })
+    cluster.send({ kind: 'operator', from: REQUEST, by: 'ann', why: 'a test', action, role: 'operator', token: 't-1' })
     expect(cluster.last?.events).toMatchObject([
       {
         event: 'paused',

@@ -197,7 +197,7 @@ describe('the recovering mark', () => {
     cluster.claim(C, LOST)
     const { version } = cluster
     expect(cluster.recovered(C, BY_HEIGHT)).toEqual({ ok: true })
-    expect(cluster.last?.send.map(({ s }) => s)).toEqual(['reply', 'broadcast'])
+    expect(cluster.last?.send.map(({ kind }) => kind)).toEqual(['reply', 'broadcast'])
     expect(cluster.last?.events).toMatchObject([{ event: 'recovery-ended', who: C }])
     expect(cluster.registry).toMatchObject({ epoch: 2, version: version + 1, recovery: null })
     cluster.claim(C, { kind: 'own' })

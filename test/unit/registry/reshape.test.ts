@@ -7,8 +7,8 @@ test('[RG4, RG1] the master adds a node, which is then in the sync set and elect
   const { version } = cluster
   expect(cluster.reshape([A, B, C])).toEqual({ ok: true })
   expect(cluster.registry).toMatchObject({ version: version + 1, epoch: 1, syncSet: [A, B, C] })
-  expect(cluster.last?.write.map((write) => write.w)).toEqual(['reshape', 'cluster'])
-  expect(cluster.last?.send.map((send) => send.s)).toEqual(['reply', 'broadcast'])
+  expect(cluster.last?.write.map((write) => write.kind)).toEqual(['reshape', 'cluster'])
+  expect(cluster.last?.send.map((send) => send.kind)).toEqual(['reply', 'broadcast'])
   cluster.close(A)
   expect(cluster.claim(C, { kind: 'refused' })).toEqual({ ok: true })
 })
@@ -75,9 +75,9 @@ test('[RG5] records a sync set with only the master, whatever the durability', (
 
 test('[RG7] the question “am I still master?” is answered after a write', () => {
   const cluster = foundedCluster()
-  const step = cluster.send({ i: 'confirm', from: REQUEST, node: A, token: token(1) })
+  const step = cluster.send({ kind: 'confirm', from: REQUEST, node: A, token: token(1) })
   expect(outcomeOf(step)).toEqual({ ok: true })
-  expect(step.write).toMatchObject([{ w: 'confirmed', node: A }])
+  expect(step.write).toMatchObject([{ kind: 'confirmed', node: A }])
 })
 
 test('[RG7] refuses to confirm another node or another token', () => {
@@ -87,7 +87,7 @@ test('[RG7] refuses to confirm another node or another token', () => {
     [A, token(0)],
     [A, token(2)],
   ] as const) {
-    const step = cluster.send({ i: 'confirm', from: REQUEST, node, token: asked })
+    const step = cluster.send({ kind: 'confirm', from: REQUEST, node, token: asked })
     expect(outcomeOf(step)).toMatchObject({ ok: false, code: 'NOT_CURRENT_MASTER' })
     expect(step.write).toEqual([])
   }

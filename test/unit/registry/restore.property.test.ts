@@ -121,7 +121,7 @@ test('[RG8] after an operator accepts an incomplete restore, no clean grant is m
       const { cluster, memories } = lived
       bringBack(lived, backup)
       for (const one of order.slice(1)) cluster.shows(one, memories.grants.get(one) ?? null)
-      cluster.send({ i: 'directoryKnows', grant: grantOf(memories.grants.get(A)!) })
+      cluster.send({ kind: 'directoryKnows', grant: grantOf(memories.grants.get(A)!) })
       if (cluster.registry.restore === null) return
       accepted += 1
       expect(cluster.operator({ act: 'accept-incomplete-restore' })).toEqual({ ok: true })

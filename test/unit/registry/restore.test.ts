@@ -11,7 +11,7 @@ describe('a raised generation', () => {
   test('[RG8] makes the restored state void: every node must show its state again, and nothing is granted before', () => {
     const cluster = foundedCluster()
     cluster.operator({ act: 'freeze' })
-    const sessions = [A, B, C].map((node) => ({ s: 'closeSession', session: cluster.session(node), why: 'restore' }))
+    const sessions = [A, B, C].map((node) => ({ kind: 'closeSession', session: cluster.session(node), why: 'restore' }))
     cluster.raise(1)
     expect(cluster.last?.send).toEqual(expect.arrayContaining(sessions))
     expect(cluster.last?.events).toMatchObject([{ event: 'generation-raised', who: 'ann' }])
@@ -193,7 +193,7 @@ describe('the state shown by nodes', () => {
   test('[RG8] also comes from the directory: a later master that no other node shows must be waited for', () => {
     const { cluster, granted, addedC } = restored()
     const later = { ...granted, ...token(4), node: A, syncSet: [A], recovering: true }
-    cluster.send({ i: 'directoryKnows', grant: grantOf(later) })
+    cluster.send({ kind: 'directoryKnows', grant: grantOf(later) })
     cluster.shows(B, granted, addedC)
     cluster.shows(C, granted, addedC)
     expect(cluster.registry.restore).not.toBeNull()
@@ -225,7 +225,7 @@ describe('the state shown by nodes', () => {
     cluster.shows(B, lastGrant)
     const reshape = { network: 'testnet', cluster: 'c1', ...token(2), version: granted.version, node: B, syncSet: [B] }
     cluster.send({
-      i: 'shown',
+      kind: 'shown',
       node: A,
       session: cluster.session(A),
       grant: grantOf(lastGrant),

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { A, B, C, foundedCluster, member, POLICY, type RegistryUnderTest } from './fixture.ts'
 
 const revoke = (cluster: RegistryUnderTest, node: NodeId, key = member(node).key) =>
-  cluster.send({ i: 'revoked', id: `revoked-${node}`, node, key, by: 'the owner of c1', why: 'its host was stolen' })
+  cluster.send({ kind: 'revoked', id: `revoked-${node}`, node, key, by: 'the owner of c1', why: 'its host was stolen' })
 
 test('[ID8] a revoked node of the sync set gets no grant, whatever its evidence', () => {
   const cluster = foundedCluster()

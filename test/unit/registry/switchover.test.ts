@@ -50,7 +50,7 @@ describe('a planned switchover', () => {
     cluster.operator(switchover(B, cluster.now + 1_000))
     expect(cluster.claim(B, planned('s-1'))).toMatchObject({ code: 'STATEMENT_INVALID' })
     cluster.now += 1_000
-    cluster.send({ i: 'tick' })
+    cluster.send({ kind: 'tick' })
     for (const node of [A, C]) expect(cluster.claim(node, planned('s-1'))).toMatchObject({ code: 'STATEMENT_INVALID' })
     expect(cluster.claim(B, planned('s-2'))).toMatchObject({ code: 'STATEMENT_INVALID' })
     expect(cluster.registry).toMatchObject({ master: A, epoch: 1 })
@@ -177,9 +177,9 @@ describe('a planned switchover', () => {
     const cluster = foundedCluster()
     cluster.operator(switchover(B))
     cluster.now += LIMITS.switchoverMs - 1
-    expect(cluster.send({ i: 'tick' }).timers).toContainEqual({ name: 'switchover', after: 1 })
+    expect(cluster.send({ kind: 'tick' }).timers).toContainEqual({ name: 'switchover', after: 1 })
     cluster.now += 1
-    cluster.send({ i: 'tick' })
+    cluster.send({ kind: 'tick' })
     expect(cluster.last?.events).toMatchObject([{ event: 'switchover-dropped', who: 'ann' }])
     expect(cluster.registry).toMatchObject({ master: A, switchover: null })
   })
@@ -212,7 +212,7 @@ describe('a switchover at a later time', () => {
     expect(cluster.registry.switchover).toMatchObject({ to: null, due: false, at })
     cluster.register(B)
     cluster.now = at
-    cluster.send({ i: 'tick' })
+    cluster.send({ kind: 'tick' })
     expect(kinds(cluster)).toEqual(['switchover-due'])
     expect(cluster.registry.switchover).toMatchObject({ to: B, due: true, until: at + LIMITS.switchoverMs })
   })
@@ -222,7 +222,7 @@ describe('a switchover at a later time', () => {
     cluster.operator(switchover(B, cluster.now + 1_000))
     cluster.operator({ act: 'pause', until: (cluster.now + 10_000) as UnixMs })
     cluster.now += 1_000
-    cluster.send({ i: 'tick' })
+    cluster.send({ kind: 'tick' })
     expect(cluster.last?.events).toMatchObject([{ event: 'switchover-dropped', code: 'PAUSED' }])
     expect(cluster.registry.switchover).toBeNull()
   })
@@ -244,7 +244,7 @@ describe('a switchover at a later time', () => {
     cluster.restart()
     for (const node of [A, B]) cluster.register(node)
     cluster.now += 5_000
-    cluster.send({ i: 'tick' })
+    cluster.send({ kind: 'tick' })
     expect(cluster.registry.switchover).toMatchObject({ to: B, due: true })
   })
 })
@@ -252,7 +252,7 @@ describe('a switchover at a later time', () => {
 describe('a switchover that the master asks for', () => {
   const why = 'c1 goes home to site y'
   const asks = (cluster: RegistryUnderTest, node = A, id = 'h-1', at = cluster.token) =>
-    outcomeOf(cluster.send({ i: 'switchover', from: REQUEST, node, token: at, id, to: B, why }))
+    outcomeOf(cluster.send({ kind: 'switchover', from: REQUEST, node, token: at, id, to: B, why }))
 
   test('[EL8, RG11] is planned like an operator’s, and every event says why', () => {
     const cluster = foundedCluster()

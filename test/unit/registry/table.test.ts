@@ -18,14 +18,14 @@ import {
 } from './fixture.ts'
 
 const reference = foundedCluster()
-const INPUTS: { readonly [Name in RegistryInput['i']]: Extract<RegistryInput, { i: Name }> } = {
-  create: { i: 'create', network: NETWORK, cluster: CLUSTER, founder: A, policy: POLICY },
-  memberSeen: { i: 'memberSeen', member: member(B), nonce: 'n' },
-  revoked: { i: 'revoked', id: 'r-1', node: B, key: member(B).key, by: 'the owner', why: 'a test' },
-  sessionOpened: { i: 'sessionOpened', node: B, session: 's' },
-  sessionClosed: { i: 'sessionClosed', node: B, session: 's' },
+const INPUTS: { readonly [Name in RegistryInput['kind']]: Extract<RegistryInput, { kind: Name }> } = {
+  create: { kind: 'create', network: NETWORK, cluster: CLUSTER, founder: A, policy: POLICY },
+  memberSeen: { kind: 'memberSeen', member: member(B), nonce: 'n' },
+  revoked: { kind: 'revoked', id: 'r-1', node: B, key: member(B).key, by: 'the owner', why: 'a test' },
+  sessionOpened: { kind: 'sessionOpened', node: B, session: 's' },
+  sessionClosed: { kind: 'sessionClosed', node: B, session: 's' },
   report: {
-    i: 'report',
+    kind: 'report',
     node: B,
     session: 's',
     report: {
@@ -39,26 +39,26 @@ const INPUTS: { readonly [Name in RegistryInput['i']]: Extract<RegistryInput, { 
       heardSyncSetMs: null,
     },
   },
-  claim: { i: 'claim', from: REQUEST, claim: reference.claimOf(B, { kind: 'refused' }), resignation: null },
+  claim: { kind: 'claim', from: REQUEST, claim: reference.claimOf(B, { kind: 'refused' }), resignation: null },
   reshape: {
-    i: 'reshape',
+    kind: 'reshape',
     from: REQUEST,
     reshape: { network: NETWORK, cluster: CLUSTER, ...token(1), version: reference.version, node: B, syncSet: [B] },
     statement: 'a.b.c' as Jws,
   },
-  confirm: { i: 'confirm', from: REQUEST, node: B, token: token(1) },
-  recovered: { i: 'recovered', from: REQUEST, node: B, token: token(1), by: { kind: 'height', height: 9 } },
-  verified: { i: 'verified', from: REQUEST, node: B, token: token(0), height: 9 },
-  switchover: { i: 'switchover', from: REQUEST, node: B, token: token(1), id: 's-1', to: A, why: 'c1 goes home' },
-  order: { i: 'order', id: 'o-1', node: D, cause: 'threshold', why: 'too many errors' },
-  operator: { i: 'operator', from: REQUEST, by: 'ann', why: 'a test', action: { act: 'allow-data-loss', node: D } },
-  shown: { i: 'shown', node: B, session: 's', grant: null, reshape: null },
+  confirm: { kind: 'confirm', from: REQUEST, node: B, token: token(1) },
+  recovered: { kind: 'recovered', from: REQUEST, node: B, token: token(1), by: { kind: 'height', height: 9 } },
+  verified: { kind: 'verified', from: REQUEST, node: B, token: token(0), height: 9 },
+  switchover: { kind: 'switchover', from: REQUEST, node: B, token: token(1), id: 's-1', to: A, why: 'c1 goes home' },
+  order: { kind: 'order', id: 'o-1', node: D, cause: 'threshold', why: 'too many errors' },
+  operator: { kind: 'operator', from: REQUEST, by: 'ann', why: 'a test', action: { act: 'allow-data-loss', node: D } },
+  shown: { kind: 'shown', node: B, session: 's', grant: null, reshape: null },
   directoryKnows: {
-    i: 'directoryKnows',
+    kind: 'directoryKnows',
     grant: { network: NETWORK, cluster: CLUSTER, ...reference.registry.lastGrant },
   },
-  foreignSilence: { i: 'foreignSilence', reporters: 3, clusters: 4, silentForMs: 60_000 },
-  tick: { i: 'tick' },
+  foreignSilence: { kind: 'foreignSilence', reporters: 3, clusters: 4, silentForMs: 60_000 },
+  tick: { kind: 'tick' },
 }
 
 test('[RG11, RG2] every state handles every input, and every request gets an answer', () => {

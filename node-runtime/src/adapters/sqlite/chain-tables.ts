@@ -3,7 +3,7 @@ import type { DatabaseSync } from 'node:sqlite'
 import type { Hash, Height } from '@baton/shared/ids'
 import type { ChainReader, LedgerWrite } from '@baton/shared/ports/node-store'
 
-type ChainWrite = Exclude<LedgerWrite, { readonly w: 'compact' }>
+type ChainWrite = Exclude<LedgerWrite, { readonly kind: 'compact' }>
 
 export interface ChainTables extends ChainReader {
   write(write: ChainWrite): void
@@ -23,7 +23,7 @@ export function chainTables(database: DatabaseSync): ChainTables {
   const buckets = bucketTable(database)
   return {
     write(write) {
-      switch (write.w) {
+      switch (write.kind) {
         case 'block':
           return blocks.insert(write)
         case 'transaction':
@@ -51,7 +51,7 @@ function blockTable(database: DatabaseSync) {
   const select = database.prepare('SELECT hash, result, certificate, bytes FROM blocks WHERE height = ?')
   const highest = database.prepare('SELECT max(height) AS height FROM blocks')
   return {
-    insert(block: Extract<ChainWrite, { w: 'block' }>): void {
+    insert(block: Extract<ChainWrite, { kind: 'block' }>): void {
       insert.run(block.height, block.hash, block.result, block.certificate, block.bytes)
     },
     get(height: Height): ReturnType<ChainReader['block']> {
@@ -71,7 +71,7 @@ function transactionTable(database: DatabaseSync) {
   `)
   const select = database.prepare('SELECT height, position, receipt FROM transactions WHERE id = unhex(?)')
   return {
-    insert(write: Extract<ChainWrite, { w: 'transaction' }>): void {
+    insert(write: Extract<ChainWrite, { kind: 'transaction' }>): void {
       insert.run(write.id, write.height, write.index, write.receipt)
     },
     get(id: Hash): ReturnType<ChainReader['transaction']> {

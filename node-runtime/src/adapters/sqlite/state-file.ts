@@ -41,7 +41,7 @@ export class StateFile {
   write(writes: Iterable<LedgerWrite>): void {
     try {
       this.#database.exec('BEGIN')
-      for (const write of writes) if (write.w !== 'compact') this.#tables.write(write)
+      for (const write of writes) if (write.kind !== 'compact') this.#tables.write(write)
       this.#database.exec('COMMIT')
     } catch (error) {
       throw storageError(error, this.#folder, 'store the state')

@@ -6,7 +6,7 @@ import type { Log } from '@baton/shared/ports/log'
 const ORDINARY: ReadonlySet<string> = new Set(['confirmed', 'grant-repeated', 'reshape-repeated', 'member-added'])
 
 export function logArbiterEvent(log: Log, event: ArbiterEvent): void {
-  switch (event.e) {
+  switch (event.kind) {
     case 'fresh':
       log.info(
         { event: 'arbiter-fresh' },

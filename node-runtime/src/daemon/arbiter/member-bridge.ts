@@ -80,8 +80,8 @@ export class MemberBridge implements Arbiter, EdgeOfMembers {
       cluster: ports.config.cluster,
       own: ports.config.member,
       changed: (peer, up) => {
-        this.#driver.feed({ i: 'link', peer, up })
-        if (!up) ports.enqueue({ i: 'sessionClosed', node: peer })
+        this.#driver.feed({ kind: 'link', peer, up })
+        if (!up) ports.enqueue({ kind: 'sessionClosed', node: peer })
       },
     })
     this.#driver = new MemberDriver(ports.config, ports.life, {
@@ -90,10 +90,10 @@ export class MemberBridge implements Arbiter, EdgeOfMembers {
       perform: (send) => this.#perform(send),
       observe: (event) => {
         ports.observe(event)
-        if (event.e === 'registry') ports.mirror.tell(event.event)
+        if (event.kind === 'registry') ports.mirror.tell(event.event)
       },
       rejected: ({ code, why }, input) => {
-        if (input.i === 'message') ports.refused(input.from, code, why)
+        if (input.kind === 'message') ports.refused(input.from, code, why)
       },
     })
     this.desk = new MemberDesk({
@@ -110,7 +110,7 @@ export class MemberBridge implements Arbiter, EdgeOfMembers {
       const operator = await this.desk.admit(authorization, ACTS[action.act].role)
       const said = { by: operator.name, why, action, role: operator.role, token: operator.id }
       const made = against === undefined ? {} : { against }
-      this.#ask({ i: 'operator', from: { channel: EDGE, request }, ...said, ...made })
+      this.#ask({ kind: 'operator', from: { channel: EDGE, request }, ...said, ...made })
     } catch (error) {
       const refusal = error instanceof BatonError ? error : new BatonError('INTERNAL', String(error))
       this.#ports.log.warn(
@@ -183,48 +183,49 @@ export class MemberBridge implements Arbiter, EdgeOfMembers {
       case 'accept':
         return this.#proven(from, message.value, message.value.value)
       default:
-        this.#driver.feed({ i: 'message', from, message: message.value })
+        this.#driver.feed({ kind: 'message', from, message: message.value })
         return undefined
     }
   }
 
   /** EL5: the founder's first grant repeats the name of this process, which the node has stored now. */
-  answerChallenge: Arbiter['answerChallenge'] = () => this.#driver.feed({ i: 'remembered' })
+  answerChallenge: Arbiter['answerChallenge'] = () => this.#driver.feed({ kind: 'remembered' })
 
   report: Arbiter['report'] = (message) => {
     const { t: _, ...report } = message
     const member = this.#ports.self()
-    if (member.certificate !== this.#driver.state.config.member.certificate) this.#driver.feed({ i: 'member', member })
+    if (member.certificate !== this.#driver.state.config.member.certificate)
+      this.#driver.feed({ kind: 'member', member })
     this.#enforce()
     this.#showProven()
-    this.#driver.feed({ i: 'report', report })
+    this.#driver.feed({ kind: 'report', report })
     this.#ports.mirror.report(message)
   }
 
   claim: Arbiter['claim'] = async (request, claim) => {
     const resignation = await this.#resignationIn(claim)
-    this.#ask({ i: 'claim', from: { channel: CLAIM, request }, claim, resignation })
+    this.#ask({ kind: 'claim', from: { channel: CLAIM, request }, claim, resignation })
   }
 
   reshape: Arbiter['reshape'] = async (reshape) => {
     const statement = await signStatement('reshape', reshape, this.#ports.privateKey)
-    this.#ask({ i: 'reshape', from: named('the change of the sync set'), reshape, statement })
+    this.#ask({ kind: 'reshape', from: named('the change of the sync set'), reshape, statement })
   }
 
   confirm: Arbiter['confirm'] = async (token) => {
-    this.#ask({ i: 'confirm', from: named('the mastership'), node: this.#node, token })
+    this.#ask({ kind: 'confirm', from: named('the mastership'), node: this.#node, token })
   }
 
   recovered: Arbiter['recovered'] = async (token, by) => {
-    this.#ask({ i: 'recovered', from: named('the end of recovery'), node: this.#node, token, by })
+    this.#ask({ kind: 'recovered', from: named('the end of recovery'), node: this.#node, token, by })
   }
 
   verified: Arbiter['verified'] = async (token, height) => {
-    this.#ask({ i: 'verified', from: named('the end of the bar on this node'), node: this.#node, token, height })
+    this.#ask({ kind: 'verified', from: named('the end of the bar on this node'), node: this.#node, token, height })
   }
 
   switchover: Arbiter['switchover'] = async (asked) => {
-    this.#ask({ i: 'switchover', from: named('the planned switchover'), node: this.#node, ...asked })
+    this.#ask({ kind: 'switchover', from: named('the planned switchover'), node: this.#node, ...asked })
   }
 
   onUp(): void {
@@ -232,7 +233,7 @@ export class MemberBridge implements Arbiter, EdgeOfMembers {
   }
 
   onForeignSilence({ reporters, clusters, silentForMs }: SilenceElsewhere): void {
-    this.#driver.feed({ i: 'foreignSilence', reporters, clusters, silentForMs })
+    this.#driver.feed({ kind: 'foreignSilence', reporters, clusters, silentForMs })
   }
 
   onAsk({ request, ask }: Extract<FromAuthority, { readonly t: 'ask' }>): void {
@@ -249,7 +250,7 @@ export class MemberBridge implements Arbiter, EdgeOfMembers {
     }
     // The machine answers an order with an event.
     mirror.awaitOrder(request, order.id)
-    this.#ask({ i: 'order', ...order, bars })
+    this.#ask({ kind: 'order', ...order, bars })
   }
 
   /** The arbiter nodes may have old disks, and may have forgotten a grant that this node knows from others. */
@@ -257,7 +258,7 @@ export class MemberBridge implements Arbiter, EdgeOfMembers {
     const credential = this.#ports.mastership()?.credential
     if (credential === undefined || credential.grant === this.#driver.state.proven?.credential.grant) return
     const grant = peekGrant(credential.grant)
-    if (grant.ok) this.#driver.feed({ i: 'granted', grant: grant.value, credential })
+    if (grant.ok) this.#driver.feed({ kind: 'granted', grant: grant.value, credential })
   }
 
   /**
@@ -275,12 +276,12 @@ export class MemberBridge implements Arbiter, EdgeOfMembers {
   }
 
   #ask(ask: RegistryInput): void {
-    this.#driver.feed({ i: 'ask', ask })
+    this.#driver.feed({ kind: 'ask', ask })
   }
 
   #perform(send: ArbiterSend): void {
     const { send: tell, enqueue, privateKey } = this.#ports
-    switch (send.s) {
+    switch (send.kind) {
       case 'member':
         tell(send.to, { t: 'arbiter', message: writeArbiterMessage(send.message) })
         return
@@ -288,13 +289,13 @@ export class MemberBridge implements Arbiter, EdgeOfMembers {
         void this.#vote(send, privateKey)
         return
       case 'registry':
-        this.#reply(send.send.s === 'reply' ? send.send : null)
+        this.#reply(send.send.kind === 'reply' ? send.send : null)
         return
       case 'decided':
         this.#tell(send.decided)
         return
       case 'heard':
-        enqueue({ i: 'heardByAuthority', report: send.report, version: send.version })
+        enqueue({ kind: 'heardByAuthority', report: send.report, version: send.version })
         return
       case 'session':
         this.#session(send.up)
@@ -309,30 +310,30 @@ export class MemberBridge implements Arbiter, EdgeOfMembers {
       : `${this.why}. The chain does not need it, but a failover has to wait`
     log[up ? 'info' : 'warn']({ event: up ? 'majority-up' : 'majority-down' }, sentence)
     this.#next(async () => {
-      if (up) enqueue({ i: 'challenged', challenge: life })
-      enqueue({ i: 'authority', up })
+      if (up) enqueue({ kind: 'challenged', challenge: life })
+      enqueue({ kind: 'authority', up })
     })
   }
 
   /** The vote is stored, so it can be signed and sent. */
   async #vote(
-    { to, ballot, sign }: Extract<ArbiterSend, { s: 'accepted' }>,
+    { to, ballot, sign }: Extract<ArbiterSend, { kind: 'accepted' }>,
     key: VoteParts['privateKey'],
   ): Promise<void> {
     const signature = sign === null ? null : await signVote(sign, key)
     const message: ArbiterMessage = { m: 'accepted', ballot, signature }
-    if (to === this.#node) this.#driver.feed({ i: 'message', from: to, message })
+    if (to === this.#node) this.#driver.feed({ kind: 'message', from: to, message })
     else this.#ports.send(to, { t: 'arbiter', message: writeArbiterMessage(message) })
   }
 
   async #accepted(from: NodeId, message: Extract<ArbiterMessage, { m: 'accepted' }>): Promise<void> {
     const { ballot, signature } = message
     if (signature === null) {
-      this.#driver.feed({ i: 'message', from, message })
+      this.#driver.feed({ kind: 'message', from, message })
       return
     }
     const vote = await checkVote(this.#ports, this.#driver.state, from, { ballot, vote: signature })
-    if (vote.ok) this.#driver.feed({ i: 'message', from, message: { ...message, signature: vote.value } })
+    if (vote.ok) this.#driver.feed({ kind: 'message', from, message: { ...message, signature: vote.value } })
     else this.#ports.refused(from, vote.code, vote.why)
   }
 
@@ -346,7 +347,7 @@ export class MemberBridge implements Arbiter, EdgeOfMembers {
         return
       }
     }
-    this.#driver.feed({ i: 'message', from, message })
+    this.#driver.feed({ kind: 'message', from, message })
   }
 
   #tell(decided: Accepted): void {
@@ -378,8 +379,8 @@ export class MemberBridge implements Arbiter, EdgeOfMembers {
     const { views, enqueue } = this.#ports
     const reshape = view === null ? null : await views.recordedIn(view)
     const shown = reshape === null ? {} : { reshape }
-    if (!outcome.ok) enqueue({ i: 'claimReply', request, outcome: { ...outcome, state: view }, ...shown })
-    else if (view !== null) enqueue({ i: 'claimReply', request, outcome: { ok: true, state: view }, ...shown })
+    if (!outcome.ok) enqueue({ kind: 'claimReply', request, outcome: { ...outcome, state: view }, ...shown })
+    else if (view !== null) enqueue({ kind: 'claimReply', request, outcome: { ok: true, state: view }, ...shown })
   }
 
   /** Null when the resignation does not verify, as at an authority. */

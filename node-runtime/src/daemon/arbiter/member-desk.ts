@@ -90,7 +90,7 @@ export class MemberDesk implements OperatorDesk {
     const { why, against, dryRun } = asked.data
     const { name: by, role, id: token } = operator
     const said = { by, why, action: ACTS[name].action(asked.data, clock.wallNow()), role, token }
-    const input = { i: 'operator', ...said, ...(against === undefined ? {} : { against }) } as const
+    const input = { kind: 'operator', ...said, ...(against === undefined ? {} : { against }) } as const
     const { outcome, events } = dryRun ? this.#consider(input) : await ask(input)
     const { decided } = this.#ports.state()
     const shown = { state: decided === null ? null : viewOfDecided(decided), events }
@@ -102,7 +102,7 @@ export class MemberDesk implements OperatorDesk {
     const context = this.#context()
     const from = { channel: 'nobody', request: 0 }
     const { send, events } = step(this.#known(context), { ...input, from }, context)
-    const reply = send.find((each) => each.s === 'reply')
+    const reply = send.find((each) => each.kind === 'reply')
     if (reply === undefined) throw new BatonError('INTERNAL', 'a request of an operator was not answered')
     return { outcome: reply.outcome, events }
   }

@@ -39,7 +39,7 @@ export class MemberDriver {
   /** `life` identifies this process. @throws BatonError STORAGE_DAMAGED */
   constructor(config: ArbiterConfig, life: string, ports: MemberDriverPorts) {
     this.#ports = ports
-    this.#timers = namedTimers(ports.clock, (name) => this.feed({ i: 'timer', name }))
+    this.#timers = namedTimers(ports.clock, (name) => this.feed({ kind: 'timer', name }))
     this.#state = startArbiter(config, ports.store.load(), life, ports.clock.now())
   }
 

@@ -34,7 +34,7 @@ export async function checkVote(
   from: NodeId,
   { ballot, vote }: { readonly ballot: Ballot; readonly vote: string },
 ): Promise<Result<string | null>> {
-  if (proposal?.p !== 'accepting' || compareBallots(proposal.ballot, ballot) !== 0) return success(null)
+  if (proposal?.kind !== 'accepting' || compareBallots(proposal.ballot, ballot) !== 0) return success(null)
   const sign = whatToSign({ ballot, value: proposal.value })
   if (sign === null) return success(null)
   const own = await signVote(sign, privateKey)

@@ -10,7 +10,7 @@ export function whyNotUp(state: ArbiterState, isReplaced: boolean, isLinked: (no
   if (isReplaced) {
     return `the owner of ${cluster} has replaced the key of ${member.node}, so this process cannot vote: install the new key here, or stop this node`
   }
-  if (standing.s === 'asking') {
+  if (standing.kind === 'asking') {
     const silent = others.filter((node) => !standing.told.has(node)).join(', ')
     if (seat.accepted === null) {
       return `this arbiter node has no stored votes, and may not vote until all other arbiter nodes have sent it their state: it waits for ${silent}`

@@ -8,7 +8,7 @@ export interface Arbiter {
   /** EL5: the node has stored the challenge, or does not have to. */
   answerChallenge(challenge: string): void
   /** RG3. */
-  report(report: Extract<NodeSend, { readonly s: 'report' }>['message']): void
+  report(report: Extract<NodeSend, { readonly kind: 'report' }>['message']): void
   claim(request: number, claim: Claim): Promise<void>
   reshape(reshape: Reshape): Promise<void>
   /** RG7. */

@@ -91,7 +91,7 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
     if (members !== null) return Promise.resolve()
     return new Promise((answer) => {
       this.#challenged = { challenge, answer }
-      enqueue({ i: 'challenged', challenge })
+      enqueue({ kind: 'challenged', challenge })
     })
   }
 
@@ -115,7 +115,7 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
     }
     this.#link?.send({ t: 'shown', ...this.#ports.shown() })
     this.#next(async () => {
-      this.#ports.enqueue({ i: 'authority', up: true })
+      this.#ports.enqueue({ kind: 'authority', up: true })
       await this.#learnTable(welcome.masters)
       if (welcome.state !== null) await this.#views.learn(welcome.state)
     })
@@ -146,7 +146,7 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
         : 'the arbiter nodes of this cluster continue without it'
     const what = this.#refusal === null ? 'the control plane is out of reach' : 'the control plane refuses this node'
     log.warn({ event: 'authority-down', why }, `${what} (${why}): ${meanwhile}`)
-    if (members === null) this.#next(async () => this.#ports.enqueue({ i: 'authority', up: false }))
+    if (members === null) this.#next(async () => this.#ports.enqueue({ kind: 'authority', up: false }))
   }
 
   onState = (state: RegistryView): void => {
@@ -159,11 +159,11 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
 
   onSessionClosed: ControlLinkHandler['onSessionClosed'] = (node) => {
     if (this.#ports.members !== null) return
-    this.#next(async () => this.#ports.enqueue({ i: 'sessionClosed', node }))
+    this.#next(async () => this.#ports.enqueue({ kind: 'sessionClosed', node }))
   }
 
   onHeard: ControlLinkHandler['onHeard'] = ({ report, version }) => {
-    if (this.#ports.members === null) this.#ports.enqueue({ i: 'heardByAuthority', report, version })
+    if (this.#ports.members === null) this.#ports.enqueue({ kind: 'heardByAuthority', report, version })
   }
 
   onAsk: ControlLinkHandler['onAsk'] = (ask) => this.#ports.members?.onAsk(ask)
@@ -188,7 +188,7 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
     this.#next(async () => {
       if (reply.state !== null) await this.#views.learnGrant(reply.state)
       const reshape = reply.state === null ? null : await this.#views.recordedIn(reply.state)
-      this.#ports.enqueue({ i: 'claimReply', request, outcome: reply, ...(reshape === null ? {} : { reshape }) })
+      this.#ports.enqueue({ kind: 'claimReply', request, outcome: reply, ...(reshape === null ? {} : { reshape }) })
     })
   }
 
@@ -249,7 +249,7 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
       return
     }
     const grants = await credentials.verifyAll(table.payload.masters)
-    if (grants.ok && grants.value.length > 0) enqueue({ i: 'granted', from: null, grants: grants.value })
+    if (grants.ok && grants.value.length > 0) enqueue({ kind: 'granted', from: null, grants: grants.value })
   }
 
   #next(work: () => Promise<void>): void {

@@ -60,11 +60,11 @@ function waitingOf(event: NodeEvent, state: NodeState): Waiting | null {
   if (!isLeading(state)) return null
   const holderOf = (cluster: ClusterId, token: Token) => mastershipOfToken(state, cluster, token)
   const found = findingOf(event, speakerOf(state), (cluster, token) => holderOf(cluster, token)?.node ?? null)
-  if (found?.i === 'accusation') {
+  if (found?.kind === 'accusation') {
     const { against, height, round } = found
     return { kind: 'accusation', accusation: { ...against, height, round } }
   }
-  if (found === null || !('kind' in event) || event.kind !== 'equivocation') return null
+  if (found === null || event.kind !== 'equivocation') return null
   const { cluster, first, second } = event.evidence
   const holders = (sameToken(first, second) ? [first] : [first, second]).flatMap((act) => holderOf(cluster, act) ?? [])
   return { kind: 'evidence', stated: stateEquivocation(event.evidence), holders }

@@ -35,7 +35,7 @@ export class RegistryViews {
     const reshape = await this.recordedIn(view)
     const syncSet = await this.#syncSetIn(view)
     const verified = { ...(reshape === null ? {} : { reshape }), ...(syncSet === null ? {} : { syncSet }) }
-    this.#ports.enqueue({ i: 'view', view, ...verified })
+    this.#ports.enqueue({ kind: 'view', view, ...verified })
     await this.#ports.onMembers(view.members)
   }
 
@@ -43,7 +43,7 @@ export class RegistryViews {
     const { credentials, enqueue, log, shownBy } = this.#ports
     const verified = await credentials.verify(view.credential)
     this.#unverified = verified.ok ? null : view
-    if (verified.ok) enqueue({ i: 'granted', from: null, grants: [verified.value] })
+    if (verified.ok) enqueue({ kind: 'granted', from: null, grants: [verified.value] })
     else {
       const why = `a grant from ${shownBy} does not verify: ${verified.why}`
       log.error({ event: 'grant-refused', why: verified.why }, why)

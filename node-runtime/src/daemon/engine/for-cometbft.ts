@@ -16,7 +16,7 @@ import { SignerPast } from './signer-past.ts'
 import { awaitTakeover } from './takeover-wait.ts'
 
 export interface SigningEngine extends ChainEngine {
-  take(send: Extract<NodeSend, { s: 'signature' | 'notSigned' }>): void
+  take(send: Extract<NodeSend, { kind: 'signature' | 'notSigned' }>): void
   onKey: SharedKey['onPeer']
 }
 
@@ -70,7 +70,7 @@ export function engineForCometbft(node: NodeParts, config: CometbftConfig, chang
     unheard() {
       const why = 'the chain decides without the votes from this host'
       log.warn({ event: 'engine-unheard' }, `${why}: it hands over, if another node can take over`)
-      node.enqueue({ i: 'resign', to: null, leaving: false, why })
+      node.enqueue({ kind: 'resign', to: null, leaving: false, why })
     },
     log,
   })

@@ -14,17 +14,17 @@ export class SignDesk {
 
   /** Resolves when the record of the signature is held, or with the refusal. */
   sign(ask: SignRequest): Promise<SignAnswer> {
-    return this.#ask((request) => ({ i: 'signRequest', request, ask }))
+    return this.#ask((request) => ({ kind: 'signRequest', request, ask }))
   }
 
   /** SG3: says what the cluster has signed at most. */
   signedBefore(place: SignPlace, lock: SignLock | null): Promise<SignAnswer> {
-    return this.#ask((request) => ({ i: 'signedBefore', request, place, lock }))
+    return this.#ask((request) => ({ kind: 'signedBefore', request, place, lock }))
   }
 
-  take(send: Extract<NodeSend, { s: 'signature' | 'notSigned' }>): void {
+  take(send: Extract<NodeSend, { kind: 'signature' | 'notSigned' }>): void {
     const answer: SignAnswer =
-      send.s === 'signature' ? { signs: true, date: send.date } : { signs: false, why: send.why, last: send.last }
+      send.kind === 'signature' ? { signs: true, date: send.date } : { signs: false, why: send.why, last: send.last }
     this.#waiting.get(send.request)?.(answer)
     this.#waiting.delete(send.request)
   }

@@ -47,8 +47,8 @@ export class GoingHome {
   }
 
   observe(event: NodeEvent): void {
-    if ('e' in event && event.e === 'claimSent') this.#planned = event.why === 'planned'
-    if (!('event' in event) || event.event !== 'promoted') return
+    if (event.kind === 'claimSent') this.#planned = event.why === 'planned'
+    if (event.kind !== 'promoted') return
     this.#memory = { ...(this.#memory ?? firstSight(this.#sight())), sentHere: this.#planned && !event.resumed }
   }
 

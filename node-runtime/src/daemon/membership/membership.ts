@@ -254,7 +254,7 @@ export class Membership {
     )
     if (revoked.length === this.#revoked.size && revoked.every((node) => this.#revoked.has(node))) return
     this.#revoked = new Set(revoked)
-    this.#ports.enqueue({ i: 'revoked', nodes: revoked })
+    this.#ports.enqueue({ kind: 'revoked', nodes: revoked })
   }
 
   /** The newest certificate of each node of this cluster, from the registry, the links and the last grant. */

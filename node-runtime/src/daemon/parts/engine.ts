@@ -12,7 +12,7 @@ import type { NodeParts } from './parts.ts'
 export interface EnginePart extends Pick<ChainEngine, 'start' | 'stop' | 'behind'> {
   /** Why the cluster signs nothing for the engine; null when it does (SG3). */
   signsNothing(): string | null
-  take(send: Extract<NodeSend, { s: 'signature' | 'notSigned' | 'mastership' }>): void
+  take(send: Extract<NodeSend, { kind: 'signature' | 'notSigned' | 'mastership' }>): void
   onKey: SigningEngine['onKey']
   report(): EngineReport
 }
@@ -30,7 +30,7 @@ export function enginePart(node: NodeParts): EnginePart | null {
   const changed = () => {
     const behind = engine.behind()
     const ready = behind === null
-    node.enqueue({ i: 'engine', ready })
+    node.enqueue({ kind: 'engine', ready })
     if (ready) log.info({ event: 'engine-ready' }, 'the engine is in step with its chain')
     else if (wasReady) log.warn({ event: 'engine-behind', why: behind }, `the engine cannot take part: ${behind}`)
     if (ready) wasReady = true
@@ -41,7 +41,7 @@ export function enginePart(node: NodeParts): EnginePart | null {
     const behind = engine.behind()
     if (handsOver !== null || behind === null) return
     const why = `the engine cannot take part: ${behind}`
-    if (isLeading(node.state())) node.enqueue({ i: 'resign', to: null, leaving: false, why })
+    if (isLeading(node.state())) node.enqueue({ kind: 'resign', to: null, leaving: false, why })
     handsOver = setTimeout(() => {
       handsOver = null
       handOver()
@@ -63,7 +63,7 @@ export function enginePart(node: NodeParts): EnginePart | null {
       return { problem: problem?.slice(0, LIMITS.whyCharacters) ?? null, chain: engine.chain() }
     },
     take(send) {
-      if (send.s !== 'mastership') signing?.take(send)
+      if (send.kind !== 'mastership') signing?.take(send)
       else if (send.master) engine.promote()
       else engine.demote()
     },

@@ -61,8 +61,8 @@ export function machinePart(node: NodeParts): MachinePart {
       node.status.chain.observe(event)
       findings.observe(event)
       node.home.observe(event)
-      if ('event' in event && event.event === 'mastership-known') filler.hurry()
-      if ('event' in event && event.event === 'executed') endBeforeUnknownRules()
+      if (event.kind === 'mastership-known') filler.hurry()
+      if (event.kind === 'executed') endBeforeUnknownRules()
     },
     rejected: (rejection, input) => tellRejected({ metrics, refusals, log }, rejection, input),
     fail: node.fail,
@@ -76,7 +76,7 @@ export function machinePart(node: NodeParts): MachinePart {
     thresholdMs: config.timing.suspectAfterMs,
     onStall: (ms) => {
       metrics.observe('baton_stall_seconds', ms / 1_000)
-      driver.enqueueFirst({ i: 'stalled', ms })
+      driver.enqueueFirst({ kind: 'stalled', ms })
       node.identity.twins.stalled()
     },
   })

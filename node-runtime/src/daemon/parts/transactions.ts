@@ -43,7 +43,7 @@ export function transactionPart(node: NodeParts): TransactionPart {
     spread: (signed) => gossip.spread(signed),
     hasWork() {
       filler.arrived()
-      node.enqueue({ i: 'work' })
+      node.enqueue({ kind: 'work' })
     },
     chainStands: () => node.status.chain.progress().stands?.why ?? null,
     turns,

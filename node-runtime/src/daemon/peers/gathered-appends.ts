@@ -51,7 +51,7 @@ export class GatheredAppends {
 
 /** The sync set is complete without this node, and the master prefers others for it. */
 function isOrdinary({ role, policy }: GuardState, node: NodeId): boolean {
-  if (role.role !== 'leading' || role.reshaping !== null || role.candidates[0] === node) return false
+  if (role.kind !== 'leading' || role.reshaping !== null || role.candidates[0] === node) return false
   const required = requiredOthers(policy, role)
   return required.length >= Math.max(1, policy.syncReplicas) && !required.includes(node)
 }

@@ -71,7 +71,7 @@ export class PeerInbox {
     const { message } = decoded
     if (message.t === 'heartbeat') this.#ports.onHeartbeat?.(from, message)
     if (message.t === 'heartbeat' || message.t === 'preVote' || message.t === 'preVoteAnswer') {
-      this.#ports.enqueue({ i: 'peer', from, message })
+      this.#ports.enqueue({ kind: 'peer', from, message })
       return
     }
     this.#inOrder(from, () => this.#handle(from, message))
@@ -143,7 +143,7 @@ export class PeerInbox {
         return this.#ports.onArbiter(from, message.message)
       default:
         if (message.t === 'wantHeight') this.#ports.onWantHeight?.(from)
-        enqueue({ i: 'peer', from, message })
+        enqueue({ kind: 'peer', from, message })
         return undefined
     }
   }
@@ -156,7 +156,7 @@ export class PeerInbox {
     const { state, enqueue, verifier, refused, onVote } = this.#ports
     const signer = mastershipOfVote(state(), vote)
     if (signer === null) {
-      enqueue({ i: 'vote', from, vote, verified: false })
+      enqueue({ kind: 'vote', from, vote, verified: false })
       return
     }
     if (!verifier.vote(vote, signer.key)) {
@@ -164,7 +164,7 @@ export class PeerInbox {
       return
     }
     onVote(from, vote)
-    enqueue({ i: 'vote', from, vote })
+    enqueue({ kind: 'vote', from, vote })
   }
 
   async #proposal(from: NodeId, message: ProposalMessage): Promise<void> {
@@ -199,7 +199,7 @@ export class PeerInbox {
       refused(from, facts.code, facts.why)
       return
     }
-    enqueue({ i: 'proposal', from, proposal, block: block.value, facts: facts.value, clock: wallNow() })
+    enqueue({ kind: 'proposal', from, proposal, block: block.value, facts: facts.value, clock: wallNow() })
   }
 
   /** Votes and proposals behind a grant are checked against `state`, so they wait until the machine has the grant. */
@@ -207,7 +207,7 @@ export class PeerInbox {
     const { enqueue, take = enqueue } = this.#ports
     const verified = await this.#ports.credentials.verifyAll(credentials)
     if (!verified.ok) this.#ports.refused(from, verified.code, verified.why)
-    else if (verified.value.length > 0) await take({ i: 'granted', from, grants: verified.value })
+    else if (verified.value.length > 0) await take({ kind: 'granted', from, grants: verified.value })
   }
 
   /** RG2: one wrong signature, and the whole message is rejected. */
@@ -230,8 +230,8 @@ export class PeerInbox {
       refused(from, 'PEER_SIGNATURE', 'an act in the name of this cluster has a wrong signature')
       return
     }
-    if (verified.value.length > 0) enqueue({ i: 'granted', from, grants: verified.value })
-    enqueue({ i: 'acts', from, height, acts: [...known.votes, ...known.proposals] })
+    if (verified.value.length > 0) enqueue({ kind: 'granted', from, grants: verified.value })
+    enqueue({ kind: 'acts', from, height, acts: [...known.votes, ...known.proposals] })
   }
 
   async #handover(from: NodeId, message: Handover): Promise<void> {
@@ -248,7 +248,7 @@ export class PeerInbox {
       return
     }
     const { generation, epoch, to } = resignation.payload
-    enqueue({ i: 'handover', from, token: { generation, epoch }, to, resignation: message.resignation })
+    enqueue({ kind: 'handover', from, token: { generation, epoch }, to, resignation: message.resignation })
   }
 
   /** RG4: the authority's statement about the sync set, passed on by a node of this cluster. A known statement is not checked again. */
@@ -268,7 +268,7 @@ export class PeerInbox {
     const read = peekStatement('syncSet', statement)
     if (read.ok && compareTokens(read.payload, master) > 0) return
     const verified = await verifySyncSet(genesis, master, statement)
-    if (verified.ok) enqueue({ i: 'syncSet', from, syncSet: verified.value })
+    if (verified.ok) enqueue({ kind: 'syncSet', from, syncSet: verified.value })
     else refused(from, 'PEER_SIGNATURE', `a sync set that the control plane has not recorded: ${verified.why}`)
   }
 
@@ -297,6 +297,6 @@ export class PeerInbox {
       height += 1
       certified.push({ block: block.value, certificate: certificate.value, facts: facts.value })
     }
-    enqueue({ i: 'blocks', from, request: message.request, height: message.height as never, blocks: certified })
+    enqueue({ kind: 'blocks', from, request: message.request, height: message.height as never, blocks: certified })
   }
 }

@@ -20,9 +20,9 @@ export function tellRejected(
   input: NodeInput,
 ): void {
   metrics.add('baton_rejected_inputs_total', 1, { code })
-  if (input.i === 'granted' && input.from !== null) {
+  if (input.kind === 'granted' && input.from !== null) {
     refusals.refused({ event: 'peer-message-refused', kind: code, source: input.from, code, why })
   } else {
-    log.debug({ event: 'rejected', input: input.i, code, why }, why)
+    log.debug({ event: 'rejected', input: input.kind, code, why }, why)
   }
 }

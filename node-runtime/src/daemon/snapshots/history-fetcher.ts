@@ -91,7 +91,7 @@ export class HistoryFetcher {
     for (const { block, writes: own } of past.filter((one) => one.block.header.height < place.end)) {
       next = (block.header.height + 1) as Height
       // The last two blocks came with the state, but without their receipts.
-      writes.push(...own.filter((write) => write.w !== 'block' || store.block(write.height) === null))
+      writes.push(...own.filter((write) => write.kind !== 'block' || store.block(write.height) === null))
       if (block.credentials.length === 0) continue
       tokens = await tokensAfter(this.#ports, tokens, block.credentials)
       writes.push(tokenHistoryRow(tokens, block.header.height, changed))

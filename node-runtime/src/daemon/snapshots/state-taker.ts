@@ -197,7 +197,7 @@ export class StateTaker {
         const known = hashFromBytes(tree.nodes.subarray((first + bucket) * 32, (first + bucket + 1) * 32))
         if (own !== known || !isSorted(leaves)) throw new Error(`bucket ${bucket} is not part of the certified state`)
         count += leaves.length / LEAF_BYTES
-        return { w: 'bucket', bucket, leaves, hash: hashToBytes(own) }
+        return { kind: 'bucket', bucket, leaves, hash: hashToBytes(own) }
       })
       file.write(writes)
       last = rows.at(-1)![0]
@@ -213,7 +213,7 @@ export class StateTaker {
       if (rows.length === 0) return count
       const writes = rows.flatMap(([key, value]): LedgerWrite[] => {
         if (!this.#isIn(file, tree, key, value)) throw new Error(`the entry ${key} is not part of the certified state`)
-        return [{ w: 'state', key, value }, ...executedIn(key, value)]
+        return [{ kind: 'state', key, value }, ...executedIn(key, value)]
       })
       file.write(writes)
       count += rows.length

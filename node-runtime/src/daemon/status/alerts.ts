@@ -58,7 +58,7 @@ export class Alerts {
 
   /** Raises the alert that belongs to an event, if there is one. */
   observe(event: NodeEvent): void {
-    if ('event' in event && event.event === 'recovery-ended') this.#latched.delete('recovery-stuck')
+    if (event.kind === 'recovery-ended') this.#latched.delete('recovery-stuck')
     const reason = reasonOfEvent(event)
     if (reason !== null) this.tell(reason)
   }
@@ -108,8 +108,7 @@ export class Alerts {
 }
 
 function reasonOfEvent(event: NodeEvent): Reason | null {
-  if (!('event' in event)) return null
-  switch (event.event) {
+  switch (event.kind) {
     case 'recovery-stuck':
       return {
         code: 'recovery-stuck',

@@ -31,10 +31,10 @@ export class ChainWatch {
 
   observe(event: NodeEvent): void {
     const { now, wallNow, state } = this.#ports
-    if ('event' in event && event.event === 'executed') this.#block = { at: now(), wall: wallNow() }
+    if (event.kind === 'executed') this.#block = { at: now(), wall: wallNow() }
     const { epoch } = state().guard.token
     if (epoch !== this.#office.epoch) this.#office = { epoch, at: now() }
-    if ('kind' in event && event.kind === 'roundEntered' && this.#voting?.height !== event.height) {
+    if (event.kind === 'roundEntered' && this.#voting?.height !== event.height) {
       this.#voting = { height: event.height, since: now() }
     }
   }

@@ -1,5 +1,7 @@
 /** Turns the events of the machines into log lines: a name, flat fields, and a sentence for the operator. */
 import { unreachable } from '@baton/shared/assert'
+import type { ConsensusEvent } from '@baton/shared/core/consensus/types'
+import type { ElectionEvent } from '@baton/shared/core/election/outputs'
 import type { NodeEvent } from '@baton/shared/core/node/io'
 import { formatToken } from '@baton/shared/ids'
 import type { Log } from '@baton/shared/ports/log'
@@ -31,9 +33,7 @@ export function logEvent(log: Log, event: NodeEvent): void {
 
 /** The log line of an event; `event` in it is the name that dashboards and tests look for. */
 export function describe(event: NodeEvent): Line {
-  if ('e' in event) return describeElection(event)
-  if ('kind' in event) return describeConsensus(event)
-  switch (event.event) {
+  switch (event.kind) {
     case 'promoted': {
       const { token, height, resumed } = event
       const how = resumed ? 'continues as master after a restart' : 'is master now'
@@ -229,11 +229,18 @@ export function describe(event: NodeEvent): Line {
       const sentence = `the master ${peer} lacks records that must not be lost: this node keeps its log, and does not follow until it is removed from the sync set`
       return line('error', 'cut-refused', { peer, after, held }, sentence)
     }
+    case 'roundEntered':
+    case 'timedOut':
+    case 'equivocation':
+    case 'commitWithoutBlock':
+      return describeConsensus(event)
+    default:
+      return describeElection(event)
   }
 }
 
-function describeElection(event: Extract<NodeEvent, { e: string }>): Line {
-  switch (event.e) {
+function describeElection(event: ElectionEvent): Line {
+  switch (event.kind) {
     case 'role':
       return line(
         'info',
@@ -295,7 +302,7 @@ function describeElection(event: Extract<NodeEvent, { e: string }>): Line {
   }
 }
 
-function describeConsensus(event: Extract<NodeEvent, { kind: string }>): Line {
+function describeConsensus(event: ConsensusEvent): Line {
   switch (event.kind) {
     case 'roundEntered': {
       const { height, round, proposer } = event

@@ -122,10 +122,10 @@ export function reasonsOf(ports: HealthPorts): readonly Reason[] {
   if (resync !== null) say('resync', resync)
   if (unheldFor(guard, now) >= suspectAfterMs)
     say('stalled', 'the sync set does not confirm new records, so this master cannot vote')
-  if (guard.role.role === 'following' && !guard.role.attached) {
+  if (guard.role.kind === 'following' && !guard.role.attached) {
     say('not-following', 'this node does not receive its master’s log')
   }
-  if (election.role.r === 'frozen') {
+  if (election.role.kind === 'frozen') {
     const [known, other] = election.role.nodes
     const doubted = 'the grant of this node contradicts what the masters of its cluster have signed'
     say('token-conflict', known === other ? doubted : 'two nodes were granted the same token')
@@ -136,10 +136,10 @@ export function reasonsOf(ports: HealthPorts): readonly Reason[] {
   if (order !== undefined && isLeading(state)) {
     say('order-waits', `this master must be replaced (${order.why}), and continues until another node can take over`)
   }
-  if (guard.role.role === 'leading' && guard.policy.syncReplicas > 0 && guard.role.required.syncSet.length === 1) {
+  if (guard.role.kind === 'leading' && guard.policy.syncReplicas > 0 && guard.role.required.syncSet.length === 1) {
     say('no-standby', 'this master is alone in its sync set: no node can take over without data loss')
   }
-  if (guard.role.role === 'returning' && now - guard.role.since >= suspectAfterMs) say('returning', returnWaits(state))
+  if (guard.role.kind === 'returning' && now - guard.role.since >= suspectAfterMs) say('returning', returnWaits(state))
   if (recovery !== null)
     say(
       'recovering',
@@ -177,7 +177,7 @@ function explainRevoked(why: string): string {
 /** RG2: what a returning master waits for. */
 function returnWaits({ guard, returning, config }: NodeState): string {
   const { cluster, node } = config.election
-  const logs = guard.role.role === 'returning' ? awaited(node, guard.role) : []
+  const logs = guard.role.kind === 'returning' ? awaited(node, guard.role) : []
   const silent = config.clusters.filter((one) => one !== cluster && returning?.answered.has(one) !== true)
   const waits = [
     ...(logs.length === 0 ? [] : [`the log of ${logs.join(', ')}`]),

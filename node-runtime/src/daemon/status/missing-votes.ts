@@ -58,8 +58,8 @@ function absence(state: NodeState, cluster: ClusterId): string | null {
 function ownTrouble({ config, guard, recovery }: NodeState, cluster: ClusterId): string | null {
   if (cluster !== config.election.cluster) return null
   if (recovery !== null) return 'recovers'
-  if (guard.role.role === 'returning') return 'has a returning master, which waits for answers'
-  return guard.role.role === 'leading' && guard.role.unheldSince !== null
+  if (guard.role.kind === 'returning') return 'has a returning master, which waits for answers'
+  return guard.role.kind === 'leading' && guard.role.unheldSince !== null
     ? 'waits for its standby, which does not acknowledge records'
     : null
 }

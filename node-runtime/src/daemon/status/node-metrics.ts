@@ -37,18 +37,12 @@ function codesOf(owners: readonly ErrorOwner[]): readonly ErrorCode[] {
 }
 
 export function countEvent(metrics: Metrics, event: NodeEvent): void {
-  if ('e' in event) {
-    if (event.e === 'tokenSeen') metrics.add('baton_switches_total', 1)
-    if (event.e === 'claimSent') metrics.add('baton_claims_total', 1, { outcome: 'sent' })
-    if (event.e === 'claimRefused') metrics.add('baton_claims_total', 1, { outcome: 'refused' })
-    return
-  }
-  if ('kind' in event) {
-    if (event.kind === 'roundEntered') metrics.add('baton_rounds_total', 1)
-    if (event.kind === 'equivocation') metrics.add('baton_evidence_total', 1, { cluster: event.evidence.cluster })
-    return
-  }
-  if (event.event === 'executed') metrics.add('baton_blocks_total', 1)
+  if (event.kind === 'tokenSeen') metrics.add('baton_switches_total', 1)
+  if (event.kind === 'claimSent') metrics.add('baton_claims_total', 1, { outcome: 'sent' })
+  if (event.kind === 'claimRefused') metrics.add('baton_claims_total', 1, { outcome: 'refused' })
+  if (event.kind === 'roundEntered') metrics.add('baton_rounds_total', 1)
+  if (event.kind === 'equivocation') metrics.add('baton_evidence_total', 1, { cluster: event.evidence.cluster })
+  if (event.kind === 'executed') metrics.add('baton_blocks_total', 1)
 }
 
 /** `outcome` is `acknowledged`, or the code of the refusal. */
@@ -82,14 +76,14 @@ function refreshGauges(
   const { election, guard } = state
   const token = election.own?.token
   metrics.clear('baton_role')
-  metrics.set('baton_role', 1, { role: isLeading(state) ? 'master' : election.role.r })
+  metrics.set('baton_role', 1, { role: isLeading(state) ? 'master' : election.role.kind })
   metrics.set('baton_generation', token?.generation ?? 0)
   metrics.set('baton_epoch', token?.epoch ?? 0)
   metrics.set('baton_electable', state.resync === null && quarantineOf(state) === null ? 1 : 0)
   metrics.set('baton_stalled', unheldFor(guard, election.lastTickAt) > election.config.suspectAfterMs ? 1 : 0)
   metrics.set('baton_log_durable_index', durableIndex(guard))
-  metrics.set('baton_log_held_index', guard.role.role === 'leading' ? guard.role.held : guard.knownHeld)
-  const syncSet = guard.role.role === 'leading' ? guard.role.required.syncSet : (election.view?.syncSet ?? [])
+  metrics.set('baton_log_held_index', guard.role.kind === 'leading' ? guard.role.held : guard.knownHeld)
+  const syncSet = guard.role.kind === 'leading' ? guard.role.required.syncSet : (election.view?.syncSet ?? [])
   metrics.set('baton_sync_set_nodes', syncSet.length)
   metrics.set('baton_height', tipHeight(state))
   metrics.set('baton_mempool_transactions', mempool.size)

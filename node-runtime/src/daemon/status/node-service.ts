@@ -70,10 +70,10 @@ export function nodeService(ports: NodeServicePorts): NodeService {
   }
 
   function role(): NodeRole {
-    const { r } = state().election.role
+    const { kind } = state().election.role
     if (isLeading(state())) return 'master'
-    if (r === 'starting') return 'starting'
-    if (r === 'stopped') return 'stopped'
+    if (kind === 'starting') return 'starting'
+    if (kind === 'stopped') return 'stopped'
     return isStandby() ? 'standby' : 'ordinary'
   }
 
@@ -109,7 +109,7 @@ export function nodeService(ports: NodeServicePorts): NodeService {
     const heard = election.authority.answeredAt
     const { tip } = chain
     const linked = ports.links.open().map(({ node }) => node)
-    const syncSet = guard.role.role === 'leading' ? guard.role.required.syncSet : (election.view?.syncSet ?? [])
+    const syncSet = guard.role.kind === 'leading' ? guard.role.required.syncSet : (election.view?.syncSet ?? [])
     return {
       network: config.genesis.network,
       cluster: config.cluster,
@@ -133,7 +133,7 @@ export function nodeService(ports: NodeServicePorts): NodeService {
         from: Object.fromEntries(chain.votes.from),
       },
       durableIndex: durableIndex(guard),
-      heldIndex: guard.role.role === 'leading' ? guard.role.held : guard.knownHeld,
+      heldIndex: guard.role.kind === 'leading' ? guard.role.held : guard.knownHeld,
       electable: state().resync === null && !config.noFailover && quarantineOf(state()) === null,
       quarantine: quarantineOf(state()),
       stalled: isStalled(),

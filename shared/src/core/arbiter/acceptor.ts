@@ -38,7 +38,7 @@ export function onAccept(turn: Turn, from: NodeId, message: Message<'accept'>): 
     return
   }
   const { standing, seat } = turn.state
-  if (standing.s === 'asking' || (standing.s === 'fresh' && !founding)) {
+  if (standing.kind === 'asking' || (standing.kind === 'fresh' && !founding)) {
     turn.reject('PEER_UNEXPECTED', 'this node has no vote yet')
     return
   }
@@ -47,7 +47,7 @@ export function onAccept(turn: Turn, from: NodeId, message: Message<'accept'>): 
     return
   }
   accept(turn, { ballot, value })
-  turn.send({ s: 'accepted', to: from, ballot, sign: whatToSign({ ballot, value }) })
+  turn.send({ kind: 'accepted', to: from, ballot, sign: whatToSign({ ballot, value }) })
 }
 
 /** Stores an accepted value. With its first value the node becomes `seated`. */
@@ -55,7 +55,7 @@ export function accept(turn: Turn, accepted: Accepted): void {
   const before = turn.state.seat.accepted
   noticeGrant(turn, before?.value ?? null, accepted.value)
   turn.keep({ promised: accepted.ballot, accepted })
-  turn.set({ standing: { s: 'seated' } })
+  turn.set({ standing: { kind: 'seated' } })
   see(turn, accepted.ballot)
 }
 

@@ -101,11 +101,11 @@ function heardOf(node: NodeId, told: Told): readonly Heard[] {
   if (session === undefined) return []
   const newest = reports.filter(({ life }) => life === session)
   const heard: Heard[] = [
-    { ageMs: newest[0]?.ageMs ?? 0, input: { i: 'sessionOpened', node, session } },
-    ...newest.map(({ ageMs, report }): Heard => ({ ageMs, input: { i: 'report', node, session, report } })),
+    { ageMs: newest[0]?.ageMs ?? 0, input: { kind: 'sessionOpened', node, session } },
+    ...newest.map(({ ageMs, report }): Heard => ({ ageMs, input: { kind: 'report', node, session, report } })),
   ]
   if (!open && closed.length > 0) {
-    heard.push({ ageMs: Math.min(...closed), input: { i: 'sessionClosed', node, session } })
+    heard.push({ ageMs: Math.min(...closed), input: { kind: 'sessionClosed', node, session } })
   }
   return heard
 }

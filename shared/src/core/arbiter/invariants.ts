@@ -25,15 +25,15 @@ export function brokenInStep(before: ArbiterState, step: ArbiterStep): readonly 
     )
   }
   must(is === was || step.write.some(({ seat }) => seat === is), 'a changed promise or vote was not written')
-  if (after.standing.s !== 'asking') {
+  if (after.standing.kind !== 'asking') {
     must(
-      (after.standing.s === 'seated') === (is.accepted !== null),
+      (after.standing.kind === 'seated') === (is.accepted !== null),
       'the node is seated without a value, or has a value and is not seated',
     )
   }
   brokenDecision(before, after, must)
   for (const send of step.send) {
-    if (send.s === 'accepted') {
+    if (send.kind === 'accepted') {
       const { accepted } = is
       must(
         accepted !== null && compareBallots(accepted.ballot, send.ballot) === 0,
@@ -42,7 +42,7 @@ export function brokenInStep(before: ArbiterState, step: ArbiterStep): readonly 
     }
   }
   const { proposal } = after
-  if (proposal?.p === 'accepting') {
+  if (proposal?.kind === 'accepting') {
     must(proposal.needed >= majorityOf(after.config.members), 'a minority could decide')
   }
   return broken

@@ -15,9 +15,9 @@ type Message<Name extends ArbiterMessage['m']> = Extract<ArbiterMessage, { reado
 export function learn(turn: Turn, decided: Accepted): void {
   const known = turn.state.decided
   if (known !== null && !isAbove(decided.ballot, known.ballot)) return
-  if (turn.state.standing.s !== 'asking') hold(turn, decided)
+  if (turn.state.standing.kind !== 'asking') hold(turn, decided)
   turn.set({ decided, counter: Math.max(turn.state.counter, decided.ballot.counter) })
-  turn.send({ s: 'decided', decided })
+  turn.send({ kind: 'decided', decided })
 }
 
 export function hold(turn: Turn, decided: Accepted): void {
@@ -25,7 +25,7 @@ export function hold(turn: Turn, decided: Accepted): void {
   if (accepted !== null && compareBallots(decided.ballot, accepted.ballot) < 0) return
   const higher = promised !== null && isAbove(promised, decided.ballot) ? promised : decided.ballot
   turn.keep({ promised: higher, accepted: decided })
-  turn.set({ standing: { s: 'seated' } })
+  turn.set({ standing: { kind: 'seated' } })
 }
 
 /**

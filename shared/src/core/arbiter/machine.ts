@@ -30,7 +30,7 @@ export function startArbiter(config: ArbiterConfig, seat: Seat, life: string, st
     life,
     remembered: false,
     seat,
-    standing: { s: 'asking', told: new Map() },
+    standing: { kind: 'asking', told: new Map() },
     toldBy: new Set(),
     decided: null,
     proven: null,
@@ -63,7 +63,7 @@ const HEARD_BY_ALL = {
 } satisfies Partial<Row>
 
 /** The function that handles each message in each standing. The compiler reports a missing one. */
-export const TRANSITIONS: { readonly [S in Standing['s']]: Row } = {
+export const TRANSITIONS: { readonly [S in Standing['kind']]: Row } = {
   asking: { ...HEARD_BY_ALL, prepare: unanswered, accept: unanswered },
   fresh: { ...HEARD_BY_ALL, prepare: onPrepare, accept: onAccept },
   seated: { ...HEARD_BY_ALL, prepare: onPrepare, accept: onAccept },
@@ -85,7 +85,7 @@ export function arbiterStep(state: ArbiterState, input: ArbiterInput, context: A
 }
 
 function handle(turn: Turn, input: ArbiterInput): void {
-  switch (input.i) {
+  switch (input.kind) {
     case 'message': {
       const { from, message } = input
       if (!turn.state.config.members.includes(from)) {
@@ -97,7 +97,7 @@ function handle(turn: Turn, input: ArbiterInput): void {
         turn.reject(objection.code, objection.why)
         return
       }
-      const cell = TRANSITIONS[turn.state.standing.s][message.m] as Cell<MessageName>
+      const cell = TRANSITIONS[turn.state.standing.kind][message.m] as Cell<MessageName>
       cell(turn, from, message)
       return
     }

@@ -35,11 +35,11 @@ export function onMemory(turn: Turn, from: NodeId, { life, promised, accepted }:
   const proven = accepted === null ? null : provenIn(accepted.value)
   turn.set({ toldBy: new Set(toldBy).add(from), proven: higherGrant(turn.state.proven, proven) })
   // This peer was away at the start, and may be the only one that knows what the others have lost. Each peer is heard only once, because it may lie.
-  if (standing.s === 'seated' && !toldBy.has(from)) takeOver(turn, [memory])
-  if (standing.s !== 'asking') return
+  if (standing.kind === 'seated' && !toldBy.has(from)) takeOver(turn, [memory])
+  if (standing.kind !== 'asking') return
   const before = mayVote(turn.state)
   const told = new Map(standing.told).set(from, memory)
-  turn.set({ standing: { s: 'asking', told } })
+  turn.set({ standing: { kind: 'asking', told } })
   if (told.size >= config.members.length - 1) takeSeat(turn, told)
   // A majority has answered. Wait a little longer for the others: one of them may know what this disk and the first ones have lost.
   else if (!before && mayVote(turn.state)) turn.timer('recall', roundMs(config.policy))
@@ -48,7 +48,7 @@ export function onMemory(turn: Turn, from: NodeId, { life, promised, accepted }:
 /** Takes the seat if enough nodes have answered; otherwise asks the others again. */
 export function onRecallTimer(turn: Turn): void {
   const { standing } = turn.state
-  if (standing.s === 'asking' && mayVote(turn.state)) takeSeat(turn, standing.told)
+  if (standing.kind === 'asking' && mayVote(turn.state)) takeSeat(turn, standing.told)
   else askForMemory(turn)
 }
 
@@ -58,13 +58,13 @@ export function askForMemory(turn: Turn): void {
   for (const member of config.members) {
     if (member !== config.member.node && !toldBy.has(member)) turn.tell(member, { m: 'recall', life })
   }
-  if (standing.s === 'asking' && !mayVote(turn.state)) turn.timer('recall', LIMITS.arbiterRecallMs)
+  if (standing.kind === 'asking' && !mayVote(turn.state)) turn.timer('recall', LIMITS.arbiterRecallMs)
 }
 
 /** Whether this disk is known to have lost votes: it is empty, or another node has a higher ballot of this node than the disk has. */
 export function hasLostVotes({ seat, config, standing }: ArbiterState): boolean {
   if (seat.accepted === null) return true
-  if (standing.s !== 'asking') return false
+  if (standing.kind !== 'asking') return false
   const known = [...standing.told.values()].flatMap(({ promised, accepted }) => [promised, accepted?.ballot ?? null])
   return known.some((ballot) => ballot?.node === config.member.node && isAbove(ballot, seat.promised))
 }
@@ -72,7 +72,7 @@ export function hasLostVotes({ seat, config, standing }: ArbiterState): boolean 
 /** Whether enough nodes have answered for this node to vote, unless its disk has lost something. */
 function mayVote(state: ArbiterState): boolean {
   const { standing, config } = state
-  if (standing.s !== 'asking' || hasLostVotes(state)) return false
+  if (standing.kind !== 'asking' || hasLostVotes(state)) return false
   return standing.told.size + 1 >= majorityOf(config.members)
 }
 
@@ -83,9 +83,9 @@ function takeSeat(turn: Turn, told: ReadonlyMap<NodeId, Memory>): void {
   takeOver(turn, [...told.values()])
   const { accepted, promised } = turn.state.seat
   // A value of a single node is enough to be seated: the first value may have been decided before all nodes had it.
-  turn.set({ standing: { s: accepted === null ? 'fresh' : 'seated' } })
-  if (accepted === null) turn.event({ e: 'fresh' })
-  else if (lost) turn.event({ e: 'reseated', promised, emptied })
+  turn.set({ standing: { kind: accepted === null ? 'fresh' : 'seated' } })
+  if (accepted === null) turn.event({ kind: 'fresh' })
+  else if (lost) turn.event({ kind: 'reseated', promised, emptied })
 }
 
 /** Takes over newer promises and values of other nodes, which this disk may have lost. */

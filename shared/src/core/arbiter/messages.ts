@@ -26,47 +26,47 @@ export type ArbiterMessage =
   | ({ readonly m: 'memory'; readonly life: string } & Memory)
 
 export type ArbiterInput =
-  | { readonly i: 'message'; readonly from: NodeId; readonly message: ArbiterMessage }
-  | { readonly i: 'link'; readonly peer: NodeId; readonly up: boolean }
+  | { readonly kind: 'message'; readonly from: NodeId; readonly message: ArbiterMessage }
+  | { readonly kind: 'link'; readonly peer: NodeId; readonly up: boolean }
   /** A request for the registry. */
-  | { readonly i: 'ask'; readonly ask: RegistryInput }
+  | { readonly kind: 'ask'; readonly ask: RegistryInput }
   /** This node's own report (RG3), for all arbiter nodes. */
-  | { readonly i: 'report'; readonly report: Report }
+  | { readonly kind: 'report'; readonly report: Report }
   /** A verified grant of this cluster that the node has received from anywhere (NW2). */
-  | ({ readonly i: 'granted' } & ProvenGrant)
+  | ({ readonly kind: 'granted' } & ProvenGrant)
   /** Sent by the directory while it is reachable (RG6). */
-  | ({ readonly i: 'foreignSilence' } & Omit<ForeignSilence, 'at'>)
+  | ({ readonly kind: 'foreignSilence' } & Omit<ForeignSilence, 'at'>)
   /** The node has stored `life`, the name of this process. So the first grant of the cluster may repeat it (EL5). */
-  | { readonly i: 'remembered' }
+  | { readonly kind: 'remembered' }
   /** This node's certificate or configuration has changed. */
-  | { readonly i: 'member'; readonly member: Member }
-  | { readonly i: 'timer'; readonly name: ArbiterTimer }
+  | { readonly kind: 'member'; readonly member: Member }
+  | { readonly kind: 'timer'; readonly name: ArbiterTimer }
 
 /** Replaces the single stored row. */
 export interface ArbiterWrite {
-  readonly w: 'seat'
+  readonly kind: 'seat'
   readonly seat: Seat
 }
 
 export type ArbiterSend =
-  | { readonly s: 'member'; readonly to: NodeId; readonly message: ArbiterMessage }
+  | { readonly kind: 'member'; readonly to: NodeId; readonly message: ArbiterMessage }
   /** The driver signs `sign`, unless it is null, and then sends `accepted` to `to`, which may be this node itself. */
-  | { readonly s: 'accepted'; readonly to: NodeId; readonly ballot: Ballot; readonly sign: GrantAtBallot | null }
+  | { readonly kind: 'accepted'; readonly to: NodeId; readonly ballot: Ballot; readonly sign: GrantAtBallot | null }
   /** The registry's reply to a request of this node. Sent only after the resulting value is decided. */
-  | { readonly s: 'registry'; readonly send: RegistrySend }
+  | { readonly kind: 'registry'; readonly send: RegistrySend }
   /** This node has learned a newer decided value. */
-  | { readonly s: 'decided'; readonly decided: Accepted }
+  | { readonly kind: 'decided'; readonly decided: Accepted }
   /** A majority has heard this report of the node. */
-  | { readonly s: 'heard'; readonly report: number; readonly version: Version }
+  | { readonly kind: 'heard'; readonly report: number; readonly version: Version }
   /** The session with the arbiter begins or ends: a majority is reachable, or no longer is. */
-  | { readonly s: 'session'; readonly up: boolean }
+  | { readonly kind: 'session'; readonly up: boolean }
 
 export type ArbiterEvent =
-  | { readonly e: 'registry'; readonly event: RegistryEvent }
+  | { readonly kind: 'registry'; readonly event: RegistryEvent }
   /** The node's disk was empty or had lost something. All others have answered, and the node votes again. */
-  | { readonly e: 'reseated'; readonly promised: Ballot | null; readonly emptied: boolean }
+  | { readonly kind: 'reseated'; readonly promised: Ballot | null; readonly emptied: boolean }
   /** No arbiter node has a value, so the cluster can be founded. */
-  | { readonly e: 'fresh' }
+  | { readonly kind: 'fresh' }
 
 export type ArbiterTimer = 'proposal' | 'recall'
 

@@ -38,7 +38,7 @@ export function contradiction(known: RegisterValue, later: RegisterValue): Rejec
 function objectionToBallots({ standing, seat, counter }: ArbiterState, message: ArbiterMessage): Rejection | null {
   const named = highestBallot(ballotsIn(message))
   if (named === null) return null
-  const hasSeenNone = standing.s === 'asking' && seat.promised === null
+  const hasSeenNone = standing.kind === 'asking' && seat.promised === null
   const limit = hasSeenNone ? LIMITS.raisedNumber : Math.min(LIMITS.raisedNumber, counter + LIMITS.ballotLead)
   return named.counter <= limit
     ? null

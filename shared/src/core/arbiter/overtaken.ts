@@ -71,7 +71,7 @@ export function beginAnew(created: RegistryStep, { grant }: ProvenGrant, context
     { act: 'accept-incomplete-restore' },
   ] as const
   return acts.reduce((before: RegistryStep, action) => {
-    const taken = step(before.state, { i: 'operator', from, ...said, action }, context)
+    const taken = step(before.state, { kind: 'operator', from, ...said, action }, context)
     return { ...taken, send: [], write: [...before.write, ...taken.write], events: [...before.events, ...taken.events] }
   }, created)
 }

@@ -20,7 +20,7 @@ import type { Turn } from './turn.ts'
 import type { Accepted, Ask, Proposal, RegisterValue } from './types.ts'
 
 type Message<Name extends ArbiterMessage['m']> = Extract<ArbiterMessage, { readonly m: Name }>
-type In<Phase extends Proposal['p']> = Extract<Proposal, { readonly p: Phase }>
+type In<Phase extends Proposal['kind']> = Extract<Proposal, { readonly kind: Phase }>
 
 /** Queues a request, or refuses it when the queue is full. */
 export function onAsk(turn: Turn, ask: Ask): void {
@@ -38,7 +38,7 @@ export function next(turn: Turn): void {
   const [ask, ...rest] = asks
   if (proposal !== null || ask === undefined) return
   turn.set({ asks: rest })
-  if (standing.s === 'asking') {
+  if (standing.kind === 'asking') {
     refuseAsk(turn, ask, 'this node has just started, and waits for the other arbiter nodes before it votes')
     next(turn)
     return
@@ -55,14 +55,14 @@ function prepare(turn: Turn, about: { readonly ask: Ask; readonly attempt: numbe
   }
   const ballot = { counter: turn.state.counter + 1, node: me }
   const own = promise(turn, ballot)
-  turn.set({ proposal: { ...about, p: 'preparing', ballot, promises: new Map([[me, own]]) } })
+  turn.set({ proposal: { ...about, kind: 'preparing', ballot, promises: new Map([[me, own]]) } })
   turn.tellOthers({ m: 'prepare', ballot })
   turn.timer('proposal', roundMs(turn.state.config.policy))
 }
 
 export function onPromise(turn: Turn, from: NodeId, message: Message<'promise'>): void {
   const { proposal, config } = turn.state
-  if (proposal?.p !== 'preparing' || compareBallots(proposal.ballot, message.ballot) !== 0) return
+  if (proposal?.kind !== 'preparing' || compareBallots(proposal.ballot, message.ballot) !== 0) return
   const { accepted, hearing } = message
   const promises = new Map(proposal.promises).set(from, { accepted, hearing })
   const preparing = { ...proposal, promises }
@@ -93,7 +93,7 @@ function decide(turn: Turn, proposal: In<'preparing'>, basis: Basis): void {
   const registry = taken.state.registry as Created
   const changed = base === null || base.value.registry.version !== registry.version
   const known = base === null ? null : { ...base, value: withKnownProof(turn, base.value) }
-  const writes = taken.write.some(({ w }) => w !== 'acknowledged')
+  const writes = taken.write.some(({ kind }) => kind !== 'acknowledged')
   if (!writes && !changed && known !== null && basis.decided && isProven(known.value)) {
     turn.answer(send, events)
     learn(turn, known)
@@ -112,7 +112,7 @@ function goOnAbove(turn: Turn, proposal: In<'preparing'>, basis: Basis, held: Cr
   const { ask } = proposal
   const { epoch, node } = proven.grant
   const taken = goOnFrom(held, proven, turn.context.now)
-  if (taken === null && (ask === null || ask.i === 'memberSeen')) return false
+  if (taken === null && (ask === null || ask.kind === 'memberSeen')) return false
   refuseAsk(turn, ask, `the arbiter nodes had lost epoch ${epoch} of ${node}, and continue from it now`)
   if (taken === null) done(turn)
   else {
@@ -133,14 +133,14 @@ function propose(
   const founding = basis.needed > majorityOf(turn.state.config.members)
   const { ask, attempt, until, ballot } = proposal
   const accepting = { ask, attempt, until, ballot, value, needed: basis.needed, send, events }
-  turn.set({ proposal: { ...accepting, p: 'accepting', signatures: new Map() } })
+  turn.set({ proposal: { ...accepting, kind: 'accepting', signatures: new Map() } })
   turn.tellOthers({ m: 'accept', ballot, value, founding })
   turn.timer('proposal', roundMs(turn.state.config.policy))
   // This node may have promised a higher ballot to another one meanwhile.
   const { promised } = turn.state.seat
   if (promised !== null && compareBallots(ballot, promised) < 0) return
   accept(turn, { ballot, value })
-  turn.send({ s: 'accepted', to: turn.state.config.member.node, ballot, sign: whatToSign({ ballot, value }) })
+  turn.send({ kind: 'accepted', to: turn.state.config.member.node, ballot, sign: whatToSign({ ballot, value }) })
 }
 
 /** Runs the registry machine on the majority's value and on what the majority has heard. */
@@ -156,10 +156,11 @@ function registryStep(turn: Turn, { ask, promises }: In<'preparing'>, { value }:
 function foundingStep(turn: Turn, ask: Ask): RegistryStep | null {
   const { context } = turn
   const { network, cluster, founder, policy } = turn.state.config
-  if (turn.state.config.member.node !== founder || ask?.i !== 'memberSeen' || ask.member.node !== founder) return null
+  if (turn.state.config.member.node !== founder || ask?.kind !== 'memberSeen' || ask.member.node !== founder)
+    return null
   const absent = startAuthority({ status: 'absent' }, context.now)
   const { proven } = turn.state
-  const first = step(absent, { i: 'create', network, cluster, founder, policy }, context)
+  const first = step(absent, { kind: 'create', network, cluster, founder, policy }, context)
   const created = proven === null ? first : beginAnew(first, proven, context)
   const founded = step(created.state, ask, context)
   return { ...founded, events: [...created.events, ...founded.events] }
@@ -183,7 +184,7 @@ function isProven({ registry, proof }: RegisterValue): boolean {
 /** Counts a vote for the current proposal. Only votes under its own ballot count, because another ballot is for another value. */
 export function onAccepted(turn: Turn, from: NodeId, { ballot, signature }: Message<'accepted'>): void {
   const { proposal } = turn.state
-  if (proposal?.p !== 'accepting' || compareBallots(proposal.ballot, ballot) !== 0) return
+  if (proposal?.kind !== 'accepting' || compareBallots(proposal.ballot, ballot) !== 0) return
   const { value, needed, send, events } = proposal
   if (isContradicted(turn, { ballot, value })) {
     startAgain(turn)
@@ -210,12 +211,12 @@ export function onAccepted(turn: Turn, from: NodeId, { ballot, signature }: Mess
 export function onRefused(turn: Turn, from: NodeId, { ballot, promised }: Message<'refused'>): void {
   const { proposal, config, counter } = turn.state
   turn.set({ counter: Math.max(counter, promised.counter) })
-  if (proposal === null || proposal.p === 'waiting' || compareBallots(proposal.ballot, ballot) !== 0) return
+  if (proposal === null || proposal.kind === 'waiting' || compareBallots(proposal.ballot, ballot) !== 0) return
   // The node has promised this ballot before, and received the question twice.
-  const answered = proposal.p === 'accepting' || proposal.promises.has(from)
+  const answered = proposal.kind === 'accepting' || proposal.promises.has(from)
   if (answered && compareBallots(promised, ballot) <= 0) return
   const { ask, attempt, until } = proposal
-  turn.set({ proposal: { p: 'waiting', ask, attempt, until } })
+  turn.set({ proposal: { kind: 'waiting', ask, attempt, until } })
   const rank = config.members.indexOf(config.member.node) + 1
   turn.timer('proposal', (LIMITS.arbiterBackOffMs * rank * attempt) as Ms)
 }
@@ -236,9 +237,9 @@ export function onProposalTimer(turn: Turn): void {
 /** Restarts the current proposal. Promises and votes for it so far do not count any more. */
 export function startAgain(turn: Turn): void {
   const { proposal } = turn.state
-  if (proposal === null || proposal.p === 'waiting') return
+  if (proposal === null || proposal.kind === 'waiting') return
   const { ask, attempt, until } = proposal
-  turn.set({ proposal: { p: 'waiting', ask, attempt, until } })
+  turn.set({ proposal: { kind: 'waiting', ask, attempt, until } })
   turn.timer('proposal', LIMITS.arbiterBackOffMs)
 }
 
@@ -251,7 +252,7 @@ function done(turn: Turn): void {
 function refuseAsk(turn: Turn, ask: Ask, why: string): void {
   if (ask === null || !isRequest(ask)) return
   const refusal: Refusal = { code: 'UNREACHABLE', why, retryAfterMs: null }
-  turn.answer([{ s: 'reply', to: ask.from, outcome: { ok: false, ...refusal } }], [])
+  turn.answer([{ kind: 'reply', to: ask.from, outcome: { ok: false, ...refusal } }], [])
 }
 
 function isRequest(input: RegistryInput): input is Extract<RegistryInput, { readonly from: unknown }> {

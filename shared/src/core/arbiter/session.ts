@@ -14,7 +14,7 @@ import { onAsk } from './proposer.ts'
 import type { Turn } from './turn.ts'
 import type { ArbiterState } from './types.ts'
 
-type Input<Name extends ArbiterInput['i']> = Extract<ArbiterInput, { readonly i: Name }>
+type Input<Name extends ArbiterInput['kind']> = Extract<ArbiterInput, { readonly kind: Name }>
 type Message<Name extends ArbiterMessage['m']> = Extract<ArbiterMessage, { readonly m: Name }>
 
 export function onLink(turn: Turn, { peer, up }: Input<'link'>): void {
@@ -31,7 +31,7 @@ export function considerSession(turn: Turn): void {
   const up = withinReach(turn.state)
   if (up === turn.state.up) return
   turn.set({ up, ...(up ? {} : { unheard: [] }) })
-  turn.send({ s: 'session', up })
+  turn.send({ kind: 'session', up })
   if (up) attend(turn)
 }
 
@@ -46,15 +46,15 @@ export function attend(turn: Turn): void {
   const { founder } = config
   const member = asRecorded(config.member, registry)
   if (registry === undefined) {
-    if (standing.s === 'seated') onAsk(turn, null)
-    else if (member.node === founder && remembered) onAsk(turn, { i: 'memberSeen', member, nonce: life })
+    if (standing.kind === 'seated') onAsk(turn, null)
+    else if (member.node === founder && remembered) onAsk(turn, { kind: 'memberSeen', member, nonce: life })
     return
   }
   const known = registry.members.get(member.node)
-  if (known === undefined || !sameMember(known, member)) onAsk(turn, { i: 'memberSeen', member, nonce: life })
+  if (known === undefined || !sameMember(known, member)) onAsk(turn, { kind: 'memberSeen', member, nonce: life })
   else if (isBehind(registry, proven)) onAsk(turn, null)
   else if (registry.status === 'founded' && registry.master === member.node && isAwaited(registry)) {
-    onAsk(turn, { i: 'tick' })
+    onAsk(turn, { kind: 'tick' })
   }
 }
 
@@ -71,7 +71,7 @@ function isAwaited({ pause, switchover }: FoundedRegistry): boolean {
 
 function withinReach({ config, hearing, standing }: ArbiterState): boolean {
   const linked = config.members.filter((member) => hearing.links.get(member)?.state === 'open')
-  return standing.s !== 'asking' && linked.length + 1 >= majorityOf(config.members)
+  return standing.kind !== 'asking' && linked.length + 1 >= majorityOf(config.members)
 }
 
 export function onOwnReport(turn: Turn, report: Report): void {
@@ -114,5 +114,5 @@ export function onHeard(turn: Turn, from: NodeId, { life, report, knows }: Messa
   }
   turn.set({ unheard: state.unheard.filter((each) => each.report > report) })
   const version = state.decided?.value.registry.version ?? (0 as Version)
-  turn.send({ s: 'heard', report, version })
+  turn.send({ kind: 'heard', report, version })
 }

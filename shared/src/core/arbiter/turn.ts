@@ -29,7 +29,7 @@ export class Turn extends StepBuilder<ArbiterState, ArbiterWrite, ArbiterSend, A
   }
 
   tell(to: NodeId, message: ArbiterMessage): void {
-    this.send({ s: 'member', to, message })
+    this.send({ kind: 'member', to, message })
   }
 
   tellOthers(message: ArbiterMessage): void {
@@ -39,12 +39,12 @@ export class Turn extends StepBuilder<ArbiterState, ArbiterWrite, ArbiterSend, A
 
   /** Passes on the replies and events of the registry machine. Its other messages are for the sessions of an authority, and are dropped. */
   answer(sends: readonly RegistrySend[], events: readonly RegistryEvent[]): void {
-    for (const send of sends) if (send.s === 'reply') this.send({ s: 'registry', send })
-    for (const event of events) this.event({ e: 'registry', event })
+    for (const send of sends) if (send.kind === 'reply') this.send({ kind: 'registry', send })
+    for (const event of events) this.event({ kind: 'registry', event })
   }
 
   override finish(): ArbiterStep {
-    if (this.#seat !== null) this.write({ w: 'seat', seat: this.#seat })
+    if (this.#seat !== null) this.write({ kind: 'seat', seat: this.#seat })
     return super.finish()
   }
 }

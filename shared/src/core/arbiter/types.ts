@@ -37,10 +37,10 @@ export interface Memory {
 /** Whether an arbiter node may vote. */
 export type Standing =
   /** Has just started. Does not vote until a majority, itself included, has answered, or all nodes if its disk has lost something. */
-  | { readonly s: 'asking'; readonly told: ReadonlyMap<NodeId, Memory> }
+  | { readonly kind: 'asking'; readonly told: ReadonlyMap<NodeId, Memory> }
   /** No other node had a value, so the cluster is about to be founded. */
-  | { readonly s: 'fresh' }
-  | { readonly s: 'seated' }
+  | { readonly kind: 'fresh' }
+  | { readonly kind: 'seated' }
 
 /** The last report of a node, the process that sent it, and the log length that the node has acknowledged (EL6). */
 export interface HeardOfNode {
@@ -86,14 +86,14 @@ interface Underway {
 
 export type Proposal =
   /** Another node had a higher ballot. Waits before the next attempt. */
-  | (Underway & { readonly p: 'waiting' })
+  | (Underway & { readonly kind: 'waiting' })
   | (Underway & {
-      readonly p: 'preparing'
+      readonly kind: 'preparing'
       readonly ballot: Ballot
       readonly promises: ReadonlyMap<NodeId, Promised>
     })
   | (Underway & {
-      readonly p: 'accepting'
+      readonly kind: 'accepting'
       readonly ballot: Ballot
       readonly value: RegisterValue
       /** How many arbiter nodes must accept: a majority, or all when the cluster is being founded. */

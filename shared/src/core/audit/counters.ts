@@ -14,7 +14,7 @@ import type {
 } from './types.ts'
 
 /** Starts a new counter for a higher token, and ends an order against the previous master. Under the same token only `recovering` can change. */
-export function beginCounter(state: AuditState, input: Extract<AuditInput, { i: 'master' }>): AuditStep {
+export function beginCounter(state: AuditState, input: Extract<AuditInput, { kind: 'master' }>): AuditStep {
   const { by, recovering } = input
   if (!state.clusters.includes(by.cluster)) return unchanged(state, unknown(by.cluster))
   const known = state.counters.get(by.cluster)
@@ -34,7 +34,7 @@ export function beginCounter(state: AuditState, input: Extract<AuditInput, { i: 
   }
   const ended = state.standing !== null && isAfter(by, state.standing.by)
   const next = withCounter({ ...state, standing: ended ? null : state.standing }, fresh)
-  return { ...unchanged(next), write: ended ? [{ w: 'standing', order: null }] : [] }
+  return { ...unchanged(next), write: ended ? [{ kind: 'standing', order: null }] : [] }
 }
 
 /** The counter of this master, or null if it is not the current one: errors of earlier masters are discarded. */

@@ -6,7 +6,7 @@ import { unchanged } from '../step.ts'
 import { count, counterOf, unknown, withCounter } from './counters.ts'
 import type { AuditEvent, AuditInput, AuditState, AuditStep, Counter, ErrorKind } from './types.ts'
 
-type Input<Name extends AuditInput['i']> = Extract<AuditInput, { readonly i: Name }>
+type Input<Name extends AuditInput['kind']> = Extract<AuditInput, { readonly kind: Name }>
 
 /** Counts two different signed messages for one act. If they have different tokens, the error counts against the later master. */
 export function prove(state: AuditState, { act, first, second }: Input<'evidence'>, now: Instant): AuditStep {

@@ -29,7 +29,7 @@ function brokenOrders(before: AuditState, step: AuditStep): readonly string[] {
   const { state, send } = step
   // A standing order is sent again until the authority has recorded it.
   const orders = send.flatMap((each) =>
-    each.s === 'order' && each.order.id !== before.standing?.order.id ? [each] : [],
+    each.kind === 'order' && each.order.id !== before.standing?.order.id ? [each] : [],
   )
   if (orders.length === 0) return []
   const broken: string[] = []

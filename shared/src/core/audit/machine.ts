@@ -13,10 +13,10 @@ import { takeReport } from './results.ts'
 import { tellSilence } from './silence.ts'
 import type { AuditInput, AuditState, AuditStep, StandingOrder } from './types.ts'
 
-type InputName = AuditInput['i']
+type InputName = AuditInput['kind']
 type Cell<Name extends InputName> = (
   state: AuditState,
-  input: Extract<AuditInput, { readonly i: Name }>,
+  input: Extract<AuditInput, { readonly kind: Name }>,
   now: Instant,
 ) => AuditStep
 
@@ -54,7 +54,7 @@ export function createAudit(
 
 /** Processes one verified input. Invalid reports are rejected and never throw. */
 export function step(state: AuditState, input: AuditInput, { now }: Moment): AuditStep {
-  const cell = TRANSITIONS[input.i] as (state: AuditState, input: AuditInput, now: Instant) => AuditStep
+  const cell = TRANSITIONS[input.kind] as (state: AuditState, input: AuditInput, now: Instant) => AuditStep
   const taken = cell(forgetOld(state, now), input, now)
   return [order, sayAgain, tellSilence].reduce((done, follow) => chain(done, follow(done.state, now)), taken)
 }

@@ -27,8 +27,8 @@ function orderAgainst(state: AuditState, counter: Counter, now: Instant): AuditS
   const standing = { by, order: view, bars }
   return {
     ...unchanged(withCounter({ ...state, standing, sentAt: now }, { ...counter, ordered: true })),
-    write: [{ w: 'standing', order: standing }],
-    send: [{ s: 'order', cluster: by.cluster, order: view, bars }],
+    write: [{ kind: 'standing', order: standing }],
+    send: [{ kind: 'order', cluster: by.cluster, order: view, bars }],
   }
 }
 
@@ -43,16 +43,16 @@ export function sayAgain(state: AuditState, now: Instant): AuditStep {
   const { standing, sentAt } = state
   if (standing === null || sentAt === null || now - sentAt < LIMITS.orderAgainMs) return unchanged(state)
   const { by, order, bars } = standing
-  return { ...unchanged({ ...state, sentAt: now }), send: [{ s: 'order', cluster: by.cluster, order, bars }] }
+  return { ...unchanged({ ...state, sentAt: now }), send: [{ kind: 'order', cluster: by.cluster, order, bars }] }
 }
 
-export function orderTaken(state: AuditState, { id }: Extract<AuditInput, { i: 'orderTaken' }>): AuditStep {
+export function orderTaken(state: AuditState, { id }: Extract<AuditInput, { kind: 'orderTaken' }>): AuditStep {
   return unchanged(state.standing?.order.id === id ? { ...state, sentAt: null } : state)
 }
 
-export function endOrder(state: AuditState, { id }: Extract<AuditInput, { i: 'orderEnded' }>): AuditStep {
+export function endOrder(state: AuditState, { id }: Extract<AuditInput, { kind: 'orderEnded' }>): AuditStep {
   if (state.standing?.order.id !== id) return unchanged(state)
-  return { ...unchanged({ ...state, standing: null }), write: [{ w: 'standing', order: null }] }
+  return { ...unchanged({ ...state, standing: null }), write: [{ kind: 'standing', order: null }] }
 }
 
 /** The master that reached the threshold first, is still at it, and was not ordered to be replaced yet. */

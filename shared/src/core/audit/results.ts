@@ -19,7 +19,7 @@ import type {
 } from './types.ts'
 
 /** Stores a verified report, compares its results, and judges its heights for missed votes. A repeated report changes nothing. */
-export function takeReport(state: AuditState, input: Extract<AuditInput, { i: 'report' }>, now: Instant): AuditStep {
+export function takeReport(state: AuditState, input: Extract<AuditInput, { kind: 'report' }>, now: Instant): AuditStep {
   const { by, results, missed, heard } = input
   if (!state.clusters.includes(by.cluster)) return unchanged(state, unknown(by.cluster))
   const { resultsPerReport, missedRuns, clusters } = LIMITS

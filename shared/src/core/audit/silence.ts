@@ -50,7 +50,7 @@ export function tellSilence(state: AuditState, now: Instant): AuditStep {
     const due = silent ? last?.silent !== true || now - last.at >= recoverAfterMs / 6 : last?.silent === true
     if (!due) continue
     told.set(cluster, { at: now, silent })
-    send.push({ s: 'foreignSilence', cluster, ...silence })
+    send.push({ kind: 'foreignSilence', cluster, ...silence })
   }
   return send.length === 0 ? unchanged(state) : { ...unchanged({ ...state, told }), send }
 }

@@ -51,10 +51,10 @@ export interface ConsensusAct {
 /** The driver verifies signatures, certificates and grants before a step, and accepts reports only from current masters. */
 export type AuditInput =
   /** The master with the highest token that the directory knows for its cluster. */
-  | { readonly i: 'master'; readonly by: Reporter; readonly recovering: boolean }
+  | { readonly kind: 'master'; readonly by: Reporter; readonly recovering: boolean }
   /** Up to `LIMITS.resultsPerReport` heights. A repeat changes nothing. */
   | {
-      readonly i: 'report'
+      readonly kind: 'report'
       readonly by: Reporter
       readonly results: readonly ResultEntry[]
       /** For the heights in `results`; up to `LIMITS.missedRuns`. */
@@ -63,24 +63,24 @@ export type AuditInput =
     }
   /** Two different signed messages of one cluster for the same act. They prove the error by themselves, no matter who sends them. */
   | {
-      readonly i: 'evidence'
+      readonly kind: 'evidence'
       readonly act: ConsensusAct
       readonly first: { readonly by: Reporter; readonly value: Hash | null }
       readonly second: { readonly by: Reporter; readonly value: Hash | null }
     }
   /** A master reports that another master's proposal was invalid. This alone proves nothing. */
   | {
-      readonly i: 'accusation'
+      readonly kind: 'accusation'
       readonly by: Reporter
       readonly against: Reporter
       readonly height: Height
       readonly round: Round
     }
   /** The authority has recorded the order, so it need not be sent again. */
-  | { readonly i: 'orderTaken'; readonly id: string }
+  | { readonly kind: 'orderTaken'; readonly id: string }
   /** The order has ended without a switch: the registry refused it, or an operator resolved it. */
-  | { readonly i: 'orderEnded'; readonly id: string }
-  | { readonly i: 'tick' }
+  | { readonly kind: 'orderEnded'; readonly id: string }
+  | { readonly kind: 'tick' }
 
 export interface Report extends ResultEntry {
   readonly by: Reporter
@@ -154,12 +154,12 @@ export interface ForeignSilenceOf {
 }
 
 /** The only stored part of the state: no second order may be given while one stands. Everything else is reported again. */
-export type AuditWrite = { readonly w: 'standing'; readonly order: StandingOrder | null }
+export type AuditWrite = { readonly kind: 'standing'; readonly order: StandingOrder | null }
 
 export type AuditSend =
   /** For the authority of the cluster. Sent again until the authority has recorded it; repeats are idempotent. */
-  | { readonly s: 'order'; readonly cluster: ClusterId; readonly order: OrderView; readonly bars: boolean }
-  | ({ readonly s: 'foreignSilence'; readonly cluster: ClusterId } & ForeignSilenceOf)
+  | { readonly kind: 'order'; readonly cluster: ClusterId; readonly order: OrderView; readonly bars: boolean }
+  | ({ readonly kind: 'foreignSilence'; readonly cluster: ClusterId } & ForeignSilenceOf)
 
 /** A master's result differs from the one that more than two thirds of the clusters agree on (NW4). */
 export interface ResultMismatch {

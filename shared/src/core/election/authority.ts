@@ -14,10 +14,10 @@ export function onChallenged(turn: Turn, { challenge }: Input<'challenged'>): vo
   const { own, challenges } = turn.state
   if (own === null && !challenges.includes(challenge)) {
     const kept = [...challenges, challenge].slice(-LIMITS.challengesKept)
-    turn.write({ w: 'challenges', challenges: kept })
+    turn.write({ kind: 'challenges', challenges: kept })
     turn.set({ challenges: kept })
   }
-  turn.send({ s: 'answerChallenge', challenge })
+  turn.send({ kind: 'answerChallenge', challenge })
 }
 
 export function onAuthorityUp(turn: Turn): void {

@@ -21,13 +21,14 @@ const STRENGTH: Record<Suspicion['kind'], number> = {
 /** Called at the end of every step: derives the role of this node from what it knows now. */
 export function consider(turn: Turn): void {
   const { role } = turn.state
-  if (role.r !== 'follower' && role.r !== 'suspecting' && role.r !== 'preVoting' && role.r !== 'claiming') return
+  if (role.kind !== 'follower' && role.kind !== 'suspecting' && role.kind !== 'preVoting' && role.kind !== 'claiming')
+    return
   const why = suspicion(turn.state, turn.now)
   if (why === null) {
     standDown(turn)
     return
   }
-  if (role.r === 'follower') {
+  if (role.kind === 'follower') {
     suspect(turn, why)
     return
   }
@@ -41,10 +42,10 @@ export function consider(turn: Turn): void {
   turn.set({ role: { ...role, why } })
   const bar = barToStanding(turn.state, why.kind)
   if (bar !== null) {
-    if (role.r !== 'suspecting') turn.become({ r: 'suspecting', why, standAt: turn.now }, bar)
+    if (role.kind !== 'suspecting') turn.become({ kind: 'suspecting', why, standAt: turn.now }, bar)
     return
   }
-  switch (role.r) {
+  switch (role.kind) {
     case 'suspecting':
       stand(turn, why, stronger ? turn.now : role.standAt)
       return
@@ -63,8 +64,8 @@ function suspect(turn: Turn, why: Suspicion): void {
   const wait = needsNoPreVote(why) ? 0 : rank(turn.state, turn.now, why.kind) * turn.state.config.heartbeatMs
   const standAt = (turn.now + wait) as Instant
   turn.set({ suspectedSince: turn.now })
-  turn.become({ r: 'suspecting', why, standAt }, `${master} is suspected: ${why.kind}`)
-  turn.event({ e: 'suspected', master, why: why.kind })
+  turn.become({ kind: 'suspecting', why, standAt }, `${master} is suspected: ${why.kind}`)
+  turn.event({ kind: 'suspected', master, why: why.kind })
   if (barToStanding(turn.state, why.kind) === null) stand(turn, why, standAt)
 }
 
@@ -95,7 +96,7 @@ function claimAgain(turn: Turn, why: Suspicion, preVotedAt: Instant): void {
 
 function standDown(turn: Turn): void {
   turn.set({ suspectedSince: null })
-  if (turn.state.role.r !== 'follower') turn.become({ r: 'follower' }, 'this node hears the master')
+  if (turn.state.role.kind !== 'follower') turn.become({ kind: 'follower' }, 'this node hears the master')
 }
 
 /**

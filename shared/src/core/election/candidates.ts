@@ -26,7 +26,7 @@ export function compareCandidates(a: Candidate, b: Candidate): number {
 /** Whether this node could be elected (EL4, EL6), as its heartbeats say. */
 export function electable(state: ElectionState): boolean {
   const { config, role } = state
-  if (role.r === 'frozen' || role.r === 'stopped' || (role.r === 'resigning' && role.leaving)) return false
+  if (role.kind === 'frozen' || role.kind === 'stopped' || (role.kind === 'resigning' && role.leaving)) return false
   if (isRefused(state) || state.revoked.has(config.node) || state.log.engineBehind === true) return false
   // EL6: a node that has never known a token has no log.
   return (

@@ -27,12 +27,12 @@ export function sendClaim(turn: Turn, why: Suspicion, preVotedAt: Instant): void
   const { durableIndex, complete } = state.log
   const log = { durableIndex, complete }
   turn.become(
-    { r: 'claiming', why, request, log, sentAt: now, retryAt: null, preVotedAt },
+    { kind: 'claiming', why, request, log, sentAt: now, retryAt: null, preVotedAt },
     `claims (reason: ${why.kind})`,
   )
   turn.timer('claim', state.config.suspectAfterMs)
-  turn.send({ s: 'claim', request, claim })
-  turn.event({ e: 'claimSent', request, token: nextToken(known.token), why: why.kind })
+  turn.send({ kind: 'claim', request, claim })
+  turn.event({ kind: 'claimSent', request, token: nextToken(known.token), why: why.kind })
 }
 
 /** RG8: the registered master claims a token of the registry's new generation, and stays master meanwhile. */
@@ -46,8 +46,8 @@ export function sendRenewal(turn: Turn): void {
     counters: { ...state.counters, request: request + 1 },
     asked: { token: nextToken(known.token), nonce: claim.nonce },
   })
-  turn.send({ s: 'claim', request, claim })
-  turn.event({ e: 'claimSent', request, token: nextToken(known.token), why: 'own' })
+  turn.send({ kind: 'claim', request, claim })
+  turn.event({ kind: 'claimSent', request, token: nextToken(known.token), why: 'own' })
 }
 
 function makeClaim(state: ElectionState, known: KnownRegistry, why: Suspicion, now: Instant): Claim {
@@ -77,8 +77,8 @@ export function onClaimReply(turn: Turn, { request, outcome }: Input<'claimReply
   const before = registry(turn.state)
   if (outcome.state !== null) adoptView(turn, outcome.state)
   const { role, config } = turn.state
-  if (role.r !== 'claiming' || role.request !== request || outcome.ok) return
-  turn.event({ e: 'claimRefused', request, code: outcome.code, why: outcome.why })
+  if (role.kind !== 'claiming' || role.request !== request || outcome.ok) return
+  turn.event({ kind: 'claimRefused', request, code: outcome.code, why: outcome.why })
 
   const asked = outcome.retryAfterMs ?? config.heartbeatMs
   switch (outcome.code) {
@@ -95,7 +95,7 @@ export function onClaimReply(turn: Turn, { request, outcome }: Input<'claimReply
       // The registry has changed: decide again with its new state. If there is nothing new, wait first.
       const after = registry(turn.state)
       if (after === null || before === null || after.version > before.version) {
-        turn.become({ r: 'suspecting', why: role.why, standAt: turn.now }, 'the registry has changed')
+        turn.become({ kind: 'suspecting', why: role.why, standAt: turn.now }, 'the registry has changed')
         return
       }
       retry(turn, config.heartbeatMs)
@@ -119,7 +119,7 @@ export function onClaimReply(turn: Turn, { request, outcome }: Input<'claimReply
         return
       }
       turn.set({ unelectable: { version, ...role.log } })
-      turn.become({ r: 'suspecting', why: role.why, standAt: turn.now }, outcome.why)
+      turn.become({ kind: 'suspecting', why: role.why, standAt: turn.now }, outcome.why)
       return
     }
     case 'STATEMENT_INVALID':
@@ -139,7 +139,7 @@ export function onClaimReply(turn: Turn, { request, outcome }: Input<'claimReply
 
 function retry(turn: Turn, after: Ms): void {
   const { role } = turn.state
-  if (role.r !== 'claiming') return
+  if (role.kind !== 'claiming') return
   turn.set({ role: { ...role, retryAt: (turn.now + after) as Instant } })
   turn.timer('claim', after)
 }
@@ -147,6 +147,6 @@ function retry(turn: Turn, after: Ms): void {
 /** True when the claim is due again: its retry time has come, or its answer is overdue. */
 export function claimDue(turn: Turn): boolean {
   const { role, config } = turn.state
-  if (role.r !== 'claiming') return false
+  if (role.kind !== 'claiming') return false
   return role.retryAt === null ? turn.now - role.sentAt >= config.suspectAfterMs : turn.now >= role.retryAt
 }

@@ -107,7 +107,7 @@ export function onProbeResult(turn: Turn, { peer, result }: Input<'probeResult'>
 /** Probes the master's host as soon as its link is down, and again each tick unless it refuses. */
 export function watchMaster(turn: Turn, onTick: boolean): void {
   const { role } = turn.state
-  if (role.r === 'master' || role.r === 'resigning' || role.r === 'stopped' || role.r === 'frozen') return
+  if (role.kind === 'master' || role.kind === 'resigning' || role.kind === 'stopped' || role.kind === 'frozen') return
   const master = turn.state.own?.node
   const peer = master === undefined ? undefined : turn.state.peers.get(master)
   if (master === undefined || peer === undefined || peer.linkUp) return
@@ -115,5 +115,5 @@ export function watchMaster(turn: Turn, onTick: boolean): void {
   if (peer.probe !== 'none' && !again) return
   // During a repeated probe the last result stands.
   if (!again) turn.setPeer(master, { probe: 'pending' })
-  turn.send({ s: 'probe', peer: master })
+  turn.send({ kind: 'probe', peer: master })
 }

@@ -12,7 +12,7 @@ export function brokenInState(state: ElectionState): string[] {
     if (!holds) broken.push(sentence)
   }
   const { role, own, config, grant, asked } = state
-  if (role.r === 'master' || role.r === 'resigning') {
+  if (role.kind === 'master' || role.kind === 'resigning') {
     must(own !== null && sameToken(own.token, role.token), 'EL5: a master acts under the highest token it knows')
     must(own?.node === config.node, 'EL5: a master is the node its token names')
   }
@@ -26,7 +26,7 @@ export function brokenInState(state: ElectionState): string[] {
   if (asked !== null && own !== null) {
     must(compareTokens(asked.token, own.token) > 0, 'EL5: a claim asks for a token above the highest known')
   }
-  if (role.r === 'claiming') must(asked !== null, 'EL5: the nonce of a pending claim is known')
+  if (role.kind === 'claiming') must(asked !== null, 'EL5: the nonce of a pending claim is known')
   return broken
 }
 
@@ -38,11 +38,11 @@ export function brokenInStep(before: ElectionState, input: ElectionInput, step: 
   }
   const after = step.state
   const { role, own } = after
-  const from = before.role.r
+  const from = before.role.kind
 
   must(
-    role.r === from || TRANSITIONS[from][input.i].includes(role.r),
-    `no transition from ${from} to ${role.r} on ${input.i}`,
+    role.kind === from || TRANSITIONS[from][input.kind].includes(role.kind),
+    `no transition from ${from} to ${role.kind} on ${input.kind}`,
   )
   if (before.own !== null && from !== 'starting') {
     must(own !== null && compareTokens(own.token, before.own.token) >= 0, 'EL5: tokens never fall')
@@ -50,44 +50,44 @@ export function brokenInStep(before: ElectionState, input: ElectionInput, step: 
       must(own.node === before.own.node, 'RG8: a token never changes its node')
     }
   }
-  const raised = input.i !== 'started' && own !== null && (before.own === null || own !== before.own)
+  const raised = input.kind !== 'started' && own !== null && (before.own === null || own !== before.own)
   must(
-    !raised || step.write.some((write) => write.w === 'ownToken' && write.own === own),
+    !raised || step.write.some((write) => write.kind === 'ownToken' && write.own === own),
     'EL5: a new token is written in the step that takes it',
   )
 
   must(
-    before.challenges.length >= after.challenges.length || step.write.some(({ w }) => w === 'challenges'),
+    before.challenges.length >= after.challenges.length || step.write.some(({ kind }) => kind === 'challenges'),
     'EL5: a challenge is written in the step that keeps it',
   )
 
-  const mastered = step.send.find((send) => send.s === 'becomeMaster')
+  const mastered = step.send.find((send) => send.kind === 'becomeMaster')
   if (mastered !== undefined) {
     must(
-      input.i === 'grantSeen' && (before.asked?.nonce === input.nonce || before.challenges.includes(input.nonce)),
+      input.kind === 'grantSeen' && (before.asked?.nonce === input.nonce || before.challenges.includes(input.nonce)),
       'EL5: only the grant of our claim makes a master',
     )
     must(after.asked === null && after.challenges.length === 0, 'EL5: a claim is granted once')
   }
-  const resumed = step.send.some((send) => send.s === 'resumeMaster')
+  const resumed = step.send.some((send) => send.kind === 'resumeMaster')
   must(
-    !resumed || (input.i === 'started' && input.resume),
+    !resumed || (input.kind === 'started' && input.resume),
     'RG2: a node resumes as master only if it starts with its required set on disk',
   )
-  if (role.r === 'master' && !(before.role.r === 'master' && sameToken(before.role.token, role.token))) {
+  if (role.kind === 'master' && !(before.role.kind === 'master' && sameToken(before.role.token, role.token))) {
     must(
       mastered !== undefined || resumed,
       'EL5: a node becomes master only by a grant, or by resuming after a restart',
     )
   }
-  if (before.role.r === 'master' && role.r !== 'master' && role.r !== 'resigning') {
+  if (before.role.kind === 'master' && role.kind !== 'master' && role.kind !== 'resigning') {
     must(
-      step.send.some((send) => send.s === 'stepDown'),
+      step.send.some((send) => send.kind === 'stepDown'),
       'EL5: a node that is no longer master steps down',
     )
   }
   for (const send of step.send) {
-    if (send.s === 'claim') {
+    if (send.kind === 'claim') {
       must(
         before.own === null || compareTokens(send.claim, before.own.token) > 0,
         'EL5: a claim asks for a higher token',
@@ -106,11 +106,11 @@ export function brokenInStep(before: ElectionState, input: ElectionInput, step: 
       const ownOffice = registry(after)?.master === after.config.node
       must(!after.config.noFailover || ownOffice, 'EL4: a node with noFailover never claims the mastership of another')
     }
-    if (send.s === 'answerChallenge') {
+    if (send.kind === 'answerChallenge') {
       must(own !== null || after.challenges.includes(send.challenge), 'EL5: a challenge is kept before it is answered')
     }
-    if (send.s === 'signResignation') {
-      must(input.i === 'sealed', 'RG3: a resignation is signed after the guard has stopped')
+    if (send.kind === 'signResignation') {
+      must(input.kind === 'sealed', 'RG3: a resignation is signed after the guard has stopped')
     }
   }
   return broken

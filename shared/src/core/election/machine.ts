@@ -28,7 +28,7 @@ export function initialElection(config: ElectionConfig): ElectionState {
   return {
     config,
     nonceSeed: '',
-    role: { r: 'starting' },
+    role: { kind: 'starting' },
     own: null,
     ownSince: never,
     grant: null,
@@ -54,10 +54,10 @@ export function initialElection(config: ElectionConfig): ElectionState {
 
 /** Handles `input` at `now`. Throws only on bugs of Baton (`AssertionFailure`). A refused input is reported as `rejected`. */
 export function electionStep(state: ElectionState, input: ElectionInput, { now }: Moment): ElectionStep {
-  assert((state.role.r === 'starting') === (input.i === 'started'), `${input.i} in role ${state.role.r}`)
-  if (state.role.r === 'stopped') return unchanged(state)
+  assert((state.role.kind === 'starting') === (input.kind === 'started'), `${input.kind} in role ${state.role.kind}`)
+  if (state.role.kind === 'stopped') return unchanged(state)
   const turn = new Turn(state, now)
-  if (input.i !== 'started') noticeStall(turn)
+  if (input.kind !== 'started') noticeStall(turn)
   handle(turn, input)
   conclude(turn, state, input)
   const done = turn.finish()
@@ -67,7 +67,7 @@ export function electionStep(state: ElectionState, input: ElectionInput, { now }
 }
 
 function handle(turn: Turn, input: ElectionInput): void {
-  switch (input.i) {
+  switch (input.kind) {
     case 'started':
       onStarted(turn, input)
       return
@@ -82,7 +82,7 @@ function handle(turn: Turn, input: ElectionInput): void {
       return
     case 'linkUp':
       onLinkUp(turn, input)
-      turn.send({ s: 'peer', peer: input.peer, message: heartbeatOf(turn.state, turn.now) })
+      turn.send({ kind: 'peer', peer: input.peer, message: heartbeatOf(turn.state, turn.now) })
       return
     case 'linkDown':
       onLinkDown(turn, input)
@@ -158,10 +158,10 @@ function onLogStatus(turn: Turn, { log }: Input<'logStatus'>): void {
 
 /** RG2, EL6: this node keeps its token but no longer acts under it. A node with a complete log claims the next one. */
 function onLogLost(turn: Turn): void {
-  if (turn.state.role.r !== 'master') return
+  if (turn.state.role.kind !== 'master') return
   leaveOffice(turn, 'logLost', null)
   turn.set({ log: { ...turn.state.log, complete: false } })
-  turn.become({ r: 'follower' }, 'this node runs from an old disk')
+  turn.become({ kind: 'follower' }, 'this node runs from an old disk')
 }
 
 function onStarted(turn: Turn, { own, resume, nonceSeed, log }: Input<'started'>): void {
@@ -170,10 +170,10 @@ function onStarted(turn: Turn, { own, resume, nonceSeed, log }: Input<'started'>
   turn.timer('tick', turn.state.config.heartbeatMs)
   if (own !== null && resume) {
     assert(own.node === turn.state.config.node, 'only the node that the token on disk names can resume as master')
-    turn.become({ r: 'master', token: own.token, since: now }, 'resumes after a restart')
-    turn.send({ s: 'resumeMaster', token: own.token })
+    turn.become({ kind: 'master', token: own.token, since: now }, 'resumes after a restart')
+    turn.send({ kind: 'resumeMaster', token: own.token })
   } else {
-    turn.become({ r: 'follower' }, 'started')
+    turn.become({ kind: 'follower' }, 'started')
   }
 }
 
@@ -202,19 +202,19 @@ function onTimer(turn: Turn, name: ElectionTimer): void {
 
 /** Derives what follows from the input, and announces a new role or token at once. */
 function conclude(turn: Turn, before: ElectionState, input: ElectionInput): void {
-  watchMaster(turn, input.i === 'timer' && input.name === 'tick')
+  watchMaster(turn, input.kind === 'timer' && input.name === 'tick')
   obeyOrder(turn)
   renewGeneration(turn)
   consider(turn)
   withdrawObjections(turn)
   regainCertainty(turn)
   const { state } = turn
-  if (state.role.r === 'stopped') {
+  if (state.role.kind === 'stopped') {
     for (const name of ['tick', 'report'] as const) turn.timer(name, null)
   }
   const changed =
     spokenRole(before) !== spokenRole(state) || !sameToken(before.own?.token ?? NO_TOKEN, state.own?.token ?? NO_TOKEN)
-  if (changed || input.i === 'started') {
+  if (changed || input.kind === 'started') {
     sendHeartbeats(turn)
     sendReport(turn)
   }

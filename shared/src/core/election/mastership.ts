@@ -6,7 +6,7 @@ import type { Turn } from './turn.ts'
 import type { Input, KnownGrant, StepDownReason } from './types.ts'
 
 export function onGrantSeen(turn: Turn, input: Input<'grantSeen'>): void {
-  const { i: _, doubt = null, ...grant } = input
+  const { kind: _, doubt = null, ...grant } = input
   const { config, own, role } = turn.state
   const { mastership } = grant
   const seen: OwnToken = { token: tokenOf(grant), node: mastership.node }
@@ -14,7 +14,7 @@ export function onGrantSeen(turn: Turn, input: Input<'grantSeen'>): void {
     turn.reject('PEER_UNEXPECTED', `a grant of cluster ${mastership.cluster}`)
     return
   }
-  if (role.r === 'frozen') {
+  if (role.kind === 'frozen') {
     turn.reject('TOKEN_CONFLICT', 'the cluster is frozen')
     return
   }
@@ -43,8 +43,8 @@ export function tokenOf({ mastership }: KnownGrant): Token {
 
 /** EL5: the write is durable before anything that this step or a later one sends. */
 function adopt(turn: Turn, own: OwnToken, grant: KnownGrant): void {
-  turn.write({ w: 'ownToken', own })
-  turn.event({ e: 'tokenSeen', own })
+  turn.write({ kind: 'ownToken', own })
+  turn.event({ kind: 'tokenSeen', own })
   turn.set({
     own,
     ownSince: turn.now,
@@ -63,7 +63,7 @@ function adopt(turn: Turn, own: OwnToken, grant: KnownGrant): void {
  */
 function isOurs(turn: Turn, grant: KnownGrant): boolean {
   const { asked, challenges, config, role } = turn.state
-  if (role.r === 'stopped' || grant.mastership.node !== config.node) return false
+  if (role.kind === 'stopped' || grant.mastership.node !== config.node) return false
   if (compareTokens(tokenOf(grant), nextToken(NO_TOKEN)) === 0 && challenges.includes(grant.nonce)) return true
   return asked !== null && grant.nonce === asked.nonce && compareTokens(tokenOf(grant), asked.token) === 0
 }
@@ -73,25 +73,25 @@ function becomeMaster(turn: Turn, grant: KnownGrant): void {
   // If this node is master already, its work under the lower token ends first.
   leaveOffice(turn, 'higherToken', { token, node: grant.mastership.node })
   turn.set({ asked: null, unsureSince: null })
-  turn.become({ r: 'master', token, since: turn.now }, `granted ${formatToken(token)}`)
-  turn.send({ s: 'becomeMaster', grant })
+  turn.become({ kind: 'master', token, since: turn.now }, `granted ${formatToken(token)}`)
+  turn.send({ kind: 'becomeMaster', grant })
 }
 
 function follow(turn: Turn, successor: OwnToken): void {
   const { role, asked } = turn.state
   if (asked !== null && compareTokens(successor.token, asked.token) >= 0) turn.set({ asked: null })
-  if (role.r === 'stopped') return
-  leaveOffice(turn, role.r === 'resigning' ? 'handedOver' : 'higherToken', successor)
+  if (role.kind === 'stopped') return
+  leaveOffice(turn, role.kind === 'resigning' ? 'handedOver' : 'higherToken', successor)
   const why = `${successor.node} is master at ${formatToken(successor.token)}`
-  if (role.r === 'resigning' && role.leaving) turn.become({ r: 'stopped' }, why)
-  else if (role.r !== 'follower') turn.become({ r: 'follower' }, why)
+  if (role.kind === 'resigning' && role.leaving) turn.become({ kind: 'stopped' }, why)
+  else if (role.kind !== 'follower') turn.become({ kind: 'follower' }, why)
 }
 
 /** Ends this node's mastership, if it has one. */
 export function leaveOffice(turn: Turn, reason: StepDownReason, successor: OwnToken | null): void {
   const { role } = turn.state
-  if (role.r !== 'master' && role.r !== 'resigning') return
-  turn.send({ s: 'stepDown', token: role.token, reason, successor })
+  if (role.kind !== 'master' && role.kind !== 'resigning') return
+  turn.send({ kind: 'stepDown', token: role.token, reason, successor })
   turn.set({ unsureSince: null })
 }
 
@@ -101,18 +101,18 @@ export function leaveOffice(turn: Turn, reason: StepDownReason, successor: OwnTo
  */
 function distrust(turn: Turn, { token, node }: OwnToken, grant: KnownGrant, why: string): void {
   leaveOffice(turn, 'higherToken', null)
-  turn.event({ e: 'grantDoubted', code: 'STATEMENT_INVALID', grant, why })
+  turn.event({ kind: 'grantDoubted', code: 'STATEMENT_INVALID', grant, why })
   turn.set({ asked: null, suspectedSince: null })
-  turn.become({ r: 'frozen', token, nodes: [node, node] }, why)
+  turn.become({ kind: 'frozen', token, nodes: [node, node] }, why)
   turn.reject('STATEMENT_INVALID', why)
 }
 
 /** RG8: two grants with one token prove fraud by the arbiter (ID4). The node stops, keeps both, and waits for an operator. */
 function freeze(turn: Turn, known: OwnToken, other: KnownGrant): void {
   leaveOffice(turn, 'tokenConflict', null)
-  turn.event({ e: 'tokenConflict', code: 'TOKEN_CONFLICT', known, knownGrant: turn.state.grant, other })
+  turn.event({ kind: 'tokenConflict', code: 'TOKEN_CONFLICT', known, knownGrant: turn.state.grant, other })
   const why = `${formatToken(known.token)} names ${known.node} and ${other.mastership.node}`
   turn.set({ asked: null, suspectedSince: null })
-  turn.become({ r: 'frozen', token: known.token, nodes: [known.node, other.mastership.node] }, why)
+  turn.become({ kind: 'frozen', token: known.token, nodes: [known.node, other.mastership.node] }, why)
   turn.reject('TOKEN_CONFLICT', why)
 }

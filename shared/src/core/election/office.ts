@@ -22,7 +22,7 @@ export function standingOrder(state: ElectionState): string | null {
  */
 export function obeyOrder(turn: Turn): void {
   const { role, authority, view, log } = turn.state
-  if (role.r !== 'master' || !authority.linkUp || log.barrierHeld !== true || (view !== null && view.pause !== null))
+  if (role.kind !== 'master' || !authority.linkUp || log.barrierHeld !== true || (view !== null && view.pause !== null))
     return
   const order = standingOrder(turn.state)
   if (order === null) return
@@ -47,7 +47,7 @@ export function plannedFor({ view, own, config }: ElectionState): string | null 
  */
 export function renewGeneration(turn: Turn): void {
   const { role, authority, view, renewedAt, config, log } = turn.state
-  if (role.r !== 'master' || view === null || !isRestored(view, role.token)) return
+  if (role.kind !== 'master' || view === null || !isRestored(view, role.token)) return
   if (!authority.linkUp || view.frozen !== null || view.master !== config.node || !log.complete) return
   if (turn.state.revoked.has(config.node)) return
   if (renewedAt !== null && turn.now - renewedAt < config.masterTtlMs) return

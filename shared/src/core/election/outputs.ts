@@ -12,36 +12,36 @@ export type StepDownReason = 'higherToken' | 'handedOver' | 'resigned' | 'tokenC
 
 export type ElectionSend =
   | {
-      readonly s: 'peer'
+      readonly kind: 'peer'
       readonly peer: NodeId
       readonly message: Heartbeat | PreVote | PreVoteAnswer | Handover | Inform
     }
-  | { readonly s: 'report'; readonly message: Extract<ToAuthority, { readonly t: 'report' }> }
+  | { readonly kind: 'report'; readonly message: Extract<ToAuthority, { readonly t: 'report' }> }
   /** To be signed and sent: over the link, else over HTTP, else relayed by a peer. The answer is `claimReply`. */
-  | { readonly s: 'claim'; readonly request: number; readonly claim: Claim }
+  | { readonly kind: 'claim'; readonly request: number; readonly claim: Claim }
   /** Prove this node's identity to the arbiter. A challenge that the founder must keep is on disk by now (EL5). */
-  | { readonly s: 'answerChallenge'; readonly challenge: string }
+  | { readonly kind: 'answerChallenge'; readonly challenge: string }
   /** Ask "Am I still master?" (RG7). The driver feeds the answer as `view` and `grantSeen`. */
-  | { readonly s: 'confirm'; readonly message: Extract<ToAuthority, { readonly t: 'confirm' }> }
+  | { readonly kind: 'confirm'; readonly message: Extract<ToAuthority, { readonly t: 'confirm' }> }
   /** Open a TCP connection to the peer's address and close it: answer with `probeResult`, within a heartbeat; one at a time. */
-  | { readonly s: 'probe'; readonly peer: NodeId }
+  | { readonly kind: 'probe'; readonly peer: NodeId }
   /** This process is master of a new epoch; its token is on disk by now. */
-  | { readonly s: 'becomeMaster'; readonly grant: KnownGrant }
+  | { readonly kind: 'becomeMaster'; readonly grant: KnownGrant }
   /** RG2: resume as master at the token on disk, without a new grant. */
-  | { readonly s: 'resumeMaster'; readonly token: Token }
+  | { readonly kind: 'resumeMaster'; readonly token: Token }
   /** Stop acting under `token` at once; `successor` is the node to follow, when known. */
   | {
-      readonly s: 'stepDown'
+      readonly kind: 'stepDown'
       readonly token: Token
       readonly reason: StepDownReason
       readonly successor: OwnToken | null
     }
   /** Release nothing more under `token`, then answer `sealed`. */
-  | { readonly s: 'sealGuard'; readonly token: Token }
+  | { readonly kind: 'sealGuard'; readonly token: Token }
   /** To be signed with the node key; answer `resignationSigned`. Sent only after `sealed`. */
-  | { readonly s: 'signResignation'; readonly resignation: Resignation }
+  | { readonly kind: 'signResignation'; readonly resignation: Resignation }
 
-export type ElectionWrite = Extract<PromiseWrite, { readonly w: 'ownToken' | 'challenges' }>
+export type ElectionWrite = Extract<PromiseWrite, { readonly kind: 'ownToken' | 'challenges' }>
 
 /**
  * `tick` heartbeat, silence, probes · `report` · `stand` better candidates have had their time · `preVote` the round is over · `claim` send
@@ -50,23 +50,28 @@ export type ElectionWrite = Extract<PromiseWrite, { readonly w: 'ownToken' | 'ch
 export type ElectionTimer = 'tick' | 'report' | 'stand' | 'preVote' | 'claim' | 'handover'
 
 export type ElectionEvent =
-  | { readonly e: 'role'; readonly from: RoleName; readonly to: RoleName; readonly why: string }
-  | { readonly e: 'tokenSeen'; readonly own: OwnToken }
-  | { readonly e: 'suspected'; readonly master: NodeId; readonly why: Suspicion['kind'] }
-  | { readonly e: 'preVoteRefused'; readonly by: NodeId; readonly why: string }
-  | { readonly e: 'claimSent'; readonly request: number; readonly token: Token; readonly why: Suspicion['kind'] }
-  | { readonly e: 'claimRefused'; readonly request: number; readonly code: ErrorCode; readonly why: string }
-  | { readonly e: 'ownStall'; readonly ms: Ms }
-  | { readonly e: 'noSuccessor'; readonly why: string }
+  | { readonly kind: 'role'; readonly from: RoleName; readonly to: RoleName; readonly why: string }
+  | { readonly kind: 'tokenSeen'; readonly own: OwnToken }
+  | { readonly kind: 'suspected'; readonly master: NodeId; readonly why: Suspicion['kind'] }
+  | { readonly kind: 'preVoteRefused'; readonly by: NodeId; readonly why: string }
+  | { readonly kind: 'claimSent'; readonly request: number; readonly token: Token; readonly why: Suspicion['kind'] }
+  | { readonly kind: 'claimRefused'; readonly request: number; readonly code: ErrorCode; readonly why: string }
+  | { readonly kind: 'ownStall'; readonly ms: Ms }
+  | { readonly kind: 'noSuccessor'; readonly why: string }
   /** RG8: both credentials prove the fraud; the node reports them. */
   | {
-      readonly e: 'tokenConflict'
+      readonly kind: 'tokenConflict'
       readonly code: 'TOKEN_CONFLICT'
       readonly known: OwnToken
       readonly knownGrant: KnownGrant | null
       readonly other: KnownGrant
     }
   /** ID4: the grant to this node contradicts what its predecessor has signed. The node stops, and waits for an operator. */
-  | { readonly e: 'grantDoubted'; readonly code: 'STATEMENT_INVALID'; readonly grant: KnownGrant; readonly why: string }
+  | {
+      readonly kind: 'grantDoubted'
+      readonly code: 'STATEMENT_INVALID'
+      readonly grant: KnownGrant
+      readonly why: string
+    }
 
 export type ElectionStep = Step<ElectionState, ElectionWrite, ElectionSend, ElectionTimer, ElectionEvent>

@@ -30,7 +30,7 @@ export function askPeers(turn: Turn, why: Suspicion): void {
   const { attempt } = state.counters
   turn.set({ counters: { ...state.counters, attempt: attempt + 1 } })
   const answers = new Map(peers.map((peer) => [peer, null]))
-  turn.become({ r: 'preVoting', why, attempt, askedAt: now, answers }, `asks its peers (reason: ${why.kind})`)
+  turn.become({ kind: 'preVoting', why, attempt, askedAt: now, answers }, `asks its peers (reason: ${why.kind})`)
   turn.timer('preVote', state.config.heartbeatMs)
   const message = {
     t: 'preVote',
@@ -39,14 +39,14 @@ export function askPeers(turn: Turn, why: Suspicion): void {
     durableIndex: state.log.durableIndex,
     lost: why.kind === 'lost',
   } as const
-  for (const peer of peers) turn.send({ s: 'peer', peer, message })
+  for (const peer of peers) turn.send({ kind: 'peer', peer, message })
 }
 
 export function onPreVoteAnswer(turn: Turn, { from, message }: Input<'preVoteAnswer'>): void {
   const { role, own } = turn.state
-  const current = role.r === 'preVoting' && message.attempt === role.attempt && role.answers.has(from)
+  const current = role.kind === 'preVoting' && message.attempt === role.attempt && role.answers.has(from)
   if (!current || !sameToken(message.token, own?.token ?? NO_TOKEN)) return
-  if (!message.granted) turn.event({ e: 'preVoteRefused', by: from, why: message.why })
+  if (!message.granted) turn.event({ kind: 'preVoteRefused', by: from, why: message.why })
   const answers = new Map(role.answers).set(from, message.granted)
   turn.set({ role: { ...role, answers } })
   if ([...answers.values()].every((granted) => granted === true)) sendClaim(turn, role.why, turn.now)
@@ -55,7 +55,7 @@ export function onPreVoteAnswer(turn: Turn, { from, message }: Input<'preVoteAns
 /** The round is over. Peers that did not answer count as unreachable. If one refused, a new round starts. */
 export function onRoundOver(turn: Turn): void {
   const { role, config } = turn.state
-  if (role.r !== 'preVoting') return
+  if (role.kind !== 'preVoting') return
   const leftMs = role.askedAt + config.heartbeatMs - turn.now
   if (leftMs > 0) {
     // Timers run on another clock, and may fire too early by this one.
@@ -93,7 +93,7 @@ export function onPreVote(turn: Turn, { from, message }: Input<'preVote'>): void
  */
 export function withdrawObjections(turn: Turn): void {
   const { state, now } = turn
-  if (state.declined.size === 0 || state.role.r === 'master' || hearsMaster(state, now)) return
+  if (state.declined.size === 0 || state.role.kind === 'master' || hearsMaster(state, now)) return
   turn.set({ declined: new Map() })
   for (const [peer, { token, attempt }] of state.declined) {
     const { durableIndex } = peerCandidate(state, peer)
@@ -104,7 +104,7 @@ export function withdrawObjections(turn: Turn): void {
 
 function answer(turn: Turn, peer: NodeId, token: Token, attempt: number, why: string | null): void {
   const message = { t: 'preVoteAnswer', token, attempt, granted: why === null, why: why ?? '' } as const
-  turn.send({ s: 'peer', peer, message })
+  turn.send({ kind: 'peer', peer, message })
 }
 
 /** Why the candidate should not claim; null if it may. */
@@ -116,11 +116,11 @@ function objection(
 ): string | null {
   const own = state.own?.token ?? NO_TOKEN
   const order = compareTokens(token, own)
-  if (state.role.r === 'frozen') return 'TOKEN_CONFLICT: the cluster is frozen'
+  if (state.role.kind === 'frozen') return 'TOKEN_CONFLICT: the cluster is frozen'
   if (order < 0) return `LOWER_TOKEN: ${formatToken(own)} is known here`
   if (state.revoked.has(asker)) return `CERTIFICATE_REVOKED: the key of ${asker} is revoked (ID8)`
-  if (state.role.r === 'master') return isStalled(state, now) ? null : 'this node is the master'
-  if (state.role.r === 'resigning') return null
+  if (state.role.kind === 'master') return isStalled(state, now) ? null : 'this node is the master'
+  if (state.role.kind === 'resigning') return null
   if (hearsMaster(state, now)) return 'this node hears the master'
   if (lost && registry(state)?.syncSet.includes(state.config.node) && barToStanding(state, 'silence') === null) {
     return `${state.config.node} is in the sync set`
@@ -159,5 +159,5 @@ export function inform(turn: Turn, peer: NodeId): void {
   const { grant } = turn.state
   if (grant === null) return
   const message: Inform = { t: 'inform', credentials: [grant.mastership.credential] }
-  turn.send({ s: 'peer', peer, message })
+  turn.send({ kind: 'peer', peer, message })
 }

@@ -14,7 +14,7 @@ const UNANSWERED_MAX = 8
 
 /** RG3: whether this master can complete nothing, or has not looked for a higher token since it stalled (EL2). */
 export function isStalled(state: ElectionState, now: Instant): boolean {
-  if (state.role.r !== 'master') return false
+  if (state.role.kind !== 'master') return false
   if (state.unsureSince !== null) return true
   const { suspectAfterMs } = state.config
   const { cannotHoldSince } = state.log
@@ -40,7 +40,7 @@ export function heardSyncSetMs(state: ElectionState, now: Instant): number | nul
 
 /** The role that this node reports. A resigning master reports itself as a follower, since it completes nothing more. */
 export function spokenRole(state: ElectionState): 'master' | 'follower' {
-  return state.role.r === 'master' ? 'master' : 'follower'
+  return state.role.kind === 'master' ? 'master' : 'follower'
 }
 
 export function heartbeatOf(state: ElectionState, now: Instant): Heartbeat {
@@ -59,13 +59,13 @@ export function heartbeatOf(state: ElectionState, now: Instant): Heartbeat {
 
 export function sendHeartbeats(turn: Turn): void {
   const message = heartbeatOf(turn.state, turn.now)
-  for (const [peer, { linkUp }] of turn.state.peers) if (linkUp) turn.send({ s: 'peer', peer, message })
+  for (const [peer, { linkUp }] of turn.state.peers) if (linkUp) turn.send({ kind: 'peer', peer, message })
 }
 
 export function sendReport(turn: Turn): void {
   const { state, now } = turn
   const { authority, counters, config } = state
-  turn.timer('report', state.role.r === 'master' ? ((config.masterTtlMs / 3) as Ms) : FOLLOWER_REPORT_MS)
+  turn.timer('report', state.role.kind === 'master' ? ((config.masterTtlMs / 3) as Ms) : FOLLOWER_REPORT_MS)
   if (!authority.linkUp) return
   const { report } = counters
   turn.set({
@@ -76,7 +76,7 @@ export function sendReport(turn: Turn): void {
     },
   })
   turn.send({
-    s: 'report',
+    kind: 'report',
     message: {
       t: 'report',
       report,

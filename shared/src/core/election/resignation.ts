@@ -8,12 +8,12 @@ import type { Input } from './types.ts'
 
 export function onResign(turn: Turn, { to, leaving, why: reason = 'as requested' }: Input<'resign'>): void {
   const { role } = turn.state
-  if (role.r === 'resigning') {
+  if (role.kind === 'resigning') {
     turn.set({ role: { ...role, leaving: role.leaving || leaving } })
     return
   }
-  if (role.r !== 'master') {
-    if (leaving) turn.become({ r: 'stopped' }, 'this node is shutting down')
+  if (role.kind !== 'master') {
+    if (leaving) turn.become({ kind: 'stopped' }, 'this node is shutting down')
     else turn.reject('NOT_MASTER', 'only the master can resign')
     return
   }
@@ -28,42 +28,42 @@ export function onResign(turn: Turn, { to, leaving, why: reason = 'as requested'
     return
   }
   // No node can take over, so this one may resume at its token when it is back (RG2).
-  turn.event({ e: 'noSuccessor', why })
+  turn.event({ kind: 'noSuccessor', why })
   leaveOffice(turn, 'stopping', null)
-  turn.become({ r: 'stopped' }, 'this node is shutting down without a successor')
+  turn.become({ kind: 'stopped' }, 'this node is shutting down without a successor')
 }
 
 export function startResigning(turn: Turn, to: NodeId, leaving: boolean, why: string): void {
   const { role } = turn.state
-  if (role.r !== 'master') return
+  if (role.kind !== 'master') return
   const { token } = role
   turn.become(
-    { r: 'resigning', token, to, reason: why, leaving, phase: 'sealing', resignation: null, since: turn.now },
+    { kind: 'resigning', token, to, reason: why, leaving, phase: 'sealing', resignation: null, since: turn.now },
     `hands over to ${to}: ${why}`,
   )
   turn.timer('handover', turn.state.config.masterTtlMs)
-  turn.send({ s: 'sealGuard', token })
+  turn.send({ kind: 'sealGuard', token })
 }
 
 /** The guard releases nothing more under the token. Only now may the resignation be signed. */
 export function onSealed(turn: Turn, { token }: Input<'sealed'>): void {
   const { role, config } = turn.state
-  if (role.r !== 'resigning' || role.phase !== 'sealing' || !sameToken(role.token, token)) return
+  if (role.kind !== 'resigning' || role.phase !== 'sealing' || !sameToken(role.token, token)) return
   const to = successor(turn.state, turn.now, role.to) ?? successor(turn.state, turn.now, null)
   if (to === null) {
-    turn.event({ e: 'noSuccessor', why: `${role.to} is no longer reachable` })
+    turn.event({ kind: 'noSuccessor', why: `${role.to} is no longer reachable` })
     giveUp(turn)
     return
   }
   turn.set({ role: { ...role, to, phase: 'signing' } })
   const { network, cluster, node } = config
   const why = role.reason.slice(0, LIMITS.whyCharacters)
-  turn.send({ s: 'signResignation', resignation: { network, cluster, ...token, node, to, why } })
+  turn.send({ kind: 'signResignation', resignation: { network, cluster, ...token, node, to, why } })
 }
 
 export function onResignationSigned(turn: Turn, { token, resignation }: Input<'resignationSigned'>): void {
   const { role } = turn.state
-  if (role.r !== 'resigning' || role.phase !== 'signing' || !sameToken(role.token, token)) return
+  if (role.kind !== 'resigning' || role.phase !== 'signing' || !sameToken(role.token, token)) return
   turn.set({ role: { ...role, phase: 'handingOver', resignation } })
   sendHandover(turn)
 }
@@ -71,30 +71,30 @@ export function onResignationSigned(turn: Turn, { token, resignation }: Input<'r
 /** Repeated every tick until a higher grant is seen: the message may have been lost with its link. */
 export function sendHandover(turn: Turn): void {
   const { role, peers } = turn.state
-  if (role.r !== 'resigning' || role.resignation === null || !peers.get(role.to)?.linkUp) return
+  if (role.kind !== 'resigning' || role.resignation === null || !peers.get(role.to)?.linkUp) return
   const { to, token, resignation } = role
-  turn.send({ s: 'peer', peer: to, message: { t: 'handover', token, resignation } })
+  turn.send({ kind: 'peer', peer: to, message: { t: 'handover', token, resignation } })
 }
 
 export function onHandoverOverdue(turn: Turn): void {
   const { role, config } = turn.state
-  if (role.r !== 'resigning') return
+  if (role.kind !== 'resigning') return
   const leftMs = role.since + config.masterTtlMs - turn.now
   if (leftMs > 0) {
     // Timers run on another clock, and may fire too early by this one.
     turn.timer('handover', leftMs as Ms)
     return
   }
-  turn.event({ e: 'noSuccessor', why: `${role.to} has not taken over within ${config.masterTtlMs} ms` })
+  turn.event({ kind: 'noSuccessor', why: `${role.to} has not taken over within ${config.masterTtlMs} ms` })
   giveUp(turn)
 }
 
 /** The token is spent. This node acts again only under a new grant, which it claims as `own` (RG3). */
 function giveUp(turn: Turn): void {
   const { role } = turn.state
-  if (role.r !== 'resigning') return
+  if (role.kind !== 'resigning') return
   leaveOffice(turn, role.leaving ? 'stopping' : 'resigned', null)
-  turn.become(role.leaving ? { r: 'stopped' } : { r: 'follower' }, 'no node took over')
+  turn.become(role.leaving ? { kind: 'stopped' } : { kind: 'follower' }, 'no node took over')
 }
 
 /** The master has resigned in favor of this node. Its signed resignation is all the evidence that a claim needs. */

@@ -16,8 +16,8 @@ export function onStalled(turn: Turn, ms: number): void {
   const { config, role, authority, counters } = turn.state
   if (ms < config.suspectAfterMs) return
   turn.set({ awakeSince: turn.now, lastTickAt: turn.now })
-  turn.event({ e: 'ownStall', ms: Math.floor(ms) as Ms })
-  if (role.r !== 'master') return
+  turn.event({ kind: 'ownStall', ms: Math.floor(ms) as Ms })
+  if (role.kind !== 'master') return
   // Messages that queued up during the stall may carry a higher token. Until this master has looked for one, it calls itself stalled.
   turn.set({ unsureSince: turn.now })
   const heir = successor(turn.state, turn.now, null)
@@ -28,7 +28,7 @@ export function onStalled(turn: Turn, ms: number): void {
   if (!authority.linkUp) return
   const { request } = counters
   turn.set({ counters: { ...counters, request: request + 1 } })
-  turn.send({ s: 'confirm', message: { t: 'confirm', request, token: turn.state.own?.token ?? NO_TOKEN } })
+  turn.send({ kind: 'confirm', message: { t: 'confirm', request, token: turn.state.own?.token ?? NO_TOKEN } })
 }
 
 /**

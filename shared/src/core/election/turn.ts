@@ -22,7 +22,7 @@ const ROLE_TIMERS = {
   resigning: ['handover'],
   stopped: [],
   frozen: [],
-} as const satisfies Record<Role['r'], readonly ElectionTimer[]>
+} as const satisfies Record<Role['kind'], readonly ElectionTimer[]>
 
 export class Turn extends StepBuilder<ElectionState, ElectionWrite, ElectionSend, ElectionTimer, ElectionEvent> {
   readonly now: Instant
@@ -40,9 +40,9 @@ export class Turn extends StepBuilder<ElectionState, ElectionWrite, ElectionSend
 
   /** Enters a role and cancels the timers of the previous one. Set the timers of the new role after this. */
   become(role: Role, why: string): void {
-    const from = this.state.role.r
+    const from = this.state.role.kind
     for (const name of ROLE_TIMERS[from]) this.timer(name, null)
     this.set({ role })
-    if (from !== role.r) this.event({ e: 'role', from, to: role.r, why })
+    if (from !== role.kind) this.event({ kind: 'role', from, to: role.kind, why })
   }
 }

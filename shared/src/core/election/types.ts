@@ -88,13 +88,13 @@ export type Suspicion =
 /** The role of a node; each has only its own fields. */
 export type Role =
   /** Before `started`. */
-  | { readonly r: 'starting' }
-  | { readonly r: 'follower' }
+  | { readonly kind: 'starting' }
+  | { readonly kind: 'follower' }
   /** The master is suspected; this node waits for a better candidate, for a retry, or may not stand at all. */
-  | { readonly r: 'suspecting'; readonly why: Suspicion; readonly standAt: Instant }
+  | { readonly kind: 'suspecting'; readonly why: Suspicion; readonly standAt: Instant }
   /** EL3: one round of questions; it lasts at most one heartbeat. */
   | {
-      readonly r: 'preVoting'
+      readonly kind: 'preVoting'
       readonly why: Suspicion
       readonly attempt: number
       readonly askedAt: Instant
@@ -103,7 +103,7 @@ export type Role =
     }
   /** A claim has been sent. `retryAt` null: its answer is awaited; else it was refused and is repeated then. */
   | {
-      readonly r: 'claiming'
+      readonly kind: 'claiming'
       readonly why: Suspicion
       readonly request: number
       /** The log when the claim was sent. The answer is about this one. */
@@ -113,13 +113,13 @@ export type Role =
       /** When the last successful pre-vote ended. */
       readonly preVotedAt: Instant
     }
-  | { readonly r: 'master'; readonly token: Token; readonly since: Instant }
+  | { readonly kind: 'master'; readonly token: Token; readonly since: Instant }
   /**
    * EL2 and the clean switch: `sealing` until the guard releases nothing more, `signing` until the resignation is signed, then
    * `handingOver`.
    */
   | {
-      readonly r: 'resigning'
+      readonly kind: 'resigning'
       readonly token: Token
       readonly to: NodeId
       readonly reason: string
@@ -129,14 +129,14 @@ export type Role =
       readonly since: Instant
     }
   /** Left on request. Sends and does nothing more. */
-  | { readonly r: 'stopped' }
+  | { readonly kind: 'stopped' }
   /**
    * RG8, ID4: this node has seen two grants with one token, or was granted against what its masters have signed. Only an operator ends
    * this.
    */
-  | { readonly r: 'frozen'; readonly token: Token; readonly nodes: readonly [NodeId, NodeId] }
+  | { readonly kind: 'frozen'; readonly token: Token; readonly nodes: readonly [NodeId, NodeId] }
 
-export type RoleName = Role['r']
+export type RoleName = Role['kind']
 
 export interface ElectionState {
   readonly config: ElectionConfig

@@ -27,5 +27,5 @@ export function adoptView(turn: Turn, view: RegistryView): void {
 /** Repeats a refused claim at once. With `lost`, also one whose answer can no longer arrive. */
 export function hastenClaim(turn: Turn, lost: boolean): void {
   const { role } = turn.state
-  if (role.r === 'claiming' && (lost || role.retryAt !== null)) turn.set({ role: { ...role, retryAt: turn.now } })
+  if (role.kind === 'claiming' && (lost || role.retryAt !== null)) turn.set({ role: { ...role, retryAt: turn.now } })
 }

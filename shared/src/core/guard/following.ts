@@ -15,7 +15,7 @@ import type { Append, Attach, Behind, ShowLog } from './types.ts'
  */
 export function seekMaster(state: GuardState, context: GuardContext, tail = state.spans): GuardStep {
   const { role, policy } = state
-  if (role.role !== 'following' || role.attached || role.master === null || role.master === policy.self) {
+  if (role.kind !== 'following' || role.attached || role.master === null || role.master === policy.self) {
     return unchanged(state)
   }
   const attach: Attach = {
@@ -26,12 +26,12 @@ export function seekMaster(state: GuardState, context: GuardContext, tail = stat
     height: context.tip,
   }
   const again = { name: 'guard', after: (policy.suspectAfter / 2) as Ms } as const
-  return { ...unchanged(state), send: [{ s: 'peer', to: role.master, message: attach }], timers: [again] }
+  return { ...unchanged(state), send: [{ kind: 'peer', to: role.master, message: attach }], timers: [again] }
 }
 
 /** Attaches again, because this log does not fit the master's entries, or has changed. */
 function attachAnew(state: GuardState, context: GuardContext, tail = state.spans): GuardStep {
-  if (state.role.role !== 'following') return unchanged(state)
+  if (state.role.kind !== 'following') return unchanged(state)
   return seekMaster({ ...state, role: { ...state.role, attached: false } }, context, tail)
 }
 
@@ -47,7 +47,7 @@ export function receiveAppend(state: GuardState, from: NodeId, message: Append, 
       why: `entries under token ${formatToken(message.token)}, but ${formatToken(state.token)} is promised`,
     })
   }
-  if (order > 0 || state.role.role !== 'following' || state.role.master !== from) {
+  if (order > 0 || state.role.kind !== 'following' || state.role.master !== from) {
     return unchanged(state, {
       code: 'PEER_UNEXPECTED',
       why: `${from} is not this node's master at token ${formatToken(message.token)}`,
@@ -75,9 +75,9 @@ export function receiveAppend(state: GuardState, from: NodeId, message: Append, 
   const ack = { t: 'appendAck', token: state.token, durable: { index, hash } } as const
   const knownHeld = Math.max(state.knownHeld, Math.min(message.held, index)) as LogIndex
   return {
-    state: { ...state, ...ends, knownHeld, role: { role: 'following', master: from, attached: true, across: false } },
+    state: { ...state, ...ends, knownHeld, role: { kind: 'following', master: from, attached: true, across: false } },
     write: merged.writes,
-    send: [...merged.sends, { s: 'peer', to: from, message: ack }],
+    send: [...merged.sends, { kind: 'peer', to: from, message: ack }],
     timers: [],
     events: merged.events,
   }
@@ -89,26 +89,26 @@ export function receiveAppend(state: GuardState, from: NodeId, message: Append, 
  */
 function refuseCut(state: GuardState, from: NodeId, after: LogIndex): GuardStep {
   const { role, knownHeld } = state
-  if (role.role !== 'following') return unchanged(state)
+  if (role.kind !== 'following') return unchanged(state)
   const why = `the master would cut this log after index ${after}, but index ${knownHeld} is held`
   return {
     ...unchanged({ ...state, role: { ...role, attached: false, contradicted: true } }, { code: 'NOT_HELD', why }),
-    events: role.contradicted ? [] : [{ event: 'guard-cut-refused', peer: from, after, held: knownHeld }],
+    events: role.contradicted ? [] : [{ kind: 'guard-cut-refused', peer: from, after, held: knownHeld }],
   }
 }
 
 /** GU3: the registry has recorded that the master may go on without this node. So this node may follow it and cut its log. */
 export function excuse(state: GuardState, context: GuardContext): GuardStep {
   const { role } = state
-  if (role.role !== 'following' || role.contradicted !== true) return unchanged(state)
-  const next = { role: 'following', master: role.master, attached: false, across: true } as const
+  if (role.kind !== 'following' || role.contradicted !== true) return unchanged(state)
+  const next = { kind: 'following', master: role.master, attached: false, across: true } as const
   return seekMaster({ ...state, knownHeld: state.base.index, role: next }, context)
 }
 
 /** RG2: a returning master asks for the part of this log that its own lacks. */
 export function showLog(state: GuardState, from: NodeId, { token, after }: ShowLog, context: GuardContext): GuardStep {
   const { role } = state
-  if (role.role !== 'following' || role.master !== from || !sameToken(token, state.token)) {
+  if (role.kind !== 'following' || role.master !== from || !sameToken(token, state.token)) {
     return unchanged(state, { code: 'PEER_UNEXPECTED', why: `${from} asks for this log and is not this node's master` })
   }
   // This log does not have that position, for example after a compaction. This node attaches again soon, and then says where its log
@@ -119,17 +119,17 @@ export function showLog(state: GuardState, from: NodeId, { token, after }: ShowL
   const entries = upTo < first ? [] : context.log.entries(first, upTo, LIMITS.appendBytes)
   const last = (entries.at(-1)?.index ?? after.index) === state.last.index
   const message = { t: 'logShown', token, after, entries, last } as const
-  return { ...unchanged(state), send: [{ s: 'peer', to: from, message }] }
+  return { ...unchanged(state), send: [{ kind: 'peer', to: from, message }] }
 }
 
 /** GU5: the master found no common position at or above its base. This node fetches the blocks up to there, then continues from that base. */
 export function receiveBehind(state: GuardState, from: NodeId, message: Behind, context: GuardContext): GuardStep {
-  if (!sameToken(message.token, state.token) || state.role.role !== 'following' || state.role.master !== from) {
+  if (!sameToken(message.token, state.token) || state.role.kind !== 'following' || state.role.master !== from) {
     return unchanged(state, { code: 'PEER_UNEXPECTED', why: `${from} is not this node's master` })
   }
-  const events = [{ event: 'guard-behind', peer: from, last: state.last.index }] as const
+  const events = [{ kind: 'guard-behind', peer: from, last: state.last.index }] as const
   if (isHere(state, context.log, message.base)) return { ...continueFrom(state, message.base, context), events }
-  const send: GuardSend = { s: 'catchUp', base: message.base, height: message.height as never, master: from }
+  const send: GuardSend = { kind: 'catchUp', base: message.base, height: message.height as never, master: from }
   return stepOf(state, { send: [send], events })
 }
 
@@ -139,7 +139,7 @@ export function receiveBehind(state: GuardState, from: NodeId, message: Behind, 
  */
 export function rebase(state: GuardState, base: LogBase, context: GuardContext): GuardStep {
   const { role } = state
-  if (role.role !== 'following' || role.master === null) return unchanged(state)
+  if (role.kind !== 'following' || role.master === null) return unchanged(state)
   // A master's base only rises. Across a recovering grant the master has another log, whose base may be lower.
   if (base.index < state.base.index && !role.across) return unchanged(state)
   if (isHere(state, context.log, base)) return continueFrom(state, base, context)
@@ -149,9 +149,9 @@ export function rebase(state: GuardState, base: LogBase, context: GuardContext):
   const attach = attachAnew(next, context)
   return {
     ...attach,
-    write: [{ w: 'resetLog', base }],
+    write: [{ kind: 'resetLog', base }],
     // The whole old log is gone, also below the new base.
-    send: [{ s: 'truncated', after: 0 as LogIndex }, ...attach.send],
+    send: [{ kind: 'truncated', after: 0 as LogIndex }, ...attach.send],
   }
 }
 
@@ -159,5 +159,5 @@ export function rebase(state: GuardState, base: LogBase, context: GuardContext):
 function continueFrom(state: GuardState, base: LogBase, context: GuardContext): GuardStep {
   const knownHeld = Math.max(state.knownHeld, base.index) as LogIndex
   const attach = attachAnew({ ...state, ...compactTo(state, base), knownHeld }, context)
-  return base.index === state.base.index ? attach : { ...attach, write: [{ w: 'compact', base }] }
+  return base.index === state.base.index ? attach : { ...attach, write: [{ kind: 'compact', base }] }
 }

@@ -11,7 +11,7 @@ export function requiredNodes(self: NodeId, { syncSet, pending }: RequiredSet): 
 /** The other nodes whose disks must have a record: sync set, pending additions, and the node that is about to be added (RG4). */
 export function requiredOthers(policy: GuardPolicy, { required, reshaping }: LeadingRole): readonly NodeId[] {
   const nodes = requiredNodes(policy.self, required)
-  return reshaping?.step === 'adding' && !nodes.includes(reshaping.node) ? [...nodes, reshaping.node] : nodes
+  return reshaping?.kind === 'adding' && !nodes.includes(reshaping.node) ? [...nodes, reshaping.node] : nodes
 }
 
 /**
@@ -43,6 +43,6 @@ export function toldHeld(role: LeadingRole): LogIndex {
 
 /** How long this master has been unable to hold what it wrote, in ms; 0 when nothing waits (RG3 `stalled`). */
 export function unheldFor(state: GuardState, now: Instant): number {
-  if (state.role.role !== 'leading' || state.role.unheldSince === null) return 0
+  if (state.role.kind !== 'leading' || state.role.unheldSince === null) return 0
   return now - state.role.unheldSince
 }

@@ -22,7 +22,7 @@ function brokenLog({ base, last, spans, knownHeld }: GuardState): string | null 
 }
 
 function brokenRole({ role, token, last, knownHeld, policy }: GuardState): string | null {
-  if (role.role !== 'leading') return null
+  if (role.kind !== 'leading') return null
   const { required, reshaping, held, barrier, followers } = role
   if (!sameToken(required.token, token)) return 'RG4: the required set is of another token'
   if (!required.syncSet.includes(policy.self)) return 'RG4: the master is not in its required set'
@@ -30,8 +30,8 @@ function brokenRole({ role, token, last, knownHeld, policy }: GuardState): strin
   for (const { acked } of followers.values()) {
     if (acked.index > last.index) return 'GU1: a follower acknowledges what is not in the log'
   }
-  if (required.pending.length > 0 && reshaping?.step !== 'asked') return 'RG4: a pending addition is not requested'
-  if (reshaping?.step === 'adding' && required.syncSet.includes(reshaping.node))
+  if (required.pending.length > 0 && reshaping?.kind !== 'asked') return 'RG4: a pending addition is not requested'
+  if (reshaping?.kind === 'adding' && required.syncSet.includes(reshaping.node))
     return 'RG4: the node that is being added is already in the sync set'
   return null
 }
@@ -39,9 +39,9 @@ function brokenRole({ role, token, last, knownHeld, policy }: GuardState): strin
 function brokenChange(before: GuardState, { token, knownHeld, role, base }: GuardState): string | null {
   const order = compareTokens(token, before.token)
   if (order < 0) return 'EL5: the promised token fell'
-  const forgets = role.role === 'following' && role.master !== null && role.across && knownHeld === base.index
+  const forgets = role.kind === 'following' && role.master !== null && role.across && knownHeld === base.index
   if (knownHeld < before.knownHeld && !forgets) return 'GU1: the index that is known to be held fell'
-  if (order === 0 && role.role === 'leading' && before.role.role === 'leading' && role.held < before.role.held) {
+  if (order === 0 && role.kind === 'leading' && before.role.kind === 'leading' && role.held < before.role.held) {
     return 'GU1: the held index fell'
   }
   return null
@@ -49,22 +49,22 @@ function brokenChange(before: GuardState, { token, knownHeld, role, base }: Guar
 
 function brokenOutputs(before: GuardState, { state, write, send }: GuardStep): string | null {
   const { role } = state
-  let required: RequiredSet | null = before.role.role === 'leading' ? before.role.required : null
+  let required: RequiredSet | null = before.role.kind === 'leading' ? before.role.required : null
   for (const one of write) {
-    if (one.w === 'required') required = one.required
-    if (one.w === 'truncate' && one.after < before.knownHeld) return 'GU3: truncates below a held index'
+    if (one.kind === 'required') required = one.required
+    if (one.kind === 'truncate' && one.after < before.knownHeld) return 'GU3: truncates below a held index'
   }
-  if (role.role === 'leading' && required !== role.required) return 'RG4: the required set is not on disk'
+  if (role.kind === 'leading' && required !== role.required) return 'RG4: the required set is not on disk'
   for (const one of send) {
-    const broken = role.role === 'leading' ? brokenLeadingSend(role, one) : brokenSend(state, one)
+    const broken = role.kind === 'leading' ? brokenLeadingSend(role, one) : brokenSend(state, one)
     if (broken !== null) return broken
   }
   return null
 }
 
 function brokenLeadingSend(role: LeadingRole, send: GuardSend): string | null {
-  if (send.s === 'released' && send.upTo !== role.held) return 'GU2: releases what is not held'
-  if (send.s !== 'reshape') return null
+  if (send.kind === 'released' && send.upTo !== role.held) return 'GU2: releases what is not held'
+  if (send.kind !== 'reshape') return null
   for (const node of send.syncSet) {
     if (!role.required.syncSet.includes(node) && !role.required.pending.includes(node)) {
       return 'RG4: asks for an addition that is not on disk'
@@ -74,9 +74,9 @@ function brokenLeadingSend(role: LeadingRole, send: GuardSend): string | null {
 }
 
 function brokenSend({ last, role }: GuardState, send: GuardSend): string | null {
-  if (send.s === 'released') return 'GU2: releases without leading'
-  if (send.s === 'reshape' && role.role !== 'returning') return 'RG4: asks for a sync set without holding the token'
-  if (send.s === 'peer' && send.message.t === 'appendAck' && send.message.durable.index > last.index) {
+  if (send.kind === 'released') return 'GU2: releases without leading'
+  if (send.kind === 'reshape' && role.kind !== 'returning') return 'RG4: asks for a sync set without holding the token'
+  if (send.kind === 'peer' && send.message.t === 'appendAck' && send.message.durable.index > last.index) {
     return 'GU1: acknowledges an entry that it does not have'
   }
   return null

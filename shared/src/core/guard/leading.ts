@@ -27,7 +27,7 @@ export function startLeading(
   const token = required.token
   const barrier = nextEntry(context.hash, state, token, 'barrier', encodeRecord({ kind: 'barrier', process: nonce }))
   const blank: LeadingRole = {
-    role: 'leading',
+    kind: 'leading',
     required,
     followers: new Map(),
     absent: new Map(),
@@ -48,9 +48,9 @@ export function startLeading(
     ...extend(state, barrier),
     role: { ...blank, followers, acknowledged, absent },
   })
-  work.write.push({ w: 'required', required }, { w: 'entry', entry: barrier })
-  work.send.push({ s: 'appended', entries: [barrier] })
-  work.events.push({ event: 'guard-leading', token, syncSet: required.syncSet })
+  work.write.push({ kind: 'required', required }, { kind: 'entry', entry: barrier })
+  work.send.push({ kind: 'appended', entries: [barrier] })
+  work.events.push({ kind: 'guard-leading', token, syncSet: required.syncSet })
   for (const [node, follower] of followers) streamEntries(work, node, follower, [barrier], context)
   return finish(work, context)
 }
@@ -59,7 +59,7 @@ export function startLeading(
 function returnedTo({ role, last }: GuardState): Pick<LeadingRole, 'followers' | 'acknowledged'> {
   const followers = new Map<NodeId, Follower>()
   const acknowledged = new Map<NodeId, LogIndex>()
-  for (const [node, { end, linked }] of role.role === 'returning' ? role.shown : []) {
+  for (const [node, { end, linked }] of role.kind === 'returning' ? role.shown : []) {
     if (end === null) continue
     acknowledged.set(node, end.index)
     if (linked && end.index === last.index) followers.set(node, { acked: end, sent: end.index, waitingSince: null })
@@ -71,8 +71,8 @@ export function appendRecord(state: GuardState, kind: RecordKind, body: Uint8Arr
   const work = begin(state)
   const entry = nextEntry(context.hash, state, state.token, kind, body)
   work.state = { ...work.state, ...extend(work.state, entry) }
-  work.write.push({ w: 'entry', entry })
-  work.send.push({ s: 'appended', entries: [entry] })
+  work.write.push({ kind: 'entry', entry })
+  work.send.push({ kind: 'appended', entries: [entry] })
   for (const [node, follower] of work.role.followers) {
     // A follower that is up to date gets the new entry directly. One that lags gets it from the log later.
     if (follower.sent === entry.index - 1) streamEntries(work, node, follower, [entry], context)
@@ -103,7 +103,7 @@ export function receiveAttach(state: GuardState, from: NodeId, attach: Attach, c
   const absent = new Map(work.role.absent)
   absent.delete(from)
   work.role = { ...work.role, followers: new Map(work.role.followers).set(from, follower), absent }
-  work.events.push({ event: 'guard-attached', peer: from, at: common.index })
+  work.events.push({ kind: 'guard-attached', peer: from, at: common.index })
   streamFromLog(work, from, context, true)
   return finish(work, context)
 }
@@ -161,14 +161,14 @@ export function registryShows(
     return unchanged(state, { code: 'PEER_UNEXPECTED', why })
   }
   // An open request was made against an earlier version: either the shown sync set is its result, or it can no longer succeed.
-  const asked = reshaping?.step === 'asked'
-  const joined = reshaping?.step === 'adding' && shown.syncSet.includes(reshaping.node)
+  const asked = reshaping?.kind === 'asked'
+  const joined = reshaping?.kind === 'adding' && shown.syncSet.includes(reshaping.node)
   const next: RequiredSet = { token: state.token, version: shown.version, syncSet: shown.syncSet, pending: [] }
   const suspects = new Set([...work.role.suspects].filter((node) => shown.syncSet.includes(node)))
   work.role = { ...work.role, required: next, reshaping: asked || joined ? null : reshaping, suspects }
   noteAbsent(work, context)
-  work.write.push({ w: 'required', required: next })
-  work.events.push({ event: 'guard-sync-set', syncSet: shown.syncSet, version: shown.version })
+  work.write.push({ kind: 'required', required: next })
+  work.events.push({ kind: 'guard-sync-set', syncSet: shown.syncSet, version: shown.version })
   return finish(work, context)
 }
 
@@ -183,7 +183,7 @@ export function requireRecorded(
   if (required === null) return unchanged(state)
   work.role = { ...work.role, required, reshaping: pendingRequest(required, context.now) }
   noteAbsent(work, context)
-  work.write.push({ w: 'required', required })
+  work.write.push({ kind: 'required', required })
   return finish(work, context)
 }
 
@@ -199,7 +199,7 @@ export function setCandidates(state: GuardState, nodes: readonly NodeId[], conte
 }
 
 function begin(state: GuardState): LeadingWork {
-  assert(state.role.role === 'leading', `leading step in role ${state.role.role}`)
+  assert(state.role.kind === 'leading', `leading step in role ${state.role.kind}`)
   return { state, role: state.role, ...noOutputs() }
 }
 
@@ -212,7 +212,7 @@ function finish(work: LeadingWork, context: GuardContext, askAgain = false): Gua
   work.events.push(...change.events)
 
   const held = heldIndex({ ...work.state, role: work.role }, work.role)
-  if (held > work.role.held) work.send.push({ s: 'released', upTo: held })
+  if (held > work.role.held) work.send.push({ kind: 'released', upTo: held })
   const waits = held < work.state.last.index
   const advanced = held > work.role.held
   const unheldSince = waits ? (advanced || work.role.unheldSince === null ? context.now : work.role.unheldSince) : null
@@ -250,7 +250,7 @@ function isRequired({ state, role }: LeadingWork, node: NodeId): boolean {
 function suspect(work: LeadingWork, node: NodeId, why: string): void {
   if (work.role.suspects.has(node)) return
   work.role = { ...work.role, suspects: new Set(work.role.suspects).add(node) }
-  work.events.push({ event: 'guard-suspect', peer: node, why })
+  work.events.push({ kind: 'guard-suspect', peer: node, why })
 }
 
 function trust(work: LeadingWork, node: NodeId): void {
@@ -284,7 +284,7 @@ function streamEntries(
   const last = entries.at(-1)
   assert(first !== undefined && last !== undefined, 'nothing to stream')
   work.stream.push({
-    s: 'peer',
+    kind: 'peer',
     to,
     message: {
       t: 'append',
@@ -303,8 +303,8 @@ function streamEntries(
  */
 function sendBehind(work: LeadingWork, to: NodeId, context: GuardContext): void {
   const { token, base } = work.state
-  work.send.push({ s: 'peer', to, message: { t: 'behind', token, base, height: context.tip } })
-  work.events.push({ event: 'guard-behind', peer: to, last: base.index })
+  work.send.push({ kind: 'peer', to, message: { t: 'behind', token, base, height: context.tip } })
+  work.events.push({ kind: 'guard-behind', peer: to, last: base.index })
   detach(work, to, context)
 }
 
@@ -328,7 +328,7 @@ function streamFromLog(work: LeadingWork, to: NodeId, context: GuardContext, gre
   }
   if (!greet) return
   work.stream.push({
-    s: 'peer',
+    kind: 'peer',
     to,
     message: { t: 'append', token: work.state.token, after: follower.acked, entries: [], held: toldHeld(work.role) },
   })

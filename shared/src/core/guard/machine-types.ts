@@ -8,78 +8,78 @@ import type { GuardMessage, LogEntry, RecordKind, RequiredSet } from './types.ts
 export type GuardInput =
   /** This node became master by a grant (GU3: the log begins with a barrier). `nonce` is unique to this process. */
   | {
-      readonly i: 'lead'
+      readonly kind: 'lead'
       readonly token: Token
       readonly syncSet: readonly NodeId[]
       readonly version: Version
       readonly nonce: string
     }
   /** RG2: this node is still master after a restart; `required` was read from its disk. */
-  | { readonly i: 'resume'; readonly required: RequiredSet; readonly nonce: string }
+  | { readonly kind: 'resume'; readonly required: RequiredSet; readonly nonce: string }
   /** RG2: this node holds the token and must see the logs of the required set before it leads. */
-  | { readonly i: 'return'; readonly required: RequiredSet }
+  | { readonly kind: 'return'; readonly required: RequiredSet }
   /** RG2: this log has every act that the other clusters have seen, so required nodes that stay away may be removed. */
-  | { readonly i: 'mayRemove' }
+  | { readonly kind: 'mayRemove' }
   /** RC3: this node offers its log from before the recovery, and attaches only when that is accepted. */
-  | { readonly i: 'offered'; readonly from: NodeId }
+  | { readonly kind: 'offered'; readonly from: NodeId }
   /** GU3: the registry has removed this node from the sync set, so its master may go on without records that only this log has. */
-  | { readonly i: 'excused' }
+  | { readonly kind: 'excused' }
   /**
    * Follow the master of the highest known token (EL5). `master: null`: promise the token, but keep the log as it is. `across`: a
    * recovering grant lies between, so the new master's log may lack records that this node knows to be held (GU3).
    */
-  | { readonly i: 'follow'; readonly token: Token; readonly master: NodeId | null; readonly across: boolean }
+  | { readonly kind: 'follow'; readonly token: Token; readonly master: NodeId | null; readonly across: boolean }
   /** This node's mastership ends: release nothing more. */
-  | { readonly i: 'seal' }
+  | { readonly kind: 'seal' }
   /** Only while leading: write a record and have it held. */
-  | { readonly i: 'append'; readonly kind: RecordKind; readonly body: Uint8Array }
-  | { readonly i: 'linkUp'; readonly peer: NodeId }
-  | { readonly i: 'linkDown'; readonly peer: NodeId }
+  | { readonly kind: 'append'; readonly entryKind: RecordKind; readonly body: Uint8Array }
+  | { readonly kind: 'linkUp'; readonly peer: NodeId }
+  | { readonly kind: 'linkDown'; readonly peer: NodeId }
   /** The peer's host refused a reconnect: its process is dead (EL1). */
-  | { readonly i: 'dead'; readonly peer: NodeId }
-  | { readonly i: 'message'; readonly from: NodeId; readonly message: GuardMessage }
+  | { readonly kind: 'dead'; readonly peer: NodeId }
+  | { readonly kind: 'message'; readonly from: NodeId; readonly message: GuardMessage }
   /** Blocks up to the base's height are executed: continue from the master's base (GU5). */
-  | { readonly i: 'rebase'; readonly base: LogBase }
+  | { readonly kind: 'rebase'; readonly base: LogBase }
   /** The sync set that the registry shows at this master's token. */
-  | { readonly i: 'registry'; readonly token: Token; readonly version: Version; readonly syncSet: readonly NodeId[] }
+  | { readonly kind: 'registry'; readonly token: Token; readonly version: Version; readonly syncSet: readonly NodeId[] }
   /** The sync set that the registry had recorded at this token, as a peer passed it on. */
-  | { readonly i: 'recorded'; readonly token: Token; readonly version: Version; readonly syncSet: readonly NodeId[] }
+  | { readonly kind: 'recorded'; readonly token: Token; readonly version: Version; readonly syncSet: readonly NodeId[] }
   /** Nodes of the cluster that may join the sync set, best first (EL4, EL7). */
-  | { readonly i: 'candidates'; readonly nodes: readonly NodeId[] }
+  | { readonly kind: 'candidates'; readonly nodes: readonly NodeId[] }
   /** The arbiter can be reached again: repeat unanswered requests. */
-  | { readonly i: 'authorityUp' }
+  | { readonly kind: 'authorityUp' }
   /** GU6: entries up to here are decided and executed. */
-  | { readonly i: 'compact'; readonly upTo: LogIndex }
-  | { readonly i: 'timer' }
+  | { readonly kind: 'compact'; readonly upTo: LogIndex }
+  | { readonly kind: 'timer' }
 
 export type GuardSend =
-  | { readonly s: 'peer'; readonly to: NodeId; readonly message: GuardMessage }
+  | { readonly kind: 'peer'; readonly to: NodeId; readonly message: GuardMessage }
   /** Everything up to here is held: what waited for it may leave the cluster (GU2). */
-  | { readonly s: 'released'; readonly upTo: LogIndex }
+  | { readonly kind: 'released'; readonly upTo: LogIndex }
   /** RG4: to be signed and requested from the arbiter. */
-  | { readonly s: 'reshape'; readonly token: Token; readonly syncSet: readonly NodeId[]; readonly version: Version }
+  | { readonly kind: 'reshape'; readonly token: Token; readonly syncSet: readonly NodeId[]; readonly version: Version }
   /** Entries that are new in this node's log, in order (master: its own; follower: received). */
-  | { readonly s: 'appended'; readonly entries: readonly LogEntry[] }
+  | { readonly kind: 'appended'; readonly entries: readonly LogEntry[] }
   /** Entries above this index are gone (GU3). */
-  | { readonly s: 'truncated'; readonly after: LogIndex }
+  | { readonly kind: 'truncated'; readonly after: LogIndex }
   /** RG2: the log of a returning master cannot be completed from that of a node of its sync set (EL6). */
-  | { readonly s: 'logLost'; readonly why: string }
+  | { readonly kind: 'logLost'; readonly why: string }
   /** Fetch blocks up to `height`, then give `rebase`. */
-  | { readonly s: 'catchUp'; readonly base: LogBase; readonly height: Height; readonly master: NodeId }
+  | { readonly kind: 'catchUp'; readonly base: LogBase; readonly height: Height; readonly master: NodeId }
 
 export type GuardEvent =
-  | { readonly event: 'guard-leading'; readonly token: Token; readonly syncSet: readonly NodeId[] }
-  | { readonly event: 'guard-attached'; readonly peer: NodeId; readonly at: LogIndex }
-  | { readonly event: 'guard-behind'; readonly peer: NodeId; readonly last: LogIndex }
-  | { readonly event: 'guard-suspect'; readonly peer: NodeId; readonly why: string }
-  | { readonly event: 'guard-adding'; readonly peer: NodeId }
-  | { readonly event: 'guard-sync-set'; readonly syncSet: readonly NodeId[]; readonly version: Version }
-  | { readonly event: 'guard-truncated'; readonly after: LogIndex; readonly from: LogIndex }
-  | { readonly event: 'guard-damage'; readonly why: string }
+  | { readonly kind: 'guard-leading'; readonly token: Token; readonly syncSet: readonly NodeId[] }
+  | { readonly kind: 'guard-attached'; readonly peer: NodeId; readonly at: LogIndex }
+  | { readonly kind: 'guard-behind'; readonly peer: NodeId; readonly last: LogIndex }
+  | { readonly kind: 'guard-suspect'; readonly peer: NodeId; readonly why: string }
+  | { readonly kind: 'guard-adding'; readonly peer: NodeId }
+  | { readonly kind: 'guard-sync-set'; readonly syncSet: readonly NodeId[]; readonly version: Version }
+  | { readonly kind: 'guard-truncated'; readonly after: LogIndex; readonly from: LogIndex }
+  | { readonly kind: 'guard-damage'; readonly why: string }
   /** RG2: entries that a node of the sync set had and this returning master had lost. */
-  | { readonly event: 'guard-log-taken'; readonly peer: NodeId; readonly entries: number }
+  | { readonly kind: 'guard-log-taken'; readonly peer: NodeId; readonly entries: number }
   /** GU3: the master's log would cut records that are known to be held here. This node has refused its entries. */
-  | { readonly event: 'guard-cut-refused'; readonly peer: NodeId; readonly after: LogIndex; readonly held: LogIndex }
+  | { readonly kind: 'guard-cut-refused'; readonly peer: NodeId; readonly after: LogIndex; readonly held: LogIndex }
 
 export interface GuardContext extends Moment {
   readonly hash: HashFunction
@@ -89,5 +89,5 @@ export interface GuardContext extends Moment {
 }
 
 export type GuardTimer = 'guard'
-export type GuardWrite = PromiseWrite | { readonly w: 'compact'; readonly base: LogBase }
+export type GuardWrite = PromiseWrite | { readonly kind: 'compact'; readonly base: LogBase }
 export type GuardStep = Step<GuardState, GuardWrite, GuardSend, GuardTimer, GuardEvent>

@@ -37,13 +37,13 @@ import type { GuardState } from './state.ts'
 export function guardStep(state: GuardState, input: GuardInput, context: GuardContext): GuardStep {
   const step = react(state, input, context)
   const broken = brokenGuard(state, step)
-  assert(broken === null, `guard: ${broken} (${input.i})`)
+  assert(broken === null, `guard: ${broken} (${input.kind})`)
   return step
 }
 
-type RoleName = GuardState['role']['role']
-type InputName = GuardInput['i']
-type Input<Name extends InputName> = Extract<GuardInput, { readonly i: Name }>
+type RoleName = GuardState['role']['kind']
+type InputName = GuardInput['kind']
+type Input<Name extends InputName> = Extract<GuardInput, { readonly kind: Name }>
 type Cell<Name extends InputName> = (state: GuardState, input: Input<Name>, context: GuardContext) => GuardStep
 
 /** Inputs that are handled alike in every role. */
@@ -94,7 +94,7 @@ export const TRANSITIONS: { readonly [Role in RoleName]: { readonly [Name in Inp
   },
   leading: {
     ...IN_ANY_ROLE,
-    append: (state, input, context) => appendRecord(state, input.kind, input.body, context),
+    append: (state, input, context) => appendRecord(state, input.entryKind, input.body, context),
     linkUp: unchangedBy,
     linkDown: (state, input, context) => peerGone(state, input.peer, false, context),
     dead: (state, input, context) => peerGone(state, input.peer, true, context),
@@ -128,7 +128,7 @@ export const TRANSITIONS: { readonly [Role in RoleName]: { readonly [Name in Inp
 }
 
 function react(state: GuardState, input: GuardInput, context: GuardContext): GuardStep {
-  const cell = TRANSITIONS[state.role.role][input.i] as Cell<InputName>
+  const cell = TRANSITIONS[state.role.kind][input.kind] as Cell<InputName>
   return cell(state, input, context)
 }
 
@@ -137,17 +137,17 @@ function unchangedBy(state: GuardState): GuardStep {
 }
 
 function takesNoRecord(state: GuardState): GuardStep {
-  return unchanged(state, { code: 'NOT_MASTER', why: `a node that is ${state.role.role} cannot write records` })
+  return unchanged(state, { code: 'NOT_MASTER', why: `a node that is ${state.role.kind} cannot write records` })
 }
 
 function isContradicted({ role }: GuardState): boolean {
-  return role.role === 'following' && role.contradicted === true
+  return role.kind === 'following' && role.contradicted === true
 }
 
 /** GU3: if the master has restarted, its new process may have the records that the earlier one lacked. So this node tries again. */
 function seekLinkedMaster(state: GuardState, { peer }: Input<'linkUp'>, context: GuardContext): GuardStep {
   const { role } = state
-  if (role.role !== 'following' || role.master !== peer) return unchanged(state)
+  if (role.kind !== 'following' || role.master !== peer) return unchanged(state)
   const { contradicted: _, ...anew } = role
   return seekMaster({ ...state, role: anew }, context)
 }
@@ -155,7 +155,7 @@ function seekLinkedMaster(state: GuardState, { peer }: Input<'linkUp'>, context:
 /** The node attaches again when the link is back. */
 function loseMaster(state: GuardState, { peer }: Input<'linkDown'> | Input<'dead'>): GuardStep {
   const { role } = state
-  if (role.role !== 'following' || role.master !== peer) return unchanged(state)
+  if (role.kind !== 'following' || role.master !== peer) return unchanged(state)
   return unchanged({ ...state, role: { ...role, attached: false } })
 }
 
@@ -171,7 +171,7 @@ function resume(state: GuardState, { required, nonce }: Input<'resume'>, context
 }
 
 function seal(state: GuardState): GuardStep {
-  return unchanged({ ...state, role: { role: 'sealed' } })
+  return unchanged({ ...state, role: { kind: 'sealed' } })
 }
 
 function receive(state: GuardState, { from, message }: Input<'message'>, context: GuardContext): GuardStep {
@@ -186,9 +186,9 @@ function receive(state: GuardState, { from, message }: Input<'message'>, context
       return takeLog(state, from, message, context)
     case 'attach':
     case 'appendAck':
-      if (message.t === 'attach' && state.role.role === 'returning') return hearLog(state, from, message, context)
-      if (state.role.role !== 'leading') {
-        return unchanged(state, { code: 'NOT_MASTER', why: `a ${message.t} reached a node that is ${state.role.role}` })
+      if (message.t === 'attach' && state.role.kind === 'returning') return hearLog(state, from, message, context)
+      if (state.role.kind !== 'leading') {
+        return unchanged(state, { code: 'NOT_MASTER', why: `a ${message.t} reached a node that is ${state.role.kind}` })
       }
       return message.t === 'attach'
         ? receiveAttach(state, from, message, context)
@@ -202,12 +202,12 @@ function receive(state: GuardState, { from, message }: Input<'message'>, context
 function follow(state: GuardState, { token, master, across }: Input<'follow'>, context: GuardContext): GuardStep {
   const order = compareTokens(token, state.token)
   if (order < 0) return unchanged(state, { code: 'LOWER_TOKEN', why: 'a higher token is already promised' })
-  if (order === 0 && state.role.role === 'leading') return unchanged(state)
-  if (order === 0 && state.role.role === 'following' && state.role.master === master) return unchanged(state)
+  if (order === 0 && state.role.kind === 'leading') return unchanged(state)
+  if (order === 0 && state.role.kind === 'following' && state.role.master === master) return unchanged(state)
   // GU3: if a whole sync set was lost, the log that continues may lack records that it held. So this node forgets what was held, as it does
   // in a restart.
   const knownHeld = across && master !== null ? state.base.index : state.knownHeld
-  const role = { role: 'following', master, attached: false, across } as const
+  const role = { kind: 'following', master, attached: false, across } as const
   const next: GuardState = { ...state, token, knownHeld, role }
   return seekMaster(next, context)
 }
@@ -215,9 +215,9 @@ function follow(state: GuardState, { token, master, across }: Input<'follow'>, c
 /** GU6: removes entries of decided heights, but none that a required node may still need. Other nodes catch up by blocks. */
 function compact(state: GuardState, { upTo }: Input<'compact'>, context: GuardContext): GuardStep {
   // A returning master may lead next with nodes that lack entries of this log.
-  if (state.role.role === 'returning') return unchanged(state)
-  let limit: number = Math.min(upTo, state.role.role === 'leading' ? state.role.held : state.knownHeld)
-  if (state.role.role === 'leading') {
+  if (state.role.kind === 'returning') return unchanged(state)
+  let limit: number = Math.min(upTo, state.role.kind === 'leading' ? state.role.held : state.knownHeld)
+  if (state.role.kind === 'leading') {
     for (const node of requiredOthers(state.policy, state.role)) {
       limit = Math.min(limit, state.role.followers.get(node)?.acked.index ?? 0)
     }
@@ -225,5 +225,5 @@ function compact(state: GuardState, { upTo }: Input<'compact'>, context: GuardCo
   if (limit <= state.base.index) return unchanged(state)
   const base = positionAt(state, context.log, limit as LogIndex)
   assert(base !== null, `cannot compact to ${limit}`)
-  return { ...unchanged({ ...state, ...compactTo(state, base) }), write: [{ w: 'compact', base }] }
+  return { ...unchanged({ ...state, ...compactTo(state, base) }), write: [{ kind: 'compact', base }] }
 }

@@ -32,15 +32,15 @@ export function mergeEntries(state: GuardState, entries: readonly LogEntry[], co
       const after = positionAt(ends, context.log, (entry.index - 1) as LogIndex)
       assert(after !== null, `nothing known at index ${entry.index - 1}`)
       if (after.index < state.knownHeld) return { ok: false, after: after.index }
-      writes.push({ w: 'truncate', after: after.index })
-      sends.push({ s: 'truncated', after: after.index })
-      events.push({ event: 'guard-truncated', after: after.index, from: ends.last.index })
+      writes.push({ kind: 'truncate', after: after.index })
+      sends.push({ kind: 'truncated', after: after.index })
+      events.push({ kind: 'guard-truncated', after: after.index, from: ends.last.index })
       ends = cutAfter(ends, { index: after.index, hash: after.hash }, after.token)
     }
     ends = extend(ends, entry)
-    writes.push({ w: 'entry', entry })
+    writes.push({ kind: 'entry', entry })
     fresh.push(entry)
   }
-  if (fresh.length > 0) sends.push({ s: 'appended', entries: fresh })
+  if (fresh.length > 0) sends.push({ kind: 'appended', entries: fresh })
   return { ok: true, ends, writes, sends, events, added: fresh.length }
 }

@@ -15,7 +15,7 @@ import type { Attach, LogPosition, LogShown, RequiredSet } from './types.ts'
 
 export function startReturning(state: GuardState, required: RequiredSet, context: GuardContext): GuardStep {
   const role: ReturningRole = {
-    role: 'returning',
+    kind: 'returning',
     required,
     shown: new Map(),
     dead: new Set(),
@@ -23,12 +23,12 @@ export function startReturning(state: GuardState, required: RequiredSet, context
     since: context.now,
     askedAt: null,
   }
-  return goOn({ ...state, token: required.token }, role, context, [{ w: 'required', required }])
+  return goOn({ ...state, token: required.token }, role, context, [{ kind: 'required', required }])
 }
 
 /** Every other node of the required set has shown its log. */
 export function hasSeenLogs({ policy, role }: GuardState): boolean {
-  return role.role === 'returning' && awaited(policy.self, role).length === 0
+  return role.kind === 'returning' && awaited(policy.self, role).length === 0
 }
 
 /** Nodes that have not shown their logs yet. */
@@ -39,7 +39,7 @@ export function awaited(self: NodeId, { required, shown }: ReturningRole): reado
 /** A follower says where its log ends. */
 export function hearLog(state: GuardState, from: NodeId, attach: Attach, context: GuardContext): GuardStep {
   const { role } = state
-  if (role.role !== 'returning') return unchanged(state)
+  if (role.kind !== 'returning') return unchanged(state)
   if (!sameToken(attach.token, state.token)) {
     const why = `${from} attaches at token ${formatToken(attach.token)}, this node holds ${formatToken(state.token)}`
     return unchanged(state, { code: 'PEER_UNEXPECTED', why })
@@ -66,7 +66,7 @@ export function hearLog(state: GuardState, from: NodeId, attach: Attach, context
 /** RC3: a node that offers its log to a recovering master has never followed that token, so it has no entry that this log lacks. */
 export function hearOffer(state: GuardState, from: NodeId, context: GuardContext): GuardStep {
   const { role } = state
-  return role.role === 'returning' ? noteShown(state, role, from, null, context) : unchanged(state)
+  return role.kind === 'returning' ? noteShown(state, role, from, null, context) : unchanged(state)
 }
 
 /** Takes over a chunk of what another log has beyond this one. */
@@ -74,7 +74,7 @@ export function takeLog(state: GuardState, from: NodeId, message: LogShown, cont
   const { role } = state
   const { base } = state
   const fits = message.after.index < base.index || isHere(state, context.log, message.after)
-  if (role.role !== 'returning' || !sameToken(message.token, state.token) || !fits) {
+  if (role.kind !== 'returning' || !sameToken(message.token, state.token) || !fits) {
     return unchanged(state, { code: 'PEER_UNEXPECTED', why: `${from} shows a log that was not asked for` })
   }
   if (!isChain(message)) return unchanged(state, { code: 'PEER_MALFORMED', why: `the log of ${from} has a gap` })
@@ -88,7 +88,7 @@ export function takeLog(state: GuardState, from: NodeId, message: LogShown, cont
   // A node that shows its log is not absent, however long the log is. So the wait starts again.
   const next: GuardState = { ...state, ...merged.ends, role: { ...role, since: context.now } }
   const step = message.last ? noteShown(next, role, from, end, context) : ask(next, from, end)
-  const events = merged.added === 0 ? [] : [{ event: 'guard-log-taken', peer: from, entries: merged.added } as const]
+  const events = merged.added === 0 ? [] : [{ kind: 'guard-log-taken', peer: from, entries: merged.added } as const]
   return {
     ...step,
     write: [...merged.writes, ...step.write],
@@ -99,7 +99,7 @@ export function takeLog(state: GuardState, from: NodeId, message: LogShown, cont
 
 export function losePeer(state: GuardState, peer: NodeId, dead: boolean, context: GuardContext): GuardStep {
   const { role } = state
-  if (role.role !== 'returning') return unchanged(state)
+  if (role.kind !== 'returning') return unchanged(state)
   const known = role.shown.get(peer)
   const shown = known === undefined ? role.shown : new Map(role.shown).set(peer, { ...known, linked: false })
   return goOn(state, { ...role, shown, dead: dead ? new Set(role.dead).add(peer) : role.dead }, context)
@@ -108,7 +108,7 @@ export function losePeer(state: GuardState, peer: NodeId, dead: boolean, context
 /** This log has every act that the other clusters have seen, so nodes that do not show theirs may be removed from the sync set (RG4). */
 export function allowRemoval(state: GuardState, context: GuardContext): GuardStep {
   const { role } = state
-  return role.role === 'returning' ? goOn(state, { ...role, mayRemove: true }, context) : unchanged(state)
+  return role.kind === 'returning' ? goOn(state, { ...role, mayRemove: true }, context) : unchanged(state)
 }
 
 /** RG4: the sync set that the registry shows at a higher version replaces the known one. Its logs count. */
@@ -118,11 +118,11 @@ export function learnRequired(
   context: GuardContext,
 ): GuardStep {
   const { role, policy } = state
-  if (role.role !== 'returning' || !sameToken(shown.token, state.token)) return unchanged(state)
+  if (role.kind !== 'returning' || !sameToken(shown.token, state.token)) return unchanged(state)
   if (shown.version <= role.required.version || !shown.syncSet.includes(policy.self)) return unchanged(state)
   const required: RequiredSet = { token: state.token, version: shown.version, syncSet: shown.syncSet, pending: [] }
-  const step = goOn(state, { ...role, required, askedAt: null }, context, [{ w: 'required', required }])
-  const event = { event: 'guard-sync-set', syncSet: shown.syncSet, version: shown.version } as const
+  const step = goOn(state, { ...role, required, askedAt: null }, context, [{ kind: 'required', required }])
+  const event = { kind: 'guard-sync-set', syncSet: shown.syncSet, version: shown.version } as const
   return { ...step, events: [event, ...step.events] }
 }
 
@@ -133,16 +133,16 @@ export function countRecorded(
   context: GuardContext,
 ): GuardStep {
   const { role, policy } = state
-  if (role.role !== 'returning') return unchanged(state)
+  if (role.kind !== 'returning') return unchanged(state)
   const required = withRecorded(policy.self, role.required, recorded)
   if (required === null) return unchanged(state)
-  return goOn(state, { ...role, required }, context, [{ w: 'required', required }])
+  return goOn(state, { ...role, required }, context, [{ kind: 'required', required }])
 }
 
 /** Called by the timer, and with `askAgain` when the arbiter can be reached again. */
 export function waitOn(state: GuardState, context: GuardContext, askAgain: boolean): GuardStep {
   const { role } = state
-  if (role.role !== 'returning') return unchanged(state)
+  if (role.kind !== 'returning') return unchanged(state)
   return goOn(state, askAgain ? { ...role, askedAt: null } : role, context)
 }
 
@@ -162,11 +162,11 @@ function noteShown(
 function ask(state: GuardState, from: NodeId, after: LogPosition): GuardStep {
   const { index, hash } = after
   const message = { t: 'showLog', token: state.token, after: { index, hash } } as const
-  return { ...unchanged(state), send: [{ s: 'peer', to: from, message }] }
+  return { ...unchanged(state), send: [{ kind: 'peer', to: from, message }] }
 }
 
 function lost(state: GuardState, from: NodeId, why: string): GuardStep {
-  return { ...unchanged(state), send: [{ s: 'logLost', why: `the log of ${from} cannot be taken over: ${why}` }] }
+  return { ...unchanged(state), send: [{ kind: 'logLost', why: `the log of ${from} cannot be taken over: ${why}` }] }
 }
 
 /** Asks for a sync set without the nodes that stay away, once that is allowed. */
@@ -190,9 +190,9 @@ function goOn(
   return {
     state: { ...state, role: { ...role, askedAt: now as Instant } },
     write,
-    send: [{ s: 'reshape', token: state.token, syncSet: wanted, version }],
+    send: [{ kind: 'reshape', token: state.token, syncSet: wanted, version }],
     timers,
-    events: away.map((peer) => ({ event: 'guard-suspect', peer, why: 'it has not shown its log' }) as const),
+    events: away.map((peer) => ({ kind: 'guard-suspect', peer, why: 'it has not shown its log' }) as const),
   }
 }
 

@@ -29,12 +29,12 @@ export type Reshaping =
    * Every record needs the node from here on, but the arbiter does not know of the addition yet. It is requested when the node has
    * acknowledged the log up to `from`.
    */
-  | { readonly step: 'adding'; readonly node: NodeId; readonly from: LogIndex }
+  | { readonly kind: 'adding'; readonly node: NodeId; readonly from: LogIndex }
   /** Requested from the arbiter against `version`. Only a higher version shows the outcome. */
-  | { readonly step: 'asked'; readonly syncSet: readonly NodeId[]; readonly version: Version; readonly at: Instant }
+  | { readonly kind: 'asked'; readonly syncSet: readonly NodeId[]; readonly version: Version; readonly at: Instant }
 
-export type LeadingRole = Extract<GuardRole, { role: 'leading' }>
-export type ReturningRole = Extract<GuardRole, { role: 'returning' }>
+export type LeadingRole = Extract<GuardRole, { kind: 'leading' }>
+export type ReturningRole = Extract<GuardRole, { kind: 'returning' }>
 
 /** What a node of the required set has shown to a returning master. */
 export interface ShownLog {
@@ -45,7 +45,7 @@ export interface ShownLog {
 
 export type GuardRole =
   | {
-      readonly role: 'following'
+      readonly kind: 'following'
       readonly master: NodeId | null
       readonly attached: boolean
       /** GU3: a recovering grant lies between this log and the master's. */
@@ -55,7 +55,7 @@ export type GuardRole =
     }
   /** RG2: this node holds the token but has not yet seen the logs of all other required nodes. It writes and releases nothing. */
   | {
-      readonly role: 'returning'
+      readonly kind: 'returning'
       readonly required: RequiredSet
       readonly shown: ReadonlyMap<NodeId, ShownLog>
       /** Nodes whose host refuses connections (EL1). */
@@ -67,7 +67,7 @@ export type GuardRole =
       readonly askedAt: Instant | null
     }
   | {
-      readonly role: 'leading'
+      readonly kind: 'leading'
       readonly required: RequiredSet
       readonly followers: ReadonlyMap<NodeId, Follower>
       /** Required nodes that are not attached, and since when. */
@@ -87,7 +87,7 @@ export type GuardRole =
       readonly unheldSince: Instant | null
     }
   /** This node's mastership has ended. It releases nothing. */
-  | { readonly role: 'sealed' }
+  | { readonly kind: 'sealed' }
 
 export interface GuardState {
   readonly policy: GuardPolicy

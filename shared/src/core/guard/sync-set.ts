@@ -28,7 +28,7 @@ export function nextSyncSetChange(
   askAgain: boolean,
 ): SyncSetChange {
   const { reshaping, required } = role
-  if (reshaping?.step === 'asked') {
+  if (reshaping?.kind === 'asked') {
     if (!askAgain && now - reshaping.at < ASK_AGAIN_MS) return nothing(role)
     return ask(state, role, reshaping.syncSet, now)
   }
@@ -37,7 +37,7 @@ export function nextSyncSetChange(
     const staying = required.syncSet.filter((node) => !leaving.includes(node))
     return ask(state, withoutAddition(role), staying, now)
   }
-  if (reshaping?.step === 'adding') return goOnAdding(state, role, reshaping, now)
+  if (reshaping?.kind === 'adding') return goOnAdding(state, role, reshaping, now)
   const wanted = wantedStandbys(state, role, now)
   const joining = wanted.find((node) => !required.syncSet.includes(node))
   if (joining === undefined) {
@@ -45,16 +45,16 @@ export function nextSyncSetChange(
     if (standbys.length <= state.policy.syncReplicas || wanted.length < state.policy.syncReplicas) return nothing(role)
     return ask(state, role, [state.policy.self, ...wanted], now)
   }
-  const adding = { step: 'adding', node: joining, from: state.last.index } as const
+  const adding = { kind: 'adding', node: joining, from: state.last.index } as const
   const change = goOnAdding(state, { ...role, reshaping: adding }, adding, now)
-  return { ...change, events: [{ event: 'guard-adding', peer: joining }, ...change.events] }
+  return { ...change, events: [{ kind: 'guard-adding', peer: joining }, ...change.events] }
 }
 
 /** The request that a restarted master must repeat: its pending addition may be recorded already (RG2). */
 export function pendingRequest(required: RequiredSet, now: Instant): Reshaping | null {
   if (required.pending.length === 0) return null
   const syncSet = [...required.syncSet, ...required.pending]
-  return { step: 'asked', syncSet, version: required.version, at: now }
+  return { kind: 'asked', syncSet, version: required.version, at: now }
 }
 
 /**
@@ -75,7 +75,7 @@ export function withRecorded(
 function goOnAdding(
   state: GuardState,
   role: LeadingRole,
-  { node, from }: Extract<Reshaping, { step: 'adding' }>,
+  { node, from }: Extract<Reshaping, { kind: 'adding' }>,
   now: Instant,
 ): SyncSetChange {
   const follower = role.followers.get(node)
@@ -85,7 +85,7 @@ function goOnAdding(
   if (follower.acked.index < from) return nothing(role)
   const required: RequiredSet = { ...role.required, pending: [node] }
   const asked = ask(state, { ...role, required }, [...required.syncSet, node], now)
-  return { ...asked, write: [{ w: 'required', required }, ...asked.write] }
+  return { ...asked, write: [{ kind: 'required', required }, ...asked.write] }
 }
 
 /**
@@ -115,9 +115,9 @@ function withoutAddition(role: LeadingRole): LeadingRole {
 function ask(state: GuardState, role: LeadingRole, syncSet: readonly NodeId[], now: Instant): SyncSetChange {
   const version = role.required.version
   return {
-    role: { ...role, reshaping: { step: 'asked', syncSet, version, at: now } },
+    role: { ...role, reshaping: { kind: 'asked', syncSet, version, at: now } },
     write: [],
-    send: [{ s: 'reshape', token: state.token, syncSet, version }],
+    send: [{ kind: 'reshape', token: state.token, syncSet, version }],
     events: [],
   }
 }

@@ -6,11 +6,11 @@ import type { NodeState } from './state.ts'
 /** The first broken invariant of a step from `before`, as a sentence that names its rule; null when all hold. */
 export function brokenNode(before: NodeState, { state, send }: NodeStep): string | null {
   for (const one of send) {
-    if ((one.s === 'sign' || one.s === 'signature') && !leadsUnder(state, one.token))
+    if ((one.kind === 'sign' || one.kind === 'signature') && !leadsUnder(state, one.token))
       return 'GU2: an act is released by a node that does not lead'
   }
   for (const one of send) {
-    if (one.s === 'sign' && state.recovery !== null) return 'RC2: an act is released by a recovering master'
+    if (one.kind === 'sign' && state.recovery !== null) return 'RC2: an act is released by a recovering master'
   }
   return (
     brokenRecovery(state) ??
@@ -22,27 +22,27 @@ export function brokenNode(before: NodeState, { state, send }: NodeStep): string
 }
 
 function leadsUnder({ guard }: NodeState, token: NodeState['guard']['token']): boolean {
-  return guard.role.role === 'leading' && sameToken(guard.token, token)
+  return guard.role.kind === 'leading' && sameToken(guard.token, token)
 }
 
 function brokenRoles({ guard, election, consensus, config }: NodeState): string | null {
   const { own, role } = election
   if (own !== null && compareTokens(guard.token, own.token) > 0)
     return 'EL5: the guard has promised a higher token than the one on disk'
-  if (guard.role.role !== 'leading') {
+  if (guard.role.kind !== 'leading') {
     return consensus.kind === 'idle' ? null : 'GU2: consensus runs on a node that does not lead'
   }
-  if (role.r !== 'master' || own?.node !== config.election.node)
+  if (role.kind !== 'master' || own?.node !== config.election.node)
     return 'EL5: the guard leads on a node that is not master'
   return sameToken(guard.token, own.token) ? null : 'EL5: the guard leads under a token that is not the highest known'
 }
 
 function brokenRecovery({ recovery, handOver, consensus, guard }: NodeState): string | null {
-  if (handOver !== null && (guard.role.role !== 'following' || guard.role.master !== null)) {
+  if (handOver !== null && (guard.role.kind !== 'following' || guard.role.master !== null)) {
     return 'RC3: a log follows its new master before it was transferred'
   }
   if (recovery === null) return null
-  if (guard.role.role !== 'leading') return 'RC2: a node that does not lead is recovering'
+  if (guard.role.kind !== 'leading') return 'RC2: a node that does not lead is recovering'
   if ((consensus.kind === 'waiting' || consensus.kind === 'running') && consensus.setting.mayVote) {
     return 'RC2: a recovering master votes'
   }
@@ -51,7 +51,7 @@ function brokenRecovery({ recovery, handOver, consensus, guard }: NodeState): st
 
 function brokenReleases({ releases, guard }: NodeState): string | null {
   if (releases.length === 0) return null
-  if (guard.role.role !== 'leading') return 'GU2: releases wait on a node that does not lead'
+  if (guard.role.kind !== 'leading') return 'GU2: releases wait on a node that does not lead'
   let previous = 0
   for (const { index } of releases) {
     if (index < previous) return 'GU2: releases are out of order'

@@ -37,8 +37,8 @@ export interface CertifiedBlock {
 
 /** A vote or proposal that the guard released and the driver signed. */
 export type SignedAct =
-  | { readonly act: 'vote'; readonly vote: Vote }
-  | { readonly act: 'proposal'; readonly proposal: Proposal }
+  | { readonly kind: 'vote'; readonly vote: Vote }
+  | { readonly kind: 'proposal'; readonly proposal: Proposal }
 
 /** Messages of peers that need no verification beyond the link they came on. */
 export type PlainPeerMessage = Extract<
@@ -67,19 +67,19 @@ export type PlainPeerMessage = Extract<
 
 export type NodeInput =
   /** First input after `openNode`. `nonceSeed` is random and unique per process start (EL5). */
-  | { readonly i: 'start'; readonly nonceSeed: string }
+  | { readonly kind: 'start'; readonly nonceSeed: string }
   /** `untold`: the program of this peer is too old to say which acts it has seen (`ACTS_SINCE`). */
   | {
-      readonly i: 'link'
+      readonly kind: 'link'
       readonly peer: NodeId
       readonly cluster: ClusterId
       readonly up: boolean
       readonly untold?: boolean
     }
-  | { readonly i: 'probed'; readonly peer: NodeId; readonly result: 'refused' | 'open' | 'timeout' }
-  | { readonly i: 'peer'; readonly from: NodeId; readonly message: PlainPeerMessage }
+  | { readonly kind: 'probed'; readonly peer: NodeId; readonly result: 'refused' | 'open' | 'timeout' }
+  | { readonly kind: 'peer'; readonly from: NodeId; readonly message: PlainPeerMessage }
   | {
-      readonly i: 'proposal'
+      readonly kind: 'proposal'
       readonly from: NodeId
       readonly proposal: Proposal
       readonly block: Block
@@ -88,48 +88,48 @@ export type NodeInput =
       readonly clock: number
     }
   /** `verified: false`: the token did not count when the vote arrived, so the signature was not checked (`mastershipOfVote`). */
-  | { readonly i: 'vote'; readonly from: NodeId; readonly vote: Vote; readonly verified?: false }
+  | { readonly kind: 'vote'; readonly from: NodeId; readonly vote: Vote; readonly verified?: false }
   /** Verified credentials from a peer's `hello` or `inform`, the arbiter or the directory (NW1, NW2). */
-  | { readonly i: 'granted'; readonly from: NodeId | null; readonly grants: readonly VerifiedGrant[] }
+  | { readonly kind: 'granted'; readonly from: NodeId | null; readonly grants: readonly VerifiedGrant[] }
   /** RG2: acts of this cluster that the master of another cluster has seen, each verified with the key of its token. */
   | {
-      readonly i: 'acts'
+      readonly kind: 'acts'
       readonly from: NodeId
       /** The tip of that master. */
       readonly height: number
       readonly acts: readonly (Vote | Proposal)[]
     }
   /** Credentials that failed verification. Heights no longer wait for them. */
-  | { readonly i: 'unverifiable'; readonly credentials: readonly Credential[] }
+  | { readonly kind: 'unverifiable'; readonly credentials: readonly Credential[] }
   /** A verified resignation in favor of this node, signed by `from` (clean switch). */
   | {
-      readonly i: 'handover'
+      readonly kind: 'handover'
       readonly from: NodeId
       readonly token: Token
       readonly to: NodeId
       readonly resignation: Jws
     }
   /** The arbiter asks this node to prove its identity. The node replies with `answerChallenge` (EL5). */
-  | { readonly i: 'challenged'; readonly challenge: string }
-  | { readonly i: 'authority'; readonly up: boolean }
+  | { readonly kind: 'challenged'; readonly challenge: string }
+  | { readonly kind: 'authority'; readonly up: boolean }
   /**
    * A view of the registry. The driver has already fed the grant inside as `granted`. `reshape` and `syncSet` are the statements inside,
    * verified (RG8, RG4).
    */
   | {
-      readonly i: 'view'
+      readonly kind: 'view'
       readonly view: RegistryView
       readonly reshape?: RecordedReshape | undefined
       readonly syncSet?: KnownSyncSet | undefined
     }
   /** RG4: the arbiter's statement of this cluster's sync set, verified, as a peer passed it on. */
-  | { readonly i: 'syncSet'; readonly from: NodeId; readonly syncSet: KnownSyncSet }
-  | { readonly i: 'heardByAuthority'; readonly report: number; readonly version: Version }
+  | { readonly kind: 'syncSet'; readonly from: NodeId; readonly syncSet: KnownSyncSet }
+  | { readonly kind: 'heardByAuthority'; readonly report: number; readonly version: Version }
   /** ID8: the nodes of this cluster whose keys are revoked. Fed after `start` and after every change. */
-  | { readonly i: 'revoked'; readonly nodes: readonly NodeId[] }
-  | { readonly i: 'sessionClosed'; readonly node: NodeId }
+  | { readonly kind: 'revoked'; readonly nodes: readonly NodeId[] }
+  | { readonly kind: 'sessionClosed'; readonly node: NodeId }
   | {
-      readonly i: 'claimReply'
+      readonly kind: 'claimReply'
       readonly request: number
       readonly outcome: ClaimOutcome
       /** The reshape statement of the registry in the answer, verified. */
@@ -137,30 +137,30 @@ export type NodeInput =
     }
   /** Answer to `getTransactions`, signatures verified, oldest first; `time` is the proposer's wall clock. */
   | {
-      readonly i: 'transactions'
+      readonly kind: 'transactions'
       readonly height: Height
       readonly round: Round
       readonly transactions: Iterable<SignedTransaction>
       readonly time: number
     }
   /** Transactions wait to be decided. */
-  | { readonly i: 'work' }
-  | { readonly i: 'signed'; readonly token: Token; readonly signed: SignedAct }
+  | { readonly kind: 'work' }
+  | { readonly kind: 'signed'; readonly token: Token; readonly signed: SignedAct }
   /** SG1: the engine of this node asks for a signature. Answered by `signature` or `notSigned`, or by the end of the mastership. */
-  | { readonly i: 'signRequest'; readonly request: number; readonly ask: SignRequest }
+  | { readonly kind: 'signRequest'; readonly request: number; readonly ask: SignRequest }
   /** SG3: what this cluster has signed at most. Answered as a `signRequest`. */
   | {
-      readonly i: 'signedBefore'
+      readonly kind: 'signedBefore'
       readonly request: number
       readonly place: SignPlace
       readonly lock: SignLock | null
     }
   /** SG4: whether the foreign engine of this node is in step with its chain. */
-  | { readonly i: 'engine'; readonly ready: boolean }
-  | { readonly i: 'resignationSigned'; readonly token: Token; readonly resignation: Jws }
+  | { readonly kind: 'engine'; readonly ready: boolean }
+  | { readonly kind: 'resignationSigned'; readonly token: Token; readonly resignation: Jws }
   /** Answer to `verifyCertificate`. */
   | {
-      readonly i: 'certified'
+      readonly kind: 'certified'
       readonly height: Height
       readonly block: Hash
       readonly ok: boolean
@@ -168,19 +168,19 @@ export type NodeInput =
       readonly facts: BlockFacts
     }
   | {
-      readonly i: 'blocks'
+      readonly kind: 'blocks'
       readonly from: NodeId
       readonly request: number
       readonly height: Height
       readonly blocks: readonly CertifiedBlock[]
     }
   /** Self-input: execute the next decided block. */
-  | { readonly i: 'execute' }
+  | { readonly kind: 'execute' }
   /** EL2: the event loop or the disk stood still for this long. */
-  | { readonly i: 'stalled'; readonly ms: number }
+  | { readonly kind: 'stalled'; readonly ms: number }
   /** `why` is for people; default: as requested. */
-  | { readonly i: 'resign'; readonly to: NodeId | null; readonly leaving: boolean; readonly why?: string }
-  | { readonly i: 'timer'; readonly name: NodeTimer }
+  | { readonly kind: 'resign'; readonly to: NodeId | null; readonly leaving: boolean; readonly why?: string }
+  | { readonly kind: 'timer'; readonly name: NodeTimer }
 
 /** RC3: what ended a recovery. */
 export type RecoveredBy = Extract<ToAuthority, { t: 'recovered' }>['by']
@@ -196,48 +196,48 @@ export type ClaimOutcome =
     }
 
 export type NodeSend =
-  | { readonly s: 'peer'; readonly to: NodeId; readonly message: PeerMessage }
+  | { readonly kind: 'peer'; readonly to: NodeId; readonly message: PeerMessage }
   /** Fed back as an input in a later turn, after this turn's outputs have left. */
-  | { readonly s: 'self'; readonly input: NodeInput }
-  | { readonly s: 'probe'; readonly peer: NodeId }
-  | { readonly s: 'report'; readonly message: Extract<ToAuthority, { t: 'report' }> }
-  | { readonly s: 'answerChallenge'; readonly challenge: string }
-  | { readonly s: 'confirm'; readonly message: Extract<ToAuthority, { t: 'confirm' }> }
-  | { readonly s: 'claim'; readonly request: number; readonly claim: Claim }
-  | { readonly s: 'reshape'; readonly token: Token; readonly syncSet: readonly NodeId[]; readonly version: Version }
+  | { readonly kind: 'self'; readonly input: NodeInput }
+  | { readonly kind: 'probe'; readonly peer: NodeId }
+  | { readonly kind: 'report'; readonly message: Extract<ToAuthority, { t: 'report' }> }
+  | { readonly kind: 'answerChallenge'; readonly challenge: string }
+  | { readonly kind: 'confirm'; readonly message: Extract<ToAuthority, { t: 'confirm' }> }
+  | { readonly kind: 'claim'; readonly request: number; readonly claim: Claim }
+  | { readonly kind: 'reshape'; readonly token: Token; readonly syncSet: readonly NodeId[]; readonly version: Version }
   /** RC3, RG9: requests to the arbiter. The driver feeds the registry in the answer as `view`. */
-  | { readonly s: 'recovered'; readonly token: Token; readonly by: RecoveredBy }
-  | { readonly s: 'verified'; readonly token: Token; readonly height: Height }
-  | { readonly s: 'signResignation'; readonly resignation: Resignation }
+  | { readonly kind: 'recovered'; readonly token: Token; readonly by: RecoveredBy }
+  | { readonly kind: 'verified'; readonly token: Token; readonly height: Height }
+  | { readonly kind: 'signResignation'; readonly resignation: Resignation }
   /** GU2: the record of this act is held. Sign the act with the node key and feed it back as `signed`. */
-  | { readonly s: 'sign'; readonly token: Token; readonly act: UnsignedAct }
+  | { readonly kind: 'sign'; readonly token: Token; readonly act: UnsignedAct }
   /** SG1: the record of this request is held. Sign it with this date for the engine. */
-  | { readonly s: 'signature'; readonly token: Token; readonly request: number; readonly date: Uint8Array }
-  | { readonly s: 'notSigned'; readonly request: number; readonly why: string; readonly last: SignPlace | null }
-  | { readonly s: 'getTransactions'; readonly height: Height; readonly round: Round }
-  | { readonly s: 'verifyCertificate'; readonly block: Block; readonly certificate: CommitCertificate }
+  | { readonly kind: 'signature'; readonly token: Token; readonly request: number; readonly date: Uint8Array }
+  | { readonly kind: 'notSigned'; readonly request: number; readonly why: string; readonly last: SignPlace | null }
+  | { readonly kind: 'getTransactions'; readonly height: Height; readonly round: Round }
+  | { readonly kind: 'verifyCertificate'; readonly block: Block; readonly certificate: CommitCertificate }
   /** Verify these credentials. Feed the valid ones back as `granted` and the others as `unverifiable`. */
-  | { readonly s: 'verifyCredentials'; readonly credentials: readonly Credential[] }
+  | { readonly kind: 'verifyCredentials'; readonly credentials: readonly Credential[] }
   /** A new height has started on this master: feed `work` if transactions wait. */
-  | { readonly s: 'heightStarted'; readonly height: Height }
+  | { readonly kind: 'heightStarted'; readonly height: Height }
   | {
-      readonly s: 'executed'
+      readonly kind: 'executed'
       readonly block: Block
       readonly certificate: CommitCertificate
       readonly receipts: readonly Receipt[]
       readonly result: Hash
     }
   /** NW4: report this to the directory. No part of the node waits for that. */
-  | { readonly s: 'result'; readonly entry: ResultEntry; readonly missed: readonly MissedRun[] }
+  | { readonly kind: 'result'; readonly entry: ResultEntry; readonly missed: readonly MissedRun[] }
   /** The decided block of this height is held, so its transactions may be acknowledged to clients (GU2). */
-  | { readonly s: 'heldHeight'; readonly height: Height }
+  | { readonly kind: 'heldHeight'; readonly height: Height }
   /** This node has become, or has ceased to be, the master. */
-  | { readonly s: 'mastership'; readonly master: boolean; readonly token: Token }
+  | { readonly kind: 'mastership'; readonly master: boolean; readonly token: Token }
 
 /** An act that is not signed yet. */
 export type UnsignedAct =
-  | { readonly act: 'vote'; readonly vote: Omit<Vote, 'signature'> }
-  | { readonly act: 'proposal'; readonly proposal: Omit<Proposal, 'signature'> }
+  | { readonly kind: 'vote'; readonly vote: Omit<Vote, 'signature'> }
+  | { readonly kind: 'proposal'; readonly proposal: Omit<Proposal, 'signature'> }
 
 export type NodeTimer =
   | `election:${string}`
@@ -254,7 +254,7 @@ export type NodeTimer =
 
 /** ID4: a view of the registry contradicts what masters of this cluster have signed. */
 type UnprovenEvent = {
-  readonly event: 'sync-set-unproven'
+  readonly kind: 'sync-set-unproven'
   readonly version: Version
   readonly syncSet: readonly NodeId[]
 }
@@ -265,33 +265,33 @@ export type NodeEvent =
   | ConsensusEvent
   | UnprovenEvent
   | {
-      readonly event: 'decided'
+      readonly kind: 'decided'
       readonly height: Height
       readonly round: Round
       readonly block: Hash
       readonly transactions: number
     }
-  | { readonly event: 'executed'; readonly height: Height; readonly result: Hash }
-  | { readonly event: 'promoted'; readonly token: Token; readonly height: Height; readonly resumed: boolean }
-  | { readonly event: 'stepped-down'; readonly token: Token; readonly why: string }
+  | { readonly kind: 'executed'; readonly height: Height; readonly result: Hash }
+  | { readonly kind: 'promoted'; readonly token: Token; readonly height: Height; readonly resumed: boolean }
+  | { readonly kind: 'stepped-down'; readonly token: Token; readonly why: string }
   /** RG2: a returning master does not lead yet. It waits for the logs of the nodes `logs` and for answers from `clusters`. */
   | {
-      readonly event: 'return-waits'
+      readonly kind: 'return-waits'
       readonly token: Token
       readonly logs: readonly NodeId[]
       readonly clusters: readonly ClusterId[]
     }
   /** RG2, EL6: a returning master has found that it runs from an old disk. */
-  | { readonly event: 'log-outdated'; readonly token: Token; readonly why: string }
-  | { readonly event: 'mastership-known'; readonly cluster: ClusterId; readonly token: Token; readonly node: NodeId }
+  | { readonly kind: 'log-outdated'; readonly token: Token; readonly why: string }
+  | { readonly kind: 'mastership-known'; readonly cluster: ClusterId; readonly token: Token; readonly node: NodeId }
   | {
-      readonly event: 'token-conflict'
+      readonly kind: 'token-conflict'
       readonly cluster: ClusterId
       readonly token: Token
       readonly nodes: readonly [NodeId, NodeId]
     }
   | {
-      readonly event: 'invalid-proposal'
+      readonly kind: 'invalid-proposal'
       readonly cluster: ClusterId
       /** The token under which it was proposed. */
       readonly token: Token
@@ -300,31 +300,31 @@ export type NodeEvent =
       readonly fault: BlockFault
       readonly why: string
     }
-  | { readonly event: 'recovery-began'; readonly token: Token; readonly height: Height }
+  | { readonly kind: 'recovery-began'; readonly token: Token; readonly height: Height }
   /** RC1: `height` is H. */
-  | { readonly event: 'recovery-horizon'; readonly token: Token; readonly height: Height }
-  | { readonly event: 'recovery-ended'; readonly token: Token; readonly height: Height }
+  | { readonly kind: 'recovery-horizon'; readonly token: Token; readonly height: Height }
+  | { readonly kind: 'recovery-ended'; readonly token: Token; readonly height: Height }
   /** RC4, an alert: the chain cannot advance; `missing` have not acknowledged the token. */
   | {
-      readonly event: 'recovery-stuck'
+      readonly kind: 'recovery-stuck'
       readonly token: Token
       readonly height: Height
       readonly missing: readonly ClusterId[]
     }
-  | { readonly event: 'legacy-taken'; readonly from: NodeId; readonly records: number }
-  | { readonly event: 'legacy-handed-over'; readonly to: NodeId; readonly token: Token }
-  | { readonly event: 'credential-refused'; readonly credential: Credential }
-  | { readonly event: 'certificate-refused'; readonly height: Height; readonly why: string }
+  | { readonly kind: 'legacy-taken'; readonly from: NodeId; readonly records: number }
+  | { readonly kind: 'legacy-handed-over'; readonly to: NodeId; readonly token: Token }
+  | { readonly kind: 'credential-refused'; readonly credential: Credential }
+  | { readonly kind: 'certificate-refused'; readonly height: Height; readonly why: string }
   /** GU4: a certified block does not continue this node's chain, so what this node has computed or stored differs from the network. */
   | {
-      readonly event: 'differs-from-certificate'
+      readonly kind: 'differs-from-certificate'
       readonly height: Height
       readonly fault: BlockFault
       readonly why: string
     }
   /** GU4: this node and the master of its cluster have different results at this height. The next certificates show which of them is wrong. */
-  | { readonly event: 'differs-from-master'; readonly height: Height; readonly own: Hash; readonly master: Hash }
-  | { readonly event: 'catching-up'; readonly from: Height; readonly to: Height; readonly peer: NodeId }
+  | { readonly kind: 'differs-from-master'; readonly height: Height; readonly own: Hash; readonly master: Hash }
+  | { readonly kind: 'catching-up'; readonly from: Height; readonly to: Height; readonly peer: NodeId }
 
 export interface NodeContext extends Moment {
   readonly hash: HashFunction

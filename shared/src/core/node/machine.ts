@@ -48,12 +48,12 @@ export function nodeStep(state: NodeState, input: NodeInput, context: NodeContex
   pursueReturn(turn)
   const step = endTurn(turn)
   const broken = brokenNode(state, step)
-  assert(broken === null, `node: ${broken} (${input.i})`)
+  assert(broken === null, `node: ${broken} (${input.kind})`)
   return step
 }
 
 function handle(turn: Turn, input: NodeInput): void {
-  switch (input.i) {
+  switch (input.kind) {
     case 'start':
       start(turn, input.nonceSeed)
       return
@@ -62,8 +62,8 @@ function handle(turn: Turn, input: NodeInput): void {
       else linkDown(turn, input.peer, input.cluster)
       return
     case 'probed':
-      if (input.result === 'refused' && isOwn(turn, input.peer)) runGuard(turn, { i: 'dead', peer: input.peer })
-      runElection(turn, { i: 'probeResult', peer: input.peer, result: input.result })
+      if (input.result === 'refused' && isOwn(turn, input.peer)) runGuard(turn, { kind: 'dead', peer: input.peer })
+      runElection(turn, { kind: 'probeResult', peer: input.peer, result: input.result })
       return
     case 'peer':
       receivePlain(turn, input.from, input.message)
@@ -86,7 +86,7 @@ function handle(turn: Turn, input: NodeInput): void {
       }
       return
     case 'unverifiable':
-      for (const credential of input.credentials) turn.events.push({ event: 'credential-refused', credential })
+      for (const credential of input.credentials) turn.events.push({ kind: 'credential-refused', credential })
       verified(
         turn,
         input.credentials.map(({ grant }) => grant),
@@ -94,23 +94,23 @@ function handle(turn: Turn, input: NodeInput): void {
       return
     case 'handover': {
       const { from, token, to, resignation } = input
-      runElection(turn, { i: 'handover', from, token, to, resignation })
+      runElection(turn, { kind: 'handover', from, token, to, resignation })
       return
     }
     case 'challenged':
-      runElection(turn, { i: 'challenged', challenge: input.challenge })
+      runElection(turn, { kind: 'challenged', challenge: input.challenge })
       return
     case 'authority':
       if (input.up) {
         sessionOpened(turn)
-        runElection(turn, { i: 'authorityUp' })
-        runGuard(turn, { i: 'authorityUp' })
-      } else runElection(turn, { i: 'authorityDown' })
+        runElection(turn, { kind: 'authorityUp' })
+        runGuard(turn, { kind: 'authorityUp' })
+      } else runElection(turn, { kind: 'authorityDown' })
       offerCandidates(turn)
       return
     case 'view':
       keepReshape(turn, input.reshape)
-      runElection(turn, { i: 'view', view: input.view })
+      runElection(turn, { kind: 'view', view: input.view })
       showRegistry(turn, input.view)
       heardRegistry(turn, input.view, input.syncSet)
       excuseRemoved(turn)
@@ -121,19 +121,19 @@ function handle(turn: Turn, input: NodeInput): void {
       excuseRemoved(turn)
       return
     case 'heardByAuthority':
-      runElection(turn, { i: 'heardByAuthority', report: input.report, version: input.version })
+      runElection(turn, { kind: 'heardByAuthority', report: input.report, version: input.version })
       sayVerified(turn)
       return
     case 'revoked':
-      runElection(turn, { i: 'revoked', nodes: input.nodes })
+      runElection(turn, { kind: 'revoked', nodes: input.nodes })
       offerCandidates(turn)
       return
     case 'sessionClosed':
-      runElection(turn, { i: 'sessionClosed', node: input.node })
+      runElection(turn, { kind: 'sessionClosed', node: input.node })
       return
     case 'claimReply':
       keepReshape(turn, input.reshape)
-      runElection(turn, { i: 'claimReply', request: input.request, outcome: input.outcome })
+      runElection(turn, { kind: 'claimReply', request: input.request, outcome: input.outcome })
       if (input.outcome.state !== null) showRegistry(turn, input.outcome.state)
       return
     case 'transactions':
@@ -151,14 +151,14 @@ function handle(turn: Turn, input: NodeInput): void {
       return
     case 'engine':
       turn.state = { ...turn.state, engineReady: input.ready }
-      runElection(turn, { i: 'logStatus', log: logStatus(turn.state) })
+      runElection(turn, { kind: 'logStatus', log: logStatus(turn.state) })
       offerCandidates(turn)
       return
     case 'signedBefore':
       signedBefore(turn, input)
       return
     case 'resignationSigned':
-      runElection(turn, { i: 'resignationSigned', token: input.token, resignation: input.resignation })
+      runElection(turn, { kind: 'resignationSigned', token: input.token, resignation: input.resignation })
       return
     case 'certified':
       receiveCertified(turn, input)
@@ -170,7 +170,7 @@ function handle(turn: Turn, input: NodeInput): void {
       executeNext(turn)
       return
     case 'stalled':
-      runElection(turn, { i: 'stalled', ms: input.ms })
+      runElection(turn, { kind: 'stalled', ms: input.ms })
       return
     case 'resign':
       runElection(turn, input)
@@ -197,17 +197,17 @@ function start(turn: Turn, nonceSeed: string): void {
   if (own !== null && compareTokens(own.token, guard.token) > 0) {
     turn.state = { ...turn.state, guard: { ...guard, token: own.token } }
   }
-  runElection(turn, { i: 'started', own: election.own ?? own, resume, nonceSeed, log: logStatus(turn.state) })
+  runElection(turn, { kind: 'started', own: election.own ?? own, resume, nonceSeed, log: logStatus(turn.state) })
   const credentials = [...turn.state.unverified.values()]
-  if (credentials.length > 0) turn.send.push({ s: 'verifyCredentials', credentials })
+  if (credentials.length > 0) turn.send.push({ kind: 'verifyCredentials', credentials })
   executeNext(turn)
 }
 
-function linkUp(turn: Turn, { peer, cluster, untold }: Extract<NodeInput, { i: 'link' }>): void {
+function linkUp(turn: Turn, { peer, cluster, untold }: Extract<NodeInput, { kind: 'link' }>): void {
   turn.state = { ...turn.state, links: new Map(turn.state.links).set(peer, cluster) }
   if (cluster === turn.state.config.election.cluster) {
-    runElection(turn, { i: 'linkUp', peer })
-    runGuard(turn, { i: 'linkUp', peer })
+    runElection(turn, { kind: 'linkUp', peer })
+    runGuard(turn, { kind: 'linkUp', peer })
     showSyncSet(turn, peer)
     if (turn.state.handOver?.master === peer) offerLog(turn)
     offerCandidates(turn)
@@ -231,8 +231,8 @@ function linkDown(turn: Turn, peer: NodeId, cluster: ClusterId): void {
   turn.state = { ...turn.state, links, untold }
   noteUnlinked(turn, peer, cluster)
   if (cluster === turn.state.config.election.cluster) {
-    runElection(turn, { i: 'linkDown', peer })
-    runGuard(turn, { i: 'linkDown', peer })
+    runElection(turn, { kind: 'linkDown', peer })
+    runGuard(turn, { kind: 'linkDown', peer })
     offerCandidates(turn)
     return
   }
@@ -270,16 +270,16 @@ function receivePlain(turn: Turn, from: NodeId, message: PlainPeerMessage): void
     case 'heartbeat': {
       const before = turn.state.election.peers.get(from)?.heartbeat?.electable
       noteHeight(turn, from, message.height)
-      runElection(turn, { i: 'heartbeat', from, message })
+      runElection(turn, { kind: 'heartbeat', from, message })
       if (before !== message.electable) offerCandidates(turn)
       noteWholeLog(turn)
       return
     }
     case 'preVote':
-      runElection(turn, { i: 'preVote', from, message })
+      runElection(turn, { kind: 'preVote', from, message })
       return
     case 'preVoteAnswer':
-      runElection(turn, { i: 'preVoteAnswer', from, message })
+      runElection(turn, { kind: 'preVoteAnswer', from, message })
       return
     case 'append':
       if (isUnasked(turn.state)) {
@@ -288,7 +288,7 @@ function receivePlain(turn: Turn, from: NodeId, message: PlainPeerMessage): void
         reject(turn, { code: 'PEER_UNEXPECTED', why: `${from} sent log entries before this node asked for them` })
         return
       }
-      runGuard(turn, { i: 'message', from, message })
+      runGuard(turn, { kind: 'message', from, message })
       excuseRemoved(turn)
       noteWholeLog(turn, message.held)
       return
@@ -297,7 +297,7 @@ function receivePlain(turn: Turn, from: NodeId, message: PlainPeerMessage): void
     case 'behind':
     case 'showLog':
     case 'logShown':
-      runGuard(turn, { i: 'message', from, message })
+      runGuard(turn, { kind: 'message', from, message })
       return
     case 'legacy':
       receiveLegacy(turn, from, message)
@@ -315,7 +315,7 @@ function receivePlain(turn: Turn, from: NodeId, message: PlainPeerMessage): void
 
 /** EL6: a node that has lost its log attaches as soon as the registry has named its master. */
 function attachWhenNamed(turn: Turn): void {
-  if (waitsToAttach(turn.state) && mayAttach(turn.state)) runGuard(turn, { i: 'timer' })
+  if (waitsToAttach(turn.state) && mayAttach(turn.state)) runGuard(turn, { kind: 'timer' })
 }
 
 function isUnasked(state: NodeState): boolean {
@@ -323,7 +323,7 @@ function isUnasked(state: NodeState): boolean {
 }
 
 function waitsToAttach({ resync, guard }: NodeState): boolean {
-  return resync !== null && guard.role.role === 'following' && !guard.role.attached
+  return resync !== null && guard.role.kind === 'following' && !guard.role.attached
 }
 
 function showRegistry(turn: Turn, view: RegistryView): void {
@@ -340,16 +340,16 @@ function showRegistry(turn: Turn, view: RegistryView): void {
 function followSyncSet(turn: Turn, view: RegistryView): void {
   const { generation, epoch, version, syncSet } = view
   if (mayRemove(turn.state, view)) {
-    runGuard(turn, { i: 'registry', token: { generation, epoch }, version, syncSet })
+    runGuard(turn, { kind: 'registry', token: { generation, epoch }, version, syncSet })
     return
   }
-  turn.events.push({ event: 'sync-set-unproven', version, syncSet })
+  turn.events.push({ kind: 'sync-set-unproven', version, syncSet })
   reject(turn, { code: 'STATEMENT_INVALID', why: 'the registry shows a removal that this master has not signed' })
 }
 
-function timer(turn: Turn, name: Extract<NodeInput, { i: 'timer' }>['name']): void {
+function timer(turn: Turn, name: Extract<NodeInput, { kind: 'timer' }>['name']): void {
   if (name.startsWith('election:')) {
-    runElection(turn, { i: 'timer', name: name.slice('election:'.length) as never })
+    runElection(turn, { kind: 'timer', name: name.slice('election:'.length) as never })
     if (name === 'election:tick') followChainElsewhere(turn)
     return
   }
@@ -367,7 +367,7 @@ function timer(turn: Turn, name: Extract<NodeInput, { i: 'timer' }>['name']): vo
   }
   switch (name) {
     case 'guard':
-      runGuard(turn, { i: 'timer' })
+      runGuard(turn, { kind: 'timer' })
       return
     case 'heartbeatBlock':
       if (isLeading(turn.state) && turn.state.consensus.kind === 'waiting') runConsensus(turn, { kind: 'work' })

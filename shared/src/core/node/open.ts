@@ -100,7 +100,7 @@ export function openNode(
       ...ends,
       // Compacted entries were held.
       knownHeld: stored.base.index,
-      role: { role: 'following', master: null, attached: false, across: false },
+      role: { kind: 'following', master: null, attached: false, across: false },
     },
     consensus: { kind: 'idle' },
     chain,

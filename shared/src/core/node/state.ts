@@ -76,14 +76,14 @@ export interface DecidedHeight {
 export interface Release {
   readonly index: LogIndex
   readonly what:
-    | { readonly r: 'act'; readonly act: UnsignedAct }
-    | { readonly r: 'height'; readonly height: Height }
+    | { readonly kind: 'act'; readonly act: UnsignedAct }
+    | { readonly kind: 'height'; readonly height: Height }
     /** RC1: the acknowledgement of another cluster's recovering token. */
-    | { readonly r: 'token'; readonly cluster: ClusterId; readonly token: Token }
+    | { readonly kind: 'token'; readonly cluster: ClusterId; readonly token: Token }
     /** RC3: the confirmation to `from` that its transferred log is held. */
-    | { readonly r: 'legacy'; readonly from: NodeId }
+    | { readonly kind: 'legacy'; readonly from: NodeId }
     /** SG1: the answer to an engine's request, to be signed with this date. */
-    | { readonly r: 'signature'; readonly request: number; readonly date: Uint8Array }
+    | { readonly kind: 'signature'; readonly request: number; readonly date: Uint8Array }
 }
 
 /** A `legacy` entry: the beginning or end of a transferred log (RC3). */
@@ -214,7 +214,7 @@ export interface NodeState {
 
 /** True while this node leads: it writes the log and takes part in consensus for its cluster. */
 export function isLeading(state: NodeState): boolean {
-  return state.guard.role.role === 'leading'
+  return state.guard.role.kind === 'leading'
 }
 
 /** Height of the last executed block. */

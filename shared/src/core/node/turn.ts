@@ -23,12 +23,12 @@ export function endTurn(turn: Turn): NodeStep {
 }
 
 export function sendTo(turn: Turn, to: NodeId, message: PeerMessage): void {
-  turn.send.push({ s: 'peer', to, message })
+  turn.send.push({ kind: 'peer', to, message })
 }
 
 /** Feeds `input` back to this node in a later turn, after the outputs of this one have left. */
 export function later(turn: Turn, input: NodeInput): void {
-  turn.send.push({ s: 'self', input })
+  turn.send.push({ kind: 'self', input })
 }
 
 export function reject(turn: Turn, rejection: Rejection | undefined): void {

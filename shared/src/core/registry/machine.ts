@@ -23,8 +23,8 @@ import { recovered } from './sync-set/recovered.ts'
 import { confirm, reshape } from './sync-set/requests.ts'
 import type { Registry, RegistryState } from './types.ts'
 
-type InputName = RegistryInput['i']
-type Input<Name extends InputName> = Extract<RegistryInput, { readonly i: Name }>
+type InputName = RegistryInput['kind']
+type Input<Name extends InputName> = Extract<RegistryInput, { readonly kind: Name }>
 type InStatus<Status extends Registry['status']> = RegistryState & {
   readonly registry: Extract<Registry, { readonly status: Status }>
 }
@@ -102,7 +102,7 @@ export const TRANSITIONS: {
 
 /** Processes one input. Invalid input never throws: the refusal is in `rejected` and in the reply. */
 export function step(state: RegistryState, input: RegistryInput, context: RegistryContext): RegistryStep {
-  const cell = TRANSITIONS[state.registry.status][input.i] as (
+  const cell = TRANSITIONS[state.registry.status][input.kind] as (
     state: RegistryState,
     input: RegistryInput,
     context: RegistryContext,
@@ -111,7 +111,7 @@ export function step(state: RegistryState, input: RegistryInput, context: Regist
 }
 
 /** RG8: refuses requests about the mastership while the registry is frozen or being restored. */
-function unlessStill<Name extends Request['i']>(decide: Cell<'founded', Name>): Cell<'founded', Name> {
+function unlessStill<Name extends Request['kind']>(decide: Cell<'founded', Name>): Cell<'founded', Name> {
   return (state, input, context) => {
     const still = standstillRefusal(state.registry)
     return still === null ? decide(state, input, context) : refuse(state, input as Request, still)

@@ -60,38 +60,38 @@ export type RecoveredBy = Extract<ToAuthority, { t: 'recovered' }>['by']
 export type RegistryInput =
   /** Creates the cluster as genesis describes it. A repeat changes nothing. */
   | {
-      readonly i: 'create'
+      readonly kind: 'create'
       readonly network: NetworkId
       readonly cluster: ClusterId
       readonly founder: NodeId
       readonly policy: ClusterPolicy
     }
   /** A node has opened a session. `nonce` is the challenge it answered, which the founder's grant repeats (EL5). */
-  | { readonly i: 'memberSeen'; readonly member: Member; readonly nonce: string }
+  | { readonly kind: 'memberSeen'; readonly member: Member; readonly nonce: string }
   /** The owner has revoked this key of this node. If the node is master, an order with this `id` is recorded against it (ID8, RG9). */
   | {
-      readonly i: 'revoked'
+      readonly kind: 'revoked'
       readonly id: string
       readonly node: NodeId
       readonly key: PublicKey
       readonly by: string
       readonly why: string
     }
-  | { readonly i: 'sessionOpened'; readonly node: NodeId; readonly session: string }
-  | { readonly i: 'sessionClosed'; readonly node: NodeId; readonly session: string }
-  | { readonly i: 'report'; readonly node: NodeId; readonly session: string; readonly report: Report }
+  | { readonly kind: 'sessionOpened'; readonly node: NodeId; readonly session: string }
+  | { readonly kind: 'sessionClosed'; readonly node: NodeId; readonly session: string }
+  | { readonly kind: 'report'; readonly node: NodeId; readonly session: string; readonly report: Report }
   /** `resignation` is the verified content of `resigned` evidence; null when there is none or its signature is invalid. */
   | {
-      readonly i: 'claim'
+      readonly kind: 'claim'
       readonly from: RequestRef
       readonly claim: Claim
       readonly resignation: Resignation | null
     }
-  | { readonly i: 'reshape'; readonly from: RequestRef; readonly reshape: Reshape; readonly statement: Jws }
-  | { readonly i: 'confirm'; readonly from: RequestRef; readonly node: NodeId; readonly token: Token }
+  | { readonly kind: 'reshape'; readonly from: RequestRef; readonly reshape: Reshape; readonly statement: Jws }
+  | { readonly kind: 'confirm'; readonly from: RequestRef; readonly node: NodeId; readonly token: Token }
   /** The master reports that its recovery has ended (RC3). */
   | {
-      readonly i: 'recovered'
+      readonly kind: 'recovered'
       readonly from: RequestRef
       readonly node: NodeId
       readonly token: Token
@@ -99,7 +99,7 @@ export type RegistryInput =
     }
   /** A barred node has executed the chain again, and every result agreed with the block's certificate (RG9). */
   | {
-      readonly i: 'verified'
+      readonly kind: 'verified'
       readonly from: RequestRef
       readonly node: NodeId
       readonly token: Token
@@ -107,7 +107,7 @@ export type RegistryInput =
     }
   /** The master asks to be replaced by `to`, at once and while it continues (EL8). */
   | {
-      readonly i: 'switchover'
+      readonly kind: 'switchover'
       readonly from: RequestRef
       readonly node: NodeId
       readonly token: Token
@@ -117,12 +117,12 @@ export type RegistryInput =
     }
   /** An order of the directory: a node has reached the threshold of errors (NW5, RG9). */
   | ({
-      readonly i: 'order'
+      readonly kind: 'order'
       /** False: the node stays electable, because its errors are only missed votes (NW5). */
       readonly bars?: boolean
     } & OrderView)
   | {
-      readonly i: 'operator'
+      readonly kind: 'operator'
       readonly from: RequestRef
       readonly by: string
       readonly why: string
@@ -135,29 +135,29 @@ export type RegistryInput =
     }
   /** The highest grant and newest reshape on a node's disk, sent once at the start of each session (RG8). */
   | {
-      readonly i: 'shown'
+      readonly kind: 'shown'
       readonly node: NodeId
       readonly session: string
       readonly grant: Grant | null
       readonly reshape: Reshape | null
     }
   /** The highest grant of this cluster that the directory has verified (RG8). */
-  | { readonly i: 'directoryKnows'; readonly grant: Grant }
+  | { readonly kind: 'directoryKnows'; readonly grant: Grant }
   /** Sent by the directory at intervals: when other clusters last received a vote of this one (RG6). */
-  | ({ readonly i: 'foreignSilence' } & Omit<ForeignSilence, 'at'>)
-  | { readonly i: 'tick' }
+  | ({ readonly kind: 'foreignSilence' } & Omit<ForeignSilence, 'at'>)
+  | { readonly kind: 'tick' }
 
-export type OperatorInput = Extract<RegistryInput, { readonly i: 'operator' }>
+export type OperatorInput = Extract<RegistryInput, { readonly kind: 'operator' }>
 
 export type RegistryWrite =
-  | { readonly w: 'cluster'; readonly registry: Created }
-  | { readonly w: 'member'; readonly member: Member }
+  | { readonly kind: 'cluster'; readonly registry: Created }
+  | { readonly kind: 'member'; readonly member: Member }
   /** Inserted, never replaced: a second row for one token breaks an invariant (RG8). */
-  | { readonly w: 'grant'; readonly grant: GrantRecord }
-  | { readonly w: 'reshape'; readonly token: Token; readonly version: Version; readonly statement: Jws }
-  | { readonly w: 'acknowledged'; readonly node: NodeId; readonly acknowledged: Acknowledged }
+  | { readonly kind: 'grant'; readonly grant: GrantRecord }
+  | { readonly kind: 'reshape'; readonly token: Token; readonly version: Version; readonly statement: Jws }
+  | { readonly kind: 'acknowledged'; readonly node: NodeId; readonly acknowledged: Acknowledged }
   /** Stores nothing that is read later. The write proves that this instance of the authority may still write (RG7). */
-  | { readonly w: 'confirmed'; readonly node: NodeId; readonly token: Token; readonly at: UnixMs }
+  | { readonly kind: 'confirmed'; readonly node: NodeId; readonly token: Token; readonly at: UnixMs }
 
 export type Outcome = { readonly ok: true } | ({ readonly ok: false } & Refusal)
 
@@ -169,18 +169,18 @@ export interface Refusal {
 }
 
 export type RegistrySend =
-  | { readonly s: 'reply'; readonly to: RequestRef; readonly outcome: Outcome }
+  | { readonly kind: 'reply'; readonly to: RequestRef; readonly outcome: Outcome }
   /** The registry has changed: send its state to every session. */
-  | { readonly s: 'broadcast' }
+  | { readonly kind: 'broadcast' }
   /** Send the state to this session, whose node reported a lower token. */
-  | { readonly s: 'state'; readonly session: string }
-  | { readonly s: 'heard'; readonly session: string; readonly report: number }
+  | { readonly kind: 'state'; readonly session: string }
+  | { readonly kind: 'heard'; readonly session: string; readonly report: number }
   /** Tell every session that this node's session has closed: a hint that the node may be dead. */
-  | { readonly s: 'sessionClosed'; readonly node: NodeId }
+  | { readonly kind: 'sessionClosed'; readonly node: NodeId }
   /** The node has opened a newer session, or a restore begins and each node must open a new one to show its grants. */
-  | { readonly s: 'closeSession'; readonly session: string; readonly why: 'superseded' | 'restore' }
+  | { readonly kind: 'closeSession'; readonly session: string; readonly why: 'superseded' | 'restore' }
   /** Send this grant to the directory (NW2). */
-  | { readonly s: 'directory'; readonly grant: GrantRecord }
+  | { readonly kind: 'directory'; readonly grant: GrantRecord }
 
 /** An entry of the cluster's event log (RG11). */
 export interface RegistryEvent {

@@ -32,18 +32,18 @@ export function eventOf(
 
 /** Stores the changed registry and sends it to every session. */
 export function changed(registry: Created): { write: RegistryWrite; send: RegistrySend } {
-  return { write: { w: 'cluster', registry }, send: { s: 'broadcast' } }
+  return { write: { kind: 'cluster', registry }, send: { kind: 'broadcast' } }
 }
 
 /** Answers a refused request and records the refusal as an event. */
 export function refused(state: RegistryState, to: RequestRef, refusal: Refusal, event: RegistryEvent): RegistryStep {
   const outcome = { ok: false, ...refusal } as const
   const rejected = { code: refusal.code, why: refusal.why }
-  return stepOf(state, { send: [{ s: 'reply', to, outcome }], events: [event], rejected })
+  return stepOf(state, { send: [{ kind: 'reply', to, outcome }], events: [event], rejected })
 }
 
 export function accepted(to: RequestRef): RegistrySend {
-  return { s: 'reply', to, outcome: { ok: true } }
+  return { kind: 'reply', to, outcome: { ok: true } }
 }
 
 /** Notes that the master was heard (RG3): it has made a request that only the holder of the current token can make. */

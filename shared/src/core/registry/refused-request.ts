@@ -6,7 +6,7 @@ import type { RegistryState } from './types.ts'
 
 export type Request = Extract<RegistryInput, { readonly from: unknown }>
 
-const REFUSED: { readonly [Name in Request['i']]: RegistryEventKind } = {
+const REFUSED: { readonly [Name in Request['kind']]: RegistryEventKind } = {
   claim: 'claim-refused',
   reshape: 'reshape-refused',
   confirm: 'confirm-refused',
@@ -18,7 +18,7 @@ const REFUSED: { readonly [Name in Request['i']]: RegistryEventKind } = {
 
 export function refuse(state: RegistryState, input: Request, refusal: Refusal): RegistryStep {
   const { code, why } = refusal
-  const event = eventOf(REFUSED[input.i], state.registry, {
+  const event = eventOf(REFUSED[input.kind], state.registry, {
     who: whoAsks(input),
     why,
     code,
@@ -35,7 +35,7 @@ export function refuseRequest(state: RegistryState, input: Request): RegistrySte
 }
 
 export function evidenceOf(input: Request): RegistryEvidence {
-  switch (input.i) {
+  switch (input.kind) {
     case 'claim': {
       const { evidence: given, ...claim } = input.claim
       return { kind: 'claim', claim, given }
@@ -63,7 +63,7 @@ export function evidenceOf(input: Request): RegistryEvidence {
 }
 
 function whoAsks(input: Request): string {
-  switch (input.i) {
+  switch (input.kind) {
     case 'claim':
       return input.claim.node
     case 'reshape':

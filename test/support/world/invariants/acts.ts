@@ -65,7 +65,7 @@ export class Acts {
 
 /** True when the block of a proposal or of a non-nil vote is in the log before it, or was executed. */
 function hasBody(host: Host, { index }: LogEntry, unsigned: UnsignedAct): boolean {
-  const block = unsigned.act === 'vote' ? unsigned.vote.block : unsigned.proposal.block
+  const block = unsigned.kind === 'vote' ? unsigned.vote.block : unsigned.proposal.block
   if (block === null || heightOf(unsigned) <= host.state.chain.tip.height) return true
   const { entries } = host.disk
   for (let at = entries.length - 1; at >= 0; at--) {
@@ -82,13 +82,13 @@ function entryOf(host: Host, token: Token, unsigned: UnsignedAct): LogEntry | nu
     const entry = entries[at]!
     const order = compareTokens(entry.token, token)
     if (order < 0) break
-    if (order === 0 && entry.kind === unsigned.act && isRecordOf(recordIn(entry), unsigned)) return entry
+    if (order === 0 && entry.kind === unsigned.kind && isRecordOf(recordIn(entry), unsigned)) return entry
   }
   return null
 }
 
 function isRecordOf(record: LogRecord, unsigned: UnsignedAct): boolean {
-  if (unsigned.act === 'vote') {
+  if (unsigned.kind === 'vote') {
     const { height, round, type, block } = unsigned.vote
     return (
       record.kind === 'vote' &&
@@ -109,7 +109,7 @@ function isRecordOf(record: LogRecord, unsigned: UnsignedAct): boolean {
 }
 
 function placeOf(unsigned: UnsignedAct): { readonly place: string; readonly value: string } {
-  if (unsigned.act === 'vote') {
+  if (unsigned.kind === 'vote') {
     const { cluster, height, round, type, block } = unsigned.vote
     return { place: `${cluster} ${height}/${round} ${type}`, value: String(block) }
   }
@@ -118,5 +118,5 @@ function placeOf(unsigned: UnsignedAct): { readonly place: string; readonly valu
 }
 
 function heightOf(unsigned: UnsignedAct): Height {
-  return unsigned.act === 'vote' ? unsigned.vote.height : unsigned.proposal.height
+  return unsigned.kind === 'vote' ? unsigned.vote.height : unsigned.proposal.height
 }

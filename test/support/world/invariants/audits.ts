@@ -65,7 +65,7 @@ export class Audits {
     const errors = this.#errors!
     const now = this.#scene.now()
     for (const each of send) {
-      if (each.s !== 'order' || each.order.id === this.#standing?.id) continue
+      if (each.kind !== 'order' || each.order.id === this.#standing?.id) continue
       const { cluster, order, bars } = each
       const by = errors.master(cluster)
       const score = errors.score(cluster, now)
@@ -101,8 +101,8 @@ export class Audits {
   #endStanding(input: AuditInput, { state }: AuditStep): void {
     const standing = this.#standing
     if (standing === null) return
-    if (input.i === 'orderEnded' && input.id === standing.id) this.#standing = null
-    if (input.i !== 'master' || !isAfter(input.by, standing.by)) return
+    if (input.kind === 'orderEnded' && input.id === standing.id) this.#standing = null
+    if (input.kind !== 'master' || !isAfter(input.by, standing.by)) return
     this.#standing = null
     if (state.standing?.order.id !== standing.id) return
     const what = `${standing.id} still stands although ${input.by.node} has epoch ${formatToken(input.by)}`

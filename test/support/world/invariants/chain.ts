@@ -29,7 +29,7 @@ export class Chain {
     this.#owners = new Owners(scene)
   }
 
-  executed(host: Host, executed: Extract<NodeSend, { s: 'executed' }>): void {
+  executed(host: Host, executed: Extract<NodeSend, { kind: 'executed' }>): void {
     const { block, certificate, result, receipts } = executed
     if (host.traitor || host.miscounts) return
     const { height } = block.header

@@ -8,7 +8,7 @@ import { recordIn } from '../decoded.ts'
 import type { Host } from '../host.ts'
 import type { Scene } from './scene.ts'
 
-type Received = Extract<NodeInput, { i: 'vote' }>
+type Received = Extract<NodeInput, { kind: 'vote' }>
 
 export class CountedVotes {
   readonly #scene: Scene

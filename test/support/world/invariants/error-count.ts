@@ -11,7 +11,7 @@ interface Told {
   readonly missed: readonly MissedRun[]
 }
 
-type Input<Name extends AuditInput['i']> = Extract<AuditInput, { readonly i: Name }>
+type Input<Name extends AuditInput['kind']> = Extract<AuditInput, { readonly kind: Name }>
 
 export class ErrorCount {
   readonly #clusters: readonly ClusterId[]
@@ -44,7 +44,7 @@ export class ErrorCount {
   }
 
   take(input: AuditInput, now: number): void {
-    switch (input.i) {
+    switch (input.kind) {
       case 'master':
         this.#begin(input)
         return

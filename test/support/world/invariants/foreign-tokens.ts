@@ -26,7 +26,7 @@ export class ForeignTokens {
 
   stepped(host: Host, before: NodeState, state: NodeState): void {
     const { role, last, token: by } = state.guard
-    if (role.role !== 'leading') {
+    if (role.kind !== 'leading') {
       this.#learned.delete(host)
       return
     }

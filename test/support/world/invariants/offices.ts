@@ -33,8 +33,8 @@ export class Offices {
   stepped(host: Host, before: NodeState, step: NodeStep): void {
     const { state } = step
     if (host.wiped && state.returning !== null) this.#waitsOn(host, state, state.returning.resumed)
-    if (state.guard.role.role !== 'leading') return
-    if (before.guard.role.role !== 'leading') {
+    if (state.guard.role.kind !== 'leading') return
+    if (before.guard.role.kind !== 'leading') {
       this.#leads(host, step)
       this.#waits.delete(waitOf(host, state))
     } else if (state.guard.role.held > before.guard.role.held) this.#holdsMore(host, state.guard.role.required.syncSet)
@@ -57,14 +57,14 @@ export class Offices {
     const { registry } = before
     if (registry.status !== 'founded') return
     const now = this.#scene.authorities.get(cluster)!.clock.now()
-    if (input.i === 'report' && input.node === registry.master && step.rejected === undefined) {
+    if (input.kind === 'report' && input.node === registry.master && step.rejected === undefined) {
       const { token, role, stalled } = input.report
       // If the master later reports that it is stalled or resigns, its earlier reports no longer count.
       if (role === 'master' && !stalled && sameToken(token, registry)) this.#heard.set(cluster, { token, at: now })
       else this.#heard.delete(cluster)
     }
-    const granted = step.write.some((write) => write.w === 'grant')
-    if (!granted || input.i !== 'claim') return
+    const granted = step.write.some((write) => write.kind === 'grant')
+    if (!granted || input.kind !== 'claim') return
     const { kind } = input.claim.evidence
     // A refused reconnect counts only after the master's session is closed. While the session is open, the full silence is required.
     const died = kind === 'refused' && before.hearing.sessions.get(registry.master)?.state === 'closed'
@@ -92,7 +92,7 @@ export class Offices {
     if (claim === undefined || mastership?.recovering === true) return
     if (compareTokens(claim.token, state.guard.token) >= 0 && !sameToken(claim.token, state.guard.token)) return
     // It may take over the missing records and start to lead in one step.
-    const isTaken = write.some((one) => one.w === 'entry' && one.entry.hash === claim.hash)
+    const isTaken = write.some((one) => one.kind === 'entry' && one.entry.hash === claim.hash)
     if (isTaken || host.has(claim.index, claim.hash)) return
     // No guarantee covers an old disk and the loss of every other copy (docs/architecture.md). The member then counts as faulty.
     if (this.#waits.get(waitOf(host, state))?.excuses(this.#scene.now())) {

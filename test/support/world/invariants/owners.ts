@@ -17,7 +17,7 @@ export class Owners {
   }
 
   /** The first execution of a height. */
-  executed({ state }: Host, { block, receipts }: Extract<NodeSend, { s: 'executed' }>): void {
+  executed({ state }: Host, { block, receipts }: Extract<NodeSend, { kind: 'executed' }>): void {
     const opened = openTransactions(sha256, block.transactions)
     const { height } = block.header
     for (const [index, { transaction }] of opened.ok ? opened.value.entries() : []) {

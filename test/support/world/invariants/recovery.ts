@@ -29,7 +29,7 @@ export class Recoveries {
   /** RC1: a horizon needs acknowledgements from a quorum of all clusters, not counting the recovering one. */
   stepped(host: Host, { events }: NodeStep): void {
     for (const event of events) {
-      if (!('event' in event) || event.event !== 'recovery-horizon' || host.traitor) continue
+      if (event.kind !== 'recovery-horizon' || host.traitor) continue
       const { token, height } = event
       const acked = this.#acks.get(`${host.cluster} ${formatToken(token)}`)?.size ?? 0
       const clusters = this.#scene.authorities.size
@@ -58,8 +58,8 @@ export class Recoveries {
       if (before.recovery !== null && after.recovery === null) this.#ended.add(`${cluster} ${formatToken(after)}`)
     }
     // RC3: the master has its predecessor's log and may continue from there.
-    if (input.i === 'recovered' && input.by.kind === 'log') this.#byLog.add(cluster)
-    if (input.i === 'operator' && input.action.act === 'end-recovery') this.#byLog.add(cluster)
+    if (input.kind === 'recovered' && input.by.kind === 'log') this.#byLog.add(cluster)
+    if (input.kind === 'operator' && input.action.act === 'end-recovery') this.#byLog.add(cluster)
   }
 
   /**
@@ -74,7 +74,7 @@ export class Recoveries {
     // RG8: a registry from a backup may have forgotten the end of the recovery.
     const recovers = isRecorded && (!standsStill(registry) || host.state.recovery !== null)
     // A master that has stepped down meanwhile sent this under its earlier token.
-    if (recovers && role.role === 'leading') {
+    if (recovers && role.kind === 'leading') {
       const what = `${host.node} acknowledges ${formatToken(token)} of ${cluster} while it is recovering itself`
       this.#scene.breach('RC1 a recovering cluster acknowledges nothing', what)
     }

@@ -24,36 +24,36 @@ export class RevokedKeys {
   }
 
   stepped(host: Host, before: NodeState, input: NodeInput, { state, send }: NodeStep): void {
-    if (input.i === 'revoked') this.#told.set(host, new Set(input.nodes))
+    if (input.kind === 'revoked') this.#told.set(host, new Set(input.nodes))
     const told = this.#told.get(host) ?? NOBODY
     if (told.size === 0) return
     // An addition is decided before its request leaves.
     const { request } = state
     if (request !== null && request !== before.request) this.#adds(host, before, request.syncSet, told)
     for (const act of send) {
-      if (act.s === 'claim' && told.has(host.node)) {
+      if (act.kind === 'claim' && told.has(host.node)) {
         const what = `${host.node} claims ${formatToken(act.claim)} although it knows that its key is revoked`
         this.#scene.breach('ID8 nothing is claimed under a revoked key', what)
-      } else if (act.s === 'peer') this.#says(host, act.to, act.message, told)
-      else if (act.s === 'reshape') this.#adds(host, before, act.syncSet, told)
+      } else if (act.kind === 'peer') this.#says(host, act.to, act.message, told)
+      else if (act.kind === 'reshape') this.#adds(host, before, act.syncSet, told)
     }
   }
 
   /** The authority stores the notice before it acts on it, so the revoked nodes are read from its storage. */
   registryStepped(cluster: ClusterId, before: RegistryState, input: RegistryInput, step: RegistryStep): void {
     for (const write of step.write) {
-      if (write.w !== 'grant' || !this.#scene.authorities.get(cluster)!.revoked.has(write.grant.node)) continue
+      if (write.kind !== 'grant' || !this.#scene.authorities.get(cluster)!.revoked.has(write.grant.node)) continue
       const what = `${cluster}: ${formatToken(write.grant)} is granted to ${write.grant.node}, whose key is revoked`
       this.#scene.breach('ID8 nothing is granted to a revoked key', what)
     }
-    if (input.i === 'revoked') this.#ordersAway(cluster, before, input, step)
+    if (input.kind === 'revoked') this.#ordersAway(cluster, before, input, step)
   }
 
   /** RG9: the votes of a revoked master count until it is replaced, so a switch must be ordered at once. */
   #ordersAway(
     cluster: ClusterId,
     { registry: was }: RegistryState,
-    { node, key }: Extract<RegistryInput, { i: 'revoked' }>,
+    { node, key }: Extract<RegistryInput, { kind: 'revoked' }>,
     { state: { registry: is } }: RegistryStep,
   ): void {
     if (was.status !== 'founded' || is.status !== 'founded' || was.master !== node) return
@@ -70,7 +70,7 @@ export class RevokedKeys {
 
   /** If an addition was requested before the notice came, the master repeats the request until the registry has answered. */
   #adds(host: Host, { guard: { role } }: NodeState, syncSet: readonly NodeId[], told: ReadonlySet<NodeId>): void {
-    const counts = role.role === 'leading' || role.role === 'returning'
+    const counts = role.kind === 'leading' || role.kind === 'returning'
     const counted = counts ? [...role.required.syncSet, ...role.required.pending] : []
     const added = syncSet.find((node) => told.has(node) && !counted.includes(node))
     if (added === undefined) return

@@ -7,8 +7,8 @@ import type { Grant } from '@baton/shared/crypto/statement-types'
 import type { ClusterId, NodeId } from '@baton/shared/ids'
 import { type Scene, standsStill } from './scene.ts'
 
-type Claiming = Extract<RegistryInput, { i: 'claim' }>
-type Acting = Extract<RegistryInput, { i: 'operator' }>
+type Claiming = Extract<RegistryInput, { kind: 'claim' }>
+type Acting = Extract<RegistryInput, { kind: 'operator' }>
 
 /** Events that accept an operator's request for a switch. */
 const TAKEN: ReadonlySet<string> = new Set(['switchover-asked', 'switchover-due'])
@@ -37,18 +37,18 @@ export class Rulings {
     const { registry, hearing } = before
     if (registry.status !== 'founded') return
     const { clock } = this.#scene.authorities.get(cluster)!
-    if (input.i === 'report' && step.rejected === undefined) {
+    if (input.kind === 'report' && step.rejected === undefined) {
       const { state, alive } = this.#scene.hosts.get(input.node)!
       if (alive && state.resync === null) this.#reported.set(input.node, clock.now())
     }
     this.#marked(registry, input, step)
-    if (input.i === 'operator') this.#asked(cluster, input, step, clock.wall())
-    if (input.i === 'switchover' && step.rejected === undefined) {
+    if (input.kind === 'operator') this.#asked(cluster, input, step, clock.wall())
+    if (input.kind === 'switchover' && step.rejected === undefined) {
       this.#planned.set(cluster, { id: input.id, to: input.to, at: clock.wall() })
     }
     if (step.events.some(({ event }) => event === 'switchover-due')) this.#fallsDue(cluster, clock.wall())
     for (const write of step.write) {
-      if (write.w !== 'grant' || input.i !== 'claim') continue
+      if (write.kind !== 'grant' || input.kind !== 'claim') continue
       this.#granted(registry, write.grant, clock.now())
       if (input.claim.evidence.kind === 'lost' && !write.grant.recovering) {
         const what = `${write.grant.node} reports that it lacks the records of its cluster, but is granted as clean`
@@ -134,12 +134,12 @@ export class Rulings {
 
   #marked(before: FoundedRegistry, input: RegistryInput, { state: { registry } }: RegistryStep): void {
     if (before.recovery === null || registry.status !== 'founded' || registry.recovery !== null) return
-    const ends = input.i === 'recovered' || input.i === 'shown' || input.i === 'directoryKnows'
-    const overridden = input.i === 'operator'
+    const ends = input.kind === 'recovered' || input.kind === 'shown' || input.kind === 'directoryKnows'
+    const overridden = input.kind === 'operator'
     if (ends || overridden) return
     this.#scene.breach(
       'RG6 a cluster recovers until the end is recorded',
-      `a ${input.i} ends the recovery of ${before.cluster}`,
+      `a ${input.kind} ends the recovery of ${before.cluster}`,
     )
   }
 }

@@ -29,17 +29,17 @@ export class StolenGrants {
   stepped(host: Host, before: NodeState, input: NodeInput, { state, events }: NodeStep): void {
     const statement = statementIn(input)
     if (statement !== undefined) this.#isShown(host, statement.reshape)
-    if (input.i !== 'granted') return
+    if (input.kind !== 'granted') return
     for (const { mastership, grant } of input.grants) {
       const { asked } = before.election
       // A node becomes master only by the answer to its own claim (EL5).
       if (mastership.node !== host.node || asked?.nonce !== grant.nonce || !sameToken(asked.token, mastership)) continue
       if (this.#isGranted(host, mastership) || !this.#contradicts(host, before, mastership)) continue
       const about = `${host.node}, outside the signed sync set, was granted ${formatToken(mastership)}`
-      if (state.election.role.r !== 'frozen') {
-        this.#scene.breach('ID4 a doubtful grant stops its node', `${about} and is ${state.election.role.r}`)
+      if (state.election.role.kind !== 'frozen') {
+        this.#scene.breach('ID4 a doubtful grant stops its node', `${about} and is ${state.election.role.kind}`)
       }
-      if (!events.some((event) => 'e' in event && event.e === 'grantDoubted')) {
+      if (!events.some((event) => event.kind === 'grantDoubted')) {
         this.#scene.breach('ID4 a doubtful grant is reported', `${about} and does not report it`)
       }
     }
@@ -58,7 +58,7 @@ export class StolenGrants {
   #contradicts(host: Host, { election: { own, role } }: NodeState, granted: Mastership): boolean {
     const shown = this.#shown.get(host)
     if (granted.recovering || own === null || shown === undefined || own.node === host.node) return false
-    if (role.r === 'frozen' || role.r === 'stopped') return false
+    if (role.kind === 'frozen' || role.kind === 'stopped') return false
     if (granted.generation !== own.token.generation || compareTokens(granted, own.token) <= 0) return false
     return sameToken(shown, own.token) && !shown.syncSet.includes(host.node)
   }
@@ -71,6 +71,6 @@ export class StolenGrants {
 }
 
 function statementIn(input: NodeInput): RecordedReshape | undefined {
-  if (input.i === 'view' || input.i === 'claimReply') return input.reshape
+  if (input.kind === 'view' || input.kind === 'claimReply') return input.reshape
   return undefined
 }

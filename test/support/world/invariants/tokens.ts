@@ -18,16 +18,16 @@ export class Tokens {
   stepped(host: Host, before: NodeState, input: NodeInput, { state, send }: NodeStep): void {
     const own = state.election.own?.token
     const promised = before.election.own?.token
-    if (input.i !== 'start' && own !== promised && promised !== undefined) {
+    if (input.kind !== 'start' && own !== promised && promised !== undefined) {
       if (own === undefined || compareTokens(own, promised) < 0) {
         this.#scene.breach('EL5 tokens never decrease', `${host.node} has forgotten token ${formatToken(promised)}`)
       }
     }
     if (state.masterships !== before.masterships) this.#known(host, before, state)
     const { guard } = state
-    if (guard.role.role === 'leading' && before.guard.role.role !== 'leading') this.#leads(host, guard.token)
+    if (guard.role.kind === 'leading' && before.guard.role.kind !== 'leading') this.#leads(host, guard.token)
     for (const act of send) {
-      if (act.s === 'sign' && own !== undefined && compareTokens(own, act.token) > 0) {
+      if (act.kind === 'sign' && own !== undefined && compareTokens(own, act.token) > 0) {
         const what = `signs under ${formatToken(act.token)} but has promised ${formatToken(own)}`
         this.#scene.breach('EL5 signs only under the highest promised token', `${host.node} ${what}`)
       }

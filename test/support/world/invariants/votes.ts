@@ -10,7 +10,7 @@ import type { ClusterId, Hash } from '@baton/shared/ids'
 import type { Host } from '../host.ts'
 import type { Scene } from './scene.ts'
 
-type UnsignedVote = Extract<UnsignedAct, { act: 'vote' }>['vote']
+type UnsignedVote = Extract<UnsignedAct, { kind: 'vote' }>['vote']
 
 export class Votes {
   readonly #scene: Scene

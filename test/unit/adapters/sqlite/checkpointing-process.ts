@@ -23,7 +23,7 @@ let last: LogEntry | null = null
 
 function write(bytes: number): void {
   last = chainOf(1, bytes, last)[0]!
-  store.apply([{ w: 'entry', entry: last }])
+  store.apply([{ kind: 'entry', entry: last }])
   store.commit()
 }
 

@@ -12,10 +12,10 @@ function filled(): string {
   const store = openSqliteStore({ folder })
   store.apply([
     ...entryWrites(chainOf(20)),
-    { w: 'compact', base: { index: 5, hash: chainOf(5).at(-1)!.hash, token: token(1) } as never },
-    { w: 'ownToken', own: { token: token(3), node: 'c1-a' as never } },
-    { w: 'required', required: REQUIRED },
-    { w: 'mastership', mastership: mastership('c2', 4) },
+    { kind: 'compact', base: { index: 5, hash: chainOf(5).at(-1)!.hash, token: token(1) } as never },
+    { kind: 'ownToken', own: { token: token(3), node: 'c1-a' as never } },
+    { kind: 'required', required: REQUIRED },
+    { kind: 'mastership', mastership: mastership('c2', 4) },
     ...blockWrites(1, 50),
   ])
   store.commit()

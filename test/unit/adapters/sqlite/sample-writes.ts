@@ -37,7 +37,7 @@ export function chainOf(
 }
 
 export function entryWrites(entries: readonly LogEntry[]): NodeWrite[] {
-  return entries.map((entry) => ({ w: 'entry', entry }))
+  return entries.map((entry) => ({ kind: 'entry', entry }))
 }
 
 export function mastership(cluster: string, epoch: number): Mastership {
@@ -68,7 +68,7 @@ export function hashOf(text: string): Hash {
 /** A block at `height` with `transactions` transactions of `receiptBytes` each. */
 export function blockWrites(height: number, transactions = 1, receiptBytes = 60): NodeWrite[] {
   const block: NodeWrite = {
-    w: 'block',
+    kind: 'block',
     height: height as Height,
     hash: hashOf(`block ${height}`),
     bytes: new Uint8Array(200).fill(height),
@@ -77,7 +77,7 @@ export function blockWrites(height: number, transactions = 1, receiptBytes = 60)
   }
   const rows = Array.from({ length: transactions }, (_, index): NodeWrite => {
     const id = hashOf(`transaction ${height}/${index}`)
-    return { w: 'transaction', id, height: height as Height, index, receipt: new Uint8Array(receiptBytes) }
+    return { kind: 'transaction', id, height: height as Height, index, receipt: new Uint8Array(receiptBytes) }
   })
   return [block, ...rows]
 }

@@ -33,7 +33,11 @@ describe('the SQLite store', () => {
   test('shows applied writes before the commit, and discards them when closed without one', () => {
     const folder = temporaryFolder()
     const store = openSqliteStore({ folder })
-    store.apply([...entryWrites(chainOf(2)), ...blockWrites(1), { w: 'mastership', mastership: mastership('c2', 4) }])
+    store.apply([
+      ...entryWrites(chainOf(2)),
+      ...blockWrites(1),
+      { kind: 'mastership', mastership: mastership('c2', 4) },
+    ])
     expect(store.load().entries).toHaveLength(2)
     expect(store.tip()).toBe(1)
     expect(store.masterships().get('c2' as never)?.epoch).toBe(4)
@@ -55,7 +59,7 @@ describe('the SQLite store', () => {
     store.commit()
     expect(commits).toHaveLength(0)
     for (const [at, entry] of entries.entries()) {
-      store.apply([{ w: 'entry', entry }])
+      store.apply([{ kind: 'entry', entry }])
       expect(rows()).toBe(at)
       store.commit()
       expect([rows(), commits.length]).toEqual([at + 1, at + 1])
@@ -74,7 +78,7 @@ describe('the SQLite store', () => {
     store.commit()
     expect(commits).toHaveLength(0)
     const entries = chainOf(6)
-    for (const entry of entries) store.apply([{ w: 'entry', entry }])
+    for (const entry of entries) store.apply([{ kind: 'entry', entry }])
     store.commit()
     expect(commits).toHaveLength(1)
     store.close()
@@ -100,8 +104,8 @@ describe('the SQLite store', () => {
   test('writing an existing value is an error of our own, and the store then writes nothing more', () => {
     const store = openSqliteStore({ folder: temporaryFolder() })
     const [entry] = chainOf(1)
-    store.apply([{ w: 'entry', entry: entry! }])
-    expect(() => store.apply([{ w: 'entry', entry: entry! }])).toThrowError(
+    store.apply([{ kind: 'entry', entry: entry! }])
+    expect(() => store.apply([{ kind: 'entry', entry: entry! }])).toThrowError(
       expect.objectContaining({ name: 'AssertionFailure' }),
     )
     expect(() => store.commit()).toThrowError(expect.objectContaining({ name: 'AssertionFailure' }))
@@ -112,7 +116,7 @@ describe('the SQLite store', () => {
     const commits: number[] = []
     const store = openSqliteStore({ folder: temporaryFolder(), injectFsyncMs: 5, onCommit: (ms) => commits.push(ms) })
     for (const entry of chainOf(3)) {
-      store.apply([{ w: 'entry', entry }])
+      store.apply([{ kind: 'entry', entry }])
       store.commit()
     }
     expect(Math.min(...commits)).toBeGreaterThanOrEqual(5)
@@ -143,7 +147,7 @@ test('[LE4] a transaction or key that was looked up in vain is found once it is 
   const store = openSqliteStore({ folder: temporaryFolder() })
   const read = () => [store.transaction(hashOf('transaction 1/0'))?.height, store.stateValue('key')?.[0]]
   expect(read()).toEqual([undefined, undefined])
-  store.apply([...blockWrites(1), { w: 'state', key: 'key', value: Uint8Array.of(7) }])
+  store.apply([...blockWrites(1), { kind: 'state', key: 'key', value: Uint8Array.of(7) }])
   expect(read()).toEqual([1, 7])
   store.close()
 })

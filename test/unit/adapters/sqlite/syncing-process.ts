@@ -34,7 +34,7 @@ const { chainOf } = await import('./sample-writes.ts')
 const store = openSqliteStore({ folder })
 for (const entry of chainOf(2)) {
   try {
-    store.apply([{ w: 'entry', entry }])
+    store.apply([{ kind: 'entry', entry }])
     if (entry.index === 2) store.commitWithoutSync()
     await store[method]()
     seen.push('committed')

@@ -43,7 +43,7 @@ test('[MJ1, RG2] the arbiter nodes found their cluster, and anyone can verify th
     const { credential, master } = members.view(node)!
     expect(master).toBe(C1A)
     expect(await verifyCredential(TRUST, credential)).toMatchObject({ ok: true, value: { node: C1A, epoch: 1 } })
-    expect(members.of(node).inputs.some((input) => input.i === 'authority' && input.up)).toBe(true)
+    expect(members.of(node).inputs.some((input) => input.kind === 'authority' && input.up)).toBe(true)
     expect(members.of(node).failures).toEqual([])
   }
   expect(members.view(C1C)!.reshape).not.toBeNull()
@@ -56,9 +56,9 @@ test('[MJ1, RG3] two of three nodes replace a dead master, and the claimant gets
   await untilTrue(() => replies(C1B).length > 0)
   expect(replies(C1B)).toMatchObject([{ request: 7, outcome: { ok: true, state: { master: C1B, epoch: 2 } } }])
   const { inputs } = members.of(C1B)
-  const granted = inputs.findIndex((input) => input.i === 'granted' && input.grants[0]?.mastership.epoch === 2)
+  const granted = inputs.findIndex((input) => input.kind === 'granted' && input.grants[0]?.mastership.epoch === 2)
   expect(granted).toBeGreaterThan(-1)
-  expect(granted).toBeLessThan(inputs.findIndex(({ i }) => i === 'claimReply'))
+  expect(granted).toBeLessThan(inputs.findIndex(({ kind }) => kind === 'claimReply'))
   await known((view) => view.epoch === 2, [C1C])
 })
 
@@ -72,7 +72,7 @@ test('[MJ1, EL6] a node that lost its seat gets it back from all others, and kno
     members.link(C1C, peer)
     members.link(peer, C1C)
   }
-  await untilTrue(() => members.of(C1C).events.some(({ e }) => e === 'reseated'))
+  await untilTrue(() => members.of(C1C).events.some(({ kind }) => kind === 'reseated'))
   await known((view) => view.epoch === 1, [C1C])
   expect(members.of(C1C).bridge.up).toBe(true)
 })
@@ -86,7 +86,7 @@ test('[MJ1, RG8] nodes whose disks were all put back to before a failover recove
   await untilTrue(() => replies(C1B).length > 0)
   const shown = members
     .of(C1B)
-    .inputs.filter((input) => input.i === 'granted')
+    .inputs.filter((input) => input.kind === 'granted')
     .at(-1)!
   await members.begin(C1A)
   await members.restart(disks)
@@ -247,7 +247,7 @@ test('[MJ1, ID7] the control plane cannot act for an operator: without a valid t
       [2, 'UNAUTHENTICATED'],
     ]),
   )
-  expect(member.events.filter(({ e }) => e === 'registry').map((event) => JSON.stringify(event))).not.toContain(
+  expect(member.events.filter(({ kind }) => kind === 'registry').map((event) => JSON.stringify(event))).not.toContain(
     'data-loss',
   )
 })

@@ -30,9 +30,9 @@ function driven(fault: { readonly store?: unknown } = {}) {
       prove: () => 'a.b.c' as Jws,
       perform: (send) => {
         sent.push(send)
-        happened.push(`send ${send.s === 'member' ? send.message.m : send.s}`)
+        happened.push(`send ${send.kind === 'member' ? send.message.m : send.kind}`)
       },
-      observe: ({ e }) => happened.push(`event ${e}`),
+      observe: ({ kind }) => happened.push(`event ${kind}`),
       rejected: ({ code }) => happened.push(`rejected ${code}`),
       fail: (error) => failures.push(error),
     },
@@ -41,9 +41,9 @@ function driven(fault: { readonly store?: unknown } = {}) {
 }
 
 const memory = (from: NodeId): ArbiterInput => {
-  return { i: 'message', from, message: { m: 'memory', life: 'c1-b/1', ...NO_SEAT } }
+  return { kind: 'message', from, message: { m: 'memory', life: 'c1-b/1', ...NO_SEAT } }
 }
-const prepare: ArbiterInput = { i: 'message', from: C, message: { m: 'prepare', ballot: { counter: 9, node: C } } }
+const prepare: ArbiterInput = { kind: 'message', from: C, message: { m: 'prepare', ballot: { counter: 9, node: C } } }
 
 test('[MJ1] a promise is on disk before it is answered, and events come last', () => {
   const { driver, happened } = driven()
@@ -72,8 +72,8 @@ test('[MJ1] a node without a vote answers no proposal, and repeats its questions
   const { driver, happened, sent } = driven()
   driver.feed(prepare)
   expect(happened).toEqual([])
-  driver.feed({ i: 'link', peer: A, up: true })
-  const asked = () => sent.filter((send) => send.s === 'member' && send.message.m === 'recall' && send.to === A)
+  driver.feed({ kind: 'link', peer: A, up: true })
+  const asked = () => sent.filter((send) => send.kind === 'member' && send.message.m === 'recall' && send.to === A)
   expect(asked()).toHaveLength(1)
   await expect.poll(asked, { timeout: 10_000 }).toHaveLength(2)
   driver.stop()

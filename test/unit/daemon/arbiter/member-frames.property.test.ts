@@ -55,7 +55,7 @@ async function reseat(node: NodeId): Promise<void> {
   }
 }
 
-const isReseated = (node: NodeId) => members.of(node).events.some(({ e }) => e === 'reseated')
+const isReseated = (node: NodeId) => members.of(node).events.some(({ kind }) => kind === 'reseated')
 
 /** Requests something that all nodes have to agree on. */
 function ask(node: NodeId): number {
@@ -181,7 +181,7 @@ class Waiting {
 
   #isOver(): boolean {
     const { events } = members.of(C1A)
-    if (this.#kind === 'memory') return events.some(({ e }) => e === 'reseated' || e === 'fresh')
+    if (this.#kind === 'memory') return events.some(({ kind }) => kind === 'reseated' || kind === 'fresh')
     const answered = this.#kind === 'vote' ? members.replies(C1A) : asked(members.of(C1A))
     return answered.some(({ request }) => request === this.#request)
   }

@@ -117,8 +117,8 @@ export class RealMembers {
   }
 
   /** The answers to this node's claims. */
-  replies(node: NodeId): readonly Extract<NodeInput, { i: 'claimReply' }>[] {
-    return this.of(node).inputs.flatMap((input) => (input.i === 'claimReply' ? [input] : []))
+  replies(node: NodeId): readonly Extract<NodeInput, { kind: 'claimReply' }>[] {
+    return this.of(node).inputs.flatMap((input) => (input.kind === 'claimReply' ? [input] : []))
   }
 
   of(node: NodeId): RealMember {
@@ -155,7 +155,8 @@ export class RealMembers {
     const enqueue = (input: NodeInput) => {
       told.inputs.push(input)
       // As the node does after it has stored the challenge.
-      if (input.i === 'challenged') setImmediate(() => this.#members.get(node)?.bridge.answerChallenge(input.challenge))
+      if (input.kind === 'challenged')
+        setImmediate(() => this.#members.get(node)?.bridge.answerChallenge(input.challenge))
     }
     const credentials = new Credentials(book.trust)
     const self: Member = {
@@ -250,7 +251,7 @@ export class RealMembers {
 
   /** The newest registry that this arbiter machine has reported to its node. */
   view(node: NodeId): RegistryView | null {
-    const views = this.of(node).inputs.flatMap((input) => (input.i === 'view' ? [input.view] : []))
+    const views = this.of(node).inputs.flatMap((input) => (input.kind === 'view' ? [input.view] : []))
     return views.at(-1) ?? null
   }
 
@@ -295,7 +296,7 @@ export class RealMembers {
 
 /** What the node's machine would know of its own cluster. */
 function highestIn(inputs: readonly NodeInput[]): Mastership | undefined {
-  const grants = inputs.flatMap((input) => (input.i === 'granted' ? input.grants : []))
+  const grants = inputs.flatMap((input) => (input.kind === 'granted' ? input.grants : []))
   return grants.map(({ mastership }) => mastership).sort((a, b) => compareTokens(b, a))[0]
 }
 

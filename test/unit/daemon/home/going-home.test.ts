@@ -72,7 +72,7 @@ class Homing {
       arbiter: {
         switchover: async (asked) => {
           const from = { channel: host.session!, request: 1 }
-          authorities.get(cluster)!.input({ i: 'switchover', from, node, ...asked })
+          authorities.get(cluster)!.input({ kind: 'switchover', from, node, ...asked })
           this.went.push({ cluster, at: now() })
         },
       },

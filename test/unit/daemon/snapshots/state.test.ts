@@ -153,7 +153,7 @@ function decode(page: Uint8Array): unknown {
 function stateOf(of: ChainState): NodeState {
   return {
     chain: of,
-    guard: { role: { role: 'following' } },
+    guard: { role: { kind: 'following' } },
     election: { view: {}, peers: new Map() },
     heights: new Map([[DONOR, BLOCKS]]),
     catchUp: null,

@@ -171,8 +171,8 @@ export class Authority {
     this.#members = mirror && new MembersArbiter({ ...members, mirror, onGrant: () => this.#settleDirectory() })
     const { cluster, founder, policy } = parts.cluster
     const network = parts.config.genesis.network
-    this.#decider.take({ i: 'create', network, cluster, founder, policy })
-    const resumed = parts.sockets.open().map(({ node, id }) => ({ i: 'sessionOpened', node, session: id }) as const)
+    this.#decider.take({ kind: 'create', network, cluster, founder, policy })
+    const resumed = parts.sockets.open().map(({ node, id }) => ({ kind: 'sessionOpened', node, session: id }) as const)
     this.#settle(this.#decider.take(...resumed))
     this.#revoker.enforce()
     void this.#revoker.recertify()
@@ -202,10 +202,10 @@ export class Authority {
     if (attachment.phase !== 'open') return
     const { node, id } = attachment
     this.#members?.asks.closed(id)
-    const closed = { i: 'sessionClosed', node, session: id } as const
+    const closed = { kind: 'sessionClosed', node, session: id } as const
     // The close may have woken this object. Then the socket was not among the resumed ones.
     const unseen = !this.#decider.state.hearing.sessions.has(node)
-    this.#settle(this.#decider.take(...(unseen ? [{ ...closed, i: 'sessionOpened' } as const, closed] : [closed])))
+    this.#settle(this.#decider.take(...(unseen ? [{ ...closed, kind: 'sessionOpened' } as const, closed] : [closed])))
   }
 
   /** Checks all deadlines. Called by the alarm and after messages. */
@@ -216,7 +216,7 @@ export class Authority {
     )
     if (next !== null) this.#parts.backstop.wakeAt(next)
     this.#operators.tellUntold()
-    this.#settle(this.#decider.take({ i: 'tick' }))
+    this.#settle(this.#decider.take({ kind: 'tick' }))
     this.#settleDirectory()
     void this.#alerts.deliver()
   }
@@ -290,13 +290,13 @@ export class Authority {
 
   foreignSilence({ reporters, clusters, silentForMs }: ForeignSilenceOf): void {
     this.#members?.asks.silence({ reporters, clusters, silentForMs })
-    this.#decide({ i: 'foreignSilence', reporters, clusters, silentForMs })
+    this.#decide({ kind: 'foreignSilence', reporters, clusters, silentForMs })
   }
 
   async order(order: OrderView, bars: boolean): Promise<OrderAnswer> {
     if (this.#members !== null) return this.#members.order(order, bars)
     const { id, node, cause, why } = order
-    const taken = this.#decider.take({ i: 'order', id, node, cause, why, bars })
+    const taken = this.#decider.take({ kind: 'order', id, node, cause, why, bars })
     this.#settle(taken)
     return orderAnswer(taken, id)
   }
@@ -331,7 +331,7 @@ export class Authority {
         const { t: _, engine, ...report } = message
         this.engines.take(node, id, engine)
         this.#sightings.reported(node, report.height, engine?.problem ?? null)
-        return this.#decide({ i: 'report', node, session: id, report })
+        return this.#decide({ kind: 'report', node, session: id, report })
       }
       case 'claim':
         return this.#statement(open, message.request, claimInput, message.claim)
@@ -339,22 +339,22 @@ export class Authority {
         return this.#statement(open, message.request, reshapeInput, message.reshape)
       case 'confirm':
         return this.#decide({
-          i: 'confirm',
+          kind: 'confirm',
           from: { channel: id, request: message.request },
           node,
           token: message.token,
         })
       case 'recovered': {
         const { request, token, by } = message
-        return this.#decide({ i: 'recovered', from: { channel: id, request }, node, token, by })
+        return this.#decide({ kind: 'recovered', from: { channel: id, request }, node, token, by })
       }
       case 'verified': {
         const { request, token, height } = message
-        return this.#decide({ i: 'verified', from: { channel: id, request }, node, token, height })
+        return this.#decide({ kind: 'verified', from: { channel: id, request }, node, token, height })
       }
       case 'switchover': {
         const { t, request, ...asked } = message
-        return this.#decide({ i: t, from: { channel: id, request }, node, ...asked })
+        return this.#decide({ kind: t, from: { channel: id, request }, node, ...asked })
       }
       case 'shown':
         return this.#witnesses.shown(socket, open, message)
@@ -401,7 +401,7 @@ export class Authority {
     const { registry } = this.#decider.state
     const member = registry.status === 'founded' ? registry.members.get(node) : undefined
     if (member === undefined) return
-    this.#decide({ i: 'memberSeen', member: { ...member, certificate, expiresAt }, nonce: '' })
+    this.#decide({ kind: 'memberSeen', member: { ...member, certificate, expiresAt }, nonce: '' })
   }
 
   #decide(input: RegistryInput): void {
@@ -409,7 +409,7 @@ export class Authority {
   }
 
   #settle(taken: Taken): void {
-    if (taken.sends.some(({ s }) => s === 'directory')) queueMicrotask(() => this.#revoker.enforce())
+    if (taken.sends.some(({ kind }) => kind === 'directory')) queueMicrotask(() => this.#revoker.enforce())
     if (taken.tickAfterMs !== null) this.#parts.backstop.wakeAt(this.#parts.clock.wallNow() + taken.tickAfterMs)
     if (taken.sends.length > 0) void this.#outbox.deliver(taken)
     this.#witnesses.settled(taken.registry)

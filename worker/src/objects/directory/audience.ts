@@ -95,7 +95,7 @@ export class Audience {
   tick(): void {
     this.#parts.meanwhile(this.#alerts.deliver())
     this.#tellLeftOut()
-    this.#take({ input: { i: 'tick' } })
+    this.#take({ input: { kind: 'tick' } })
   }
 
   #take(verified: Verified, notes?: readonly object[]): AuditStep {
@@ -117,7 +117,7 @@ export class Audience {
 
   #tell(send: AuditSend): void {
     const { meanwhile, authorityOf } = this.#parts
-    if (send.s === 'order') {
+    if (send.kind === 'order') {
       meanwhile(this.#orders.deliver(send))
       return
     }

@@ -64,7 +64,7 @@ export class Audit {
     if (version === this.#version) return []
     const steps = masters
       .all()
-      .map((master) => this.#step({ input: { i: 'master', by: reporterOf(master), recovering: master.recovering } }))
+      .map((master) => this.#step({ input: { kind: 'master', by: reporterOf(master), recovering: master.recovering } }))
     this.#version = version
     return steps
   }
@@ -85,7 +85,7 @@ export class Audit {
     const done = step(this.#state, input, { now })
     const broken = brokenInvariants(this.#state, done)
     assert(broken.length === 0, broken.join('; '))
-    if (input.i === 'report' && statement !== undefined) this.#said.keep(done.state, input, statement)
+    if (input.kind === 'report' && statement !== undefined) this.#said.keep(done.state, input, statement)
     const told = done.events.filter((event) => !isFinding(event) || budget.spend(event.by.cluster, now))
     const events = [
       ...this.#withEvidence(done.state, told, evidence),

@@ -7,7 +7,7 @@ import { sameToken } from '@baton/shared/ids'
 import { readEquivocation, signBytesOf } from '@baton/shared/protocol/findings'
 import { failure, type Result, success } from '@baton/shared/result'
 
-type Evidence = Extract<AuditInput, { readonly i: 'evidence' }>
+type Evidence = Extract<AuditInput, { readonly kind: 'evidence' }>
 
 /**
  * Returns the audit input if both messages are signed by the holders of the tokens they name, otherwise
@@ -34,7 +34,7 @@ export async function verifyEquivocation(
     said.push({ by: reporterOf(holder), value: (value satisfies SaidValue).block })
   }
   const act = { height: acts.first.height, round: acts.first.round, type }
-  return success({ i: 'evidence', act, first: said[0]!, second: said[1]! })
+  return success({ kind: 'evidence', act, first: said[0]!, second: said[1]! })
 }
 
 export function reporterOf({ cluster, generation, epoch, node }: Reporter): Reporter {

@@ -9,7 +9,7 @@ import type { Clock } from '@baton/shared/ports/clock'
 import type { AuthorityApi } from '../authority-api.ts'
 import type { Audit } from './audit.ts'
 
-type Order = Extract<AuditSend, { readonly s: 'order' }>
+type Order = Extract<AuditSend, { readonly kind: 'order' }>
 
 export interface OrdersParts {
   readonly audit: Pick<Audit, 'standing' | 'isTaken'>
@@ -53,9 +53,9 @@ export class Orders {
       const { id } = order
       // Ignores the answer if the order has ended in the meantime.
       if (audit.standing?.order.id !== id) return
-      if (!taken) return take({ i: 'orderEnded', id }, [{ event: 'order-refused', cluster, order, why }])
-      take({ i: 'orderTaken', id }, audit.isTaken ? [] : [{ event: 'order-taken', cluster, order }])
-      if (!stands) take({ i: 'orderEnded', id }, [])
+      if (!taken) return take({ kind: 'orderEnded', id }, [{ event: 'order-refused', cluster, order, why }])
+      take({ kind: 'orderTaken', id }, audit.isTaken ? [] : [{ event: 'order-taken', cluster, order }])
+      if (!stands) take({ kind: 'orderEnded', id }, [])
     } catch (error) {
       console.warn('an authority could not be reached', cluster, error)
     }
@@ -63,5 +63,5 @@ export class Orders {
 }
 
 function sendOf({ by, order, bars }: StandingOrder): Order {
-  return { s: 'order', cluster: by.cluster, order, bars }
+  return { kind: 'order', cluster: by.cluster, order, bars }
 }

@@ -32,7 +32,7 @@ export class Reports {
     if (!report.ok) return report
     const { results, missed = [], heard } = report.payload
     const input = {
-      i: 'report',
+      kind: 'report',
       by: reporterOf(report.payload),
       results: results as readonly ResultEntry[],
       missed: missed as readonly MissedRun[],
@@ -60,7 +60,7 @@ export class Reports {
     }
     const by = reporterOf(findings.payload)
     for (const { height, round, ...against } of accusations) {
-      const input = { i: 'accusation', by, against, height: height as Height, round: round as Round } as const
+      const input = { kind: 'accusation', by, against, height: height as Height, round: round as Round } as const
       verified.push({ input, evidence: { findings: jws } })
     }
     return success(verified)

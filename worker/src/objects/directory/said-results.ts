@@ -7,7 +7,7 @@ import type { AuditEvent, AuditInput, AuditState } from '@baton/shared/core/audi
 import { type ClusterId, type Height, type Jws, sameToken, type Token } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 
-type ReportInput = Extract<AuditInput, { readonly i: 'report' }>
+type ReportInput = Extract<AuditInput, { readonly kind: 'report' }>
 type Compared = Extract<AuditEvent, { readonly event: 'result-mismatch' | 'missed-votes' }>
 
 export interface SaidEvidence {

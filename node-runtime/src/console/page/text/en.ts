@@ -2,7 +2,7 @@
 export const en = {
   units: {
     ms: 'ms',
-    s: 's',
+    kind: 's',
     min: 'min',
     h: 'h',
     d: 'days',

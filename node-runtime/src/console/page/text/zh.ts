@@ -4,7 +4,7 @@ import type { Dictionary } from './en.ts'
 export const zh: Dictionary = {
   units: {
     ms: '毫秒',
-    s: '秒',
+    kind: '秒',
     min: '分钟',
     h: '小时',
     d: '天',

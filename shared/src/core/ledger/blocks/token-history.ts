@@ -18,7 +18,7 @@ type Reader = Pick<ChainReader, 'stateValue'>
 export function writeTokenHistory(table: TokenTable, height: Height, reader: Reader): readonly LedgerWrite[] {
   return [
     tokenHistoryRow(table, height, changedAt(reader)),
-    { w: 'state', key: CHANGED_KEY, value: encodeCanonical([height]) },
+    { kind: 'state', key: CHANGED_KEY, value: encodeCanonical([height]) },
   ]
 }
 
@@ -27,7 +27,7 @@ export function tokenHistoryRow(table: TokenTable, height: Height, before: Heigh
   const credentials = [...table.masterships.values()]
     .sort((a, b) => byName(a.cluster, b.cluster))
     .map(({ credential }) => [credential.grant, credential.certificate])
-  return { w: 'state', key: historyKey(height), value: encodeCanonical([before, credentials]) }
+  return { kind: 'state', key: historyKey(height), value: encodeCanonical([before, credentials]) }
 }
 
 /** The credentials in the row of exactly this height. */

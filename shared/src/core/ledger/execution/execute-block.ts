@@ -99,15 +99,15 @@ export function executeBlock(chain: ChainState, decided: DecidedBlock, context: 
   }
   const result = resultHash(hash, parts)
   const writes: LedgerWrite[] = [...executions.writes]
-  for (const [key, value] of earlier.found) writes.push({ w: 'state', key, value })
+  for (const [key, value] of earlier.found) writes.push({ kind: 'state', key, value })
   for (const [key, value] of changes) {
-    if (value !== earlier.joining.get(key)) writes.push({ w: 'state', key, value })
+    if (value !== earlier.joining.get(key)) writes.push({ kind: 'state', key, value })
   }
   writes.push(...buckets, writeRoots(parts))
   if (tokens.value !== chain.tokens) {
     writes.push(writeTokens(tokens.value), ...writeTokenHistory(tokens.value, header.height, reader))
   }
-  writes.push({ w: 'block', height: header.height, hash: block.hash, bytes: block.bytes, certificate, result })
+  writes.push({ kind: 'block', height: header.height, hash: block.hash, bytes: block.bytes, certificate, result })
   writes.push(...writeVotes(chain.votes, votes, header.height))
 
   const tip = { height: header.height, hash: block.hash, time: header.time, result, parts }
@@ -141,7 +141,7 @@ function executeAll(decided: DecidedBlock, rules: number, state: BlockState, con
     executed.push(signed)
     receipts.push(execution.receipt)
     encoded.push(execution.encoded)
-    writes.push({ w: 'transaction', id, height, index, receipt: execution.encoded })
+    writes.push({ kind: 'transaction', id, height, index, receipt: execution.encoded })
   }
   return { receipts, encoded, writes, executed }
 }

@@ -139,7 +139,7 @@ export function voteChanges(
 
 export function writeVotes(before: RulesVotes, votes: RulesVotes, height: Height): readonly LedgerWrite[] {
   if (votes === before && height % STORED_EVERY !== 0) return []
-  return [{ w: 'state', key: RULES_KEY, value: encodeVotes(height, votes) }]
+  return [{ kind: 'state', key: RULES_KEY, value: encodeVotes(height, votes) }]
 }
 
 /** Sorted, because a node that has counted everything itself has them in another order than one that has loaded them. */
@@ -182,7 +182,7 @@ export function votesIn(
   height: Height,
 ): { readonly votes: RulesVotes; readonly write: LedgerWrite } {
   const { votes } = storedField(entry, readStored)!
-  return { votes, write: { w: 'state', key: RULES_KEY, value: encodeVotes(height, votes) } }
+  return { votes, write: { kind: 'state', key: RULES_KEY, value: encodeVotes(height, votes) } }
 }
 
 function readStored(fields: FieldReader): { readonly upTo: Height; readonly votes: RulesVotes } {

@@ -39,7 +39,7 @@ export function readHistoryPlace(reader: Pick<ChainReader, 'stateValue'>): Histo
 }
 
 export function writeHistoryPlace({ next, changed, end }: HistoryPlace): LedgerWrite {
-  return { w: 'state', key: HISTORY_KEY, value: encodeCanonical([next, changed, end]) }
+  return { kind: 'state', key: HISTORY_KEY, value: encodeCanonical([next, changed, end]) }
 }
 
 interface PastBlock {
@@ -148,10 +148,10 @@ function writesOf(
   }
   const certificate = encodeCertificate(next.lastCommit)
   return success([
-    { w: 'block', height, hash: block.hash, bytes, certificate, result },
+    { kind: 'block', height, hash: block.hash, bytes, certificate, result },
     writeRoots(parts),
     ...block.transactions.map((one, index): LedgerWrite => {
-      return { w: 'transaction', id: transactionId(hash, one), height, index, receipt: receipts[index]! }
+      return { kind: 'transaction', id: transactionId(hash, one), height, index, receipt: receipts[index]! }
     }),
   ])
 }

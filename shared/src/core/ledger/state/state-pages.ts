@@ -135,14 +135,14 @@ export function writesFrom(
   const nothing = { stateValue: () => null }
   return [
     {
-      w: 'block',
+      kind: 'block',
       height: (height - 1) as Height,
       hash: before.hash,
       bytes: before.bytes,
       certificate: earlier,
       result: parts.previous,
     },
-    { w: 'block', height, hash: block.hash, bytes: block.bytes, certificate, result },
+    { kind: 'block', height, hash: block.hash, bytes: block.bytes, certificate, result },
     writeRoots(parts),
     writeTokens(tokens),
     ...writeTokenHistory(tokens, height, nothing),
@@ -153,5 +153,5 @@ export function writesFrom(
 export function executedIn(key: string, value: Uint8Array): readonly LedgerWrite[] {
   if (!key.startsWith(IDS_PREFIX)) return []
   const height = Number(key.slice(IDS_PREFIX.length)) as Height
-  return idsIn(value).map((id, index) => ({ w: 'transaction', id, height, index, receipt: NO_RECEIPT }))
+  return idsIn(value).map((id, index) => ({ kind: 'transaction', id, height, index, receipt: NO_RECEIPT }))
 }

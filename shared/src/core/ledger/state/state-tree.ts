@@ -30,7 +30,7 @@ export interface StateTree {
   version: number
 }
 
-export type BucketWrite = Extract<LedgerWrite, { w: 'bucket' }>
+export type BucketWrite = Extract<LedgerWrite, { kind: 'bucket' }>
 
 /** Creates the tree from the hashes of the stored buckets; by default it is empty. `buckets` must be a power of 16. */
 export function createStateTree(
@@ -78,7 +78,7 @@ export function changeState(
   const writes = order.map((bucket): BucketWrite => {
     const leaves = changeLeaves(leavesOf(tree, bucket, reader), touched.get(bucket)!)
     writeSlot(tree.nodes, first + bucket, bucketHash(hash, leaves))
-    return { w: 'bucket', bucket, leaves, hash: copyBytes(slots(tree.nodes, first + bucket, 1)) }
+    return { kind: 'bucket', bucket, leaves, hash: copyBytes(slots(tree.nodes, first + bucket, 1)) }
   })
   rehash(hash, tree, order)
   tree.version++

@@ -58,7 +58,7 @@ export function readResultParts(
 
 export function writeRoots(parts: ResultParts): LedgerWrite {
   const value = encodeCanonical([hashToBytes(parts.state), hashToBytes(parts.receipts)])
-  return { w: 'state', key: rootsKey(parts.height), value }
+  return { kind: 'state', key: rootsKey(parts.height), value }
 }
 
 export function writeTokens(table: TokenTable): LedgerWrite {
@@ -67,7 +67,7 @@ export function writeTokens(table: TokenTable): LedgerWrite {
     .map(({ cluster, generation, epoch, node, key, recovering, credential }) => {
       return [cluster, generation, epoch, node, key, recovering, credential.grant, credential.certificate]
     })
-  return { w: 'state', key: TOKENS_KEY, value: encodeCanonical([rows]) }
+  return { kind: 'state', key: TOKENS_KEY, value: encodeCanonical([rows]) }
 }
 
 function readTokens(hash: HashFunction, genesis: TokenTable, reader: ChainReader): TokenTable {

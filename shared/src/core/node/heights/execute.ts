@@ -49,7 +49,7 @@ export function executeNext(turn: Turn): void {
       ...turn.state,
       decided: new Map(turn.state.decided).set(height, { ...decided, asked: true }),
     }
-    turn.send.push({ s: 'verifyCertificate', block: body.block, certificate: decided.certificate })
+    turn.send.push({ kind: 'verifyCertificate', block: body.block, certificate: decided.certificate })
     return
   }
   const { hash, chain: reader, application } = turn.context
@@ -58,7 +58,7 @@ export function executeNext(turn: Turn): void {
   if (!continued.ok) {
     const { fault, why } = continued
     markResync(turn, `block ${height} differs from this node's chain: ${why}`)
-    if (noteDiffering(turn, height)) turn.events.push({ event: 'differs-from-certificate', height, fault, why })
+    if (noteDiffering(turn, height)) turn.events.push({ kind: 'differs-from-certificate', height, fault, why })
     return
   }
   const transactions = facts.transactions ?? openDecided(hash, block)
@@ -81,9 +81,9 @@ export function executeNext(turn: Turn): void {
       decided.index === null ? turn.state.executedAt : [...turn.state.executedAt, { height, index: decided.index }],
   }
   dropNamed(turn)
-  turn.events.push({ event: 'executed', height, result: done.result })
+  turn.events.push({ kind: 'executed', height, result: done.result })
   turn.send.push({
-    s: 'executed',
+    kind: 'executed',
     block,
     certificate: decided.certificate,
     receipts: done.receipts,
@@ -97,7 +97,7 @@ export function executeNext(turn: Turn): void {
   catchUpAfterBlock(turn)
   noteWholeLog(turn)
   compareWithMaster(turn)
-  if (turn.state.decided.has(height + 1)) later(turn, { i: 'execute' })
+  if (turn.state.decided.has(height + 1)) later(turn, { kind: 'execute' })
   else fillGap(turn)
 }
 
@@ -105,7 +105,7 @@ export function executeNext(turn: Turn): void {
 function learnFrom(turn: Turn, block: Block): void {
   const known = new Set([...turn.state.masterships.values()].map(({ credential }) => credential.grant))
   const credentials = block.credentials.filter(({ grant }) => !known.has(grant))
-  if (credentials.length > 0) turn.send.push({ s: 'verifyCredentials', credentials })
+  if (credentials.length > 0) turn.send.push({ kind: 'verifyCredentials', credentials })
 }
 
 /** GU5: fetches the blocks up to the first decision in the log. The log has such a gap if its master had fetched those blocks. */
@@ -134,7 +134,7 @@ function compactLog(turn: Turn, height: Height): void {
   if (newest === undefined) return
   renewTokens(turn)
   turn.state = { ...turn.state, executedAt: turn.state.executedAt.filter((entry) => !old.includes(entry)) }
-  runGuard(turn, { i: 'compact', upTo: newest.index })
+  runGuard(turn, { kind: 'compact', upTo: newest.index })
 }
 
 /**
@@ -148,12 +148,12 @@ function firstNeeded(state: NodeState): number {
 }
 
 /** The driver has checked the certificate's signatures and the block's credentials. */
-export function receiveCertified(turn: Turn, input: Extract<NodeInput, { i: 'certified' }>): void {
+export function receiveCertified(turn: Turn, input: Extract<NodeInput, { kind: 'certified' }>): void {
   const decided = turn.state.decided.get(input.height)
   if (decided === undefined || decided.certificate.block !== input.block) return
   if (!input.ok) {
     // The log has a decision without a valid certificate, so nothing in it can be trusted (EL6).
-    turn.events.push({ event: 'certificate-refused', height: input.height, why: input.why })
+    turn.events.push({ kind: 'certificate-refused', height: input.height, why: input.why })
     markResync(turn, `certificate of height ${input.height}: ${input.why}`)
     startCatchUp(turn, input.height)
     return

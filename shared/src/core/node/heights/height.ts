@@ -56,7 +56,7 @@ export function startHeight(turn: Turn): void {
   })
   turn.timers.push({ name: 'heartbeatBlock', after: state.config.heartbeatBlockMs as never })
   turn.timers.push({ name: 'repair', after: REPAIR_MS })
-  turn.send.push({ s: 'heightStarted', height })
+  turn.send.push({ kind: 'heightStarted', height })
   replayEarly(turn, height)
   // During a catch-up, messages of this height may have been too far ahead to be kept.
   if (height - 1 <= state.fetchedUpTo) wantCurrentHeight(turn)
@@ -73,8 +73,8 @@ function replayEarly(turn: Turn, height: Height): void {
   const early = new Map([...turn.state.early].filter(([of]) => of > height))
   turn.state = { ...turn.state, early }
   for (const message of messages) {
-    if (message.i === 'vote') receiveVote(turn, message)
-    if (message.i === 'proposal') receiveProposal(turn, message)
+    if (message.kind === 'vote') receiveVote(turn, message)
+    if (message.kind === 'proposal') receiveProposal(turn, message)
   }
 }
 
@@ -84,7 +84,7 @@ export function restOfConsensus(turn: Turn): void {
   for (const kind of ['propose', 'prevote', 'precommit']) turn.timers.push({ name: `consensus:${kind}`, after: null })
 }
 
-export function receiveVote(turn: Turn, input: Extract<NodeInput, { i: 'vote' }>): void {
+export function receiveVote(turn: Turn, input: Extract<NodeInput, { kind: 'vote' }>): void {
   const { from, vote, verified = true } = input
   if (isClaiming(turn.state)) keepEarly(turn, vote.height, input)
   if (!screenVote(turn, from, vote, verified)) return
@@ -96,7 +96,7 @@ export function receiveVote(turn: Turn, input: Extract<NodeInput, { i: 'vote' }>
   if (place === 'early') keepEarly(turn, vote.height, input)
 }
 
-export function receiveProposal(turn: Turn, input: Extract<NodeInput, { i: 'proposal' }>): void {
+export function receiveProposal(turn: Turn, input: Extract<NodeInput, { kind: 'proposal' }>): void {
   const { from, proposal, block, facts, clock } = input
   if (isClaiming(turn.state)) keepEarly(turn, proposal.height, input)
   if (!screenProposal(turn, from, proposal)) return
@@ -112,7 +112,7 @@ export function receiveProposal(turn: Turn, input: Extract<NodeInput, { i: 'prop
   if (refusal !== null) {
     const { fault, why } = refusal
     const { cluster, generation, epoch, height, round } = proposal
-    turn.events.push({ event: 'invalid-proposal', cluster, token: { generation, epoch }, height, round, fault, why })
+    turn.events.push({ kind: 'invalid-proposal', cluster, token: { generation, epoch }, height, round, fault, why })
   }
   if (!judged.ok) {
     runConsensus(turn, { kind: 'proposal', proposal, valid: false, tokens: null })
@@ -181,7 +181,7 @@ function keepEarly(turn: Turn, height: Height, message: NodeInput): void {
 }
 
 /** It is this cluster's turn: builds a block from the transactions and proposes it. */
-export function receiveTransactions(turn: Turn, input: Extract<NodeInput, { i: 'transactions' }>): void {
+export function receiveTransactions(turn: Turn, input: Extract<NodeInput, { kind: 'transactions' }>): void {
   const { consensus } = turn.state
   if (consensus.kind !== 'running' || consensus.height !== input.height || consensus.round !== input.round) return
   const time = dateOf(turn, input.time)
@@ -218,10 +218,10 @@ function commitOfTip(turn: Turn): CommitCertificate | null {
  */
 export function receiveSigned(turn: Turn, signed: SignedAct): void {
   const masters = listeners(turn)
-  if (signed.act === 'vote') {
+  if (signed.kind === 'vote') {
     // All peers get the same object, so that the driver encodes it only once.
     const message = { t: 'vote', vote: signed.vote } as const
-    for (const to of masters) turn.stream.push({ s: 'peer', to, message })
+    for (const to of masters) turn.stream.push({ kind: 'peer', to, message })
     if (placeOf(turn, signed.vote.height) === 'current') runConsensus(turn, { kind: 'vote', vote: signed.vote })
     return
   }
@@ -229,7 +229,7 @@ export function receiveSigned(turn: Turn, signed: SignedAct): void {
   const body = turn.state.bodies.get(proposal.block)
   if (body === undefined) return
   const message = { t: 'proposal', proposal, body: body.block.bytes } as const
-  for (const to of masters) turn.stream.push({ s: 'peer', to, message })
+  for (const to of masters) turn.stream.push({ kind: 'peer', to, message })
   showPolka(turn, proposal, masters)
   if (placeOf(turn, proposal.height) !== 'current') return
   const facts = withKnown(body.block, body.facts, turn.state.masterships.values())
@@ -237,7 +237,7 @@ export function receiveSigned(turn: Turn, signed: SignedAct): void {
   const covered = coversCredentials(body.block, facts)
   runConsensus(turn, { kind: 'proposal', proposal, valid: true, tokens: covered ? tokensAfter(turn, facts) : null })
   // The block of an earlier master may name masters that this node does not know. Nothing is decided on it before they are verified (NW3).
-  if (!covered) turn.send.push({ s: 'verifyCredentials', credentials: body.block.credentials })
+  if (!covered) turn.send.push({ kind: 'verifyCredentials', credentials: body.block.credentials })
 }
 
 /** Completes this cluster's proposals of an earlier master's blocks, once the credentials in them are verified. */

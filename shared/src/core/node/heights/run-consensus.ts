@@ -45,7 +45,7 @@ function serve(turn: Turn, request: ConsensusRequest): void {
   const token = turn.state.guard.token
   switch (request.kind) {
     case 'getValue':
-      turn.send.push({ s: 'getTransactions', height: request.height, round: request.round })
+      turn.send.push({ kind: 'getTransactions', height: request.height, round: request.round })
       return
     case 'propose': {
       const { height, round, validRound, block } = request
@@ -53,7 +53,7 @@ function serve(turn: Turn, request: ConsensusRequest): void {
       writeRecord(
         turn,
         { kind: 'proposal', height, round, validRound, block },
-        { r: 'act', act: { act: 'proposal', proposal: { cluster, ...token, height, round, validRound, block } } },
+        { kind: 'act', act: { kind: 'proposal', proposal: { cluster, ...token, height, round, validRound, block } } },
       )
       return
     }
@@ -64,7 +64,7 @@ function serve(turn: Turn, request: ConsensusRequest): void {
       writeRecord(
         turn,
         { kind: 'vote', height, round, type, block },
-        { r: 'act', act: { act: 'vote', vote: { cluster, ...token, height, round, type, block } } },
+        { kind: 'act', act: { kind: 'vote', vote: { cluster, ...token, height, round, type, block } } },
       )
       return
     }
@@ -81,7 +81,7 @@ function decide(turn: Turn, request: Extract<ConsensusRequest, { kind: 'decide' 
   assert(body !== undefined, `block ${request.block} was decided, but its body is missing`)
   logDecided(turn, certificateOf(turn, request, request.votes), coversCredentials(body.block, body.facts))
   turn.events.push({
-    event: 'decided',
+    kind: 'decided',
     height: request.height,
     round: request.round,
     block: request.block,

@@ -17,7 +17,7 @@ import { requiredOthers } from '../../guard/held.ts'
 import type { GuardSend } from '../../guard/machine-types.ts'
 import type { GuardState } from '../../guard/state.ts'
 
-export type SyncSetRequest = Extract<GuardSend, { readonly s: 'reshape' }>
+export type SyncSetRequest = Extract<GuardSend, { readonly kind: 'reshape' }>
 
 interface Addition extends Token {
   /** The version of the sync set that the request names. */
@@ -31,7 +31,7 @@ export interface LoggedAddition extends Addition {
 
 /** The addition that a request makes; null for a removal. Requests of a returning master repeat what is in the log. */
 export function additionIn({ role }: GuardState, { token, version, syncSet }: SyncSetRequest): Addition | null {
-  if (role.role !== 'leading') return null
+  if (role.kind !== 'leading') return null
   const node = syncSet.find((one) => !role.required.syncSet.includes(one))
   return node === undefined ? null : { ...token, version, node }
 }
@@ -47,7 +47,7 @@ export function isNamed(addition: Addition, logged: LoggedAddition | null): bool
 
 /** Whether a node that answers has yet to store this entry. The request does not wait for others: they may be the reason for it. */
 export function isAwaited({ role, policy }: GuardState, index: LogIndex): boolean {
-  if (role.role !== 'leading') return false
+  if (role.kind !== 'leading') return false
   return requiredOthers(policy, role).some((node) => {
     const follower = role.followers.get(node)
     return follower !== undefined && !role.suspects.has(node) && follower.acked.index < index

@@ -15,7 +15,7 @@ export interface BackOff {
 /** Called after each step of the guard: starts the wait of nodes that left the sync set in that step, under the same token. */
 export function noteRemovals(turn: Turn, before: GuardState): void {
   const after = turn.state.guard
-  if (before.role.role !== 'leading' || after.role.role !== 'leading' || before.role.required === after.role.required)
+  if (before.role.kind !== 'leading' || after.role.kind !== 'leading' || before.role.required === after.role.required)
     return
   const { syncSet } = after.role.required
   for (const node of before.role.required.syncSet) if (!syncSet.includes(node)) backOff(turn, node)

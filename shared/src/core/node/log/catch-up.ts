@@ -39,7 +39,7 @@ export function serveHeight(turn: Turn, from: NodeId, height: number): void {
   else if (height > tip) resendHeight(turn, from)
 }
 
-export function receiveBlocks(turn: Turn, input: Extract<NodeInput, { i: 'blocks' }>): void {
+export function receiveBlocks(turn: Turn, input: Extract<NodeInput, { kind: 'blocks' }>): void {
   noteHeight(turn, input.from, input.height)
   for (const { block, certificate, facts } of input.blocks) {
     const height = block.header.height
@@ -54,7 +54,7 @@ export function receiveBlocks(turn: Turn, input: Extract<NodeInput, { i: 'blocks
       turn.state = { ...turn.state, decided: new Map(turn.state.decided).set(height, entry) }
     }
   }
-  if (input.blocks.length > 0) later(turn, { i: 'execute' })
+  if (input.blocks.length > 0) later(turn, { kind: 'execute' })
   const running = turn.state.catchUp
   if (running !== null && running.request === input.request && input.blocks.length === 0) {
     askForBlocks(turn, running.target, running.base, new Set(running.failed).add(input.from), null)
@@ -69,7 +69,7 @@ export function catchUpAfterBlock(turn: Turn): void {
   if (tip >= running.target) {
     turn.state = { ...turn.state, catchUp: null }
     turn.timers.push({ name: 'blocks', after: null })
-    if (running.base !== null) runGuard(turn, { i: 'rebase', base: running.base })
+    if (running.base !== null) runGuard(turn, { kind: 'rebase', base: running.base })
     return
   }
   if (!turn.state.decided.has(tip + 1)) askForBlocks(turn, running.target, running.base, running.failed, running.peer)

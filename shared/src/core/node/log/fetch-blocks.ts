@@ -47,7 +47,7 @@ export function askForBlocks(
   if (peer === undefined) return
   const from = (tipHeight(turn.state) + 1) as Height
   const to = Math.min(target, from + LIMITS.blockRange - 1) as Height
-  turn.events.push({ event: 'catching-up', from, to: target, peer })
+  turn.events.push({ kind: 'catching-up', from, to: target, peer })
   sendTo(turn, peer, { t: 'getBlocks', request, from, to })
 }
 

@@ -22,10 +22,10 @@ export function followMaster(turn: Turn, own: OwnToken): void {
   const { state } = turn
   if (state.handOver !== null && sameToken(state.handOver.token, own.token)) return
   if (state.handOver !== null) endHandOver(turn)
-  if (!crosses(state, own.token)) runGuard(turn, { i: 'follow', token: own.token, master: own.node, across: false })
+  if (!crosses(state, own.token)) runGuard(turn, { kind: 'follow', token: own.token, master: own.node, across: false })
   else if (mustHandOver(state, own)) {
     turn.state = { ...turn.state, handOver: { token: own.token, master: own.node } }
-    runGuard(turn, { i: 'follow', token: own.token, master: null, across: true })
+    runGuard(turn, { kind: 'follow', token: own.token, master: null, across: true })
     offerLog(turn)
   } else cross(turn, own.token, own.node)
 }
@@ -35,7 +35,7 @@ function crosses(state: NodeState, token: Token): boolean {
   const { guard, crossed } = state
   if (isRecovering(state, token) || (crossed !== null && sameToken(crossed, token))) return true
   // It was already crossing under an earlier token, and has not attached to that master yet.
-  if (guard.role.role === 'following' && guard.role.across && !guard.role.attached) return true
+  if (guard.role.kind === 'following' && guard.role.across && !guard.role.attached) return true
   if (compareTokens(token, guard.token) === 0) return false
   return token.generation !== guard.token.generation || token.epoch > guard.token.epoch + 1
 }
@@ -56,9 +56,9 @@ function cross(turn: Turn, token: Token, master: NodeId): void {
   const { crossed } = turn.state
   if (crossed === null || !sameToken(crossed, token)) {
     turn.state = { ...turn.state, crossed: token }
-    turn.write.push({ w: 'crossed', token })
+    turn.write.push({ kind: 'crossed', token })
   }
-  runGuard(turn, { i: 'follow', token, master, across: true })
+  runGuard(turn, { kind: 'follow', token, master, across: true })
 }
 
 /** Sends the log from its beginning: at first, on a new link, and when no answer has come. */
@@ -100,7 +100,7 @@ export function receiveLegacyAck(turn: Turn, from: NodeId, { token, index, done 
     return
   }
   endHandOver(turn)
-  turn.events.push({ event: 'legacy-handed-over', to: from, token })
+  turn.events.push({ kind: 'legacy-handed-over', to: from, token })
   cross(turn, token, from)
 }
 

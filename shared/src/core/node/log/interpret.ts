@@ -54,7 +54,7 @@ export function interpret(turn: Turn, index: LogIndex, record: LogRecord, from: 
         asked: false,
       })
       turn.state = { ...turn.state, decided }
-      later(turn, { i: 'execute' })
+      later(turn, { kind: 'execute' })
       return
     }
     case 'token':
@@ -91,7 +91,7 @@ export function learnToken(turn: Turn, credential: Credential): void {
   const { masterships, superseded, unverified } = turn.state
   for (const known of [...masterships.values(), ...superseded]) if (known.credential.grant === credential.grant) return
   turn.state = { ...turn.state, unverified: new Map(unverified).set(credential.grant, credential) }
-  turn.send.push({ s: 'verifyCredentials', credentials: [credential] })
+  turn.send.push({ kind: 'verifyCredentials', credentials: [credential] })
 }
 
 export function keepBody(turn: Turn, body: KnownBody): void {

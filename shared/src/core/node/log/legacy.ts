@@ -28,8 +28,8 @@ export interface IncomingLegacy {
 export function receiveLegacy(turn: Turn, from: NodeId, message: Legacy): void {
   const { guard, recovery } = turn.state
   // The sender repeats its offer until this node leads.
-  if (guard.role.role === 'returning' && sameToken(message.token, guard.token)) {
-    runGuard(turn, { i: 'offered', from })
+  if (guard.role.kind === 'returning' && sameToken(message.token, guard.token)) {
+    runGuard(turn, { kind: 'offered', from })
     return
   }
   if (!isLeading(turn.state) || !sameToken(message.token, guard.token)) {
@@ -121,7 +121,7 @@ function weigh(turn: Turn, from: NodeId, offered: readonly LogRecord[], height: 
   const binding = bindingActs(state).map(({ record }) => record)
   const taken = completeLegacy(state)
   if (taken !== null && compareTokens(taken.token, clean.token) > 0 && !hasMoreActs(state, offered, binding)) {
-    const held = state.guard.role.role === 'leading' && state.guard.role.held >= taken.index
+    const held = state.guard.role.kind === 'leading' && state.guard.role.held >= taken.index
     if (held || isOnlyDisk(state)) releaseLegacy(turn, from)
     return
   }
@@ -141,8 +141,8 @@ function takeOver(turn: Turn, from: NodeId, records: readonly LogRecord[], heigh
   const mark = { kind: 'legacy', from, height: height as LegacyMark['height'] } as const
   writeRecord(turn, { ...mark, part: 'begin' }, null)
   for (const record of records) takeRecord(turn, record)
-  writeRecord(turn, { ...mark, part: 'end' }, { r: 'legacy', from })
-  turn.events.push({ event: 'legacy-taken', from, records: records.length })
+  writeRecord(turn, { ...mark, part: 'end' }, { kind: 'legacy', from })
+  turn.events.push({ kind: 'legacy-taken', from, records: records.length })
   if (isOnlyDisk(turn.state)) releaseLegacy(turn, from)
 }
 
@@ -152,7 +152,7 @@ function takeOver(turn: Turn, from: NodeId, records: readonly LogRecord[], heigh
  * this turn's outputs leave.
  */
 function isOnlyDisk({ guard: { role, policy } }: NodeState): boolean {
-  if (role.role !== 'leading' || policy.durability !== 'required') return false
+  if (role.kind !== 'leading' || policy.durability !== 'required') return false
   return role.required.syncSet.length === 1 && role.required.pending.length === 0
 }
 

@@ -34,11 +34,11 @@ export function logDecided(turn: Turn, certificate: CommitCertificate, certified
   writeRecord(
     turn,
     { kind: 'decided', certificate: encodeCertificate(certificate) },
-    { r: 'height', height: certificate.height },
+    { kind: 'height', height: certificate.height },
   )
   const entry = { index: index as never, certificate, certified, asked: false }
   turn.state = { ...turn.state, decided: new Map(turn.state.decided).set(certificate.height, entry) }
-  later(turn, { i: 'execute' })
+  later(turn, { kind: 'execute' })
 }
 
 /**
@@ -46,7 +46,7 @@ export function logDecided(turn: Turn, certificate: CommitCertificate, certified
  * rejects the old token. A token that is recorded again keeps its first height: the acknowledgements rest on it (RC1).
  */
 export function logToken(turn: Turn, { cluster, generation, epoch, recovering, credential }: Mastership): void {
-  const release = recovering ? ({ r: 'token', cluster, token: { generation, epoch } } as const) : null
+  const release = recovering ? ({ kind: 'token', cluster, token: { generation, epoch } } as const) : null
   const height = turn.state.tokenHeights.get(credential.grant) ?? workingHeight(turn.state)
   writeRecord(turn, { kind: 'token', credential, height }, release)
 }

@@ -38,13 +38,13 @@ export function learnSyncSet(turn: Turn, from: NodeId, syncSet: KnownSyncSet): v
   const recorded = { token: { generation, epoch }, version, syncSet: nodes }
   if (!turn.state.registryHeard) {
     // RG2: a restarted master may have an older sync set on its disk.
-    runGuard(turn, { i: 'recorded', ...recorded })
+    runGuard(turn, { kind: 'recorded', ...recorded })
     // RG8: a restore must not take that older one for the last.
     if (turn.state.returning !== null) keepReshape(turn, syncSet.reshape)
     return
   }
   keepReshape(turn, syncSet.reshape)
-  runGuard(turn, { i: 'registry', ...recorded })
+  runGuard(turn, { kind: 'registry', ...recorded })
   offerCandidates(turn)
 }
 
@@ -60,11 +60,11 @@ export function showSyncSet(turn: Turn, peer: NodeId): void {
  */
 export function excuseRemoved(turn: Turn): void {
   const { guard, syncSetWord, election, config } = turn.state
-  if (guard.role.role !== 'following' || guard.role.contradicted !== true) return
+  if (guard.role.kind !== 'following' || guard.role.contradicted !== true) return
   const view = election.view?.frozen === null ? election.view : null
   const known = [view, syncSetWord?.recorded ?? null].filter((one) => one !== null && sameToken(one, guard.token))
   const newest = known.sort((a, b) => (b?.version ?? 0) - (a?.version ?? 0))[0]
-  if (newest?.syncSet.includes(config.election.node) === false) runGuard(turn, { i: 'excused' })
+  if (newest?.syncSet.includes(config.election.node) === false) runGuard(turn, { kind: 'excused' })
 }
 
 /** Keeps the statement if it is new, and sends it once to all linked peers of the cluster except its sender. Returns whether it was new. */

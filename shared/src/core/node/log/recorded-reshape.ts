@@ -18,7 +18,7 @@ export function keepReshape(turn: Turn, recorded: RecordedReshape | undefined): 
   const known = turn.state.reshape
   if (known !== null && order(known.reshape, recorded.reshape) >= 0) return
   turn.state = { ...turn.state, reshape: recorded }
-  turn.write.push({ w: 'reshape', reshape: recorded })
+  turn.write.push({ kind: 'reshape', reshape: recorded })
 }
 
 /**
@@ -65,9 +65,10 @@ export function dropOutdatedReshape(turn: Turn, granted: Mastership): void {
   const { config, election, reshape } = turn.state
   if (granted.node !== config.election.node || reshape === null || reshape.reshape.syncSet.includes(granted.node))
     return
-  if (election.role.r === 'frozen' || (election.own !== null && compareTokens(granted, election.own.token) <= 0)) return
+  if (election.role.kind === 'frozen' || (election.own !== null && compareTokens(granted, election.own.token) <= 0))
+    return
   turn.state = { ...turn.state, reshape: null }
-  turn.write.push({ w: 'reshape', reshape: null })
+  turn.write.push({ kind: 'reshape', reshape: null })
 }
 
 /**
@@ -76,7 +77,7 @@ export function dropOutdatedReshape(turn: Turn, granted: Mastership): void {
  */
 export function mayRemove({ guard, reshape }: NodeState, view: RegistryView): boolean {
   const { role } = guard
-  if (role.role !== 'leading' || !sameToken(view, guard.token) || view.reshape === undefined) return true
+  if (role.kind !== 'leading' || !sameToken(view, guard.token) || view.reshape === undefined) return true
   // An older view changes nothing.
   if (view.version <= role.required.version) return true
   if (role.required.syncSet.every((node) => view.syncSet.includes(node))) return true

@@ -7,7 +7,7 @@ import type { Turn } from '../turn.ts'
 export function markResync(turn: Turn, why: string): void {
   if (turn.state.resync !== null) return
   turn.state = { ...turn.state, resync: why }
-  turn.write.push({ w: 'resync', needed: true, why })
+  turn.write.push({ kind: 'resync', needed: true, why })
 }
 
 /**
@@ -17,7 +17,7 @@ export function markResync(turn: Turn, why: string): void {
 export function beginWithoutLog(turn: Turn): void {
   if (turn.state.resync === null) return
   turn.state = { ...turn.state, resync: null }
-  turn.write.push({ w: 'resync', needed: false, why: '' })
+  turn.write.push({ kind: 'resync', needed: false, why: '' })
 }
 
 /**
@@ -26,7 +26,7 @@ export function beginWithoutLog(turn: Turn): void {
  * this node as its second disk (RG2, GU1).
  */
 export function mayAttach({ resync, election, guard }: NodeState): boolean {
-  if (resync === null || guard.role.role !== 'following') return true
+  if (resync === null || guard.role.kind !== 'following') return true
   const { view } = election
   return view !== null && view.frozen === null && sameToken(view, guard.token) && view.master === guard.role.master
 }
@@ -44,7 +44,7 @@ export function noteWholeLog(turn: Turn, held: LogIndex = turn.state.guard.known
   turn.state = { ...turn.state, current: true }
   if (resync === null || catchUp !== null || decided.size > 0) return
   turn.state = { ...turn.state, resync: null }
-  turn.write.push({ w: 'resync', needed: false, why: '' })
+  turn.write.push({ kind: 'resync', needed: false, why: '' })
 }
 
 /**
@@ -52,7 +52,7 @@ export function noteWholeLog(turn: Turn, held: LogIndex = turn.state.guard.known
  * the master never names more than its followers have acknowledged.
  */
 function hasLogOfMaster({ guard, election }: NodeState, held: LogIndex): boolean {
-  if (guard.role.role !== 'following' || !guard.role.attached || guard.role.master === null) return false
+  if (guard.role.kind !== 'following' || !guard.role.attached || guard.role.master === null) return false
   const said = election.peers.get(guard.role.master)?.heartbeat
   if (said?.role !== 'master' || !sameToken(said.token, guard.token)) return false
   return guard.last.index >= said.durableIndex && guard.last.index >= held

@@ -20,12 +20,13 @@ export function runGuard(turn: Turn, input: GuardInput): void {
   const { now, hash, log } = turn.context
   const before = turn.state.guard
   const step = guardStep(before, input, { now, hash, log, tip: turn.state.chain.tip.height })
-  turn.state = { ...turn.state, guard: step.state, current: turn.state.current || step.state.role.role === 'leading' }
+  turn.state = { ...turn.state, guard: step.state, current: turn.state.current || step.state.role.kind === 'leading' }
   noteRemovals(turn, before)
   reject(turn, step.rejected)
   turn.write.push(...step.write)
-  for (const write of step.write) if (write.w === 'required') turn.state = { ...turn.state, required: write.required }
-  for (const send of step.stream ?? []) if (send.s === 'peer') turn.stream.push(send)
+  for (const write of step.write)
+    if (write.kind === 'required') turn.state = { ...turn.state, required: write.required }
+  for (const send of step.stream ?? []) if (send.kind === 'peer') turn.stream.push(send)
   turn.timers.push(...step.timers)
   turn.events.push(...step.events)
   for (const send of step.send) route(turn, send)
@@ -38,11 +39,11 @@ export function writeRecord(turn: Turn, record: LogRecord, release: Release['wha
   const index = (turn.state.guard.last.index + 1) as LogIndex
   if (release !== null) turn.state = { ...turn.state, releases: [...turn.state.releases, { index, what: release }] }
   interpret(turn, index, record, 'own')
-  runGuard(turn, { i: 'append', kind: record.kind, body: encodeRecord(record) })
+  runGuard(turn, { kind: 'append', entryKind: record.kind, body: encodeRecord(record) })
 }
 
 function route(turn: Turn, send: GuardSend): void {
-  switch (send.s) {
+  switch (send.kind) {
     case 'peer':
       // EL6: this node may not be allowed to attach yet. The guard repeats the attach until the master answers.
       if (send.message.t !== 'attach' || mayAttach(turn.state)) turn.send.push(send)
@@ -70,7 +71,7 @@ function route(turn: Turn, send: GuardSend): void {
       return
     case 'catchUp':
       if (catchUpToBase(turn, send.height, send.base, send.master as NodeId)) {
-        runGuard(turn, { i: 'rebase', base: send.base })
+        runGuard(turn, { kind: 'rebase', base: send.base })
       }
       return
     default:
@@ -91,7 +92,7 @@ function sendRequest(turn: Turn): void {
   const { request, addition, guard } = turn.state
   if (request === null) return
   const { role } = guard
-  const required = role.role === 'leading' || role.role === 'returning' ? role.required : null
+  const required = role.kind === 'leading' || role.kind === 'returning' ? role.required : null
   // While the request waited, the registry may have shown a higher version. Its nodes are no longer required then.
   const isCurrent = sameToken(request.token, guard.token) && request.version === required?.version
   if (isCurrent && additionIn(guard, request) !== null && addition !== null && isAwaited(guard, addition.index)) return
@@ -114,12 +115,12 @@ function releaseUpTo(turn: Turn, upTo: LogIndex): void {
 
 function leave(turn: Turn, what: Release['what']): void {
   const { token } = turn.state.guard
-  switch (what.r) {
+  switch (what.kind) {
     case 'act':
-      turn.send.push({ s: 'sign', token, act: what.act })
+      turn.send.push({ kind: 'sign', token, act: what.act })
       return
     case 'height':
-      turn.send.push({ s: 'heldHeight', height: what.height })
+      turn.send.push({ kind: 'heldHeight', height: what.height })
       recoveryHolds(turn, what.height)
       return
     case 'token':
@@ -130,7 +131,7 @@ function leave(turn: Turn, what: Release['what']): void {
       legacyHeld(turn, what.from)
       return
     case 'signature':
-      turn.send.push({ s: 'signature', token, request: what.request, date: what.date })
+      turn.send.push({ kind: 'signature', token, request: what.request, date: what.date })
       return
     default:
       unreachable(what)

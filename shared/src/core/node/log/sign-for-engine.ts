@@ -10,7 +10,7 @@ import { signStateOf } from './signatures.ts'
 /** Of a place that only an operator or a file has named: no request can repeat it. */
 const UNKNOWN = { content: '0'.repeat(64) as never, date: new Uint8Array(0) } as const
 
-export function signForEngine(turn: Turn, { request, ask }: Extract<NodeInput, { i: 'signRequest' }>): void {
+export function signForEngine(turn: Turn, { request, ask }: Extract<NodeInput, { kind: 'signRequest' }>): void {
   if (!isLeading(turn.state)) {
     refuse(turn, request, 'this node is not master')
     return
@@ -23,22 +23,22 @@ export function signForEngine(turn: Turn, { request, ask }: Extract<NodeInput, {
   }
   // The first signature may not have left yet, so a repeated one waits for a record of its own.
   const [state, date] = decision.kind === 'sign' ? [decision.state, ask.date] : [known, decision.date]
-  writeRecord(turn, { kind: 'signature', state }, { r: 'signature', request, date })
+  writeRecord(turn, { kind: 'signature', state }, { kind: 'signature', request, date })
 }
 
 /** SG3: an operator, or the file of an earlier signer, says what the cluster has signed at most. */
-export function signedBefore(turn: Turn, { request, place, lock }: Extract<NodeInput, { i: 'signedBefore' }>): void {
+export function signedBefore(turn: Turn, { request, place, lock }: Extract<NodeInput, { kind: 'signedBefore' }>): void {
   const { last } = signStateOf(turn.state)
   if (!isLeading(turn.state)) refuse(turn, request, 'this node is not master')
   else if (last !== null && comparePlaces(place, last) <= 0) refuse(turn, request, 'the cluster has signed more since')
   else {
     const state = { last: { ...place, ...UNKNOWN }, lock, lost: false }
-    writeRecord(turn, { kind: 'signature', state }, { r: 'signature', request, date: UNKNOWN.date })
+    writeRecord(turn, { kind: 'signature', state }, { kind: 'signature', request, date: UNKNOWN.date })
   }
 }
 
 function refuse(turn: Turn, request: number, why: string): void {
-  turn.send.push({ s: 'notSigned', request, why, last: signStateOf(turn.state).last })
+  turn.send.push({ kind: 'notSigned', request, why, last: signStateOf(turn.state).last })
 }
 
 /** RG6: the log of a recovering master may lack signatures of its predecessors. */

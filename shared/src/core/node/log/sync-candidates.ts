@@ -9,10 +9,10 @@ import { runGuard } from './run-guard.ts'
 /** Tells the guard when the list has changed. */
 export function offerCandidates(turn: Turn): void {
   const role = turn.state.guard.role
-  if (role.role !== 'leading' || !isLeading(turn.state)) return
+  if (role.kind !== 'leading' || !isLeading(turn.state)) return
   const nodes = additionCandidates(turn.state, turn.context.now)
   if (nodes.length === role.candidates.length && nodes.every((node, place) => node === role.candidates[place])) return
-  runGuard(turn, { i: 'candidates', nodes })
+  runGuard(turn, { kind: 'candidates', nodes })
 }
 
 /**
@@ -55,7 +55,7 @@ function additionCandidates(state: NodeState, now: Instant): readonly NodeId[] {
 /** RG5: a master that can complete nothing alone does not wait before it adds a node again. */
 function stallsAlone({ guard }: NodeState): boolean {
   const { role, policy } = guard
-  return policy.durability === 'required' && role.role === 'leading' && role.required.syncSet.length === 1
+  return policy.durability === 'required' && role.kind === 'leading' && role.required.syncSet.length === 1
 }
 
 function compareRanks(a: readonly number[], b: readonly number[]): number {

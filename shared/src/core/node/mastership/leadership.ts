@@ -29,7 +29,7 @@ export function beginLeading(turn: Turn, grant: KnownGrant): void {
   }
   takeOffice(turn, mastership.recovering, token)
   releaseDecided(turn)
-  runGuard(turn, { i: 'lead', token, syncSet, version, nonce: processNonce(turn, token) })
+  runGuard(turn, { kind: 'lead', token, syncSet, version, nonce: processNonce(turn, token) })
   if (mastership.recovering) loseSignatures(turn)
   announce(turn, token, false)
 }
@@ -56,7 +56,7 @@ export function takeOfficeAgain(turn: Turn, resumed: boolean): void {
     required.token,
   )
   releaseDecided(turn)
-  runGuard(turn, { i: 'resume', required, nonce: processNonce(turn, required.token) })
+  runGuard(turn, { kind: 'resume', required, nonce: processNonce(turn, required.token) })
   announce(turn, required.token, resumed)
 }
 
@@ -74,19 +74,19 @@ function takeOffice(turn: Turn, recovering: boolean, token: Token): void {
   }
   if (recovering) beginWithoutLog(turn)
   turn.timers.push({ name: 'legacy', after: null })
-  if (recovering) turn.events.push({ event: 'recovery-began', token, height: tipHeight(turn.state) })
+  if (recovering) turn.events.push({ kind: 'recovery-began', token, height: tipHeight(turn.state) })
 }
 
 /** Nothing is signed or released after this returns. */
 export function endLeading(turn: Turn, token: Token, why: string): void {
-  if (turn.state.guard.role.role === 'returning') {
+  if (turn.state.guard.role.kind === 'returning') {
     turn.state = { ...turn.state, returning: null }
     turn.timers.push({ name: 'returning', after: null })
-    runGuard(turn, { i: 'seal' })
+    runGuard(turn, { kind: 'seal' })
     return
   }
   if (!isLeading(turn.state)) return
-  runGuard(turn, { i: 'seal' })
+  runGuard(turn, { kind: 'seal' })
   restOfConsensus(turn)
   turn.state = { ...turn.state, releases: [], early: new Map(), recovery: null, heldTokens: new Map() }
   turn.timers.push(
@@ -95,18 +95,18 @@ export function endLeading(turn: Turn, token: Token, why: string): void {
     { name: 'heartbeatBlock', after: null },
     { name: 'guard', after: null },
   )
-  turn.events.push({ event: 'stepped-down', token, why })
-  turn.send.push({ s: 'mastership', master: false, token })
+  turn.events.push({ kind: 'stepped-down', token, why })
+  turn.send.push({ kind: 'mastership', master: false, token })
 }
 
 function announce(turn: Turn, token: Token, resumed: boolean): void {
-  turn.events.push({ event: 'promoted', token, height: tipHeight(turn.state), resumed })
-  turn.send.push({ s: 'mastership', master: true, token })
+  turn.events.push({ kind: 'promoted', token, height: tipHeight(turn.state), resumed })
+  turn.send.push({ kind: 'mastership', master: true, token })
   informAll(turn)
   logTokens(turn, resumed)
   logFetched(turn)
   // Decided heights in the log are executed first; then the next height starts.
-  later(turn, { i: 'execute' })
+  later(turn, { kind: 'execute' })
   startHeight(turn)
   wantCurrentHeight(turn)
   turn.timers.push({ name: 'repair', after: REPAIR_MS }, { name: 'tend', after: TEND_MS })
@@ -153,7 +153,7 @@ function logExecuted(turn: Turn, height: Height): void {
   assert(stored !== null, `block ${height} is on the chain`)
   writeRecord(turn, { kind: 'body', block: stored.bytes }, null)
   const index = (turn.state.guard.last.index + 1) as LogIndex
-  writeRecord(turn, { kind: 'decided', certificate: stored.certificate }, { r: 'height', height })
+  writeRecord(turn, { kind: 'decided', certificate: stored.certificate }, { kind: 'height', height })
   turn.state = { ...turn.state, executedAt: [...turn.state.executedAt, { height, index }] }
 }
 
@@ -164,7 +164,7 @@ function releaseDecided(turn: Turn): void {
   const logged = [...decided].filter(([, entry]) => entry.index !== null).map(([height]) => height)
   const executed = loggedHeight(turn.state)
   const heights = [...(executed ? [executed] : []), ...logged.sort((a, b) => a - b)] as Height[]
-  turn.state = { ...turn.state, releases: heights.map((height) => ({ index, what: { r: 'height', height } })) }
+  turn.state = { ...turn.state, releases: heights.map((height) => ({ index, what: { kind: 'height', height } })) }
 }
 
 /** Barriers of different processes must differ even under one token: see `TailSpan`. */
@@ -185,12 +185,12 @@ export function endRecovery(turn: Turn, view: { readonly recovering: boolean } &
     const own = masterships.get(config.election.cluster)
     if (returning === null || own?.recovering !== true || !sameToken(own, token)) return
     turn.state = { ...turn.state, recovered: token }
-    turn.write.push({ w: 'recovered', token })
+    turn.write.push({ kind: 'recovered', token })
     return
   }
   turn.state = { ...turn.state, recovery: null, recovered: token }
-  turn.write.push({ w: 'recovered', token })
-  turn.events.push({ event: 'recovery-ended', token, height: tipHeight(turn.state) })
+  turn.write.push({ kind: 'recovered', token })
+  turn.events.push({ kind: 'recovery-ended', token, height: tipHeight(turn.state) })
   const { kind } = turn.state.consensus
   if (kind === 'running' || kind === 'waiting') restOfConsensus(turn)
   startHeight(turn)

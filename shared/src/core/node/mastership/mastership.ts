@@ -34,7 +34,7 @@ export function learnGrants(turn: Turn, grants: readonly VerifiedGrant[], from: 
     } else if (order === 0 && known !== undefined && known.node !== mastership.node) {
       // RG8, ID4: two grants with one token prove fraud.
       turn.events.push({
-        event: 'token-conflict',
+        kind: 'token-conflict',
         cluster: mastership.cluster,
         token: mastership,
         nodes: [known.node, mastership.node],
@@ -45,7 +45,7 @@ export function learnGrants(turn: Turn, grants: readonly VerifiedGrant[], from: 
       comeNew(turn, grant)
       const doubt = doubtOf(turn.state, mastership)
       if (doubt === null) dropOutdatedReshape(turn, mastership)
-      runElection(turn, { i: 'grantSeen', mastership, nonce, syncSet, version, coming, doubt })
+      runElection(turn, { kind: 'grantSeen', mastership, nonce, syncSet, version, coming, doubt })
     }
   }
   learnTables(
@@ -66,8 +66,8 @@ function adopt(turn: Turn, mastership: Mastership): void {
     leaderless,
   }
   if (known !== undefined) keepSuperseded(turn, known)
-  turn.write.push({ w: 'mastership', mastership })
-  turn.events.push({ event: 'mastership-known', cluster, token: tokenOf(mastership), node })
+  turn.write.push({ kind: 'mastership', mastership })
+  turn.events.push({ kind: 'mastership-known', cluster, token: tokenOf(mastership), node })
   if (!foreign || !isLeading(turn.state)) return
   // The tokens a cluster knows of others survive its own switches as records of its log (NW1).
   logToken(turn, mastership)
@@ -97,7 +97,7 @@ export function verified(turn: Turn, grants: readonly Jws[]): void {
   if (!grants.some((grant) => unverified.has(grant))) return
   const left = new Map([...unverified].filter(([grant]) => !grants.includes(grant)))
   turn.state = { ...turn.state, unverified: left }
-  if (left.size === 0) later(turn, { i: 'execute' })
+  if (left.size === 0) later(turn, { kind: 'execute' })
 }
 
 function tokenOf(mastership: Mastership): Token {

@@ -37,7 +37,7 @@ export function pursueReturn(turn: Turn): void {
   turn.state = { ...turn.state, returning: { ...heard, reachedAt } }
   turn.timers.push({ name: 'returning', after: LOOK_MS })
   const { role } = guard
-  if (role.role !== 'returning' || reachedAt === null || !hasAnswers(turn.state, now, heard)) return
+  if (role.kind !== 'returning' || reachedAt === null || !hasAnswers(turn.state, now, heard)) return
   // Before the other clusters answered, this node may have been cut off from all. And the guard's wait starts again with each part of a log.
   const late = now - Math.max(reachedAt, role.since) >= config.election.suspectAfterMs
   const missing = missingAct(turn.state)
@@ -49,7 +49,8 @@ export function pursueReturn(turn: Turn): void {
     if (isBehind(turn)) return
     turn.state = { ...turn.state, returning: null }
     takeOfficeAgain(turn, returning.resumed)
-  } else if (!role.mayRemove && (late || awaitsOnlyDead(config.election.node, role))) runGuard(turn, { i: 'mayRemove' })
+  } else if (!role.mayRemove && (late || awaitsOnlyDead(config.election.node, role)))
+    runGuard(turn, { kind: 'mayRemove' })
 }
 
 /** Nodes whose hosts refuse connections need no time. */
@@ -63,7 +64,7 @@ function countAddition(turn: Turn): void {
   if (turn.state.addition === null) return
   const { generation, epoch, version, node } = turn.state.addition
   const recorded = (version + 1) as Version
-  runGuard(turn, { i: 'recorded', token: { generation, epoch }, version: recorded, syncSet: [node] })
+  runGuard(turn, { kind: 'recorded', token: { generation, epoch }, version: recorded, syncSet: [node] })
 }
 
 /**
@@ -74,7 +75,7 @@ function countAddition(turn: Turn): void {
 function hasSeenPeers(state: NodeState): boolean {
   const { links, config, guard, returning, election } = state
   const { role } = guard
-  if (role.role !== 'returning') return false
+  if (role.kind !== 'returning') return false
   if ([...(returning?.unlinked ?? [])].some((node) => !role.shown.has(node))) return false
   if (returning?.resumed === true) {
     const isAwaited = (node: NodeId) => node !== config.election.node && !role.shown.has(node)
@@ -119,20 +120,20 @@ function logBegins({ masterships, config, crossed, recovered }: NodeState): Toke
 function giveUp(turn: Turn, why: string): void {
   const { guard } = turn.state
   turn.state = { ...turn.state, returning: null }
-  turn.events.push({ event: 'log-outdated', token: guard.token, why })
+  turn.events.push({ kind: 'log-outdated', token: guard.token, why })
   markResync(turn, why)
-  runElection(turn, { i: 'logLost' })
+  runElection(turn, { kind: 'logLost' })
 }
 
 function tellWaiting(turn: Turn): void {
   const { returning, guard, config } = turn.state
   const { now } = turn.context
-  if (returning === null || guard.role.role !== 'returning' || now - returning.toldAt < TELL_MS) return
+  if (returning === null || guard.role.kind !== 'returning' || now - returning.toldAt < TELL_MS) return
   turn.state = { ...turn.state, returning: { ...returning, toldAt: now } }
   const { cluster, node } = config.election
   const silent = config.clusters.filter((one) => one !== cluster && !returning.answered.has(one))
   const event = {
-    event: 'return-waits',
+    kind: 'return-waits',
     token: guard.token,
     logs: awaited(node, guard.role),
     clusters: silent,

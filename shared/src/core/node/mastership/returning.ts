@@ -36,11 +36,11 @@ export function beginReturning(turn: Turn, required: RequiredSet, resumed: boole
     unlinked: new Set<NodeId>(),
   }
   turn.state = { ...turn.state, returning: { resumed, since: now, reachedAt: null, toldAt: now, ...told } }
-  runGuard(turn, { i: 'return', required })
+  runGuard(turn, { kind: 'return', required })
 }
 
 /** Takes in the acts that the master of another cluster has seen. The driver has verified their signatures. */
-export function receiveActs(turn: Turn, { from, acts }: Extract<NodeInput, { i: 'acts' }>): void {
+export function receiveActs(turn: Turn, { from, acts }: Extract<NodeInput, { kind: 'acts' }>): void {
   const { returning, links, masterships } = turn.state
   const cluster = links.get(from)
   if (returning === null || cluster === undefined || masterships.get(cluster)?.node !== from) {

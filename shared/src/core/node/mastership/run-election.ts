@@ -15,7 +15,7 @@ import { beginLeading, endLeading, resumeLeading } from './leadership.ts'
 /** Runs the election with the current log status, and does whatever follows from it in this turn. */
 export function runElection(turn: Turn, input: ElectionInput): void {
   const log = logStatus(turn.state)
-  if (input.i !== 'started' && differs(log, turn.state.election.log)) call(turn, { i: 'logStatus', log })
+  if (input.kind !== 'started' && differs(log, turn.state.election.log)) call(turn, { kind: 'logStatus', log })
   call(turn, input)
   followOwnToken(turn)
 }
@@ -34,12 +34,12 @@ export function logStatus(state: NodeState): LogStatus {
 
 /** RG3: a returning master cannot hold records either. */
 function cannotHoldSince({ role }: NodeState['guard']): Instant | null {
-  if (role.role === 'returning') return role.since
-  return role.role === 'leading' ? role.unheldSince : null
+  if (role.kind === 'returning') return role.since
+  return role.kind === 'leading' ? role.unheldSince : null
 }
 
 function holdsBarrier({ role }: NodeState['guard']): boolean {
-  return role.role === 'leading' && role.held >= role.barrier
+  return role.kind === 'leading' && role.held >= role.barrier
 }
 
 function differs(a: LogStatus, b: LogStatus): boolean {
@@ -67,7 +67,7 @@ function call(turn: Turn, input: ElectionInput): void {
 }
 
 function route(turn: Turn, send: ElectionSend): void {
-  switch (send.s) {
+  switch (send.kind) {
     case 'peer':
       sendTo(turn, send.peer, send.message)
       return
@@ -90,7 +90,7 @@ function route(turn: Turn, send: ElectionSend): void {
       return
     case 'sealGuard':
       endLeading(turn, send.token, 'resigning')
-      call(turn, { i: 'sealed', token: send.token })
+      call(turn, { kind: 'sealed', token: send.token })
       return
     default:
       unreachable(send)
@@ -101,12 +101,12 @@ function route(turn: Turn, send: ElectionSend): void {
 function followOwnToken(turn: Turn): void {
   const { election, guard, config } = turn.state
   const own = election.own
-  if (own === null || guard.role.role === 'leading') return
+  if (own === null || guard.role.kind === 'leading') return
   // A resigned master stays sealed until it knows a higher token.
-  if (guard.role.role === 'sealed' && compareTokens(own.token, guard.token) <= 0) return
+  if (guard.role.kind === 'sealed' && compareTokens(own.token, guard.token) <= 0) return
   if (compareTokens(own.token, guard.token) < 0) return
-  if (guard.role.role === 'following' && guard.role.master === own.node && compareTokens(own.token, guard.token) === 0)
+  if (guard.role.kind === 'following' && guard.role.master === own.node && compareTokens(own.token, guard.token) === 0)
     return
-  if (own.node === config.election.node && election.role.r === 'master') return
+  if (own.node === config.election.node && election.role.kind === 'master') return
   followMaster(turn, own)
 }

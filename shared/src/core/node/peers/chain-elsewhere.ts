@@ -33,8 +33,8 @@ export function followChainElsewhere(turn: Turn): void {
 
 /** EL6: whether this node must re-sync but has no master to do it from: it suspects its master, or is the registered master itself. */
 function isAlone({ resync, guard, election }: NodeState): boolean {
-  if (resync === null || guard.role.role === 'leading' || election.role.r === 'follower') return false
-  return guard.role.role !== 'following' || !guard.role.attached
+  if (resync === null || guard.role.kind === 'leading' || election.role.kind === 'follower') return false
+  return guard.role.kind !== 'following' || !guard.role.attached
 }
 
 /** RG6: true if more than one range of blocks is missing here, or a block cannot be executed. Such a node could not work as master. */

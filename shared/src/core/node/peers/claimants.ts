@@ -14,7 +14,7 @@ export interface Claimant {
 }
 
 export function isClaiming({ election }: NodeState): boolean {
-  return election.role.r === 'claiming'
+  return election.role.kind === 'claiming'
 }
 
 /** False if the node is no claimant. A cluster has one at a time, so it can at most double what this master sends to it. */

@@ -48,8 +48,8 @@ function seenActs(turn: Turn, cluster: ClusterId, above: number): SeenActs {
     proposals.push(...allProposals(consensus.proposals))
   }
   for (const message of [...state.early.values()].flat()) {
-    if (message.i === 'vote' && message.verified !== false) votes.push(message.vote)
-    if (message.i === 'proposal') proposals.push(message.proposal)
+    if (message.kind === 'vote' && message.verified !== false) votes.push(message.vote)
+    if (message.kind === 'proposal') proposals.push(message.proposal)
   }
   const wanted = (act: Vote | Proposal) => act.cluster === cluster && act.height > above
   return {

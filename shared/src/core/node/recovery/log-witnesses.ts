@@ -31,7 +31,7 @@ export function askWitnesses(turn: Turn): void {
 }
 
 /** The driver has verified the signatures of `acts`. */
-export function hearWitness(turn: Turn, { from, acts }: Extract<NodeInput, { i: 'acts' }>): void {
+export function hearWitness(turn: Turn, { from, acts }: Extract<NodeInput, { kind: 'acts' }>): void {
   const { recovery, links, masterships } = turn.state
   const cluster = links.get(from)
   if (recovery === null || recovery.witnesses === null) return

@@ -13,7 +13,7 @@ export function awaitsLogs(
   syncSet: readonly NodeId[],
   now: Instant,
 ): boolean {
-  if (recovery === null || recovery.witnesses === null || role.role !== 'leading') return false
+  if (recovery === null || recovery.witnesses === null || role.kind !== 'leading') return false
   const { node, suspectAfterMs } = config.election
   // An offer that came too early is repeated after `suspectAfter`.
   if (now - Math.max(recovery.witnesses.since, recovery.chunkAt ?? 0) >= 2 * suspectAfterMs) return false

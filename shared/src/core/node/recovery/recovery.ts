@@ -106,7 +106,7 @@ function settleHorizon(turn: Turn): void {
   if (heights.length < quorum(config.clusters.length)) return
   const horizon = Math.max(...heights) as Height
   turn.state = { ...turn.state, recovery: { ...recovery, horizon } }
-  turn.events.push({ event: 'recovery-horizon', token: turn.state.guard.token, height: horizon })
+  turn.events.push({ kind: 'recovery-horizon', token: turn.state.guard.token, height: horizon })
   sayRecovered(turn)
 }
 
@@ -118,7 +118,7 @@ function countedAcks(state: NodeState): readonly number[] {
 /** RC3: what has ended the recovery; null while it lasts. The proof is held, so it is valid for a successor as well. */
 export function recoveredBy(state: NodeState, now: Instant): RecoveredBy | null {
   const { recovery, guard } = state
-  if (recovery === null || guard.role.role !== 'leading') return null
+  if (recovery === null || guard.role.kind !== 'leading') return null
   const from = wholeLog(state)
   if (from !== null && isWitnessed(state) && !awaitsLogs(state, lastClean(state)?.syncSet ?? [], now))
     return { kind: 'log', from }
@@ -132,7 +132,7 @@ export function recoveredBy(state: NodeState, now: Instant): RecoveredBy | null 
 function wholeLog(state: NodeState): NodeId | null {
   const { recovery, guard, config } = state
   const clean = lastClean(state)
-  if (clean === null || recovery === null || guard.role.role !== 'leading') return null
+  if (clean === null || recovery === null || guard.role.kind !== 'leading') return null
   const legacy = completeLegacy(state)
   const ofThisRecovery = legacy !== null && compareTokens(legacy.token, clean.token) > 0
   if (
@@ -163,7 +163,7 @@ export function sayRecovered(turn: Turn): void {
   if (recovery === null || by === null || !election.authority.linkUp) return
   if (recovery.saidAt !== null && turn.context.now - recovery.saidAt < SAY_AGAIN_MS) return
   turn.state = { ...turn.state, recovery: { ...recovery, saidAt: turn.context.now } }
-  turn.send.push({ s: 'recovered', token: guard.token, by })
+  turn.send.push({ kind: 'recovered', token: guard.token, by })
 }
 
 /** Called periodically: asks for missing acknowledgements and blocks, and raises the alert of RC4. */
@@ -196,7 +196,7 @@ function raiseAlert(turn: Turn): void {
   const missing = config.clusters.filter(
     (cluster) => cluster !== config.election.cluster && !recovery.acks.has(cluster),
   )
-  turn.events.push({ event: 'recovery-stuck', token: guard.token, height: tipHeight(turn.state), missing })
+  turn.events.push({ kind: 'recovery-stuck', token: guard.token, height: tipHeight(turn.state), missing })
 }
 
 /** RC3: tells the sender of a log that it may cut it. */

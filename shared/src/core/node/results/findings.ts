@@ -5,27 +5,29 @@ import type { Proposal, Vote } from '../../consensus/messages.ts'
 import { isProposersFault } from '../../ledger/blocks/judgement.ts'
 import type { NodeEvent } from '../io.ts'
 
-type Finding = Extract<AuditInput, { readonly i: 'evidence' | 'accusation' }>
+type Finding = Extract<AuditInput, { readonly kind: 'evidence' | 'accusation' }>
 
 /** The node that held a token according to the grants that are known; null if none is. */
 export type HolderOf = (cluster: ClusterId, token: Token) => NodeId | null
 
 /** Null if the event accuses no master, or one whose node is not known. */
 export function findingOf(event: NodeEvent, by: Reporter, holderOf: HolderOf): Finding | null {
-  if ('kind' in event && event.kind === 'equivocation') {
+  if (event.kind === 'equivocation') {
     const { first, second } = event.evidence
     const [a, b] = [said(first, holderOf), said(second, holderOf)]
-    return a === null || b === null ? null : { i: 'evidence', act: actOf(first), first: a, second: b }
+    return a === null || b === null ? null : { kind: 'evidence', act: actOf(first), first: a, second: b }
   }
-  if ('event' in event && event.event === 'invalid-proposal' && isProposersFault(event.fault)) {
+  if (event.kind === 'invalid-proposal' && isProposersFault(event.fault)) {
     const { cluster, token, height, round } = event
     const node = holderOf(cluster, token)
-    return node === null ? null : { i: 'accusation', by, against: { cluster, ...tokenOf(token), node }, height, round }
+    return node === null
+      ? null
+      : { kind: 'accusation', by, against: { cluster, ...tokenOf(token), node }, height, round }
   }
   return null
 }
 
-function said(act: Vote | Proposal, holderOf: HolderOf): Extract<AuditInput, { i: 'evidence' }>['first'] | null {
+function said(act: Vote | Proposal, holderOf: HolderOf): Extract<AuditInput, { kind: 'evidence' }>['first'] | null {
   const { cluster } = act
   const node = holderOf(cluster, act)
   return node === null ? null : { by: { cluster, ...tokenOf(act), node }, value: act.block }

@@ -20,7 +20,7 @@ export function hearResult(
   { height, result }: { readonly height: Height; readonly result: Hash },
 ): void {
   const { role } = turn.state.guard
-  if (role.role !== 'following' || role.master !== from || height < tipHeight(turn.state)) return
+  if (role.kind !== 'following' || role.master !== from || height < tipHeight(turn.state)) return
   turn.state = { ...turn.state, masterResult: { height, result } }
   compareWithMaster(turn)
 }
@@ -32,5 +32,5 @@ export function compareWithMaster(turn: Turn): void {
   turn.state = { ...turn.state, masterResult: null }
   const { height, result } = masterResult
   if (isLeading(turn.state) || height < tipHeight(turn.state) || result === chain.tip.result) return
-  turn.events.push({ event: 'differs-from-master', height, own: chain.tip.result, master: result })
+  turn.events.push({ kind: 'differs-from-master', height, own: chain.tip.result, master: result })
 }

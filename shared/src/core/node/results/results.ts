@@ -15,7 +15,7 @@ import { tellResult } from './other-than-master.ts'
 export function sayResult(turn: Turn, height: Height, block: Hash, result: Hash): void {
   if (!isLeading(turn.state)) return
   tellResult(turn, height, result)
-  turn.send.push({ s: 'result', entry: { height, block, result }, missed: missedAt(turn.state, height) })
+  turn.send.push({ kind: 'result', entry: { height, block, result }, missed: missedAt(turn.state, height) })
 }
 
 function missedAt({ consensus, masterships }: NodeState, height: Height): readonly MissedRun[] {
@@ -50,7 +50,7 @@ function sayNone(turn: Turn, upTo: Height): void {
   const { told } = differing
   turn.state = { ...turn.state, differing: { ...differing, told: upTo } }
   for (let height = Math.max(told + 1, upTo - LIMITS.resultsPerReport + 1); height <= upTo; height++) {
-    turn.send.push({ s: 'result', entry: { height: height as Height, block: null, result: null }, missed: [] })
+    turn.send.push({ kind: 'result', entry: { height: height as Height, block: null, result: null }, missed: [] })
   }
 }
 

@@ -28,7 +28,7 @@ export function sayVerified(turn: Turn): void {
   if (verifying === null || own === null || !isVerified(turn.state) || !election.authority.linkUp) return
   if (verifying.saidAt !== null && turn.context.now - verifying.saidAt < SAY_AGAIN_MS) return
   turn.state = { ...turn.state, verifying: { ...verifying, saidAt: turn.context.now } }
-  turn.send.push({ s: 'verified', token: own.token, height: tipHeight(turn.state) })
+  turn.send.push({ kind: 'verified', token: own.token, height: tipHeight(turn.state) })
 }
 
 /**
@@ -41,6 +41,6 @@ function isVerified(state: NodeState): boolean {
   if (verifying === null || view === null || own === null || isLeading(state) || !sameToken(view, own.token))
     return false
   if (view.orders.some(({ node }) => node === config.election.node)) return false
-  if (guard.role.role !== 'following' || !guard.role.attached || resync !== null || catchUp !== null) return false
+  if (guard.role.kind !== 'following' || !guard.role.attached || resync !== null || catchUp !== null) return false
   return decided.size === 0 && tipHeight(state) > verifying.since
 }

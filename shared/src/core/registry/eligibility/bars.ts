@@ -8,7 +8,7 @@ import { evidenceOf, refuse } from '../refused-request.ts'
 import { type FoundedRegistry, type Hearing, type RegistryState, tokenOf } from '../types.ts'
 import { refusal } from './electable.ts'
 
-type Input<Name extends RegistryInput['i']> = Extract<RegistryInput, { readonly i: Name }>
+type Input<Name extends RegistryInput['kind']> = Extract<RegistryInput, { readonly kind: Name }>
 type Founded = RegistryState & { readonly registry: FoundedRegistry }
 
 /** The node's results agree with every certificate: lifts its bar, or notes the height if only an operator may lift it. */

@@ -17,14 +17,14 @@ import { withBar } from './bars.ts'
 import { refusal } from './electable.ts'
 import { heirs } from './heirs.ts'
 
-type Input<Name extends RegistryInput['i']> = Extract<RegistryInput, { readonly i: Name }>
+type Input<Name extends RegistryInput['kind']> = Extract<RegistryInput, { readonly kind: Name }>
 type Founded = RegistryState & { readonly registry: FoundedRegistry }
 
 export type OrderVerdict =
-  | { readonly verdict: 'take'; readonly registry: FoundedRegistry }
+  | { readonly kind: 'take'; readonly registry: FoundedRegistry }
   /** An order with this id was recorded before, and may have ended since (RG1). */
-  | { readonly verdict: 'repeat' }
-  | { readonly verdict: 'refuse'; readonly refusal: Refusal }
+  | { readonly kind: 'repeat' }
+  | { readonly kind: 'refuse'; readonly refusal: Refusal }
 
 /**
  * Bars the node at once, unless its errors are only missed votes (NW5). The order stands only against the master, because another node need not be
@@ -36,14 +36,14 @@ export function judgeOrder(
   at: UnixMs,
   { bars = true, evicts = false }: { readonly bars?: boolean | undefined; readonly evicts?: boolean } = {},
 ): OrderVerdict {
-  if (registry.ordersSeen.includes(order.id)) return { verdict: 'repeat' }
+  if (registry.ordersSeen.includes(order.id)) return { kind: 'repeat' }
   const { node } = order
   if (!registry.members.has(node)) {
-    return { verdict: 'refuse', refusal: refusal('UNKNOWN_NODE', `${node} has never registered`) }
+    return { kind: 'refuse', refusal: refusal('UNKNOWN_NODE', `${node} has never registered`) }
   }
   if (registry.orders.length >= LIMITS.ordersStanding) {
     const why = `there are already ${registry.orders.length} orders against ${registry.master}`
-    return { verdict: 'refuse', refusal: refusal('BAD_REQUEST', why) }
+    return { kind: 'refuse', refusal: refusal('BAD_REQUEST', why) }
   }
   const taken: FoundedRegistry = {
     ...registry,
@@ -52,7 +52,7 @@ export function judgeOrder(
     ordersSeen: [...registry.ordersSeen, order.id].slice(-LIMITS.ordersRemembered),
     ...(bars ? withBar(registry, order, at, evicts) : {}),
   }
-  return { verdict: 'take', registry: taken }
+  return { kind: 'take', registry: taken }
 }
 
 /** The alert for an order that cannot be carried out yet. The master continues until a standby can take over. */
@@ -79,8 +79,8 @@ export function order(state: Founded, input: Input<'order'>, context: RegistryCo
   const given: OrderView = { id, node, cause, why }
   const evidence: RegistryEvidence = { kind: 'order', order: given }
   const verdict = judgeOrder(registry, given, context.wallClock, { bars: input.bars })
-  if (verdict.verdict === 'repeat') return stepOf(state)
-  if (verdict.verdict === 'refuse') {
+  if (verdict.kind === 'repeat') return stepOf(state)
+  if (verdict.kind === 'refuse') {
     const { code } = verdict.refusal
     const event = eventOf('order-refused', registry, { who: node, why: verdict.refusal.why, code, evidence })
     return stepOf(state, { events: [event], rejected: { code, why: verdict.refusal.why } })

@@ -13,10 +13,10 @@ import type { FoundedRegistry, Hearing, Member } from '../types.ts'
 
 export type ClaimVerdict =
   /** `recovering`: the claimant lacks the vote records of the previous master, and is alone in the new sync set (RG6). */
-  | { readonly verdict: 'grant'; readonly member: Member; readonly recovering: boolean; readonly why: string }
+  | { readonly kind: 'grant'; readonly member: Member; readonly recovering: boolean; readonly why: string }
   /** The claim was granted before: a retry after a lost answer (RG1). */
-  | { readonly verdict: 'repeat' }
-  | { readonly verdict: 'refuse'; readonly refusal: Refusal }
+  | { readonly kind: 'repeat' }
+  | { readonly kind: 'refuse'; readonly refusal: Refusal }
 
 export function judgeClaim(
   registry: FoundedRegistry,
@@ -30,7 +30,7 @@ export function judgeClaim(
     return refuse(refusal('STATEMENT_INVALID', `the claim is for ${claim.network}/${claim.cluster}`))
   }
   if (member === undefined) return refuse(refusal('UNKNOWN_NODE', `${claim.node} has never registered`))
-  if (isRepeat(registry, claim)) return { verdict: 'repeat' }
+  if (isRepeat(registry, claim)) return { kind: 'repeat' }
   const wrong = tokenRefusal(registry, claim) ?? placeRefusal(registry, claim)
   if (wrong !== null) return refuse(wrong)
   const barred = electionRefusal(registry, member, context.wallClock, barsAgainst(registry, hearing, claim, context))
@@ -40,10 +40,10 @@ export function judgeClaim(
   const judged = override(registry, claim, judgeCase(registry, hearing, claim, resignation, context))
   if ('code' in judged) return refuse(judged)
   const paused = pauseRefusal(registry, claim.node, judged.why, context.wallClock)
-  return paused === null ? { verdict: 'grant', member, ...judged } : refuse(paused)
+  return paused === null ? { kind: 'grant', member, ...judged } : refuse(paused)
 }
 
-type Grounds = Pick<Extract<ClaimVerdict, { verdict: 'grant' }>, 'recovering' | 'why'>
+type Grounds = Pick<Extract<ClaimVerdict, { kind: 'grant' }>, 'recovering' | 'why'>
 
 /** Decides the claim of a node that may become master: the grounds for a grant, or a refusal. */
 function judgeCase(
@@ -179,5 +179,5 @@ function evidenceRefusal(registry: FoundedRegistry, claim: Claim, resignation: R
 }
 
 function refuse(refused: Refusal): ClaimVerdict {
-  return { verdict: 'refuse', refusal: refused }
+  return { kind: 'refuse', refusal: refused }
 }

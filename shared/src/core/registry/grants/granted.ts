@@ -92,8 +92,8 @@ export function granted(
   return stepOf(
     { ...heard, hearing: { ...heard.hearing, grantedAt: context.now } },
     {
-      write: [{ w: 'grant', grant }, write],
-      send: [send, { s: 'directory', grant }],
+      write: [{ kind: 'grant', grant }, write],
+      send: [send, { kind: 'directory', grant }],
       events: [eventOf('granted', registry, about)],
     },
   )

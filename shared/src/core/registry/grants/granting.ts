@@ -17,7 +17,7 @@ import { judgeClaim } from './claim.ts'
 import { granted, standingAfter } from './granted.ts'
 import { switchoverEvents } from './switchover.ts'
 
-type Input<Name extends RegistryInput['i']> = Extract<RegistryInput, { readonly i: Name }>
+type Input<Name extends RegistryInput['kind']> = Extract<RegistryInput, { readonly kind: Name }>
 type Founded = RegistryState & { readonly registry: FoundedRegistry }
 
 /** Grants, repeats or refuses a claim (RG2). A claim with a higher token or version than the recorded one also freezes the registry (RG8). */
@@ -26,7 +26,7 @@ export function claim(state: Founded, input: Input<'claim'>, context: RegistryCo
   const evidence = evidenceOf(input)
   const who = input.claim.node
   const verdict = judgeClaim(registry, state.hearing, input.claim, input.resignation, context)
-  if (verdict.verdict === 'refuse') {
+  if (verdict.kind === 'refuse') {
     const step = refuse(state, input, verdict.refusal)
     if (verdict.refusal.code === 'NOT_ELECTABLE') {
       // EL6: the node does not ask again while its log is the same. So the length that it was refused for must outlive this authority.
@@ -35,7 +35,7 @@ export function claim(state: Founded, input: Input<'claim'>, context: RegistryCo
     }
     return verdict.refusal.code === 'TOKEN_CONFLICT' ? contradicted(step, who, verdict.refusal.why, evidence) : step
   }
-  if (verdict.verdict === 'repeat') {
+  if (verdict.kind === 'repeat') {
     const event = eventOf('grant-repeated', registry, { who, why: 'this claim already holds the epoch', evidence })
     return stepOf(state, { send: [accepted(input.from)], events: [event] })
   }
@@ -78,7 +78,7 @@ function withLogsAfter(step: RegistryStep, { durableIndex }: Claim): RegistrySte
     // The log of the master is whole by definition, also when it recovers without one (GU3, RG6).
     const whole = node === registry.master ? { complete: true, resyncs: false } : {}
     if (report !== undefined) reports.set(node, { ...report, acknowledged: length, ...whole })
-    write.push({ w: 'acknowledged', node, acknowledged: length })
+    write.push({ kind: 'acknowledged', node, acknowledged: length })
   }
   const state = { registry: { ...registry, acknowledged }, hearing: { ...hearing, reports } }
   return { ...step, state, write: [...step.write, ...write] }

@@ -8,7 +8,7 @@ import { type FoundedRegistry, type RegistryState, tokenOf } from '../types.ts'
 import { askSwitchover } from './switchover.ts'
 
 type Founded = RegistryState & { readonly registry: FoundedRegistry }
-type Input = Extract<RegistryInput, { readonly i: 'switchover' }>
+type Input = Extract<RegistryInput, { readonly kind: 'switchover' }>
 
 export function switchover(state: Founded, input: Input, context: RegistryContext): RegistryStep {
   const { registry } = state

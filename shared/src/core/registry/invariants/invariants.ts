@@ -10,7 +10,7 @@ export function brokenInvariants(before: RegistryState, step: RegistryStep): rea
   const broken: string[] = []
   const was = before.registry
   const is = step.state.registry
-  const grants = step.write.flatMap((write) => (write.w === 'grant' ? [write.grant] : []))
+  const grants = step.write.flatMap((write) => (write.kind === 'grant' ? [write.grant] : []))
   if (is.status !== 'absent') broken.push(...brokenRegistry(is))
   if (was.status !== 'absent' && is.status === 'absent') broken.push('RG8: a registry was lost')
   if (was.status === 'founded' && is.status === 'unfounded') broken.push('RG8: a granted token was lost')

@@ -6,7 +6,7 @@ import type { RegistryInput, RegistryStep } from '../messages.ts'
 import { changed, eventOf } from '../outcome.ts'
 import type { Created, Member, RegistryState, UnfoundedRegistry } from '../types.ts'
 
-type Input<Name extends RegistryInput['i']> = Extract<RegistryInput, { readonly i: Name }>
+type Input<Name extends RegistryInput['kind']> = Extract<RegistryInput, { readonly kind: Name }>
 
 /** Changes the registry from `absent` to `unfounded`. */
 export function create(state: RegistryState, input: Input<'create'>): RegistryStep {
@@ -28,7 +28,7 @@ export function create(state: RegistryState, input: Input<'create'>): RegistrySt
   return stepOf(
     { ...state, registry },
     {
-      write: [{ w: 'cluster', registry }],
+      write: [{ kind: 'cluster', registry }],
       events: [eventOf('created', registry, { who: input.founder, why: 'named as founder in genesis' })],
     },
   )
@@ -60,7 +60,7 @@ export function seeMember<Known extends Created>(
   } as const
   const next = { ...state, registry }
   return stepOf(next, {
-    write: [{ w: 'member', member }, write],
+    write: [{ kind: 'member', member }, write],
     send: [send],
     events: [eventOf(kind, registry, about)],
   })

@@ -8,7 +8,7 @@ import type { RegistryContext, RegistryInput, RegistrySend, RegistryStep, Regist
 import { eventOf } from '../outcome.ts'
 import { type Created, type HeardReport, type RegistryState, tokenOf } from '../types.ts'
 
-type Input<Name extends RegistryInput['i']> = Extract<RegistryInput, { readonly i: Name }>
+type Input<Name extends RegistryInput['kind']> = Extract<RegistryInput, { readonly kind: Name }>
 type State = RegistryState & { readonly registry: Created }
 
 /** Answers a report. A report with a lower token also gets the registry's state; one whose token conflicts with the registry freezes it (RG8). */
@@ -19,7 +19,7 @@ export function hearReport(state: State, input: Input<'report'>, context: Regist
   if (open?.state !== 'open' || open.id !== session) {
     return stepOf(state, { rejected: { code: 'PEER_UNEXPECTED', why: 'the report comes from a closed session' } })
   }
-  const heard: RegistrySend = { s: 'heard', session, report: report.report }
+  const heard: RegistrySend = { kind: 'heard', session, report: report.report }
   const conflict = tokenConflict(registry, node, report)
   if (conflict !== null) return refuseReport(state, input, conflict, heard)
   const behind = registry.status === 'founded' && compareTokens(report.token, tokenOf(registry)) < 0
@@ -53,7 +53,7 @@ export function hearReport(state: State, input: Input<'report'>, context: Regist
   const newToken = written === undefined || !sameToken(written.token, acknowledged.token)
   // A truncation is written at once. Otherwise, after both have restarted, the authority would refuse the node for its truncated log.
   const shorter = written !== undefined && acknowledged.durableIndex < written.durableIndex
-  const send: RegistrySend[] = behind ? [heard, { s: 'state', session }] : [heard]
+  const send: RegistrySend[] = behind ? [heard, { kind: 'state', session }] : [heard]
   // A length that the node has lost is written too. Otherwise a restarted authority would take its log for a whole one.
   return { ...flushReports(next, context.now, newToken || shorter || !complete ? node : null), send }
 }
@@ -94,7 +94,7 @@ export function flushReports(state: RegistryState, now: Instant, atOnce: NodeId 
   for (const [node, report] of due) {
     acknowledged.set(node, report.acknowledged)
     reports.set(node, { ...report, writtenAt: now })
-    write.push({ w: 'acknowledged', node, acknowledged: report.acknowledged })
+    write.push({ kind: 'acknowledged', node, acknowledged: report.acknowledged })
   }
   return stepOf({ registry: { ...registry, acknowledged }, hearing: { ...hearing, reports } }, { write, timers })
 }

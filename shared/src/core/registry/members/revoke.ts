@@ -7,7 +7,7 @@ import type { RegistryContext, RegistryInput, RegistryStep } from '../messages.t
 import { changed, eventOf } from '../outcome.ts'
 import type { Created, Member, RegistryState } from '../types.ts'
 
-type Input = Extract<RegistryInput, { readonly i: 'revoked' }>
+type Input = Extract<RegistryInput, { readonly kind: 'revoked' }>
 
 /** Revokes one key, not the node: the node may return with another key that the owner has certified. Repeats change nothing. */
 export function revoke(
@@ -28,12 +28,12 @@ export function revoke(
   const about = { who: input.by, why, evidence: { kind: 'revoked', id, node, key: input.key } } as const
   const { write, send } = changed(registry)
   const marked: RegistryStep = stepOf(next, {
-    write: [{ w: 'member', member: revoked }, write],
+    write: [{ kind: 'member', member: revoked }, write],
     send: [send],
     events: [eventOf('revoked', registry, about)],
   })
   if (registry.status !== 'founded' || registry.master !== node) return marked
   const given: OrderView = { id, node, cause: 'operator', why: `its key is revoked: ${why}` }
-  const ordered = order({ ...next, registry }, { i: 'order', ...given }, context)
+  const ordered = order({ ...next, registry }, { kind: 'order', ...given }, context)
   return { ...ordered, write: [...marked.write, ...ordered.write], events: [...marked.events, ...ordered.events] }
 }

@@ -4,7 +4,7 @@ import type { RegistryContext, RegistryInput, RegistrySend, RegistryStep } from 
 import type { Created, RegistryState } from '../types.ts'
 import { flushReports } from './reports.ts'
 
-type Input<Name extends RegistryInput['i']> = Extract<RegistryInput, { readonly i: Name }>
+type Input<Name extends RegistryInput['kind']> = Extract<RegistryInput, { readonly kind: Name }>
 
 type State = RegistryState & { readonly registry: Created }
 
@@ -20,7 +20,7 @@ export function openSession(state: State, input: Input<'sessionOpened'>, context
     at: context.now,
   })
   const superseded = older?.state === 'open' && older.id !== input.session
-  const send: RegistrySend[] = superseded ? [{ s: 'closeSession', session: older.id, why: 'superseded' }] : []
+  const send: RegistrySend[] = superseded ? [{ kind: 'closeSession', session: older.id, why: 'superseded' }] : []
   return stepOf({ ...state, hearing: { ...state.hearing, sessions } }, { send })
 }
 
@@ -36,5 +36,5 @@ export function closeSession(
   const hearing = { ...state.hearing, sessions: new Map(state.hearing.sessions).set(input.node, closed) }
   // The node may be dead. Write its log length now, because its next claim must match it (EL6).
   const flushed = flushReports({ ...state, hearing }, context.now, input.node)
-  return { ...flushed, send: [{ s: 'sessionClosed', node: input.node }] }
+  return { ...flushed, send: [{ kind: 'sessionClosed', node: input.node }] }
 }

@@ -64,7 +64,7 @@ export const RESTORING: { readonly [Name in RestoringAct]: Cell<Created, Name> }
       return refuse('BAD_REQUEST', 'there are more bars or orders than a cluster can have')
     }
     const open = [...hearing.sessions.values()].filter(({ state }) => state === 'open')
-    const send = open.map(({ id }) => ({ s: 'closeSession', session: id, why: 'restore' }) as const)
+    const send = open.map(({ id }) => ({ kind: 'closeSession', session: id, why: 'restore' }) as const)
     return { ruling: 'change', registry: raised, event: 'generation-raised', send }
   },
   'accept-incomplete-restore': ({ registry }) => {
@@ -133,8 +133,8 @@ function order(
 ): Ruling {
   const given = { id, node, cause: 'operator', why } as const
   const verdict = judgeOrder(state.registry, given, context.wallClock, { evicts })
-  if (verdict.verdict === 'repeat') return { ruling: 'repeat', why: `order ${id} was recorded before` }
-  if (verdict.verdict === 'refuse') return { ruling: 'refuse', refusal: verdict.refusal }
+  if (verdict.kind === 'repeat') return { ruling: 'repeat', why: `order ${id} was recorded before` }
+  if (verdict.kind === 'refuse') return { ruling: 'refuse', refusal: verdict.refusal }
   const { registry } = verdict
   const more = waitingEvents({ ...state, registry }, given, context)
   return { ruling: 'change', registry, event: evicts ? 'evicted' : 'ordered', more }

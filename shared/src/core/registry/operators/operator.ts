@@ -10,7 +10,7 @@ import { evidenceOf, type Request, refuse, refuseRequest } from '../refused-requ
 import type { Created, RegistryState } from '../types.ts'
 import { ABOUT_THE_TOKEN, FOUNDED, type Operator, RESTORING, type Ruling } from './operator-acts.ts'
 
-type Input = Extract<RegistryInput, { readonly i: 'operator' }>
+type Input = Extract<RegistryInput, { readonly kind: 'operator' }>
 type State = RegistryState & { readonly registry: Created }
 type Act = (state: State, action: OperatorAction, operator: Input, context: RegistryContext) => Ruling
 

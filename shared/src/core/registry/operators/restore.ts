@@ -11,7 +11,7 @@ import { changed, eventOf } from '../outcome.ts'
 import type { Created, RegistryState, Restore, Shown } from '../types.ts'
 import { acceptIncomplete, adopt } from './restore-adopt.ts'
 
-type Input<Name extends RegistryInput['i']> = Extract<RegistryInput, { readonly i: Name }>
+type Input<Name extends RegistryInput['kind']> = Extract<RegistryInput, { readonly kind: Name }>
 type State = RegistryState & { readonly registry: Created }
 
 /** Starts a restore under a new generation. The recorded master and sync set are void until the nodes have shown their statements. */

@@ -7,7 +7,7 @@ import { accepted, changed, eventOf, masterActed } from '../outcome.ts'
 import { evidenceOf, refuse } from '../refused-request.ts'
 import { type FoundedRegistry, type RegistryState, tokenOf } from '../types.ts'
 
-type Input<Name extends RegistryInput['i']> = Extract<RegistryInput, { readonly i: Name }>
+type Input<Name extends RegistryInput['kind']> = Extract<RegistryInput, { readonly kind: Name }>
 type Founded = RegistryState & { readonly registry: FoundedRegistry }
 
 /** Accepts the end of recovery only from the current master. A repeat is a success (RG1). */

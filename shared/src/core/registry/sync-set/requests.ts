@@ -7,7 +7,7 @@ import { evidenceOf, refuse } from '../refused-request.ts'
 import { type FoundedRegistry, type RegistryState, tokenOf } from '../types.ts'
 import { judgeReshape } from './reshape.ts'
 
-type Input<Name extends RegistryInput['i']> = Extract<RegistryInput, { readonly i: Name }>
+type Input<Name extends RegistryInput['kind']> = Extract<RegistryInput, { readonly kind: Name }>
 type Founded = RegistryState & { readonly registry: FoundedRegistry }
 
 /** Changes the sync set as the master's signed statement says (RG4). `reshape.ts` decides whether it may. */
@@ -16,8 +16,8 @@ export function reshape(state: Founded, input: Input<'reshape'>, context: Regist
   const who = input.reshape.node
   const evidence = evidenceOf(input)
   const verdict = judgeReshape(registry, input.reshape)
-  if (verdict.verdict === 'refuse') return refuse(state, input, verdict.refusal)
-  if (verdict.verdict === 'repeat') {
+  if (verdict.kind === 'refuse') return refuse(state, input, verdict.refusal)
+  if (verdict.kind === 'repeat') {
     const event = eventOf('reshape-repeated', registry, {
       who,
       why: 'the sync set is already the requested one',
@@ -36,7 +36,12 @@ export function reshape(state: Founded, input: Input<'reshape'>, context: Regist
     reshape: input.statement,
   }
   const { write, send } = changed(next)
-  const statement = { w: 'reshape', token: tokenOf(next), version: next.version, statement: input.statement } as const
+  const statement = {
+    kind: 'reshape',
+    token: tokenOf(next),
+    version: next.version,
+    statement: input.statement,
+  } as const
   return stepOf(masterActed({ ...state, registry: next }, context.now), {
     write: [statement, write],
     send: [accepted(input.from), send],
@@ -54,7 +59,7 @@ export function confirm(state: Founded, input: Input<'confirm'>, context: Regist
     return refuse(state, input, { code: 'NOT_CURRENT_MASTER', why, retryAfterMs: null })
   }
   return stepOf(masterActed(state, context.now), {
-    write: [{ w: 'confirmed', node: who, token: input.token, at: context.wallClock }],
+    write: [{ kind: 'confirmed', node: who, token: input.token, at: context.wallClock }],
     send: [accepted(input.from)],
     events: [eventOf('confirmed', registry, { who, why: 'it holds this epoch', evidence })],
   })

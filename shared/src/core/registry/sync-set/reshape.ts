@@ -6,10 +6,10 @@ import type { Refusal } from '../messages.ts'
 import { type FoundedRegistry, tokenOf } from '../types.ts'
 
 export type ReshapeVerdict =
-  | { readonly verdict: 'apply' }
+  | { readonly kind: 'apply' }
   /** The sync set is already the requested one (RG1). */
-  | { readonly verdict: 'repeat' }
-  | { readonly verdict: 'refuse'; readonly refusal: Refusal }
+  | { readonly kind: 'repeat' }
+  | { readonly kind: 'refuse'; readonly refusal: Refusal }
 
 export function judgeReshape(registry: FoundedRegistry, reshape: Reshape): ReshapeVerdict {
   if (reshape.network !== registry.network || reshape.cluster !== registry.cluster) {
@@ -18,7 +18,7 @@ export function judgeReshape(registry: FoundedRegistry, reshape: Reshape): Resha
   if (reshape.node !== registry.master || !sameToken(reshape, tokenOf(registry))) {
     return refuse('NOT_CURRENT_MASTER', `epoch ${registry.epoch} belongs to ${registry.master}`)
   }
-  if (sameSet(reshape.syncSet, registry.syncSet)) return { verdict: 'repeat' }
+  if (sameSet(reshape.syncSet, registry.syncSet)) return { kind: 'repeat' }
   if (reshape.version !== registry.version) {
     return refuse('STALE_VERSION', `based on version ${reshape.version}, but the recorded one is ${registry.version}`)
   }
@@ -34,7 +34,7 @@ export function judgeReshape(registry: FoundedRegistry, reshape: Reshape): Resha
       return refuse('NOT_ELECTABLE', `${node} is barred`)
     }
   }
-  return { verdict: 'apply' }
+  return { kind: 'apply' }
 }
 
 function sameSet(a: readonly NodeId[], b: readonly NodeId[]): boolean {
@@ -42,5 +42,5 @@ function sameSet(a: readonly NodeId[], b: readonly NodeId[]): boolean {
 }
 
 function refuse(code: Refusal['code'], why: string): ReshapeVerdict {
-  return { verdict: 'refuse', refusal: { code, why, retryAfterMs: null } }
+  return { kind: 'refuse', refusal: { code, why, retryAfterMs: null } }
 }

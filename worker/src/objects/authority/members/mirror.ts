@@ -41,8 +41,13 @@ export interface MirrorParts {
 }
 
 /** Inputs that only update what the authority hears of the nodes. */
-const HEARD: ReadonlySet<RegistryInput['i']> = new Set(['sessionOpened', 'sessionClosed', 'report', 'foreignSilence'])
-const TOLD: ReadonlySet<RegistrySend['s']> = new Set(['heard', 'sessionClosed', 'closeSession'])
+const HEARD: ReadonlySet<RegistryInput['kind']> = new Set([
+  'sessionOpened',
+  'sessionClosed',
+  'report',
+  'foreignSilence',
+])
+const TOLD: ReadonlySet<RegistrySend['kind']> = new Set(['heard', 'sessionClosed', 'closeSession'])
 
 export class Mirror implements Registrar {
   readonly #parts: MirrorParts
@@ -114,21 +119,21 @@ export class Mirror implements Registrar {
 
   #take(input: RegistryInput): readonly RegistrySend[] {
     const { registry } = this.#state
-    if (HEARD.has(input.i)) {
+    if (HEARD.has(input.kind)) {
       const heard = step(this.#state, input, this.context())
       this.#state = { registry, hearing: heard.state.hearing }
-      return heard.send.filter(({ s }) => TOLD.has(s))
+      return heard.send.filter(({ kind }) => TOLD.has(kind))
     }
-    if (input.i === 'create') this.#create(input)
-    else if (input.i === 'memberSeen') this.#see(input.member)
+    if (input.kind === 'create') this.#create(input)
+    else if (input.kind === 'memberSeen') this.#see(input.member)
     if (!('from' in input)) return []
     const { cluster } = this.#parts.cluster
     const why = `the arbiter nodes of ${cluster} decide about its registry, not the control plane: send the request to them (MJ1)`
     const outcome: Outcome = { ok: false, code: 'PEER_UNEXPECTED', why, retryAfterMs: null }
-    return [{ s: 'reply', to: input.from, outcome }]
+    return [{ kind: 'reply', to: input.from, outcome }]
   }
 
-  #create(input: Extract<RegistryInput, { readonly i: 'create' }>): void {
+  #create(input: Extract<RegistryInput, { readonly kind: 'create' }>): void {
     if (this.#state.registry.status === 'absent') this.#state = step(this.#state, input, this.context()).state
   }
 

@@ -72,7 +72,7 @@ export class Revoker {
       if (!chain.ok || member === undefined || member.certificate !== certificate) continue
       const { expiresAt } = chain.value.certificate
       if (member.expiresAt === expiresAt) continue
-      settle(decider.take({ i: 'memberSeen', member: { ...member, expiresAt }, nonce: '' }))
+      settle(decider.take({ kind: 'memberSeen', member: { ...member, expiresAt }, nonce: '' }))
     }
   }
 
@@ -95,7 +95,7 @@ export class Revoker {
       const why = `the key of ${node} is revoked`
       sockets.send(session.id, { t: 'refused', code: 'CERTIFICATE_REVOKED', why })
       sockets.close(session.id, CLOSE.refused, 'CERTIFICATE_REVOKED')
-      settle(decider.take({ i: 'sessionClosed', node, session: session.id }))
+      settle(decider.take({ kind: 'sessionClosed', node, session: session.id }))
     }
   }
 }

@@ -43,7 +43,7 @@ export class Witnesses {
     const verified = await verifyShown(trust, cluster.cluster, message)
     // The last master may have recovered the cluster without the nodes that show their statements now. The directory knows its grant.
     await this.#heardInRestore(registry())
-    if (verified.ok) return decide({ i: 'shown', node, session: id, ...verified.value })
+    if (verified.ok) return decide({ kind: 'shown', node, session: id, ...verified.value })
     refusals.shown(open, verified)
   }
 
@@ -58,7 +58,7 @@ export class Witnesses {
   async hearDirectory(): Promise<void> {
     const { trust, cluster, directory, registry, decide } = this.#parts
     const grant = await directory.grantOf(trust, cluster.cluster)
-    if (grant !== null && differs(registry(), grant)) decide({ i: 'directoryKnows', grant })
+    if (grant !== null && differs(registry(), grant)) decide({ kind: 'directoryKnows', grant })
   }
 
   /** When a restore has begun, the directory is asked first. */

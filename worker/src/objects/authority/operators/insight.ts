@@ -70,7 +70,7 @@ export class Insight {
     const { decider, credentials } = this.#parts
     const { state, send, events } = decider.consider(input)
     const view = state.registry.status === 'founded' ? await credentials.view(state.registry) : null
-    const reply = send.find((each) => each.s === 'reply')
+    const reply = send.find((each) => each.kind === 'reply')
     assert(reply !== undefined, 'an act of an operator was not answered')
     return { ...answerOf(reply.outcome, view), events }
   }

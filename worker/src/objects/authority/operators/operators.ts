@@ -77,8 +77,8 @@ function refusedCall(
 /** @param from receives the answer */
 export function operatorInput(
   { operator, why, against, action }: OperatorRequest,
-  from: Extract<RegistryInput, { i: 'operator' }>['from'],
+  from: Extract<RegistryInput, { kind: 'operator' }>['from'],
 ): RegistryInput {
   const { name: by, role, id: token } = operator
-  return { i: 'operator', from, by, why, action, role, token, ...(against === null ? {} : { against }) }
+  return { kind: 'operator', from, by, why, action, role, token, ...(against === null ? {} : { against }) }
 }

@@ -84,7 +84,7 @@ export class Decider implements Registrar {
   /** Most reports write nothing. They change only memory and need no transaction. */
   #justHear(inputs: readonly RegistryInput[], context: RegistryContext): readonly RegistryStep[] | null {
     const [input, ...more] = inputs
-    if (input?.i !== 'report' || more.length > 0) return null
+    if (input?.kind !== 'report' || more.length > 0) return null
     const taken = step(this.#state, input, context)
     return taken.write.length === 0 && taken.events.length === 0 ? [taken] : null
   }

@@ -12,7 +12,7 @@ import type { Credentials } from './credentials.ts'
 import type { Taken } from './decider.ts'
 
 /** Messages that contain the registry state, and so the signed grant. */
-const SHOWS_STATE: { readonly [Name in RegistrySend['s']]: boolean } = {
+const SHOWS_STATE: { readonly [Name in RegistrySend['kind']]: boolean } = {
   reply: true,
   broadcast: true,
   state: true,
@@ -49,7 +49,7 @@ export class Outbox {
   /** @param welcome runs before the sends, because the welcome must be the first message of a session */
   deliver(taken: Taken, welcome?: (view: RegistryView | null) => void): Promise<void> {
     const { registry } = taken
-    const shown = welcome !== undefined || taken.sends.some((send) => SHOWS_STATE[send.s])
+    const shown = welcome !== undefined || taken.sends.some((send) => SHOWS_STATE[send.kind])
     this.#last = this.#last
       .then(async () => {
         const view = shown && registry.status === 'founded' ? await this.#credentials.view(registry) : null
@@ -61,7 +61,7 @@ export class Outbox {
   }
 
   #say(send: RegistrySend, registry: Registry, view: RegistryView | null): void {
-    switch (send.s) {
+    switch (send.kind) {
       case 'reply':
         this.#reply(send.to, send.outcome, view)
         break

@@ -22,7 +22,7 @@ type Registered = Pick<
 /** The fields that only a founded registry has. */
 type Founded = Omit<FoundedRegistry, keyof UnfoundedRegistry>
 
-type Writers = { readonly [W in RegistryWrite['w']]: (sql: Sql, write: Extract<RegistryWrite, { w: W }>) => void }
+type Writers = { readonly [W in RegistryWrite['kind']]: (sql: Sql, write: Extract<RegistryWrite, { kind: W }>) => void }
 
 const WRITERS: Writers = {
   cluster: (sql, { registry }) => writeCluster(sql, registry),
@@ -72,7 +72,7 @@ const WRITERS: Writers = {
 
 /** Must be called in a transaction. */
 export function applyWrite(sql: Sql, write: RegistryWrite): void {
-  const writer = WRITERS[write.w] as (sql: Sql, write: RegistryWrite) => void
+  const writer = WRITERS[write.kind] as (sql: Sql, write: RegistryWrite) => void
   writer(sql, write)
 }
 

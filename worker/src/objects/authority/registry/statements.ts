@@ -20,12 +20,12 @@ export async function claimInput(jws: Jws, from: RequestRef, keyOf: KeyOf): Prom
   const claim = await signedByItsNode('claim', jws, keyOf)
   if (!claim.ok) return claim
   const resignation = await resignationIn(claim.value, keyOf)
-  return success({ i: 'claim', from, claim: claim.value, resignation })
+  return success({ kind: 'claim', from, claim: claim.value, resignation })
 }
 
 export async function reshapeInput(jws: Jws, from: RequestRef, keyOf: KeyOf): Promise<Result<RegistryInput>> {
   const reshape = await signedByItsNode('reshape', jws, keyOf)
-  return reshape.ok ? success({ i: 'reshape', from, reshape: reshape.value, statement: jws }) : reshape
+  return reshape.ok ? success({ kind: 'reshape', from, reshape: reshape.value, statement: jws }) : reshape
 }
 
 export interface VerifiedShown {

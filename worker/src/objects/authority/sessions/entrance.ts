@@ -97,7 +97,10 @@ export class Entrance {
     if (late !== null) return this.refuse(socket, late.code, late.why, node)
     const enrolled = enrolment.enrol(chain, decider.state.registry)
     if (!enrolled.ok) return this.refuse(socket, enrolled.code, enrolled.why, node)
-    const taken = decider.take({ i: 'memberSeen', member, nonce: challenge }, { i: 'sessionOpened', node, session: id })
+    const taken = decider.take(
+      { kind: 'memberSeen', member, nonce: challenge },
+      { kind: 'sessionOpened', node, session: id },
+    )
     if (taken.rejected !== undefined) return this.refuse(socket, taken.rejected.code, taken.rejected.why, node)
     const opened = { phase: 'open', id, node, openedAt: clock.wallNow(), protocol, shown: false } as const
     this.#parts.sockets.keep(socket, { ...opened, instance, source })
