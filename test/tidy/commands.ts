@@ -63,7 +63,9 @@ function batonProblem(program: Command, words: readonly string[]): string | null
     command = next
   }
   const word = words[at]
-  if (command.commands.length > 0 && word !== undefined && !word.startsWith('-')) return `there is no command ${word}`
+  // A word in capitals is a placeholder.
+  if (command.commands.length > 0 && word !== undefined && !/^-|^[A-Z]+$/.test(word))
+    return `there is no command ${word}`
   const known = new Set(['--help', ...command.options.map(({ long }) => long)])
   const unknown = words.find((option) => /^--\w/.test(option) && !known.has(option))
   return unknown === undefined ? null : `${command.name()} has no option ${unknown}`

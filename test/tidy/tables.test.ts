@@ -4,8 +4,11 @@ import { join } from 'node:path'
 import { SETTINGS } from '@baton/shared/core/ledger/owned/types'
 import { genesisAuditSchema } from '@baton/shared/genesis-audit'
 import { clusterPolicySchema } from '@baton/shared/genesis-schema'
+import { LIMITS } from '@baton/shared/limits'
 import { describe, expect, test } from 'vitest'
+import { ROUTES } from '../../node-runtime/src/api/routes.ts'
 import { KNOWN_KEYS } from '../../node-runtime/src/config/schema.ts'
+import { healthOf, type ReasonCode } from '../../node-runtime/src/daemon/status/health.ts'
 import { EXIT_STATUS, EXIT_USAGE, FINAL_STATUSES } from '../../node-runtime/src/program/exit-status.ts'
 import { codeSpansOf, firstColumnOf, page, sectionOf } from './markdown.ts'
 import { ROOT } from './source-files.ts'
@@ -58,18 +61,67 @@ describe('docs/configuration.md', () => {
   })
 })
 
-test('docs/operating.md has every alert, and no other', () => {
-  const alerts = new Set([
-    ...wordsOfType(source('node-runtime/src/daemon/status/health.ts'), 'ReasonCode'),
-    ...wordsOfType(source('shared/src/core/registry/alerts.ts'), 'AuthorityAlert'),
-  ])
-  expect(alerts.size).toBeGreaterThan(20)
-  const documented = firstColumnOf(sectionOf(page('docs/operating.md').text, 'Alerts'))
-  expect(documented.sort()).toEqual([...alerts].sort())
+describe('the alerts of docs/operating.md', () => {
+  const text = sectionOf(page('docs/operating.md').text, 'Alerts')
+  const ofNodes = wordsOfType(source('node-runtime/src/daemon/status/health.ts'), 'ReasonCode')
+  const ofControlPlane = wordsOfType(source('shared/src/core/registry/alerts.ts'), 'AuthorityAlert')
+  /** The codes from these words to the end of their sentence. */
+  const listedAfter = (words: string) =>
+    codeSpansOf(text.replaceAll(/\s+/g, ' ').split(words)[1]!.split('. ')[0]!).sort()
+
+  test('are all that there are', () => {
+    const alerts = new Set([...ofNodes, ...ofControlPlane])
+    expect(alerts.size).toBeGreaterThan(20)
+    expect(firstColumnOf(text).sort()).toEqual([...alerts].sort())
+  })
+
+  test('are named as warnings if /health answers 200 with them', () => {
+    const warnings = ofNodes.filter((code) => healthOf([{ code: code as ReasonCode, why: '' }]).healthy)
+    expect(listedAfter('still answers 200:')).toEqual(warnings.sort())
+  })
+
+  test('are named as those of the control plane if no node raises them', () => {
+    expect(listedAfter('Only the control plane')).toEqual(
+      ofControlPlane.filter((code) => !ofNodes.includes(code)).sort(),
+    )
+  })
 })
 
-test('docs/operating.md has every exit status, and says after which systemd starts a node again', () => {
-  const rows = sectionOf(page('docs/operating.md').text, 'Errors').matchAll(/^\| (\d+) \|.*\| (yes|no) \|$/gm)
+describe('docs/api.md', () => {
+  const { text } = page('docs/api.md')
+
+  test('has every route of a node, and no other', () => {
+    const documented = firstColumnOf(text).filter((code) => /^[A-Z]+ \//.test(code))
+    expect(documented.sort()).toEqual(ROUTES.map((route) => route.split('?')[0]).sort())
+  })
+
+  test('has every field of the status, and no other', () => {
+    const declared = /interface NodeStatus \{([\s\S]*?)\n\}/.exec(source('node-runtime/src/api/node-service.ts'))![1]!
+    const fields = [...declared.matchAll(/^ {2}readonly (\w+)/gm)].map((match) => match[1]!)
+    expect(firstColumnOf(sectionOf(text, 'Status')).sort()).toEqual(fields.sort())
+  })
+
+  test('has the limits of the code', () => {
+    const [KiB, MiB] = [2 ** 10, 2 ** 20]
+    const numbers = sectionOf(text, 'Limits').match(/\d[\d,]*/g)!
+    expect(numbers.map((number) => Number(number.replaceAll(',', '')))).toEqual([
+      LIMITS.transactionBytes / KiB,
+      LIMITS.batchTransactions,
+      LIMITS.batchBytes / MiB,
+      LIMITS.transactionsPerPage,
+      LIMITS.blocksPerPage,
+      LIMITS.pageTransactions,
+      LIMITS.pageBytes / MiB,
+      LIMITS.apiRequestMs / 1_000,
+      LIMITS.apiHeadersMs / 1_000,
+      LIMITS.clientWaitMs / 1_000,
+      LIMITS.apiConnections,
+    ])
+  })
+})
+
+test('docs/commands.md has every exit status, and says after which systemd starts a node again', () => {
+  const rows = sectionOf(page('docs/commands.md').text, 'Exit statuses').matchAll(/^\| (\d+) \|.*\| (yes|no) \|$/gm)
   const documented = [...rows].map(([, status, again]) => [Number(status), again])
   const statuses = [EXIT_USAGE, ...Object.values(EXIT_STATUS)].sort()
   expect(documented).toEqual(statuses.map((status) => [status, FINAL_STATUSES.includes(status) ? 'no' : 'yes']))

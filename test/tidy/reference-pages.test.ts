@@ -1,0 +1,41 @@
+/** After a change of a help text or an error, `UPDATE_MANUAL=1 npm run test:tidy` writes the pages anew. */
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { ERROR_CODES } from '@baton/shared/errors'
+import type { Command } from 'commander'
+import { expect, test } from 'vitest'
+import { wholeProgram } from './commands.ts'
+import { firstColumnOf, page, sectionOf } from './markdown.ts'
+import { commandSections, errorSections } from './reference-pages.ts'
+import { ROOT } from './source-files.ts'
+
+const UPDATE = 'UPDATE_MANUAL=1 npm run test:tidy'
+const MARK = `<!-- The rest of this page is made from the code: ${UPDATE} -->`
+
+function expectPageToEndWith(path: string, sections: string): void {
+  const { text } = page(path)
+  expect(text).toContain(MARK)
+  const made = `${text.split(MARK)[0]}${MARK}\n\n${sections}\n`
+  if (process.env.UPDATE_MANUAL === '1') writeFileSync(join(ROOT, path), made)
+  else expect(text, `${path} differs from the code; to write it anew: ${UPDATE}`).toBe(made)
+}
+
+test('docs/commands.md has every command with all its options, as the help describes them', async () => {
+  const program = await wholeProgram()
+  const sections = commandSections(program)
+  const check = (command: Command, name: string): void => {
+    for (const below of command.commands) check(below, `${name} ${below.name()}`)
+    if (command === program) return
+    // A command that only groups others has no section, so its options would be missing.
+    const documented = command.commands.length > 0 ? [] : firstColumnOf(sectionOf(sections, name))
+    expect(documented, name).toEqual(expect.arrayContaining(command.options.map(({ flags }) => flags)))
+  }
+  check(program, 'baton')
+  expectPageToEndWith('docs/commands.md', sections)
+})
+
+test('docs/errors.md has every error code, as the command explains it', () => {
+  const sections = errorSections()
+  expect(firstColumnOf(sections).sort()).toEqual(Object.keys(ERROR_CODES).sort())
+  expectPageToEndWith('docs/errors.md', sections)
+})

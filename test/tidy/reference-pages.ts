@@ -1,0 +1,103 @@
+/** The parts of the manual that are made from the code: all commands, and all error codes. */
+import { ERROR_CODES, type ErrorCode, type ErrorOwner } from '@baton/shared/errors'
+import type { Command } from 'commander'
+import { EXIT_STATUS } from '../../node-runtime/src/program/exit-status.ts'
+import { EXPLANATIONS } from '../../node-runtime/src/program/explain-error.ts'
+
+const ERROR_HEADINGS: Readonly<Record<ErrorOwner, string>> = {
+  config: 'Configuration of this host',
+  client: 'Requests and transactions',
+  peer: 'Other nodes',
+  storage: 'Disk of this host',
+  fenced: 'Mastership and identity',
+  'control-plane': 'Control plane and connections',
+  internal: 'Bugs',
+}
+
+export function errorSections(): string {
+  const codes = Object.keys(ERROR_CODES) as ErrorCode[]
+  const sections = Object.entries(ERROR_HEADINGS).flatMap(([owner, heading]) => {
+    const rows = codes
+      .filter((code) => ERROR_CODES[code].owner === owner)
+      .sort()
+      .map((code) => {
+        const { why, remedy } = EXPLANATIONS[code]
+        return [`\`${code}\``, String(ERROR_CODES[code].status), prose(why), prose(remedy)]
+      })
+    const exit = `Exit status ${EXIT_STATUS[owner as ErrorOwner]}.`
+    return [`## ${heading}`, exit, table(['code', 'HTTP', 'meaning', 'what to do'], rows)]
+  })
+  return sections.join('\n\n')
+}
+
+/** In the groups and the order of `baton --help`. */
+export function commandSections(program: Command): string {
+  const groups = [...subcommandsOf(program)].map(([heading, commands]) => ({
+    heading: heading.replace(/:$/, ''),
+    commands: commands.flatMap(runnable),
+  }))
+  const link = (command: Command) => `[${wordsOf(command).slice(1).join(' ')}](#${wordsOf(command).join('-')})`
+  const overview = groups.map(({ heading, commands }) => [heading, commands.map(link).join(', ')])
+  return [
+    '## Overview',
+    table(['purpose', 'commands'], overview),
+    '`baton --version` prints the version.',
+    ...groups.flatMap(({ heading, commands }) => [`## ${heading}`, ...commands.flatMap(commandSection)]),
+  ].join('\n\n')
+}
+
+function commandSection(command: Command): string[] {
+  const help = command.createHelp()
+  const name = wordsOf(command).join(' ')
+  const operands = command.registeredArguments.map((argument) => ({
+    term: argument.required ? `<${argument.name()}>` : `[${argument.name()}]`,
+    meaning: help.argumentDescription(argument),
+  }))
+  const visible = help.visibleOptions(command).filter(({ long }) => long !== '--help')
+  const options = [...help.groupItems([...command.options], visible, () => '').values()].flat()
+  const rows = [
+    ...operands.filter(({ meaning }) => meaning !== '').map(({ term, meaning }) => [`\`${term}\``, prose(meaning)]),
+    ...options.map((option) => [`\`${option.flags}\``, prose(help.optionDescription(option))]),
+  ]
+  const usage = [name, ...operands.map(({ term }) => term)].join(' ')
+  return [
+    `### ${name}`,
+    `\`${usage}\`: ${prose(command.description())}.`,
+    ...(rows.length === 0 ? [] : [table(['argument or option', 'meaning'], rows)]),
+    ...examplesOf(command).map((line) => `Example: \`${line}\``),
+  ]
+}
+
+function subcommandsOf(command: Command): Map<string, Command[]> {
+  const help = command.createHelp()
+  return help.groupItems([...command.commands], help.visibleCommands(command), () => '')
+}
+
+/** The command itself, or the commands below it. */
+function runnable(command: Command): Command[] {
+  return command.commands.length === 0 ? [command] : [...subcommandsOf(command).values()].flat().flatMap(runnable)
+}
+
+function wordsOf(command: Command): string[] {
+  return [...(command.parent === null ? [] : wordsOf(command.parent)), command.name()]
+}
+
+/** Commander has the examples only as text behind the help. */
+function examplesOf(command: Command): string[] {
+  let text = ''
+  command.configureOutput({ writeOut: (part) => (text += part) }).outputHelp()
+  const [, examples = ''] = text.split(/\nExamples?:\n/)
+  return examples.match(/baton .*/g) ?? []
+}
+
+/** A text for a terminal as Markdown: variables and options become code, and no other character is markup. */
+function prose(text: string): string {
+  return text.replace(/`[^`]*`|(\$[A-Z_]+|(?<![\w-])--[a-z][\w-]*)|([<*[])/g, (whole, code?: string, mark?: string) =>
+    code !== undefined ? `\`${code}\`` : mark !== undefined ? `\\${mark}` : whole,
+  )
+}
+
+function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
+  const line = (cells: readonly string[]) => `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`
+  return [line(head), `|${'---|'.repeat(head.length)}`, ...rows.map(line)].join('\n')
+}
