@@ -20,7 +20,6 @@ import { measureBusyHost } from './busy-host.ts'
 import { measureCometbft } from './cometbft.ts'
 import { measureCometbftFaults } from './cometbft-faults.ts'
 import { measureFootprint } from './footprint.ts'
-import { type Figures, type Row, rows } from './goals.ts'
 import { measureGrowth } from './growth.ts'
 import { measureJoin } from './join.ts'
 import { measureMachine } from './machine.ts'
@@ -28,6 +27,7 @@ import { measureOutage, OUTAGE_KINDS, type OutageFigures, type OutageKind } from
 import { measurePeers } from './peers.ts'
 import { measurePressure } from './pressure.ts'
 import { measureRegistry } from './registry/measure.ts'
+import { type Figures, type Row, rows } from './rows.ts'
 import { measureStages } from './stages.ts'
 import { measureStandby } from './standby.ts'
 import { measureBundles, measureRate, measureThroughput } from './throughput.ts'
@@ -143,6 +143,6 @@ async function measure(injectFsyncMs: number): Promise<Figures> {
 }
 
 function table(lines: readonly Row[]): string {
-  const cells = lines.map(({ what, measured, goal, met }) => `| ${what} | ${measured} | ${goal} | ${met} |`)
-  return ['| figure | measured | goal | met |', '|---|---|---|---|', ...cells].join('\n')
+  const cells = lines.map(({ what, measured }) => `| ${what} | ${measured} |`)
+  return ['| figure | measured |', '|---|---|', ...cells].join('\n')
 }

@@ -21,7 +21,7 @@ export interface RateFigures {
 
 export interface ThroughputFigures extends RateFigures {
   readonly transactionBytes: number
-  /** Latency of single transactions at a tenth of the accepted rate. Proposers do not wait to fill blocks. */
+  /** Latency of single transactions at `LATENCY_PER_SECOND`. Proposers do not wait to fill blocks. */
   readonly latencyMs: { readonly p50: number; readonly p99: number }
 }
 

@@ -1,4 +1,4 @@
-/** Prints the goals and whether they were met. A missed goal is not a failure. */
+/** The figures of one pass, as the rows of the table that the bench prints. */
 import type { BulkFigures } from './bulk.ts'
 import type { BusyHostFigures } from './busy-host.ts'
 import type { CometbftFigures } from './cometbft.ts'
@@ -40,8 +40,6 @@ export interface Figures {
 export interface Row {
   readonly what: string
   readonly measured: string
-  readonly goal: string
-  readonly met: 'goal' | 'accepted' | 'missed' | ''
 }
 
 export function rows(figures: Figures, machine: Machine): Row[] {
@@ -51,15 +49,13 @@ export function rows(figures: Figures, machine: Machine): Row[] {
     ...(outage['member-kill'] === undefined ? [] : memberKillRows(outage['member-kill'])),
     ...(outage.freeze === undefined
       ? []
-      : [atMost('freeze → voting again, median', outage.freeze.outageMs.median, 1_500, 'ms')]),
+      : [amount('freeze → voting again, median', outage.freeze.outageMs.median, 'ms')]),
     ...(outage.site === undefined
       ? []
-      : [atMost('site lost → next block, median', outage.site.networkStallMs.median, 2_000, 'ms')]),
-    ...(throughput === undefined ? [] : throughputRows(throughput, machine, figures.injectFsyncMs)),
+      : [amount('site lost → next block, median', outage.site.networkStallMs.median, 'ms')]),
+    ...(throughput === undefined ? [] : throughputRows(throughput, machine)),
     ...(figures.stages === undefined ? [] : stageRows(figures.stages)),
-    ...(figures.bundles === undefined
-      ? []
-      : [higher('records in bundles of 100, 4 × 1 nodes', figures.bundles, '/s', 10_000, 5_000)]),
+    ...(figures.bundles === undefined ? [] : [amount('records in bundles of 100, 4 × 1 nodes', figures.bundles, '/s')]),
     ...(bulk === undefined ? [] : bulkRows(bulk)),
     ...(footprint === undefined ? [] : footprintRows(footprint)),
     ...growth.flatMap(growthRows),
@@ -74,7 +70,7 @@ export function rows(figures: Figures, machine: Machine): Row[] {
   ]
 }
 
-/** MJ1 has no goal of its own. Its cost shows in comparison with an authority, which on one machine has no network distance. */
+/** The cost of MJ1 shows in comparison with an authority, which on one machine has no network distance. */
 function memberKillRows({ outageMs, detectMs, grantMs }: OutageFigures): Row[] {
   return [
     plain('its own arbiter: kill -9 → voting again, median, p99', `${outageMs.median} ms, ${outageMs.p99} ms`),
@@ -84,26 +80,17 @@ function memberKillRows({ outageMs, detectMs, grantMs }: OutageFigures): Row[] {
 
 function killRows({ outageMs, detectMs, grantMs }: OutageFigures): Row[] {
   return [
-    graded('kill -9 → voting again, median', outageMs.median, 'ms', [
-      outageMs.median <= 140,
-      outageMs.median <= 300,
-      '≤ 140 ms (accepted ≤ 300 ms)',
-    ]),
-    atMost('kill -9 → voting again, p99', outageMs.p99, 1_000, 'ms'),
+    amount('kill -9 → voting again, median', outageMs.median, 'ms'),
+    amount('kill -9 → voting again, p99', outageMs.p99, 'ms'),
     plain('kill -9: detected, granted, median', `${detectMs.median} ms, ${grantMs.median} ms`),
   ]
 }
 
-function throughputRows({ perSecond, latencyMs }: ThroughputFigures, machine: Machine, injectFsyncMs: number): Row[] {
-  const [goal, accepted] = injectFsyncMs === 0 ? [10, 25] : [40, 60]
+function throughputRows({ perSecond, latencyMs }: ThroughputFigures, machine: Machine): Row[] {
   return [
-    graded('signed 256 B transactions, 4 clusters × 2 nodes', perSecond, '/s', [
-      perSecond >= 2_000,
-      perSecond >= 1_000,
-      '≥ 2,000/s (accepted ≥ 1,000/s)',
-    ]),
+    amount('signed 256 B transactions, 4 clusters × 2 nodes', perSecond, '/s'),
     plain('this machine verifies, per core', `${machine.verifyPerSecond}/s`),
-    lower('latency at 100/s, median', latencyMs.p50, 'ms', goal, accepted),
+    amount('latency at 100/s, median', latencyMs.p50, 'ms'),
     plain('latency at 100/s, p99', `${latencyMs.p99} ms`),
   ]
 }
@@ -113,11 +100,11 @@ function stageRows({ alone, running }: NonNullable<Figures['stages']>): Row[] {
     ...Object.entries(alone).flatMap(([workload, stages]) =>
       Object.entries(stages).map(([stage, us]) => plain(`${workload}: ${stage}`, `${us} µs`)),
     ),
-    lower(`a master at ${running.perSecond}/s: main thread for each transaction`, running.mainThreadUs, 'µs', 50, 75),
+    amount(`a master at ${running.perSecond}/s: main thread for each transaction`, running.mainThreadUs, 'µs'),
     plain('… its other threads', `${running.otherThreadsUs} µs`),
-    lower('… its resident memory', running.residentMB, 'MB', 180, 240),
-    atMost('… time for a block, median', running.blockMs.p50, 250, 'ms'),
-    atMost('… time for a block, 90th percentile', running.blockMs.p90, 250, 'ms'),
+    amount('… its resident memory', running.residentMB, 'MB'),
+    amount('… time for a block, median', running.blockMs.p50, 'ms'),
+    amount('… time for a block, 90th percentile', running.blockMs.p90, 'ms'),
   ]
 }
 
@@ -125,20 +112,16 @@ function bulkRows({ singlePerSecond, sharedPerSecond }: BulkFigures): Row[] {
   const times = round(sharedPerSecond / singlePerSecond, 1)
   return [
     plain('`baton submit`, one transaction for each record', `${singlePerSecond} records/s`),
-    graded('`baton submit`, records that share transactions', sharedPerSecond, 'records/s', [
-      times >= 4,
-      true,
-      `4 times as many (${times} times)`,
-    ]),
+    plain('`baton submit`, records that share transactions', `${sharedPerSecond} records/s, ${times} times as many`),
   ]
 }
 
 function footprintRows({ idleMB, afterLoadMB, idleCpuPercent, growthPercent, loadMinutes }: FootprintFigures): Row[] {
   return [
-    atMost('resident per node, idle', idleMB.max, 150, 'MB'),
-    atMost(`resident per node after ${loadMinutes} min of load`, afterLoadMB.max, 220, 'MB'),
-    atMost('growth over the second half of the load', growthPercent, 5, '%'),
-    atMost('idle node, of one core', idleCpuPercent.max, 5, '%'),
+    amount('resident per node, idle', idleMB.max, 'MB'),
+    amount(`resident per node after ${loadMinutes} min of load`, afterLoadMB.max, 'MB'),
+    amount('growth over the second half of the load', growthPercent, '%'),
+    amount('idle node, of one core', idleCpuPercent.max, '%'),
   ]
 }
 
@@ -154,22 +137,19 @@ function growthRows({ perSecond, blocksPerSecond, bytesPerTransaction, latencyMs
 function standbyRows({ alone, withStandby, blocksAlone, blocksWithStandby }: StandbyFigures): Row[] {
   return [
     plain('cost of the standby: throughput', `${alone.perSecond}/s alone, ${withStandby.perSecond}/s with it`),
-    lower('… less', round(100 - (100 * withStandby.perSecond) / alone.perSecond), '%', 5, 15),
+    amount('… less', round(100 - (100 * withStandby.perSecond) / alone.perSecond), '%'),
     plain('cost of the standby: latency', `${alone.latencyMs.p50} ms alone, ${withStandby.latencyMs.p50} ms with it`),
     plain('master dead for good, alone', change(blocksAlone)),
     plain('master dead for good, with standby', change(blocksWithStandby)),
   ]
 }
 
-/** Half of `suspectAfter` of the preset `lan`. */
-const HEARTBEAT_MS = 250
-
 function pressureRows({ readers, posts, switches, heartbeatMs, delayMs, proofs, posted }: PressureFigures): Row[] {
   const what = `${readers} readers of proofs and ${posts} of the largest posts at once`
   return [
-    lower(`${readers} readers of proofs: longest delay of a heartbeat, at most`, delayMs, 'ms', 5, 20),
-    atMost(`${what}: switches`, switches, 0, ''),
-    atMost(`${what}: latest heartbeat`, heartbeatMs, HEARTBEAT_MS, 'ms'),
+    amount(`${readers} readers of proofs: longest delay of a heartbeat, at most`, delayMs, 'ms'),
+    amount(`${what}: switches`, switches),
+    amount(`${what}: latest heartbeat`, heartbeatMs, 'ms'),
     plain(`${what}: answers by status`, `proofs ${JSON.stringify(proofs)}, posts ${JSON.stringify(posted)}`),
   ]
 }
@@ -177,7 +157,7 @@ function pressureRows({ readers, posts, switches, heartbeatMs, delayMs, proofs, 
 function busyHostRows({ minutes, switches, acknowledged, failures }: BusyHostFigures): Row[] {
   const what = `${minutes} min of load beside other work on every core`
   return [
-    atMost(`${what}: switches`, switches, 0, ''),
+    amount(`${what}: switches`, switches),
     plain(`${what}: transactions`, `${acknowledged} acknowledged, ${failures} failed`),
   ]
 }
@@ -187,8 +167,8 @@ function cometbftRows({ signatureMs, silentMs, missed, rates, evidence, migratio
     ...Object.entries(signatureMs).map(([signer, { runs, median, p99 }]) =>
       plain(`${runs} signatures for CometBFT, ${signer}: median, 99th percentile`, `${median} ms, ${p99} ms`),
     ),
-    atMost('… added by Baton at the 99th percentile', round(signatureMs.baton.p99 - signatureMs.plain.p99), 5, 'ms'),
-    atMost('kill → next vote of the CometBFT validator, median', silentMs.median, 2_000, 'ms'),
+    amount('… added by Baton at the 99th percentile', round(signatureMs.baton.p99 - signatureMs.plain.p99), 'ms'),
+    amount('kill → next vote of the CometBFT validator, median', silentMs.median, 'ms'),
     plain('… 99th percentile', `${silentMs.p99} ms`),
     plain('blocks without its vote, median and most', `${missed.median}, ${missed.max}`),
     ...Object.entries(rates).flatMap(([kind, { transactionsPerSecond, blocksPerSecond }]) => [
@@ -196,9 +176,9 @@ function cometbftRows({ signatureMs, silentMs, missed, rates, evidence, migratio
       plain(`CometBFT, ${kind}: blocks after a validator has lost its host`, `${blocksPerSecond} /s`),
     ]),
     ...migrations.map(({ pauseMs, missed }) =>
-      atMost(`adopt, ${pauseMs} ms between blocks: most missed`, Math.max(...missed), 1, ''),
+      amount(`adopt, ${pauseMs} ms between blocks: most missed`, Math.max(...missed)),
     ),
-    atMost('proofs of two votes for one place', evidence, 0, ''),
+    amount('proofs of two votes for one place', evidence),
   ]
 }
 
@@ -214,9 +194,9 @@ function cometbftFaultRows({ minutes, faults, notHealed, found }: CometbftFaults
     ]),
     plain(`${minutes} min of faults: blocks, signatures seen`, `${height}, ${signed}`),
     ...(notHealed === null ? [] : [plain('the network did not recover', notHealed)]),
-    atMost('places signed twice with another content', signedTwice, 0, ''),
-    atMost(`confirmed writes that were lost, of ${written.confirmed}`, written.lost, 0, ''),
-    atMost('checks that were not possible', unknown.length, 0, ''),
+    amount('places signed twice with another content', signedTwice),
+    amount(`confirmed writes that were lost, of ${written.confirmed}`, written.lost),
+    amount('checks that were not possible', unknown.length),
   ]
 }
 
@@ -225,13 +205,13 @@ function peersRows({ turns, outageMs, perSecond }: PeersFigures): Row[] {
   const rate = round(perSecond.baton / perSecond.cometbft, 2)
   return [
     plain(`kill → voting again, Baton; → a write, etcd; ${turns} turns`, `${outageMs.baton} ms; ${outageMs.etcd} ms`),
-    lower('… Baton against etcd', outage, 'times', 1, 1.2),
+    amount('… Baton against etcd', outage, 'times'),
     plain(
       '… a network of one cluster, three nodes like etcd',
       `${outageMs.oneCluster} ms; ${round(outageMs.oneCluster / outageMs.etcd, 2)} times`,
     ),
     plain('transactions of 4 × 1 nodes, Baton; CometBFT', `${perSecond.baton} /s; ${perSecond.cometbft} /s`),
-    higher('… Baton against CometBFT', rate, 'times', 1.5, 1),
+    amount('… Baton against CometBFT', rate, 'times'),
   ]
 }
 
@@ -239,20 +219,12 @@ function joinRows({ blocks, records, electableSeconds, peakMB, latencyMs, blockM
   const what = `a fresh node, ${records} records and ${blocks} blocks`
   const times = round(blockMs.all / blockMs.tenth, 2)
   return [
-    atMost(`${what}: can be elected after`, electableSeconds, 120, 's'),
-    atMost(`${what}: its memory at most`, peakMB, 400, 'MB'),
-    atMost(
-      `latency of others meanwhile (${latencyMs.before} ms before)`,
-      latencyMs.meanwhile,
-      2 * latencyMs.before,
-      'ms',
-    ),
-    atMost(`a block with ten times the records (${round(blockMs.tenth, 2)} ms with a tenth)`, times, 1.5, 'times'),
+    amount(`${what}: can be elected after`, electableSeconds, 's'),
+    amount(`${what}: its memory at most`, peakMB, 'MB'),
+    amount(`latency of others meanwhile (${latencyMs.before} ms before)`, latencyMs.meanwhile, 'ms'),
+    amount(`a block with ten times the records (${round(blockMs.tenth, 2)} ms with a tenth)`, times, 'times'),
   ]
 }
-
-/** Goals in US dollars per month, by the number of nodes. Other sizes have no goal. */
-const COST_GOALS: Readonly<Record<number, number>> = { 100: 10, 1000: 100 }
 
 function registryRows(figures: RegistryFigures): Row[] {
   const { nodes, clusters, networks, grantMs, cpuPercent, perNodeHour, perSwitch, sessionsLost, heardPercent } = figures
@@ -278,11 +250,9 @@ function registryRows(figures: RegistryFigures): Row[] {
     plain('counted per node and hour: rows written, rows read', `${round(rowsWritten)}, ${round(rowsRead)}`),
     plain('counted per node and hour: objects at work', `${round(activeSeconds)} s`),
     plain('counted per planned switch: requests, rows written', `${perSwitch.requests}, ${perSwitch.rowsWritten}`),
-    ...figures.monthly.map(({ nodes: size, cost }) => {
-      const [what, dollars] = [`control plane of ${size} nodes, a month`, round(cost.total, 2)] as const
-      const goal = COST_GOALS[size]
-      return goal === undefined ? plain(what, `${dollars} US dollars`) : below(what, dollars, goal, 'US dollars')
-    }),
+    ...figures.monthly.map(({ nodes: size, cost }) =>
+      amount(`control plane of ${size} nodes, a month`, round(cost.total, 2), 'US dollars'),
+    ),
   ]
 }
 
@@ -292,26 +262,10 @@ function change({ before, after }: BlockRates): string {
   return `${show(before)} → ${show(after)}`
 }
 
-function atMost(what: string, value: number, bound: number, unit: string): Row {
-  return graded(what, value, unit, [value <= bound, value <= bound, `≤ ${bound.toLocaleString('en')} ${unit}`])
-}
-
-function below(what: string, value: number, bound: number, unit: string): Row {
-  return graded(what, value, unit, [value < bound, value < bound, `< ${bound.toLocaleString('en')} ${unit}`])
-}
-
-function lower(what: string, value: number, unit: string, goal: number, accepted: number): Row {
-  return graded(what, value, unit, [value <= goal, value <= accepted, `≤ ${goal} ${unit} (accepted ≤ ${accepted})`])
-}
-
-function higher(what: string, value: number, unit: string, goal: number, accepted: number): Row {
-  return graded(what, value, unit, [value >= goal, value >= accepted, `≥ ${goal} ${unit} (accepted ≥ ${accepted})`])
-}
-
-function graded(what: string, value: number, unit: string, [goal, accepted, text]: [boolean, boolean, string]): Row {
-  return { what, measured: `${value} ${unit}`, goal: text, met: goal ? 'goal' : accepted ? 'accepted' : 'missed' }
+function amount(what: string, value: number, unit = ''): Row {
+  return plain(what, `${value} ${unit}`.trim())
 }
 
 function plain(what: string, measured: string): Row {
-  return { what, measured, goal: '', met: '' }
+  return { what, measured }
 }
