@@ -1,3 +1,4 @@
-import manifest from '../package.json' with { type: 'json' }
+// The one file of the runtime that the Worker imports: both are released together, in one package.
+import manifest from '../../node-runtime/package.json' with { type: 'json' }
 
 export const VERSION: string = manifest.version

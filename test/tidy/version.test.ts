@@ -1,0 +1,45 @@
+import { expect, test } from 'vitest'
+import { VERSION } from '../../node-runtime/src/program/version.ts'
+import { VERSION as WORKER_VERSION } from '../../worker/src/version.ts'
+import { sourceFiles } from './source-files.ts'
+
+/** The manifest of the published package. */
+const PLACE = 'node-runtime/package.json'
+
+interface Manifest {
+  readonly version?: string
+  readonly dependencies?: Readonly<Record<string, string>>
+  readonly devDependencies?: Readonly<Record<string, string>>
+}
+
+const manifests = sourceFiles('.', /(^|\/)package\.json$/).map(({ path, text }) => {
+  return { path, ...(JSON.parse(text) as Manifest) }
+})
+
+test('one manifest has the version, and the command and the Worker report it', () => {
+  const versions = manifests.flatMap(({ path, version }) => (version === undefined ? [] : [[path, version]]))
+  expect(versions).toEqual([[PLACE, VERSION]])
+  expect(WORKER_VERSION).toBe(VERSION)
+})
+
+test('no workspace names the version of another', () => {
+  const ranges = manifests
+    .flatMap(({ dependencies, devDependencies }) => Object.entries({ ...dependencies, ...devDependencies }))
+    .filter(([name]) => name.startsWith('@baton/'))
+  expect(new Set(ranges.map(([, range]) => range))).toEqual(new Set(['*']))
+})
+
+test('the lockfile has the versions of the manifests', () => {
+  const [lock] = sourceFiles('.', /^package-lock\.json$/)
+  const { packages } = JSON.parse(lock!.text) as { packages: Record<string, Manifest> }
+  for (const { path, version } of manifests) {
+    expect(packages[path.replace(/\/?package\.json$/, '')]?.version, path).toBe(version)
+  }
+})
+
+test('no source of the product has the version as a string', () => {
+  const found = ['shared', 'worker', 'node-runtime']
+    .flatMap((workspace) => sourceFiles(workspace, /\.(tsx?|mjs)$/))
+    .filter(({ text }) => text.includes(`'${VERSION}'`))
+  expect(found.map(({ path }) => path)).toEqual([])
+})
