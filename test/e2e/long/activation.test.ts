@@ -1,7 +1,4 @@
-/** A network of the first release is upgraded, and its members activate version 2 of the rules, all under load. */
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+/** A network of version 0.1.0 is upgraded, and its members activate version 2 of the ledger rules, all under load. */
 import type { OwnedAction } from '@baton/shared/core/ledger/owned/types'
 import type { Action, Receipt } from '@baton/shared/core/ledger/types'
 import { generateKeyPair, type KeyPair } from '@baton/shared/crypto/keys'
@@ -12,33 +9,21 @@ import { nowMs } from '../../../node-runtime/src/local-network/now.ts'
 import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
 import { signBundle } from '../../support/e2e/bundle.ts'
 import { NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'
-import { E2eNetwork } from '../../support/e2e/network.ts'
-import { configureForFirstRelease, unpackReleasedProgram } from '../../support/released/program.ts'
+import type { E2eNetwork } from '../../support/e2e/network.ts'
+import { type ReleasedNetwork, startReleasedNetwork } from '../../support/released/programs.ts'
+import { RELEASES } from '../../support/released/releases.ts'
 
-const FIRST_RELEASE = '6bc14a0'
 /** Blocks between the votes and the height. */
 const AHEAD = 30
 
-let folder: string
+let released: ReleasedNetwork
 let network: E2eNetwork
-/** Nodes that still run the first release. */
-const released = new Set(['c1-n1', 'c1-n2', 'c2-n1', 'c2-n2'])
 
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'baton-released-'))
-  const program = unpackReleasedProgram(FIRST_RELEASE, folder)
-  network = await E2eNetwork.start({
-    clusters: [2, 2],
-    preset: 'metro',
-    rules: 1,
-    prepare: configureForFirstRelease,
-    programOf: (node) => (released.has(node) ? program : undefined),
-  })
+  released = await startReleasedNetwork(RELEASES[0], { clusters: [2, 2] })
+  network = released.network
 })
-afterAll(async () => {
-  await network?.stop()
-  rmSync(folder, { recursive: true, force: true })
-})
+afterAll(() => network?.stop())
 
 async function submit(transaction: Promise<ReadyTransaction>): Promise<Receipt> {
   return (await network.client().submit((await transaction).bytes)).receipt
@@ -55,17 +40,14 @@ function sendBundle(pair: KeyPair, ...actions: readonly OwnedAction[]): Promise<
 }
 
 async function upgradeAll(load: SteadyLoad): Promise<void> {
-  for (const node of [...released]) {
-    network.signal(node, 'SIGTERM')
-    expect(await network.ended(node)).toBe('exit status 0')
-    released.delete(node)
-    network.start(node)
-    await network.whole()
+  await released.upgradeControlPlane()
+  for (const { files } of network.nodes) {
+    await released.upgradeNode(files.node)
     await load.more(30)
   }
 }
 
-test('[LE14, LE16, LE19] a network of the first release is upgraded and begins version 2 of the rules without a stop', async () => {
+test('[LE14, LE16, LE19] a network of version 0.1.0 is upgraded and begins version 2 of the ledger rules without a stop', async () => {
   const owners = await Promise.all(network.files.owners.map(({ keyFile }) => loadKey(keyFile)))
   const [owner] = owners as [KeyPair]
   const people = await Promise.all([1, 2, 3].map(() => generateKeyPair()))

@@ -1,152 +1,150 @@
 /**
- * Upgrades the nodes of a network and its control plane one by one under load. Then tests the client, during switches
- * and without the control plane.
+ * Upgrades the nodes and the control plane of each released version one by one under load. Then tests the client, during switches and without the
+ * control plane.
  */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { generateKeyPair } from '@baton/shared/crypto/keys'
-import { PEER_PROTOCOL } from '@baton/shared/protocol/peer'
-import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
+import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { BatonClient, type BatonClientOptions } from '../../../node-runtime/src/client/baton-client.ts'
 import { signPut } from '../../../node-runtime/src/client/sign.ts'
+import { checkDeployed } from '../../../node-runtime/src/control-plane/check-deployed.ts'
+import { VERSION } from '../../../node-runtime/src/program/version.ts'
 import { NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
-import { bundleVersionBefore, bundleWorkerBefore, PROGRAM_BEFORE } from '../../support/released/version-before.ts'
+import { startReleasedNetwork } from '../../support/released/programs.ts'
+import { RELEASES } from '../../support/released/releases.ts'
 
-let folder: string
-let network: E2eNetwork
-/** Nodes that still run the previous version. */
-const before = new Set(['c1-n1', 'c1-n2', 'c2-n1', 'c2-n2'])
-/** The previous version of the Worker, until it is replaced. */
-let worker: string | undefined
-const clients: BatonClient[] = []
+/** The nodes of c3 are their own arbiter. c1 switches under the old Worker, and the old nodes of c2 switch under the new one. */
+const BEFORE_CONTROL_PLANE = ['c1-n1', 'c1-n2', 'c3-n1']
+const AFTER_CONTROL_PLANE = ['c2-n1', 'c2-n2', 'c3-n2', 'c3-n3']
+const PEERS = BEFORE_CONTROL_PLANE.length + AFTER_CONTROL_PLANE.length - 1
 
-beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'baton-before-'))
-  const program = await bundleVersionBefore(folder)
-  worker = await bundleWorkerBefore(folder)
-  expect(readFileSync(program, 'utf8')).toContain(
-    `PEER_PROTOCOL = { min: ${PEER_PROTOCOL.min}, max: ${PEER_PROTOCOL.min} }`,
-  )
-  const programOf = (node: string) => (before.has(node) ? program : undefined)
-  network = await E2eNetwork.start({ clusters: [2, 2], preset: 'metro', programOf, workerOf: () => worker })
-})
-afterAll(async () => {
-  await network?.stop()
-  rmSync(folder, { recursive: true, force: true })
-})
-afterEach(() => Promise.all(clients.splice(0).map((client) => client.close())))
-
-/** The linked peers of a node, counted by program version. */
-async function programsAt(node: string): Promise<Readonly<Record<string, number>> | undefined> {
-  return (await network.status(node))?.peers.programs
-}
-
-function client(options: Partial<BatonClientOptions>): BatonClient {
-  const { genesis } = network.files
-  const made = new BatonClient({
-    urls: [],
-    route: 'masters',
-    genesis,
-    attemptMs: 3_000,
-    retryForMs: 60_000,
-    ...options,
-  })
-  clients.push(made)
-  return made
-}
-
-/** Replaces the Worker as `wrangler deploy` does: the databases stay, and the nodes open new sessions. */
-async function deployWorker(): Promise<void> {
-  worker = undefined
-  await network.killAuthority()
-  await network.startAuthority()
-}
-
-test('[PV1, PV2] nodes and the control plane are upgraded one by one under load: nothing is lost, and no client gets an error', async () => {
-  const load = await SteadyLoad.start(network, { perSecond: 30 })
-  await load.more(30)
-  expect(await programsAt('c1-n1')).toEqual({ [PROGRAM_BEFORE]: 3 })
-  for (const [at, node] of [...before].entries()) {
-    // Now both nodes of c1 speak a newer version than the old Worker, and those of c2 an older one than the new Worker.
-    if (at === 2) await deployWorker()
-    network.signal(node, 'SIGTERM')
-    expect(await network.ended(node)).toBe('exit status 0')
-    before.delete(node)
-    network.start(node)
-    await network.whole()
-    await load.more(30)
-  }
-  const version = (await network.status('c1-n1'))!.version
-  // The last upgraded node may not be linked to every other node yet.
-  for (const { files } of network.nodes) {
-    await expect.poll(() => programsAt(files.node)).toEqual({ [version]: 3 })
-  }
-  expect(await load.judge()).toMatchObject(NOTHING_WRONG)
-  expect(load.failures).toEqual([])
-})
-
-test('[NW1, API10] the client follows a switch without an error, and finds all masters from one address', async () => {
-  const pair = await generateKeyPair()
-  const signer = { network: network.files.genesis.network, pair }
-  // Decided under masters that are replaced below. The client can still prove it from genesis.
-  const { genesis } = network.files
-  const early = await signPut(signer, { key: 'early', value: 'x' })
-  await network.client().submit(early.bytes)
-  const { name, epoch } = await network.master('c1')
-  const follower = network.nodes
-    .map(({ files }) => files)
-    .find(({ node, cluster }) => cluster === 'c1' && node !== name)!
-  const following = client({ urls: [follower.apiAddress] })
-  const submits: Promise<unknown>[] = []
-  const submitSome = async (count: number) => {
-    for (let i = 0; i < count; i++) {
-      const { bytes } = await signPut(signer, { key: `switch/${submits.length}`, value: 'x' })
-      submits.push(following.submit(bytes))
-      await new Promise((resolve) => setTimeout(resolve, 20))
-    }
-  }
-  await submitSome(25)
-  expect(await following.masters()).toMatchObject([{ node: name, epoch }, { cluster: 'c2' }])
-  await network.node(name).kill()
-  await submitSome(100)
-  const after = await network.master('c1', epoch + 1)
-  await Promise.all(submits)
-  await expect
-    .poll(async () => (await following.masters())[0], { timeout: 20_000 })
-    .toMatchObject({
-      node: after.name,
-      epoch: after.epoch,
+test.each(RELEASES)(
+  '[PV1, PV2] nodes and control plane of version $version are upgraded one by one under load: nothing is lost, and no client gets an error',
+  async (release) => {
+    const { network, upgradeNode, upgradeControlPlane } = await startReleasedNetwork(release, {
+      clusters: [2, 2, 3],
+      majorities: ['c3'],
     })
-  const proven = await following.provenTransaction(early.id)
-  expect(proven).toMatchObject({ id: early.id, bytes: early.bytes, receipt: { ok: true, height: proven.height } })
-  const answer = await following.provenQuery('record/early')
-  expect(answer).toMatchObject({ path: 'record/early', value: { value: 'x' } })
-  expect(answer.stored?.length).toBeGreaterThan(0)
-  const foreign = { ...genesis, authorityKeys: [pair.publicKey] }
-  const misled = client({ urls: [follower.apiAddress], route: 'first', genesis: foreign, retryForMs: 0 })
-  await expect(misled.provenTransaction(early.id)).rejects.toMatchObject({ code: 'PROOF_INVALID' })
-  // The proof needs the next block, which an idle chain decides after ten seconds.
-  const query = misled.provenQuery('record/early', { retryForMs: 15_000 })
-  await expect(query).rejects.toMatchObject({ code: 'PROOF_INVALID' })
-  network.start(name)
-  await network.whole()
-})
+    onTestFinished(() => network.stop())
+    // A node that has just started may not be linked to every other node yet.
+    const programsAt = (node: string) => expect.poll(async () => (await network.status(node))?.peers.programs)
+    const checkedVersion = async () => {
+      const findings = await checkDeployed(network.authorityUrl, network.files.genesis, VERSION)
+      expect(findings.filter(({ ok }) => !ok)).toEqual([])
+      return findings.find(({ what }) => what === 'version')?.detail
+    }
+    const load = await SteadyLoad.start(network, { perSecond: 30 })
+    const upgrade = async (nodes: readonly string[]) => {
+      for (const node of nodes) {
+        await upgradeNode(node)
+        await load.more(30)
+      }
+    }
 
-test('[NW2, API10] a client that knows only the control plane finds all nodes; without the control plane, any one node is enough', async () => {
-  const signer = { network: network.files.genesis.network, pair: await generateKeyPair() }
-  const put = async (client_: BatonClient, key: string) => {
-    const { bytes } = await signPut(signer, { key, value: 'x' })
-    return (await client_.submit(bytes)).receipt
+    // What docs/upgrades.md tells the versions apart by.
+    const isFirst = release.version === '0.1.0'
+    const status = await network.status('c1-n1')
+    expect([status?.version, status?.rules === undefined]).toEqual([release.reports, isFirst])
+    expect(await checkedVersion()).toBe(`${isFirst ? 'an earlier one' : release.reports}; this command is ${VERSION}`)
+
+    await load.more(30)
+    await upgrade(BEFORE_CONTROL_PLANE)
+    await programsAt('c1-n1').toEqual({ [release.reports]: 4, [VERSION]: 2 })
+    await programsAt('c2-n1').toEqual({ [release.reports]: 3, [VERSION]: 3 })
+    await upgradeControlPlane()
+    await upgrade(AFTER_CONTROL_PLANE)
+    for (const { files } of network.nodes) await programsAt(files.node).toEqual({ [VERSION]: PEERS })
+    expect(await checkedVersion()).toBe(VERSION)
+    expect(await load.judge()).toMatchObject(NOTHING_WRONG)
+    expect(load.failures).toEqual([])
+  },
+)
+
+describe('the client', () => {
+  let network: E2eNetwork
+  const clients: BatonClient[] = []
+
+  beforeAll(async () => {
+    network = await E2eNetwork.start({ clusters: [2, 2], preset: 'metro' })
+  })
+  afterAll(() => network?.stop())
+  afterEach(() => Promise.all(clients.splice(0).map((client) => client.close())))
+
+  function client(options: Partial<BatonClientOptions>): BatonClient {
+    const { genesis } = network.files
+    const made = new BatonClient({
+      urls: [],
+      route: 'masters',
+      genesis,
+      attemptMs: 3_000,
+      retryForMs: 60_000,
+      ...options,
+    })
+    clients.push(made)
+    return made
   }
-  const byEdge = client({ authorityUrl: network.authorityUrl })
-  expect(await put(byEdge, 'edge/1')).toMatchObject({ ok: true })
-  expect((await byEdge.masters()).map(({ url }) => url)).not.toContain(null)
-  await network.killAuthority()
-  expect(await put(byEdge, 'edge/2')).toMatchObject({ ok: true })
-  const [node] = network.files.nodes
-  const byNode = client({ urls: [node!.apiAddress], authorityUrl: network.authorityUrl })
-  expect(await put(byNode, 'edge/3')).toMatchObject({ ok: true })
-  expect((await byNode.masters()).map(({ cluster }) => cluster)).toEqual(['c1', 'c2'])
+
+  test('[NW1, API10] the client follows a switch without an error, and finds all masters from one address', async () => {
+    const pair = await generateKeyPair()
+    const signer = { network: network.files.genesis.network, pair }
+    // Decided under masters that are replaced below. The client can still prove it from genesis.
+    const { genesis } = network.files
+    const early = await signPut(signer, { key: 'early', value: 'x' })
+    await network.client().submit(early.bytes)
+    const { name, epoch } = await network.master('c1')
+    const follower = network.nodes
+      .map(({ files }) => files)
+      .find(({ node, cluster }) => cluster === 'c1' && node !== name)!
+    const following = client({ urls: [follower.apiAddress] })
+    const submits: Promise<unknown>[] = []
+    const submitSome = async (count: number) => {
+      for (let i = 0; i < count; i++) {
+        const { bytes } = await signPut(signer, { key: `switch/${submits.length}`, value: 'x' })
+        submits.push(following.submit(bytes))
+        await new Promise((resolve) => setTimeout(resolve, 20))
+      }
+    }
+    await submitSome(25)
+    expect(await following.masters()).toMatchObject([{ node: name, epoch }, { cluster: 'c2' }])
+    await network.node(name).kill()
+    await submitSome(100)
+    const after = await network.master('c1', epoch + 1)
+    await Promise.all(submits)
+    await expect
+      .poll(async () => (await following.masters())[0], { timeout: 20_000 })
+      .toMatchObject({
+        node: after.name,
+        epoch: after.epoch,
+      })
+    const proven = await following.provenTransaction(early.id)
+    expect(proven).toMatchObject({ id: early.id, bytes: early.bytes, receipt: { ok: true, height: proven.height } })
+    const answer = await following.provenQuery('record/early')
+    expect(answer).toMatchObject({ path: 'record/early', value: { value: 'x' } })
+    expect(answer.stored?.length).toBeGreaterThan(0)
+    const foreign = { ...genesis, authorityKeys: [pair.publicKey] }
+    const misled = client({ urls: [follower.apiAddress], route: 'first', genesis: foreign, retryForMs: 0 })
+    await expect(misled.provenTransaction(early.id)).rejects.toMatchObject({ code: 'PROOF_INVALID' })
+    // The proof needs the next block, which an idle chain decides after ten seconds.
+    const query = misled.provenQuery('record/early', { retryForMs: 15_000 })
+    await expect(query).rejects.toMatchObject({ code: 'PROOF_INVALID' })
+    network.start(name)
+    await network.whole()
+  })
+
+  test('[NW2, API10] a client that knows only the control plane finds all nodes; without the control plane, any one node is enough', async () => {
+    const signer = { network: network.files.genesis.network, pair: await generateKeyPair() }
+    const put = async (client_: BatonClient, key: string) => {
+      const { bytes } = await signPut(signer, { key, value: 'x' })
+      return (await client_.submit(bytes)).receipt
+    }
+    const byEdge = client({ authorityUrl: network.authorityUrl })
+    expect(await put(byEdge, 'edge/1')).toMatchObject({ ok: true })
+    expect((await byEdge.masters()).map(({ url }) => url)).not.toContain(null)
+    await network.killAuthority()
+    expect(await put(byEdge, 'edge/2')).toMatchObject({ ok: true })
+    const [node] = network.files.nodes
+    const byNode = client({ urls: [node!.apiAddress], authorityUrl: network.authorityUrl })
+    expect(await put(byNode, 'edge/3')).toMatchObject({ ok: true })
+    expect((await byNode.masters()).map(({ cluster }) => cluster)).toEqual(['c1', 'c2'])
+  })
 })

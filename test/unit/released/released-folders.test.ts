@@ -1,10 +1,10 @@
-import { existsSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { decodeStoredBlock } from '@baton/shared/codec/block'
 import { openNode } from '@baton/shared/core/node/open'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import { clusterOf, genesisHash } from '@baton/shared/genesis-schema'
-import type { Hash, Height, Instant } from '@baton/shared/ids'
+import type { Hash, Height, Instant, UnixMs } from '@baton/shared/ids'
 import { expect, test } from 'vitest'
 import { openSeatStore, SEAT_FILE } from '../../../node-runtime/src/adapters/seat-store.ts'
 import { openSqliteStore } from '../../../node-runtime/src/adapters/sqlite-store.ts'
@@ -12,6 +12,7 @@ import { loadApplication } from '../../../node-runtime/src/application/load.ts'
 import { coreConfig } from '../../../node-runtime/src/daemon/core-config.ts'
 import { bindSeat } from '../../../node-runtime/src/daemon/host/folder-owner.ts'
 import { openChain } from '../../../node-runtime/src/daemon/host/open-chain.ts'
+import { loadIdentity } from '../../../node-runtime/src/identity/load-identity.ts'
 import { RELEASED, unpackReleased } from '../../support/released/folders.ts'
 import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
 
@@ -26,7 +27,8 @@ test.each(FOLDERS)(
     // The second start opens what the first one has written.
     for (const start of ['first', 'second']) {
       const store = openSqliteStore({ folder })
-      expect(store.owner(), start).toEqual(start === 'first' ? null : owner)
+      // 0.1.0 did not store the owner.
+      expect(store.owner(), start).toEqual(start === 'first' && held.version === '0.1.0' ? null : owner)
       const { chain, origin } = openChain(config, await loadApplication(config), store)
       expect(store.owner()).toEqual(owner)
       const { tip } = chain
@@ -44,9 +46,9 @@ test.each(FOLDERS)(
       expect(previous).toBe(held.hash)
       expect(openNode(coreConfig(config), stored, chain, sha256, 0 as Instant).resync).toBeNull()
 
-      const isMember = clusterOf(genesis, cluster)?.arbiter !== undefined
-      expect(existsSync(join(folder, SEAT_FILE))).toBe(isMember)
-      if (isMember) {
+      const isArbiterNode = clusterOf(genesis, cluster)?.arbiter !== undefined
+      expect(existsSync(join(folder, SEAT_FILE))).toBe(isArbiterNode)
+      if (isArbiterNode) {
         const seat = openSeatStore({ folder, injectFsyncMs: 0, onCommit: () => {} })
         bindSeat(seat, config)
         expect(seat.owner()).toEqual(owner)
@@ -55,5 +57,16 @@ test.each(FOLDERS)(
       }
       store.close()
     }
+  },
+)
+
+test.each(FOLDERS)(
+  '[ID2] the key and the certificates that version %s made for %s are accepted',
+  async (_, node, held) => {
+    const config = unpackReleased(held, temporaryFolder())
+    const stored = readFileSync(config.certificateFile.replace(/jws$/, 'x509.pem'), 'utf8')
+    const { certificate, tls } = await loadIdentity(config, Date.parse(config.genesis.createdAt) as UnixMs)
+    expect(certificate).toMatchObject({ network: config.genesis.network, node })
+    expect(tls.cert).toBe(stored)
   },
 )

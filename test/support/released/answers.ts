@@ -1,0 +1,49 @@
+/** What a released version has read from its own data, or answered about it. The tests expect the same of the present code. */
+import type { ChainedEvent } from '@baton/shared/core/registry/event-chain'
+import type { OwnToken } from '@baton/shared/ports/node-store'
+import type { Place, Search } from '../../../node-runtime/src/api/node-service.ts'
+
+/** An entry of `held.json`. */
+export interface Held {
+  readonly node: string
+  readonly height: number
+  readonly hash: string
+  readonly result: string
+  readonly own: OwnToken
+  readonly log: { readonly index: number; readonly hash: string }
+}
+
+export interface RegistryAnswers {
+  readonly state: Readonly<Record<string, unknown>>
+  readonly events: readonly ChainedEvent[]
+}
+
+/** `answers.json`. */
+export interface Answers {
+  /** By path. */
+  readonly queries: Readonly<Record<string, unknown>>
+  readonly searches: readonly { readonly search: Search; readonly places: readonly Place[] }[]
+  /** By cluster. */
+  readonly registries: Readonly<Record<string, RegistryAnswers>>
+  readonly masters: readonly object[]
+  /** The public halves of the encrypted keys. That of the engine is in base64. */
+  readonly publicKeys: { readonly owner: string; readonly engine: string }
+}
+
+/** What a control plane shows to the holder of a viewer's token. */
+export async function askRegistry(networkUrl: string, cluster: string, token: string): Promise<RegistryAnswers> {
+  const url = `${networkUrl}/clusters/${cluster}`
+  const { state } = await ask<RegistryAnswers>(url, token)
+  const { events } = await ask<RegistryAnswers>(`${url}/events`, token)
+  return { state, events }
+}
+
+export async function askMasters(networkUrl: string): Promise<Answers['masters']> {
+  return (await ask<Answers>(`${networkUrl}/masters`)).masters
+}
+
+async function ask<Answer>(url: string, token?: string): Promise<Answer> {
+  const answer = await fetch(url, token === undefined ? {} : { headers: { authorization: `Bearer ${token.trim()}` } })
+  if (!answer.ok) throw new Error(`${url}: ${answer.status} ${await answer.text()}`)
+  return (await answer.json()) as Answer
+}

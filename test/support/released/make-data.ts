@@ -1,0 +1,249 @@
+/**
+ * Runs a small network with the code of the checkout in which it runs, and keeps what nodes, control plane and commands have written. Argument: the
+ * folder to write into. CONTRIBUTING.md says when to run it.
+ */
+import { generateKeyPairSync } from 'node:crypto'
+import { copyFileSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import type { ClusterId, Height } from '@baton/shared/ids'
+import { openSqliteStore } from '../../../node-runtime/src/adapters/sqlite-store.ts'
+import {
+  type KeyPair,
+  loadKey,
+  type OwnedAction,
+  type PlainAction,
+  type Search,
+} from '../../../node-runtime/src/client/index.ts'
+import { KeyFile } from '../../../node-runtime/src/engines/cometbft/key-file.ts'
+import { freePorts } from '../../../node-runtime/src/local-network/free-ports.ts'
+import { batonWithin } from '../e2e/command.ts'
+import { E2eNetwork } from '../e2e/network.ts'
+import { untilTrue } from '../until-true.ts'
+import { type Answers, askMasters, askRegistry, type Held } from './answers.ts'
+import { runControlPlaneCommand } from './control-plane-command.ts'
+import { packFolder } from './packed.ts'
+
+/** The control plane is the arbiter of c1. The nodes of c2 are their own arbiter, so they have seats. */
+const [C1, C2] = ['c1', 'c2'] as [ClusterId, ClusterId]
+/** Killed, not stopped: its databases keep their journals, as after a power failure. */
+const KILLED = 'c2-n3'
+/** The masters after a failover, and the killed node. */
+const KEPT = new Set(['c1-n2', 'c2-n2', KILLED])
+/** Locks and shared memory belong to a process, and the journal of votes to the tests. `baton.js` is `worker.js` of `make-programs.ts`. */
+const NOT_KEPT = /\.lock|-shm$|\.pid$|votes\.jsonl$|^baton\.(js|service)$/
+const LINES = 12
+const WAIT_MS_MAX = 90_000
+
+const out = resolve(process.argv[2] ?? '')
+const network = await E2eNetwork.start({ clusters: [2, 3], majorities: [C2], preset: 'metro' })
+const { genesis, genesisFile, authorityKeyFile, owners } = network.files
+const client = network.client()
+const at = (...path: string[]) => join(network.folder, ...path)
+const AUTHORITY = ['--authority-url', network.authorityUrl]
+const ownerOf = (cluster: ClusterId) => owners.find((owner) => owner.cluster === cluster)!.keyFile
+const asOwner = (cluster: ClusterId) => [
+  '--cluster',
+  cluster,
+  '--genesis',
+  genesisFile,
+  '--owner-key',
+  ownerOf(cluster),
+]
+
+let stopControlPlane = async () => {}
+try {
+  for (const folder of ['keys', 'submit']) mkdirSync(at(folder))
+  stopControlPlane = await startControlPlane()
+  await submitLines()
+  await failOver()
+  const ledger = await useLedger()
+  await joinAndRevoke()
+  const publicKeys = { owner: await rotateOwnerKey(), engine: sealEngineKey() }
+  await stopNodes()
+  const answers: Answers = { ...ledger, ...(await askControlPlane()), publicKeys }
+  await baton('control-plane', 'backup', at('control-plane/data'), '--out', at('backup'))
+  await stopControlPlane()
+  copyFileSync(authorityKeyFile, at('keys/authority.key.json'))
+  for (const folder of ['control-plane', 'backup', 'keys', 'submit'])
+    packFolder(at(folder), join(out, folder), NOT_KEPT)
+  const held = network.files.nodes
+    .filter(({ node }) => KEPT.has(node))
+    .map(({ node, folder, dataFolder }) => {
+      packFolder(folder, join(out, node), NOT_KEPT)
+      return heldIn(node, dataFolder)
+    })
+  writeFileSync(join(out, 'held.json'), `${JSON.stringify(held, null, 2)}\n`)
+  writeFileSync(join(out, 'answers.json'), `${JSON.stringify(answers, null, 2)}\n`)
+} finally {
+  await stopControlPlane()
+  await network.stop()
+}
+process.exit()
+
+async function baton(...options: string[]): Promise<string> {
+  const { status, output, errors } = await batonWithin(WAIT_MS_MAX, ...options)
+  if (status !== 0) throw new Error(`baton ${options.join(' ')}: status ${status}\n${output}${errors}`)
+  return output
+}
+
+/** Replaces the control plane of the tests with the one that an operator runs. */
+async function startControlPlane(): Promise<() => Promise<void>> {
+  await network.killAuthority()
+  await baton('control-plane', 'write', at('control-plane'), '--genesis', genesisFile, ...AUTHORITY)
+  mkdirSync(at('control-plane/data'))
+  renameSync(join(network.files.folder, 'authority/state/databases'), at('control-plane/data/databases'))
+  return runControlPlaneCommand(network.authorityUrl, at('control-plane'), '--authority-key', authorityKeyFile)
+}
+
+async function submitLines(): Promise<void> {
+  const [input, key] = [at('submit/input.jsonl'), at('submit/client.key.json')]
+  const puts = Array.from({ length: LINES }, (_, i) => ({ put: { key: `line/${i + 1}`, value: `value ${i + 1}` } }))
+  writeFileSync(input, puts.map((put) => `${JSON.stringify(put)}\n`).join(''))
+  await baton('key', 'create', '--out', key)
+  await baton('submit', input, '--key', key, '--per-transaction', '4', '--url', network.files.nodes[0]!.apiAddress)
+}
+
+/** An operator replaces the master of c1. The master of c2 crashes and returns. */
+async function failOver(): Promise<void> {
+  const token = at('operator.token')
+  await baton(
+    'operator',
+    'create',
+    ...asOwner(C1),
+    '--role',
+    'operator',
+    '--name',
+    'ann',
+    '--expires',
+    '1d',
+    '--out',
+    token,
+  )
+  await baton('failover', C1, ...AUTHORITY, '--token', token, '--reason', 'its host is to be replaced', '--yes')
+  const { name, epoch } = await network.master(C2)
+  await network.node(name).kill()
+  await network.master(C2, epoch + 1)
+  network.start(name)
+}
+
+/** Leaves an entry of each kind in the state, and asks for them. */
+async function useLedger(): Promise<Pick<Answers, 'queries' | 'searches'>> {
+  const keyFiles = [ownerOf(C1), ownerOf(C2), at('submit/client.key.json')]
+  const [first, second, user] = (await Promise.all(keyFiles.map((file) => loadKey(file)))) as [
+    KeyPair,
+    KeyPair,
+    KeyPair,
+  ]
+  const execute = async (pair: KeyPair, ...actions: OwnedAction[]) => {
+    const { receipt } = await client.execute(pair, actions)
+    if (!receipt.ok) throw new Error(`${actions[0]?.kind}: ${receipt.why}`)
+    return receipt.id
+  }
+  const propose = (...actions: PlainAction[]) => execute(first, { kind: 'propose', actions, until: 10_000 as Height })
+  await execute(
+    first,
+    { kind: 'admit', member: C1, key: user.publicKey, agent: false },
+    { kind: 'asset', asset: 'c1/gold', limit: 1_000 },
+    { kind: 'issue', asset: 'c1/gold', to: user.publicKey, amount: 100 },
+  )
+  await execute(
+    user,
+    { kind: 'pay', asset: 'c1/gold', to: second.publicKey, amount: 30 },
+    { kind: 'put', key: 'line/1', value: 'changed' },
+    { kind: 'give', key: 'line/2', writers: { parties: [user.publicKey, `member:${C2}`], threshold: 2 } },
+  )
+  await execute(second, { kind: 'countersign', key: 'line/1', version: 2 })
+  const proposal = await propose(
+    { kind: 'set', setting: 'units', value: 5_000 },
+    { kind: 'reserve', namespace: 'own', member: C1 },
+  )
+  await execute(second, { kind: 'approve', proposal })
+  const open = await propose({ kind: 'set', setting: 'units', value: 6_000 })
+  const height = await network.agreed()
+
+  const paths = [
+    ...['record/line/1', 'record/line/2', 'history/line/1', 'signatures/line/1', `proposal/${open}`],
+    ...[
+      'asset/c1/gold',
+      `balance/${user.publicKey}/c1/gold`,
+      `key/${user.publicKey}`,
+      'namespace/own',
+      'setting/units',
+    ],
+  ]
+  const queries: Record<string, unknown> = {}
+  for (const path of paths) queries[path] = (await client.query(path)).value
+  const asked: Search[] = [{ key: 'line/' }, { sender: first.publicKey }, { account: second.publicKey }]
+  for (const node of KEPT) {
+    await untilTrue(async () => (await network.client([node]).transactions(asked[0]!)).indexed >= height, WAIT_MS_MAX)
+  }
+  const searches = asked.map(async (search) => {
+    const { transactions } = await client.transactions(search)
+    return { search, places: transactions.map(({ height, index }) => ({ height, index })) }
+  })
+  return { queries, searches: await Promise.all(searches) }
+}
+
+/** The new node never runs. */
+async function joinAndRevoke(): Promise<void> {
+  const token = JSON.parse(await baton('token', 'create', ...asOwner(C1), ...AUTHORITY, '--json')) as { token: string }
+  const [port] = await freePorts(1)
+  const place = ['--node', 'c1-n3', '--site', 'x', '--host', '127.0.0.1', '--base-port', `${port}`]
+  await baton('join', token.token, '--data', at('c1-n3'), ...place)
+  const certificate = ['--certificate', at('c1-n3/node.certificate.jws')]
+  await baton('node', 'revoke', 'c1-n3', ...asOwner(C1), ...AUTHORITY, ...certificate, '--reason', 'sold', '--yes')
+}
+
+/** Gives c1 an encrypted owner key. The new key signs the viewer's token of c1. @returns the public key */
+async function rotateOwnerKey(): Promise<string> {
+  const [key, changes] = [at('keys/owner.key.json'), at('keys/owner-changes.txt')]
+  process.env.BATON_PASSPHRASE_FILE = at('keys/passphrase.txt')
+  writeFileSync(at('keys/passphrase.txt'), 'the passphrase of a test\n', { mode: 0o600 })
+  const created = JSON.parse(await baton('key', 'create', '--passphrase', '--out', key, '--json'))
+  await baton('owner', 'rotate-key', ...asOwner(C1), ...AUTHORITY, '--new-owner-key', key, '--out', changes)
+  const viewer = ['operator', 'create', '--role', 'viewer', '--name', 'bob', '--expires', '2100-01-01T00:00:00Z']
+  await baton(...viewer, ...asOwner(C1), '--owner-key', key, '--owner-changes', changes, '--out', at('keys/c1.token'))
+  await baton(...viewer, ...asOwner(C2), '--out', at('keys/c2.token'))
+  return created.publicKey
+}
+
+/** @returns the public key */
+function sealEngineKey(): string {
+  const { d, x } = generateKeyPairSync('ed25519').privateKey.export({ format: 'jwk' })
+  const base64 = (...parts: string[]) =>
+    Buffer.concat(parts.map((part) => Buffer.from(part, 'base64url'))).toString('base64')
+  const key = {
+    pub_key: { type: 'tendermint/PubKeyEd25519', value: base64(x!) },
+    priv_key: { type: 'tendermint/PrivKeyEd25519', value: base64(d!, x!) },
+  }
+  const file = new KeyFile({ keyFile: at('keys/engine.key.json'), passphraseFile: at('keys/passphrase.txt') })
+  file.write(JSON.stringify(key))
+  return key.pub_key.value
+}
+
+/** Masters stop last, so that they have nobody to hand the mastership to. */
+async function stopNodes(): Promise<void> {
+  await network.agreed()
+  await network.node(KILLED).kill()
+  const running = network.nodes.filter((node) => node.running).map(({ files }) => files.node)
+  for (const node of running.toSorted((a, b) => Number(KEPT.has(a)) - Number(KEPT.has(b)))) {
+    network.signal(node, 'SIGTERM')
+    await network.ended(node, WAIT_MS_MAX)
+  }
+}
+
+async function askControlPlane(): Promise<Pick<Answers, 'registries' | 'masters'>> {
+  const url = `${network.authorityUrl}/v1/networks/${genesis.network}`
+  const ask = (cluster: string) => askRegistry(url, cluster, readFileSync(at(`keys/${cluster}.token`), 'utf8'))
+  return { registries: { [C1]: await ask(C1), [C2]: await ask(C2) }, masters: await askMasters(url) }
+}
+
+function heldIn(node: string, folder: string): Held {
+  const store = openSqliteStore({ folder })
+  const height = store.tip()
+  const { hash, result } = store.block(height)!
+  const { own, base, entries } = store.load()
+  const last = entries.at(-1) ?? base
+  store.close()
+  return { node, height, hash, result, own: own!, log: { index: last.index, hash: last.hash } }
+}

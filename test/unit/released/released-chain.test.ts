@@ -1,0 +1,159 @@
+/** The chain that a released version has stored, and what it has stored beside the chain. */
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { decodeStoredBlock } from '@baton/shared/codec/block'
+import { decodeReceipt } from '@baton/shared/codec/receipt'
+import { transactionId } from '@baton/shared/codec/transaction'
+import { openTransactions } from '@baton/shared/core/ledger/blocks/open-transactions'
+import { executeBlock } from '@baton/shared/core/ledger/execution/execute-block'
+import { answerQuery } from '@baton/shared/core/ledger/proofs/queries'
+import { finish } from '@baton/shared/core/steps'
+import { verifyCredential } from '@baton/shared/crypto/credential'
+import { sha256 } from '@baton/shared/crypto/hash-node'
+import { peekNotice } from '@baton/shared/crypto/notices'
+import type { Height } from '@baton/shared/ids'
+import type { Result } from '@baton/shared/result'
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { openIndexFile } from '../../../node-runtime/src/adapters/sqlite/index-file.ts'
+import { openSqliteStore } from '../../../node-runtime/src/adapters/sqlite-store.ts'
+import { loadApplication } from '../../../node-runtime/src/application/load.ts'
+import { LineGroups } from '../../../node-runtime/src/cli/chain/submit/group-lines.ts'
+import { readLine } from '../../../node-runtime/src/cli/chain/submit/prepare-line.ts'
+import { openProgress } from '../../../node-runtime/src/cli/chain/submit/progress-file.ts'
+import { Report } from '../../../node-runtime/src/cli/chain/submit/report.ts'
+import { type Sending, sendGroup } from '../../../node-runtime/src/cli/chain/submit/send-group.ts'
+import { Slots } from '../../../node-runtime/src/cli/chain/submit/slots.ts'
+import { loadKey } from '../../../node-runtime/src/client/index.ts'
+import { TransactionIndex } from '../../../node-runtime/src/daemon/api-thread/transaction-index.ts'
+import { openChain } from '../../../node-runtime/src/daemon/host/open-chain.ts'
+import { NodeNotices } from '../../../node-runtime/src/identity/node-notices.ts'
+import { readLines } from '../../../node-runtime/src/input/lines.ts'
+import { MemoryStore } from '../../support/memory-store.ts'
+import { ANSWERED, RELEASED, unpackPart, unpackReleased } from '../../support/released/folders.ts'
+import { RELEASES, type Release } from '../../support/released/releases.ts'
+import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
+
+/** A node that was stopped. */
+const STOPPED = 'c2-n2'
+
+function valueIn<Value>(result: Result<Value>): Value {
+  if (!result.ok) throw new Error(result.why)
+  return result.value
+}
+
+async function open(release: Release, node: string) {
+  const config = unpackReleased({ ...release, node }, temporaryFolder())
+  const store = openSqliteStore({ folder: config.dataFolder })
+  onTestFinished(() => store.close())
+  const application = await loadApplication(config)
+  return { config, store, application, ...openChain(config, application, store) }
+}
+
+test.each(RELEASES)(
+  'the blocks of version $version, executed again, have the results that it stored',
+  async (release) => {
+    const { config, store, application, genesisState } = await open(release, STOPPED)
+    const reader = new MemoryStore()
+    let chain = genesisState
+    for (let height = 1; height <= store.tip(); height += 1) {
+      const { bytes, certificate, result } = store.block(height as Height)!
+      const block = valueIn(decodeStoredBlock(sha256, bytes))
+      const transactions = valueIn(openTransactions(sha256, block.transactions))
+      const verified = await Promise.all(block.credentials.map((each) => verifyCredential(config.genesis, each)))
+      const decided = { block, transactions, masterships: verified.map(valueIn), certificate }
+      const executed = executeBlock(chain, decided, { hash: sha256, reader, application })
+      expect(executed.result, `height ${height}`).toBe(result)
+      reader.apply(executed.writes)
+      chain = executed.chain
+    }
+    expect(chain.tip.height).toBeGreaterThan(1)
+  },
+)
+
+describe.each(ANSWERED)('version $version', (release) => {
+  const nodes = RELEASED.filter(({ version }) => version === release.version).map(({ node }) => node)
+
+  test.each(nodes)('the state of %s answers queries as before', async (node) => {
+    const { chain, store, application } = await open(release, node)
+    const context = { hash: sha256, reader: store, application }
+    const answers = Object.keys(release.queries).map((path) => [path, valueIn(answerQuery(chain, path, context)).value])
+    expect(Object.fromEntries(answers)).toEqual(release.queries)
+    expect(release.queries['record/line/1']).toMatchObject({ version: 2, value: 'changed' })
+  })
+
+  test.each(nodes)('the search index of %s finds the same transactions', async (node) => {
+    const { config, store } = await open(release, node)
+    const folder = config.dataFolder
+    // A killed node may not have committed any of its index. That of a stopped node is kept, not made anew.
+    const file = openIndexFile(folder)
+    if (node === STOPPED) expect(file.indexed.height).toBe(store.tip())
+    file.close()
+    const warnings: unknown[] = []
+    const log = { warn: (warning: unknown) => void warnings.push(warning) }
+    const index = new TransactionIndex({
+      folder,
+      reader: store,
+      hash: sha256,
+      log,
+      load: async () => ({ isBusy: false, room: null }),
+    })
+    onTestFinished(() => index.stop())
+    index.start()
+    for (const { search, places } of release.searches) {
+      await expect.poll(() => finish(index.find(search, null, 100)).places).toEqual(places)
+    }
+    expect(warnings).toEqual([])
+  })
+
+  test('[ID1, ID8] the notices of a node still revoke a key and replace that of an owner', () => {
+    const { genesis, dataFolder } = unpackReleased({ ...release, node: STOPPED }, temporaryFolder())
+    const notices = new NodeNotices({ genesis, dataFolder, onTaken: () => {} })
+    expect(notices.trust.clusters[0]?.ownerKeys).toContain(release.publicKeys.owner)
+    const revoked = notices.all().flatMap((statement) => {
+      const notice = valueIn(peekNotice(statement))
+      if (notice.kind !== 'revocation' || notice.payload.subject.kind !== 'node') return []
+      return notices.revocations.of({ cluster: notice.payload.cluster, key: notice.payload.subject.key })
+    })
+    // The new owner key has signed the revocation again.
+    expect([...new Set(revoked)]).toMatchObject([{ subject: { node: 'c1-n3' }, reason: 'sold' }])
+  })
+
+  test('[CLI7] an interrupted submission resumes with the transactions that are in the chain already', async () => {
+    const { store, origin, chain } = await open(release, STOPPED)
+    const folder = unpackPart(release, 'submit', temporaryFolder())
+    const [input, file] = [join(folder, 'input.jsonl'), join(folder, 'input.jsonl.progress')]
+    // The file is only appended to, so this is what a crash before the last six outcomes leaves.
+    const whole = readFileSync(file, 'utf8').split(/(?<=\n)/)
+    writeFileSync(file, whole.slice(0, -6).join(''))
+    const pair = await loadKey(join(folder, 'client.key.json'))
+    const progress = openProgress(file, false, { rules: 2, signer: pair.publicKey })
+    expect(progress.doneBefore).toBe(6)
+    const client = {
+      chainFacts: async () => ({
+        network: origin.network,
+        genesis: origin.genesis,
+        rules: 2,
+        height: chain.tip.height,
+      }),
+      submit: async (bytes: Uint8Array) => {
+        const stored = store.transaction(transactionId(sha256, bytes))
+        if (stored === null) throw new Error('a line was signed as another transaction')
+        return { receipt: valueIn(decodeReceipt(stored.receipt)) }
+      },
+    } as Sending['client']
+    const report = new Report({ total: null, skipped: 0, executed: 0, refused: 0, failed: 0 }, false)
+    const sending = { client, pair, progress, report, slots: new Slots(1), isOver: () => false }
+    const groups = new LineGroups(1)
+    for await (const line of readLines(input)) {
+      const sent = progress.sentIn(line)
+      if (sent === null) continue
+      for (const group of groups.add({ line, content: valueIn(readLine(line)) }, sent)) await sendGroup(sending, group)
+    }
+    await progress.close()
+    expect(
+      readFileSync(file, 'utf8')
+        .split(/(?<=\n)/)
+        .sort(),
+    ).toEqual(whole.sort())
+  })
+})

@@ -1,0 +1,84 @@
+/** The folder, the registries and the backup of a released `baton control-plane`, under the present commands and on real workerd. */
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { DatabaseSync } from 'node:sqlite'
+import { brokenLink } from '@baton/shared/core/registry/event-chain'
+import { sha256 } from '@baton/shared/crypto/hash-node'
+import { describe, expect, test } from 'vitest'
+import { freePorts } from '../../../node-runtime/src/local-network/free-ports.ts'
+import { VERSION } from '../../../node-runtime/src/program/version.ts'
+import { askMasters, askRegistry } from '../../support/released/answers.ts'
+import { runControlPlaneCommand } from '../../support/released/control-plane-command.ts'
+import { ANSWERED, unpackPart } from '../../support/released/folders.ts'
+import { filesIn } from '../../support/released/packed.ts'
+import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
+import { runBaton } from '../cli/run-baton.ts'
+
+/** Tables whose rows may never be changed or lost, whatever later versions add. */
+const FINAL = ['grants', 'reshapes', 'notices', 'token_uses', 'events']
+
+/** By database and table. */
+function finalRowsIn(data: string): Record<string, readonly object[]> {
+  const tables = filesIn(data)
+    .filter((file) => file.endsWith('.sqlite'))
+    .flatMap((file) => {
+      using database = new DatabaseSync(join(data, file))
+      const names = database.prepare('SELECT name FROM sqlite_schema').all()
+      return FINAL.filter((table) => names.some(({ name }) => name === table)).map(
+        (table) => [`${table} in ${file}`, database.prepare(`SELECT * FROM ${table}`).all()] as const,
+      )
+    })
+  return Object.fromEntries(tables)
+}
+
+describe.each(ANSWERED)('the control plane of version $version', { timeout: 120_000 }, (release) => {
+  test('[CP1] its folder is brought to this version, and keeps the files of its owner', async () => {
+    const folder = unpackPart(release, 'control-plane', temporaryFolder())
+    const own = () => ['wrangler.toml', 'genesis.json'].map((file) => readFileSync(join(folder, file), 'utf8'))
+    const before = own()
+    const { stdout, stderr } = await runBaton(['control-plane', 'write', folder, '--json'])
+    expect(JSON.parse(stdout), stderr).toEqual({ folder, version: VERSION, written: ['index.js', 'baton.js'] })
+    expect(own()).toEqual(before)
+  })
+
+  test.each(['control-plane/data', 'backup'])(
+    '[CP3, CP4, RG11] what it has left in %s is served completely',
+    async (part) => {
+      const home = temporaryFolder()
+      const [folder, keys] = [unpackPart(release, 'control-plane', home), unpackPart(release, 'keys', home)]
+      const data = unpackPart(release, part, temporaryFolder())
+      // From a copy, because reading merges the journals into the databases.
+      const stored = finalRowsIn(unpackPart(release, part, temporaryFolder()))
+      const url = `http://127.0.0.1:${(await freePorts(1))[0]}`
+      const stop = await runControlPlaneCommand(
+        url,
+        folder,
+        '--data',
+        data,
+        '--authority-key',
+        join(keys, 'authority.key.json'),
+      )
+      try {
+        const { network } = JSON.parse(readFileSync(join(folder, 'genesis.json'), 'utf8')) as { network: string }
+        const networkUrl = `${url}/v1/networks/${network}`
+        expect(await askMasters(networkUrl)).toMatchObject(release.masters)
+        for (const [cluster, before] of Object.entries(release.registries)) {
+          // The token of c1 is signed with an owner key that only a stored notice names.
+          const token = readFileSync(join(keys, `${cluster}.token`), 'utf8')
+          const { state, events } = await askRegistry(networkUrl, cluster, token)
+          expect(state).toMatchObject(before.state)
+          expect(state).toMatchObject({ epoch: 2, master: `${cluster}-n2` })
+          expect(events.slice(0, before.events.length)).toEqual(before.events)
+          expect(brokenLink(sha256, events)).toBeNull()
+        }
+      } finally {
+        await stop()
+      }
+      const served = finalRowsIn(data)
+      for (const [table, rows] of Object.entries(stored))
+        expect(served[table]?.slice(0, rows.length), table).toMatchObject(rows)
+      const filled = Object.keys(stored).flatMap((table) => (stored[table]?.length ? table.split(' ', 1) : []))
+      expect(new Set(filled)).toEqual(new Set(FINAL))
+    },
+  )
+})
