@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest'
 import { VERSION } from '../../node-runtime/src/program/version.ts'
 import { VERSION as WORKER_VERSION } from '../../worker/src/version.ts'
+import { RELEASES } from '../support/released/releases.ts'
+import { page } from './markdown.ts'
 import { sourceFiles } from './source-files.ts'
 
 /** The manifest of the published package. */
@@ -42,4 +44,21 @@ test('no source of the product has the version as a string', () => {
     .flatMap((workspace) => sourceFiles(workspace, /\.(tsx?|mjs)$/))
     .filter(({ text }) => text.includes(`'${VERSION}'`))
   expect(found.map(({ path }) => path)).toEqual([])
+})
+
+test('the changelog has this version and every released one, the newest first', () => {
+  const versions = [...RELEASES.map(({ version }) => version), VERSION].reverse()
+  expect(page('CHANGELOG.md').text.match(/(?<=^## ).+/gm)).toEqual(versions)
+})
+
+test('the page on upgrades has the steps from each version to the next', () => {
+  const { text } = page('docs/upgrades.md')
+  for (const [at, { version }] of RELEASES.entries()) {
+    expect(text).toContain(`\n### From ${version} to ${RELEASES[at + 1]?.version ?? VERSION}\n`)
+  }
+})
+
+test('every folder of test/released is a listed release', () => {
+  const folders = sourceFiles('test/released', /\/held\.json$/).map(({ path }) => path.split('/')[2])
+  expect(folders.sort()).toEqual(RELEASES.map(({ commit }) => commit).sort())
 })
