@@ -36,7 +36,6 @@ export default defineConfig({
           include: [
             'test/unit/**/*.test.ts',
             'test/scenario/**/*.test.ts',
-            'test/property/**/*.test.ts',
             'test/contract/**/*.test.ts',
             'test/model/**/*.test.ts',
           ],

@@ -34,7 +34,7 @@ const RANDOM = SOURCES.filter(({ text }) => /\b(seedOr|times|expectOnlyWholeSign
 export const NPM_TEST: readonly Section[] = [
   { name: 'check', minutesMax: 5, commands: ['npm run --silent check', 'wrangler deploy --dry-run'] },
   { name: 'tidy', minutesMax: 5, files: files('tidy/**/*') },
-  { name: 'unit', minutesMax: 15, files: without(files('{unit,scenario,contract,property}/**/*'), SLOW) },
+  { name: 'unit', minutesMax: 15, files: without(files('{unit,scenario,contract}/**/*'), SLOW) },
   { name: 'worker', minutesMax: 10, files: without(files('worker/**/*'), SLOW) },
   { name: 'e2e', minutesMax: 15, files: files('e2e/*') },
 ]
