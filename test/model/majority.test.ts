@@ -2,7 +2,6 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { NO_SEAT } from '@baton/shared/core/arbiter/machine'
 import { describe, expect, test } from 'vitest'
-import { times } from '../checks/long.ts'
 import { NODES } from './cluster/types.ts'
 import { startMember } from './majority/acts.ts'
 import { readRegisterTrace, replayRegister } from './majority/replay.ts'
@@ -30,7 +29,7 @@ describe('the spec of the register', () => {
 })
 
 describe('a trace of the register', () => {
-  const samples = times(10, 1)
+  const samples = 1
 
   test.each(REGISTER_RUNS.map((run) => [run.name, run] as const))(
     '[MJ1] leaves the real arbiter nodes in the same state after every step, and differs when a disk is empty: %s',
@@ -49,13 +48,14 @@ describe('a trace of the register', () => {
 })
 
 describe('the search of the register', () => {
-  const bounds = { ...REGISTER_BOUNDS, depth: times(5, 4) }
+  // `npm run model` searches deeper.
+  const bounds = { ...REGISTER_BOUNDS, depth: 4 }
 
   test('[MJ1] finds no violation in anything that the real arbiter nodes can do', () => {
     const { states, levels, violation } = searchRegister(bounds)
     expect(violation).toBeNull()
     expect(levels).toHaveLength(bounds.depth + 1)
-    expect(states).toBeGreaterThan(times(15_000, 4_000))
+    expect(states).toBeGreaterThan(4_000)
   }, 120_000)
 
   test.each([

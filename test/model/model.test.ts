@@ -1,7 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { times } from '../checks/long.ts'
 import { crash } from './cluster/acts.ts'
 import { type Cluster, NODES, place, withPlace } from './cluster/types.ts'
 import type { Trace } from './replay/itf.ts'
@@ -52,13 +51,14 @@ describe('a trace of the spec', () => {
 })
 
 describe('the search', () => {
-  const bounds = { ...DEFAULT_BOUNDS, depth: times(5, 4) }
+  // `npm run model` searches deeper.
+  const bounds = { ...DEFAULT_BOUNDS, depth: 4 }
 
   test('[RG2, RG4, RG8, GU1, GU3, EL5] finds no violation in anything that the real machines can do', () => {
     const { states, levels, violation } = search(bounds)
     expect(violation).toBeNull()
     expect(levels).toHaveLength(bounds.depth + 1)
-    expect(states).toBeGreaterThan(times(5_000, 4_000))
+    expect(states).toBeGreaterThan(4_000)
   }, 60_000)
 
   test.each([
