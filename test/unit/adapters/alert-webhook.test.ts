@@ -91,10 +91,10 @@ describe('the webhook', () => {
   })
 
   test('has a limited queue while the receiver is down, and delays neither the sender nor a stop', async () => {
-    const dead = new AlertWebhook({ url: 'http://127.0.0.1:1/', secret: SECRET, log: {} as Log })
-    const began = performance.now()
+    // A sender or a stop that waited for one such pause would exceed the time limit of the test.
+    const retryMs = () => 3_600_000
+    const dead = new AlertWebhook({ url: 'http://127.0.0.1:1/', secret: SECRET, log: {} as Log, retryMs })
     for (let count = 0; count < 10 * LIMITS.alertsWaiting; count += 1) dead.post(message(`m${count}`))
-    await dead.stop()
-    expect(performance.now() - began).toBeLessThan(2_000)
+    await expect(dead.stop()).resolves.toBeUndefined()
   })
 })

@@ -1,5 +1,5 @@
 import { rmSync } from 'node:fs'
-import { expect, onTestFinished, test, vi } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { DiskRoomWatch, roomAlert } from '../../../node-runtime/src/daemon/host/disk-room.ts'
 import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
 
@@ -20,10 +20,10 @@ test('the free space is that of the disk with the data folder, and unknown when 
   const folder = temporaryFolder()
   const watch = new DiskRoomWatch(folder, 10)
   onTestFinished(() => watch.stop())
-  await vi.waitFor(() => expect(watch.room?.size).toBeGreaterThan(0))
+  await expect.poll(() => watch.room?.size).toBeGreaterThan(0)
   expect(watch.room!.free).toBeLessThanOrEqual(watch.room!.size)
   expect(watch.alert()).toBe(roomAlert(folder, watch.room!))
   rmSync(folder, { recursive: true })
-  await vi.waitFor(() => expect(watch.room).toBeNull())
+  await expect.poll(() => watch.room).toBeNull()
   expect(watch.alert()).toBeNull()
 })

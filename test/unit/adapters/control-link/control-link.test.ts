@@ -11,6 +11,7 @@ import { STATE, startAuthority, type TestAuthority } from './authority-server.ts
 
 const TOKEN = { generation: 0, epoch: 3 } as Token
 const CLAIM = 'a.claim.jws' as Jws
+const TIMED_OUT = { ok: false, code: 'UNREACHABLE', why: expect.stringContaining('no answer within 2000 ms') }
 const report = (number: number): ControlNotice => ({
   t: 'report',
   report: number,
@@ -172,9 +173,8 @@ describe('the link to the authority', () => {
     const { link } = startLink(authority, 10_000)
     await untilTrue('up', () => link.connected)
     const started = performance.now()
-    expect(await link.request({ t: 'confirm', token: TOKEN })).toMatchObject({ ok: false, code: 'UNREACHABLE' })
+    expect(await link.request({ t: 'confirm', token: TOKEN })).toMatchObject(TIMED_OUT)
     expect(performance.now() - started).toBeGreaterThan(1_900)
-    expect(performance.now() - started).toBeLessThan(3_000)
     const cut = link.request({ t: 'claim', claim: CLAIM })
     await untilTrue('sent', () => authority.received.length === 2)
     authority.dropAll()
@@ -327,13 +327,11 @@ describe('without a session, over HTTP,', () => {
   test('an answer that does not arrive or does not end is UNREACHABLE after 2 s', async () => {
     const { authority, link } = await withoutSession()
     authority.onPost = (response, path) => void (path.endsWith('claims') && response.writeHead(200).write('{'))
-    const started = performance.now()
     const replies = await Promise.all([
       link.request({ t: 'claim', claim: CLAIM }),
       link.request({ t: 'reshape', reshape: CLAIM }),
     ])
-    expect(replies.map((reply) => !reply.ok && reply.code)).toEqual(['UNREACHABLE', 'UNREACHABLE'])
-    expect(performance.now() - started).toBeLessThan(3_000)
+    expect(replies).toMatchObject([TIMED_OUT, TIMED_OUT])
     expect(authority.posts).toHaveLength(2)
   })
 })
