@@ -1,15 +1,17 @@
 import { expect, test } from 'vitest'
 import { expectNothingWrong, runDemoOnce } from '../demo-process.ts'
 
-test('[SG1, SG2] the demo runs a CometBFT chain whose validators are the clusters, and finds nothing lost and nothing signed twice', {
+test('[SG1, SG2] the demo runs a CometBFT chain whose validators are the clusters, and after the loss of a site finds nothing lost and nothing signed twice', {
   timeout: 300_000,
 }, async () => {
-  const demo = await runDemoOnce('--engine', 'cometbft', '--case', 'master-killed')
+  const demo = await runDemoOnce('--engine', 'cometbft', '--case', 'site-lost')
   expectNothingWrong(demo)
   expect(demo.report).toMatchObject({ engine: 'cometbft', clusters: 4, nodes: 8, cometbft: { signedTwice: 0 } })
-  const { written, votes, height } = demo.report.cometbft!
+  const { written, votes, height, signed } = demo.report.cometbft!
   expect(written.lost).toBe(0)
   expect(written.confirmed).toBeGreaterThan(20)
   expect(height).toBeGreaterThan(20)
-  expect(votes).toEqual([expect.objectContaining({ case: 'master-killed', cluster: 'c3' })])
+  expect(signed).toBeGreaterThan(40)
+  expect(votes.length).toBeGreaterThan(1)
+  for (const vote of votes) expect(vote).toMatchObject({ case: 'site-lost', silentMs: expect.any(Number) })
 })
