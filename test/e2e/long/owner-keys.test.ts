@@ -11,11 +11,16 @@ import { NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 
 const PER_SECOND = 30
-/** Long enough to certify two nodes again on a busy machine. The test waits until the window ends. */
-const WINDOW_SECONDS = 60
+/**
+ * The window of the rotation must hold ten commands and two restarts, and the test waits until it ends. So it follows the speed of the machine:
+ * it is a multiple of the time that one command takes.
+ */
+const WINDOW_COMMANDS = 30
+const WINDOW_SECONDS_MIN = 20
 const TOLD_MS_MAX = 30_000
 
 let network: E2eNetwork
+let windowSeconds = WINDOW_SECONDS_MIN
 beforeAll(async () => {
   network = await E2eNetwork.start({ clusters: [2, 1, 1, 1], preset: 'metro' })
 })
@@ -32,7 +37,7 @@ function rotate(...more: string[]): Promise<EndedCommand> {
 
 const ofC1 = (...more: string[]): readonly string[] => [
   ...['--cluster', 'c1', '--owner-key', ownerKey('c1'), '--new-owner-key', at('next.jwk')],
-  ...['--window', `${WINDOW_SECONDS}s`, ...more],
+  ...['--window', `${windowSeconds}s`, ...more],
 ]
 
 async function succeeds(...command: string[]): Promise<string> {
@@ -87,11 +92,14 @@ test('[ID1, ID8, LE13, NW1] an owner replaces its key under load: both keys are 
     ],
     [ofC1().map((word) => (word === at('next.jwk') ? ownerKey('c2') : word)), 'a key of an owner or of the authority'],
   ]
+  const firstCommandAt = performance.now()
   for (const [options, why] of wrong) {
     const refused = await rotate(...options)
     expect(refused, why).toMatchObject({ output: '', errors: expect.stringContaining(why) })
     expect(refused.status).not.toBe(0)
   }
+  const commandSeconds = (performance.now() - firstCommandAt) / 1_000 / wrong.length
+  windowSeconds = Math.max(WINDOW_SECONDS_MIN, Math.ceil(WINDOW_COMMANDS * commandSeconds))
   const dry = await rotate(...ofC1('--dry-run'))
   expect(dry).toMatchObject({ status: 0, output: expect.stringContaining('dry run: nothing was sent') })
   expect(dry.output).toContain('c1-n1, c1-n2')
@@ -102,8 +110,8 @@ test('[ID1, ID8, LE13, NW1] an owner replaces its key under load: both keys are 
   const away = master === 'c1-n1' ? 'c1-n2' : 'c1-n1'
   await network.node(away).kill()
 
-  const began = Date.now()
   const told = await rotate(...ofC1('--minter-out', at('minter.jsonl')))
+  const toldAt = Date.now()
   expect(told).toMatchObject({ status: 0, errors: '', output: expect.stringContaining('Next, before') })
   for (const node of [master, 'c2-n1', 'c3-n1', 'c4-n1']) {
     await waitFor(`the rotation at ${node}`, TOLD_MS_MAX, () =>
@@ -140,7 +148,7 @@ test('[ID1, ID8, LE13, NW1] an owner replaces its key under load: both keys are 
   await network.master('c1')
   await load.more(PER_SECOND)
 
-  await sleep(Math.max(0, began + (WINDOW_SECONDS + 1) * 1_000 - Date.now()))
+  await sleep(Math.max(0, toldAt + (windowSeconds + 1) * 1_000 - Date.now()))
   await load.more(PER_SECOND)
   const late = ['--owner-key', ownerKey('c1'), '--owner-changes', at('owner-c1.jws'), '--genesis', genesisFile]
   const certificate = network.node(away).files.certificateFile
