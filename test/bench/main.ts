@@ -5,6 +5,7 @@
  *
  *     npm run bench -- --runs 20 --only kill,member-kill,freeze,site,throughput,bulk,footprint,growth,standby,pressure --load-minutes 10 --fsync 0,5
  *     npm run bench -- --only busy-host --load-minutes 30
+ *     npm run bench -- --only without-control-plane
  *     npm run bench -- --only join --blocks 200000 --records 1000000
  *     npm run bench -- --only cometbft --runs 10
  *     npm run bench -- --only cometbft-faults --fault-minutes 60 --fault-preset metro
@@ -31,6 +32,7 @@ import { type Figures, type Row, rows } from './rows.ts'
 import { measureStages } from './stages.ts'
 import { measureStandby } from './standby.ts'
 import { measureBundles, measureRate, measureThroughput } from './throughput.ts'
+import { measureWithoutControlPlane } from './without-control-plane.ts'
 
 const PARTS = [
   ...OUTAGE_KINDS,
@@ -43,6 +45,7 @@ const PARTS = [
   'standby',
   'pressure',
   'busy-host',
+  'without-control-plane',
   'join',
   'registry',
   'cometbft',
@@ -95,7 +98,7 @@ console.log(
 
 const passes: Figures[] = []
 /** A slower disk makes no difference to these parts. */
-const ONCE = new Set(['stages', 'pressure', 'busy-host', 'join', 'registry', ...FOREIGN])
+const ONCE = new Set(['stages', 'pressure', 'busy-host', 'without-control-plane', 'join', 'registry', ...FOREIGN])
 const onlyOnce = [...parts].every((part) => ONCE.has(part))
 for (const injectFsyncMs of onlyOnce ? [0] : values.fsync.split(',').map(Number)) {
   const figures = await measure(injectFsyncMs)
@@ -127,6 +130,9 @@ async function measure(injectFsyncMs: number): Promise<Figures> {
     ...(parts.has('pressure') && passes.length === 0 ? { pressure: await measurePressure() } : {}),
     ...(parts.has('busy-host') && passes.length === 0
       ? { busyHost: await measureBusyHost(Number(values['load-minutes'])) }
+      : {}),
+    ...(parts.has('without-control-plane') && passes.length === 0
+      ? { withoutControlPlane: await measureWithoutControlPlane() }
       : {}),
     ...(parts.has('join') && passes.length === 0 ? { join: await measureJoin(joinOptions) } : {}),
     ...(parts.has('registry') && passes.length === 0 ? { registry: await measureRegistry(registryOptions) } : {}),

@@ -15,6 +15,7 @@ import type { StageFigures } from './stages.ts'
 import type { BlockRates, Span, StandbyFigures } from './standby.ts'
 import { round } from './statistics.ts'
 import type { RateFigures, ThroughputFigures } from './throughput.ts'
+import type { WithoutControlPlaneFigures } from './without-control-plane.ts'
 
 /** All results of one pass. Parts that were not requested are missing. */
 export interface Figures {
@@ -30,6 +31,7 @@ export interface Figures {
   readonly standby?: StandbyFigures
   readonly pressure?: PressureFigures
   readonly busyHost?: BusyHostFigures
+  readonly withoutControlPlane?: WithoutControlPlaneFigures
   readonly join?: JoinFigures
   readonly registry?: RegistryFigures
   readonly cometbft?: CometbftFigures
@@ -62,6 +64,7 @@ export function rows(figures: Figures, machine: Machine): Row[] {
     ...(standby === undefined ? [] : standbyRows(standby)),
     ...(pressure === undefined ? [] : pressureRows(pressure)),
     ...(busyHost === undefined ? [] : busyHostRows(busyHost)),
+    ...(figures.withoutControlPlane === undefined ? [] : withoutControlPlaneRows(figures.withoutControlPlane)),
     ...(join === undefined ? [] : joinRows(join)),
     ...(registry === undefined ? [] : registryRows(registry)),
     ...(figures.cometbft === undefined ? [] : cometbftRows(figures.cometbft)),
@@ -159,6 +162,13 @@ function busyHostRows({ minutes, switches, acknowledged, failures }: BusyHostFig
   return [
     amount(`${what}: switches`, switches),
     plain(`${what}: transactions`, `${acknowledged} acknowledged, ${failures} failed`),
+  ]
+}
+
+function withoutControlPlaneRows({ up, down }: WithoutControlPlaneFigures): Row[] {
+  return [
+    plain('latency with and without the control plane, p99', `${up.latencyMs} ms, ${down.latencyMs} ms`),
+    plain('longest time without a block, with and without the control plane', `${up.gapMs} ms, ${down.gapMs} ms`),
   ]
 }
 

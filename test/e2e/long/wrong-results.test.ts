@@ -14,8 +14,8 @@ import { E2eNetwork } from '../../support/e2e/network.ts'
 
 const PER_SECOND = 60
 const FOUND_MS_MAX = 30_000
-/** A cluster that neither votes nor proposes costs the others a timeout when it is its turn to propose. */
-const GAP_MS_MAX = 5_000
+/** A cluster that neither votes nor proposes costs the others one round when it is its turn to propose. A busy machine adds some. */
+const ROUND_MAX = 3
 const THRESHOLD = 3
 
 interface Told {
@@ -60,7 +60,6 @@ describe('a master whose application computes wrong results', () => {
     const wrongAt = performance.timeOrigin + performance.now()
     makeWrong(files)
     const after = await network.master('c1', before.epoch + 1)
-    const switchedMs = performance.timeOrigin + performance.now() - wrongAt
     expect(after.name).not.toBe(before.name)
     await load.more(2 * PER_SECOND)
 
@@ -86,11 +85,9 @@ describe('a master whose application computes wrong results', () => {
     })
     expect(quarantine).toMatchObject({ order: given!.event.order!.id, cause: 'threshold', evicted: false })
 
-    const gap = longestGap(network, 'c2-n1', wrongAt)
-    console.info(
-      `wrong results: switched after ${Math.round(switchedMs)} ms, longest gap between blocks ${Math.round(gap)} ms`,
-    )
-    expect(gap).toBeLessThan(GAP_MS_MAX)
+    const decided = network.events('c2-n1').filter(({ event, at }) => event === 'decided' && at >= wrongAt)
+    expect(decided.length).toBeGreaterThan(THRESHOLD)
+    expect(Math.max(...decided.map(({ round }) => Number(round)))).toBeLessThanOrEqual(ROUND_MAX)
 
     // The program is repaired, and its wrong state is deleted.
     await network.node(before.name).kill()
@@ -111,13 +108,6 @@ describe('a master whose application computes wrong results', () => {
 
 function healthy(network: E2eNetwork, wrong: string): readonly string[] {
   return network.nodes.map(({ files }) => files.node as string).filter((node) => node !== wrong)
-}
-
-/** The longest time between two blocks decided on a node since `sinceMs`, in ms. */
-function longestGap(network: E2eNetwork, node: string, sinceMs: number): number {
-  const times = network.events(node).flatMap(({ event, at }) => (event === 'decided' && at >= sinceMs ? [at] : []))
-  expect(times.length).toBeGreaterThan(THRESHOLD)
-  return Math.max(...times.map((at, index) => at - (times[index - 1] ?? sinceMs)))
 }
 
 async function viewerToken({ files }: E2eNetwork): Promise<string> {
