@@ -1,5 +1,5 @@
 /** The genesis document: what all members of a network agree on before it starts (ID1). */
-import type { ErrorKind } from './core/audit/types.ts'
+import type { ErrorKind } from './core/audit/policy.ts'
 import type { SettingName } from './core/ledger/owned/types.ts'
 import type { ClusterId, NetworkId, NodeId, PublicKey } from './ids.ts'
 

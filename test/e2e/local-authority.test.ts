@@ -5,7 +5,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { exportPrivateJwk } from '@baton/shared/crypto/keys'
-import type { MemberView } from '@baton/shared/protocol/control'
+import type { MemberView } from '@baton/shared/protocol/registry-view'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import nodeManifest from '../../node-runtime/package.json' with { type: 'json' }
 import {

@@ -1,7 +1,8 @@
 /** Describes what happens in a world as an operator would read it: the log lines of the nodes and the decisions of the authorities. */
 import { unreachable } from '@baton/shared/assert'
 import type { AuditEvent, AuditInput, AuditState, AuditStep } from '@baton/shared/core/audit/types'
-import type { NodeEvent, NodeInput, NodeStep } from '@baton/shared/core/node/io'
+import type { NodeStep } from '@baton/shared/core/node/current-step'
+import type { NodeEvent, NodeInput } from '@baton/shared/core/node/io'
 import type { NodeState } from '@baton/shared/core/node/state'
 import type { RegistryEvent, RegistryInput, RegistryStep } from '@baton/shared/core/registry/messages'
 import type { RegistryState } from '@baton/shared/core/registry/types'

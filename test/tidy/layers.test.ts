@@ -1,6 +1,6 @@
 import { posix } from 'node:path'
 import { expect, test } from 'vitest'
-import { importsOf, sourceFiles } from './source-files.ts'
+import { importsOf, type SourceFile, sourceFiles } from './source-files.ts'
 
 /** The workspaces from the bottom up: nothing imports upward, and the two on top never import each other. */
 const MAY_IMPORT: Record<string, readonly string[]> = {
@@ -8,6 +8,28 @@ const MAY_IMPORT: Record<string, readonly string[]> = {
   worker: ['worker', 'shared'],
   'node-runtime': ['node-runtime', 'shared'],
 }
+
+/** The folders of `node-runtime/src` from the bottom up. */
+const RUNTIME_FOLDERS = [
+  'text',
+  'program',
+  'config',
+  'http',
+  'input',
+  'identity',
+  'adapters',
+  'application',
+  'engines',
+  'api',
+  'client',
+  'console',
+  'control-plane',
+  'network',
+  'daemon',
+  'local-network',
+  'demo',
+  'cli',
+]
 
 const WORKSPACE_OF_PACKAGE: Record<string, string> = {
   '@baton/shared': 'shared',
@@ -37,17 +59,22 @@ test('the product never imports tests', () => {
   expect(found).toEqual([])
 })
 
-test('no file of core imports itself over others at run time', () => {
-  const files = sourceFiles('shared/src/core', /\.ts$/)
-  const imports = new Map(
-    files.map(({ path, text }) => [
-      path,
-      importsOf(text)
-        .filter(({ typeOnly, specifier }) => !typeOnly && specifier.startsWith('.'))
-        .map(({ specifier }) => posix.join(posix.dirname(path), specifier)),
-    ]),
+test('the folders of the runtime import only those before them', () => {
+  const folderOf = (path: string) => /^node-runtime\/src\/([^/]+)\//.exec(path)?.[1]
+  const files = sourceFiles('node-runtime/src', /\.(tsx?|mjs)$/)
+  expect(new Set(files.map(({ path }) => folderOf(path)))).toEqual(new Set(RUNTIME_FOLDERS))
+  const rank = (path: string) => RUNTIME_FOLDERS.indexOf(folderOf(path) ?? '')
+  const upward = files.flatMap((file) =>
+    filesImportedBy(file)
+      .filter((target) => rank(target) > rank(file.path))
+      .map((target) => `${file.path} imports ${target}`),
   )
-  expect(circlesIn(imports)).toEqual([])
+  expect(upward).toEqual([])
+})
+
+test('no file of shared imports itself over others, also not through types', () => {
+  const files = sourceFiles('shared/src', /\.ts$/)
+  expect(circlesIn(new Map(files.map((file) => [file.path, filesImportedBy(file)])))).toEqual([])
 })
 
 test('the search for circles finds one', () => {
@@ -59,6 +86,12 @@ test('the search for circles finds one', () => {
   ])
   expect(circlesIn(imports)).toEqual([['a', 'b', 'd', 'a']])
 })
+
+function filesImportedBy({ path, text }: SourceFile): string[] {
+  return importsOf(text)
+    .filter(({ specifier }) => specifier.startsWith('.'))
+    .map(({ specifier }) => posix.join(posix.dirname(path), specifier))
+}
 
 /** Each as a walk that ends where it began. */
 function circlesIn(imports: ReadonlyMap<string, readonly string[]>): string[][] {

@@ -1,5 +1,5 @@
 /** A cluster with arbiter nodes (MJ1) as the control plane sees it: what the nodes have decided, and what a majority of them has signed. */
-import { step } from '@baton/shared/core/registry/machine'
+import { registryStep } from '@baton/shared/core/registry/machine'
 import type { RegistryEvent, RegistryInput } from '@baton/shared/core/registry/messages'
 import { type FoundedRegistry, type RegistryState, startAuthority } from '@baton/shared/core/registry/types'
 import { grantOf } from '@baton/shared/core/registry/view'
@@ -48,7 +48,7 @@ export class Members {
   }
 
   decide(input: RegistryInput): readonly RegistryEvent[] {
-    const taken = step(this.state, input, { now: 1_000_000 as Instant, wallClock: 1 as UnixMs })
+    const taken = registryStep(this.state, input, { now: 1_000_000 as Instant, wallClock: 1 as UnixMs })
     this.state = taken.state
     return taken.events
   }

@@ -4,12 +4,8 @@ import type { KeyPair } from '@baton/shared/crypto/keys'
 import type { Claim, ClaimEvidence, NodeCertificate, Reshape, SessionProof } from '@baton/shared/crypto/statement-types'
 import { signStatement } from '@baton/shared/crypto/statements'
 import type { ClusterId, Epoch, Jws, LogIndex, NodeId, SiteId, UnixMs } from '@baton/shared/ids'
-import {
-  CONTROL_PROTOCOL,
-  type FromAuthority,
-  type RegistryView,
-  type ToAuthority,
-} from '@baton/shared/protocol/control'
+import { CONTROL_PROTOCOL, type FromAuthority, type ToAuthority } from '@baton/shared/protocol/control'
+import type { RegistryView } from '@baton/shared/protocol/registry-view'
 import { eventually } from './eventually.ts'
 import { keyOf, NETWORK } from './network.ts'
 

@@ -1,7 +1,7 @@
 /** The HTTP API of the control plane. Every error has a code, and a remedy where one is known. */
 
-import { explainIssues } from '@baton/shared/crypto/statement-schemas'
 import { BatonError } from '@baton/shared/errors'
+import { explainIssues } from '@baton/shared/json-text'
 import { httpDisagreement } from '@baton/shared/protocol/http'
 import { OpenAPIHono } from '@hono/zod-openapi'
 import { HTTPException } from 'hono/http-exception'

@@ -3,12 +3,12 @@
  * come first, and the desk must go on reading its connections. Client addresses take turns. Jobs run one after the other, so that few are in progress at once.
  */
 import type { IncomingMessage } from 'node:http'
-import type { Steps } from '@baton/shared/core/steps'
+import type { LongWork } from '@baton/shared/core/long-work'
 import { BatonError } from '@baton/shared/errors'
 import { LIMITS } from '@baton/shared/limits'
 
 interface Job {
-  readonly steps: Pick<Steps<unknown>, 'next'>
+  readonly steps: Pick<LongWork<unknown>, 'next'>
   readonly since: number
   readonly done: (result: never) => void
   readonly failed: (error: unknown) => void
@@ -35,7 +35,7 @@ export class ClientTurns {
    * Runs the job in the turn of `source`, or at once when no job waits.
    * @throws BatonError BUSY when too many jobs wait, or when this one has waited too long; errors of `steps`
    */
-  run<Result>(source: string, steps: Pick<Steps<Result>, 'next'>): Promise<Result> {
+  run<Result>(source: string, steps: Pick<LongWork<Result>, 'next'>): Promise<Result> {
     return new Promise((done, failed) => {
       const job: Job = { steps, since: performance.now(), done, failed }
       if (this.#stopped || (this.#waiting >= LIMITS.clientRequests && !this.#makeRoom(source))) {
@@ -51,7 +51,7 @@ export class ClientTurns {
   }
 
   /** Continues a started request. The first step runs at once. */
-  goOn(steps: Steps<void>): Promise<void> {
+  goOn(steps: LongWork<void>): Promise<void> {
     return new Promise((done, failed) => {
       const job: Job = { steps, since: performance.now(), done, failed }
       if (this.#step(job)) return

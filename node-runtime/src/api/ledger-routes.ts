@@ -1,6 +1,6 @@
 /** The routes that read the chain and the state. */
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import type { Steps } from '@baton/shared/core/steps'
+import type { LongWork } from '@baton/shared/core/long-work'
 import { BatonError } from '@baton/shared/errors'
 import { HASH_PATTERN, type Hash, type Height } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
@@ -25,7 +25,7 @@ export const LEDGER_ROUTES = [
 ] as const
 
 /** Runs steps in the turn of the client, when everything that the node had executed before can be read. */
-type Read = <Result>(steps: (tip: Height) => Steps<Result>) => Promise<Result>
+type Read = <Result>(steps: (tip: Height) => LongWork<Result>) => Promise<Result>
 
 interface Reading extends Pick<ApiPorts, 'office'> {
   readonly chain: ChainService
@@ -76,7 +76,7 @@ export function ledgerRoutes(app: Hono<NodeRequest>, { office, chain, turns, ope
   })
 }
 
-function* withRoom<Result>(open: ApiPorts['open'], steps: Steps<Result>): Steps<Result> {
+function* withRoom<Result>(open: ApiPorts['open'], steps: LongWork<Result>): LongWork<Result> {
   open.checkRoom()
   return yield* steps
 }
@@ -85,7 +85,7 @@ function* withRoom<Result>(open: ApiPorts['open'], steps: Steps<Result>): Steps<
 async function transactionAnswer({ office, chain, request, source, read }: Reading): Promise<Answer> {
   const id = request.param('id') as Hash
   if (!HASH_PATTERN.test(id)) throw new BatonError('BAD_REQUEST', `"${id}" is not a transaction id: 64 hex digits`)
-  function* proven(): Steps<Answer | null> {
+  function* proven(): LongWork<Answer | null> {
     const found = yield* chain.transaction(id)
     return found && answerJson(200, renderTransaction(found))
   }
@@ -117,7 +117,7 @@ async function searchAnswer({ chain, request, read }: Reading): Promise<Answer> 
   })
 }
 
-function* blockAnswer(chain: ChainService, height: Height): Steps<Answer> {
+function* blockAnswer(chain: ChainService, height: Height): LongWork<Answer> {
   const found = yield* chain.block(height)
   if (found === null) throw new BatonError('NOT_FOUND', `this node has no block at height ${height}`)
   yield
@@ -125,7 +125,7 @@ function* blockAnswer(chain: ChainService, height: Height): Steps<Answer> {
 }
 
 /** Each block becomes text in a step of its own, because a page can have megabytes. */
-function* blocksAnswer(chain: ChainService, { from, to }: BlockRange): Steps<Answer> {
+function* blocksAnswer(chain: ChainService, { from, to }: BlockRange): LongWork<Answer> {
   const texts: string[] = []
   let height: number = from
   let transactions = 0
@@ -145,7 +145,7 @@ function* blocksAnswer(chain: ChainService, { from, to }: BlockRange): Steps<Ans
 }
 
 /** Newest first. Ends early where the history of this node begins. */
-function* summariesAnswer(chain: ChainService, { from, to }: BlockRange): Steps<Answer> {
+function* summariesAnswer(chain: ChainService, { from, to }: BlockRange): LongWork<Answer> {
   const blocks: BlockSummary[] = []
   for (let height = to; height >= from; height--) {
     const summary = chain.summary(height)
@@ -156,7 +156,7 @@ function* summariesAnswer(chain: ChainService, { from, to }: BlockRange): Steps<
   return answerJson(200, { blocks })
 }
 
-function* headerAnswer(chain: ChainService, height: Height): Steps<Answer> {
+function* headerAnswer(chain: ChainService, height: Height): LongWork<Answer> {
   const found = chain.header(height)
   if (found === null) throw new BatonError('NOT_FOUND', `this node cannot prove a block at height ${height}`)
   yield

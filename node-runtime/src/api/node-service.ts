@@ -9,7 +9,7 @@ import type { DecidedHeader } from '@baton/shared/core/ledger/proofs/decided-hea
 import type { QueryAnswer } from '@baton/shared/core/ledger/proofs/queries'
 import type { ProvenTransaction } from '@baton/shared/core/ledger/proofs/transaction-proof'
 import type { AnyTransaction, Block, Receipt } from '@baton/shared/core/ledger/types'
-import type { Steps } from '@baton/shared/core/steps'
+import type { LongWork } from '@baton/shared/core/long-work'
 import type { Credential } from '@baton/shared/crypto/statement-types'
 import type { ErrorCode } from '@baton/shared/errors'
 import type { Genesis } from '@baton/shared/genesis'
@@ -27,7 +27,7 @@ import type {
   UnixMs,
 } from '@baton/shared/ids'
 import type { Overview } from '@baton/shared/insight/overview'
-import type { QuarantineView } from '@baton/shared/protocol/control'
+import type { QuarantineView } from '@baton/shared/protocol/registry-view'
 import type { OperatorDesk } from './operator-desk.ts'
 
 /** The master of this node's cluster as this node knows it. */
@@ -226,11 +226,11 @@ export interface MastersAnswer {
 /** What the desk reads from the database by itself (API16). */
 export interface ChainService {
   /** Null when no decided block on this node contains the transaction. */
-  transaction(id: Hash): Steps<ProvenTransaction | null>
-  transactionsAt(places: readonly Place[]): Steps<readonly FoundTransaction[]>
+  transaction(id: Hash): LongWork<ProvenTransaction | null>
+  transactionsAt(places: readonly Place[]): LongWork<readonly FoundTransaction[]>
   /** Null when this node keeps no index. @throws BatonError BUSY while the index cannot be used */
-  search(search: Search, before: Place | null, limit: number): Steps<FoundPlaces> | null
-  block(height: Height): Steps<DecidedBlock | null>
+  search(search: Search, before: Place | null, limit: number): LongWork<FoundPlaces> | null
+  block(height: Height): LongWork<DecidedBlock | null>
   summary(height: Height): BlockSummary | null
   /** The header of a block, with everything that proves it from genesis. Null when this node does not have it. */
   header(height: Height): DecidedHeader | null
@@ -255,7 +255,7 @@ export interface NodeService {
   /** The last executed height. From this call on, `ChainService` has everything up to it. */
   readableTip(): Height
   /** @throws BatonError BAD_REQUEST for a path the application does not know */
-  query(path: string): Steps<QueryAnswer>
+  query(path: string): LongWork<QueryAnswer>
   status(): NodeStatus
   overview(): Overview
   genesis(): Genesis

@@ -2,8 +2,9 @@
  * API16: what the desk, the thread that serves clients, asks the office, the thread that runs the node. Arguments and results are copied between the
  * threads, so they are plain data. Each question waits for the turn of its `source` (`client-turns.ts`).
  */
+
+import { type LongWork, withoutYield } from '@baton/shared/core/long-work'
 import type { OperatorAction } from '@baton/shared/core/registry/messages'
-import { oneStep, type Steps } from '@baton/shared/core/steps'
 import type { OperatorRole, OperatorToken } from '@baton/shared/crypto/statement-types'
 import { BatonError } from '@baton/shared/errors'
 import type { Hash, Jws } from '@baton/shared/ids'
@@ -17,7 +18,7 @@ export type StatePath = keyof typeof STATE_ANSWERS
 
 export function officeOf(service: NodeService, turns: ClientTurns, report: ReportError) {
   const inTurn = async <Result>(source: string, work: () => Result): Promise<Awaited<Result>> =>
-    await turns.run(source, oneStep(work))
+    await turns.run(source, withoutYield(work))
   return {
     master: async () => service.master(),
     readableTip: async () => service.readableTip(),
@@ -76,7 +77,7 @@ function* submitAll(
   report: ReportError,
   joined: ArrayBuffer,
   ends: readonly number[],
-): Steps<readonly Promise<unknown>[]> {
+): LongWork<readonly Promise<unknown>[]> {
   const refused = (error: unknown) => toBatonError(error, 'POST /v1/transactions/batch', report).toJSON()
   const outcomes: Promise<unknown>[] = []
   let start = 0

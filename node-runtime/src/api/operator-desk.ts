@@ -4,7 +4,7 @@ import type { OperatorAction, Outcome, RegistryEvent } from '@baton/shared/core/
 import type { Explanation } from '@baton/shared/core/registry/operators/explain'
 import type { OperatorRole, OperatorToken } from '@baton/shared/crypto/statement-types'
 import type { ClusterId, Jws, NodeId, SiteId } from '@baton/shared/ids'
-import type { RegistryView } from '@baton/shared/protocol/control'
+import type { RegistryView } from '@baton/shared/protocol/registry-view'
 
 export interface DeskStatus {
   readonly cluster: ClusterId

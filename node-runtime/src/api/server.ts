@@ -2,7 +2,7 @@ import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http
 import type { AddressInfo } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { SecureContextOptions } from 'node:tls'
-import { oneStep } from '@baton/shared/core/steps'
+import { withoutYield } from '@baton/shared/core/long-work'
 import { LIMITS } from '@baton/shared/limits'
 import type { Address } from '../config/types.ts'
 import { http } from '../http/node-http.ts'
@@ -85,7 +85,7 @@ export async function serveApi(office: Office, chain: ApiPorts['chain'], options
       // The client may have disconnected while the request waited.
       if (!request.socket.destroyed) void listener(request, response)
     }
-    await turns.run(source, oneStep(handled))
+    await turns.run(source, withoutYield(handled))
   }
   const limits = {
     requireHostHeader: false,

@@ -3,7 +3,7 @@
  * is parsed in steps.
  */
 import { byteStrings } from '@baton/shared/codec/cbor-head'
-import type { Steps } from '@baton/shared/core/steps'
+import type { LongWork } from '@baton/shared/core/long-work'
 import { fromBase64Url } from '@baton/shared/crypto/bytes'
 import { BatonError } from '@baton/shared/errors'
 import { LIMITS } from '@baton/shared/limits'
@@ -23,7 +23,7 @@ export function singleTransaction(body: Uint8Array, contentType: string | undefi
  * A CBOR array of byte strings, or `{"signed": [base64url, …]}`.
  * @throws BatonError as above. An invalid transaction does not fail the batch, unless it is not even bytes (API4).
  */
-export function* batchTransactions(body: Uint8Array, contentType: string | undefined): Steps<readonly Uint8Array[]> {
+export function* batchTransactions(body: Uint8Array, contentType: string | undefined): LongWork<readonly Uint8Array[]> {
   if (isCbor(contentType)) return cborList(body)
   const signed = (parseJson(body) as { signed?: unknown } | null)?.signed
   if (!Array.isArray(signed)) throw new BatonError('BAD_REQUEST', 'the body is not {"signed": ["base64url", …]}')

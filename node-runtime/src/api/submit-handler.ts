@@ -3,7 +3,7 @@
  * for each request, which raises its CPU time from about 45 µs to 85 µs.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { oneStep, type Steps } from '@baton/shared/core/steps'
+import { type LongWork, withoutYield } from '@baton/shared/core/long-work'
 import { type Answer, answerError, answerJson, masterHeaders } from './answer.ts'
 import type { ApiPorts } from './api-ports.ts'
 import { sourceOf } from './client-turns.ts'
@@ -38,7 +38,7 @@ async function submitOne(ports: ApiPorts, request: IncomingMessage, room: BodyRo
   const source = sourceOf(request)
   const body = await readChunks(request, SINGLE_BODY_BYTES, refused, room)
   const read = () => new Uint8Array(singleTransaction(joined(body), request.headers['content-type'])).buffer
-  const { submitted, master } = await office.submit(source, await turns.run(source, oneStep(read)))
+  const { submitted, master } = await office.submit(source, await turns.run(source, withoutYield(read)))
   return answerJson(200, submitted, masterHeaders(master))
 }
 
@@ -55,7 +55,7 @@ async function submitBatch(ports: ApiPorts, request: IncomingMessage, room: Body
 function* packed(
   body: readonly Buffer[],
   contentType: string | undefined,
-): Steps<{ readonly buffer: ArrayBuffer; readonly ends: readonly number[] }> {
+): LongWork<{ readonly buffer: ArrayBuffer; readonly ends: readonly number[] }> {
   const whole = joined(body)
   yield
   const transactions = yield* batchTransactions(whole, contentType)

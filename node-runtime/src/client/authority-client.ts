@@ -3,7 +3,7 @@
 import type { OperatorAction, RegistryEvent } from '@baton/shared/core/registry/messages'
 import type { Explanation } from '@baton/shared/core/registry/operators/explain'
 import type { ClusterId, NetworkId } from '@baton/shared/ids'
-import type { RegistryView } from '@baton/shared/protocol/control'
+import type { RegistryView } from '@baton/shared/protocol/registry-view'
 import { z } from 'zod'
 import { AuthorityHttp, type Question } from '../http/authority-http.ts'
 

@@ -6,7 +6,8 @@
  */
 
 import type { Application } from '@baton/shared/core/ledger/application'
-import type { NodeContext, NodeEvent, NodeInput, NodeSend, NodeStep, NodeTimer } from '@baton/shared/core/node/io'
+import type { NodeStep } from '@baton/shared/core/node/current-step'
+import type { NodeContext, NodeEvent, NodeInput, NodeSend, NodeTimer } from '@baton/shared/core/node/io'
 import { nodeStep } from '@baton/shared/core/node/machine'
 import type { NodeState } from '@baton/shared/core/node/state'
 import type { HashFunction, Rejection } from '@baton/shared/core/step'

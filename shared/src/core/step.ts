@@ -1,5 +1,5 @@
 /**
- * The output contract of every machine in `core/`. A machine is a pure function `step(state, input, now)`. It returns its outputs as data,
+ * The output contract of every machine in `core/`. A machine is a pure function of its state, one input and a context (`Moment`). It returns its outputs as data,
  * and a driver executes them in this order:
  *
  *     stream → write → fsync → send → timers → events
@@ -42,32 +42,55 @@ export interface Moment {
   readonly now: Instant
 }
 
-/** The outputs of a step while it runs. Only these lists are changed in place, never the state. */
-export interface Outputs<Write, Send, Timer extends string, Event> {
+/** A step that is still being built. Only its lists are changed in place; a state is replaced, never changed. */
+export interface MutableStep<State, Write, Send, Timer extends string, Event> {
+  state: State
   readonly stream: Send[]
   readonly write: Write[]
   readonly send: Send[]
   readonly timers: TimerRequest<Timer>[]
   readonly events: Event[]
-  rejected: Rejection | undefined
+  rejected?: Rejection
 }
 
-export function noOutputs<Write, Send, Timer extends string, Event>(): Outputs<Write, Send, Timer, Event> {
-  return { stream: [], write: [], send: [], timers: [], events: [], rejected: undefined }
-}
-
-type Parts<Write, Send, Timer extends string, Event> = Partial<
+type Outputs<Write, Send, Timer extends string, Event> = Partial<
   Omit<Step<unknown, Write, Send, Timer, Event>, 'state' | 'rejected'>
 > & { readonly rejected?: Rejection | undefined }
 
-/** A step with this state and these outputs. Omitted outputs are empty. */
+/** Every machine builds its step with this function. It names the outputs here, or adds them to the lists before it returns the step. */
 export function stepOf<State, Write = never, Send = never, Timer extends string = never, Event = never>(
   state: State,
-  parts: Parts<Write, Send, Timer, Event> = {},
-): Step<State, Write, Send, Timer, Event> {
-  const { stream = [], write = [], send = [], timers = [], events = [], rejected } = parts
-  const step = { state, stream, write, send, timers, events }
+  outputs: Outputs<Write, Send, Timer, Event> = {},
+): MutableStep<State, Write, Send, Timer, Event> {
+  const { stream = [], write = [], send = [], timers = [], events = [], rejected } = outputs
+  const step = {
+    state,
+    stream: [...stream],
+    write: [...write],
+    send: [...send],
+    timers: [...timers],
+    events: [...events],
+  }
   return rejected === undefined ? step : { ...step, rejected }
+}
+
+export function setState<State extends object>(step: { state: State }, change: Partial<NoInfer<State>>): void {
+  step.state = { ...step.state, ...change }
+}
+
+/** Replaces an earlier request of this step for the same timer. */
+export function setTimer<Timer extends string>(
+  { timers }: { readonly timers: TimerRequest<Timer>[] },
+  name: NoInfer<Timer>,
+  after: Ms | null,
+): void {
+  const earlier = timers.findIndex((timer) => timer.name === name)
+  timers[earlier < 0 ? timers.length : earlier] = { name, after }
+}
+
+/** A step reports its first rejection. */
+export function reject(step: { rejected?: Rejection }, rejection: Rejection | undefined): void {
+  if (rejection !== undefined) step.rejected ??= rejection
 }
 
 /** A step without outputs: the unchanged state and an optional rejection. */

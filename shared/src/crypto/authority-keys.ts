@@ -6,9 +6,7 @@
 
 import type { Genesis, GenesisCluster } from '../genesis.ts'
 import { clusterOf } from '../genesis-schema.ts'
-import { compareTokens, type PublicKey, type Token } from '../ids.ts'
-import type { FormerMemberKey } from './member-keys.ts'
-import type { OwnerKeyEnd } from './owner-keys.ts'
+import { type ClusterId, compareTokens, type NodeId, type PublicKey, type Token, type UnixMs } from '../ids.ts'
 import type { AuthorityKeys, RetiredKey } from './statement-types.ts'
 
 /**
@@ -66,4 +64,18 @@ export function retiredMayGrant({ upTo }: RetiredKey, grant: Token & { readonly 
 
 function contentOf({ sequence, keys, retired }: AuthorityKeys): string {
   return JSON.stringify([sequence, keys, retired])
+}
+
+/** A replaced key of an arbiter node. */
+export interface FormerMemberKey {
+  readonly cluster: ClusterId
+  readonly node: NodeId
+  readonly key: PublicKey
+}
+
+/** A replaced owner key and its end. */
+export interface OwnerKeyEnd {
+  readonly cluster: ClusterId
+  readonly key: PublicKey
+  readonly at: UnixMs
 }

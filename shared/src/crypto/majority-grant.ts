@@ -4,6 +4,7 @@
  * one text in the form of a compact JWS: the header and payload that all of them signed, and a list of signatures by
  * node. This text is valid wherever a grant of the authority is.
  */
+
 import type { MajorityArbiter } from '../genesis.ts'
 import { clusterOf } from '../genesis-schema.ts'
 import { type Jws, NAME_PATTERN, type NodeId } from '../ids.ts'
@@ -11,13 +12,8 @@ import { failure, type Result, success } from '../result.ts'
 import type { Trust } from './authority-keys.ts'
 import { fromBase64Url, fromUtf8, toBase64Url, toUtf8 } from './bytes.ts'
 import { keysOfMember } from './member-keys.ts'
-import { type Grant, STATEMENT_TYPES } from './statement-types.ts'
+import { type Grant, type GrantVote, STATEMENT_TYPES } from './statement-types.ts'
 import { peekStatement, typeOf, verifyStatement } from './statements.ts'
-
-/** What an arbiter node signs when it has accepted the value with this grant. The ballot keeps votes of different ballots apart (MJ1). */
-export interface GrantVote extends Grant {
-  readonly ballot: { readonly counter: number; readonly node: NodeId }
-}
 
 /** The name of an arbiter node, and the signature part of its vote. */
 export type VoteSignature = readonly [node: NodeId, signature: string]

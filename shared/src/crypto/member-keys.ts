@@ -3,29 +3,11 @@
  * name. So a host with a lost disk, lost key or stolen key can be replaced. Links and votes require the present key.
  * Signatures by former keys stay valid in grants, because grants are kept with the chain.
  */
+
 import { clusterOf } from '../genesis-schema.ts'
-import type { ClusterId, NetworkId, NodeId, PublicKey, UnixMs } from '../ids.ts'
+import type { ClusterId, NodeId, PublicKey } from '../ids.ts'
 import type { Trust } from './authority-keys.ts'
-
-/** The owner of the cluster replaces the key `from` of an arbiter node by `to` (MJ1). Signed by the owner; cannot be undone. */
-export interface MemberKey {
-  readonly network: NetworkId
-  readonly cluster: ClusterId
-  readonly node: NodeId
-  /** 1 for the first replacement of this node's key, then one more for each. */
-  readonly sequence: number
-  readonly from: PublicKey
-  readonly to: PublicKey
-  readonly reason: string
-  readonly issuedAt: UnixMs
-}
-
-/** A replaced key of an arbiter node. */
-export interface FormerMemberKey {
-  readonly cluster: ClusterId
-  readonly node: NodeId
-  readonly key: PublicKey
-}
+import type { MemberKey } from './statement-types.ts'
 
 /**
  * Applies verified changes, given in any order. The changes of a node apply by number, without gaps. Of two with the same

@@ -3,10 +3,10 @@ import { unreachable } from '../assert.ts'
 import type { Jws, UnixMs } from '../ids.ts'
 import type { Failure } from '../result.ts'
 import { type Trust, trustAfter } from './authority-keys.ts'
-import { type MemberKey, withMemberKeys } from './member-keys.ts'
+import { withMemberKeys } from './member-keys.ts'
 import { type Notice, Revocations, verifyNotice } from './notices.ts'
 import { withOwnerKeys } from './owner-keys.ts'
-import type { AuthorityKeys, OwnerRotation } from './statement-types.ts'
+import type { AuthorityKeys, MemberKey, OwnerRotation } from './statement-types.ts'
 
 export interface VerifiedNotice {
   readonly statement: Jws

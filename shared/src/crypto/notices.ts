@@ -9,11 +9,12 @@ import type { ClusterId, UnixMs } from '../ids.ts'
 import { LIMITS } from '../limits.ts'
 import { type Failure, failure, type Result, success } from '../result.ts'
 import { knownKeys, type Trust } from './authority-keys.ts'
-import { type MemberKey, memberKeyProblem } from './member-keys.ts'
+import { memberKeyProblem } from './member-keys.ts'
 import { endOfOwnerKey, rotationProblem } from './owner-keys.ts'
 import {
   type AuthorityKeys,
   type JoinToken,
+  type MemberKey,
   type NodeCertificate,
   type OwnerRotation,
   type Revocation,

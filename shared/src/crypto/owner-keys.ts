@@ -4,18 +4,12 @@
  * time. Nothing here reads a clock: the end of a key is a date that callers compare with theirs, like the expiry of a
  * certificate (ID8).
  */
+
 import { clusterOf } from '../genesis-schema.ts'
 import type { ClusterId, PublicKey, UnixMs } from '../ids.ts'
 import { LIMITS } from '../limits.ts'
-import { knownKeys, type Trust } from './authority-keys.ts'
+import { knownKeys, type OwnerKeyEnd, type Trust } from './authority-keys.ts'
 import type { OwnerRotation } from './statement-types.ts'
-
-/** A replaced owner key and its end. */
-export interface OwnerKeyEnd {
-  readonly cluster: ClusterId
-  readonly key: PublicKey
-  readonly at: UnixMs
-}
 
 /**
  * Applies verified rotations, given in any order. Those of a cluster apply by number, without gaps; of two with the same

@@ -280,9 +280,3 @@ export function statementLimit(kind: StatementKind): number {
   if (kind === 'findings') return LIMITS.findingsCharacters
   return kind === 'masterTable' ? LIMITS.masterTableCharacters : LIMITS.statementCharacters
 }
-
-/** The first problems of an input in one line: `syncSet.0: …; nonce: …`. */
-export function explainIssues(error: z.ZodError): string {
-  const lines = error.issues.slice(0, 3).map((issue) => `${issue.path.join('.') || 'input'}: ${issue.message}`)
-  return lines.join('; ').slice(0, LIMITS.whyCharacters)
-}

@@ -17,9 +17,6 @@ import type {
   UnixMs,
   Version,
 } from '../ids.ts'
-import type { GrantVote } from './majority-grant.ts'
-import type { MemberKey } from './member-keys.ts'
-import type { RecordedSyncSet } from './recorded-sync-set.ts'
 import type { SessionProof } from './session-proof.ts'
 
 export type { SessionProof }
@@ -388,4 +385,37 @@ export interface StatementPayloads {
   readonly recordedRotation: RecordedRotation
   readonly grantVote: GrantVote
   readonly memberKey: MemberKey
+}
+
+/** What an arbiter node signs when it has accepted the value with this grant. The ballot keeps votes of different ballots apart (MJ1). */
+export interface GrantVote extends Grant {
+  readonly ballot: { readonly counter: number; readonly node: NodeId }
+}
+
+/** The owner of the cluster replaces the key `from` of an arbiter node by `to` (MJ1). Signed by the owner; cannot be undone. */
+export interface MemberKey {
+  readonly network: NetworkId
+  readonly cluster: ClusterId
+  readonly node: NodeId
+  /** 1 for the first replacement of this node's key, then one more for each. */
+  readonly sequence: number
+  readonly from: PublicKey
+  readonly to: PublicKey
+  readonly reason: string
+  readonly issuedAt: UnixMs
+}
+
+/**
+ * The sync set under this token at this version of the registry. Signed by the authority, so that any peer can pass it on
+ * to a master that cannot reach the authority (RG4). `reshape` is the master's statement behind it; null while the sync
+ * set is the one of the grant.
+ */
+export interface RecordedSyncSet {
+  readonly network: NetworkId
+  readonly cluster: ClusterId
+  readonly generation: Generation
+  readonly epoch: Epoch
+  readonly version: Version
+  readonly syncSet: readonly NodeId[]
+  readonly reshape: Jws | null
 }

@@ -1,10 +1,11 @@
 /** Signs and verifies statements: compact JWS (RFC 7515, RFC 9864) through `jose`, strict by ID6. */
 import { CompactSign, type CryptoKey, compactVerify } from 'jose'
 import type { Jws, PublicKey } from '../ids.ts'
+import { explainIssues } from '../json-text.ts'
 import { type Failure, failure } from '../result.ts'
 import { fromBase64Url, fromUtf8, toBase64Url, toUtf8 } from './bytes.ts'
 import { importPublicKey } from './ed25519.ts'
-import { explainIssues, STATEMENT_SCHEMAS, statementLimit } from './statement-schemas.ts'
+import { STATEMENT_SCHEMAS, statementLimit } from './statement-schemas.ts'
 import { STATEMENT_TYPES, type StatementKind, type StatementPayloads } from './statement-types.ts'
 import { signatureProblem } from './strict-ed25519.ts'
 

@@ -1,7 +1,7 @@
 /** The state of a network for people: facts and codes, from which a reader makes sentences in any language. Nothing is decided by it. */
 import type { ClusterPolicy, GenesisCluster } from '../genesis.ts'
 import type { ClusterId, NetworkId, NodeId, SiteId, UnixMs, Version } from '../ids.ts'
-import type { OrderView, PauseView, QuarantineView, RegistryView, SwitchoverView } from '../protocol/control.ts'
+import type { OrderView, PauseView, QuarantineView, RegistryView, SwitchoverView } from '../protocol/registry-view.ts'
 
 /** Why a node cannot become master. `unelectable`: the node says so, without a reason. */
 export type Obstacle =

@@ -1,7 +1,8 @@
 /** The link of a node to its cluster's authority: one outbound WebSocket, with HTTP as fallback. */
 import type { ErrorCode } from '../errors.ts'
 import type { Instant, Jws, NodeId, Token, Version } from '../ids.ts'
-import type { FromAuthority, RegistryView, SilenceElsewhere, ToAuthority } from '../protocol/control.ts'
+import type { FromAuthority, SilenceElsewhere, ToAuthority } from '../protocol/control.ts'
+import type { RegistryView } from '../protocol/registry-view.ts'
 
 /** Requests with an answer. Signed statements are sent unchanged, so every path carries the same bytes. */
 export type ControlRequest =

@@ -4,24 +4,12 @@
  * checks every frame.
  */
 
-import type { OperatorInput, Outcome, RegistryEvent } from '../core/registry/messages.ts'
+import type { OperatorInput, Outcome, RecoveredBy, RegistryEvent, Report } from '../core/registry/messages.ts'
 import type { ForeignSilence } from '../core/registry/types.ts'
 import type { Credential } from '../crypto/statement-types.ts'
-import type {
-  ClusterId,
-  Epoch,
-  Generation,
-  Jws,
-  LogIndex,
-  NetworkId,
-  NodeId,
-  SiteId,
-  Token,
-  UnixMs,
-  Version,
-} from '../ids.ts'
+import type { Jws, NodeId, Token, Version } from '../ids.ts'
 import { LIMITS } from '../limits.ts'
-import type { EngineReport } from './engine-report.ts'
+import type { OrderView, RegistryView } from './registry-view.ts'
 
 /**
  * 3: the first release.
@@ -30,101 +18,6 @@ import type { EngineReport } from './engine-report.ts'
 export const CONTROL_PROTOCOL = { min: 3, max: 4 } as const
 /** The first version with `switchover` (EL8). */
 export const SWITCHOVER_SINCE = 4
-
-/** A node as the authority knows it. */
-export interface MemberView {
-  readonly node: NodeId
-  readonly site: SiteId
-  readonly certificate: Jws
-  readonly peerAddress: string
-  readonly apiAddress: string
-  readonly priority: number
-  readonly noFailover: boolean
-}
-
-/** A standing order against a master. It ends with the next grant (RG9). */
-export interface OrderView {
-  readonly id: string
-  readonly node: NodeId
-  readonly cause: 'threshold' | 'operator'
-  readonly why: string
-}
-
-/** Why a node is barred, for people (RG9). */
-export interface QuarantineView {
-  readonly node: NodeId
-  readonly order: string
-  readonly cause: OrderView['cause']
-  readonly why: string
-  readonly at: UnixMs
-  /** Only an operator lifts this bar; a re-sync does not. */
-  readonly evicted: boolean
-  /** Up to this height the node has verified its chain against the network; null if it has not yet. */
-  readonly verified: number | null
-}
-
-/** A planned change of master. It bars no node and ends with the next grant (EL8). */
-export interface SwitchoverView {
-  readonly id: string
-  /** The next master. Named by the operator, or else chosen when the switchover is due; null until then. */
-  readonly to: NodeId | null
-  readonly by: string
-  readonly why: string
-  /** When the switchover is due, and when it is dropped if it has not happened. */
-  readonly at: UnixMs
-  readonly until: UnixMs
-  /** The authority has checked that the switchover is possible: node `to` can claim. */
-  readonly due: boolean
-}
-
-/** During a pause no other node is granted the mastership (RG10). */
-export interface PauseView {
-  readonly by: string
-  readonly why: string
-  readonly until: UnixMs
-}
-
-/** The last epoch whose master had complete vote records, and its last sync set (RG6, RC3). */
-export interface LastClean {
-  readonly token: Token
-  readonly syncSet: readonly NodeId[]
-}
-
-/** The registry of one cluster as nodes and operators see it. */
-export interface RegistryView {
-  readonly network: NetworkId
-  readonly cluster: ClusterId
-  readonly generation: Generation
-  readonly epoch: Epoch
-  readonly version: Version
-  readonly master: NodeId
-  readonly syncSet: readonly NodeId[]
-  readonly coming: NodeId | null
-  readonly recovering: boolean
-  readonly members: readonly MemberView[]
-  /** Set while the cluster is recovering: the log of a node of this sync set ends recovery early (RC3). */
-  readonly lastClean: LastClean | null
-  /** Nodes that cannot be elected (RG9). */
-  readonly bars: readonly NodeId[]
-  /** The reasons of bars set by orders. Older authorities do not send it. */
-  readonly quarantine?: readonly QuarantineView[] | undefined
-  /** Oldest first. */
-  readonly orders: readonly OrderView[]
-  readonly pause: PauseView | null
-  /** Older authorities do not send it. */
-  readonly switchover?: SwitchoverView | null | undefined
-  /** Why the registry refuses all grants and changes until an operator raises the generation (RG8); null when it is not frozen. */
-  readonly frozen: string | null
-  /** The master's statement of the sync set; null while the sync set is the one of the grant. */
-  readonly reshape?: Jws | null | undefined
-  /**
-   * The authority's signed statement of the sync set at this version, for peers to pass on (RG4). Null while the registry
-   * is frozen or being restored. Older authorities do not send it.
-   */
-  readonly recorded?: Jws | null | undefined
-  /** The recorded master's grant and certificate. */
-  readonly credential: Credential
-}
 
 /** From the authority to a node. */
 export type FromAuthority =
@@ -173,28 +66,7 @@ export type FromAuthority =
 /** From a node to the authority. */
 export type ToAuthority =
   | { readonly t: 'hello'; readonly certificate: Jws; readonly proof: Jws }
-  | {
-      readonly t: 'report'
-      readonly report: number
-      readonly token: Token
-      readonly role: 'master' | 'follower'
-      readonly stalled: boolean
-      readonly durableIndex: LogIndex
-      readonly height: number
-      /** Milliseconds since this node last heard the master as master at `token`; null if never. */
-      readonly heardMasterMs: number | null
-      /** Milliseconds since this node last heard any *other* node of the sync set that it knows; null if never (RG6). */
-      readonly heardSyncSetMs: number | null
-      /** EL6: false while this node must re-sync before it can be elected. Default: true. */
-      readonly complete?: boolean | undefined
-      /**
-       * EL6: the greatest length of the log since this process started. A log that is shorter now was truncated, not
-       * lost. Older nodes do not send it.
-       */
-      readonly longest?: LogIndex | undefined
-      /** Only from a node with a foreign engine. Older authorities ignore it. */
-      readonly engine?: EngineReport | undefined
-    }
+  | ({ readonly t: 'report' } & Report)
   | { readonly t: 'claim'; readonly request: number; readonly claim: Jws }
   | { readonly t: 'reshape'; readonly request: number; readonly reshape: Jws }
   /** Asks whether this node is still master. The authority decides it with a write (RG7). */
@@ -204,9 +76,7 @@ export type ToAuthority =
       readonly t: 'recovered'
       readonly request: number
       readonly token: Token
-      readonly by:
-        | { readonly kind: 'height'; readonly height: number }
-        | { readonly kind: 'log'; readonly from: NodeId }
+      readonly by: RecoveredBy
     }
   /** A barred node has re-synced, and every block matches its certificate (RG9). */
   | { readonly t: 'verified'; readonly request: number; readonly token: Token; readonly height: number }

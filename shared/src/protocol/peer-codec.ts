@@ -1,11 +1,12 @@
 /** Encodes peer messages: one canonical CBOR array `[number of the type, …fields]` each, within `limits.ts`. */
+
 import { assert } from '../assert.ts'
 import { encodeCanonical } from '../codec/cbor.ts'
 import { decodeFields } from '../codec/decode-fields.ts'
 import { type FieldReader, MalformedField } from '../codec/field-reader.ts'
 import { LIMITS } from '../limits.ts'
 import { PEER_PROTOCOL, type PeerMessage } from './peer.ts'
-import { PEER_MESSAGES_BEFORE } from './peer-messages-before.ts'
+import { type FormatsBefore, PEER_MESSAGES_BEFORE } from './peer-messages-before.ts'
 import { type MessageFormat, PEER_MESSAGES, type PeerFormats } from './peer-messages-codec.ts'
 
 export type DecodedPeer =
@@ -18,9 +19,6 @@ export interface PeerCodec {
   encode(version: number, message: PeerMessage): Uint8Array | null
   decode(version: number, frame: Uint8Array): DecodedPeer
 }
-
-/** Older formats of one version; `null` when it lacks the message. */
-export type FormatsBefore = { readonly [T in PeerMessage['t']]?: PeerFormats[T] | null }
 
 /** The table key guarantees that a format is applied only to messages of its own type. */
 type AnyFormat = MessageFormat<PeerMessage>

@@ -2,7 +2,9 @@
  * Formats of older peer protocol versions where they differ from the present ones (PV2); `null` when the version lacks
  * the message. Remove a row when its version is not supported any more.
  */
-import type { FormatsBefore } from './peer-codec.ts'
+
+import type { PeerMessage } from './peer.ts'
+import type { PeerFormats } from './peer-messages-codec.ts'
 
 export const PEER_MESSAGES_BEFORE: { readonly [version: number]: FormatsBefore } = {
   5: {
@@ -16,3 +18,6 @@ export const PEER_MESSAGES_BEFORE: { readonly [version: number]: FormatsBefore }
     engineKey: null,
   },
 }
+
+/** Older formats of one version; `null` when it lacks the message. */
+export type FormatsBefore = { readonly [T in PeerMessage['t']]?: PeerFormats[T] | null }

@@ -1,6 +1,6 @@
 import { cpSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import type { RegistryView } from '@baton/shared/protocol/control'
+import type { RegistryView } from '@baton/shared/protocol/registry-view'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
 import { baton, type EndedCommand } from '../../support/e2e/command.ts'

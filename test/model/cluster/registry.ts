@@ -1,6 +1,6 @@
 /** Steps of the real registry, each checked against its invariants. Every state is kept, because nodes may hear of it late. */
 import { brokenInvariants } from '@baton/shared/core/registry/invariants/invariants'
-import { step } from '@baton/shared/core/registry/machine'
+import { registryStep } from '@baton/shared/core/registry/machine'
 import type { RegistryInput } from '@baton/shared/core/registry/messages'
 import {
   type FoundedRegistry,
@@ -37,7 +37,7 @@ export function founded(registry: RegistryState): FoundedRegistry {
 export function foundRegistry(): RegistryState {
   let state = startAuthority({ status: 'absent' }, 0 as Instant)
   const send = (input: RegistryInput): void => {
-    state = step(state, input, { now: 0 as Instant, wallClock: 0 as UnixMs }).state
+    state = registryStep(state, input, { now: 0 as Instant, wallClock: 0 as UnixMs }).state
   }
   send({ kind: 'create', ...NAMES, founder: NODES[0], policy: POLICY })
   for (const node of [...NODES].reverse()) {
@@ -54,8 +54,8 @@ export function arrive(cluster: Cluster, request: Request, heard: readonly NodeI
   let { registry } = cluster
   const wallClock = now as number as UnixMs
   const silence = { kind: 'foreignSilence', reporters: 3, clusters: 4, silentForMs: 60_000 } as const
-  registry = step(registry, silence, { now, wallClock }).state
-  for (const node of heard) registry = step(registry, reportOf(registry, node), { now, wallClock }).state
+  registry = registryStep(registry, silence, { now, wallClock }).state
+  for (const node of heard) registry = registryStep(registry, reportOf(registry, node), { now, wallClock }).state
   const input: RegistryInput =
     request.kind === 'claim'
       ? { kind: 'claim', from: FROM, claim: request.claim, resignation: null }
@@ -77,7 +77,7 @@ function nowOf({ arrivals }: Cluster): number {
 
 function record(cluster: Cluster, input: RegistryInput, now: Instant): Cluster {
   const before = cluster.registry
-  const taken = step(before, input, { now, wallClock: now as number as UnixMs })
+  const taken = registryStep(before, input, { now, wallClock: now as number as UnixMs })
   const broken = [...cluster.broken, ...brokenInvariants(before, taken)]
   const registry = founded(taken.state)
   const last = cluster.views.at(-1)

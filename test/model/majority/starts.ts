@@ -1,5 +1,5 @@
 /** Initial states of the register, reached on the real arbiter machines. */
-import { step } from '@baton/shared/core/registry/machine'
+import { registryStep } from '@baton/shared/core/registry/machine'
 import type { RegistryInput } from '@baton/shared/core/registry/messages'
 import { type Created, startAuthority, tokenOf } from '@baton/shared/core/registry/types'
 import type { Instant, Jws, UnixMs } from '@baton/shared/ids'
@@ -47,7 +47,7 @@ function foundedMembers(): Members {
 function firstRegistry(): Created {
   let state = startAuthority({ status: 'absent' }, 0 as Instant)
   const send = (input: RegistryInput): void => {
-    state = step(state, input, { now: 0 as Instant, wallClock: 0 as UnixMs }).state
+    state = registryStep(state, input, { now: 0 as Instant, wallClock: 0 as UnixMs }).state
   }
   send({ kind: 'create', ...NAMES, founder: A, policy: POLICY })
   for (const node of [C, B, A]) send({ kind: 'memberSeen', member: memberOf(node), nonce: `1${node}` })

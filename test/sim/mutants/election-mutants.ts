@@ -6,7 +6,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     'token-not-persisted',
     'a new token takes effect without being written',
     'election/mastership.ts',
-    "  turn.write({ kind: 'ownToken', own })\n",
+    "  step.write.push({ kind: 'ownToken', own })\n",
     '',
   ),
   mutant(
@@ -21,18 +21,18 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     'a node follows a grant below its known token',
     'election/mastership.ts',
     `  if (order < 0) {
-    turn.reject('LOWER_TOKEN', \`grant \${formatToken(seen.token)}, known \${formatToken(own!.token)}\`)
+    reject(step, { code: 'LOWER_TOKEN', why: \`grant \${formatToken(seen.token)}, known \${formatToken(own!.token)}\` })
     return
   }`,
-    '  if (order < 0) adopt(turn, seen, grant)',
+    '  if (order < 0) adopt(step, seen, grant)',
   ),
   mutant(
     'resumes-without-required-set',
     'a restarted master uses the sync set of its grant instead of the one on its disk',
     'node/mastership/leadership.ts',
-    "runGuard(turn, { kind: 'resume', required, nonce: processNonce(turn, required.token) })",
-    `const alone = { ...required, syncSet: [turn.state.config.election.node], pending: [] }
-  runGuard(turn, { kind: 'resume', required: alone, nonce: processNonce(turn, required.token) })`,
+    "runGuard(step, { kind: 'resume', required, nonce: processNonce(step, required.token) })",
+    `const alone = { ...required, syncSet: [step.state.config.election.node], pending: [] }
+  runGuard(step, { kind: 'resume', required: alone, nonce: processNonce(step, required.token) })`,
   ),
   mutant(
     'empty-disk-is-whole',
@@ -45,36 +45,36 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     'resync-not-persisted',
     'a restart forgets that the node must re-sync',
     'node/log/resync.ts',
-    "  turn.write.push({ kind: 'resync', needed: true, why })\n",
+    "  step.write.push({ kind: 'resync', needed: true, why })\n",
     '',
   ),
   mutant(
     'seal-forgotten',
     'a resigning master continues to lead',
     'node/mastership/run-election.ts',
-    "      endLeading(turn, send.token, 'resigning')\n",
+    "      endLeading(step, send.token, 'resigning')\n",
     '',
   ),
   mutant(
     'foreign-token-not-logged',
     "the token of another cluster is used but not written to the cluster's own log",
     'node/mastership/mastership.ts',
-    '  logToken(turn, mastership)\n',
+    '  logToken(step, mastership)\n',
     '',
   ),
   mutant(
     'foreign-token-of-the-log-not-learned',
     'a follower does not learn the tokens of other clusters from its log',
     'node/log/interpret.ts',
-    "if (from === 'master') learnToken(turn, record.credential)",
+    "if (from === 'master') learnToken(step, record.credential)",
     '',
   ),
   mutant(
     'known-token-falls',
     'any grant of another cluster replaces the known one',
     'node/mastership/mastership.ts',
-    'if (order > 0) adopt(turn, mastership)',
-    'if (order !== 0) adopt(turn, mastership)',
+    'if (order > 0) adopt(step, mastership)',
+    'if (order !== 0) adopt(step, mastership)',
   ),
   mutant(
     'answers-unknown-token',

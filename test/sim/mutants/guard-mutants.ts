@@ -42,14 +42,14 @@ export const GUARD_MUTANTS: readonly Mutant[] = [
     'acknowledged-before-sync',
     'a follower acknowledges entries before they are on disk',
     'node/log/run-guard.ts',
-    "if (send.message.t !== 'attach' || mayAttach(turn.state)) turn.send.push(send)",
-    "if (send.message.t !== 'attach' || mayAttach(turn.state)) turn.stream.push(send)",
+    "if (send.message.t !== 'attach' || mayAttach(step.state)) step.send.push(send)",
+    "if (send.message.t !== 'attach' || mayAttach(step.state)) step.stream.push(send)",
   ),
   mutant(
     'body-missing',
     'a vote is recorded without the body of its block',
     'node/heights/run-consensus.ts',
-    'if (block !== null) logBody(turn, block)',
+    'if (block !== null) logBody(step, block)',
     '',
   ),
   mutant(
@@ -57,7 +57,7 @@ export const GUARD_MUTANTS: readonly Mutant[] = [
     'clients get an answer when a decided block is written, not when it is held',
     'node/log/log-records.ts',
     `  const entry = { index: index as never, certificate, certified, asked: false }`,
-    `  turn.send.push({ kind: 'heldHeight', height: certificate.height })
+    `  step.send.push({ kind: 'heldHeight', height: certificate.height })
   const entry = { index: index as never, certificate, certified, asked: false }`,
   ),
   mutant(

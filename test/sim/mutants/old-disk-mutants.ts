@@ -16,15 +16,15 @@ export const OLD_DISK_MUTANTS: readonly Mutant[] = [
     'comes-back-at-once',
     'a returning master leads right away, relying only on its own disk',
     'node/mastership/leadership.ts',
-    'if (turn.state.current) takeOfficeAgain(turn, true)',
-    'if (required !== null) takeOfficeAgain(turn, true)',
+    'if (step.state.current) takeOfficeAgain(step, true)',
+    'if (required !== null) takeOfficeAgain(step, true)',
     wants,
   ),
   mutant(
     'logs-not-seen',
     'a returning master does not wait for the logs of its sync set',
     'node/mastership/return-to-office.ts',
-    'const complete = hasSeenLogs(guard) && (late || hasSeenPeers(turn.state))',
+    'const complete = hasSeenLogs(guard) && (late || hasSeenPeers(step.state))',
     'const complete = true',
     wants,
   ),
@@ -72,10 +72,10 @@ export const OLD_DISK_MUTANTS: readonly Mutant[] = [
     'whole-from-the-first-chunk',
     'a standby on an old disk counts as one that has followed its master before it has the whole log again',
     'node/log/resync.ts',
-    '  const { current, resync, catchUp, decided } = turn.state\n',
-    `  const { role } = turn.state.guard
-  if (role.kind === 'following' && role.attached) turn.state = { ...turn.state, current: true }
-  const { current, resync, catchUp, decided } = turn.state\n`,
+    '  const { current, resync, catchUp, decided } = step.state\n',
+    `  const { role } = step.state.guard
+  if (role.kind === 'following' && role.attached) step.state = { ...step.state, current: true }
+  const { current, resync, catchUp, decided } = step.state\n`,
     ofStandby,
   ),
   mutant(

@@ -36,12 +36,12 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
     'epoch-acknowledged-before-held',
     "another cluster's recovering epoch is acknowledged before it is held, so that a failover loses it",
     'node/log/log-records.ts',
-    "writeRecord(turn, { kind: 'token', credential, height }, release)",
-    `turn.state = { ...turn.state, heldTokens: new Map(turn.state.heldTokens).set(cluster, { generation, epoch }) }
-  const holder = turn.state.masterships.get(cluster)!.node
-  const message = { t: 'epochAck', cluster, token: { generation, epoch }, height: workingHeight(turn.state) } as const
-  if (recovering && turn.state.recovery === null && turn.state.links.has(holder)) turn.send.push({ kind: 'peer', to: holder, message })
-  writeRecord(turn, { kind: 'token', credential, height }, release)`,
+    "writeRecord(step, { kind: 'token', credential, height }, release)",
+    `step.state = { ...step.state, heldTokens: new Map(step.state.heldTokens).set(cluster, { generation, epoch }) }
+  const holder = step.state.masterships.get(cluster)!.node
+  const message = { t: 'epochAck', cluster, token: { generation, epoch }, height: workingHeight(step.state) } as const
+  if (recovering && step.state.recovery === null && step.state.links.has(holder)) step.send.push({ kind: 'peer', to: holder, message })
+  writeRecord(step, { kind: 'token', credential, height }, release)`,
   ),
   mutant(
     'recovery-without-silence',
@@ -141,8 +141,8 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
     'acknowledges-while-recovering',
     "a recovering cluster acknowledges another's recovering epoch",
     'node/recovery/epoch-ack.ts',
-    'if (!isLeading(turn.state) || recovery !== null || mastership',
-    'if (!isLeading(turn.state) || mastership',
+    'if (!isLeading(step.state) || recovery !== null || mastership',
+    'if (!isLeading(step.state) || mastership',
     RECOVERIES,
   ),
   mutant(

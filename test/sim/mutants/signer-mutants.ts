@@ -1,7 +1,7 @@
 /** Defects of what a cluster signs for a foreign engine (SG1 to SG3). */
 import { type Mutant, mutant } from './mutant.ts'
 
-const HELD = "writeRecord(turn, { kind: 'signature', state }, { kind: 'signature', request, date })\n}\n\n/** SG3"
+const HELD = "writeRecord(step, { kind: 'signature', state }, { kind: 'signature', request, date })\n}\n\n/** SG3"
 
 export const SIGNER_MUTANTS: readonly Mutant[] = [
   mutant(
@@ -23,7 +23,7 @@ export const SIGNER_MUTANTS: readonly Mutant[] = [
     'a signature leaves before its record is held',
     'node/log/sign-for-engine.ts',
     HELD,
-    `writeRecord(turn, { kind: 'signature', state }, null)
-  turn.send.push({ kind: 'signature', token: turn.state.guard.token, request, date })\n}\n\n/** SG3`,
+    `writeRecord(step, { kind: 'signature', state }, null)
+  step.send.push({ kind: 'signature', token: step.state.guard.token, request, date })\n}\n\n/** SG3`,
   ),
 ]

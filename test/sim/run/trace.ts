@@ -3,7 +3,8 @@
  * machine that changed its state or produced output. Also counts rare states by name.
  */
 import type { AuditInput, AuditState, AuditStep } from '@baton/shared/core/audit/types'
-import type { NodeEvent, NodeInput, NodeStep } from '@baton/shared/core/node/io'
+import type { NodeStep } from '@baton/shared/core/node/current-step'
+import type { NodeEvent, NodeInput } from '@baton/shared/core/node/io'
 import type { NodeState } from '@baton/shared/core/node/state'
 import type { RegistryInput, RegistryStep } from '@baton/shared/core/registry/messages'
 import type { RegistryState } from '@baton/shared/core/registry/types'

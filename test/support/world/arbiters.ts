@@ -3,7 +3,7 @@ import type { RegistryInput, RegistryStep } from '@baton/shared/core/registry/me
 import type { RegistryState } from '@baton/shared/core/registry/types'
 import type { Genesis } from '@baton/shared/genesis'
 import type { ClusterId, NodeId } from '@baton/shared/ids'
-import type { RegistryView } from '@baton/shared/protocol/control'
+import type { RegistryView } from '@baton/shared/protocol/registry-view'
 import { EdgeAuthority, type WorldAuthority } from './authority.ts'
 import type { WorldDirectory } from './directory.ts'
 import type { Edge } from './edge.ts'

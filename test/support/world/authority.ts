@@ -1,6 +1,6 @@
 /** The authority of one cluster in the world: the real registry machine, with sessions that the world opens and closes. */
 
-import { step } from '@baton/shared/core/registry/machine'
+import { registryStep } from '@baton/shared/core/registry/machine'
 import type { OperatorAction, RegistryInput, RegistrySend, RegistryStep } from '@baton/shared/core/registry/messages'
 import { type Registry, type RegistryState, startAuthority } from '@baton/shared/core/registry/types'
 import { grantOf, recordedSyncSet, viewOf } from '@baton/shared/core/registry/view'
@@ -8,7 +8,7 @@ import type { RecordedReshape } from '@baton/shared/crypto/recorded-sync-set'
 import type { Grant } from '@baton/shared/crypto/statement-types'
 import type { ClusterPolicy } from '@baton/shared/genesis'
 import type { ClusterId, Generation, Instant, NetworkId, NodeId, Token, UnixMs } from '@baton/shared/ids'
-import type { RegistryView } from '@baton/shared/protocol/control'
+import type { RegistryView } from '@baton/shared/protocol/registry-view'
 import { Clock } from './clock.ts'
 import { credentialOf, signSyncSet } from './statements.ts'
 
@@ -155,7 +155,7 @@ export class EdgeAuthority implements WorldAuthority {
 
   #decide(input: RegistryInput): void {
     const before = this.state
-    const done = step(before, input, { now: this.clock.now(), wallClock: this.clock.wall() as UnixMs })
+    const done = registryStep(before, input, { now: this.clock.now(), wallClock: this.clock.wall() as UnixMs })
     this.state = done.state
     this.#registryOnDisk = done.state.registry
     for (const write of done.write) {
@@ -203,7 +203,7 @@ export class EdgeAuthority implements WorldAuthority {
   /** The old instance still answers what needs no write. The first write fails and ends it. */
   #toFenced(fenced: Fenced, input: RegistryInput): void {
     const context = { now: this.clock.now(), wallClock: this.clock.wall() as UnixMs }
-    const done = step(fenced.state, input, context)
+    const done = registryStep(fenced.state, input, context)
     if (done.write.length > 0 || done.events.length > 0) {
       this.#endFenced()
       return

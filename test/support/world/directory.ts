@@ -21,7 +21,7 @@ import { dueReport, type Gathered, gather, reportEveryMs } from '@baton/shared/c
 import { isLeading } from '@baton/shared/core/node/state'
 import type { ResultReport } from '@baton/shared/crypto/statement-types'
 import { type ClusterId, compareTokens, type NodeId, sameToken, type Token } from '@baton/shared/ids'
-import type { RegistryView } from '@baton/shared/protocol/control'
+import type { RegistryView } from '@baton/shared/protocol/registry-view'
 import type { WorldAuthority } from './authority.ts'
 import type { EdgeAdversity } from './edge.ts'
 import type { Host } from './host.ts'

@@ -1,10 +1,10 @@
 /** Sessions between hosts and the authorities of their clusters. Messages arrive in order, or are lost with the session. */
-import type { RecoveredBy } from '@baton/shared/core/node/io'
+
 import { shownBy } from '@baton/shared/core/node/log/recorded-reshape'
-import type { RegistrySend } from '@baton/shared/core/registry/messages'
+import type { RecoveredBy, RegistrySend } from '@baton/shared/core/registry/messages'
 import type { Claim, Grant, Reshape } from '@baton/shared/crypto/statement-types'
 import { type ClusterId, type NetworkId, type NodeId, sameToken, type Token } from '@baton/shared/ids'
-import type { RegistryView } from '@baton/shared/protocol/control'
+import type { RegistryView } from '@baton/shared/protocol/registry-view'
 import type { WorldAuthority } from './authority.ts'
 import { type EdgeWay, EdgeWays } from './edge-ways.ts'
 import { Handshakes, type Mishaps } from './handshakes.ts'

@@ -5,7 +5,8 @@
  */
 import type { Application } from '@baton/shared/core/ledger/application'
 import type { SignedTransaction } from '@baton/shared/core/ledger/types'
-import type { NodeEvent, NodeInput, NodeStep } from '@baton/shared/core/node/io'
+import type { NodeStep } from '@baton/shared/core/node/current-step'
+import type { NodeEvent, NodeInput } from '@baton/shared/core/node/io'
 import { nodeStep } from '@baton/shared/core/node/machine'
 import type { NodeState } from '@baton/shared/core/node/state'
 import { sha256 } from '@baton/shared/crypto/hash-node'

@@ -24,7 +24,7 @@ import {
   sameToken,
   type UnixMs,
 } from '@baton/shared/ids'
-import type { RegistryView } from '@baton/shared/protocol/control'
+import type { RegistryView } from '@baton/shared/protocol/registry-view'
 import type { AuthorityPorts, WorldAuthority } from './authority.ts'
 import { Clock } from './clock.ts'
 import type { Host } from './host.ts'

@@ -1,6 +1,7 @@
 /** Sees every step of a world and influences nothing. */
 import type { AuditInput, AuditState, AuditStep } from '@baton/shared/core/audit/types'
-import type { NodeInput, NodeStep } from '@baton/shared/core/node/io'
+import type { NodeStep } from '@baton/shared/core/node/current-step'
+import type { NodeInput } from '@baton/shared/core/node/io'
 import type { NodeState } from '@baton/shared/core/node/state'
 import type { RegistryInput, RegistryStep } from '@baton/shared/core/registry/messages'
 import type { RegistryState } from '@baton/shared/core/registry/types'

@@ -6,8 +6,15 @@ import type { Member } from '@baton/shared/core/registry/types'
 import { toBase64Url, toUtf8 } from '@baton/shared/crypto/bytes'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import { signersProblem } from '@baton/shared/crypto/majority-grant'
-import type { KnownSyncSet, RecordedSyncSet } from '@baton/shared/crypto/recorded-sync-set'
-import type { Credential, Grant, Mastership, Reshape, Resignation } from '@baton/shared/crypto/statement-types'
+import type { KnownSyncSet } from '@baton/shared/crypto/recorded-sync-set'
+import type {
+  Credential,
+  Grant,
+  Mastership,
+  RecordedSyncSet,
+  Reshape,
+  Resignation,
+} from '@baton/shared/crypto/statement-types'
 import type { ClusterId, Jws, NodeId, PublicKey } from '@baton/shared/ids'
 import type { Host } from './host.ts'
 

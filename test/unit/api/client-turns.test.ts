@@ -1,11 +1,11 @@
-import type { Steps } from '@baton/shared/core/steps'
-import { oneStep } from '@baton/shared/core/steps'
+import type { LongWork } from '@baton/shared/core/long-work'
+import { withoutYield } from '@baton/shared/core/long-work'
 import { LIMITS } from '@baton/shared/limits'
 import { expect, test } from 'vitest'
 import { ClientTurns } from '../../../node-runtime/src/api/client-turns.ts'
 
 /** Takes steps until `isOver` returns true. */
-function* endless(isOver: () => boolean): Steps<void> {
+function* endless(isOver: () => boolean): LongWork<void> {
   while (!isOver()) yield
 }
 
@@ -29,7 +29,7 @@ test('[API10] work is done at once when no other work is waiting', () => {
   let done = false
   void turns.run(
     'a',
-    oneStep(() => (done = true)),
+    withoutYield(() => (done = true)),
   )
   expect(done).toBe(true)
 })
@@ -56,7 +56,7 @@ test('[API10] clients with few and with many requests are served in turn', async
   const ask = (source: string) =>
     turns.run(
       source,
-      oneStep(() => void order.push(source)),
+      withoutYield(() => void order.push(source)),
     )
   const all = ['much', 'much', 'much', 'much', 'little', 'other', 'little'].map(ask)
   await busy.end()
@@ -72,7 +72,7 @@ test('[API10] when there are too many requests, the newest of the client with th
     turns
       .run(
         source,
-        oneStep(() => `${source} done`),
+        withoutYield(() => `${source} done`),
       )
       .catch(({ code }) => `${source} ${code}`)
       .then((outcome) => {
@@ -91,7 +91,7 @@ test('[API10] work in progress continues before new requests, and its failure af
   const turns = new ClientTurns()
   const busy = occupied(turns)
   const order: string[] = []
-  function* answers(): Steps<void> {
+  function* answers(): LongWork<void> {
     for (let n = 0; n < 3; n++) {
       order.push(`answer ${n}`)
       yield
@@ -100,7 +100,7 @@ test('[API10] work in progress continues before new requests, and its failure af
   }
   const request = turns.run(
     'a',
-    oneStep(() => void order.push('request')),
+    withoutYield(() => void order.push('request')),
   )
   const answered = turns.goOn(answers())
   await busy.end()
@@ -114,14 +114,14 @@ test('[API8, API10] after the end, nothing waits and nothing new is accepted', a
   const busy = occupied(turns)
   const waiting = turns.run(
     'a',
-    oneStep(() => 'done'),
+    withoutYield(() => 'done'),
   )
   turns.stop()
   await expect(waiting).rejects.toMatchObject({ code: 'BUSY' })
   await expect(
     turns.run(
       'a',
-      oneStep(() => 'done'),
+      withoutYield(() => 'done'),
     ),
   ).rejects.toMatchObject({ code: 'BUSY' })
   await busy.end()

@@ -1,6 +1,6 @@
 /** A register whose disks were put back to a state before a grant, while others can prove that grant. */
-import type { ProvenGrant } from '@baton/shared/core/arbiter/overtaken'
-import type { Seat } from '@baton/shared/core/arbiter/types'
+
+import type { ProvenGrant, Seat } from '@baton/shared/core/arbiter/types'
 import { grantOf } from '@baton/shared/core/registry/view'
 import type { NodeId } from '@baton/shared/ids'
 import { describe, expect, test } from 'vitest'

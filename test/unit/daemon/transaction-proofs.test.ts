@@ -1,6 +1,6 @@
-import { answerInSteps, answerQuery } from '@baton/shared/core/ledger/proofs/queries'
+import { answerQuery, answerYielding } from '@baton/shared/core/ledger/proofs/queries'
 import { proveTransaction } from '@baton/shared/core/ledger/proofs/transaction-proof'
-import { finish } from '@baton/shared/core/steps'
+import { finish } from '@baton/shared/core/long-work'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { Hash } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
@@ -60,7 +60,7 @@ test('[API10] the second proof of a block reads only its own transaction, and th
 })
 
 test('[LE11, API10] a history is read version by version, and is that of the height named in its answer', () => {
-  const reading = answerInSteps(ledger.chain, 'history/k/7', ledger.context)
+  const reading = answerYielding(ledger.chain, 'history/k/7', ledger.context)
   const whole = answerQuery(ledger.chain, 'history/k/7', ledger.context)
   reading.next()
   ledger.run(signed(ALICE, put('k/7', 'later')))

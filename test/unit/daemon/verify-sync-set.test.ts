@@ -1,7 +1,7 @@
 /** RG4, ID4: how a node verifies the authority's statement about the sync set. */
 import type { NodeInput } from '@baton/shared/core/node/io'
-import type { KnownSyncSet, RecordedSyncSet } from '@baton/shared/crypto/recorded-sync-set'
-import type { Mastership, Reshape } from '@baton/shared/crypto/statement-types'
+import type { KnownSyncSet } from '@baton/shared/crypto/recorded-sync-set'
+import type { Mastership, RecordedSyncSet, Reshape } from '@baton/shared/crypto/statement-types'
 import { signStatement } from '@baton/shared/crypto/statements'
 import type { Epoch, Generation, Jws, NetworkId, NodeId, Version } from '@baton/shared/ids'
 import { PEER_PROTOCOL } from '@baton/shared/protocol/peer'

@@ -1,15 +1,16 @@
 /** The real registry behind sessions in virtual time. An outage deletes its memory, but not its storage. */
 
 import { assert } from '@baton/shared/assert'
-import type { ElectionInput, KnownGrant } from '@baton/shared/core/election/types'
-import { step } from '@baton/shared/core/registry/machine'
+import type { ElectionInput } from '@baton/shared/core/election/inputs'
+import type { KnownGrant } from '@baton/shared/core/election/types'
+import { registryStep } from '@baton/shared/core/registry/machine'
 import type { RegistryInput, RegistrySend, Report } from '@baton/shared/core/registry/messages'
 import { type FoundedRegistry, type RegistryState, startAuthority } from '@baton/shared/core/registry/types'
 import { viewOf } from '@baton/shared/core/registry/view'
 import type { Claim, Resignation } from '@baton/shared/crypto/statement-types'
 import { POLICY_DEFAULTS, TIMING_PRESETS } from '@baton/shared/genesis'
 import type { Jws, NodeId, PublicKey, Token, UnixMs } from '@baton/shared/ids'
-import type { RegistryView } from '@baton/shared/protocol/control'
+import type { RegistryView } from '@baton/shared/protocol/registry-view'
 import { CLUSTER, type Host, type Leading, NETWORK } from './host.ts'
 import type { VirtualTime } from './virtual-time.ts'
 
@@ -147,7 +148,7 @@ export class Edge {
   #step(input: RegistryInput): void {
     if (this.#state === null) return
     const { now } = this.#clients.time
-    const done = step(this.#state, input, { now, wallClock: now as number as UnixMs })
+    const done = registryStep(this.#state, input, { now, wallClock: now as number as UnixMs })
     this.#state = done.state
     for (const send of done.send) this.#route(send)
   }

@@ -5,7 +5,7 @@
 import { assert } from '@baton/shared/assert'
 import { TIMING_PRESETS } from '@baton/shared/genesis'
 import { compareTokens, formatToken, type NodeId } from '@baton/shared/ids'
-import type { RegistryView } from '@baton/shared/protocol/control'
+import type { RegistryView } from '@baton/shared/protocol/registry-view'
 import { type Entry, entryAt, type Host, type Leading, type Process, type Required } from './host.ts'
 import type { VirtualTime } from './virtual-time.ts'
 

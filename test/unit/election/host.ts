@@ -1,5 +1,7 @@
 /** One host of the test world: its disk, and its process while it runs. */
-import type { ElectionConfig, ElectionState, ElectionTimer, LogStatus } from '@baton/shared/core/election/types'
+
+import type { ElectionTimer } from '@baton/shared/core/election/outputs'
+import type { ElectionConfig, ElectionState, LogStatus } from '@baton/shared/core/election/types'
 import { POLICY_DEFAULTS, TIMING_PRESETS } from '@baton/shared/genesis'
 import type { ClusterId, Instant, LogIndex, Ms, NetworkId, NodeId, SiteId, Token, Version } from '@baton/shared/ids'
 import type { OwnToken } from '@baton/shared/ports/node-store'

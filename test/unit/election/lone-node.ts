@@ -1,13 +1,9 @@
 /** One election machine, fed by hand: node `b`, standby of master `a`, with ordinary node `c`. */
+
+import type { ElectionInput } from '@baton/shared/core/election/inputs'
 import { electionStep, initialElection } from '@baton/shared/core/election/machine'
-import type {
-  ElectionConfig,
-  ElectionInput,
-  ElectionSend,
-  ElectionState,
-  ElectionStep,
-  KnownGrant,
-} from '@baton/shared/core/election/types'
+import type { ElectionSend, ElectionStep } from '@baton/shared/core/election/outputs'
+import type { ElectionConfig, ElectionState, KnownGrant } from '@baton/shared/core/election/types'
 import type {
   ClusterId,
   Epoch,
@@ -23,8 +19,8 @@ import type {
   Token,
   Version,
 } from '@baton/shared/ids'
-import type { RegistryView } from '@baton/shared/protocol/control'
 import type { Heartbeat } from '@baton/shared/protocol/peer'
+import type { RegistryView } from '@baton/shared/protocol/registry-view'
 
 export const A = 'a' as NodeId
 export const B = 'b' as NodeId

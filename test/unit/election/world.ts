@@ -4,8 +4,9 @@
  * lost (by the guard).
  */
 import { assert } from '@baton/shared/assert'
+import type { ElectionInput } from '@baton/shared/core/election/inputs'
 import { electionStep, initialElection } from '@baton/shared/core/election/machine'
-import type { ElectionEvent, ElectionInput, ElectionSend } from '@baton/shared/core/election/types'
+import type { ElectionEvent, ElectionSend } from '@baton/shared/core/election/outputs'
 import type { FoundedRegistry } from '@baton/shared/core/registry/types'
 import type { Claim, Resignation } from '@baton/shared/crypto/statement-types'
 import { TIMING_PRESETS } from '@baton/shared/genesis'

@@ -1,5 +1,5 @@
 import { voteSignBytes } from '@baton/shared/codec/vote'
-import type { GrantVote } from '@baton/shared/crypto/majority-grant'
+import type { GrantVote } from '@baton/shared/crypto/statement-types'
 import { signStatement } from '@baton/shared/crypto/statements'
 import type { Genesis } from '@baton/shared/genesis'
 import type { Height, Jws, NodeId, Round } from '@baton/shared/ids'

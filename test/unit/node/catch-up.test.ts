@@ -1,8 +1,8 @@
+import { beginStep } from '@baton/shared/core/node/current-step'
 import type { NodeContext } from '@baton/shared/core/node/io'
 import { forgetAfter } from '@baton/shared/core/node/log/interpret'
 import { nodeStep } from '@baton/shared/core/node/machine'
 import type { NodeState } from '@baton/shared/core/node/state'
-import { beginTurn } from '@baton/shared/core/node/turn'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { Height, Instant, LogIndex, NodeId } from '@baton/shared/ids'
 import type { Blocks } from '@baton/shared/protocol/peer'
@@ -118,10 +118,10 @@ test('[GU3 GU6] the log is not compacted up to a decision that was truncated', (
   submitsUntilAcknowledged(world, 3)
   const host = world.host('c1-n2')
   const last = host.state.executedAt.at(-1)!
-  const turn = beginTurn(host.state, contextOf(world, host))
-  forgetAfter(turn, (last.index - 1) as LogIndex)
-  expect(turn.state.executedAt.every(({ index }) => index < last.index)).toBe(true)
-  expect(turn.state.executedAt).toHaveLength(host.state.executedAt.length - 1)
+  const step = beginStep(host.state, contextOf(world, host))
+  forgetAfter(step, (last.index - 1) as LogIndex)
+  expect(step.state.executedAt.every(({ index }) => index < last.index)).toBe(true)
+  expect(step.state.executedAt).toHaveLength(host.state.executedAt.length - 1)
 })
 
 test('[GU1 GU5] blocks that a new master has fetched but not executed are written to its log', () => {

@@ -1,5 +1,6 @@
 /** RG4, RG8: a master that does not hear the authority learns from peers what the authority has recorded. */
-import type { KnownSyncSet, RecordedSyncSet } from '@baton/shared/crypto/recorded-sync-set'
+import type { KnownSyncSet } from '@baton/shared/crypto/recorded-sync-set'
+import type { RecordedSyncSet } from '@baton/shared/crypto/statement-types'
 import type { NodeId, Version } from '@baton/shared/ids'
 import { expect, test } from 'vitest'
 import { describeWorld, violations } from '../../support/world/checks.ts'

@@ -5,7 +5,7 @@ import type { Genesis } from '@baton/shared/genesis'
 import type { genesisSchema } from '@baton/shared/genesis-schema'
 import type { Epoch, Generation, LogIndex, Version } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
-import type { FromAuthority, RegistryView, ToAuthority } from '@baton/shared/protocol/control'
+import type { FromAuthority, ToAuthority } from '@baton/shared/protocol/control'
 import {
   type fromAuthoritySchema,
   parseFromAuthority,
@@ -13,6 +13,7 @@ import {
   type registryViewSchema,
   type toAuthoritySchema,
 } from '@baton/shared/protocol/control-schemas'
+import type { RegistryView } from '@baton/shared/protocol/registry-view'
 import fc from 'fast-check'
 import { describe, expect, expectTypeOf, test } from 'vitest'
 import type { z } from 'zod'

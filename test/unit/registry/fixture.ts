@@ -1,7 +1,7 @@
 /** A registry under test. Every step is checked against the invariants. */
 
 import { brokenInvariants } from '@baton/shared/core/registry/invariants/invariants'
-import { step } from '@baton/shared/core/registry/machine'
+import { registryStep } from '@baton/shared/core/registry/machine'
 import type {
   OperatorAction,
   Outcome,
@@ -37,7 +37,7 @@ import type {
   UnixMs,
   Version,
 } from '@baton/shared/ids'
-import type { OrderView } from '@baton/shared/protocol/control'
+import type { OrderView } from '@baton/shared/protocol/registry-view'
 import { expect } from 'vitest'
 import { MEMBER_KEYS } from '../../support/samples/majority-members.ts'
 
@@ -93,7 +93,7 @@ export class RegistryUnderTest {
 
   send(input: RegistryInput): RegistryStep {
     const before = this.state
-    const taken = step(before, input, { now: this.now as Instant, wallClock: this.now as UnixMs })
+    const taken = registryStep(before, input, { now: this.now as Instant, wallClock: this.now as UnixMs })
     expect(brokenInvariants(before, taken)).toEqual([])
     this.state = taken.state
     this.last = taken

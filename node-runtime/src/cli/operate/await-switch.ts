@@ -2,7 +2,7 @@
 import { BatonError } from '@baton/shared/errors'
 import { formatToken } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
-import type { RegistryView } from '@baton/shared/protocol/control'
+import type { RegistryView } from '@baton/shared/protocol/registry-view'
 import type { AuthorityClient } from '../../client/authority-client.ts'
 import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
 

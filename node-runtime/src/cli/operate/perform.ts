@@ -1,7 +1,7 @@
 /** One act of an operator (CLI9): a dry run, a confirmation if the act is dangerous, then the act itself. */
 import type { OperatorAction } from '@baton/shared/core/registry/messages'
 import { BatonError } from '@baton/shared/errors'
-import type { RegistryView } from '@baton/shared/protocol/control'
+import type { RegistryView } from '@baton/shared/protocol/registry-view'
 import type { ActAnswer, AuthorityClient } from '../../client/authority-client.ts'
 import { print, printJson } from '../../program/command-io.ts'
 import { confirm } from '../confirm.ts'

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import { BatonError } from '@baton/shared/errors'
 import { LIMITS } from '@baton/shared/limits'
-import type { RegistryView } from '@baton/shared/protocol/control'
+import type { RegistryView } from '@baton/shared/protocol/registry-view'
 import type { AuthorityClient } from '../../client/authority-client.ts'
 import { parseTime } from '../duration.ts'
 import { connected } from '../operator-connection.ts'

@@ -1,9 +1,10 @@
 /** ID1: owners of more than two thirds of the clusters replace the keys of the authority. Each signs on its own machine. */
 import { basename, dirname, resolve } from 'node:path'
-import { explainIssues, authorityKeys as schema } from '@baton/shared/crypto/statement-schemas'
+import { authorityKeys as schema } from '@baton/shared/crypto/statement-schemas'
 import type { AuthorityKeys } from '@baton/shared/crypto/statement-types'
 import { BatonError } from '@baton/shared/errors'
 import type { ClusterId } from '@baton/shared/ids'
+import { explainIssues } from '@baton/shared/json-text'
 import { reasonOf } from '../../config/file-error.ts'
 import { writeNewFiles } from '../../config/write-files.ts'
 import { IdentityClient } from '../../identity/identity-client.ts'

@@ -1,7 +1,8 @@
 /** `baton node replace-key` (MJ1): the owner gives an arbiter node a new key. */
 
 import { knownKeys, type Trust } from '@baton/shared/crypto/authority-keys'
-import { keysOfMember, type MemberKey, memberKeyProblem } from '@baton/shared/crypto/member-keys'
+import { keysOfMember, memberKeyProblem } from '@baton/shared/crypto/member-keys'
+import type { MemberKey } from '@baton/shared/crypto/statement-types'
 import { BatonError } from '@baton/shared/errors'
 import type { Genesis } from '@baton/shared/genesis'
 import { clusterOf } from '@baton/shared/genesis-schema'

@@ -10,8 +10,8 @@ import { type DecidedHeader, decidedHeader } from '@baton/shared/core/ledger/pro
 import { readResultParts } from '@baton/shared/core/ledger/state/stored-chain'
 import { damaged } from '@baton/shared/core/ledger/state/stored-field'
 import type { Block } from '@baton/shared/core/ledger/types'
+import type { LongWork } from '@baton/shared/core/long-work'
 import type { HashFunction } from '@baton/shared/core/step'
-import type { Steps } from '@baton/shared/core/steps'
 import { peekGrant } from '@baton/shared/crypto/credential'
 import type { Credential } from '@baton/shared/crypto/statement-types'
 import type { ClusterId, Hash, Height, Jws } from '@baton/shared/ids'
@@ -43,7 +43,7 @@ export class ChainReadings {
   }
 
   /** Null when this node does not have it. Throws `STORAGE_DAMAGED`. */
-  *block(height: Height): Steps<DecidedBlock | null> {
+  *block(height: Height): LongWork<DecidedBlock | null> {
     const stored = this.#reader.block(height)
     if (stored === null) return null
     const { certificate, result } = stored
@@ -79,7 +79,7 @@ export class ChainReadings {
   }
 
   /** The transactions at these places, in their order. Throws `STORAGE_DAMAGED`. */
-  *transactions(places: readonly Place[]): Steps<readonly FoundTransaction[]> {
+  *transactions(places: readonly Place[]): LongWork<readonly FoundTransaction[]> {
     const found: FoundTransaction[] = []
     let block: Block | null = null
     for (const { height, index } of places) {

@@ -4,8 +4,8 @@
  */
 import { decodeStoredBlock } from '@baton/shared/codec/block'
 import { damaged } from '@baton/shared/core/ledger/state/stored-field'
+import type { LongWork } from '@baton/shared/core/long-work'
 import type { HashFunction } from '@baton/shared/core/step'
-import type { Steps } from '@baton/shared/core/steps'
 import { BatonError } from '@baton/shared/errors'
 import type { Hash, Height } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
@@ -85,7 +85,7 @@ export class TransactionIndex {
   }
 
   /** Adds the newest blocks, then searches one part of the index in each step. @throws BatonError BUSY while the index cannot be used */
-  *find(search: Search, before: Place | null, limit: number): Steps<FoundPlaces> {
+  *find(search: Search, before: Place | null, limit: number): LongWork<FoundPlaces> {
     for (let slices = 0; slices < LIMITS.indexSearchSlices && this.#mayGrow && this.#grow(); slices++) yield
     const indexed = this.#read((open) => (open.isOfThisChain ? open.indexed.height : (0 as Height)))
     const end = numberOf({ height: (indexed + 1) as Height, index: 0 })

@@ -4,8 +4,8 @@
 import { type DecidedHeader, decidedHeader } from '@baton/shared/core/ledger/proofs/decided-header'
 import { type ProvenBlock, proveBlock } from '@baton/shared/core/ledger/proofs/proven-block'
 import { type ProvenTransaction, proveIn } from '@baton/shared/core/ledger/proofs/transaction-proof'
+import type { LongWork } from '@baton/shared/core/long-work'
 import type { HashFunction } from '@baton/shared/core/step'
-import type { Steps } from '@baton/shared/core/steps'
 import type { Hash, Height } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import type { ChainReader } from '@baton/shared/ports/node-store'
@@ -30,7 +30,7 @@ export class TransactionProofs {
   }
 
   /** Null when no executed block has it. Throws `STORAGE_DAMAGED`. */
-  *prove(id: Hash): Steps<ProvenTransaction | null> {
+  *prove(id: Hash): LongWork<ProvenTransaction | null> {
     const found = this.#reader.transaction(id)
     if (found === null || found.receipt.length === 0) return null
     const { height } = found

@@ -1,7 +1,7 @@
 /** The decided value as an authority would show it, for the node and for operators. */
 import type { Accepted } from '@baton/shared/core/arbiter/types'
 import { viewOf } from '@baton/shared/core/registry/view'
-import type { RegistryView } from '@baton/shared/protocol/control'
+import type { RegistryView } from '@baton/shared/protocol/registry-view'
 
 /** Null before the founder's grant is proven. */
 export function viewOfDecided({ value: { registry, proof } }: Accepted): RegistryView | null {

@@ -5,7 +5,7 @@
 import { hearTogether, toldHearing } from '@baton/shared/core/arbiter/hearing'
 import type { ArbiterState } from '@baton/shared/core/arbiter/types'
 import { standingAlerts } from '@baton/shared/core/registry/alerts'
-import { step } from '@baton/shared/core/registry/machine'
+import { registryStep } from '@baton/shared/core/registry/machine'
 import type { OperatorInput, Outcome, RegistryContext, RegistryEvent } from '@baton/shared/core/registry/messages'
 import { explain } from '@baton/shared/core/registry/operators/explain'
 import type { RegistryState } from '@baton/shared/core/registry/types'
@@ -101,7 +101,7 @@ export class MemberDesk implements OperatorDesk {
   #consider(input: Omit<OperatorInput, 'from'>): DeskAnswer {
     const context = this.#context()
     const from = { channel: 'nobody', request: 0 }
-    const { send, events } = step(this.#known(context), { ...input, from }, context)
+    const { send, events } = registryStep(this.#known(context), { ...input, from }, context)
     const reply = send.find((each) => each.kind === 'reply')
     if (reply === undefined) throw new BatonError('INTERNAL', 'a request of an operator was not answered')
     return { outcome: reply.outcome, events }

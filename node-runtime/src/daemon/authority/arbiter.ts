@@ -1,5 +1,6 @@
 /** What a node asks of the arbiter of its cluster: the authority, or the arbiter nodes (MJ1). */
-import type { NodeSend, RecoveredBy } from '@baton/shared/core/node/io'
+import type { NodeSend } from '@baton/shared/core/node/io'
+import type { RecoveredBy } from '@baton/shared/core/registry/messages'
 import type { Claim, Reshape } from '@baton/shared/crypto/statement-types'
 import type { Height, NodeId, Token } from '@baton/shared/ids'
 

@@ -1,7 +1,8 @@
 /** Connects the control link with the node: verifies what the authority sends, and signs what the node sends. */
 
 import { KeyObject, sign } from 'node:crypto'
-import type { NodeInput, RecoveredBy } from '@baton/shared/core/node/io'
+import type { NodeInput } from '@baton/shared/core/node/io'
+import type { RecoveredBy } from '@baton/shared/core/registry/messages'
 import type { Trust } from '@baton/shared/crypto/authority-keys'
 import type { Claim, Credential, Reshape } from '@baton/shared/crypto/statement-types'
 import { signStatement, signStatementWith, verifyStatement } from '@baton/shared/crypto/statements'
@@ -11,11 +12,11 @@ import type { Log } from '@baton/shared/ports/log'
 import {
   type FromAuthority,
   noticeFrames,
-  type RegistryView,
   type SilenceElsewhere,
   SWITCHOVER_SINCE,
 } from '@baton/shared/protocol/control'
 import type { EngineReport } from '@baton/shared/protocol/engine-report'
+import type { RegistryView } from '@baton/shared/protocol/registry-view'
 import type { TwinWatch } from '../twins/twin-watch.ts'
 import type { Credentials } from '../verification/credentials.ts'
 import type { Arbiter, AskedSwitchover } from './arbiter.ts'

@@ -3,7 +3,7 @@ import type { NodeInput } from '@baton/shared/core/node/io'
 import type { Trust } from '@baton/shared/crypto/authority-keys'
 import type { KnownSyncSet, RecordedReshape } from '@baton/shared/crypto/recorded-sync-set'
 import type { Log } from '@baton/shared/ports/log'
-import type { RegistryView } from '@baton/shared/protocol/control'
+import type { RegistryView } from '@baton/shared/protocol/registry-view'
 import type { Credentials } from '../verification/credentials.ts'
 import { verifyRecorded, verifySyncSet } from '../verification/verify-recorded.ts'
 

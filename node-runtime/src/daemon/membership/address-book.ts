@@ -6,8 +6,8 @@
 import type { ClusterId, NodeId } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import type { PeerAddress } from '@baton/shared/ports/peer-links'
-import type { MemberView } from '@baton/shared/protocol/control'
 import type { Roster } from '@baton/shared/protocol/peer'
+import type { MemberView } from '@baton/shared/protocol/registry-view'
 
 export interface AddressBookPorts {
   readonly self: NodeId

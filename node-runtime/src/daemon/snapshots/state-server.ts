@@ -7,9 +7,9 @@ import { encodeCanonical } from '@baton/shared/codec/cbor'
 import { isSelfContained } from '@baton/shared/core/ledger/execution/earlier-records'
 import { historyPage } from '@baton/shared/core/ledger/state/history-pages'
 import { encodeStateHead, STATE_RANGES, stateHead } from '@baton/shared/core/ledger/state/state-pages'
+import { withoutYield } from '@baton/shared/core/long-work'
 import type { NodeState } from '@baton/shared/core/node/state'
 import type { HashFunction } from '@baton/shared/core/step'
-import { oneStep } from '@baton/shared/core/steps'
 import type { Hash, Height, NodeId } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import type { Log } from '@baton/shared/ports/log'
@@ -64,7 +64,7 @@ export class StateServer {
     try {
       page = await turns.run(
         from,
-        oneStep(() => Promise.resolve(this.#page(message))),
+        withoutYield(() => Promise.resolve(this.#page(message))),
       )
     } catch (error) {
       log.warn({ event: 'state-not-served', peer: from, error: String(error) }, `${from} gets no state: ${error}`)

@@ -4,7 +4,7 @@ import { awaited } from '@baton/shared/core/guard/returning'
 import { isLeading, type NodeState } from '@baton/shared/core/node/state'
 import type { Revocation } from '@baton/shared/crypto/statement-types'
 import type { ClusterId, Instant, NodeId, UnixMs } from '@baton/shared/ids'
-import type { PauseView, QuarantineView } from '@baton/shared/protocol/control'
+import type { PauseView, QuarantineView } from '@baton/shared/protocol/registry-view'
 import type { Health } from '../../api/node-service.ts'
 import { rulesAlert } from '../host/known-rules.ts'
 

@@ -4,7 +4,7 @@ import { unheldFor } from '@baton/shared/core/guard/held'
 import { durableIndex } from '@baton/shared/core/guard/state'
 import type { Application } from '@baton/shared/core/ledger/application'
 import { KNOWN_RULES, rulesAt } from '@baton/shared/core/ledger/execution/rules-votes'
-import { answerInSteps } from '@baton/shared/core/ledger/proofs/queries'
+import { answerYielding } from '@baton/shared/core/ledger/proofs/queries'
 import { isLeading, type NodeState, tipHeight } from '@baton/shared/core/node/state'
 import type { HashFunction } from '@baton/shared/core/step'
 import { BatonError, type ErrorCode } from '@baton/shared/errors'
@@ -172,7 +172,7 @@ export function nodeService(ports: NodeServicePorts): NodeService {
       return tipHeight(state())
     },
     *query(path) {
-      const answer = yield* answerInSteps(state().chain, path, { hash, reader: store, application })
+      const answer = yield* answerYielding(state().chain, path, { hash, reader: store, application })
       if (!answer.ok) throw new BatonError(answer.code, answer.why)
       return answer.value
     },

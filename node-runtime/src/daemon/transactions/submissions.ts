@@ -8,9 +8,9 @@ import type { Application } from '@baton/shared/core/ledger/application'
 import { admitTransaction } from '@baton/shared/core/ledger/blocks/admit-transaction'
 import { misfitIn } from '@baton/shared/core/ledger/blocks/fits-chain'
 import type { Receipt, SignedTransaction } from '@baton/shared/core/ledger/types'
+import { type LongWork, withoutYield } from '@baton/shared/core/long-work'
 import { isLeading, type NodeState } from '@baton/shared/core/node/state'
 import type { HashFunction } from '@baton/shared/core/step'
-import { oneStep, type Steps } from '@baton/shared/core/steps'
 import { BatonError, isErrorCode } from '@baton/shared/errors'
 import type { Hash, Height, NodeId } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
@@ -151,7 +151,7 @@ export class Submissions {
   }
 
   /** Decodes the transactions that this master has not seen yet. */
-  *#decodeFresh(transactions: readonly Uint8Array[], fresh: SignedTransaction[]): Steps<void> {
+  *#decodeFresh(transactions: readonly Uint8Array[], fresh: SignedTransaction[]): LongWork<void> {
     const { hash, reader, mempool, state } = this.#ports
     for (const bytes of transactions) {
       const { chain } = state()
@@ -236,7 +236,7 @@ export class Submissions {
       try {
         const { receipt } = await this.#turns.run(
           from,
-          oneStep(() => this.submit(transaction)),
+          withoutYield(() => this.submit(transaction)),
         )
         outcome = { ok: true, receipt: encodeReceipt(receipt) }
       } catch (error) {
@@ -288,7 +288,7 @@ export class Submissions {
     if (misfit?.fault === 'network') throw submissionError('TRANSACTION_NETWORK', misfit.why)
   }
 
-  *#settleAll(all: readonly Waiting[]): Steps<void> {
+  *#settleAll(all: readonly Waiting[]): LongWork<void> {
     for (const waiting of all) {
       this.#settleExecuted(waiting)
       yield
@@ -334,7 +334,7 @@ export class Submissions {
   }
 
   /** Sends the transactions that no master has, and gives up on those that have waited too long. */
-  *#sweepAll(): Steps<void> {
+  *#sweepAll(): LongWork<void> {
     const { state, mempool } = this.#ports
     const now = performance.now()
     for (const waiting of this.#waiting.all()) {

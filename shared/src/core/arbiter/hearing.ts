@@ -4,7 +4,7 @@
  */
 import { compareTokens, type Instant, type NodeId } from '../../ids.ts'
 import { standstill } from '../registry/eligibility/freeze.ts'
-import { step } from '../registry/machine.ts'
+import { registryStep } from '../registry/machine.ts'
 import type { RegistryContext, RegistryEvent, RegistryInput } from '../registry/messages.ts'
 import { type Acknowledged, type Created, type RegistryState, startAuthority } from '../registry/types.ts'
 import { majorityOf } from './ballot.ts'
@@ -45,7 +45,7 @@ export function hearTogether(
   const events: RegistryEvent[] = []
   for (const node of registry.members.keys()) {
     for (const { ageMs, input } of heardOf(node, told)) {
-      const taken = step(state, input, { ...context, now: at(ageMs) })
+      const taken = registryStep(state, input, { ...context, now: at(ageMs) })
       // A report that would freeze the registry is ignored. Freezing (RG8) is for a registry that may be an old copy, but a majority has the newest
       // state.
       if (standsStill(taken.state)) continue

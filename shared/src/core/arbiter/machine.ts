@@ -2,9 +2,12 @@
  * An arbiter node: one of the nodes that together keep the registry of their cluster (MJ1). A pure machine that agrees with the others on each
  * change. `core/registry` decides what the change is. SPEC.md describes the machine.
  */
+
 import { assert } from '../../assert.ts'
 import type { Instant, NodeId } from '../../ids.ts'
+import { reject, setState, stepOf } from '../step.ts'
 import { onAccept, onPrepare } from './acceptor.ts'
+import type { CurrentStep } from './current-step.ts'
 import { brokenInStep } from './invariants.ts'
 import { onDecided } from './learner.ts'
 import { onMemory, onRecall, onRecallTimer } from './memory.ts'
@@ -13,7 +16,6 @@ import { objectionTo } from './objection.ts'
 import { higherGrant } from './overtaken.ts'
 import { next, onAccepted, onAsk, onPromise, onProposalTimer, onRefused } from './proposer.ts'
 import { attend, considerSession, onHeard, onLink, onOwnReport, onReport } from './session.ts'
-import { Turn } from './turn.ts'
 import type { ArbiterConfig, ArbiterState, Seat, Standing } from './types.ts'
 
 export const NO_SEAT: Seat = { promised: null, accepted: null }
@@ -45,7 +47,7 @@ export function startArbiter(config: ArbiterConfig, seat: Seat, life: string, st
 
 type MessageName = ArbiterMessage['m']
 type Cell<Name extends MessageName> = (
-  turn: Turn,
+  step: CurrentStep,
   from: NodeId,
   message: Extract<ArbiterMessage, { readonly m: Name }>,
 ) => void
@@ -55,7 +57,7 @@ const HEARD_BY_ALL = {
   promise: onPromise,
   accepted: onAccepted,
   refused: onRefused,
-  decided: (turn, _from, message) => onDecided(turn, message),
+  decided: (step, _from, message) => onDecided(step, message),
   report: onReport,
   heard: onHeard,
   recall: onRecall,
@@ -74,66 +76,66 @@ function unanswered(): void {}
 
 /** Processes one input. Invalid messages of peers are rejected; only programming errors throw. */
 export function arbiterStep(state: ArbiterState, input: ArbiterInput, context: ArbiterContext): ArbiterStep {
-  const turn = new Turn(state, context)
-  handle(turn, input)
-  considerSession(turn)
-  next(turn)
-  const taken = turn.finish()
+  const step: CurrentStep = { ...stepOf(state), context }
+  handle(step, input)
+  considerSession(step)
+  next(step)
+  const taken = stepOf(step.state, step)
   const broken = brokenInStep(state, taken)
   assert(broken.length === 0, broken.join('; '))
   return taken
 }
 
-function handle(turn: Turn, input: ArbiterInput): void {
+function handle(step: CurrentStep, input: ArbiterInput): void {
   switch (input.kind) {
     case 'message': {
       const { from, message } = input
-      if (!turn.state.config.members.includes(from)) {
-        turn.reject('UNKNOWN_NODE', `${from} is not an arbiter node`)
+      if (!step.state.config.members.includes(from)) {
+        reject(step, { code: 'UNKNOWN_NODE', why: `${from} is not an arbiter node` })
         return
       }
-      const objection = objectionTo(turn.state, message)
+      const objection = objectionTo(step.state, message)
       if (objection !== null) {
-        turn.reject(objection.code, objection.why)
+        reject(step, { code: objection.code, why: objection.why })
         return
       }
-      const cell = TRANSITIONS[turn.state.standing.kind][message.m] as Cell<MessageName>
-      cell(turn, from, message)
+      const cell = TRANSITIONS[step.state.standing.kind][message.m] as Cell<MessageName>
+      cell(step, from, message)
       return
     }
     case 'link':
-      onLink(turn, input)
+      onLink(step, input)
       return
     case 'ask':
-      onAsk(turn, input.ask)
+      onAsk(step, input.ask)
       return
     case 'report':
-      onOwnReport(turn, input.report)
+      onOwnReport(step, input.report)
       return
     case 'granted': {
       const { grant, credential } = input
-      turn.set({ proven: higherGrant(turn.state.proven, { grant, credential }) })
+      setState(step, { proven: higherGrant(step.state.proven, { grant, credential }) })
       return
     }
     case 'foreignSilence': {
       const { reporters, clusters, silentForMs } = input
-      const foreignSilence = { at: turn.context.now, reporters, clusters, silentForMs }
-      turn.set({ hearing: { ...turn.state.hearing, foreignSilence } })
+      const foreignSilence = { at: step.context.now, reporters, clusters, silentForMs }
+      setState(step, { hearing: { ...step.state.hearing, foreignSilence } })
       return
     }
     case 'remembered':
-      turn.set({ remembered: true })
-      attend(turn)
+      setState(step, { remembered: true })
+      attend(step)
       return
     case 'member': {
-      const { config } = turn.state
+      const { config } = step.state
       assert(input.member.node === config.member.node, 'MJ1: the identity of this node must not change')
-      turn.set({ config: { ...config, member: input.member } })
+      setState(step, { config: { ...config, member: input.member } })
       return
     }
     case 'timer':
-      if (input.name === 'recall') onRecallTimer(turn)
-      else onProposalTimer(turn)
+      if (input.name === 'recall') onRecallTimer(step)
+      else onProposalTimer(step)
       return
   }
 }

@@ -7,58 +7,61 @@
  * others know: only arbiter nodes propose, and each promises its own ballot before it sends it. A node that is asked also starts its own proposal
  * again, because the lost disk may have voted for it.
  */
+
 import type { NodeId } from '../../ids.ts'
 import { LIMITS } from '../../limits.ts'
+import { setState, setTimer } from '../step.ts'
 import { compareBallots, highestBallot, isAbove, majorityOf } from './ballot.ts'
+import type { CurrentStep } from './current-step.ts'
+import { keepSeat, tell } from './current-step.ts'
 import { hold } from './learner.ts'
 import type { ArbiterMessage } from './messages.ts'
 import { contradiction } from './objection.ts'
 import { higherGrant, provenIn } from './overtaken.ts'
 import { roundMs } from './pace.ts'
 import { startAgain } from './proposer.ts'
-import type { Turn } from './turn.ts'
 import type { Accepted, ArbiterState, Memory, Seat } from './types.ts'
 
 type Message<Name extends ArbiterMessage['m']> = Extract<ArbiterMessage, { readonly m: Name }>
 
 /** Answers in every standing, also while this node is starting itself. So nodes that start at the same time do not wait for each other. */
-export function onRecall(turn: Turn, from: NodeId, { life }: Message<'recall'>): void {
-  startAgain(turn)
-  const { promised, accepted } = turn.state.seat
-  turn.tell(from, { m: 'memory', life, promised, accepted })
+export function onRecall(step: CurrentStep, from: NodeId, { life }: Message<'recall'>): void {
+  startAgain(step)
+  const { promised, accepted } = step.state.seat
+  tell(step, from, { m: 'memory', life, promised, accepted })
 }
 
-export function onMemory(turn: Turn, from: NodeId, { life, promised, accepted }: Message<'memory'>): void {
-  const { standing, config, toldBy } = turn.state
-  if (life !== turn.state.life) return
+export function onMemory(step: CurrentStep, from: NodeId, { life, promised, accepted }: Message<'memory'>): void {
+  const { standing, config, toldBy } = step.state
+  if (life !== step.state.life) return
   const memory = { promised, accepted }
   const proven = accepted === null ? null : provenIn(accepted.value)
-  turn.set({ toldBy: new Set(toldBy).add(from), proven: higherGrant(turn.state.proven, proven) })
+  setState(step, { toldBy: new Set(toldBy).add(from), proven: higherGrant(step.state.proven, proven) })
   // This peer was away at the start, and may be the only one that knows what the others have lost. Each peer is heard only once, because it may lie.
-  if (standing.kind === 'seated' && !toldBy.has(from)) takeOver(turn, [memory])
+  if (standing.kind === 'seated' && !toldBy.has(from)) takeOver(step, [memory])
   if (standing.kind !== 'asking') return
-  const before = mayVote(turn.state)
+  const before = mayVote(step.state)
   const told = new Map(standing.told).set(from, memory)
-  turn.set({ standing: { kind: 'asking', told } })
-  if (told.size >= config.members.length - 1) takeSeat(turn, told)
+  setState(step, { standing: { kind: 'asking', told } })
+  if (told.size >= config.members.length - 1) takeSeat(step, told)
   // A majority has answered. Wait a little longer for the others: one of them may know what this disk and the first ones have lost.
-  else if (!before && mayVote(turn.state)) turn.timer('recall', roundMs(config.policy))
+  else if (!before && mayVote(step.state)) setTimer(step, 'recall', roundMs(config.policy))
 }
 
 /** Takes the seat if enough nodes have answered; otherwise asks the others again. */
-export function onRecallTimer(turn: Turn): void {
-  const { standing } = turn.state
-  if (standing.kind === 'asking' && mayVote(turn.state)) takeSeat(turn, standing.told)
-  else askForMemory(turn)
+export function onRecallTimer(step: CurrentStep): void {
+  const { standing } = step.state
+  if (standing.kind === 'asking' && mayVote(step.state)) takeSeat(step, standing.told)
+  else askForMemory(step)
 }
 
 /** Asks all nodes that have not answered this process yet. Continues when this node already has its vote. */
-export function askForMemory(turn: Turn): void {
-  const { standing, config, toldBy, life } = turn.state
+export function askForMemory(step: CurrentStep): void {
+  const { standing, config, toldBy, life } = step.state
   for (const member of config.members) {
-    if (member !== config.member.node && !toldBy.has(member)) turn.tell(member, { m: 'recall', life })
+    if (member !== config.member.node && !toldBy.has(member)) tell(step, member, { m: 'recall', life })
   }
-  if (standing.kind === 'asking' && !mayVote(turn.state)) turn.timer('recall', LIMITS.arbiterRecallMs)
+  if (standing.kind === 'asking' && !mayVote(step.state)) setTimer(step, 'recall', LIMITS.arbiterRecallMs)
 }
 
 /** Whether this disk is known to have lost votes: it is empty, or another node has a higher ballot of this node than the disk has. */
@@ -76,30 +79,30 @@ function mayVote(state: ArbiterState): boolean {
   return standing.told.size + 1 >= majorityOf(config.members)
 }
 
-function takeSeat(turn: Turn, told: ReadonlyMap<NodeId, Memory>): void {
-  const emptied = turn.state.seat.accepted === null
-  const lost = hasLostVotes(turn.state)
-  turn.timer('recall', null)
-  takeOver(turn, [...told.values()])
-  const { accepted, promised } = turn.state.seat
+function takeSeat(step: CurrentStep, told: ReadonlyMap<NodeId, Memory>): void {
+  const emptied = step.state.seat.accepted === null
+  const lost = hasLostVotes(step.state)
+  setTimer(step, 'recall', null)
+  takeOver(step, [...told.values()])
+  const { accepted, promised } = step.state.seat
   // A value of a single node is enough to be seated: the first value may have been decided before all nodes had it.
-  turn.set({ standing: { kind: accepted === null ? 'fresh' : 'seated' } })
-  if (accepted === null) turn.event({ kind: 'fresh' })
-  else if (lost) turn.event({ kind: 'reseated', promised, emptied })
+  setState(step, { standing: { kind: accepted === null ? 'fresh' : 'seated' } })
+  if (accepted === null) step.events.push({ kind: 'fresh' })
+  else if (lost) step.events.push({ kind: 'reseated', promised, emptied })
 }
 
 /** Takes over newer promises and values of other nodes, which this disk may have lost. */
-function takeOver(turn: Turn, memories: readonly Memory[]): void {
-  const { seat, decided, counter } = turn.state
+function takeOver(step: CurrentStep, memories: readonly Memory[]): void {
+  const { seat, decided, counter } = step.state
   const promised = highestBallot([seat.promised, ...memories.map((one) => one.promised)])
-  const accepted = newestOf(hasLostVotes(turn.state) ? { ...seat, promised: null } : seat, memories)
-  if (promised !== seat.promised || accepted !== seat.accepted) turn.keep({ promised, accepted })
-  turn.set({ counter: Math.max(counter, promised?.counter ?? 0) })
+  const accepted = newestOf(hasLostVotes(step.state) ? { ...seat, promised: null } : seat, memories)
+  if (promised !== seat.promised || accepted !== seat.accepted) keepSeat(step, { promised, accepted })
+  setState(step, { counter: Math.max(counter, promised?.counter ?? 0) })
   if (decided === null) return
   const isMisled = accepted !== null && isAbove(accepted.ballot, decided.ballot)
   // The known decision was made by old disks, without a node that knew the newer state. So it was none.
-  if (isMisled && contradiction(decided.value, accepted.value) !== null) turn.set({ decided: null })
-  else hold(turn, decided)
+  if (isMisled && contradiction(decided.value, accepted.value) !== null) setState(step, { decided: null })
+  else hold(step, decided)
 }
 
 /**

@@ -4,8 +4,16 @@ import type { RegistryContext, RegistryEvent, RegistryInput, RegistrySend, Repor
 import type { ForeignSilence, Member } from '../registry/types.ts'
 import type { Step } from '../step.ts'
 import type { Ballot } from './ballot.ts'
-import type { ProvenGrant } from './overtaken.ts'
-import type { Accepted, ArbiterState, GrantAtBallot, Memory, Promised, RegisterValue, Seat } from './types.ts'
+import type {
+  Accepted,
+  ArbiterState,
+  GrantAtBallot,
+  Memory,
+  Promised,
+  ProvenGrant,
+  RegisterValue,
+  Seat,
+} from './types.ts'
 
 /** Messages between arbiter nodes, over authenticated links. Any message may be lost, repeated or delayed. */
 export type ArbiterMessage =

@@ -3,23 +3,17 @@
  * signatures of a majority, so any node of any cluster can prove it. The proven grant becomes the new state. The cluster then recovers, as after an
  * incomplete restore (RG8), because there may have been later grants that are not known.
  */
-import type { Credential, Grant } from '../../crypto/statement-types.ts'
+
 import { compareTokens, type Generation, type Instant, type Version } from '../../ids.ts'
 import { LIMITS } from '../../limits.ts'
-import { step } from '../registry/machine.ts'
+import { registryStep } from '../registry/machine.ts'
 import type { RegistryContext, RegistryStep } from '../registry/messages.ts'
 import { acceptIncomplete } from '../registry/operators/restore-adopt.ts'
 import { changed, eventOf } from '../registry/outcome.ts'
 import { type Created, startAuthority } from '../registry/types.ts'
 import { grantOf } from '../registry/view.ts'
 import { stepOf } from '../step.ts'
-import type { RegisterValue } from './types.ts'
-
-/** A grant of this cluster that the driver has verified. */
-export interface ProvenGrant {
-  readonly grant: Grant
-  readonly credential: Credential
-}
+import type { ProvenGrant, RegisterValue } from './types.ts'
 
 /** The last grant of a value; null when the value has no proof of it. */
 export function provenIn({ registry, proof }: RegisterValue): ProvenGrant | null {
@@ -71,7 +65,7 @@ export function beginAnew(created: RegistryStep, { grant }: ProvenGrant, context
     { act: 'accept-incomplete-restore' },
   ] as const
   return acts.reduce((before: RegistryStep, action) => {
-    const taken = step(before.state, { kind: 'operator', from, ...said, action }, context)
+    const taken = registryStep(before.state, { kind: 'operator', from, ...said, action }, context)
     return { ...taken, send: [], write: [...before.write, ...taken.write], events: [...before.events, ...taken.events] }
   }, created)
 }

@@ -2,173 +2,184 @@
  * Carries out the requests of this node (MJ1). Asks a majority for promises, takes their newest accepted value, lets the registry machine decide the
  * request, and has a majority accept the result. There is one proposal at a time, and a request is answered only when its result is decided.
  */
+
 import { type Instant, type Ms, type NodeId, sameToken } from '../../ids.ts'
 import { LIMITS } from '../../limits.ts'
-import { step } from '../registry/machine.ts'
+import { registryStep } from '../registry/machine.ts'
 import type { Refusal, RegistryInput, RegistryStep } from '../registry/messages.ts'
 import { type Created, startAuthority } from '../registry/types.ts'
-import { unchanged } from '../step.ts'
+import { reject, setState, setTimer, unchanged } from '../step.ts'
 import { accept, promise, whatToSign } from './acceptor.ts'
 import { compareBallots, majorityOf } from './ballot.ts'
+import type { CurrentStep } from './current-step.ts'
+import { passOn, tellOthers } from './current-step.ts'
 import { hearTogether, standsStill } from './hearing.ts'
 import { isContradicted, learn } from './learner.ts'
 import type { ArbiterMessage } from './messages.ts'
-import { beginAnew, goOnFrom, isBehind, type ProvenGrant } from './overtaken.ts'
+import { beginAnew, goOnFrom, isBehind } from './overtaken.ts'
 import { askMs, roundMs } from './pace.ts'
 import { type Basis, basisOf } from './quorum.ts'
-import type { Turn } from './turn.ts'
-import type { Accepted, Ask, Proposal, RegisterValue } from './types.ts'
+import type { Accepted, Ask, Proposal, ProvenGrant, RegisterValue } from './types.ts'
 
 type Message<Name extends ArbiterMessage['m']> = Extract<ArbiterMessage, { readonly m: Name }>
 type In<Phase extends Proposal['kind']> = Extract<Proposal, { readonly kind: Phase }>
 
 /** Queues a request, or refuses it when the queue is full. */
-export function onAsk(turn: Turn, ask: Ask): void {
-  const { asks } = turn.state
+export function onAsk(step: CurrentStep, ask: Ask): void {
+  const { asks } = step.state
   if (asks.length >= LIMITS.arbiterAsks) {
-    refuseAsk(turn, ask, 'too many requests are waiting')
+    refuseAsk(step, ask, 'too many requests are waiting')
     return
   }
-  turn.set({ asks: [...asks, ask] })
+  setState(step, { asks: [...asks, ask] })
 }
 
 /** Starts the next request, unless a proposal is in progress. Runs at the end of every step. */
-export function next(turn: Turn): void {
-  const { proposal, asks, standing } = turn.state
+export function next(step: CurrentStep): void {
+  const { proposal, asks, standing } = step.state
   const [ask, ...rest] = asks
   if (proposal !== null || ask === undefined) return
-  turn.set({ asks: rest })
+  setState(step, { asks: rest })
   if (standing.kind === 'asking') {
-    refuseAsk(turn, ask, 'this node has just started, and waits for the other arbiter nodes before it votes')
-    next(turn)
+    refuseAsk(step, ask, 'this node has just started, and waits for the other arbiter nodes before it votes')
+    next(step)
     return
   }
-  prepare(turn, { ask, attempt: 1, until: (turn.context.now + askMs(turn.state.config.policy)) as Instant })
+  prepare(step, { ask, attempt: 1, until: (step.context.now + askMs(step.state.config.policy)) as Instant })
 }
 
-function prepare(turn: Turn, about: { readonly ask: Ask; readonly attempt: number; readonly until: Instant }): void {
-  const me = turn.state.config.member.node
-  if (turn.state.counter >= LIMITS.raisedNumber) {
-    refuseAsk(turn, about.ask, 'no higher ballot is possible: a faulty arbiter node has used up the numbers')
-    done(turn)
+function prepare(
+  step: CurrentStep,
+  about: { readonly ask: Ask; readonly attempt: number; readonly until: Instant },
+): void {
+  const me = step.state.config.member.node
+  if (step.state.counter >= LIMITS.raisedNumber) {
+    refuseAsk(step, about.ask, 'no higher ballot is possible: a faulty arbiter node has used up the numbers')
+    done(step)
     return
   }
-  const ballot = { counter: turn.state.counter + 1, node: me }
-  const own = promise(turn, ballot)
-  turn.set({ proposal: { ...about, kind: 'preparing', ballot, promises: new Map([[me, own]]) } })
-  turn.tellOthers({ m: 'prepare', ballot })
-  turn.timer('proposal', roundMs(turn.state.config.policy))
+  const ballot = { counter: step.state.counter + 1, node: me }
+  const own = promise(step, ballot)
+  setState(step, { proposal: { ...about, kind: 'preparing', ballot, promises: new Map([[me, own]]) } })
+  tellOthers(step, { m: 'prepare', ballot })
+  setTimer(step, 'proposal', roundMs(step.state.config.policy))
 }
 
-export function onPromise(turn: Turn, from: NodeId, message: Message<'promise'>): void {
-  const { proposal, config } = turn.state
+export function onPromise(step: CurrentStep, from: NodeId, message: Message<'promise'>): void {
+  const { proposal, config } = step.state
   if (proposal?.kind !== 'preparing' || compareBallots(proposal.ballot, message.ballot) !== 0) return
   const { accepted, hearing } = message
   const promises = new Map(proposal.promises).set(from, { accepted, hearing })
   const preparing = { ...proposal, promises }
-  turn.set({ proposal: preparing })
+  setState(step, { proposal: preparing })
   const basis = basisOf(config.members, promises)
-  if (basis !== null) decide(turn, preparing, basis)
+  if (basis !== null) decide(step, preparing, basis)
 }
 
 /** Lets the registry machine decide the request. A result that changes nothing needs no vote, if the value it is based on is decided. */
-function decide(turn: Turn, proposal: In<'preparing'>, basis: Basis): void {
+function decide(step: CurrentStep, proposal: In<'preparing'>, basis: Basis): void {
   const { base } = basis
-  if (base !== null && isContradicted(turn, base)) {
-    startAgain(turn)
+  if (base !== null && isContradicted(step, base)) {
+    startAgain(step)
     return
   }
-  if (base !== null && isBehind(base.value.registry, turn.state.proven)) {
-    if (goOnAbove(turn, proposal, basis, base.value.registry, turn.state.proven)) return
+  if (base !== null && isBehind(base.value.registry, step.state.proven)) {
+    if (goOnAbove(step, proposal, basis, base.value.registry, step.state.proven)) return
   }
-  const taken = base === null ? foundingStep(turn, proposal.ask) : registryStep(turn, proposal, base)
+  const taken = base === null ? foundingStep(step, proposal.ask) : runRegistry(step, proposal, base)
   if (taken === null || standsStill(taken.state)) {
     const why =
       taken === null ? 'the cluster is not founded' : 'the request conflicts with the registry of the majority'
-    refuseAsk(turn, proposal.ask, why)
-    done(turn)
+    refuseAsk(step, proposal.ask, why)
+    done(step)
     return
   }
   const { send, events } = taken
   const registry = taken.state.registry as Created
   const changed = base === null || base.value.registry.version !== registry.version
-  const known = base === null ? null : { ...base, value: withKnownProof(turn, base.value) }
+  const known = base === null ? null : { ...base, value: withKnownProof(step, base.value) }
   const writes = taken.write.some(({ kind }) => kind !== 'acknowledged')
   if (!writes && !changed && known !== null && basis.decided && isProven(known.value)) {
-    turn.answer(send, events)
-    learn(turn, known)
-    done(turn)
+    passOn(step, send, events)
+    learn(step, known)
+    done(step)
     return
   }
   const proof = known === null || !sameGrant(known.value.registry, registry) ? null : known.value.proof
-  propose(turn, proposal, basis, { registry, proof }, taken)
+  propose(step, proposal, basis, { registry, proof }, taken)
 }
 
 /**
  * Takes over a lost grant before anything else, and refuses the current request, which was made without knowledge of that grant. Returns false when
  * the request must come first, because it registers the master of the lost grant.
  */
-function goOnAbove(turn: Turn, proposal: In<'preparing'>, basis: Basis, held: Created, proven: ProvenGrant): boolean {
+function goOnAbove(
+  step: CurrentStep,
+  proposal: In<'preparing'>,
+  basis: Basis,
+  held: Created,
+  proven: ProvenGrant,
+): boolean {
   const { ask } = proposal
   const { epoch, node } = proven.grant
-  const taken = goOnFrom(held, proven, turn.context.now)
+  const taken = goOnFrom(held, proven, step.context.now)
   if (taken === null && (ask === null || ask.kind === 'memberSeen')) return false
-  refuseAsk(turn, ask, `the arbiter nodes had lost epoch ${epoch} of ${node}, and continue from it now`)
-  if (taken === null) done(turn)
+  refuseAsk(step, ask, `the arbiter nodes had lost epoch ${epoch} of ${node}, and continue from it now`)
+  if (taken === null) done(step)
   else {
     const value = { registry: taken.state.registry as Created, proof: proven.credential.grant }
-    propose(turn, { ...proposal, ask: null }, basis, value, taken)
+    propose(step, { ...proposal, ask: null }, basis, value, taken)
   }
   return true
 }
 
 /** Asks the others to accept `value`. A majority must accept it, or all when the cluster is being founded. */
 function propose(
-  turn: Turn,
+  step: CurrentStep,
   proposal: In<'preparing'>,
   basis: Basis,
   value: RegisterValue,
   { send, events }: Pick<RegistryStep, 'send' | 'events'>,
 ): void {
-  const founding = basis.needed > majorityOf(turn.state.config.members)
+  const founding = basis.needed > majorityOf(step.state.config.members)
   const { ask, attempt, until, ballot } = proposal
   const accepting = { ask, attempt, until, ballot, value, needed: basis.needed, send, events }
-  turn.set({ proposal: { ...accepting, kind: 'accepting', signatures: new Map() } })
-  turn.tellOthers({ m: 'accept', ballot, value, founding })
-  turn.timer('proposal', roundMs(turn.state.config.policy))
+  setState(step, { proposal: { ...accepting, kind: 'accepting', signatures: new Map() } })
+  tellOthers(step, { m: 'accept', ballot, value, founding })
+  setTimer(step, 'proposal', roundMs(step.state.config.policy))
   // This node may have promised a higher ballot to another one meanwhile.
-  const { promised } = turn.state.seat
+  const { promised } = step.state.seat
   if (promised !== null && compareBallots(ballot, promised) < 0) return
-  accept(turn, { ballot, value })
-  turn.send({ kind: 'accepted', to: turn.state.config.member.node, ballot, sign: whatToSign({ ballot, value }) })
+  accept(step, { ballot, value })
+  step.send.push({ kind: 'accepted', to: step.state.config.member.node, ballot, sign: whatToSign({ ballot, value }) })
 }
 
 /** Runs the registry machine on the majority's value and on what the majority has heard. */
-function registryStep(turn: Turn, { ask, promises }: In<'preparing'>, { value }: Accepted): RegistryStep {
-  const { context } = turn
+function runRegistry(step: CurrentStep, { ask, promises }: In<'preparing'>, { value }: Accepted): RegistryStep {
+  const { context } = step
   const told = new Map([...promises].map(([node, { hearing }]) => [node, hearing]))
-  const heard = hearTogether(value.registry, told, turn.state.config.members, context)
-  const taken: RegistryStep = ask === null ? unchanged(heard.state) : step(heard.state, ask, context)
+  const heard = hearTogether(value.registry, told, step.state.config.members, context)
+  const taken: RegistryStep = ask === null ? unchanged(heard.state) : registryStep(heard.state, ask, context)
   return { ...taken, events: [...heard.events, ...taken.events] }
 }
 
 /** Creates the cluster when the founder registers, and grants it epoch 1 (RG2). Null for all other nodes and requests. */
-function foundingStep(turn: Turn, ask: Ask): RegistryStep | null {
-  const { context } = turn
-  const { network, cluster, founder, policy } = turn.state.config
-  if (turn.state.config.member.node !== founder || ask?.kind !== 'memberSeen' || ask.member.node !== founder)
+function foundingStep(step: CurrentStep, ask: Ask): RegistryStep | null {
+  const { context } = step
+  const { network, cluster, founder, policy } = step.state.config
+  if (step.state.config.member.node !== founder || ask?.kind !== 'memberSeen' || ask.member.node !== founder)
     return null
   const absent = startAuthority({ status: 'absent' }, context.now)
-  const { proven } = turn.state
-  const first = step(absent, { kind: 'create', network, cluster, founder, policy }, context)
+  const { proven } = step.state
+  const first = registryStep(absent, { kind: 'create', network, cluster, founder, policy }, context)
   const created = proven === null ? first : beginAnew(first, proven, context)
-  const founded = step(created.state, ask, context)
+  const founded = registryStep(created.state, ask, context)
   return { ...founded, events: [...created.events, ...founded.events] }
 }
 
 /** Adds the proof of the grant if this node already knows it, so that signatures need not be collected again. A token has only one grant. */
-function withKnownProof(turn: Turn, value: RegisterValue): RegisterValue {
-  const known = turn.state.decided?.value
+function withKnownProof(step: CurrentStep, value: RegisterValue): RegisterValue {
+  const known = step.state.decided?.value
   if (value.proof !== null || known === undefined || !sameGrant(known.registry, value.registry)) return value
   return { ...value, proof: known.proof }
 }
@@ -182,77 +193,77 @@ function isProven({ registry, proof }: RegisterValue): boolean {
 }
 
 /** Counts a vote for the current proposal. Only votes under its own ballot count, because another ballot is for another value. */
-export function onAccepted(turn: Turn, from: NodeId, { ballot, signature }: Message<'accepted'>): void {
-  const { proposal } = turn.state
+export function onAccepted(step: CurrentStep, from: NodeId, { ballot, signature }: Message<'accepted'>): void {
+  const { proposal } = step.state
   if (proposal?.kind !== 'accepting' || compareBallots(proposal.ballot, ballot) !== 0) return
   const { value, needed, send, events } = proposal
-  if (isContradicted(turn, { ballot, value })) {
-    startAgain(turn)
+  if (isContradicted(step, { ballot, value })) {
+    startAgain(step)
     return
   }
   const sign = whatToSign({ ballot, value })
   if (sign !== null && signature === null) {
-    turn.reject('PEER_SIGNATURE', `${from} has not signed the grant`)
+    reject(step, { code: 'PEER_SIGNATURE', why: `${from} has not signed the grant` })
     return
   }
   const signatures = new Map(proposal.signatures).set(from, signature)
-  turn.set({ proposal: { ...proposal, signatures } })
+  setState(step, { proposal: { ...proposal, signatures } })
   if (signatures.size < needed) return
   const signed = new Map([...signatures].flatMap(([node, text]) => (text === null ? [] : [[node, text] as const])))
-  const proof = sign === null ? value.proof : turn.context.prove(sign, signed)
+  const proof = sign === null ? value.proof : step.context.prove(sign, signed)
   const decided: Accepted = { ballot, value: { ...value, proof } }
-  learn(turn, decided)
-  turn.answer(send, events)
-  turn.tellOthers({ m: 'decided', decided })
-  done(turn)
+  learn(step, decided)
+  passOn(step, send, events)
+  tellOthers(step, { m: 'decided', decided })
+  done(step)
 }
 
 /** Waits when another node has a higher ballot. The waiting time depends on the node's position in the list, so that nodes do not collide again. */
-export function onRefused(turn: Turn, from: NodeId, { ballot, promised }: Message<'refused'>): void {
-  const { proposal, config, counter } = turn.state
-  turn.set({ counter: Math.max(counter, promised.counter) })
+export function onRefused(step: CurrentStep, from: NodeId, { ballot, promised }: Message<'refused'>): void {
+  const { proposal, config, counter } = step.state
+  setState(step, { counter: Math.max(counter, promised.counter) })
   if (proposal === null || proposal.kind === 'waiting' || compareBallots(proposal.ballot, ballot) !== 0) return
   // The node has promised this ballot before, and received the question twice.
   const answered = proposal.kind === 'accepting' || proposal.promises.has(from)
   if (answered && compareBallots(promised, ballot) <= 0) return
   const { ask, attempt, until } = proposal
-  turn.set({ proposal: { kind: 'waiting', ask, attempt, until } })
+  setState(step, { proposal: { kind: 'waiting', ask, attempt, until } })
   const rank = config.members.indexOf(config.member.node) + 1
-  turn.timer('proposal', (LIMITS.arbiterBackOffMs * rank * attempt) as Ms)
+  setTimer(step, 'proposal', (LIMITS.arbiterBackOffMs * rank * attempt) as Ms)
 }
 
 /** Tries again under a higher ballot, until the time for the request is over. */
-export function onProposalTimer(turn: Turn): void {
-  const { proposal } = turn.state
+export function onProposalTimer(step: CurrentStep): void {
+  const { proposal } = step.state
   if (proposal === null) return
   const { ask, attempt, until } = proposal
-  if (turn.context.now >= until) {
-    refuseAsk(turn, ask, 'no majority of the arbiter nodes has answered in time')
-    done(turn)
+  if (step.context.now >= until) {
+    refuseAsk(step, ask, 'no majority of the arbiter nodes has answered in time')
+    done(step)
     return
   }
-  prepare(turn, { ask, attempt: attempt + 1, until })
+  prepare(step, { ask, attempt: attempt + 1, until })
 }
 
 /** Restarts the current proposal. Promises and votes for it so far do not count any more. */
-export function startAgain(turn: Turn): void {
-  const { proposal } = turn.state
+export function startAgain(step: CurrentStep): void {
+  const { proposal } = step.state
   if (proposal === null || proposal.kind === 'waiting') return
   const { ask, attempt, until } = proposal
-  turn.set({ proposal: { kind: 'waiting', ask, attempt, until } })
-  turn.timer('proposal', LIMITS.arbiterBackOffMs)
+  setState(step, { proposal: { kind: 'waiting', ask, attempt, until } })
+  setTimer(step, 'proposal', LIMITS.arbiterBackOffMs)
 }
 
-function done(turn: Turn): void {
-  turn.set({ proposal: null })
-  turn.timer('proposal', null)
+function done(step: CurrentStep): void {
+  setState(step, { proposal: null })
+  setTimer(step, 'proposal', null)
 }
 
 /** Answers that the outcome is unknown: a value that a minority has accepted may still be decided by another node's proposal. */
-function refuseAsk(turn: Turn, ask: Ask, why: string): void {
+function refuseAsk(step: CurrentStep, ask: Ask, why: string): void {
   if (ask === null || !isRequest(ask)) return
   const refusal: Refusal = { code: 'UNREACHABLE', why, retryAfterMs: null }
-  turn.answer([{ kind: 'reply', to: ask.from, outcome: { ok: false, ...refusal } }], [])
+  passOn(step, [{ kind: 'reply', to: ask.from, outcome: { ok: false, ...refusal } }], [])
 }
 
 function isRequest(input: RegistryInput): input is Extract<RegistryInput, { readonly from: unknown }> {

@@ -1,11 +1,11 @@
 /** State of an arbiter node: its vote, what it has heard, and its proposal (MJ1). `member` in a name means such a node. */
-import type { Grant } from '../../crypto/statement-types.ts'
+
+import type { Credential, Grant } from '../../crypto/statement-types.ts'
 import type { ClusterPolicy } from '../../genesis.ts'
 import type { ClusterId, Instant, Jws, NetworkId, NodeId } from '../../ids.ts'
 import type { RegistryEvent, RegistryInput, RegistrySend, Report } from '../registry/messages.ts'
 import type { Acknowledged, Created, ForeignSilence, Member } from '../registry/types.ts'
 import type { Ballot } from './ballot.ts'
-import type { ProvenGrant } from './overtaken.ts'
 
 /** The value on which the arbiter nodes agree: the complete registry of their cluster. */
 export interface RegisterValue {
@@ -146,4 +146,10 @@ export interface ArbiterState {
 export interface GrantAtBallot {
   readonly grant: Grant
   readonly ballot: Ballot
+}
+
+/** A grant of this cluster that the driver has verified. */
+export interface ProvenGrant {
+  readonly grant: Grant
+  readonly credential: Credential
 }

@@ -2,16 +2,8 @@
 import { type ClusterId, compareTokens, type Instant, sameToken } from '../../ids.ts'
 import { LIMITS } from '../../limits.ts'
 import { unchanged } from '../step.ts'
-import type {
-  AuditEvent,
-  AuditInput,
-  AuditState,
-  AuditStep,
-  CountedError,
-  Counter,
-  ErrorKind,
-  Reporter,
-} from './types.ts'
+import type { ErrorKind } from './policy.ts'
+import type { AuditEvent, AuditInput, AuditState, AuditStep, CountedError, Counter, Reporter } from './types.ts'
 
 /** Starts a new counter for a higher token, and ends an order against the previous master. Under the same token only `recovering` can change. */
 export function beginCounter(state: AuditState, input: Extract<AuditInput, { kind: 'master' }>): AuditStep {

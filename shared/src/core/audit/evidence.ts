@@ -4,7 +4,8 @@ import { LIMITS } from '../../limits.ts'
 import { faultsTolerated } from '../ledger/types.ts'
 import { unchanged } from '../step.ts'
 import { count, counterOf, unknown, withCounter } from './counters.ts'
-import type { AuditEvent, AuditInput, AuditState, AuditStep, Counter, ErrorKind } from './types.ts'
+import type { ErrorKind } from './policy.ts'
+import type { AuditEvent, AuditInput, AuditState, AuditStep, Counter } from './types.ts'
 
 type Input<Name extends AuditInput['kind']> = Extract<AuditInput, { readonly kind: Name }>
 

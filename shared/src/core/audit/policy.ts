@@ -1,5 +1,4 @@
 /** The policy of the audit: how errors are weighted, and when a switch is ordered. */
-import type { ErrorKind } from './types.ts'
 
 export interface AuditPolicy {
   /** How long an error counts. */
@@ -20,3 +19,6 @@ export const AUDIT_DEFAULTS: AuditPolicy = {
   missedInARow: 20,
   recoverAfterMs: 30_000,
 }
+
+/** Kinds of errors that are counted against a master (NW5). */
+export type ErrorKind = 'result-mismatch' | 'equivocation' | 'invalid-proposal' | 'missed-votes'

@@ -1,11 +1,9 @@
 /** Inputs, state and outputs of the audit (NW4, NW5, RG6). */
-import type { ClusterId, Epoch, Generation, Hash, Height, Instant, NodeId, Round } from '../../ids.ts'
-import type { OrderView } from '../../protocol/control.ts'
-import type { Step } from '../step.ts'
-import type { AuditPolicy } from './policy.ts'
 
-/** Kinds of errors that are counted against a master (NW5). */
-export type ErrorKind = 'result-mismatch' | 'equivocation' | 'invalid-proposal' | 'missed-votes'
+import type { ClusterId, Epoch, Generation, Hash, Height, Instant, NodeId, Round } from '../../ids.ts'
+import type { OrderView } from '../../protocol/registry-view.ts'
+import type { Step } from '../step.ts'
+import type { AuditPolicy, ErrorKind } from './policy.ts'
 
 /** A master and its token. */
 export interface Reporter {

@@ -1,8 +1,9 @@
 /** Tendermint with clusters as validators (arXiv 1807.04938). `L22` in a comment is line 22 of the paper's Algorithm 1. See SPEC.md. */
+
 import { unreachable } from '../../assert.ts'
 import { compareTokens, type Round } from '../../ids.ts'
-import { noOutputs, type Step, stepOf } from '../step.ts'
-import { type Effects, reject } from './effects.ts'
+import { reject, type Step, stepOf } from '../step.ts'
+import type { CurrentStep } from './current-step.ts'
 import type { JudgedProposal } from './proposal-book.ts'
 import { proposer } from './proposer.ts'
 import { receiveLateProposal, receiveLateVote, receiveProposal, receiveVote } from './receive.ts'
@@ -36,13 +37,13 @@ export function consensusStep(
   input: ConsensusInput,
   _context: ConsensusContext,
 ): ConsensusOutput {
-  const effects: Effects = noOutputs()
+  const step: CurrentStep = stepOf(state)
   const handle = TABLE[state.kind][input.kind] as Handler<ConsensusState, ConsensusInput>
-  const next = handle(state, input, effects)
-  return stepOf(next, effects)
+  const next = handle(state, input, step)
+  return stepOf(next, step)
 }
 
-type Handler<State, Input> = (state: State, input: Input, effects: Effects) => ConsensusState
+type Handler<State, Input> = (state: State, input: Input, step: CurrentStep) => ConsensusState
 type StateOf<Name extends StateName> = Extract<ConsensusState, { readonly kind: Name }>
 
 const TABLE: { readonly [S in StateName]: { readonly [I in InputName]: Handler<StateOf<S>, InputOf<I>> } } = {
@@ -58,7 +59,7 @@ const TABLE: { readonly [S in StateName]: { readonly [I in InputName]: Handler<S
   },
   waiting: {
     start: startHeight,
-    work: (state, _input, effects) => begin(state, effects),
+    work: (state, _input, step) => begin(state, step),
     proposal: onProposal,
     vote: onVote,
     timeout: stay,
@@ -92,66 +93,66 @@ function stay(state: ConsensusState): ConsensusState {
   return state
 }
 
-function refuse(state: ConsensusState, _input: unknown, effects: Effects): ConsensusState {
-  reject(effects, 'PEER_UNEXPECTED', 'no height has started')
+function refuse(state: ConsensusState, _input: unknown, step: CurrentStep): ConsensusState {
+  reject(step, { code: 'PEER_UNEXPECTED', why: 'no height has started' })
   return state
 }
 
 type AtHeight = WaitingState | RunningState | DecidedState
 
-function onVote(state: AtHeight, { vote }: InputOf<'vote'>, effects: Effects): ConsensusState {
-  effects.rejected = screenVote(vote, state.height, state.setting) ?? undefined
-  if (effects.rejected !== undefined) return state
-  if (state.kind === 'decided') return receiveLateVote(state, vote, effects)
-  return receiveVote(state.kind === 'waiting' ? begin(state, effects) : state, vote, effects)
+function onVote(state: AtHeight, { vote }: InputOf<'vote'>, step: CurrentStep): ConsensusState {
+  reject(step, screenVote(vote, state.height, state.setting) ?? undefined)
+  if (step.rejected !== undefined) return state
+  if (state.kind === 'decided') return receiveLateVote(state, vote, step)
+  return receiveVote(state.kind === 'waiting' ? begin(state, step) : state, vote, step)
 }
 
-function onProposal(state: AtHeight, input: InputOf<'proposal'>, effects: Effects): ConsensusState {
+function onProposal(state: AtHeight, input: InputOf<'proposal'>, step: CurrentStep): ConsensusState {
   const { proposal, valid, needsPolka = false, tokens } = input
-  effects.rejected = screenProposal(proposal, state.height, state.setting) ?? undefined
-  if (effects.rejected !== undefined) return state
+  reject(step, screenProposal(proposal, state.height, state.setting) ?? undefined)
+  if (step.rejected !== undefined) return state
   const judged: JudgedProposal = { proposal, valid, needsPolka, tokens }
-  if (state.kind === 'decided') return receiveLateProposal(state, judged, effects)
-  return receiveProposal(state.kind === 'waiting' ? begin(state, effects) : state, judged, effects)
+  if (state.kind === 'decided') return receiveLateProposal(state, judged, step)
+  return receiveProposal(state.kind === 'waiting' ? begin(state, step) : state, judged, step)
 }
 
-function onTimeout(state: RunningState, input: InputOf<'timeout'>, effects: Effects): ConsensusState {
+function onTimeout(state: RunningState, input: InputOf<'timeout'>, step: CurrentStep): ConsensusState {
   const { timeout, height, round } = input
   if (height !== state.height || round !== state.round) return state
-  const next = timedOut(state, timeout, effects)
+  const next = timedOut(state, timeout, step)
   if (next === null) return state
-  effects.events.push({ kind: 'timedOut', timeout, height, round })
-  return settle(next, effects)
+  step.events.push({ kind: 'timedOut', timeout, height, round })
+  return settle(next, step)
 }
 
 /** Null when that timer does not run in this state. */
-function timedOut(state: RunningState, kind: TimeoutKind, effects: Effects): RunningState | null {
+function timedOut(state: RunningState, kind: TimeoutKind, step: CurrentStep): RunningState | null {
   const { progress, precommitTimer, round } = state
   switch (kind) {
     case 'propose': // L57–L60
-      return progress.step === 'propose' ? prevote(state, null, effects) : null
+      return progress.step === 'propose' ? prevote(state, null, step) : null
     case 'prevote': // L61–L64
-      return progress.step === 'prevote' && progress.timer ? precommit(state, null, effects) : null
+      return progress.step === 'prevote' && progress.timer ? precommit(state, null, step) : null
     case 'precommit': // L65–L67
-      return precommitTimer ? skipToRound(state, (round + 1) as Round, effects) : null
+      return precommitTimer ? skipToRound(state, (round + 1) as Round, step) : null
     default:
       return unreachable(kind)
   }
 }
 
 /** L18–L19. Ignores an answer that arrives after the propose step. */
-function onValue(state: RunningState, { height, round, block }: InputOf<'value'>, effects: Effects): ConsensusState {
+function onValue(state: RunningState, { height, round, block }: InputOf<'value'>, step: CurrentStep): ConsensusState {
   const awaited = state.progress.step === 'propose' && state.progress.awaitsValue
   if (!awaited || height !== state.height || round !== state.round) return state
-  return propose(state, -1, block, effects)
+  return propose(state, -1, block, step)
 }
 
 /** Acts as if the propose timeout had expired (L57), unless the proposal has arrived. */
-function onSuspicion(state: RunningState, input: InputOf<'suspectProposer'>, effects: Effects): ConsensusState {
+function onSuspicion(state: RunningState, input: InputOf<'suspectProposer'>, step: CurrentStep): ConsensusState {
   const { height, round, setting, proposals } = state
   const turn = proposer(setting.roster.clusters, height, round)
   if (input.cluster !== turn || turn === setting.self || proposals.has(round)) return state
-  return onTimeout(state, { kind: 'timeout', timeout: 'propose', height, round }, effects)
+  return onTimeout(state, { kind: 'timeout', timeout: 'propose', height, round }, step)
 }
 
 function noteToken(state: AtHeight, { cluster, token }: InputOf<'repriseTokens'>): ConsensusState {

@@ -1,6 +1,6 @@
 /** Enters rounds, proposes, and casts votes. `rules.ts` decides when. */
 import type { Hash, Round } from '../../ids.ts'
-import { cancelTimer, cancelTimers, type Effects, startTimer } from './effects.ts'
+import { type CurrentStep, cancelTimer, cancelTimers, startTimer } from './current-step.ts'
 import type { VoteType } from './messages.ts'
 import { NO_ACTS, type OwnActs, withProposal, withVote } from './own-acts.ts'
 import { proposer } from './proposer.ts'
@@ -27,7 +27,7 @@ export function blankHeight(at: Omit<WaitingState, 'kind'>): RunningState {
 }
 
 /** L11–L21, StartRound. The proposer starts the propose timer too, because its own host may fail to provide a block. */
-export function enterRound(before: RunningState, round: Round, effects: Effects): RunningState {
+export function enterRound(before: RunningState, round: Round, step: CurrentStep): RunningState {
   const { height, setting } = before
   const turn = proposer(setting.roster.clusters, height, round)
   const state: RunningState = {
@@ -37,11 +37,11 @@ export function enterRound(before: RunningState, round: Round, effects: Effects)
     precommitTimer: false,
     votes: pruneRounds(before.votes, round),
   }
-  startTimer(state, 'propose', effects)
-  effects.events.push({ kind: 'roundEntered', height, round, proposer: turn })
+  startTimer(state, 'propose', step)
+  step.events.push({ kind: 'roundEntered', height, round, proposer: turn })
   if (turn !== setting.self || !setting.mayVote) return state
-  if (state.valid !== null) return propose(state, shownRound(state, state.valid), state.valid.block, effects)
-  effects.send.push({ kind: 'getValue', height, round })
+  if (state.valid !== null) return propose(state, shownRound(state, state.valid), state.valid.block, step)
+  step.send.push({ kind: 'getValue', height, round })
   return { ...state, progress: { step: 'propose', awaitsValue: true } }
 }
 
@@ -54,15 +54,15 @@ function shownRound({ votes }: RunningState, { round, block }: ValueAtRound): nu
 }
 
 /** Leaves a round for a later one. */
-export function skipToRound(state: RunningState, round: Round, effects: Effects): RunningState {
-  cancelTimers(state, effects)
-  return enterRound(state, round, effects)
+export function skipToRound(state: RunningState, round: Round, step: CurrentStep): RunningState {
+  cancelTimers(state, step)
+  return enterRound(state, round, step)
 }
 
 /** L19. `validRound` is -1 for a new block. */
-export function propose(state: RunningState, validRound: number, block: Hash, effects: Effects): RunningState {
+export function propose(state: RunningState, validRound: number, block: Hash, step: CurrentStep): RunningState {
   const { height, round } = state
-  effects.send.push({ kind: 'propose', height, round, validRound, block, again: false })
+  step.send.push({ kind: 'propose', height, round, validRound, block, again: false })
   return {
     ...state,
     acts: withProposal(state.acts, round, { validRound, block }),
@@ -71,24 +71,24 @@ export function propose(state: RunningState, validRound: number, block: Hash, ef
 }
 
 /** Ends the propose step with a prevote. */
-export function prevote(state: RunningState, block: Hash | null, effects: Effects): RunningState {
-  cancelTimer(effects, 'propose')
-  const acts = castVote(state, 'prevote', block, effects)
+export function prevote(state: RunningState, block: Hash | null, step: CurrentStep): RunningState {
+  cancelTimer(step, 'propose')
+  const acts = castVote(state, 'prevote', block, step)
   return { ...state, acts, progress: { step: 'prevote', timer: false } }
 }
 
 /** Ends the prevote step with a precommit, and locks the block (L38–L39). An observer does not vote, so it locks nothing. */
-export function precommit(state: RunningState, block: Hash | null, effects: Effects): RunningState {
-  if (state.progress.step === 'prevote' && state.progress.timer) cancelTimer(effects, 'prevote')
-  const acts = castVote(state, 'precommit', block, effects)
+export function precommit(state: RunningState, block: Hash | null, step: CurrentStep): RunningState {
+  if (state.progress.step === 'prevote' && state.progress.timer) cancelTimer(step, 'prevote')
+  const acts = castVote(state, 'precommit', block, step)
   const locked = block !== null && state.setting.mayVote ? { round: state.round, block } : state.locked
   return { ...state, acts, locked, progress: { step: 'precommit' } }
 }
 
-function castVote(state: RunningState, type: VoteType, block: Hash | null, effects: Effects): OwnActs {
+function castVote(state: RunningState, type: VoteType, block: Hash | null, step: CurrentStep): OwnActs {
   if (!state.setting.mayVote) return state.acts
   const { height, round } = state
   const polka = type === 'precommit' && block !== null ? { polka: prevotesFor(state.votes, round, block) } : {}
-  effects.send.push({ kind: 'vote', height, round, type, block, again: false, ...polka })
+  step.send.push({ kind: 'vote', height, round, type, block, again: false, ...polka })
   return withVote(state.acts, round, type, block)
 }

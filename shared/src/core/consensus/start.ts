@@ -1,7 +1,7 @@
 /** Starts a height, either from the beginning or from the acts that the cluster's log has for it (GU7). */
 import { assert } from '../../assert.ts'
 import type { Round } from '../../ids.ts'
-import { cancelTimers, type Effects, startTimer } from './effects.ts'
+import { type CurrentStep, cancelTimers, startTimer } from './current-step.ts'
 import { proposer } from './proposer.ts'
 import type { OwnRecord, ResumeState } from './resume.ts'
 import { type Roster, rosterOf } from './roster.ts'
@@ -19,24 +19,24 @@ import type {
 import { withPolka } from './vote-keeper.ts'
 
 /** Starts a height that is not lower than the current one. A decided height cannot be started again. */
-export function startHeight(before: ConsensusState, input: InputOf<'start'>, effects: Effects): ConsensusState {
+export function startHeight(before: ConsensusState, input: InputOf<'start'>, step: CurrentStep): ConsensusState {
   const { height, self, resume, mayVote } = input
   if (before.kind !== 'idle') assert(height >= before.height, 'heights never fall')
   if (before.kind === 'decided') assert(height > before.height, 'a decided height is not started again')
   assert(resume === null || resume.height === height, 'resume from records of this height')
-  cancelTimers(before, effects)
+  cancelTimers(before, step)
   const roster = rosterFor(before, input)
   assert(roster.positions.has(self), 'this cluster is one of the network')
   const setting: HeightSetting = { roster, self, mayVote, timeouts: input.timeouts ?? LAN_TIMEOUTS }
   const waiting: WaitingState = { kind: 'waiting', height, setting, tokens: new Map() }
   if (resume === null) return waiting
-  if (!mayVote) return enterRound(blankHeight(waiting), resume.round, effects)
-  return resumeHeight(waiting, resume, effects)
+  if (!mayVote) return enterRound(blankHeight(waiting), resume.round, step)
+  return resumeHeight(waiting, resume, step)
 }
 
 /** Enters round 0. */
-export function begin(state: WaitingState, effects: Effects): RunningState {
-  return enterRound(blankHeight(state), 0 as Round, effects)
+export function begin(state: WaitingState, step: CurrentStep): RunningState {
+  return enterRound(blankHeight(state), 0 as Round, step)
 }
 
 /**
@@ -44,7 +44,7 @@ export function begin(state: WaitingState, effects: Effects): RunningState {
  * only under a lower token. No new act replaces a recorded one, so nothing is contradicted. The released votes count when the host feeds them back.
  * The prevotes that justify the lock count at once, so that they can be shown to others (L28).
  */
-function resumeHeight(at: WaitingState, resume: ResumeState, effects: Effects): RunningState {
+function resumeHeight(at: WaitingState, resume: ResumeState, step: CurrentStep): RunningState {
   const { round, acts, locked, polka } = resume
   const blank = blankHeight(at)
   const state: RunningState = {
@@ -57,9 +57,9 @@ function resumeHeight(at: WaitingState, resume: ResumeState, effects: Effects): 
     progress: resumedProgress(resume),
   }
   const turn = proposer(at.setting.roster.clusters, at.height, round)
-  effects.events.push({ kind: 'roundEntered', height: at.height, round, proposer: turn })
-  for (const record of resume.records) effects.send.push(releasedAgain(record))
-  if (state.progress.step === 'propose') startTimer(state, 'propose', effects)
+  step.events.push({ kind: 'roundEntered', height: at.height, round, proposer: turn })
+  for (const record of resume.records) step.send.push(releasedAgain(record))
+  if (state.progress.step === 'propose') startTimer(state, 'propose', step)
   return state
 }
 

@@ -1,8 +1,10 @@
 /** The session with the arbiter. Its events can make a waiting candidate claim at once. */
+
 import { LIMITS } from '../../limits.ts'
+import { setState } from '../step.ts'
+import type { CurrentStep } from './current-step.ts'
 import type { Input } from './inputs.ts'
 import { sendReport } from './reporting.ts'
-import type { Turn } from './turn.ts'
 import { hastenClaim } from './view.ts'
 
 /**
@@ -10,40 +12,40 @@ import { hastenClaim } from './view.ts'
  * a nonce. Epoch 1 is granted only once, and the session or process that answered may have ended when the grant arrives. So the challenge
  * is on disk before the answer leaves.
  */
-export function onChallenged(turn: Turn, { challenge }: Input<'challenged'>): void {
-  const { own, challenges } = turn.state
+export function onChallenged(step: CurrentStep, { challenge }: Input<'challenged'>): void {
+  const { own, challenges } = step.state
   if (own === null && !challenges.includes(challenge)) {
     const kept = [...challenges, challenge].slice(-LIMITS.challengesKept)
-    turn.write({ kind: 'challenges', challenges: kept })
-    turn.set({ challenges: kept })
+    step.write.push({ kind: 'challenges', challenges: kept })
+    setState(step, { challenges: kept })
   }
-  turn.send({ kind: 'answerChallenge', challenge })
+  step.send.push({ kind: 'answerChallenge', challenge })
 }
 
-export function onAuthorityUp(turn: Turn): void {
-  turn.set({ authority: { ...turn.state.authority, linkUp: true } })
-  sendReport(turn)
-  hastenClaim(turn, true)
+export function onAuthorityUp(step: CurrentStep): void {
+  setState(step, { authority: { ...step.state.authority, linkUp: true } })
+  sendReport(step)
+  hastenClaim(step, true)
 }
 
-export function onAuthorityDown(turn: Turn): void {
-  turn.set({ authority: { ...turn.state.authority, linkUp: false, unanswered: [] } })
+export function onAuthorityDown(step: CurrentStep): void {
+  setState(step, { authority: { ...step.state.authority, linkUp: false, unanswered: [] } })
 }
 
 /**
  * RG3: the arbiter no longer hears the master once its session has closed, so a refused claim is repeated now. A claim without an answer
  * reached the arbiter after that, and needs no repeat.
  */
-export function onSessionClosed(turn: Turn, { node }: Input<'sessionClosed'>): void {
-  if (node === turn.state.own?.node) hastenClaim(turn, false)
+export function onSessionClosed(step: CurrentStep, { node }: Input<'sessionClosed'>): void {
+  if (node === step.state.own?.node) hastenClaim(step, false)
 }
 
 /** The answer proves contact at the time when the report was sent, not when the answer arrived. */
-export function onHeardByAuthority(turn: Turn, { report }: Input<'heardByAuthority'>): void {
-  const { authority } = turn.state
+export function onHeardByAuthority(step: CurrentStep, { report }: Input<'heardByAuthority'>): void {
+  const { authority } = step.state
   const answered = authority.unanswered.find((sent) => sent.report === report)
   if (answered === undefined) return
-  turn.set({
+  setState(step, {
     authority: {
       ...authority,
       answeredAt: answered.sentAt,

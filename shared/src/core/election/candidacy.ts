@@ -1,10 +1,13 @@
 /** How a follower comes to claim: suspicion, wait for better candidates (EL4), pre-vote (EL3), claim. */
+
 import type { Instant, Ms } from '../../ids.ts'
+import { setState, setTimer } from '../step.ts'
 import { barToStanding, rank } from './candidates.ts'
 import { claimDue, sendClaim } from './claim.ts'
+import type { CurrentStep } from './current-step.ts'
+import { become } from './current-step.ts'
 import { suspicion } from './detection.ts'
 import { askPeers } from './pre-vote.ts'
-import type { Turn } from './turn.ts'
 import type { Suspicion } from './types.ts'
 
 /** A stronger reason takes effect at once. A refused reconnect outweighs silence (EL3). */
@@ -19,84 +22,84 @@ const STRENGTH: Record<Suspicion['kind'], number> = {
 }
 
 /** Called at the end of every step: derives the role of this node from what it knows now. */
-export function consider(turn: Turn): void {
-  const { role } = turn.state
+export function consider(step: CurrentStep): void {
+  const { role } = step.state
   if (role.kind !== 'follower' && role.kind !== 'suspecting' && role.kind !== 'preVoting' && role.kind !== 'claiming')
     return
-  const why = suspicion(turn.state, turn.now)
+  const why = suspicion(step.state, step.now)
   if (why === null) {
-    standDown(turn)
+    standDown(step)
     return
   }
   if (role.kind === 'follower') {
-    suspect(turn, why)
+    suspect(step, why)
     return
   }
 
   // RG6: from now on the nodes outside the sync set stand too, in the order of EL4.
   if (why.kind === 'lost' && role.why.kind !== 'lost') {
-    suspect(turn, why)
+    suspect(step, why)
     return
   }
   const stronger = STRENGTH[why.kind] > STRENGTH[role.why.kind]
-  turn.set({ role: { ...role, why } })
-  const bar = barToStanding(turn.state, why.kind)
+  setState(step, { role: { ...role, why } })
+  const bar = barToStanding(step.state, why.kind)
   if (bar !== null) {
-    if (role.kind !== 'suspecting') turn.become({ kind: 'suspecting', why, standAt: turn.now }, bar)
+    if (role.kind !== 'suspecting') become(step, { kind: 'suspecting', why, standAt: step.now }, bar)
     return
   }
   switch (role.kind) {
     case 'suspecting':
-      stand(turn, why, stronger ? turn.now : role.standAt)
+      stand(step, why, stronger ? step.now : role.standAt)
       return
     case 'preVoting':
       // The new reason needs no pre-vote.
-      if (needsNoPreVote(why)) sendClaim(turn, why, turn.now)
+      if (needsNoPreVote(why)) sendClaim(step, why, step.now)
       return
     case 'claiming':
-      if (stronger || claimDue(turn)) claimAgain(turn, why, role.preVotedAt)
+      if (stronger || claimDue(step)) claimAgain(step, why, role.preVotedAt)
       return
   }
 }
 
-function suspect(turn: Turn, why: Suspicion): void {
-  const master = turn.state.own?.node ?? turn.state.config.node
-  const wait = needsNoPreVote(why) ? 0 : rank(turn.state, turn.now, why.kind) * turn.state.config.heartbeatMs
-  const standAt = (turn.now + wait) as Instant
-  turn.set({ suspectedSince: turn.now })
-  turn.become({ kind: 'suspecting', why, standAt }, `${master} is suspected: ${why.kind}`)
-  turn.event({ kind: 'suspected', master, why: why.kind })
-  if (barToStanding(turn.state, why.kind) === null) stand(turn, why, standAt)
+function suspect(step: CurrentStep, why: Suspicion): void {
+  const master = step.state.own?.node ?? step.state.config.node
+  const wait = needsNoPreVote(why) ? 0 : rank(step.state, step.now, why.kind) * step.state.config.heartbeatMs
+  const standAt = (step.now + wait) as Instant
+  setState(step, { suspectedSince: step.now })
+  become(step, { kind: 'suspecting', why, standAt }, `${master} is suspected: ${why.kind}`)
+  step.events.push({ kind: 'suspected', master, why: why.kind })
+  if (barToStanding(step.state, why.kind) === null) stand(step, why, standAt)
 }
 
-function stand(turn: Turn, why: Suspicion, standAt: Instant): void {
-  if (turn.now < standAt) {
-    turn.timer('stand', (standAt - turn.now) as Ms)
+function stand(step: CurrentStep, why: Suspicion, standAt: Instant): void {
+  if (step.now < standAt) {
+    setTimer(step, 'stand', (standAt - step.now) as Ms)
     return
   }
   if (needsNoPreVote(why)) {
-    sendClaim(turn, why, turn.now)
+    sendClaim(step, why, step.now)
     return
   }
-  askPeers(turn, why)
+  askPeers(step, why)
 }
 
 /** A pre-vote is valid for `suspectAfter`. After that, the peers are asked again. */
-function claimAgain(turn: Turn, why: Suspicion, preVotedAt: Instant): void {
+function claimAgain(step: CurrentStep, why: Suspicion, preVotedAt: Instant): void {
   if (needsNoPreVote(why)) {
-    sendClaim(turn, why, turn.now)
+    sendClaim(step, why, step.now)
     return
   }
-  if (turn.now - preVotedAt < turn.state.config.suspectAfterMs) {
-    sendClaim(turn, why, preVotedAt)
+  if (step.now - preVotedAt < step.state.config.suspectAfterMs) {
+    sendClaim(step, why, preVotedAt)
     return
   }
-  askPeers(turn, why)
+  askPeers(step, why)
 }
 
-function standDown(turn: Turn): void {
-  turn.set({ suspectedSince: null })
-  if (turn.state.role.kind !== 'follower') turn.become({ kind: 'follower' }, 'this node hears the master')
+function standDown(step: CurrentStep): void {
+  setState(step, { suspectedSince: null })
+  if (step.state.role.kind !== 'follower') become(step, { kind: 'follower' }, 'this node hears the master')
 }
 
 /**

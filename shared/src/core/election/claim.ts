@@ -1,10 +1,14 @@
 /** Claims the next epoch from the arbiter (RG2), handles the answers and repeats the claim. */
+
 import type { Claim, ClaimEvidence } from '../../crypto/statement-types.ts'
 import type { Instant, Ms } from '../../ids.ts'
+import { setState, setTimer } from '../step.ts'
 import { comingStandby } from './candidates.ts'
+import type { CurrentStep } from './current-step.ts'
+import { become } from './current-step.ts'
+import type { Input } from './inputs.ts'
 import { formatNonce, nextToken, registry } from './known.ts'
-import type { Turn } from './turn.ts'
-import type { ElectionState, Input, KnownRegistry, Suspicion } from './types.ts'
+import type { ElectionState, KnownRegistry, Suspicion } from './types.ts'
 import { adoptView } from './view.ts'
 
 /** The shortest time between two claims, whatever the arbiter allows. */
@@ -14,40 +18,41 @@ const RETRY_MIN_MS = 10
  * Sends a claim for the token after the recorded one. A process uses one nonce for each token: a repeat is the same claim (RG1 makes it
  * idempotent), and the grant for any copy makes this process master (EL5).
  */
-export function sendClaim(turn: Turn, why: Suspicion, preVotedAt: Instant): void {
-  const { state, now } = turn
+export function sendClaim(step: CurrentStep, why: Suspicion, preVotedAt: Instant): void {
+  const { state, now } = step
   const known = registry(state)
   if (known === null) return
   const request = state.counters.request
   const claim = makeClaim(state, known, why, now)
-  turn.set({
+  setState(step, {
     counters: { ...state.counters, request: request + 1 },
     asked: { token: nextToken(known.token), nonce: claim.nonce },
   })
   const { durableIndex, complete } = state.log
   const log = { durableIndex, complete }
-  turn.become(
+  become(
+    step,
     { kind: 'claiming', why, request, log, sentAt: now, retryAt: null, preVotedAt },
     `claims (reason: ${why.kind})`,
   )
-  turn.timer('claim', state.config.suspectAfterMs)
-  turn.send({ kind: 'claim', request, claim })
-  turn.event({ kind: 'claimSent', request, token: nextToken(known.token), why: why.kind })
+  setTimer(step, 'claim', state.config.suspectAfterMs)
+  step.send.push({ kind: 'claim', request, claim })
+  step.events.push({ kind: 'claimSent', request, token: nextToken(known.token), why: why.kind })
 }
 
 /** RG8: the registered master claims a token of the registry's new generation, and stays master meanwhile. */
-export function sendRenewal(turn: Turn): void {
-  const { state, now } = turn
+export function sendRenewal(step: CurrentStep): void {
+  const { state, now } = step
   const known = registry(state)
   if (known === null) return
   const request = state.counters.request
   const claim = makeClaim(state, known, { kind: 'own' }, now)
-  turn.set({
+  setState(step, {
     counters: { ...state.counters, request: request + 1 },
     asked: { token: nextToken(known.token), nonce: claim.nonce },
   })
-  turn.send({ kind: 'claim', request, claim })
-  turn.event({ kind: 'claimSent', request, token: nextToken(known.token), why: 'own' })
+  step.send.push({ kind: 'claim', request, claim })
+  step.events.push({ kind: 'claimSent', request, token: nextToken(known.token), why: 'own' })
 }
 
 function makeClaim(state: ElectionState, known: KnownRegistry, why: Suspicion, now: Instant): Claim {
@@ -73,80 +78,80 @@ function evidence(why: Suspicion, now: Instant): ClaimEvidence {
 }
 
 /** A grant arrives as `grantSeen`. The reply only says how the claim was judged. */
-export function onClaimReply(turn: Turn, { request, outcome }: Input<'claimReply'>): void {
-  const before = registry(turn.state)
-  if (outcome.state !== null) adoptView(turn, outcome.state)
-  const { role, config } = turn.state
+export function onClaimReply(step: CurrentStep, { request, outcome }: Input<'claimReply'>): void {
+  const before = registry(step.state)
+  if (outcome.state !== null) adoptView(step, outcome.state)
+  const { role, config } = step.state
   if (role.kind !== 'claiming' || role.request !== request || outcome.ok) return
-  turn.event({ kind: 'claimRefused', request, code: outcome.code, why: outcome.why })
+  step.events.push({ kind: 'claimRefused', request, code: outcome.code, why: outcome.why })
 
   const asked = outcome.retryAfterMs ?? config.heartbeatMs
   switch (outcome.code) {
     case 'MASTER_ALIVE':
       // The arbiter hears the master only as often as the master reports. Claiming more often would only fill the event log.
-      retry(turn, Math.max(RETRY_MIN_MS, Math.min(asked, config.masterTtlMs / 3)) as Ms)
+      retry(step, Math.max(RETRY_MIN_MS, Math.min(asked, config.masterTtlMs / 3)) as Ms)
       return
     case 'PAUSED':
       // RG10: a pause ends when it expires, or earlier by an operator. Then a new view of the registry arrives, and the claim is repeated
       // at once.
-      retry(turn, Math.max(RETRY_MIN_MS, Math.min(asked, config.recoverAfterMs)) as Ms)
+      retry(step, Math.max(RETRY_MIN_MS, Math.min(asked, config.recoverAfterMs)) as Ms)
       return
     case 'STALE_VERSION': {
       // The registry has changed: decide again with its new state. If there is nothing new, wait first.
-      const after = registry(turn.state)
+      const after = registry(step.state)
       if (after === null || before === null || after.version > before.version) {
-        turn.become({ kind: 'suspecting', why: role.why, standAt: turn.now }, 'the registry has changed')
+        become(step, { kind: 'suspecting', why: role.why, standAt: step.now }, 'the registry has changed')
         return
       }
-      retry(turn, config.heartbeatMs)
+      retry(step, config.heartbeatMs)
       return
     }
     case 'STARTUP_GRACE':
-      retry(turn, Math.max(RETRY_MIN_MS, Math.min(asked, config.masterTtlMs)) as Ms)
+      retry(step, Math.max(RETRY_MIN_MS, Math.min(asked, config.masterTtlMs)) as Ms)
       return
     case 'NOT_ELECTABLE': {
-      const version = registry(turn.state)?.version
+      const version = registry(step.state)?.version
       if (role.why.kind === 'lost') {
         // RG6: the missing condition may be met later, or an operator may waive it. Other clusters report what they hear of this one only
         // now and then, so claiming more often would only fill the event log.
         const [least, most] = [config.recoverAfterMs / 20, config.recoverAfterMs / 4]
-        retry(turn, Math.max(least, Math.min(outcome.retryAfterMs ?? most, most)) as Ms)
+        retry(step, Math.max(least, Math.min(outcome.retryAfterMs ?? most, most)) as Ms)
         return
       }
       if (version === undefined || outcome.retryAfterMs !== null) {
         // RG9: a master that resigned on an order is granted a new epoch once the successor that it waited for is no longer heard.
-        retry(turn, (outcome.retryAfterMs ?? config.masterTtlMs) as Ms)
+        retry(step, (outcome.retryAfterMs ?? config.masterTtlMs) as Ms)
         return
       }
-      turn.set({ unelectable: { version, ...role.log } })
-      turn.become({ kind: 'suspecting', why: role.why, standAt: turn.now }, outcome.why)
+      setState(step, { unelectable: { version, ...role.log } })
+      become(step, { kind: 'suspecting', why: role.why, standAt: step.now }, outcome.why)
       return
     }
     case 'STATEMENT_INVALID':
       // The arbiter does not accept this resignation, so it is not sent again.
-      if (role.why.kind === 'resigned') turn.set({ handedOver: null })
-      retry(turn, config.masterTtlMs)
+      if (role.why.kind === 'resigned') setState(step, { handedOver: null })
+      retry(step, config.masterTtlMs)
       return
     case 'UNREACHABLE':
       // `authorityUp` triggers the next attempt earlier.
-      retry(turn, config.suspectAfterMs)
+      retry(step, config.suspectAfterMs)
       return
     default:
-      retry(turn, (outcome.retryAfterMs ?? config.masterTtlMs) as Ms)
+      retry(step, (outcome.retryAfterMs ?? config.masterTtlMs) as Ms)
       return
   }
 }
 
-function retry(turn: Turn, after: Ms): void {
-  const { role } = turn.state
+function retry(step: CurrentStep, after: Ms): void {
+  const { role } = step.state
   if (role.kind !== 'claiming') return
-  turn.set({ role: { ...role, retryAt: (turn.now + after) as Instant } })
-  turn.timer('claim', after)
+  setState(step, { role: { ...role, retryAt: (step.now + after) as Instant } })
+  setTimer(step, 'claim', after)
 }
 
 /** True when the claim is due again: its retry time has come, or its answer is overdue. */
-export function claimDue(turn: Turn): boolean {
-  const { role, config } = turn.state
+export function claimDue(step: CurrentStep): boolean {
+  const { role, config } = step.state
   if (role.kind !== 'claiming') return false
-  return role.retryAt === null ? turn.now - role.sentAt >= config.suspectAfterMs : turn.now >= role.retryAt
+  return role.retryAt === null ? step.now - role.sentAt >= config.suspectAfterMs : step.now >= role.retryAt
 }

@@ -1,11 +1,15 @@
 /** EL1: whether this node hears the master, and whether it suspects it. */
+
 import { type Instant, type NodeId, sameToken } from '../../ids.ts'
 import type { OwnToken } from '../../ports/node-store.ts'
+import { setState } from '../step.ts'
 import { hasWholeLog } from './candidates.ts'
+import type { CurrentStep } from './current-step.ts'
+import { setPeer } from './current-step.ts'
+import type { Input } from './inputs.ts'
 import { latest, registry } from './known.ts'
 import { plannedFor, standingOrder } from './office.ts'
-import type { Turn } from './turn.ts'
-import type { ElectionState, Input, PeerState, Suspicion } from './types.ts'
+import type { ElectionState, PeerState, Suspicion } from './types.ts'
 
 const UNKNOWN_PEER: PeerState = { linkUp: false, heartbeat: null, heardAt: null, asMaster: null, probe: 'none' }
 
@@ -89,31 +93,33 @@ function lostSince(state: ElectionState): Instant | null {
 }
 
 /** Earlier heartbeats may come from another process of the peer, or from a disk that it has lost (EL6). So they are discarded. */
-export function onLinkUp(turn: Turn, { peer }: Input<'linkUp'>): void {
-  const known = turn.state.peers.get(peer) ?? UNKNOWN_PEER
-  turn.set({ peers: new Map(turn.state.peers).set(peer, { ...known, linkUp: true, heartbeat: null, probe: 'none' }) })
+export function onLinkUp(step: CurrentStep, { peer }: Input<'linkUp'>): void {
+  const known = step.state.peers.get(peer) ?? UNKNOWN_PEER
+  setState(step, {
+    peers: new Map(step.state.peers).set(peer, { ...known, linkUp: true, heartbeat: null, probe: 'none' }),
+  })
 }
 
-export function onLinkDown(turn: Turn, { peer }: Input<'linkDown'>): void {
-  turn.setPeer(peer, { linkUp: false, probe: 'none' })
+export function onLinkDown(step: CurrentStep, { peer }: Input<'linkDown'>): void {
+  setPeer(step, peer, { linkUp: false, probe: 'none' })
 }
 
-export function onProbeResult(turn: Turn, { peer, result }: Input<'probeResult'>): void {
-  const known = turn.state.peers.get(peer)
+export function onProbeResult(step: CurrentStep, { peer, result }: Input<'probeResult'>): void {
+  const known = step.state.peers.get(peer)
   // The link may have come back while the probe was under way.
-  if (known !== undefined && !known.linkUp && known.probe !== 'none') turn.setPeer(peer, { probe: result })
+  if (known !== undefined && !known.linkUp && known.probe !== 'none') setPeer(step, peer, { probe: result })
 }
 
 /** Probes the master's host as soon as its link is down, and again each tick unless it refuses. */
-export function watchMaster(turn: Turn, onTick: boolean): void {
-  const { role } = turn.state
+export function watchMaster(step: CurrentStep, onTick: boolean): void {
+  const { role } = step.state
   if (role.kind === 'master' || role.kind === 'resigning' || role.kind === 'stopped' || role.kind === 'frozen') return
-  const master = turn.state.own?.node
-  const peer = master === undefined ? undefined : turn.state.peers.get(master)
+  const master = step.state.own?.node
+  const peer = master === undefined ? undefined : step.state.peers.get(master)
   if (master === undefined || peer === undefined || peer.linkUp) return
   const again = onTick && (peer.probe === 'open' || peer.probe === 'timeout')
   if (peer.probe !== 'none' && !again) return
   // During a repeated probe the last result stands.
-  if (!again) turn.setPeer(master, { probe: 'pending' })
-  turn.send({ kind: 'probe', peer: master })
+  if (!again) setPeer(step, master, { probe: 'pending' })
+  step.send.push({ kind: 'probe', peer: master })
 }

@@ -5,8 +5,8 @@
 import type { ErrorCode } from '../../errors.ts'
 import type { Jws, NodeId, Token, Version } from '../../ids.ts'
 import type { OwnToken } from '../../ports/node-store.ts'
-import type { RegistryView } from '../../protocol/control.ts'
 import type { Heartbeat, PreVote, PreVoteAnswer } from '../../protocol/peer.ts'
+import type { RegistryView } from '../../protocol/registry-view.ts'
 import type { ElectionTimer } from './outputs.ts'
 import type { KnownGrant, LogStatus } from './types.ts'
 

@@ -1,9 +1,11 @@
 /** Invariants of every state and every step. They are asserted in production and in tests. */
 import { compareTokens, sameToken } from '../../ids.ts'
 import { hasWholeLog } from './candidates.ts'
+import type { ElectionInput } from './inputs.ts'
 import { nextToken, registry } from './known.ts'
+import type { ElectionStep } from './outputs.ts'
 import { TRANSITIONS } from './transitions.ts'
-import type { ElectionInput, ElectionState, ElectionStep } from './types.ts'
+import type { ElectionState } from './types.ts'
 
 /** Broken invariants of a state, as sentences; empty when all hold. */
 export function brokenInState(state: ElectionState): string[] {

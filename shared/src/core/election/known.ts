@@ -1,6 +1,6 @@
 /** The current master and the registry, from the newest source that this node has. */
 import { compareTokens, type Epoch, type Generation, type Instant, type Token } from '../../ids.ts'
-import type { RegistryView } from '../../protocol/control.ts'
+import type { RegistryView } from '../../protocol/registry-view.ts'
 import type { ElectionState, KnownRegistry } from './types.ts'
 
 /** The token of a node that has seen none. */

@@ -2,24 +2,27 @@
  * The election machine decides the role of one node in its cluster. It is pure: `electionStep(state, input, { now })`. SPEC.md has its
  * rules. Each input has its handler in the file of its rule, and `consider` derives the role at the end.
  */
+
 import { assert, unreachable } from '../../assert.ts'
 import { type Instant, type LogIndex, sameToken } from '../../ids.ts'
-import { type Moment, unchanged } from '../step.ts'
+import { type Moment, setState, setTimer, stepOf, unchanged } from '../step.ts'
 import { onAuthorityDown, onAuthorityUp, onChallenged, onHeardByAuthority, onSessionClosed } from './authority.ts'
 import { consider } from './candidacy.ts'
 import { onClaimReply } from './claim.ts'
+import { become, type CurrentStep } from './current-step.ts'
 import { onLinkDown, onLinkUp, onProbeResult, watchMaster } from './detection.ts'
 import { onHeartbeat, onTick } from './heartbeat.ts'
+import type { ElectionInput, Input } from './inputs.ts'
 import { brokenInStep } from './invariants.ts'
 import { NO_TOKEN } from './known.ts'
 import { leaveOffice, onGrantSeen } from './mastership.ts'
 import { obeyOrder, renewGeneration } from './office.ts'
+import type { ElectionStep, ElectionTimer } from './outputs.ts'
 import { onPreVote, onPreVoteAnswer, onRoundOver, withdrawObjections } from './pre-vote.ts'
 import { heartbeatOf, sendHeartbeats, sendReport, spokenRole } from './reporting.ts'
 import { onHandover, onHandoverOverdue, onResign, onResignationSigned, onSealed } from './resignation.ts'
 import { noticeStall, onStalled, regainCertainty } from './stall.ts'
-import { Turn } from './turn.ts'
-import type { ElectionConfig, ElectionInput, ElectionState, ElectionStep, ElectionTimer, Input } from './types.ts'
+import type { ElectionConfig, ElectionState } from './types.ts'
 import { adoptView } from './view.ts'
 
 /** The state before `started`. */
@@ -56,90 +59,90 @@ export function initialElection(config: ElectionConfig): ElectionState {
 export function electionStep(state: ElectionState, input: ElectionInput, { now }: Moment): ElectionStep {
   assert((state.role.kind === 'starting') === (input.kind === 'started'), `${input.kind} in role ${state.role.kind}`)
   if (state.role.kind === 'stopped') return unchanged(state)
-  const turn = new Turn(state, now)
-  if (input.kind !== 'started') noticeStall(turn)
-  handle(turn, input)
-  conclude(turn, state, input)
-  const done = turn.finish()
+  const step: CurrentStep = { ...stepOf(state), now }
+  if (input.kind !== 'started') noticeStall(step)
+  handle(step, input)
+  conclude(step, state, input)
+  const done = stepOf(step.state, step)
   const broken = brokenInStep(state, input, done)
   assert(broken.length === 0, `election: ${broken.join('; ')}`)
   return done
 }
 
-function handle(turn: Turn, input: ElectionInput): void {
+function handle(step: CurrentStep, input: ElectionInput): void {
   switch (input.kind) {
     case 'started':
-      onStarted(turn, input)
+      onStarted(step, input)
       return
     case 'grantSeen':
-      onGrantSeen(turn, input)
+      onGrantSeen(step, input)
       return
     case 'view':
-      adoptView(turn, input.view)
+      adoptView(step, input.view)
       return
     case 'claimReply':
-      onClaimReply(turn, input)
+      onClaimReply(step, input)
       return
     case 'linkUp':
-      onLinkUp(turn, input)
-      turn.send({ kind: 'peer', peer: input.peer, message: heartbeatOf(turn.state, turn.now) })
+      onLinkUp(step, input)
+      step.send.push({ kind: 'peer', peer: input.peer, message: heartbeatOf(step.state, step.now) })
       return
     case 'linkDown':
-      onLinkDown(turn, input)
+      onLinkDown(step, input)
       return
     case 'probeResult':
-      onProbeResult(turn, input)
+      onProbeResult(step, input)
       return
     case 'heartbeat':
-      onHeartbeat(turn, input)
+      onHeartbeat(step, input)
       return
     case 'preVote':
-      onPreVote(turn, input)
+      onPreVote(step, input)
       return
     case 'preVoteAnswer':
-      onPreVoteAnswer(turn, input)
+      onPreVoteAnswer(step, input)
       return
     case 'handover':
-      onHandover(turn, input)
+      onHandover(step, input)
       return
     case 'challenged':
-      onChallenged(turn, input)
+      onChallenged(step, input)
       return
     case 'authorityUp':
-      onAuthorityUp(turn)
+      onAuthorityUp(step)
       return
     case 'authorityDown':
-      onAuthorityDown(turn)
+      onAuthorityDown(step)
       return
     case 'revoked':
-      turn.set({ revoked: new Set(input.nodes) })
+      setState(step, { revoked: new Set(input.nodes) })
       return
     case 'sessionClosed':
-      onSessionClosed(turn, input)
+      onSessionClosed(step, input)
       return
     case 'heardByAuthority':
-      onHeardByAuthority(turn, input)
+      onHeardByAuthority(step, input)
       return
     case 'logStatus':
-      onLogStatus(turn, input)
+      onLogStatus(step, input)
       return
     case 'logLost':
-      onLogLost(turn)
+      onLogLost(step)
       return
     case 'stalled':
-      onStalled(turn, input.ms)
+      onStalled(step, input.ms)
       return
     case 'resign':
-      onResign(turn, input)
+      onResign(step, input)
       return
     case 'sealed':
-      onSealed(turn, input)
+      onSealed(step, input)
       return
     case 'resignationSigned':
-      onResignationSigned(turn, input)
+      onResignationSigned(step, input)
       return
     case 'timer':
-      onTimer(turn, input.name)
+      onTimer(step, input.name)
       return
     default:
       unreachable(input)
@@ -150,46 +153,46 @@ function handle(turn: Turn, input: ElectionInput): void {
  * EL6: the arbiter judges a claim by the log that the node has reported. So a report goes out at once, before any claim, when the log was
  * truncated, is complete again, or no longer is.
  */
-function onLogStatus(turn: Turn, { log }: Input<'logStatus'>): void {
-  const { log: before, longest } = turn.state
-  turn.set({ log, longest: Math.max(longest, log.durableIndex) as LogIndex })
-  if (log.durableIndex < before.durableIndex || log.complete !== before.complete) sendReport(turn)
+function onLogStatus(step: CurrentStep, { log }: Input<'logStatus'>): void {
+  const { log: before, longest } = step.state
+  setState(step, { log, longest: Math.max(longest, log.durableIndex) as LogIndex })
+  if (log.durableIndex < before.durableIndex || log.complete !== before.complete) sendReport(step)
 }
 
 /** RG2, EL6: this node keeps its token but no longer acts under it. A node with a complete log claims the next one. */
-function onLogLost(turn: Turn): void {
-  if (turn.state.role.kind !== 'master') return
-  leaveOffice(turn, 'logLost', null)
-  turn.set({ log: { ...turn.state.log, complete: false } })
-  turn.become({ kind: 'follower' }, 'this node runs from an old disk')
+function onLogLost(step: CurrentStep): void {
+  if (step.state.role.kind !== 'master') return
+  leaveOffice(step, 'logLost', null)
+  setState(step, { log: { ...step.state.log, complete: false } })
+  become(step, { kind: 'follower' }, 'this node runs from an old disk')
 }
 
-function onStarted(turn: Turn, { own, resume, nonceSeed, log }: Input<'started'>): void {
-  const { now } = turn
-  turn.set({ own, nonceSeed, log, longest: log.durableIndex, ownSince: now, awakeSince: now, lastTickAt: now })
-  turn.timer('tick', turn.state.config.heartbeatMs)
+function onStarted(step: CurrentStep, { own, resume, nonceSeed, log }: Input<'started'>): void {
+  const { now } = step
+  setState(step, { own, nonceSeed, log, longest: log.durableIndex, ownSince: now, awakeSince: now, lastTickAt: now })
+  setTimer(step, 'tick', step.state.config.heartbeatMs)
   if (own !== null && resume) {
-    assert(own.node === turn.state.config.node, 'only the node that the token on disk names can resume as master')
-    turn.become({ kind: 'master', token: own.token, since: now }, 'resumes after a restart')
-    turn.send({ kind: 'resumeMaster', token: own.token })
+    assert(own.node === step.state.config.node, 'only the node that the token on disk names can resume as master')
+    become(step, { kind: 'master', token: own.token, since: now }, 'resumes after a restart')
+    step.send.push({ kind: 'resumeMaster', token: own.token })
   } else {
-    turn.become({ kind: 'follower' }, 'started')
+    become(step, { kind: 'follower' }, 'started')
   }
 }
 
-function onTimer(turn: Turn, name: ElectionTimer): void {
+function onTimer(step: CurrentStep, name: ElectionTimer): void {
   switch (name) {
     case 'tick':
-      onTick(turn)
+      onTick(step)
       return
     case 'report':
-      sendReport(turn)
+      sendReport(step)
       return
     case 'preVote':
-      onRoundOver(turn)
+      onRoundOver(step)
       return
     case 'handover':
-      onHandoverOverdue(turn)
+      onHandoverOverdue(step)
       return
     case 'stand':
     case 'claim':
@@ -201,21 +204,21 @@ function onTimer(turn: Turn, name: ElectionTimer): void {
 }
 
 /** Derives what follows from the input, and announces a new role or token at once. */
-function conclude(turn: Turn, before: ElectionState, input: ElectionInput): void {
-  watchMaster(turn, input.kind === 'timer' && input.name === 'tick')
-  obeyOrder(turn)
-  renewGeneration(turn)
-  consider(turn)
-  withdrawObjections(turn)
-  regainCertainty(turn)
-  const { state } = turn
+function conclude(step: CurrentStep, before: ElectionState, input: ElectionInput): void {
+  watchMaster(step, input.kind === 'timer' && input.name === 'tick')
+  obeyOrder(step)
+  renewGeneration(step)
+  consider(step)
+  withdrawObjections(step)
+  regainCertainty(step)
+  const { state } = step
   if (state.role.kind === 'stopped') {
-    for (const name of ['tick', 'report'] as const) turn.timer(name, null)
+    for (const name of ['tick', 'report'] as const) setTimer(step, name, null)
   }
   const changed =
     spokenRole(before) !== spokenRole(state) || !sameToken(before.own?.token ?? NO_TOKEN, state.own?.token ?? NO_TOKEN)
   if (changed || input.kind === 'started') {
-    sendHeartbeats(turn)
-    sendReport(turn)
+    sendHeartbeats(step)
+    sendReport(step)
   }
 }

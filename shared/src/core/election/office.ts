@@ -2,12 +2,14 @@
  * What a node does when the registry asks for it: a master resigns on an order (RG9) or claims a token of a new generation (RG8), and a
  * standby carries out a planned switch.
  */
+
 import { type Instant, sameToken } from '../../ids.ts'
+import { setState } from '../step.ts'
 import { successor } from './candidates.ts'
 import { sendRenewal } from './claim.ts'
+import type { CurrentStep } from './current-step.ts'
 import { isRestored, registry, viewToken } from './known.ts'
 import { startResigning } from './resignation.ts'
-import type { Turn } from './turn.ts'
 import type { ElectionState } from './types.ts'
 
 /** RG9: the standing order against the current master, as far as this node knows; the oldest of several. */
@@ -20,14 +22,14 @@ export function standingOrder(state: ElectionState): string | null {
  * RG9: a master with an order against it resigns as soon as another node can take over. Until then, and during a pause (RG10), it stays
  * master. A standby whose log is incomplete gets the rest of it only from a master that has not resigned.
  */
-export function obeyOrder(turn: Turn): void {
-  const { role, authority, view, log } = turn.state
+export function obeyOrder(step: CurrentStep): void {
+  const { role, authority, view, log } = step.state
   if (role.kind !== 'master' || !authority.linkUp || log.barrierHeld !== true || (view !== null && view.pause !== null))
     return
-  const order = standingOrder(turn.state)
+  const order = standingOrder(step.state)
   if (order === null) return
-  const heir = successor(turn.state, turn.now, null)
-  if (heir !== null) startResigning(turn, heir, false, `by order ${order}`)
+  const heir = successor(step.state, step.now, null)
+  if (heir !== null) startResigning(step, heir, false, `by order ${order}`)
 }
 
 /**
@@ -45,12 +47,12 @@ export function plannedFor({ view, own, config }: ElectionState): string | null 
  * it has it. A master that must re-sync, or whose key is revoked, does not claim: its successor comes by an order, or when it ends (EL6,
  * GU4, ID8).
  */
-export function renewGeneration(turn: Turn): void {
-  const { role, authority, view, renewedAt, config, log } = turn.state
+export function renewGeneration(step: CurrentStep): void {
+  const { role, authority, view, renewedAt, config, log } = step.state
   if (role.kind !== 'master' || view === null || !isRestored(view, role.token)) return
   if (!authority.linkUp || view.frozen !== null || view.master !== config.node || !log.complete) return
-  if (turn.state.revoked.has(config.node)) return
-  if (renewedAt !== null && turn.now - renewedAt < config.masterTtlMs) return
-  turn.set({ renewedAt: turn.now as Instant })
-  sendRenewal(turn)
+  if (step.state.revoked.has(config.node)) return
+  if (renewedAt !== null && step.now - renewedAt < config.masterTtlMs) return
+  setState(step, { renewedAt: step.now as Instant })
+  sendRenewal(step)
 }

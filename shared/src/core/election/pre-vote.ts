@@ -1,4 +1,5 @@
 /** EL3, the pre-vote: before a claim, a candidate asks its peers. A reachable peer that hears the master prevents the claim. */
+
 import {
   compareTokens,
   formatToken,
@@ -10,28 +11,31 @@ import {
   type Token,
 } from '../../ids.ts'
 import type { Inform, PreVote } from '../../protocol/peer.ts'
+import { reject, setState, setTimer } from '../step.ts'
 import { barToStanding, compareCandidates, hasWholeLog, ownCandidate, peerCandidate } from './candidates.ts'
 import { sendClaim } from './claim.ts'
+import type { CurrentStep } from './current-step.ts'
+import { become } from './current-step.ts'
 import { heardSyncSetAt, hearsMaster } from './detection.ts'
+import type { Input } from './inputs.ts'
 import { NO_TOKEN, registry } from './known.ts'
 import { isStalled } from './reporting.ts'
-import type { Turn } from './turn.ts'
-import type { ElectionState, Input, Suspicion } from './types.ts'
+import type { ElectionState, Suspicion } from './types.ts'
 
 /** Starts a round. Without a linked peer to ask, sends the claim at once. */
-export function askPeers(turn: Turn, why: Suspicion): void {
-  const { state, now } = turn
+export function askPeers(step: CurrentStep, why: Suspicion): void {
+  const { state, now } = step
   const master = state.own?.node
   const peers = [...state.peers].filter(([node, peer]) => peer.linkUp && node !== master).map(([node]) => node)
   if (peers.length === 0) {
-    sendClaim(turn, why, now)
+    sendClaim(step, why, now)
     return
   }
   const { attempt } = state.counters
-  turn.set({ counters: { ...state.counters, attempt: attempt + 1 } })
+  setState(step, { counters: { ...state.counters, attempt: attempt + 1 } })
   const answers = new Map(peers.map((peer) => [peer, null]))
-  turn.become({ kind: 'preVoting', why, attempt, askedAt: now, answers }, `asks its peers (reason: ${why.kind})`)
-  turn.timer('preVote', state.config.heartbeatMs)
+  become(step, { kind: 'preVoting', why, attempt, askedAt: now, answers }, `asks its peers (reason: ${why.kind})`)
+  setTimer(step, 'preVote', state.config.heartbeatMs)
   const message = {
     t: 'preVote',
     token: state.own?.token ?? NO_TOKEN,
@@ -39,51 +43,54 @@ export function askPeers(turn: Turn, why: Suspicion): void {
     durableIndex: state.log.durableIndex,
     lost: why.kind === 'lost',
   } as const
-  for (const peer of peers) turn.send({ kind: 'peer', peer, message })
+  for (const peer of peers) step.send.push({ kind: 'peer', peer, message })
 }
 
-export function onPreVoteAnswer(turn: Turn, { from, message }: Input<'preVoteAnswer'>): void {
-  const { role, own } = turn.state
+export function onPreVoteAnswer(step: CurrentStep, { from, message }: Input<'preVoteAnswer'>): void {
+  const { role, own } = step.state
   const current = role.kind === 'preVoting' && message.attempt === role.attempt && role.answers.has(from)
   if (!current || !sameToken(message.token, own?.token ?? NO_TOKEN)) return
-  if (!message.granted) turn.event({ kind: 'preVoteRefused', by: from, why: message.why })
+  if (!message.granted) step.events.push({ kind: 'preVoteRefused', by: from, why: message.why })
   const answers = new Map(role.answers).set(from, message.granted)
-  turn.set({ role: { ...role, answers } })
-  if ([...answers.values()].every((granted) => granted === true)) sendClaim(turn, role.why, turn.now)
+  setState(step, { role: { ...role, answers } })
+  if ([...answers.values()].every((granted) => granted === true)) sendClaim(step, role.why, step.now)
 }
 
 /** The round is over. Peers that did not answer count as unreachable. If one refused, a new round starts. */
-export function onRoundOver(turn: Turn): void {
-  const { role, config } = turn.state
+export function onRoundOver(step: CurrentStep): void {
+  const { role, config } = step.state
   if (role.kind !== 'preVoting') return
-  const leftMs = role.askedAt + config.heartbeatMs - turn.now
+  const leftMs = role.askedAt + config.heartbeatMs - step.now
   if (leftMs > 0) {
     // Timers run on another clock, and may fire too early by this one.
-    turn.timer('preVote', leftMs as Ms)
+    setTimer(step, 'preVote', leftMs as Ms)
     return
   }
   if ([...role.answers.values()].includes(false)) {
-    askPeers(turn, role.why)
+    askPeers(step, role.why)
     return
   }
-  sendClaim(turn, role.why, turn.now)
+  sendClaim(step, role.why, step.now)
 }
 
-export function onPreVote(turn: Turn, { from, message }: Input<'preVote'>): void {
-  const { state, now } = turn
+export function onPreVote(step: CurrentStep, { from, message }: Input<'preVote'>): void {
+  const { state, now } = step
   const own = state.own?.token ?? NO_TOKEN
   if (compareTokens(message.token, own) > 0) {
     // EL5: this node answers only under a token that is on its disk. The grant is on its way, and the candidate waits for one heartbeat
     // only.
-    turn.reject('PEER_UNEXPECTED', `${from} asks under ${formatToken(message.token)}, which is not known here`)
+    reject(step, {
+      code: 'PEER_UNEXPECTED',
+      why: `${from} asks under ${formatToken(message.token)}, which is not known here`,
+    })
     return
   }
   const why = objection(state, now, from, message)
-  answer(turn, from, message.token, message.attempt, why)
-  if (compareTokens(message.token, own) < 0) inform(turn, from)
+  answer(step, from, message.token, message.attempt, why)
+  if (compareTokens(message.token, own) < 0) inform(step, from)
   else if (why !== null && hearsMaster(state, now)) {
     const { token, attempt } = message
-    turn.set({ declined: new Map(state.declined).set(from, { token, attempt }) })
+    setState(step, { declined: new Map(state.declined).set(from, { token, attempt }) })
   }
 }
 
@@ -91,20 +98,20 @@ export function onPreVote(turn: Turn, { from, message }: Input<'preVote'>): void
  * Turns a "no" into a "yes" as soon as this node no longer hears the master. When a master is killed, its links to both nodes close within
  * milliseconds of each other. So the candidate that asked first need not wait a heartbeat to ask again.
  */
-export function withdrawObjections(turn: Turn): void {
-  const { state, now } = turn
+export function withdrawObjections(step: CurrentStep): void {
+  const { state, now } = step
   if (state.declined.size === 0 || state.role.kind === 'master' || hearsMaster(state, now)) return
-  turn.set({ declined: new Map() })
+  setState(step, { declined: new Map() })
   for (const [peer, { token, attempt }] of state.declined) {
     const { durableIndex } = peerCandidate(state, peer)
     const why = objection(state, now, peer, { token, durableIndex, lost: false })
-    if (why === null && state.peers.get(peer)?.linkUp) answer(turn, peer, token, attempt, why)
+    if (why === null && state.peers.get(peer)?.linkUp) answer(step, peer, token, attempt, why)
   }
 }
 
-function answer(turn: Turn, peer: NodeId, token: Token, attempt: number, why: string | null): void {
+function answer(step: CurrentStep, peer: NodeId, token: Token, attempt: number, why: string | null): void {
   const message = { t: 'preVoteAnswer', token, attempt, granted: why === null, why: why ?? '' } as const
-  turn.send({ kind: 'peer', peer, message })
+  step.send.push({ kind: 'peer', peer, message })
 }
 
 /** Why the candidate should not claim; null if it may. */
@@ -155,9 +162,9 @@ function standsBefore(
 }
 
 /** NW1: the answer to a lower token is the higher grant. */
-export function inform(turn: Turn, peer: NodeId): void {
-  const { grant } = turn.state
+export function inform(step: CurrentStep, peer: NodeId): void {
+  const { grant } = step.state
   if (grant === null) return
   const message: Inform = { t: 'inform', credentials: [grant.mastership.credential] }
-  turn.send({ kind: 'peer', peer, message })
+  step.send.push({ kind: 'peer', peer, message })
 }

@@ -1,10 +1,12 @@
 /** What a node reports about itself: to its peers in heartbeats (EL2), and to the arbiter (RG3). */
+
 import type { Instant, Ms } from '../../ids.ts'
 import type { Heartbeat } from '../../protocol/peer.ts'
+import { setState, setTimer } from '../step.ts'
 import { electable } from './candidates.ts'
+import type { CurrentStep } from './current-step.ts'
 import { heardAsMasterAt, heardSyncSetAt } from './detection.ts'
 import { latest, NO_TOKEN } from './known.ts'
-import type { Turn } from './turn.ts'
 import type { ElectionState } from './types.ts'
 
 /** How often nodes other than the master report (RG3). */
@@ -57,25 +59,25 @@ export function heartbeatOf(state: ElectionState, now: Instant): Heartbeat {
   }
 }
 
-export function sendHeartbeats(turn: Turn): void {
-  const message = heartbeatOf(turn.state, turn.now)
-  for (const [peer, { linkUp }] of turn.state.peers) if (linkUp) turn.send({ kind: 'peer', peer, message })
+export function sendHeartbeats(step: CurrentStep): void {
+  const message = heartbeatOf(step.state, step.now)
+  for (const [peer, { linkUp }] of step.state.peers) if (linkUp) step.send.push({ kind: 'peer', peer, message })
 }
 
-export function sendReport(turn: Turn): void {
-  const { state, now } = turn
+export function sendReport(step: CurrentStep): void {
+  const { state, now } = step
   const { authority, counters, config } = state
-  turn.timer('report', state.role.kind === 'master' ? ((config.masterTtlMs / 3) as Ms) : FOLLOWER_REPORT_MS)
+  setTimer(step, 'report', state.role.kind === 'master' ? ((config.masterTtlMs / 3) as Ms) : FOLLOWER_REPORT_MS)
   if (!authority.linkUp) return
   const { report } = counters
-  turn.set({
+  setState(step, {
     counters: { ...counters, report: report + 1 },
     authority: {
       ...authority,
       unanswered: [...authority.unanswered, { report, sentAt: now }].slice(-UNANSWERED_MAX),
     },
   })
-  turn.send({
+  step.send.push({
     kind: 'report',
     message: {
       t: 'report',

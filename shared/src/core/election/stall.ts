@@ -1,34 +1,36 @@
 /** EL2: how a node handles its own stalls. The time of a stall does not count as silence of others. */
+
 import { type Ms, sameToken } from '../../ids.ts'
+import { setState } from '../step.ts'
 import { successor } from './candidates.ts'
+import type { CurrentStep } from './current-step.ts'
 import { NO_TOKEN, registry } from './known.ts'
 import { startResigning } from './resignation.ts'
-import type { Turn } from './turn.ts'
 
 /** A tick that is late by more than `suspectAfter` shows a stall before the driver's own measurement does. */
-export function noticeStall(turn: Turn): void {
-  const { lastTickAt, config } = turn.state
-  const late = turn.now - lastTickAt - config.heartbeatMs
-  if (late > config.suspectAfterMs) onStalled(turn, late)
+export function noticeStall(step: CurrentStep): void {
+  const { lastTickAt, config } = step.state
+  const late = step.now - lastTickAt - config.heartbeatMs
+  if (late > config.suspectAfterMs) onStalled(step, late)
 }
 
-export function onStalled(turn: Turn, ms: number): void {
-  const { config, role, authority, counters } = turn.state
+export function onStalled(step: CurrentStep, ms: number): void {
+  const { config, role, authority, counters } = step.state
   if (ms < config.suspectAfterMs) return
-  turn.set({ awakeSince: turn.now, lastTickAt: turn.now })
-  turn.event({ kind: 'ownStall', ms: Math.floor(ms) as Ms })
+  setState(step, { awakeSince: step.now, lastTickAt: step.now })
+  step.events.push({ kind: 'ownStall', ms: Math.floor(ms) as Ms })
   if (role.kind !== 'master') return
   // Messages that queued up during the stall may carry a higher token. Until this master has looked for one, it calls itself stalled.
-  turn.set({ unsureSince: turn.now })
-  const heir = successor(turn.state, turn.now, null)
+  setState(step, { unsureSince: step.now })
+  const heir = successor(step.state, step.now, null)
   if (authority.linkUp && heir !== null) {
-    startResigning(turn, heir, false, `stalled for ${Math.floor(ms)} ms`)
+    startResigning(step, heir, false, `stalled for ${Math.floor(ms)} ms`)
     return
   }
   if (!authority.linkUp) return
   const { request } = counters
-  turn.set({ counters: { ...counters, request: request + 1 } })
-  turn.send({ kind: 'confirm', message: { t: 'confirm', request, token: turn.state.own?.token ?? NO_TOKEN } })
+  setState(step, { counters: { ...counters, request: request + 1 } })
+  step.send.push({ kind: 'confirm', message: { t: 'confirm', request, token: step.state.own?.token ?? NO_TOKEN } })
 }
 
 /**
@@ -36,14 +38,14 @@ export function onStalled(turn: Turn, ms: number): void {
  * was heard at this token, at least a heartbeat later, so that its message had not waited in a buffer; or this node is alone in the sync
  * set, so that no other could have been granted (RG2).
  */
-export function regainCertainty(turn: Turn): void {
-  const { unsureSince, authority, config, peers } = turn.state
+export function regainCertainty(step: CurrentStep): void {
+  const { unsureSince, authority, config, peers } = step.state
   if (unsureSince === null) return
-  const known = registry(turn.state)
+  const known = registry(step.state)
   const others = known?.syncSet.filter((node) => node !== config.node) ?? [...peers.keys()]
   const asked = authority.answeredAt !== null && authority.answeredAt >= unsureSince
   const fresh = unsureSince + config.heartbeatMs
-  const token = turn.state.own?.token
+  const token = step.state.own?.token
   const seen = others.some((node) => {
     const peer = peers.get(node)
     return (
@@ -56,5 +58,5 @@ export function regainCertainty(turn: Turn): void {
     )
   })
   const alone = known !== null && others.length === 0
-  if (asked || seen || alone) turn.set({ unsureSince: null })
+  if (asked || seen || alone) setState(step, { unsureSince: null })
 }

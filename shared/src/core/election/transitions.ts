@@ -2,7 +2,9 @@
  * The roles that each role may change to on each input. The compiler rejects a missing cell, `invariants.ts` asserts the table after each
  * step, and a test checks all of it. A role may always stay as it is; `[]` means that it must.
  */
-import type { InputName, RoleName } from './types.ts'
+
+import type { InputName } from './inputs.ts'
+import type { RoleName } from './types.ts'
 
 type Cell = readonly RoleName[]
 

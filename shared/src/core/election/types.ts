@@ -2,11 +2,8 @@
 import type { Mastership } from '../../crypto/statement-types.ts'
 import type { ClusterId, Instant, Jws, LogIndex, Ms, NetworkId, NodeId, SiteId, Token, Version } from '../../ids.ts'
 import type { OwnToken } from '../../ports/node-store.ts'
-import type { OrderView, RegistryView } from '../../protocol/control.ts'
 import type { Heartbeat } from '../../protocol/peer.ts'
-
-export type * from './inputs.ts'
-export type * from './outputs.ts'
+import type { OrderView, RegistryView } from '../../protocol/registry-view.ts'
 
 export interface ElectionConfig {
   readonly network: NetworkId

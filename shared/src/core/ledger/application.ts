@@ -2,9 +2,10 @@
  * The interface of an application. It is a pure, deterministic function of the transaction, its context and the state. All its state is in that
  * key-value view, which the chain stores and can prove.
  */
+
 import type { ClusterId, Hash, Height, PublicKey } from '../../ids.ts'
-import type { Steps } from '../steps.ts'
-import type { AnyTransaction, Receipt, TransactionPart } from './types.ts'
+import type { LongWork } from '../long-work.ts'
+import type { AnyTransaction, Receipt, Sender, TransactionPart } from './types.ts'
 
 /** The state during a block. Reads see the writes of earlier transactions of the same block. */
 export interface StateView {
@@ -32,13 +33,6 @@ export interface ExecutionContext {
   readonly rules?: number
 }
 
-/** Who has signed a transaction, and how much room it takes in the chain. */
-export interface Sender {
-  readonly key: PublicKey
-  readonly format: 1 | 2
-  readonly bytes: number
-}
-
 /**
  * `code` is an upper-case word of the application with up to 64 characters. `why` is a text for people. Both are in the receipt, and so in the result
  * hash: all nodes must give the same text, so it must not change between versions.
@@ -63,7 +57,7 @@ export interface QueryView extends StateView {
  * same value in steps, for values that take long to read. It must not read the state, because blocks are executed between its steps.
  */
 export type QueryOutcome =
-  | { readonly ok: true; readonly value: unknown; readonly key: string | null; readonly rest?: Steps<unknown> }
+  | { readonly ok: true; readonly value: unknown; readonly key: string | null; readonly rest?: LongWork<unknown> }
   | ApplicationFailure
 
 export interface Application {

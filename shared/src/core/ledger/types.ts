@@ -1,7 +1,6 @@
 /** Types of the chain: transactions, blocks and certificates. Their encodings are in `codec/`. */
 import type { Credential } from '../../crypto/statement-types.ts'
 import type { ClusterId, Epoch, Generation, Hash, Height, NetworkId, PublicKey, Round } from '../../ids.ts'
-import type { Sender } from './application.ts'
 import type { Bundle, OwnedAction } from './owned/types.ts'
 
 /** The signed part of a transaction of format 1. Its hash is the transaction's id, and each id executes only once. */
@@ -135,3 +134,13 @@ export function partOf({ network, sender, nonce }: AnyTransaction, action: Trans
 export function senderOf({ transaction, bytes }: Pick<SignedTransaction, 'transaction' | 'bytes'>): Sender {
   return { key: transaction.sender, format: isBundle(transaction) ? 2 : 1, bytes: bytes.length }
 }
+
+/** Who has signed a transaction, and how much room it takes in the chain. */
+export interface Sender {
+  readonly key: PublicKey
+  readonly format: 1 | 2
+  readonly bytes: number
+}
+
+/** Prefix of the chain's own entries. They are stored with the application's state. Only some of them are in the state tree. */
+export const SYSTEM_PREFIX = 'sys/'

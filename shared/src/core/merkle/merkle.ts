@@ -5,8 +5,8 @@
 import { assert } from '../../assert.ts'
 import { hashFromBytes, hashToBytes } from '../../codec/hash-bytes.ts'
 import type { Hash } from '../../ids.ts'
+import { finish, type LongWork } from '../long-work.ts'
 import type { HashFunction } from '../step.ts'
-import { finish, type Steps } from '../steps.ts'
 import { SLOT_BYTES, slots, writeSlot } from './hash-slots.ts'
 
 const LEAF = Uint8Array.of(0)
@@ -37,7 +37,7 @@ export function* merkleTree(
   hash: HashFunction,
   size: number,
   leafAt: (index: number) => Uint8Array,
-): Steps<MerkleTree> {
+): LongWork<MerkleTree> {
   assert(size > 0, 'a tree has at least one leaf')
   let level = new Uint8Array(size * SLOT_BYTES)
   for (let i = 0; i < size; i++) {

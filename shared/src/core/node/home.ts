@@ -1,6 +1,6 @@
 /** The site at which the master of a cluster belongs. After a failover to another site it returns when nothing is amiss (EL9). */
 import type { NodeId, SiteId } from '../../ids.ts'
-import type { MemberView } from '../../protocol/control.ts'
+import type { MemberView } from '../../protocol/registry-view.ts'
 
 /** As configured, or else the site of the founder that genesis names. */
 export type Home = { readonly site: SiteId } | { readonly founder: NodeId }

@@ -2,25 +2,27 @@
  * Inputs and outputs of a node. The driver first verifies everything from outside: the signatures of votes, proposals, credentials,
  * certificates and transactions. The core never relies on an unverified statement.
  */
+
 import type { KnownSyncSet, RecordedReshape } from '../../crypto/recorded-sync-set.ts'
 import type { Claim, Credential, Grant, Mastership, Resignation } from '../../crypto/statement-types.ts'
 import type { ErrorCode } from '../../errors.ts'
 import type { ClusterId, Hash, Height, Jws, NodeId, Round, Token, Version } from '../../ids.ts'
-import type { ChainReader, LogReader, NodeWrite } from '../../ports/node-store.ts'
-import type { RegistryView, ToAuthority } from '../../protocol/control.ts'
+import type { ChainReader, LogReader } from '../../ports/node-store.ts'
+import type { ToAuthority } from '../../protocol/control.ts'
 import type { PeerMessage } from '../../protocol/peer.ts'
+import type { RegistryView } from '../../protocol/registry-view.ts'
 import type { MissedRun, ResultEntry } from '../audit/types.ts'
 import type { Proposal, Vote } from '../consensus/messages.ts'
 import type { ConsensusEvent } from '../consensus/types.ts'
-import type { ElectionEvent } from '../election/types.ts'
+import type { ElectionEvent } from '../election/outputs.ts'
 import type { GuardEvent } from '../guard/machine-types.ts'
 import type { Application } from '../ledger/application.ts'
 import type { BlockFault } from '../ledger/blocks/judgement.ts'
 import type { Block, CommitCertificate, Receipt, SignedTransaction } from '../ledger/types.ts'
+import type { RecoveredBy } from '../registry/messages.ts'
 import type { SignLock, SignPlace, SignRequest } from '../signer/sign-rules.ts'
-import type { HashFunction, Moment, Step } from '../step.ts'
+import type { HashFunction, Moment } from '../step.ts'
 import type { BlockFacts } from './facts.ts'
-import type { NodeState } from './state.ts'
 
 /** A verified mastership and the contents of its grant. */
 export interface VerifiedGrant {
@@ -182,9 +184,6 @@ export type NodeInput =
   | { readonly kind: 'resign'; readonly to: NodeId | null; readonly leaving: boolean; readonly why?: string }
   | { readonly kind: 'timer'; readonly name: NodeTimer }
 
-/** RC3: what ended a recovery. */
-export type RecoveredBy = Extract<ToAuthority, { t: 'recovered' }>['by']
-
 export type ClaimOutcome =
   | { readonly ok: true; readonly state: RegistryView }
   | {
@@ -197,7 +196,7 @@ export type ClaimOutcome =
 
 export type NodeSend =
   | { readonly kind: 'peer'; readonly to: NodeId; readonly message: PeerMessage }
-  /** Fed back as an input in a later turn, after this turn's outputs have left. */
+  /** Fed back as an input in a later step, after this step's outputs have left. */
   | { readonly kind: 'self'; readonly input: NodeInput }
   | { readonly kind: 'probe'; readonly peer: NodeId }
   | { readonly kind: 'report'; readonly message: Extract<ToAuthority, { t: 'report' }> }
@@ -332,5 +331,3 @@ export interface NodeContext extends Moment {
   readonly chain: ChainReader
   readonly application: Application
 }
-
-export type NodeStep = Step<NodeState, NodeWrite, NodeSend, NodeTimer, NodeEvent>

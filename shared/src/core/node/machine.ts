@@ -2,9 +2,12 @@
  * Runs the machines of one node: election, guard, consensus and ledger. The daemon and the simulator call this same function, and carry out
  * what it returns in the order of core/step.ts.
  */
+
 import { assert, unreachable } from '../../assert.ts'
 import { type ClusterId, compareTokens, type NodeId } from '../../ids.ts'
-import type { RegistryView } from '../../protocol/control.ts'
+import type { RegistryView } from '../../protocol/registry-view.ts'
+import { reject, setTimer, stepOf } from '../step.ts'
+import { beginStep, type CurrentStep, type NodeStep } from './current-step.ts'
 import { executeNext, receiveCertified } from './heights/execute.ts'
 import {
   receiveProposal,
@@ -17,7 +20,7 @@ import {
 import { fetchIfBehind, repairHeight, tend } from './heights/repair.ts'
 import { runConsensus } from './heights/run-consensus.ts'
 import { brokenNode } from './invariants.ts'
-import type { NodeContext, NodeInput, NodeStep, PlainPeerMessage } from './io.ts'
+import type { NodeContext, NodeInput, PlainPeerMessage } from './io.ts'
 import { catchUpTimeout, receiveBlocks, serveBlocks, serveHeight } from './log/catch-up.ts'
 import { offerLog, receiveLegacyAck } from './log/hand-over.ts'
 import { receiveLegacy } from './log/legacy.ts'
@@ -40,273 +43,272 @@ import { receiveEpochAck, sayRecovered } from './recovery/recovery.ts'
 import { hearResult } from './results/other-than-master.ts'
 import { noteBar, sayVerified } from './results/verified.ts'
 import { isLeading, type NodeState } from './state.ts'
-import { beginTurn, endTurn, reject, type Turn } from './turn.ts'
 
 export function nodeStep(state: NodeState, input: NodeInput, context: NodeContext): NodeStep {
-  const turn = beginTurn(state, context)
-  handle(turn, input)
-  pursueReturn(turn)
-  const step = endTurn(turn)
-  const broken = brokenNode(state, step)
+  const step = beginStep(state, context)
+  handle(step, input)
+  pursueReturn(step)
+  const taken = stepOf(step.state, step)
+  const broken = brokenNode(state, taken)
   assert(broken === null, `node: ${broken} (${input.kind})`)
-  return step
+  return taken
 }
 
-function handle(turn: Turn, input: NodeInput): void {
+function handle(step: CurrentStep, input: NodeInput): void {
   switch (input.kind) {
     case 'start':
-      start(turn, input.nonceSeed)
+      start(step, input.nonceSeed)
       return
     case 'link':
-      if (input.up) linkUp(turn, input)
-      else linkDown(turn, input.peer, input.cluster)
+      if (input.up) linkUp(step, input)
+      else linkDown(step, input.peer, input.cluster)
       return
     case 'probed':
-      if (input.result === 'refused' && isOwn(turn, input.peer)) runGuard(turn, { kind: 'dead', peer: input.peer })
-      runElection(turn, { kind: 'probeResult', peer: input.peer, result: input.result })
+      if (input.result === 'refused' && isOwn(step, input.peer)) runGuard(step, { kind: 'dead', peer: input.peer })
+      runElection(step, { kind: 'probeResult', peer: input.peer, result: input.result })
       return
     case 'peer':
-      receivePlain(turn, input.from, input.message)
+      receivePlain(step, input.from, input.message)
       return
     case 'proposal':
-      receiveProposal(turn, input)
+      receiveProposal(step, input)
       return
     case 'vote':
-      receiveVote(turn, input)
+      receiveVote(step, input)
       return
     case 'granted':
-      learnGrants(turn, input.grants, input.from)
+      learnGrants(step, input.grants, input.from)
       return
     case 'acts':
-      noteHeight(turn, input.from, input.height)
-      if (turn.state.recovery === null) receiveActs(turn, input)
+      noteHeight(step, input.from, input.height)
+      if (step.state.recovery === null) receiveActs(step, input)
       else {
-        hearWitness(turn, input)
-        sayRecovered(turn)
+        hearWitness(step, input)
+        sayRecovered(step)
       }
       return
     case 'unverifiable':
-      for (const credential of input.credentials) turn.events.push({ kind: 'credential-refused', credential })
+      for (const credential of input.credentials) step.events.push({ kind: 'credential-refused', credential })
       verified(
-        turn,
+        step,
         input.credentials.map(({ grant }) => grant),
       )
       return
     case 'handover': {
       const { from, token, to, resignation } = input
-      runElection(turn, { kind: 'handover', from, token, to, resignation })
+      runElection(step, { kind: 'handover', from, token, to, resignation })
       return
     }
     case 'challenged':
-      runElection(turn, { kind: 'challenged', challenge: input.challenge })
+      runElection(step, { kind: 'challenged', challenge: input.challenge })
       return
     case 'authority':
       if (input.up) {
-        sessionOpened(turn)
-        runElection(turn, { kind: 'authorityUp' })
-        runGuard(turn, { kind: 'authorityUp' })
-      } else runElection(turn, { kind: 'authorityDown' })
-      offerCandidates(turn)
+        sessionOpened(step)
+        runElection(step, { kind: 'authorityUp' })
+        runGuard(step, { kind: 'authorityUp' })
+      } else runElection(step, { kind: 'authorityDown' })
+      offerCandidates(step)
       return
     case 'view':
-      keepReshape(turn, input.reshape)
-      runElection(turn, { kind: 'view', view: input.view })
-      showRegistry(turn, input.view)
-      heardRegistry(turn, input.view, input.syncSet)
-      excuseRemoved(turn)
-      attachWhenNamed(turn)
+      keepReshape(step, input.reshape)
+      runElection(step, { kind: 'view', view: input.view })
+      showRegistry(step, input.view)
+      heardRegistry(step, input.view, input.syncSet)
+      excuseRemoved(step)
+      attachWhenNamed(step)
       return
     case 'syncSet':
-      learnSyncSet(turn, input.from, input.syncSet)
-      excuseRemoved(turn)
+      learnSyncSet(step, input.from, input.syncSet)
+      excuseRemoved(step)
       return
     case 'heardByAuthority':
-      runElection(turn, { kind: 'heardByAuthority', report: input.report, version: input.version })
-      sayVerified(turn)
+      runElection(step, { kind: 'heardByAuthority', report: input.report, version: input.version })
+      sayVerified(step)
       return
     case 'revoked':
-      runElection(turn, { kind: 'revoked', nodes: input.nodes })
-      offerCandidates(turn)
+      runElection(step, { kind: 'revoked', nodes: input.nodes })
+      offerCandidates(step)
       return
     case 'sessionClosed':
-      runElection(turn, { kind: 'sessionClosed', node: input.node })
+      runElection(step, { kind: 'sessionClosed', node: input.node })
       return
     case 'claimReply':
-      keepReshape(turn, input.reshape)
-      runElection(turn, { kind: 'claimReply', request: input.request, outcome: input.outcome })
-      if (input.outcome.state !== null) showRegistry(turn, input.outcome.state)
+      keepReshape(step, input.reshape)
+      runElection(step, { kind: 'claimReply', request: input.request, outcome: input.outcome })
+      if (input.outcome.state !== null) showRegistry(step, input.outcome.state)
       return
     case 'transactions':
-      receiveTransactions(turn, input)
+      receiveTransactions(step, input)
       return
     case 'work':
-      if (isLeading(turn.state) && turn.state.consensus.kind === 'waiting') runConsensus(turn, { kind: 'work' })
+      if (isLeading(step.state) && step.state.consensus.kind === 'waiting') runConsensus(step, { kind: 'work' })
       return
     case 'signed':
-      if (!isLeading(turn.state) || compareTokens(input.token, turn.state.guard.token) !== 0) return
-      receiveSigned(turn, input.signed)
+      if (!isLeading(step.state) || compareTokens(input.token, step.state.guard.token) !== 0) return
+      receiveSigned(step, input.signed)
       return
     case 'signRequest':
-      signForEngine(turn, input)
+      signForEngine(step, input)
       return
     case 'engine':
-      turn.state = { ...turn.state, engineReady: input.ready }
-      runElection(turn, { kind: 'logStatus', log: logStatus(turn.state) })
-      offerCandidates(turn)
+      step.state = { ...step.state, engineReady: input.ready }
+      runElection(step, { kind: 'logStatus', log: logStatus(step.state) })
+      offerCandidates(step)
       return
     case 'signedBefore':
-      signedBefore(turn, input)
+      signedBefore(step, input)
       return
     case 'resignationSigned':
-      runElection(turn, { kind: 'resignationSigned', token: input.token, resignation: input.resignation })
+      runElection(step, { kind: 'resignationSigned', token: input.token, resignation: input.resignation })
       return
     case 'certified':
-      receiveCertified(turn, input)
+      receiveCertified(step, input)
       return
     case 'blocks':
-      receiveBlocks(turn, input)
+      receiveBlocks(step, input)
       return
     case 'execute':
-      executeNext(turn)
+      executeNext(step)
       return
     case 'stalled':
-      runElection(turn, { kind: 'stalled', ms: input.ms })
+      runElection(step, { kind: 'stalled', ms: input.ms })
       return
     case 'resign':
-      runElection(turn, input)
+      runElection(step, input)
       return
     case 'timer':
-      timer(turn, input.name)
+      timer(step, input.name)
       return
     default:
       unreachable(input)
   }
 }
 
-function start(turn: Turn, nonceSeed: string): void {
-  turn.state = { ...turn.state, nonceSeed }
-  const { required, guard, election, config } = turn.state
-  const own = turn.state.storedOwn
+function start(step: CurrentStep, nonceSeed: string): void {
+  step.state = { ...step.state, nonceSeed }
+  const { required, guard, election, config } = step.state
+  const own = step.state.storedOwn
   // RG2: this node resumes as master only with a complete log and the required set of the highest token it knows.
   const resume =
     own !== null &&
     required !== null &&
     own.node === config.election.node &&
     compareTokens(required.token, own.token) === 0 &&
-    turn.state.resync === null
+    step.state.resync === null
   if (own !== null && compareTokens(own.token, guard.token) > 0) {
-    turn.state = { ...turn.state, guard: { ...guard, token: own.token } }
+    step.state = { ...step.state, guard: { ...guard, token: own.token } }
   }
-  runElection(turn, { kind: 'started', own: election.own ?? own, resume, nonceSeed, log: logStatus(turn.state) })
-  const credentials = [...turn.state.unverified.values()]
-  if (credentials.length > 0) turn.send.push({ kind: 'verifyCredentials', credentials })
-  executeNext(turn)
+  runElection(step, { kind: 'started', own: election.own ?? own, resume, nonceSeed, log: logStatus(step.state) })
+  const credentials = [...step.state.unverified.values()]
+  if (credentials.length > 0) step.send.push({ kind: 'verifyCredentials', credentials })
+  executeNext(step)
 }
 
-function linkUp(turn: Turn, { peer, cluster, untold }: Extract<NodeInput, { kind: 'link' }>): void {
-  turn.state = { ...turn.state, links: new Map(turn.state.links).set(peer, cluster) }
-  if (cluster === turn.state.config.election.cluster) {
-    runElection(turn, { kind: 'linkUp', peer })
-    runGuard(turn, { kind: 'linkUp', peer })
-    showSyncSet(turn, peer)
-    if (turn.state.handOver?.master === peer) offerLog(turn)
-    offerCandidates(turn)
+function linkUp(step: CurrentStep, { peer, cluster, untold }: Extract<NodeInput, { kind: 'link' }>): void {
+  step.state = { ...step.state, links: new Map(step.state.links).set(peer, cluster) }
+  if (cluster === step.state.config.election.cluster) {
+    runElection(step, { kind: 'linkUp', peer })
+    runGuard(step, { kind: 'linkUp', peer })
+    showSyncSet(step, peer)
+    if (step.state.handOver?.master === peer) offerLog(step)
+    offerCandidates(step)
     return
   }
-  if (untold === true) turn.state = { ...turn.state, untold: new Set(turn.state.untold).add(peer) }
-  if (turn.state.masterships.get(cluster)?.node === peer) {
-    const leaderless = new Set(turn.state.leaderless)
+  if (untold === true) step.state = { ...step.state, untold: new Set(step.state.untold).add(peer) }
+  if (step.state.masterships.get(cluster)?.node === peer) {
+    const leaderless = new Set(step.state.leaderless)
     leaderless.delete(cluster)
-    turn.state = { ...turn.state, leaderless }
-    turn.timers.push({ name: `dead:${cluster}`, after: null })
-    greetMaster(turn, peer)
+    step.state = { ...step.state, leaderless }
+    setTimer(step, `dead:${cluster}`, null)
+    greetMaster(step, peer)
   }
 }
 
-function linkDown(turn: Turn, peer: NodeId, cluster: ClusterId): void {
-  const links = new Map(turn.state.links)
+function linkDown(step: CurrentStep, peer: NodeId, cluster: ClusterId): void {
+  const links = new Map(step.state.links)
   links.delete(peer)
-  const untold = new Set(turn.state.untold)
+  const untold = new Set(step.state.untold)
   untold.delete(peer)
-  turn.state = { ...turn.state, links, untold }
-  noteUnlinked(turn, peer, cluster)
-  if (cluster === turn.state.config.election.cluster) {
-    runElection(turn, { kind: 'linkDown', peer })
-    runGuard(turn, { kind: 'linkDown', peer })
-    offerCandidates(turn)
+  step.state = { ...step.state, links, untold }
+  noteUnlinked(step, peer, cluster)
+  if (cluster === step.state.config.election.cluster) {
+    runElection(step, { kind: 'linkDown', peer })
+    runGuard(step, { kind: 'linkDown', peer })
+    offerCandidates(step)
     return
   }
-  if (turn.state.masterships.get(cluster)?.node === peer) {
+  if (step.state.masterships.get(cluster)?.node === peer) {
     // A standby usually takes over within this time and then proposes itself. Skipping the cluster earlier would waste a round of votes.
-    turn.timers.push({ name: `dead:${cluster}`, after: turn.state.config.election.suspectAfterMs })
+    setTimer(step, `dead:${cluster}`, step.state.config.election.suspectAfterMs)
   }
 }
 
-function receivePlain(turn: Turn, from: NodeId, message: PlainPeerMessage): void {
+function receivePlain(step: CurrentStep, from: NodeId, message: PlainPeerMessage): void {
   switch (message.t) {
     case 'getBlocks':
-      serveBlocks(turn, from, message)
+      serveBlocks(step, from, message)
       return
     case 'wantHeight':
-      serveHeight(turn, from, message.height)
+      serveHeight(step, from, message.height)
       return
     case 'wantBlock':
-      receiveWantBlock(turn, from, message.height)
+      receiveWantBlock(step, from, message.height)
       return
     case 'epochAck':
-      receiveEpochAck(turn, from, message)
+      receiveEpochAck(step, from, message)
       return
     case 'wantActs':
-      tellActs(turn, from, message.height)
+      tellActs(step, from, message.height)
       return
     default:
       break
   }
-  if (!isOwn(turn, from)) {
-    reject(turn, { code: 'PEER_UNEXPECTED', why: `${from} is of another cluster and sent ${message.t}` })
+  if (!isOwn(step, from)) {
+    reject(step, { code: 'PEER_UNEXPECTED', why: `${from} is of another cluster and sent ${message.t}` })
     return
   }
   switch (message.t) {
     case 'heartbeat': {
-      const before = turn.state.election.peers.get(from)?.heartbeat?.electable
-      noteHeight(turn, from, message.height)
-      runElection(turn, { kind: 'heartbeat', from, message })
-      if (before !== message.electable) offerCandidates(turn)
-      noteWholeLog(turn)
+      const before = step.state.election.peers.get(from)?.heartbeat?.electable
+      noteHeight(step, from, message.height)
+      runElection(step, { kind: 'heartbeat', from, message })
+      if (before !== message.electable) offerCandidates(step)
+      noteWholeLog(step)
       return
     }
     case 'preVote':
-      runElection(turn, { kind: 'preVote', from, message })
+      runElection(step, { kind: 'preVote', from, message })
       return
     case 'preVoteAnswer':
-      runElection(turn, { kind: 'preVoteAnswer', from, message })
+      runElection(step, { kind: 'preVoteAnswer', from, message })
       return
     case 'append':
-      if (isUnasked(turn.state)) {
+      if (isUnasked(step.state)) {
         // These entries answer an attach of an earlier process of this node. If they were accepted, this process would never send an attach
         // of its own, and the master would wait for it.
-        reject(turn, { code: 'PEER_UNEXPECTED', why: `${from} sent log entries before this node asked for them` })
+        reject(step, { code: 'PEER_UNEXPECTED', why: `${from} sent log entries before this node asked for them` })
         return
       }
-      runGuard(turn, { kind: 'message', from, message })
-      excuseRemoved(turn)
-      noteWholeLog(turn, message.held)
+      runGuard(step, { kind: 'message', from, message })
+      excuseRemoved(step)
+      noteWholeLog(step, message.held)
       return
     case 'attach':
     case 'appendAck':
     case 'behind':
     case 'showLog':
     case 'logShown':
-      runGuard(turn, { kind: 'message', from, message })
+      runGuard(step, { kind: 'message', from, message })
       return
     case 'legacy':
-      receiveLegacy(turn, from, message)
+      receiveLegacy(step, from, message)
       return
     case 'legacyAck':
-      receiveLegacyAck(turn, from, message)
+      receiveLegacyAck(step, from, message)
       return
     case 'executed':
-      hearResult(turn, from, message)
+      hearResult(step, from, message)
       return
     default:
       unreachable(message)
@@ -314,8 +316,8 @@ function receivePlain(turn: Turn, from: NodeId, message: PlainPeerMessage): void
 }
 
 /** EL6: a node that has lost its log attaches as soon as the registry has named its master. */
-function attachWhenNamed(turn: Turn): void {
-  if (waitsToAttach(turn.state) && mayAttach(turn.state)) runGuard(turn, { kind: 'timer' })
+function attachWhenNamed(step: CurrentStep): void {
+  if (waitsToAttach(step.state) && mayAttach(step.state)) runGuard(step, { kind: 'timer' })
 }
 
 function isUnasked(state: NodeState): boolean {
@@ -326,76 +328,76 @@ function waitsToAttach({ resync, guard }: NodeState): boolean {
   return resync !== null && guard.role.kind === 'following' && !guard.role.attached
 }
 
-function showRegistry(turn: Turn, view: RegistryView): void {
+function showRegistry(step: CurrentStep, view: RegistryView): void {
   // RG8: a frozen registry may have lost its latest changes, such as an addition that this master waits for. It reuses their version
   // numbers, so a higher version proves nothing.
-  if (view.frozen === null) followSyncSet(turn, view)
-  endRecovery(turn, view)
-  sayRecovered(turn)
-  noteBar(turn, view)
-  sayVerified(turn)
-  offerCandidates(turn)
+  if (view.frozen === null) followSyncSet(step, view)
+  endRecovery(step, view)
+  sayRecovered(step)
+  noteBar(step, view)
+  sayVerified(step)
+  offerCandidates(step)
 }
 
-function followSyncSet(turn: Turn, view: RegistryView): void {
+function followSyncSet(step: CurrentStep, view: RegistryView): void {
   const { generation, epoch, version, syncSet } = view
-  if (mayRemove(turn.state, view)) {
-    runGuard(turn, { kind: 'registry', token: { generation, epoch }, version, syncSet })
+  if (mayRemove(step.state, view)) {
+    runGuard(step, { kind: 'registry', token: { generation, epoch }, version, syncSet })
     return
   }
-  turn.events.push({ kind: 'sync-set-unproven', version, syncSet })
-  reject(turn, { code: 'STATEMENT_INVALID', why: 'the registry shows a removal that this master has not signed' })
+  step.events.push({ kind: 'sync-set-unproven', version, syncSet })
+  reject(step, { code: 'STATEMENT_INVALID', why: 'the registry shows a removal that this master has not signed' })
 }
 
-function timer(turn: Turn, name: Extract<NodeInput, { kind: 'timer' }>['name']): void {
+function timer(step: CurrentStep, name: Extract<NodeInput, { kind: 'timer' }>['name']): void {
   if (name.startsWith('election:')) {
-    runElection(turn, { kind: 'timer', name: name.slice('election:'.length) as never })
-    if (name === 'election:tick') followChainElsewhere(turn)
+    runElection(step, { kind: 'timer', name: name.slice('election:'.length) as never })
+    if (name === 'election:tick') followChainElsewhere(step)
     return
   }
   if (name.startsWith('consensus:')) {
     const kind = name.slice('consensus:'.length) as 'propose' | 'prevote' | 'precommit'
-    const set = turn.state.consensusTimers.get(kind)
-    if (set !== undefined) runConsensus(turn, { kind: 'timeout', timeout: kind, height: set.height, round: set.round })
+    const set = step.state.consensusTimers.get(kind)
+    if (set !== undefined) runConsensus(step, { kind: 'timeout', timeout: kind, height: set.height, round: set.round })
     return
   }
   if (name.startsWith('dead:')) {
     const cluster = name.slice('dead:'.length) as ClusterId
-    const master = turn.state.masterships.get(cluster)?.node
-    if (master === undefined || !turn.state.links.has(master)) suspectCluster(turn, cluster)
+    const master = step.state.masterships.get(cluster)?.node
+    if (master === undefined || !step.state.links.has(master)) suspectCluster(step, cluster)
     return
   }
   switch (name) {
     case 'guard':
-      runGuard(turn, { kind: 'timer' })
+      runGuard(step, { kind: 'timer' })
       return
     case 'heartbeatBlock':
-      if (isLeading(turn.state) && turn.state.consensus.kind === 'waiting') runConsensus(turn, { kind: 'work' })
+      if (isLeading(step.state) && step.state.consensus.kind === 'waiting') runConsensus(step, { kind: 'work' })
       return
     case 'repair':
-      repairHeight(turn)
+      repairHeight(step)
       return
     case 'tend':
-      tend(turn)
+      tend(step)
       return
     case 'lag':
-      turn.state = { ...turn.state, lagging: false }
-      fetchIfBehind(turn)
+      step.state = { ...step.state, lagging: false }
+      fetchIfBehind(step)
       return
     case 'blocks':
-      catchUpTimeout(turn)
+      catchUpTimeout(step)
       return
     case 'legacy':
-      offerLog(turn)
+      offerLog(step)
       return
     case 'returning':
       // `pursueReturn`, which runs after every input, checks the time.
       return
     default:
-      reject(turn, { code: 'INTERNAL', why: `there is no timer named ${name}` })
+      reject(step, { code: 'INTERNAL', why: `there is no timer named ${name}` })
   }
 }
 
-function isOwn(turn: Turn, node: NodeId): boolean {
-  return turn.state.links.get(node) === turn.state.config.election.cluster || turn.state.election.peers.has(node)
+function isOwn(step: CurrentStep, node: NodeId): boolean {
+  return step.state.links.get(node) === step.state.config.election.cluster || step.state.election.peers.has(node)
 }

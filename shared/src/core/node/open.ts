@@ -14,8 +14,8 @@ import type { HashFunction } from '../step.ts'
 import { NO_FACTS } from './facts.ts'
 import { UNDATED } from './heights/block-date.ts'
 import { type LoggedAddition, newestAddition } from './log/additions.ts'
-import type { LoggedSignature } from './log/signatures.ts'
-import type { CoreNodeConfig, DecidedHeight, KnownBody, LegacyMark, LoggedAct, NodeState } from './state.ts'
+import type { LegacyMark, LoggedSignature } from './log/types.ts'
+import type { CoreNodeConfig, DecidedHeight, KnownBody, LoggedAct, NodeState } from './state.ts'
 
 const NO_TOKEN = { generation: 0, epoch: 0 } as Token
 

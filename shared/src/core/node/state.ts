@@ -5,7 +5,6 @@ import type { Credential, Mastership } from '../../crypto/statement-types.ts'
 import type { Genesis } from '../../genesis.ts'
 import type { ClusterId, Hash, Height, Instant, Jws, LogIndex, NodeId, Round, SiteId, Token } from '../../ids.ts'
 import type { LogBase, OwnToken } from '../../ports/node-store.ts'
-
 import type { OwnRecord, PolkaRecord } from '../consensus/resume.ts'
 import type { ConsensusTimeouts, TimeoutKind } from '../consensus/timeouts.ts'
 import type { ConsensusState } from '../consensus/types.ts'
@@ -15,18 +14,15 @@ import type { RequiredSet } from '../guard/types.ts'
 import type { ChainState } from '../ledger/chain.ts'
 import type { Block, CommitCertificate } from '../ledger/types.ts'
 import type { BlockFacts } from './facts.ts'
-import type { Dating } from './heights/block-date.ts'
+import type { Dating } from './heights/types.ts'
 import type { Home } from './home.ts'
 import type { NodeInput, UnsignedAct } from './io.ts'
 import type { LoggedAddition, SyncSetRequest } from './log/additions.ts'
-import type { BackOff } from './log/back-off.ts'
-import type { HandOver } from './log/hand-over.ts'
-import type { LoggedSignature } from './log/signatures.ts'
-import type { Returning } from './mastership/returning.ts'
-import type { AskedElsewhere } from './peers/chain-elsewhere.ts'
-import type { Claimant } from './peers/claimants.ts'
-import type { Recovery } from './recovery/recovery.ts'
-import type { Verifying } from './results/verified.ts'
+import type { BackOff, HandOver, LegacyMark, LoggedSignature } from './log/types.ts'
+import type { Returning } from './mastership/types.ts'
+import type { AskedElsewhere, Claimant } from './peers/types.ts'
+import type { Recovery } from './recovery/types.ts'
+import type { Verifying } from './results/types.ts'
 
 export interface CoreNodeConfig {
   readonly genesis: Genesis
@@ -84,16 +80,6 @@ export interface Release {
     | { readonly kind: 'legacy'; readonly from: NodeId }
     /** SG1: the answer to an engine's request, to be signed with this date. */
     | { readonly kind: 'signature'; readonly request: number; readonly date: Uint8Array }
-}
-
-/** A `legacy` entry: the beginning or end of a transferred log (RC3). */
-export interface LegacyMark {
-  readonly part: 'begin' | 'end'
-  readonly from: NodeId
-  readonly height: Height
-  readonly index: LogIndex
-  /** The token it was written under. */
-  readonly token: Token
 }
 
 /** GU5: a running catch-up by blocks. */

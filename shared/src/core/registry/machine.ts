@@ -101,7 +101,7 @@ export const TRANSITIONS: {
 }
 
 /** Processes one input. Invalid input never throws: the refusal is in `rejected` and in the reply. */
-export function step(state: RegistryState, input: RegistryInput, context: RegistryContext): RegistryStep {
+export function registryStep(state: RegistryState, input: RegistryInput, context: RegistryContext): RegistryStep {
   const cell = TRANSITIONS[state.registry.status][input.kind] as (
     state: RegistryState,
     input: RegistryInput,

@@ -1,4 +1,5 @@
 /** Inputs and outputs of the registry machine. */
+
 import type { Claim, ClaimEvidence, Grant, OperatorRole, Reshape, Resignation } from '../../crypto/statement-types.ts'
 import type { ErrorCode } from '../../errors.ts'
 import type { ClusterPolicy } from '../../genesis.ts'
@@ -7,6 +8,7 @@ import type {
   Epoch,
   Generation,
   Jws,
+  LogIndex,
   NetworkId,
   NodeId,
   PublicKey,
@@ -14,7 +16,8 @@ import type {
   UnixMs,
   Version,
 } from '../../ids.ts'
-import type { OrderView, SwitchoverView, ToAuthority } from '../../protocol/control.ts'
+import type { EngineReport } from '../../protocol/engine-report.ts'
+import type { OrderView, SwitchoverView } from '../../protocol/registry-view.ts'
 import type { Moment, Step } from '../step.ts'
 import type { Acknowledged, Created, ForeignSilence, GrantRecord, Member, RegistryState } from './types.ts'
 
@@ -24,7 +27,29 @@ export interface RequestRef {
   readonly request: number
 }
 
-export type Report = Omit<Extract<ToAuthority, { t: 'report' }>, 't'>
+/** What a node regularly tells the arbiter (RG3). */
+export interface Report {
+  readonly report: number
+  readonly token: Token
+  readonly role: 'master' | 'follower'
+  readonly stalled: boolean
+  readonly durableIndex: LogIndex
+  readonly height: number
+  /** Milliseconds since this node last heard the master as master at `token`; null if never. */
+  readonly heardMasterMs: number | null
+  /** Milliseconds since this node last heard any *other* node of the sync set that it knows; null if never (RG6). */
+  readonly heardSyncSetMs: number | null
+  /** EL6: false while this node must re-sync before it can be elected. Default: true. */
+  readonly complete?: boolean | undefined
+  /**
+   * EL6: the greatest length of the log since this process started. A log that is shorter now was truncated, not
+   * lost. Older nodes do not send it.
+   */
+  readonly longest?: LogIndex | undefined
+  /** Only from a node with a foreign engine. Older authorities ignore it. */
+  readonly engine?: EngineReport | undefined
+}
+
 /** Acts of operators. The driver checks the operator's role before the step (ID7). */
 export type OperatorAction =
   | { readonly act: 'order'; readonly id: string; readonly node: NodeId }
@@ -54,7 +79,10 @@ export type OperatorAction =
   /** Ends the restore without the nodes that have not shown their grants; the next grant is recovering (RG8). */
   | { readonly act: 'accept-incomplete-restore' }
 
-export type RecoveredBy = Extract<ToAuthority, { t: 'recovered' }>['by']
+/** RC3: what ended a recovery. */
+export type RecoveredBy =
+  | { readonly kind: 'height'; readonly height: number }
+  | { readonly kind: 'log'; readonly from: NodeId }
 
 /** The driver has verified every statement and certificate in an input before the step (ID5). */
 export type RegistryInput =

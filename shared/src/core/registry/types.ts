@@ -21,7 +21,7 @@ import type {
   PauseView,
   QuarantineView,
   SwitchoverView,
-} from '../../protocol/control.ts'
+} from '../../protocol/registry-view.ts'
 
 /** A registered node. Its certificate was verified up to the cluster's owner key when the node opened a session. */
 export interface Member extends MemberView, Pick<NodeCertificate, 'key' | 'expiresAt'> {

@@ -1,7 +1,7 @@
 /** The registry as the authority sends it to nodes and operators, and the statements that the authority signs. */
-import type { RecordedSyncSet } from '../../crypto/recorded-sync-set.ts'
-import type { Credential, Grant } from '../../crypto/statement-types.ts'
-import type { MemberView, RegistryView } from '../../protocol/control.ts'
+
+import type { Credential, Grant, RecordedSyncSet } from '../../crypto/statement-types.ts'
+import type { MemberView, RegistryView } from '../../protocol/registry-view.ts'
 import { standstill } from './eligibility/freeze.ts'
 import type { FoundedRegistry, GrantRecord, Member } from './types.ts'
 

@@ -1,5 +1,5 @@
 /** RG2, RG3, RG5, EL2: which node may become master, when, and what ends a mastership. */
-import type { NodeStep } from '@baton/shared/core/node/io'
+import type { NodeStep } from '@baton/shared/core/node/current-step'
 import type { NodeState } from '@baton/shared/core/node/state'
 import type { RegistryInput, RegistryStep } from '@baton/shared/core/registry/messages'
 import type { RegistryState } from '@baton/shared/core/registry/types'

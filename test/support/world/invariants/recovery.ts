@@ -1,7 +1,7 @@
 /** RC1, RC2: how clusters acknowledge the recovering epoch of another cluster, and that a recovering master signs nothing. */
 
 import { quorum } from '@baton/shared/core/ledger/types'
-import type { NodeStep } from '@baton/shared/core/node/io'
+import type { NodeStep } from '@baton/shared/core/node/current-step'
 import type { RegistryInput } from '@baton/shared/core/registry/messages'
 import type { Registry } from '@baton/shared/core/registry/types'
 import { type ClusterId, compareTokens, formatToken, sameToken, type Token } from '@baton/shared/ids'

@@ -1,5 +1,7 @@
 /** ID8: a node with a revoked key gets no grant and sends no claim, and nodes that know of the revocation do not support it. */
-import type { NodeInput, NodeStep } from '@baton/shared/core/node/io'
+
+import type { NodeStep } from '@baton/shared/core/node/current-step'
+import type { NodeInput } from '@baton/shared/core/node/io'
 import type { NodeState } from '@baton/shared/core/node/state'
 import type { RegistryInput, RegistryStep } from '@baton/shared/core/registry/messages'
 import type { RegistryState } from '@baton/shared/core/registry/types'

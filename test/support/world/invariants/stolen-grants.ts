@@ -2,7 +2,9 @@
  * ID4: a clean grant that contradicts the masters' signed sync set stops the node that gets it, if the node was shown
  * that sync set. The node reports it.
  */
-import type { NodeInput, NodeStep } from '@baton/shared/core/node/io'
+
+import type { NodeStep } from '@baton/shared/core/node/current-step'
+import type { NodeInput } from '@baton/shared/core/node/io'
 import type { NodeState } from '@baton/shared/core/node/state'
 import type { RecordedReshape } from '@baton/shared/crypto/recorded-sync-set'
 import type { Mastership, Reshape } from '@baton/shared/crypto/statement-types'

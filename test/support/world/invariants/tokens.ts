@@ -1,5 +1,7 @@
 /** RG1, EL5, NW1: a token has one holder, and known tokens never decrease. */
-import type { NodeInput, NodeStep } from '@baton/shared/core/node/io'
+
+import type { NodeStep } from '@baton/shared/core/node/current-step'
+import type { NodeInput } from '@baton/shared/core/node/io'
 import type { NodeState } from '@baton/shared/core/node/state'
 import { compareTokens, formatToken, type NodeId, type Token } from '@baton/shared/ids'
 import type { PeerMessage } from '@baton/shared/protocol/peer'

@@ -3,13 +3,9 @@ import { once } from 'node:events'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import type { AddressInfo, Socket } from 'node:net'
 import { verifyStatement } from '@baton/shared/crypto/statements'
-import {
-  CONTROL_PROTOCOL,
-  type FromAuthority,
-  type RegistryView,
-  type ToAuthority,
-} from '@baton/shared/protocol/control'
+import { CONTROL_PROTOCOL, type FromAuthority, type ToAuthority } from '@baton/shared/protocol/control'
 import { parseToAuthority } from '@baton/shared/protocol/control-schemas'
+import type { RegistryView } from '@baton/shared/protocol/registry-view'
 import { onTestFinished } from 'vitest'
 import { type WebSocket, WebSocketServer } from 'ws'
 import { C1, C1A, C1B, NETWORK, NODE, OPAQUE_JWS } from '../../../support/samples/fixed-network.ts'

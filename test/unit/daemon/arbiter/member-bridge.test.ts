@@ -1,6 +1,7 @@
 import type { ArbiterMessage } from '@baton/shared/core/arbiter/messages'
 import { verifyCredential } from '@baton/shared/crypto/credential'
-import { type MemberKey, withMemberKeys } from '@baton/shared/crypto/member-keys'
+import { withMemberKeys } from '@baton/shared/crypto/member-keys'
+import type { MemberKey } from '@baton/shared/crypto/statement-types'
 import { signStatement } from '@baton/shared/crypto/statements'
 import type { NodeId, Version } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'

@@ -6,10 +6,16 @@ import type { ArbiterEvent } from '@baton/shared/core/arbiter/messages'
 import type { NodeInput } from '@baton/shared/core/node/io'
 import type { Member } from '@baton/shared/core/registry/types'
 import type { KeyPair } from '@baton/shared/crypto/keys'
-import type { MemberKey } from '@baton/shared/crypto/member-keys'
 import { NoticeBook } from '@baton/shared/crypto/notice-book'
 import { Revocations } from '@baton/shared/crypto/notices'
-import type { Claim, Mastership, NodeCertificate, OperatorRole, Reshape } from '@baton/shared/crypto/statement-types'
+import type {
+  Claim,
+  Mastership,
+  MemberKey,
+  NodeCertificate,
+  OperatorRole,
+  Reshape,
+} from '@baton/shared/crypto/statement-types'
 import { signStatement } from '@baton/shared/crypto/statements'
 import type { ErrorCode } from '@baton/shared/errors'
 import {
@@ -24,8 +30,8 @@ import {
 } from '@baton/shared/ids'
 import type { ControlNotice } from '@baton/shared/ports/control-link'
 import type { Log } from '@baton/shared/ports/log'
-import type { RegistryView } from '@baton/shared/protocol/control'
 import { PEER_PROTOCOL, type PeerMessage } from '@baton/shared/protocol/peer'
+import type { RegistryView } from '@baton/shared/protocol/registry-view'
 import { systemClock } from '../../../../node-runtime/src/adapters/clock.ts'
 import { openSeatStore } from '../../../../node-runtime/src/adapters/seat-store.ts'
 import { EdgeMirror } from '../../../../node-runtime/src/daemon/arbiter/edge-mirror.ts'

@@ -1,6 +1,6 @@
 import type { NodeState } from '@baton/shared/core/node/state'
 import type { Instant, NodeId, SiteId, UnixMs } from '@baton/shared/ids'
-import type { RegistryView } from '@baton/shared/protocol/control'
+import type { RegistryView } from '@baton/shared/protocol/registry-view'
 import { expect, test } from 'vitest'
 import { amiss, heirAt } from '../../../../node-runtime/src/daemon/home/amiss.ts'
 import { settledWorld } from '../../../support/world/settled.ts'

@@ -5,8 +5,8 @@ import type { Credential } from '../../../crypto/statement-types.ts'
 import type { Height } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
 import type { ChainReader, LedgerWrite } from '../../../ports/node-store.ts'
-import { SYSTEM_PREFIX } from '../execution/block-state.ts'
 import { storedField } from '../state/stored-field.ts'
+import { SYSTEM_PREFIX } from '../types.ts'
 import { byName, type TokenTable } from './tokens.ts'
 
 /** Height of the last block that changed the table. */

@@ -4,7 +4,7 @@ import { hashToBytes } from '../../../codec/hash-bytes.ts'
 import { readWriters } from '../../../codec/owned-action.ts'
 import type { Hash, Height, PublicKey } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
-import { finish, type Steps } from '../../steps.ts'
+import { finish, type LongWork } from '../../long-work.ts'
 import {
   applicationFailure,
   type CheckResult,
@@ -101,7 +101,7 @@ export function queryHistory(key: string, view: QueryView): QueryOutcome {
 }
 
 /** Reads one version in each step, because each may be in another block, which must be read completely. */
-function* walkBack(newest: Hash | null, key: string, view: QueryView): Steps<unknown> {
+function* walkBack(newest: Hash | null, key: string, view: QueryView): LongWork<unknown> {
   const versions: RecordVersion[] = []
   let next = newest
   while (next !== null && versions.length < LIMITS.historyVersions) {

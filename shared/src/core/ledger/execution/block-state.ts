@@ -1,12 +1,11 @@
 /** The state while a block is executed: the stored state, with the writes of the block's transactions so far. */
+
 import type { ClusterId, PublicKey } from '../../../ids.ts'
 import type { ChainReader } from '../../../ports/node-store.ts'
 import type { StateView, StateWrite } from '../application.ts'
 import type { ChainState } from '../chain.ts'
+import { SYSTEM_PREFIX } from '../types.ts'
 import { readCreator } from './earlier-records.ts'
-
-/** Prefix of the chain's own entries. They are stored with the application's state. Only some of them are in the state tree. */
-export const SYSTEM_PREFIX = 'sys/'
 
 /** The stored state after the last executed block. */
 export function storedState(reader: Pick<ChainReader, 'stateValue'>, chain: Pick<ChainState, 'votes'>): StateView {

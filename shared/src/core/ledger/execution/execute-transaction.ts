@@ -3,9 +3,17 @@ import { encodeReceipt } from '../../../codec/receipt.ts'
 import { BatonError, ERROR_CODES } from '../../../errors.ts'
 import { LIMITS } from '../../../limits.ts'
 import type { Application, ExecutionContext, ExecutionOutcome, StateView } from '../application.ts'
-import { isBundle, partOf, type Receipt, type SignedTransaction, senderOf, type TransactionPart } from '../types.ts'
+import {
+  isBundle,
+  partOf,
+  type Receipt,
+  type SignedTransaction,
+  SYSTEM_PREFIX,
+  senderOf,
+  type TransactionPart,
+} from '../types.ts'
 import { allOrNone, withWrites } from './all-or-none.ts'
-import { type BlockState, SYSTEM_PREFIX } from './block-state.ts'
+import type { BlockState } from './block-state.ts'
 import { Draft } from './draft.ts'
 
 const CODE_PATTERN = /^[A-Z][A-Z0-9_]{0,63}$/

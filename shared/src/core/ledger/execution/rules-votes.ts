@@ -17,8 +17,7 @@ import { openTransactions } from '../blocks/open-transactions.ts'
 import { minterKey } from '../built-in/minters.ts'
 import { recordKey } from '../built-in/records.ts'
 import { damaged, storedField } from '../state/stored-field.ts'
-import { actionsOf, quorum, type Receipt, type SignedTransaction } from '../types.ts'
-import { SYSTEM_PREFIX } from './block-state.ts'
+import { actionsOf, quorum, type Receipt, type SignedTransaction, SYSTEM_PREFIX } from '../types.ts'
 
 /** The newest version of the rules that this program executes. */
 export const KNOWN_RULES = 2

@@ -3,9 +3,9 @@ import { decodeStoredBlock } from '../../../codec/block.ts'
 import { transactionId } from '../../../codec/transaction.ts'
 import type { Hash, Height } from '../../../ids.ts'
 import type { ChainReader } from '../../../ports/node-store.ts'
+import type { LongWork } from '../../long-work.ts'
 import { type MerkleTree, merkleTree, treeRoot } from '../../merkle/merkle.ts'
 import type { HashFunction } from '../../step.ts'
-import type { Steps } from '../../steps.ts'
 import type { ResultParts } from '../chain.ts'
 import { readResultParts } from '../state/stored-chain.ts'
 import { damaged } from '../state/stored-field.ts'
@@ -30,7 +30,7 @@ export function* proveBlock(
   reader: ChainReader,
   genesisResult: Hash,
   height: Height,
-): Steps<ProvenBlock> {
+): LongWork<ProvenBlock> {
   const stored = reader.block(height)
   const decoded = stored === null ? null : decodeStoredBlock(hash, stored.bytes)
   if (stored === null || decoded?.ok !== true) throw damaged(`block ${height}`)

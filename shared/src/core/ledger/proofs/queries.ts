@@ -7,8 +7,8 @@ import { isErrorCode } from '../../../errors.ts'
 import type { Hash, Height } from '../../../ids.ts'
 import type { ChainReader } from '../../../ports/node-store.ts'
 import { failure, type Result, success } from '../../../result.ts'
+import { finish, type LongWork } from '../../long-work.ts'
 import type { HashFunction } from '../../step.ts'
-import { finish, type Steps } from '../../steps.ts'
 import type { Application, QueryView } from '../application.ts'
 import { areResultParts, type ChainState, type ResultParts, resultHash } from '../chain.ts'
 import { storedState } from '../execution/block-state.ts'
@@ -44,11 +44,11 @@ export interface QueryContext {
 
 /** Fails with `BAD_REQUEST` when the application does not know the path. */
 export function answerQuery(chain: ChainState, path: string, context: QueryContext): Result<QueryAnswer> {
-  return finish(answerInSteps(chain, path, context))
+  return finish(answerYielding(chain, path, context))
 }
 
 /** Uses `chain` only in the first step, so that the answer is for the tip at that time. */
-export function* answerInSteps(chain: ChainState, path: string, context: QueryContext): Steps<Result<QueryAnswer>> {
+export function* answerYielding(chain: ChainState, path: string, context: QueryContext): LongWork<Result<QueryAnswer>> {
   const { hash, reader, application } = context
   const outcome = application.query(path, queryView(hash, reader, chain))
   if (!outcome.ok) return failure(isErrorCode(outcome.code) ? outcome.code : 'BAD_REQUEST', outcome.why)

@@ -2,23 +2,14 @@
  * NW6: the clock of one member does not date the chain. The other members refuse a date that is far ahead of their own clocks, and the proposer then
  * takes the date of the last block, which nobody refuses.
  */
-import type { Hash, Height } from '../../../ids.ts'
+
 import { LIMITS } from '../../../limits.ts'
 import type { Proposal } from '../../consensus/messages.ts'
 import { type BlockRefusal, refuse } from '../../ledger/blocks/judgement.ts'
 import type { Block } from '../../ledger/types.ts'
+import type { CurrentStep } from '../current-step.ts'
 import { type NodeState, tipHeight } from '../state.ts'
-import type { Turn } from '../turn.ts'
-
-/** How the others have received the dates that this master took from its own clock. */
-export interface Dating {
-  /** Its last block with such a date, while the outcome is unknown. */
-  readonly tried: { readonly height: Height; readonly block: Hash } | null
-  /** Such blocks that were not decided, since the last one that was. */
-  readonly refused: number
-  /** Blocks that this master still dates like the one before. */
-  readonly resting: number
-}
+import type { Dating } from './types.ts'
 
 export const UNDATED: Dating = { tried: null, refused: 0, resting: 0 }
 
@@ -40,21 +31,21 @@ export function isAhead(state: NodeState, { round }: Proposal, { header }: Block
 }
 
 /** The date of the next own block. `clock`: this node's. */
-export function dateOf(turn: Turn, clock: number): number {
-  const { time } = turn.state.chain.tip
-  const dating = withOutcome(turn)
+export function dateOf(step: CurrentStep, clock: number): number {
+  const { time } = step.state.chain.tip
+  const dating = withOutcome(step)
   const rests = dating.resting > 0
-  turn.state = { ...turn.state, dating: rests ? { ...dating, resting: dating.resting - 1 } : dating }
+  step.state = { ...step.state, dating: rests ? { ...dating, resting: dating.resting - 1 } : dating }
   return rests ? time : Math.max(clock, time)
 }
 
 /** Remembers an own block, to learn whether its date was accepted. */
-export function noteDated(turn: Turn, { hash, header }: Block): void {
-  if (header.time <= turn.state.chain.tip.time) return
-  turn.state = { ...turn.state, dating: { ...turn.state.dating, tried: { height: header.height, block: hash } } }
+export function noteDated(step: CurrentStep, { hash, header }: Block): void {
+  if (header.time <= step.state.chain.tip.time) return
+  step.state = { ...step.state, dating: { ...step.state.dating, tried: { height: header.height, block: hash } } }
 }
 
-function withOutcome({ state, context }: Turn): Dating {
+function withOutcome({ state, context }: CurrentStep): Dating {
   const { tried, refused } = state.dating
   if (tried === null) return state.dating
   if (tried.height <= tipHeight(state) && context.chain.block(tried.height)?.hash === tried.block) return UNDATED

@@ -9,6 +9,7 @@ import { executeBlock } from '../../ledger/execution/execute-block.ts'
 import { isBeyondRules } from '../../ledger/execution/rules-votes.ts'
 import type { Block, SignedTransaction } from '../../ledger/types.ts'
 import type { HashFunction } from '../../step.ts'
+import { type CurrentStep, later } from '../current-step.ts'
 import type { NodeInput } from '../io.ts'
 import { catchUpAfterBlock } from '../log/catch-up.ts'
 import { startCatchUp } from '../log/fetch-blocks.ts'
@@ -24,95 +25,94 @@ import { compareWithMaster } from '../results/other-than-master.ts'
 import { noteDiffering, sayResult } from '../results/results.ts'
 import { sayVerified } from '../results/verified.ts'
 import { type NodeState, tipHeight } from '../state.ts'
-import { later, type Turn } from '../turn.ts'
 import { startHeight } from './height.ts'
 
 /** Executes the block after the tip if it is decided, its body is here and its certificate is verified. Otherwise requests what is missing. */
-export function executeNext(turn: Turn): void {
-  if (isBeyondRules(turn.state.chain)) return
-  const height = (tipHeight(turn.state) + 1) as Height
-  const decided = turn.state.decided.get(height)
+export function executeNext(step: CurrentStep): void {
+  if (isBeyondRules(step.state.chain)) return
+  const height = (tipHeight(step.state) + 1) as Height
+  const decided = step.state.decided.get(height)
   if (decided === undefined) {
-    startHeight(turn)
-    catchUpAfterBlock(turn)
-    fillGap(turn)
+    startHeight(step)
+    catchUpAfterBlock(step)
+    fillGap(step)
     return
   }
-  const body = turn.state.bodies.get(decided.certificate.block)
+  const body = step.state.bodies.get(decided.certificate.block)
   if (body === undefined) {
-    startCatchUp(turn, height)
+    startCatchUp(step, height)
     return
   }
   if (!decided.certified) {
     if (decided.asked) return
-    turn.state = {
-      ...turn.state,
-      decided: new Map(turn.state.decided).set(height, { ...decided, asked: true }),
+    step.state = {
+      ...step.state,
+      decided: new Map(step.state.decided).set(height, { ...decided, asked: true }),
     }
-    turn.send.push({ kind: 'verifyCertificate', block: body.block, certificate: decided.certificate })
+    step.send.push({ kind: 'verifyCertificate', block: body.block, certificate: decided.certificate })
     return
   }
-  const { hash, chain: reader, application } = turn.context
+  const { hash, chain: reader, application } = step.context
   const { block, facts } = body
-  const continued = continuesChain(turn.state.chain, block, facts.masterships, hash)
+  const continued = continuesChain(step.state.chain, block, facts.masterships, hash)
   if (!continued.ok) {
     const { fault, why } = continued
-    markResync(turn, `block ${height} differs from this node's chain: ${why}`)
-    if (noteDiffering(turn, height)) turn.events.push({ kind: 'differs-from-certificate', height, fault, why })
+    markResync(step, `block ${height} differs from this node's chain: ${why}`)
+    if (noteDiffering(step, height)) step.events.push({ kind: 'differs-from-certificate', height, fault, why })
     return
   }
   const transactions = facts.transactions ?? openDecided(hash, block)
   const certificate = encodeCertificate(decided.certificate)
   const done = executeBlock(
-    turn.state.chain,
+    step.state.chain,
     { block, transactions, masterships: facts.masterships, certificate },
     { hash, reader, application },
   )
-  turn.write.push(...done.writes)
-  learnFrom(turn, block)
-  turn.state = {
-    ...turn.state,
+  step.write.push(...done.writes)
+  learnFrom(step, block)
+  step.state = {
+    ...step.state,
     chain: done.chain,
-    acts: turn.state.acts.filter((act) => act.record.height > height),
-    bodies: new Map([...turn.state.bodies].filter(([, known]) => known.block.header.height > height)),
-    decided: new Map([...turn.state.decided].filter(([of]) => of > height)),
-    early: new Map([...turn.state.early].filter(([of]) => of > height)),
+    acts: step.state.acts.filter((act) => act.record.height > height),
+    bodies: new Map([...step.state.bodies].filter(([, known]) => known.block.header.height > height)),
+    decided: new Map([...step.state.decided].filter(([of]) => of > height)),
+    early: new Map([...step.state.early].filter(([of]) => of > height)),
     executedAt:
-      decided.index === null ? turn.state.executedAt : [...turn.state.executedAt, { height, index: decided.index }],
+      decided.index === null ? step.state.executedAt : [...step.state.executedAt, { height, index: decided.index }],
   }
-  dropNamed(turn)
-  turn.events.push({ kind: 'executed', height, result: done.result })
-  turn.send.push({
+  dropNamed(step)
+  step.events.push({ kind: 'executed', height, result: done.result })
+  step.send.push({
     kind: 'executed',
     block,
     certificate: decided.certificate,
     receipts: done.receipts,
     result: done.result,
   })
-  sayResult(turn, height, block.hash, done.result)
-  compactLog(turn, height)
-  recoveryAdvanced(turn)
-  sayVerified(turn)
-  startHeight(turn)
-  catchUpAfterBlock(turn)
-  noteWholeLog(turn)
-  compareWithMaster(turn)
-  if (turn.state.decided.has(height + 1)) later(turn, { kind: 'execute' })
-  else fillGap(turn)
+  sayResult(step, height, block.hash, done.result)
+  compactLog(step, height)
+  recoveryAdvanced(step)
+  sayVerified(step)
+  startHeight(step)
+  catchUpAfterBlock(step)
+  noteWholeLog(step)
+  compareWithMaster(step)
+  if (step.state.decided.has(height + 1)) later(step, { kind: 'execute' })
+  else fillGap(step)
 }
 
 /** NW1: requests verification of credentials in the block that this node does not know yet. */
-function learnFrom(turn: Turn, block: Block): void {
-  const known = new Set([...turn.state.masterships.values()].map(({ credential }) => credential.grant))
+function learnFrom(step: CurrentStep, block: Block): void {
+  const known = new Set([...step.state.masterships.values()].map(({ credential }) => credential.grant))
   const credentials = block.credentials.filter(({ grant }) => !known.has(grant))
-  if (credentials.length > 0) turn.send.push({ kind: 'verifyCredentials', credentials })
+  if (credentials.length > 0) step.send.push({ kind: 'verifyCredentials', credentials })
 }
 
 /** GU5: fetches the blocks up to the first decision in the log. The log has such a gap if its master had fetched those blocks. */
-function fillGap(turn: Turn): void {
-  const { decided, catchUp } = turn.state
+function fillGap(step: CurrentStep): void {
+  const { decided, catchUp } = step.state
   if (catchUp !== null || decided.size === 0) return
-  startCatchUp(turn, (Math.min(...decided.keys()) - 1) as Height)
+  startCatchUp(step, (Math.min(...decided.keys()) - 1) as Height)
 }
 
 /** This cannot fail: more than two thirds of the clusters decoded the block before it was decided. */
@@ -123,18 +123,18 @@ function openDecided(hash: HashFunction, block: Block): readonly SignedTransacti
 }
 
 /** GU6: keeps the last LIMITS.logHeightsKept heights for followers that lag. Compacts only every few heights, to save work. */
-function compactLog(turn: Turn, height: Height): void {
+function compactLog(step: CurrentStep, height: Height): void {
   const stride = LIMITS.logHeightsKept / 4
   if (height % stride !== 0) return
-  const due = turn.state.executedAt.filter((entry) => entry.height <= height - LIMITS.logHeightsKept)
-  if (due.length > 0) renewSignature(turn, due.at(-1)!.index)
-  const needed = firstNeeded(turn.state)
+  const due = step.state.executedAt.filter((entry) => entry.height <= height - LIMITS.logHeightsKept)
+  if (due.length > 0) renewSignature(step, due.at(-1)!.index)
+  const needed = firstNeeded(step.state)
   const old = due.filter(({ index }) => index < needed)
   const newest = old.at(-1)
   if (newest === undefined) return
-  renewTokens(turn)
-  turn.state = { ...turn.state, executedAt: turn.state.executedAt.filter((entry) => !old.includes(entry)) }
-  runGuard(turn, { kind: 'compact', upTo: newest.index })
+  renewTokens(step)
+  step.state = { ...step.state, executedAt: step.state.executedAt.filter((entry) => !old.includes(entry)) }
+  runGuard(step, { kind: 'compact', upTo: newest.index })
 }
 
 /**
@@ -148,21 +148,21 @@ function firstNeeded(state: NodeState): number {
 }
 
 /** The driver has checked the certificate's signatures and the block's credentials. */
-export function receiveCertified(turn: Turn, input: Extract<NodeInput, { kind: 'certified' }>): void {
-  const decided = turn.state.decided.get(input.height)
+export function receiveCertified(step: CurrentStep, input: Extract<NodeInput, { kind: 'certified' }>): void {
+  const decided = step.state.decided.get(input.height)
   if (decided === undefined || decided.certificate.block !== input.block) return
   if (!input.ok) {
     // The log has a decision without a valid certificate, so nothing in it can be trusted (EL6).
-    turn.events.push({ kind: 'certificate-refused', height: input.height, why: input.why })
-    markResync(turn, `certificate of height ${input.height}: ${input.why}`)
-    startCatchUp(turn, input.height)
+    step.events.push({ kind: 'certificate-refused', height: input.height, why: input.why })
+    markResync(step, `certificate of height ${input.height}: ${input.why}`)
+    startCatchUp(step, input.height)
     return
   }
-  const body = turn.state.bodies.get(input.block)
-  if (body !== undefined) keepBody(turn, { ...body, facts: input.facts })
-  turn.state = {
-    ...turn.state,
-    decided: new Map(turn.state.decided).set(input.height, { ...decided, certified: true }),
+  const body = step.state.bodies.get(input.block)
+  if (body !== undefined) keepBody(step, { ...body, facts: input.facts })
+  step.state = {
+    ...step.state,
+    decided: new Map(step.state.decided).set(input.height, { ...decided, certified: true }),
   }
-  executeNext(turn)
+  executeNext(step)
 }

@@ -1,4 +1,5 @@
 /** One height on a master: starts it, passes consensus the messages of that height, and sends what this cluster has signed. */
+
 import { assert } from '../../../assert.ts'
 import { decodeCertificate } from '../../../codec/certificate.ts'
 import type { Mastership } from '../../../crypto/statement-types.ts'
@@ -14,6 +15,8 @@ import { applyMasterships } from '../../ledger/blocks/tokens.ts'
 import { type BlockJudgement, validateBlock } from '../../ledger/blocks/validate-block.ts'
 import { isBeyondRules } from '../../ledger/execution/rules-votes.ts'
 import type { Block, CommitCertificate, TokenEntry } from '../../ledger/types.ts'
+import { setTimer } from '../../step.ts'
+import { type CurrentStep, sendTo } from '../current-step.ts'
 import { type BlockFacts, coversCredentials, NO_FACTS, withKnown } from '../facts.ts'
 import type { NodeInput, SignedAct } from '../io.ts'
 import { keepBody } from '../log/interpret.ts'
@@ -25,7 +28,6 @@ import { showSuperseded } from '../peers/superseded.ts'
 import { bindingActs } from '../recovery/binding-acts.ts'
 import { noteHeard } from '../results/heard.ts'
 import { isLeading, type NodeState, tipHeight } from '../state.ts'
-import { sendTo, type Turn } from '../turn.ts'
 import { dateOf, isAhead, noteDated } from './block-date.ts'
 import { runConsensus } from './run-consensus.ts'
 
@@ -35,8 +37,8 @@ export const REPAIR_MS = 250 as Ms
  * Starts the height after the tip, if this node leads and has executed every decided height: a height that the log has as decided is never
  * voted on. Consensus resumes from the acts in the log, so the lock travels (GU7).
  */
-export function startHeight(turn: Turn): void {
-  const { state } = turn
+export function startHeight(step: CurrentStep): void {
+  const { state } = step
   const height = (tipHeight(state) + 1) as Height
   if (isBeyondRules(state.chain)) return
   if (!isLeading(state) || state.decided.size > 0 || state.unverified.size > 0 || isReplaced(state)) return
@@ -44,8 +46,8 @@ export function startHeight(turn: Turn): void {
   const records = bindingActs(state)
     .filter((act) => act.record.height === height)
     .map((act) => act.record)
-  turn.state = { ...turn.state, heightSince: turn.context.now }
-  runConsensus(turn, {
+  step.state = { ...step.state, heightSince: step.context.now }
+  runConsensus(step, {
     kind: 'start',
     height,
     clusters: state.config.clusters,
@@ -54,12 +56,12 @@ export function startHeight(turn: Turn): void {
     mayVote: state.recovery === null,
     timeouts: state.config.timeouts,
   })
-  turn.timers.push({ name: 'heartbeatBlock', after: state.config.heartbeatBlockMs as never })
-  turn.timers.push({ name: 'repair', after: REPAIR_MS })
-  turn.send.push({ kind: 'heightStarted', height })
-  replayEarly(turn, height)
+  setTimer(step, 'heartbeatBlock', state.config.heartbeatBlockMs as never)
+  setTimer(step, 'repair', REPAIR_MS)
+  step.send.push({ kind: 'heightStarted', height })
+  replayEarly(step, height)
   // During a catch-up, messages of this height may have been too far ahead to be kept.
-  if (height - 1 <= state.fetchedUpTo) wantCurrentHeight(turn)
+  if (height - 1 <= state.fetchedUpTo) wantCurrentHeight(step)
 }
 
 /** NW1, RC1: a block names a higher token of this cluster. Its grant is still being verified. */
@@ -68,71 +70,71 @@ function isReplaced({ chain, guard, config }: NodeState): boolean {
   return named !== undefined && compareTokens(named, guard.token) > 0
 }
 
-function replayEarly(turn: Turn, height: Height): void {
-  const messages = turn.state.early.get(height) ?? []
-  const early = new Map([...turn.state.early].filter(([of]) => of > height))
-  turn.state = { ...turn.state, early }
+function replayEarly(step: CurrentStep, height: Height): void {
+  const messages = step.state.early.get(height) ?? []
+  const early = new Map([...step.state.early].filter(([of]) => of > height))
+  step.state = { ...step.state, early }
   for (const message of messages) {
-    if (message.kind === 'vote') receiveVote(turn, message)
-    if (message.kind === 'proposal') receiveProposal(turn, message)
+    if (message.kind === 'vote') receiveVote(step, message)
+    if (message.kind === 'proposal') receiveProposal(step, message)
   }
 }
 
 /** Stops consensus and its timers. */
-export function restOfConsensus(turn: Turn): void {
-  turn.state = { ...turn.state, consensus: { kind: 'idle' }, consensusTimers: new Map() }
-  for (const kind of ['propose', 'prevote', 'precommit']) turn.timers.push({ name: `consensus:${kind}`, after: null })
+export function restOfConsensus(step: CurrentStep): void {
+  step.state = { ...step.state, consensus: { kind: 'idle' }, consensusTimers: new Map() }
+  for (const kind of ['propose', 'prevote', 'precommit']) setTimer(step, `consensus:${kind}`, null)
 }
 
-export function receiveVote(turn: Turn, input: Extract<NodeInput, { kind: 'vote' }>): void {
+export function receiveVote(step: CurrentStep, input: Extract<NodeInput, { kind: 'vote' }>): void {
   const { from, vote, verified = true } = input
-  if (isClaiming(turn.state)) keepEarly(turn, vote.height, input)
-  if (!screenVote(turn, from, vote, verified)) return
-  noteHeight(turn, from, vote.height - 1)
-  const place = placeOf(turn, vote.height)
-  const before = turn.state.consensus
-  if (place === 'current') runConsensus(turn, { kind: 'vote', vote })
-  noteHeard(turn, vote.cluster, from, turn.state.consensus !== before)
-  if (place === 'early') keepEarly(turn, vote.height, input)
+  if (isClaiming(step.state)) keepEarly(step, vote.height, input)
+  if (!screenVote(step, from, vote, verified)) return
+  noteHeight(step, from, vote.height - 1)
+  const place = placeOf(step, vote.height)
+  const before = step.state.consensus
+  if (place === 'current') runConsensus(step, { kind: 'vote', vote })
+  noteHeard(step, vote.cluster, from, step.state.consensus !== before)
+  if (place === 'early') keepEarly(step, vote.height, input)
 }
 
-export function receiveProposal(turn: Turn, input: Extract<NodeInput, { kind: 'proposal' }>): void {
+export function receiveProposal(step: CurrentStep, input: Extract<NodeInput, { kind: 'proposal' }>): void {
   const { from, proposal, block, facts, clock } = input
-  if (isClaiming(turn.state)) keepEarly(turn, proposal.height, input)
-  if (!screenProposal(turn, from, proposal)) return
-  noteHeight(turn, from, proposal.height - 1)
-  noteHeard(turn, proposal.cluster, from, false)
-  const place = placeOf(turn, proposal.height)
-  if (place === 'early') keepEarly(turn, proposal.height, input)
+  if (isClaiming(step.state)) keepEarly(step, proposal.height, input)
+  if (!screenProposal(step, from, proposal)) return
+  noteHeight(step, from, proposal.height - 1)
+  noteHeard(step, proposal.cluster, from, false)
+  const place = placeOf(step, proposal.height)
+  if (place === 'early') keepEarly(step, proposal.height, input)
   if (place !== 'current') return
-  const judged = judge(turn, block, facts)
+  const judged = judge(step, block, facts)
   const refusal = judged.ok
-    ? (knowsLess(turn.state, judged.tokens.entries, block.header.height) ?? isAhead(turn.state, proposal, block, clock))
+    ? (knowsLess(step.state, judged.tokens.entries, block.header.height) ?? isAhead(step.state, proposal, block, clock))
     : judged
   if (refusal !== null) {
     const { fault, why } = refusal
     const { cluster, generation, epoch, height, round } = proposal
-    turn.events.push({ kind: 'invalid-proposal', cluster, token: { generation, epoch }, height, round, fault, why })
+    step.events.push({ kind: 'invalid-proposal', cluster, token: { generation, epoch }, height, round, fault, why })
   }
   if (!judged.ok) {
-    runConsensus(turn, { kind: 'proposal', proposal, valid: false, tokens: null })
+    runConsensus(step, { kind: 'proposal', proposal, valid: false, tokens: null })
     return
   }
-  const known = turn.state.bodies.get(block.hash)
-  keepBody(turn, { block, facts, logged: known?.logged ?? null })
+  const known = step.state.bodies.get(block.hash)
+  keepBody(step, { block, facts, logged: known?.logged ?? null })
   const tokens = judged.tokens.entries
-  runConsensus(turn, { kind: 'proposal', proposal, valid: true, needsPolka: refusal !== null, tokens })
+  runConsensus(step, { kind: 'proposal', proposal, valid: true, needsPolka: refusal !== null, tokens })
 }
 
 /** Whether the block is valid on top of the tip. */
-function judge(turn: Turn, block: Block, facts: BlockFacts): BlockJudgement {
-  const { chain } = turn.state
+function judge(step: CurrentStep, block: Block, facts: BlockFacts): BlockJudgement {
+  const { chain } = step.state
   const { transactions, commitVerified, mastershipOf } = facts
   assert(transactions !== null, 'a proposed block is judged with its transactions')
   return validateBlock(
     chain,
     { block, transactions, masterships: facts.masterships, certificateVerified: commitVerified, mastershipOf },
-    { hash: turn.context.hash, reader: turn.context.chain },
+    { hash: step.context.hash, reader: step.context.chain },
   )
 }
 
@@ -158,54 +160,54 @@ function knowsLess(state: NodeState, tokens: readonly TokenEntry[], height: Heig
 }
 
 /** The token table after a valid block. */
-function tokensAfter(turn: Turn, facts: BlockFacts): readonly TokenEntry[] {
-  const table = applyMasterships(turn.context.hash, turn.state.chain.tokens, facts.masterships)
+function tokensAfter(step: CurrentStep, facts: BlockFacts): readonly TokenEntry[] {
+  const table = applyMasterships(step.context.hash, step.state.chain.tokens, facts.masterships)
   assert(table.ok, 'the masterships of a valid block fit the token table')
   return table.value.entries
 }
 
-function placeOf(turn: Turn, height: Height): 'past' | 'current' | 'early' {
-  const consensus = turn.state.consensus
-  if (height <= tipHeight(turn.state)) return 'past'
+function placeOf(step: CurrentStep, height: Height): 'past' | 'current' | 'early' {
+  const consensus = step.state.consensus
+  if (height <= tipHeight(step.state)) return 'past'
   if (consensus.kind !== 'idle' && consensus.height === height) return 'current'
   return 'early'
 }
 
 /** Keeps messages of the next heights, no more than one height can have. They are screened when their height starts. */
-function keepEarly(turn: Turn, height: Height, message: NodeInput): void {
-  const tip = tipHeight(turn.state)
+function keepEarly(step: CurrentStep, height: Height, message: NodeInput): void {
+  const tip = tipHeight(step.state)
   if (height <= tip || height > tip + LIMITS.heightsAhead) return
-  const kept = turn.state.early.get(height) ?? []
-  if (kept.length >= turn.state.config.clusters.length * 8) return
-  turn.state = { ...turn.state, early: new Map(turn.state.early).set(height, [...kept, message]) }
+  const kept = step.state.early.get(height) ?? []
+  if (kept.length >= step.state.config.clusters.length * 8) return
+  step.state = { ...step.state, early: new Map(step.state.early).set(height, [...kept, message]) }
 }
 
 /** It is this cluster's turn: builds a block from the transactions and proposes it. */
-export function receiveTransactions(turn: Turn, input: Extract<NodeInput, { kind: 'transactions' }>): void {
-  const { consensus } = turn.state
+export function receiveTransactions(step: CurrentStep, input: Extract<NodeInput, { kind: 'transactions' }>): void {
+  const { consensus } = step.state
   if (consensus.kind !== 'running' || consensus.height !== input.height || consensus.round !== input.round) return
-  const time = dateOf(turn, input.time)
-  const { state } = turn
+  const time = dateOf(step, input.time)
+  const { state } = step
   const built = buildProposal(
     state.chain,
     {
       proposer: state.config.election.cluster,
       transactions: input.transactions,
       masterships: state.masterships.values(),
-      lastCommit: commitOfTip(turn),
+      lastCommit: commitOfTip(step),
       time,
     },
-    { hash: turn.context.hash, reader: turn.context.chain },
+    { hash: step.context.hash, reader: step.context.chain },
   )
   const { block, transactions, masterships } = built
-  noteDated(turn, block)
-  keepBody(turn, { block, facts: { ...NO_FACTS, transactions, masterships, commitVerified: true }, logged: null })
-  runConsensus(turn, { kind: 'value', height: input.height, round: input.round, block: block.hash })
+  noteDated(step, block)
+  keepBody(step, { block, facts: { ...NO_FACTS, transactions, masterships, commitVerified: true }, logged: null })
+  runConsensus(step, { kind: 'value', height: input.height, round: input.round, block: block.hash })
 }
 
 /** The certificate of the tip; null before the first block. */
-function commitOfTip(turn: Turn): CommitCertificate | null {
-  const stored = turn.context.chain.block(tipHeight(turn.state))
+function commitOfTip(step: CurrentStep): CommitCertificate | null {
+  const stored = step.context.chain.block(tipHeight(step.state))
   if (stored === null) return null
   const certificate = decodeCertificate(stored.certificate)
   assert(certificate.ok, 'the stored certificate of the tip is readable')
@@ -216,41 +218,41 @@ function commitOfTip(turn: Turn): CommitCertificate | null {
  * GU2: the act is held and signed. Sends it to the other masters, and counts it here like an act of any other cluster. Its record is on disk, so it does
  * not wait for the record of the next act, which this step may write.
  */
-export function receiveSigned(turn: Turn, signed: SignedAct): void {
-  const masters = listeners(turn)
+export function receiveSigned(step: CurrentStep, signed: SignedAct): void {
+  const masters = listeners(step)
   if (signed.kind === 'vote') {
     // All peers get the same object, so that the driver encodes it only once.
     const message = { t: 'vote', vote: signed.vote } as const
-    for (const to of masters) turn.stream.push({ kind: 'peer', to, message })
-    if (placeOf(turn, signed.vote.height) === 'current') runConsensus(turn, { kind: 'vote', vote: signed.vote })
+    for (const to of masters) step.stream.push({ kind: 'peer', to, message })
+    if (placeOf(step, signed.vote.height) === 'current') runConsensus(step, { kind: 'vote', vote: signed.vote })
     return
   }
   const { proposal } = signed
-  const body = turn.state.bodies.get(proposal.block)
+  const body = step.state.bodies.get(proposal.block)
   if (body === undefined) return
   const message = { t: 'proposal', proposal, body: body.block.bytes } as const
-  for (const to of masters) turn.stream.push({ kind: 'peer', to, message })
-  showPolka(turn, proposal, masters)
-  if (placeOf(turn, proposal.height) !== 'current') return
-  const facts = withKnown(body.block, body.facts, turn.state.masterships.values())
-  keepBody(turn, { ...body, facts })
+  for (const to of masters) step.stream.push({ kind: 'peer', to, message })
+  showPolka(step, proposal, masters)
+  if (placeOf(step, proposal.height) !== 'current') return
+  const facts = withKnown(body.block, body.facts, step.state.masterships.values())
+  keepBody(step, { ...body, facts })
   const covered = coversCredentials(body.block, facts)
-  runConsensus(turn, { kind: 'proposal', proposal, valid: true, tokens: covered ? tokensAfter(turn, facts) : null })
+  runConsensus(step, { kind: 'proposal', proposal, valid: true, tokens: covered ? tokensAfter(step, facts) : null })
   // The block of an earlier master may name masters that this node does not know. Nothing is decided on it before they are verified (NW3).
-  if (!covered) turn.send.push({ kind: 'verifyCredentials', credentials: body.block.credentials })
+  if (!covered) step.send.push({ kind: 'verifyCredentials', credentials: body.block.credentials })
 }
 
 /** Completes this cluster's proposals of an earlier master's blocks, once the credentials in them are verified. */
-export function learnTables(turn: Turn, verified: readonly Mastership[]): void {
-  const { consensus, bodies, masterships } = turn.state
+export function learnTables(step: CurrentStep, verified: readonly Mastership[]): void {
+  const { consensus, bodies, masterships } = step.state
   if (consensus.kind !== 'running') return
   for (const proposal of withoutTable(consensus.proposals)) {
     const body = bodies.get(proposal.block)
     if (body === undefined) continue
     const facts = withKnown(body.block, body.facts, [...masterships.values(), ...verified])
     if (!coversCredentials(body.block, facts)) continue
-    keepBody(turn, { ...body, facts })
-    runConsensus(turn, { kind: 'proposal', proposal, valid: true, tokens: tokensAfter(turn, facts) })
+    keepBody(step, { ...body, facts })
+    runConsensus(step, { kind: 'proposal', proposal, valid: true, tokens: tokensAfter(step, facts) })
   }
 }
 
@@ -258,29 +260,29 @@ export function learnTables(turn: Turn, verified: readonly Mastership[]): void {
  * Tendermint, line 28: others prevote a block that was valid in an earlier round only if they have its polka. Sends it, in case they missed
  * it.
  */
-function showPolka(turn: Turn, { height, validRound, block }: Proposal, masters: readonly NodeId[]): void {
-  const { consensus } = turn.state
+function showPolka(step: CurrentStep, { height, validRound, block }: Proposal, masters: readonly NodeId[]): void {
+  const { consensus } = step.state
   if (validRound < 0 || consensus.kind !== 'running' || consensus.height !== height) return
   const polka = prevotesFor(consensus.votes, validRound as Round, block)
-  for (const to of masters) showSuperseded(turn, to, polka)
+  for (const to of masters) showSuperseded(step, to, polka)
   for (const vote of polka) {
     const message = { t: 'vote', vote } as const
-    for (const to of masters) sendTo(turn, to, message)
+    for (const to of masters) sendTo(step, to, message)
   }
 }
 
 /** The cluster has no master: consensus does not wait for its proposal. */
-export function suspectCluster(turn: Turn, cluster: ClusterId): void {
-  turn.state = { ...turn.state, leaderless: new Set(turn.state.leaderless).add(cluster) }
-  if (turn.state.consensus.kind === 'running') runConsensus(turn, { kind: 'suspectProposer', cluster })
+export function suspectCluster(step: CurrentStep, cluster: ClusterId): void {
+  step.state = { ...step.state, leaderless: new Set(step.state.leaderless).add(cluster) }
+  if (step.state.consensus.kind === 'running') runConsensus(step, { kind: 'suspectProposer', cluster })
 }
 
 /** RC2: only a recovering master may ask for a block when no transaction waits. */
-export function receiveWantBlock(turn: Turn, from: NodeId, height: number): void {
-  const { links, masterships, consensus } = turn.state
+export function receiveWantBlock(step: CurrentStep, from: NodeId, height: number): void {
+  const { links, masterships, consensus } = step.state
   const cluster = links.get(from)
   const mastership = cluster === undefined ? undefined : masterships.get(cluster)
   if (mastership?.node !== from || !mastership.recovering) return
-  if (!isLeading(turn.state) || height !== tipHeight(turn.state) + 1 || consensus.kind !== 'waiting') return
-  runConsensus(turn, { kind: 'work' })
+  if (!isLeading(step.state) || height !== tipHeight(step.state) + 1 || consensus.kind !== 'waiting') return
+  runConsensus(step, { kind: 'work' })
 }

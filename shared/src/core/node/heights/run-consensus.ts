@@ -1,4 +1,5 @@
 /** Runs consensus. Every vote or proposal that it asks for becomes a log record first (GU2). */
+
 import { assert, unreachable } from '../../../assert.ts'
 import { compareTokens, type Hash, type Ms } from '../../../ids.ts'
 import { consensusStep } from '../../consensus/machine.ts'
@@ -7,51 +8,53 @@ import type { TimeoutKind } from '../../consensus/timeouts.ts'
 import type { ConsensusInput, ConsensusRequest, ConsensusState } from '../../consensus/types.ts'
 import { applyMasterships } from '../../ledger/blocks/tokens.ts'
 import type { CommitCertificate } from '../../ledger/types.ts'
+import { reject, setTimer } from '../../step.ts'
+import type { CurrentStep } from '../current-step.ts'
 import { coversCredentials } from '../facts.ts'
 import { logBody, logDecided, logPolka } from '../log/log-records.ts'
 import { writeRecord } from '../log/run-guard.ts'
 import { wantCurrentHeight } from '../peers/masters.ts'
 import { isLeading } from '../state.ts'
-import { reject, type Turn } from '../turn.ts'
 
-export function runConsensus(turn: Turn, input: ConsensusInput): void {
-  const step = consensusStep(turn.state.consensus, input, { now: turn.context.now })
-  turn.state = { ...turn.state, consensus: step.state }
-  reject(turn, step.rejected)
-  for (const timer of step.timers) setTimer(turn, timer.name.slice('consensus.'.length) as TimeoutKind, timer.after)
-  turn.events.push(...step.events)
-  for (const request of step.send) serve(turn, request)
-  for (const event of step.events) {
-    if (event.kind === 'roundEntered' && turn.state.leaderless.has(event.proposer)) {
-      runConsensus(turn, { kind: 'suspectProposer', cluster: event.proposer })
+export function runConsensus(step: CurrentStep, input: ConsensusInput): void {
+  const taken = consensusStep(step.state.consensus, input, { now: step.context.now })
+  step.state = { ...step.state, consensus: taken.state }
+  reject(step, taken.rejected)
+  for (const timer of taken.timers)
+    setConsensusTimer(step, timer.name.slice('consensus.'.length) as TimeoutKind, timer.after)
+  step.events.push(...taken.events)
+  for (const request of taken.send) serve(step, request)
+  for (const event of taken.events) {
+    if (event.kind === 'roundEntered' && step.state.leaderless.has(event.proposer)) {
+      runConsensus(step, { kind: 'suspectProposer', cluster: event.proposer })
     }
-    if (event.kind === 'commitWithoutBlock') wantCurrentHeight(turn)
+    if (event.kind === 'commitWithoutBlock') wantCurrentHeight(step)
   }
 }
 
 /** Notes the round in which the timer was set, since the timeout belongs to that round. */
-function setTimer(turn: Turn, kind: TimeoutKind, after: Ms | null): void {
-  const consensusTimers = new Map(turn.state.consensusTimers)
-  const consensus: ConsensusState = turn.state.consensus
+function setConsensusTimer(step: CurrentStep, kind: TimeoutKind, after: Ms | null): void {
+  const consensusTimers = new Map(step.state.consensusTimers)
+  const consensus: ConsensusState = step.state.consensus
   if (after === null || consensus.kind !== 'running') consensusTimers.delete(kind)
   else consensusTimers.set(kind, { height: consensus.height, round: consensus.round })
-  turn.state = { ...turn.state, consensusTimers }
-  turn.timers.push({ name: `consensus:${kind}`, after })
+  step.state = { ...step.state, consensusTimers }
+  setTimer(step, `consensus:${kind}`, after)
 }
 
-function serve(turn: Turn, request: ConsensusRequest): void {
-  if (!isLeading(turn.state)) return
-  const { cluster } = turn.state.config.election
-  const token = turn.state.guard.token
+function serve(step: CurrentStep, request: ConsensusRequest): void {
+  if (!isLeading(step.state)) return
+  const { cluster } = step.state.config.election
+  const token = step.state.guard.token
   switch (request.kind) {
     case 'getValue':
-      turn.send.push({ kind: 'getTransactions', height: request.height, round: request.round })
+      step.send.push({ kind: 'getTransactions', height: request.height, round: request.round })
       return
     case 'propose': {
       const { height, round, validRound, block } = request
-      logBody(turn, block)
+      logBody(step, block)
       writeRecord(
-        turn,
+        step,
         { kind: 'proposal', height, round, validRound, block },
         { kind: 'act', act: { kind: 'proposal', proposal: { cluster, ...token, height, round, validRound, block } } },
       )
@@ -59,28 +62,28 @@ function serve(turn: Turn, request: ConsensusRequest): void {
     }
     case 'vote': {
       const { height, round, type, block, polka = [] } = request
-      if (block !== null) logBody(turn, block)
-      if (block !== null && polka.length > 0) logPolka(turn, height, round, block, polka)
+      if (block !== null) logBody(step, block)
+      if (block !== null && polka.length > 0) logPolka(step, height, round, block, polka)
       writeRecord(
-        turn,
+        step,
         { kind: 'vote', height, round, type, block },
         { kind: 'act', act: { kind: 'vote', vote: { cluster, ...token, height, round, type, block } } },
       )
       return
     }
     case 'decide':
-      decide(turn, request)
+      decide(step, request)
       return
     default:
       unreachable(request)
   }
 }
 
-function decide(turn: Turn, request: Extract<ConsensusRequest, { kind: 'decide' }>): void {
-  const body = turn.state.bodies.get(request.block)
+function decide(step: CurrentStep, request: Extract<ConsensusRequest, { kind: 'decide' }>): void {
+  const body = step.state.bodies.get(request.block)
   assert(body !== undefined, `block ${request.block} was decided, but its body is missing`)
-  logDecided(turn, certificateOf(turn, request, request.votes), coversCredentials(body.block, body.facts))
-  turn.events.push({
+  logDecided(step, certificateOf(step, request, request.votes), coversCredentials(body.block, body.facts))
+  step.events.push({
     kind: 'decided',
     height: request.height,
     round: request.round,
@@ -91,15 +94,15 @@ function decide(turn: Turn, request: Extract<ConsensusRequest, { kind: 'decide' 
 
 /** The certificate carries the credentials of votes whose token is above the block's own table (ID8). */
 function certificateOf(
-  turn: Turn,
+  step: CurrentStep,
   { height, round, block }: { height: CommitCertificate['height']; round: CommitCertificate['round']; block: Hash },
   votes: readonly Vote[],
 ): CommitCertificate {
-  const body = turn.state.bodies.get(block)
-  const applied = applyMasterships(turn.context.hash, turn.state.chain.tokens, body?.facts.masterships ?? [])
+  const body = step.state.bodies.get(block)
+  const applied = applyMasterships(step.context.hash, step.state.chain.tokens, body?.facts.masterships ?? [])
   assert(applied.ok, 'the masterships of a decided block fit the token table')
   const table = new Map(applied.value.entries.map((entry) => [entry.cluster, entry]))
-  const { masterships, superseded } = turn.state
+  const { masterships, superseded } = step.state
   const credentials = []
   for (const vote of votes) {
     const entry = table.get(vote.cluster)

@@ -2,31 +2,28 @@
  * EL8: a node that left the sync set is offered again only after a while. An unstable node would otherwise cause a change of the sync set
  * each time.
  */
+
 import type { Instant, NodeId } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
 import type { GuardState } from '../../guard/state.ts'
-import type { Turn } from '../turn.ts'
-
-export interface BackOff {
-  readonly leftAt: Instant
-  readonly waitMs: number
-}
+import type { CurrentStep } from '../current-step.ts'
+import type { BackOff } from './types.ts'
 
 /** Called after each step of the guard: starts the wait of nodes that left the sync set in that step, under the same token. */
-export function noteRemovals(turn: Turn, before: GuardState): void {
-  const after = turn.state.guard
+export function noteRemovals(step: CurrentStep, before: GuardState): void {
+  const after = step.state.guard
   if (before.role.kind !== 'leading' || after.role.kind !== 'leading' || before.role.required === after.role.required)
     return
   const { syncSet } = after.role.required
-  for (const node of before.role.required.syncSet) if (!syncSet.includes(node)) backOff(turn, node)
+  for (const node of before.role.required.syncSet) if (!syncSet.includes(node)) backOff(step, node)
 }
 
-function backOff(turn: Turn, node: NodeId): void {
-  const { now } = turn.context
-  const known = turn.state.backOffs.get(node)
+function backOff(step: CurrentStep, node: NodeId): void {
+  const { now } = step.context
+  const known = step.state.backOffs.get(node)
   const again = known !== undefined && now - known.leftAt < LIMITS.readdForgetMs
   const waitMs = again ? Math.min(known.waitMs * 2, LIMITS.readdMaxMs) : LIMITS.readdMinMs
-  turn.state = { ...turn.state, backOffs: new Map(turn.state.backOffs).set(node, { leftAt: now, waitMs }) }
+  step.state = { ...step.state, backOffs: new Map(step.state.backOffs).set(node, { leftAt: now, waitMs }) }
 }
 
 export function waits(backOffs: ReadonlyMap<NodeId, BackOff>, node: NodeId, now: Instant): boolean {

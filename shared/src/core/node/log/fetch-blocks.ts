@@ -1,9 +1,11 @@
 /** GU5: requests decided blocks and their certificates from the nearest peer that has them. */
+
 import type { Height, Ms, NodeId } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
 import type { LogBase } from '../../../ports/node-store.ts'
+import { setTimer } from '../../step.ts'
+import { type CurrentStep, sendTo } from '../current-step.ts'
 import { tipHeight } from '../state.ts'
-import { sendTo, type Turn } from '../turn.ts'
 
 /** A peer that has not answered for this long is passed over. */
 const ANSWER_MS = 1_000
@@ -12,49 +14,49 @@ const ANSWER_MS = 1_000
 const ASK_AGAIN_MS = 50
 
 /** Fetches blocks up to `target`. */
-export function startCatchUp(turn: Turn, target: Height): void {
-  const running = turn.state.catchUp
-  if ((running !== null && running.target >= target) || tipHeight(turn.state) >= target) return
-  askForBlocks(turn, target, running?.base ?? null, running?.failed ?? new Set(), null)
+export function startCatchUp(step: CurrentStep, target: Height): void {
+  const running = step.state.catchUp
+  if ((running !== null && running.target >= target) || tipHeight(step.state) >= target) return
+  askForBlocks(step, target, running?.base ?? null, running?.failed ?? new Set(), null)
 }
 
 /** Fetches the blocks that the log of `master` no longer has. True if all are executed here, so that this log may begin at `base`. */
-export function catchUpToBase(turn: Turn, target: Height, base: LogBase, master: NodeId): boolean {
-  const running = turn.state.catchUp
+export function catchUpToBase(step: CurrentStep, target: Height, base: LogBase, master: NodeId): boolean {
+  const running = step.state.catchUp
   if (running !== null && running.target >= target && running.base !== null) return false
-  if (tipHeight(turn.state) >= target) return true
-  askForBlocks(turn, target, base, running?.failed ?? new Set(), master)
+  if (tipHeight(step.state) >= target) return true
+  askForBlocks(step, target, base, running?.failed ?? new Set(), master)
   return false
 }
 
 export function askForBlocks(
-  turn: Turn,
+  step: CurrentStep,
   target: Height,
   base: LogBase | null,
   failed: ReadonlySet<NodeId>,
   preferred: NodeId | null,
 ): void {
-  const peers = nearestPeers(turn, failed)
-  const peer = preferred !== null && !failed.has(preferred) && turn.state.links.has(preferred) ? preferred : peers[0]
-  turn.timers.push({ name: 'blocks', after: (peer === undefined ? ASK_AGAIN_MS : ANSWER_MS) as Ms })
-  const request = turn.state.counters.request + 1
-  const chosen = peer ?? turn.state.config.election.node
-  turn.state = {
-    ...turn.state,
+  const peers = nearestPeers(step, failed)
+  const peer = preferred !== null && !failed.has(preferred) && step.state.links.has(preferred) ? preferred : peers[0]
+  setTimer(step, 'blocks', (peer === undefined ? ASK_AGAIN_MS : ANSWER_MS) as Ms)
+  const request = step.state.counters.request + 1
+  const chosen = peer ?? step.state.config.election.node
+  step.state = {
+    ...step.state,
     counters: { request },
-    catchUp: { target, base, request, peer: chosen, askedAt: turn.context.now, failed },
+    catchUp: { target, base, request, peer: chosen, askedAt: step.context.now, failed },
   }
   if (peer === undefined) return
-  const from = (tipHeight(turn.state) + 1) as Height
+  const from = (tipHeight(step.state) + 1) as Height
   const to = Math.min(target, from + LIMITS.blockRange - 1) as Height
-  turn.events.push({ kind: 'catching-up', from, to: target, peer })
-  sendTo(turn, peer, { t: 'getBlocks', request, from, to })
+  step.events.push({ kind: 'catching-up', from, to: target, peer })
+  sendTo(step, peer, { t: 'getBlocks', request, from, to })
 }
 
 /** Linked peers that may have the next block and have not failed: same cluster and site, same cluster, then the others. */
-export function nearestPeers(turn: Turn, failed: ReadonlySet<NodeId>): readonly NodeId[] {
-  const { links, heights, config } = turn.state
-  const next = tipHeight(turn.state) + 1
+export function nearestPeers(step: CurrentStep, failed: ReadonlySet<NodeId>): readonly NodeId[] {
+  const { links, heights, config } = step.state
+  const next = tipHeight(step.state) + 1
   const distance = (node: NodeId): number => {
     if (links.get(node) !== config.election.cluster) return 2
     return config.sites.get(node) === config.election.site ? 0 : 1

@@ -2,32 +2,29 @@
  * RC3, the sender of a log transfer. Before a node follows a recovering master, it sends that master its whole log, and only then may the
  * log be cut. The node has promised the new token by then, so it no longer helps to hold anything under the old one.
  */
+
 import type { LogIndex, Ms, NodeId, Token } from '../../../ids.ts'
 import { compareTokens, sameToken } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
 import type { OwnToken } from '../../../ports/node-store.ts'
 import type { LegacyAck } from '../../../protocol/peer.ts'
 import { positionAt } from '../../guard/log.ts'
+import { reject, setTimer } from '../../step.ts'
+import { type CurrentStep, sendTo } from '../current-step.ts'
 import { type NodeState, tipHeight } from '../state.ts'
-import { reject, sendTo, type Turn } from '../turn.ts'
 import { runGuard } from './run-guard.ts'
 
-export interface HandOver {
-  readonly token: Token
-  readonly master: NodeId
-}
-
 /** EL5, GU3: the guard promises the highest token at once, and follows its master as soon as this log may be cut. */
-export function followMaster(turn: Turn, own: OwnToken): void {
-  const { state } = turn
+export function followMaster(step: CurrentStep, own: OwnToken): void {
+  const { state } = step
   if (state.handOver !== null && sameToken(state.handOver.token, own.token)) return
-  if (state.handOver !== null) endHandOver(turn)
-  if (!crosses(state, own.token)) runGuard(turn, { kind: 'follow', token: own.token, master: own.node, across: false })
+  if (state.handOver !== null) endHandOver(step)
+  if (!crosses(state, own.token)) runGuard(step, { kind: 'follow', token: own.token, master: own.node, across: false })
   else if (mustHandOver(state, own)) {
-    turn.state = { ...turn.state, handOver: { token: own.token, master: own.node } }
-    runGuard(turn, { kind: 'follow', token: own.token, master: null, across: true })
-    offerLog(turn)
-  } else cross(turn, own.token, own.node)
+    step.state = { ...step.state, handOver: { token: own.token, master: own.node } }
+    runGuard(step, { kind: 'follow', token: own.token, master: null, across: true })
+    offerLog(step)
+  } else cross(step, own.token, own.node)
 }
 
 /** Whether a recovering grant lies between this log and that of the new master. A grant that this node has missed may have been one. */
@@ -52,59 +49,59 @@ function mustHandOver(state: NodeState, { token, node }: OwnToken): boolean {
 }
 
 /** The mark is on disk before anything is cut. */
-function cross(turn: Turn, token: Token, master: NodeId): void {
-  const { crossed } = turn.state
+function cross(step: CurrentStep, token: Token, master: NodeId): void {
+  const { crossed } = step.state
   if (crossed === null || !sameToken(crossed, token)) {
-    turn.state = { ...turn.state, crossed: token }
-    turn.write.push({ kind: 'crossed', token })
+    step.state = { ...step.state, crossed: token }
+    step.write.push({ kind: 'crossed', token })
   }
-  runGuard(turn, { kind: 'follow', token, master, across: true })
+  runGuard(step, { kind: 'follow', token, master, across: true })
 }
 
 /** Sends the log from its beginning: at first, on a new link, and when no answer has come. */
-export function offerLog(turn: Turn): void {
-  if (turn.state.handOver === null) return
-  sendChunk(turn, turn.state.guard.base.index, true)
+export function offerLog(step: CurrentStep): void {
+  if (step.state.handOver === null) return
+  sendChunk(step, step.state.guard.base.index, true)
 }
 
-function sendChunk(turn: Turn, after: LogIndex, first: boolean): void {
-  const { handOver, guard, crossed, config } = turn.state
+function sendChunk(step: CurrentStep, after: LogIndex, first: boolean): void {
+  const { handOver, guard, crossed, config } = step.state
   if (handOver === null) return
-  const { log } = turn.context
+  const { log } = step.context
   const position = positionAt(guard, log, after)
   if (position === null) return
   const to = Math.min(guard.last.index, after + LIMITS.appendEntries) as LogIndex
   const entries = to === after ? [] : log.entries((after + 1) as LogIndex, to, LIMITS.appendBytes)
-  sendTo(turn, handOver.master, {
+  sendTo(step, handOver.master, {
     t: 'legacy',
     token: handOver.token,
     crossed,
     lastToken: guard.last.token,
-    height: tipHeight(turn.state),
+    height: tipHeight(step.state),
     first,
     after: { index: position.index, hash: position.hash },
     entries,
     last: (entries.at(-1)?.index ?? after) === guard.last.index,
   })
-  turn.timers.push({ name: 'legacy', after: config.election.suspectAfterMs as Ms })
+  setTimer(step, 'legacy', config.election.suspectAfterMs as Ms)
 }
 
-export function receiveLegacyAck(turn: Turn, from: NodeId, { token, index, done }: LegacyAck): void {
-  const { handOver, guard } = turn.state
+export function receiveLegacyAck(step: CurrentStep, from: NodeId, { token, index, done }: LegacyAck): void {
+  const { handOver, guard } = step.state
   if (handOver === null || handOver.master !== from || !sameToken(handOver.token, token)) {
-    reject(turn, { code: 'PEER_UNEXPECTED', why: `${from} acknowledged a log that was not sent to it` })
+    reject(step, { code: 'PEER_UNEXPECTED', why: `${from} acknowledged a log that was not sent to it` })
     return
   }
   if (!done) {
-    if (index >= guard.base.index && index < guard.last.index) sendChunk(turn, index, false)
+    if (index >= guard.base.index && index < guard.last.index) sendChunk(step, index, false)
     return
   }
-  endHandOver(turn)
-  turn.events.push({ kind: 'legacy-handed-over', to: from, token })
-  cross(turn, token, from)
+  endHandOver(step)
+  step.events.push({ kind: 'legacy-handed-over', to: from, token })
+  cross(step, token, from)
 }
 
-function endHandOver(turn: Turn): void {
-  turn.state = { ...turn.state, handOver: null }
-  turn.timers.push({ name: 'legacy', after: null })
+function endHandOver(step: CurrentStep): void {
+  step.state = { ...step.state, handOver: null }
+  setTimer(step, 'legacy', null)
 }

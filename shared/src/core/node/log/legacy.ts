@@ -1,86 +1,82 @@
 /** RC3, the receiver of a log transfer: a recovering master takes over the log of a node of the last clean sync set. */
+
 import { decodeBlock } from '../../../codec/block.ts'
 import { decodeCertificate } from '../../../codec/certificate.ts'
 import { decodeRecord } from '../../../codec/record.ts'
 import { compareTokens, type Hash, type LogIndex, type NodeId, sameToken } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
-import type { LastClean } from '../../../protocol/control.ts'
 import type { Legacy } from '../../../protocol/peer.ts'
+import type { LastClean } from '../../../protocol/registry-view.ts'
 import type { LogRecord } from '../../guard/records.ts'
-import type { LogPosition } from '../../guard/types.ts'
+import { reject } from '../../step.ts'
+import { type CurrentStep, sendTo } from '../current-step.ts'
 import { NO_FACTS } from '../facts.ts'
 import { noteHeight } from '../peers/peer-heights.ts'
 import { bindingActs, completeLegacy, isWhole } from '../recovery/binding-acts.ts'
 import { described, hasMoreActs } from '../recovery/longer-logs.ts'
 import { isOwnLogWhole, lastClean, releaseLegacy } from '../recovery/recovery.ts'
-import { isLeading, type LegacyMark, type NodeState, tipHeight } from '../state.ts'
-import { reject, sendTo, type Turn } from '../turn.ts'
+import { isLeading, type NodeState, tipHeight } from '../state.ts'
 import { keepBody, learnToken } from './interpret.ts'
 import { logDecided } from './log-records.ts'
 import { runGuard, writeRecord } from './run-guard.ts'
+import type { IncomingLegacy, LegacyMark } from './types.ts'
 
-/** What has arrived of one log: its end so far, and its records above this master's tip. */
-export interface IncomingLegacy {
-  readonly end: LogPosition
-  readonly records: readonly LogRecord[]
-}
-
-export function receiveLegacy(turn: Turn, from: NodeId, message: Legacy): void {
-  const { guard, recovery } = turn.state
+export function receiveLegacy(step: CurrentStep, from: NodeId, message: Legacy): void {
+  const { guard, recovery } = step.state
   // The sender repeats its offer until this node leads.
   if (guard.role.kind === 'returning' && sameToken(message.token, guard.token)) {
-    runGuard(turn, { kind: 'offered', from })
+    runGuard(step, { kind: 'offered', from })
     return
   }
-  if (!isLeading(turn.state) || !sameToken(message.token, guard.token)) {
-    reject(turn, { code: 'NOT_MASTER', why: `${from} sent its log to a node that does not hold its token` })
+  if (!isLeading(step.state) || !sameToken(message.token, guard.token)) {
+    reject(step, { code: 'NOT_MASTER', why: `${from} sent its log to a node that does not hold its token` })
     return
   }
-  const clean = lastClean(turn.state)
+  const clean = lastClean(step.state)
   // The log is no longer needed, or is not one that counts. Its sender may cut it.
   if (recovery === null || (clean !== null && !(clean.syncSet.includes(from) && isWhole(message, clean)))) {
-    releaseLegacy(turn, from)
+    releaseLegacy(step, from)
     return
   }
   // The registry has not yet said whose logs count. The sender repeats its offer until then.
   if (clean === null) return
   // The sender has compacted its acts up to its tip. This master must execute up to there first, since it votes only above that.
-  if (tipHeight(turn.state) < message.height) {
-    noteHeight(turn, from, message.height)
+  if (tipHeight(step.state) < message.height) {
+    noteHeight(step, from, message.height)
     return
   }
-  receiveChunk(turn, from, message, clean)
+  receiveChunk(step, from, message, clean)
 }
 
-function receiveChunk(turn: Turn, from: NodeId, message: Legacy, clean: LastClean): void {
-  const { recovery } = turn.state
+function receiveChunk(step: CurrentStep, from: NodeId, message: Legacy, clean: LastClean): void {
+  const { recovery } = step.state
   if (recovery === null) return
   const before = message.first ? { end: message.after, records: [] } : recovery.incoming.get(from)
   if (before === undefined || before.end.hash !== message.after.hash) return
-  const incoming = extended(turn, before, message)
+  const incoming = extended(step, before, message)
   if (incoming === null) {
-    expect(turn, from, null)
-    reject(turn, { code: 'PEER_MALFORMED', why: `the log of ${from} cannot be taken over` })
+    expect(step, from, null)
+    reject(step, { code: 'PEER_MALFORMED', why: `the log of ${from} cannot be taken over` })
     return
   }
-  expect(turn, from, message.last ? null : incoming)
-  if (message.last) weigh(turn, from, incoming.records, message.height, clean)
-  else sendTo(turn, from, { t: 'legacyAck', token: message.token, index: incoming.end.index, done: false })
+  expect(step, from, message.last ? null : incoming)
+  if (message.last) weigh(step, from, incoming.records, message.height, clean)
+  else sendTo(step, from, { t: 'legacyAck', token: message.token, index: incoming.end.index, done: false })
 }
 
 /** Several nodes may send their logs at once, each at its own pace. One does not restart the transfer of another. */
-function expect(turn: Turn, from: NodeId, incoming: IncomingLegacy | null): void {
-  const { recovery } = turn.state
+function expect(step: CurrentStep, from: NodeId, incoming: IncomingLegacy | null): void {
+  const { recovery } = step.state
   if (recovery === null) return
   const left = new Map(recovery.incoming)
   if (incoming === null) left.delete(from)
   else left.set(from, incoming)
-  const chunkAt = incoming === null ? recovery.chunkAt : turn.context.now
-  turn.state = { ...turn.state, recovery: { ...recovery, incoming: left, chunkAt } }
+  const chunkAt = incoming === null ? recovery.chunkAt : step.context.now
+  step.state = { ...step.state, recovery: { ...recovery, incoming: left, chunkAt } }
 }
 
 /** Null when the entries do not continue the log, or are too many or unreadable. */
-function extended(turn: Turn, before: IncomingLegacy, { entries }: Legacy): IncomingLegacy | null {
+function extended(step: CurrentStep, before: IncomingLegacy, { entries }: Legacy): IncomingLegacy | null {
   const records = [...before.records]
   let end = before.end
   for (const entry of entries) {
@@ -88,20 +84,20 @@ function extended(turn: Turn, before: IncomingLegacy, { entries }: Legacy): Inco
     end = { index: entry.index, hash: entry.hash }
     const record = decodeRecord(entry.kind, entry.body)
     if (!record.ok) return null
-    if (isOfUse(turn, record.value)) records.push(record.value)
+    if (isOfUse(step, record.value)) records.push(record.value)
   }
   return records.length <= LIMITS.legacyRecords ? { ...before, end, records } : null
 }
 
-function isOfUse(turn: Turn, record: LogRecord): boolean {
-  const tip = tipHeight(turn.state)
+function isOfUse(step: CurrentStep, record: LogRecord): boolean {
+  const tip = tipHeight(step.state)
   switch (record.kind) {
     case 'vote':
     case 'proposal':
     case 'polka':
       return record.height > tip
     case 'body': {
-      const block = decodeBlock(turn.context.hash, record.block)
+      const block = decodeBlock(step.context.hash, record.block)
       return block.ok && block.value.header.height > tip
     }
     case 'decided': {
@@ -116,72 +112,72 @@ function isOfUse(turn: Turn, record: LogRecord): boolean {
 }
 
 /** A log has arrived whole. If this master has one already, that with more acts binds. */
-function weigh(turn: Turn, from: NodeId, offered: readonly LogRecord[], height: number, clean: LastClean): void {
-  const { state } = turn
+function weigh(step: CurrentStep, from: NodeId, offered: readonly LogRecord[], height: number, clean: LastClean): void {
+  const { state } = step
   const binding = bindingActs(state).map(({ record }) => record)
   const taken = completeLegacy(state)
   if (taken !== null && compareTokens(taken.token, clean.token) > 0 && !hasMoreActs(state, offered, binding)) {
     const held = state.guard.role.kind === 'leading' && state.guard.role.held >= taken.index
-    if (held || isOnlyDisk(state)) releaseLegacy(turn, from)
+    if (held || isOnlyDisk(state)) releaseLegacy(step, from)
     return
   }
   // The transfer is written also when this master's own acts go into it: after a restart, only a transferred log still counts.
   const keepsOwn = isOwnLogWhole(state, clean) && hasMoreActs(state, binding, offered)
   const isAct = ({ kind }: LogRecord) => kind === 'vote' || kind === 'proposal' || kind === 'polka'
-  takeOver(turn, from, keepsOwn ? [...offered.filter((record) => !isAct(record)), ...binding] : offered, height)
+  takeOver(step, from, keepsOwn ? [...offered.filter((record) => !isAct(record)), ...binding] : offered, height)
 }
 
-/** Writes everything in one turn and thus in one commit. A copy that ends in between has no `end` entry and cannot end the recovery. */
-function takeOver(turn: Turn, from: NodeId, records: readonly LogRecord[], height: Legacy['height']): void {
-  const problem = contradiction(turn, records)
+/** Writes everything in one step and thus in one commit. A copy that ends in between has no `end` entry and cannot end the recovery. */
+function takeOver(step: CurrentStep, from: NodeId, records: readonly LogRecord[], height: Legacy['height']): void {
+  const problem = contradiction(step, records)
   if (problem !== null) {
-    reject(turn, { code: 'PEER_MALFORMED', why: `the log of ${from} cannot be taken over: ${problem}` })
+    reject(step, { code: 'PEER_MALFORMED', why: `the log of ${from} cannot be taken over: ${problem}` })
     return
   }
   const mark = { kind: 'legacy', from, height: height as LegacyMark['height'] } as const
-  writeRecord(turn, { ...mark, part: 'begin' }, null)
-  for (const record of records) takeRecord(turn, record)
-  writeRecord(turn, { ...mark, part: 'end' }, { kind: 'legacy', from })
-  turn.events.push({ kind: 'legacy-taken', from, records: records.length })
-  if (isOnlyDisk(turn.state)) releaseLegacy(turn, from)
+  writeRecord(step, { ...mark, part: 'begin' }, null)
+  for (const record of records) takeRecord(step, record)
+  writeRecord(step, { ...mark, part: 'end' }, { kind: 'legacy', from })
+  step.events.push({ kind: 'legacy-taken', from, records: records.length })
+  if (isOnlyDisk(step.state)) releaseLegacy(step, from)
 }
 
 /**
  * RG5: whether this master needs a second disk and is alone in its sync set. Then it holds nothing until a second node joins, and that can
  * only be the sender, which must first be allowed to follow. So the transferred log counts as held when it is on this disk, as it is when
- * this turn's outputs leave.
+ * this step's outputs leave.
  */
 function isOnlyDisk({ guard: { role, policy } }: NodeState): boolean {
   if (role.kind !== 'leading' || policy.durability !== 'required') return false
   return role.required.syncSet.length === 1 && role.required.pending.length === 0
 }
 
-function takeRecord(turn: Turn, record: LogRecord): void {
+function takeRecord(step: CurrentStep, record: LogRecord): void {
   switch (record.kind) {
     case 'vote':
     case 'proposal':
     case 'polka':
-      if (record.height > tipHeight(turn.state)) writeRecord(turn, record, null)
+      if (record.height > tipHeight(step.state)) writeRecord(step, record, null)
       return
     case 'body': {
-      const block = decodeBlock(turn.context.hash, record.block)
-      if (!block.ok || block.value.header.height <= tipHeight(turn.state)) return
-      const known = turn.state.bodies.get(block.value.hash)
+      const block = decodeBlock(step.context.hash, record.block)
+      if (!block.ok || block.value.header.height <= tipHeight(step.state)) return
+      const known = step.state.bodies.get(block.value.hash)
       if (known !== undefined && known.logged !== null) return
-      const index = (turn.state.guard.last.index + 1) as LogIndex
-      writeRecord(turn, record, null)
-      keepBody(turn, { block: block.value, facts: known?.facts ?? NO_FACTS, logged: index })
+      const index = (step.state.guard.last.index + 1) as LogIndex
+      writeRecord(step, record, null)
+      keepBody(step, { block: block.value, facts: known?.facts ?? NO_FACTS, logged: index })
       return
     }
     case 'decided': {
       const certificate = decodeCertificate(record.certificate)
-      if (!certificate.ok || certificate.value.height <= tipHeight(turn.state)) return
-      if (turn.state.decided.has(certificate.value.height) || !turn.state.bodies.has(certificate.value.block)) return
-      logDecided(turn, certificate.value, false)
+      if (!certificate.ok || certificate.value.height <= tipHeight(step.state)) return
+      if (step.state.decided.has(certificate.value.height) || !step.state.bodies.has(certificate.value.block)) return
+      logDecided(step, certificate.value, false)
       return
     }
     case 'token':
-      learnToken(turn, record.credential)
+      learnToken(step, record.credential)
       return
     default:
       return
@@ -189,12 +185,12 @@ function takeRecord(turn: Turn, record: LogRecord): void {
 }
 
 /** Finds faults that would stop this process later: two different acts for one place, or an act without its block (GU7). */
-function contradiction(turn: Turn, records: readonly LogRecord[]): string | null {
+function contradiction(step: CurrentStep, records: readonly LogRecord[]): string | null {
   const acts = new Map<string, string>()
-  const bodies = new Set<Hash>(turn.state.bodies.keys())
+  const bodies = new Set<Hash>(step.state.bodies.keys())
   for (const record of records) {
     if (record.kind === 'body') {
-      const block = decodeBlock(turn.context.hash, record.block)
+      const block = decodeBlock(step.context.hash, record.block)
       if (block.ok) bodies.add(block.value.hash)
     }
     if (record.kind !== 'vote' && record.kind !== 'proposal') continue

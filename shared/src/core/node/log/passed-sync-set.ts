@@ -3,10 +3,11 @@
  * and gets no answer, learns from any peer that the removal was recorded.
  */
 
-import type { KnownSyncSet, RecordedSyncSet } from '../../../crypto/recorded-sync-set.ts'
+import type { KnownSyncSet } from '../../../crypto/recorded-sync-set.ts'
+import type { RecordedSyncSet } from '../../../crypto/statement-types.ts'
 import { compareTokens, type NodeId, sameToken } from '../../../ids.ts'
-import type { RegistryView } from '../../../protocol/control.ts'
-import { sendTo, type Turn } from '../turn.ts'
+import type { RegistryView } from '../../../protocol/registry-view.ts'
+import { type CurrentStep, sendTo } from '../current-step.ts'
 import { keepReshape } from './recorded-reshape.ts'
 import { runGuard } from './run-guard.ts'
 import { offerCandidates } from './sync-candidates.ts'
@@ -15,16 +16,16 @@ import { offerCandidates } from './sync-candidates.ts'
  * RG8: a session has opened, and this node has shown its statements. The registry may have been restored and rely on them. So what peers
  * pass on from before does not count until a view of this session comes from a registry that is not frozen.
  */
-export function sessionOpened(turn: Turn): void {
-  turn.state = { ...turn.state, registryHeard: false }
+export function sessionOpened(step: CurrentStep): void {
+  step.state = { ...step.state, registryHeard: false }
 }
 
 /** A view from the arbiter itself. It contains all that the statement says. */
-export function heardRegistry(turn: Turn, view: RegistryView, syncSet: KnownSyncSet | undefined): void {
-  const { guard, registryHeard } = turn.state
+export function heardRegistry(step: CurrentStep, view: RegistryView, syncSet: KnownSyncSet | undefined): void {
+  const { guard, registryHeard } = step.state
   const heard = view.frozen === null && view.generation === guard.token.generation
-  if (heard !== registryHeard) turn.state = { ...turn.state, registryHeard: heard }
-  if (syncSet !== undefined) keep(turn, syncSet, null)
+  if (heard !== registryHeard) step.state = { ...step.state, registryHeard: heard }
+  if (syncSet !== undefined) keep(step, syncSet, null)
 }
 
 /**
@@ -32,49 +33,49 @@ export function heardRegistry(turn: Turn, view: RegistryView, syncSet: KnownSync
  * (ID4). The guard accepts only a higher version at its own token. The reshape allows the master to go on without a node, so it is written
  * in the same commit.
  */
-export function learnSyncSet(turn: Turn, from: NodeId, syncSet: KnownSyncSet): void {
-  if (!keep(turn, syncSet, from) || syncSet.reshape === null) return
+export function learnSyncSet(step: CurrentStep, from: NodeId, syncSet: KnownSyncSet): void {
+  if (!keep(step, syncSet, from) || syncSet.reshape === null) return
   const { generation, epoch, version, syncSet: nodes } = syncSet.recorded
   const recorded = { token: { generation, epoch }, version, syncSet: nodes }
-  if (!turn.state.registryHeard) {
+  if (!step.state.registryHeard) {
     // RG2: a restarted master may have an older sync set on its disk.
-    runGuard(turn, { kind: 'recorded', ...recorded })
+    runGuard(step, { kind: 'recorded', ...recorded })
     // RG8: a restore must not take that older one for the last.
-    if (turn.state.returning !== null) keepReshape(turn, syncSet.reshape)
+    if (step.state.returning !== null) keepReshape(step, syncSet.reshape)
     return
   }
-  keepReshape(turn, syncSet.reshape)
-  runGuard(turn, { kind: 'registry', ...recorded })
-  offerCandidates(turn)
+  keepReshape(step, syncSet.reshape)
+  runGuard(step, { kind: 'registry', ...recorded })
+  offerCandidates(step)
 }
 
 /** Sends the newest statement to a peer of this cluster whose link has come up. */
-export function showSyncSet(turn: Turn, peer: NodeId): void {
-  const { syncSetWord } = turn.state
-  if (syncSetWord !== null) sendTo(turn, peer, { t: 'syncSet', statement: syncSetWord.statement })
+export function showSyncSet(step: CurrentStep, peer: NodeId): void {
+  const { syncSetWord } = step.state
+  if (syncSetWord !== null) sendTo(step, peer, { t: 'syncSet', statement: syncSetWord.statement })
 }
 
 /**
  * GU3: the master lacks held records, and this node has refused its entries. Once the registry shows a sync set without this node, that
  * master may go on without the records, and this node may follow it.
  */
-export function excuseRemoved(turn: Turn): void {
-  const { guard, syncSetWord, election, config } = turn.state
+export function excuseRemoved(step: CurrentStep): void {
+  const { guard, syncSetWord, election, config } = step.state
   if (guard.role.kind !== 'following' || guard.role.contradicted !== true) return
   const view = election.view?.frozen === null ? election.view : null
   const known = [view, syncSetWord?.recorded ?? null].filter((one) => one !== null && sameToken(one, guard.token))
   const newest = known.sort((a, b) => (b?.version ?? 0) - (a?.version ?? 0))[0]
-  if (newest?.syncSet.includes(config.election.node) === false) runGuard(turn, { kind: 'excused' })
+  if (newest?.syncSet.includes(config.election.node) === false) runGuard(step, { kind: 'excused' })
 }
 
 /** Keeps the statement if it is new, and sends it once to all linked peers of the cluster except its sender. Returns whether it was new. */
-function keep(turn: Turn, syncSet: KnownSyncSet, from: NodeId | null): boolean {
-  const { syncSetWord, links, config } = turn.state
+function keep(step: CurrentStep, syncSet: KnownSyncSet, from: NodeId | null): boolean {
+  const { syncSetWord, links, config } = step.state
   if (syncSetWord !== null && order(syncSet.recorded, syncSetWord.recorded) <= 0) return false
-  turn.state = { ...turn.state, syncSetWord: syncSet }
+  step.state = { ...step.state, syncSetWord: syncSet }
   const message = { t: 'syncSet', statement: syncSet.statement } as const
   for (const [peer, cluster] of links) {
-    if (cluster === config.election.cluster && peer !== from) sendTo(turn, peer, message)
+    if (cluster === config.election.cluster && peer !== from) sendTo(step, peer, message)
   }
   return true
 }

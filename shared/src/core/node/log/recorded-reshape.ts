@@ -5,20 +5,20 @@
 import type { RecordedReshape } from '../../../crypto/recorded-sync-set.ts'
 import type { Credential, Mastership, Reshape } from '../../../crypto/statement-types.ts'
 import { compareTokens, formatToken, type Jws, type NodeId, sameToken } from '../../../ids.ts'
-import type { RegistryView } from '../../../protocol/control.ts'
+import type { RegistryView } from '../../../protocol/registry-view.ts'
+import type { CurrentStep } from '../current-step.ts'
 import type { NodeState } from '../state.ts'
-import type { Turn } from '../turn.ts'
 
 /**
  * Keeps a reshape that the registry has recorded, before its sync set counts. A master that goes on without a node must be able to prove
  * that it was allowed to, whatever happens to the registry.
  */
-export function keepReshape(turn: Turn, recorded: RecordedReshape | undefined): void {
+export function keepReshape(step: CurrentStep, recorded: RecordedReshape | undefined): void {
   if (recorded === undefined) return
-  const known = turn.state.reshape
+  const known = step.state.reshape
   if (known !== null && order(known.reshape, recorded.reshape) >= 0) return
-  turn.state = { ...turn.state, reshape: recorded }
-  turn.write.push({ kind: 'reshape', reshape: recorded })
+  step.state = { ...step.state, reshape: recorded }
+  step.write.push({ kind: 'reshape', reshape: recorded })
 }
 
 /**
@@ -61,14 +61,14 @@ export function doubtOf({ config, election, required, reshape }: NodeState, gran
  * ID4: a grant to this node has raised no doubt, so an older statement without this node is out of date: the node was added later, or
  * has recovered the cluster. If the node stops before it leads, that statement must not count against its next grant.
  */
-export function dropOutdatedReshape(turn: Turn, granted: Mastership): void {
-  const { config, election, reshape } = turn.state
+export function dropOutdatedReshape(step: CurrentStep, granted: Mastership): void {
+  const { config, election, reshape } = step.state
   if (granted.node !== config.election.node || reshape === null || reshape.reshape.syncSet.includes(granted.node))
     return
   if (election.role.kind === 'frozen' || (election.own !== null && compareTokens(granted, election.own.token) <= 0))
     return
-  turn.state = { ...turn.state, reshape: null }
-  turn.write.push({ kind: 'reshape', reshape: null })
+  step.state = { ...step.state, reshape: null }
+  step.write.push({ kind: 'reshape', reshape: null })
 }
 
 /**

@@ -1,23 +1,23 @@
 /** EL6: a node whose log is missing, damaged or wrong is not electable until it has re-synced. */
 import { type LogIndex, sameToken } from '../../../ids.ts'
+import type { CurrentStep } from '../current-step.ts'
 import type { NodeState } from '../state.ts'
-import type { Turn } from '../turn.ts'
 
 /** Notes, also on disk, that this node must re-sync before it may be elected. */
-export function markResync(turn: Turn, why: string): void {
-  if (turn.state.resync !== null) return
-  turn.state = { ...turn.state, resync: why }
-  turn.write.push({ kind: 'resync', needed: true, why })
+export function markResync(step: CurrentStep, why: string): void {
+  if (step.state.resync !== null) return
+  step.state = { ...step.state, resync: why }
+  step.write.push({ kind: 'resync', needed: true, why })
 }
 
 /**
  * RG6: a recovering master has no node to re-sync from, so its log counts as complete from here on. The recovery covers what was lost (RC1,
  * RC2), and `recovery.origin` keeps this log from ending it early.
  */
-export function beginWithoutLog(turn: Turn): void {
-  if (turn.state.resync === null) return
-  turn.state = { ...turn.state, resync: null }
-  turn.write.push({ kind: 'resync', needed: false, why: '' })
+export function beginWithoutLog(step: CurrentStep): void {
+  if (step.state.resync === null) return
+  step.state = { ...step.state, resync: null }
+  step.write.push({ kind: 'resync', needed: false, why: '' })
 }
 
 /**
@@ -38,13 +38,13 @@ export function mayAttach({ resync, election, guard }: NodeState): boolean {
  * Checked after each heartbeat, stream message and block, because a master that waits for this node as its second disk (RG5) streams
  * nothing more. `held` is the held index that the master has just sent.
  */
-export function noteWholeLog(turn: Turn, held: LogIndex = turn.state.guard.knownHeld): void {
-  const { current, resync, catchUp, decided } = turn.state
-  if ((current && resync === null) || !hasLogOfMaster(turn.state, held)) return
-  turn.state = { ...turn.state, current: true }
+export function noteWholeLog(step: CurrentStep, held: LogIndex = step.state.guard.knownHeld): void {
+  const { current, resync, catchUp, decided } = step.state
+  if ((current && resync === null) || !hasLogOfMaster(step.state, held)) return
+  step.state = { ...step.state, current: true }
   if (resync === null || catchUp !== null || decided.size > 0) return
-  turn.state = { ...turn.state, resync: null }
-  turn.write.push({ kind: 'resync', needed: false, why: '' })
+  step.state = { ...step.state, resync: null }
+  step.write.push({ kind: 'resync', needed: false, why: '' })
 }
 
 /**

@@ -1,77 +1,79 @@
 /** Runs the guard: writes records, and releases acts when their records are held. */
+
 import { unreachable } from '../../../assert.ts'
 import { decodeRecord, encodeRecord } from '../../../codec/record.ts'
 import { type LogIndex, type NodeId, sameToken } from '../../../ids.ts'
 import { guardStep } from '../../guard/machine.ts'
 import type { GuardInput, GuardSend } from '../../guard/machine-types.ts'
 import type { LogRecord } from '../../guard/records.ts'
+import { reject } from '../../step.ts'
+import type { CurrentStep } from '../current-step.ts'
 import { acknowledgeEpoch } from '../recovery/epoch-ack.ts'
 import { legacyHeld, recoveryHolds } from '../recovery/recovery.ts'
 import { isLeading, type Release } from '../state.ts'
-import { reject, type Turn } from '../turn.ts'
 import { additionIn, describeAddition, isAwaited, isNamed, type SyncSetRequest } from './additions.ts'
 import { noteRemovals } from './back-off.ts'
 import { catchUpToBase } from './fetch-blocks.ts'
 import { forgetAfter, interpret } from './interpret.ts'
 import { markResync, mayAttach } from './resync.ts'
 
-/** Runs the guard and whatever follows from it in this turn. */
-export function runGuard(turn: Turn, input: GuardInput): void {
-  const { now, hash, log } = turn.context
-  const before = turn.state.guard
-  const step = guardStep(before, input, { now, hash, log, tip: turn.state.chain.tip.height })
-  turn.state = { ...turn.state, guard: step.state, current: turn.state.current || step.state.role.kind === 'leading' }
-  noteRemovals(turn, before)
-  reject(turn, step.rejected)
-  turn.write.push(...step.write)
-  for (const write of step.write)
-    if (write.kind === 'required') turn.state = { ...turn.state, required: write.required }
-  for (const send of step.stream ?? []) if (send.kind === 'peer') turn.stream.push(send)
-  turn.timers.push(...step.timers)
-  turn.events.push(...step.events)
-  for (const send of step.send) route(turn, send)
-  sendRequest(turn)
+/** Runs the guard and whatever follows from it in this step. */
+export function runGuard(step: CurrentStep, input: GuardInput): void {
+  const { now, hash, log } = step.context
+  const before = step.state.guard
+  const taken = guardStep(before, input, { now, hash, log, tip: step.state.chain.tip.height })
+  step.state = { ...step.state, guard: taken.state, current: step.state.current || taken.state.role.kind === 'leading' }
+  noteRemovals(step, before)
+  reject(step, taken.rejected)
+  step.write.push(...taken.write)
+  for (const write of taken.write)
+    if (write.kind === 'required') step.state = { ...step.state, required: write.required }
+  for (const send of taken.stream ?? []) if (send.kind === 'peer') step.stream.push(send)
+  step.timers.push(...taken.timers)
+  step.events.push(...taken.events)
+  for (const send of taken.send) route(step, send)
+  sendRequest(step)
 }
 
 /** Writes a record into the log of this cluster; `release` leaves when the record is held (GU2). Does nothing if this node does not lead. */
-export function writeRecord(turn: Turn, record: LogRecord, release: Release['what'] | null): void {
-  if (!isLeading(turn.state)) return
-  const index = (turn.state.guard.last.index + 1) as LogIndex
-  if (release !== null) turn.state = { ...turn.state, releases: [...turn.state.releases, { index, what: release }] }
-  interpret(turn, index, record, 'own')
-  runGuard(turn, { kind: 'append', entryKind: record.kind, body: encodeRecord(record) })
+export function writeRecord(step: CurrentStep, record: LogRecord, release: Release['what'] | null): void {
+  if (!isLeading(step.state)) return
+  const index = (step.state.guard.last.index + 1) as LogIndex
+  if (release !== null) step.state = { ...step.state, releases: [...step.state.releases, { index, what: release }] }
+  interpret(step, index, record, 'own')
+  runGuard(step, { kind: 'append', entryKind: record.kind, body: encodeRecord(record) })
 }
 
-function route(turn: Turn, send: GuardSend): void {
+function route(step: CurrentStep, send: GuardSend): void {
   switch (send.kind) {
     case 'peer':
       // EL6: this node may not be allowed to attach yet. The guard repeats the attach until the master answers.
-      if (send.message.t !== 'attach' || mayAttach(turn.state)) turn.send.push(send)
+      if (send.message.t !== 'attach' || mayAttach(step.state)) step.send.push(send)
       return
     case 'reshape':
-      askForSyncSet(turn, send)
+      askForSyncSet(step, send)
       return
     case 'logLost':
-      markResync(turn, send.why)
+      markResync(step, send.why)
       return
     case 'released':
-      releaseUpTo(turn, send.upTo)
+      releaseUpTo(step, send.upTo)
       return
     case 'appended':
       // A master interprets its own records as it writes them.
-      if (isLeading(turn.state)) return
+      if (isLeading(step.state)) return
       for (const entry of send.entries) {
         const record = decodeRecord(entry.kind, entry.body)
-        if (record.ok) interpret(turn, entry.index, record.value, 'master')
-        else reject(turn, { code: record.code, why: `log entry ${entry.index}: ${record.why}` })
+        if (record.ok) interpret(step, entry.index, record.value, 'master')
+        else reject(step, { code: record.code, why: `log entry ${entry.index}: ${record.why}` })
       }
       return
     case 'truncated':
-      forgetAfter(turn, send.after)
+      forgetAfter(step, send.after)
       return
     case 'catchUp':
-      if (catchUpToBase(turn, send.height, send.base, send.master as NodeId)) {
-        runGuard(turn, { kind: 'rebase', base: send.base })
+      if (catchUpToBase(step, send.height, send.base, send.master as NodeId)) {
+        runGuard(step, { kind: 'rebase', base: send.base })
       }
       return
     default:
@@ -80,58 +82,58 @@ function route(turn: Turn, send: GuardSend): void {
 }
 
 /** RG4: an addition is named in the log first. */
-function askForSyncSet(turn: Turn, request: SyncSetRequest): void {
-  turn.state = { ...turn.state, request }
-  const addition = additionIn(turn.state.guard, request)
-  if (addition === null || isNamed(addition, turn.state.addition)) return
-  writeRecord(turn, { kind: 'barrier', process: describeAddition(addition) }, null)
+function askForSyncSet(step: CurrentStep, request: SyncSetRequest): void {
+  step.state = { ...step.state, request }
+  const addition = additionIn(step.state.guard, request)
+  if (addition === null || isNamed(addition, step.state.addition)) return
+  writeRecord(step, { kind: 'barrier', process: describeAddition(addition) }, null)
 }
 
 /** Sends the request for a sync set when the nodes that answer have the entry that names the addition. */
-function sendRequest(turn: Turn): void {
-  const { request, addition, guard } = turn.state
+function sendRequest(step: CurrentStep): void {
+  const { request, addition, guard } = step.state
   if (request === null) return
   const { role } = guard
   const required = role.kind === 'leading' || role.kind === 'returning' ? role.required : null
   // While the request waited, the registry may have shown a higher version. Its nodes are no longer required then.
   const isCurrent = sameToken(request.token, guard.token) && request.version === required?.version
   if (isCurrent && additionIn(guard, request) !== null && addition !== null && isAwaited(guard, addition.index)) return
-  turn.state = { ...turn.state, request: null }
-  if (isCurrent) turn.send.push(request)
+  step.state = { ...step.state, request: null }
+  if (isCurrent) step.send.push(request)
 }
 
 /** GU2: the only place where acts are released. */
-function releaseUpTo(turn: Turn, upTo: LogIndex): void {
-  const { releases } = turn.state
+function releaseUpTo(step: CurrentStep, upTo: LogIndex): void {
+  const { releases } = step.state
   let count = 0
   for (const release of releases) {
     if (release.index > upTo) break
     count += 1
   }
   if (count === 0) return
-  turn.state = { ...turn.state, releases: releases.slice(count) }
-  for (const { what } of releases.slice(0, count)) leave(turn, what)
+  step.state = { ...step.state, releases: releases.slice(count) }
+  for (const { what } of releases.slice(0, count)) leave(step, what)
 }
 
-function leave(turn: Turn, what: Release['what']): void {
-  const { token } = turn.state.guard
+function leave(step: CurrentStep, what: Release['what']): void {
+  const { token } = step.state.guard
   switch (what.kind) {
     case 'act':
-      turn.send.push({ kind: 'sign', token, act: what.act })
+      step.send.push({ kind: 'sign', token, act: what.act })
       return
     case 'height':
-      turn.send.push({ kind: 'heldHeight', height: what.height })
-      recoveryHolds(turn, what.height)
+      step.send.push({ kind: 'heldHeight', height: what.height })
+      recoveryHolds(step, what.height)
       return
     case 'token':
-      turn.state = { ...turn.state, heldTokens: new Map(turn.state.heldTokens).set(what.cluster, what.token) }
-      acknowledgeEpoch(turn, what.cluster)
+      step.state = { ...step.state, heldTokens: new Map(step.state.heldTokens).set(what.cluster, what.token) }
+      acknowledgeEpoch(step, what.cluster)
       return
     case 'legacy':
-      legacyHeld(turn, what.from)
+      legacyHeld(step, what.from)
       return
     case 'signature':
-      turn.send.push({ kind: 'signature', token, request: what.request, date: what.date })
+      step.send.push({ kind: 'signature', token, request: what.request, date: what.date })
       return
     default:
       unreachable(what)

@@ -1,53 +1,56 @@
 /** SG1: what this cluster signs for a foreign engine. The record of a signature is held before the signature leaves (GU2). */
 import type { LogIndex } from '../../../ids.ts'
 import { comparePlaces, SIGNATURES_LOST, signRules } from '../../signer/sign-rules.ts'
+import type { CurrentStep } from '../current-step.ts'
 import type { NodeInput } from '../io.ts'
 import { isLeading } from '../state.ts'
-import type { Turn } from '../turn.ts'
 import { writeRecord } from './run-guard.ts'
 import { signStateOf } from './signatures.ts'
 
 /** Of a place that only an operator or a file has named: no request can repeat it. */
 const UNKNOWN = { content: '0'.repeat(64) as never, date: new Uint8Array(0) } as const
 
-export function signForEngine(turn: Turn, { request, ask }: Extract<NodeInput, { kind: 'signRequest' }>): void {
-  if (!isLeading(turn.state)) {
-    refuse(turn, request, 'this node is not master')
+export function signForEngine(step: CurrentStep, { request, ask }: Extract<NodeInput, { kind: 'signRequest' }>): void {
+  if (!isLeading(step.state)) {
+    refuse(step, request, 'this node is not master')
     return
   }
-  const known = signStateOf(turn.state)
-  const decision = signRules(known, ask, turn.state.guard.token)
+  const known = signStateOf(step.state)
+  const decision = signRules(known, ask, step.state.guard.token)
   if (decision.kind === 'refuse' || decision.kind === 'abstain') {
-    refuse(turn, request, decision.why)
+    refuse(step, request, decision.why)
     return
   }
   // The first signature may not have left yet, so a repeated one waits for a record of its own.
   const [state, date] = decision.kind === 'sign' ? [decision.state, ask.date] : [known, decision.date]
-  writeRecord(turn, { kind: 'signature', state }, { kind: 'signature', request, date })
+  writeRecord(step, { kind: 'signature', state }, { kind: 'signature', request, date })
 }
 
 /** SG3: an operator, or the file of an earlier signer, says what the cluster has signed at most. */
-export function signedBefore(turn: Turn, { request, place, lock }: Extract<NodeInput, { kind: 'signedBefore' }>): void {
-  const { last } = signStateOf(turn.state)
-  if (!isLeading(turn.state)) refuse(turn, request, 'this node is not master')
-  else if (last !== null && comparePlaces(place, last) <= 0) refuse(turn, request, 'the cluster has signed more since')
+export function signedBefore(
+  step: CurrentStep,
+  { request, place, lock }: Extract<NodeInput, { kind: 'signedBefore' }>,
+): void {
+  const { last } = signStateOf(step.state)
+  if (!isLeading(step.state)) refuse(step, request, 'this node is not master')
+  else if (last !== null && comparePlaces(place, last) <= 0) refuse(step, request, 'the cluster has signed more since')
   else {
     const state = { last: { ...place, ...UNKNOWN }, lock, lost: false }
-    writeRecord(turn, { kind: 'signature', state }, { kind: 'signature', request, date: UNKNOWN.date })
+    writeRecord(step, { kind: 'signature', state }, { kind: 'signature', request, date: UNKNOWN.date })
   }
 }
 
-function refuse(turn: Turn, request: number, why: string): void {
-  turn.send.push({ kind: 'notSigned', request, why, last: signStateOf(turn.state).last })
+function refuse(step: CurrentStep, request: number, why: string): void {
+  step.send.push({ kind: 'notSigned', request, why, last: signStateOf(step.state).last })
 }
 
 /** RG6: the log of a recovering master may lack signatures of its predecessors. */
-export function loseSignatures(turn: Turn): void {
-  if (turn.state.config.signs === true) writeRecord(turn, { kind: 'signature', state: SIGNATURES_LOST }, null)
+export function loseSignatures(step: CurrentStep): void {
+  if (step.state.config.signs === true) writeRecord(step, { kind: 'signature', state: SIGNATURES_LOST }, null)
 }
 
 /** GU6: writes the newest signature again before heights above it are compacted, so that an idle engine does not hold up compaction. */
-export function renewSignature(turn: Turn, upTo: LogIndex): void {
-  const newest = turn.state.signatures.at(-1)
-  if (newest !== undefined && newest.index <= upTo) writeRecord(turn, { kind: 'signature', state: newest.state }, null)
+export function renewSignature(step: CurrentStep, upTo: LogIndex): void {
+  const newest = step.state.signatures.at(-1)
+  if (newest !== undefined && newest.index <= upTo) writeRecord(step, { kind: 'signature', state: newest.state }, null)
 }

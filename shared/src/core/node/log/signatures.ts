@@ -1,23 +1,20 @@
 /** SG1: the `signature` entries of the log. Each holds everything that binds the next signature, so only the newest one counts. */
+
 import type { LogIndex } from '../../../ids.ts'
 import { NOTHING_SIGNED, type SignState } from '../../signer/sign-rules.ts'
+import type { CurrentStep } from '../current-step.ts'
 import type { NodeState } from '../state.ts'
-import type { Turn } from '../turn.ts'
-
-export interface LoggedSignature {
-  readonly index: LogIndex
-  readonly state: SignState
-}
+import type { LoggedSignature } from './types.ts'
 
 export function signStateOf({ signatures }: Pick<NodeState, 'signatures'>): SignState {
   return signatures.at(-1)?.state ?? NOTHING_SIGNED
 }
 
 /** Entries up to the held one can no longer be truncated, so only the newest of them is kept. */
-export function keepSignature(turn: Turn, logged: LoggedSignature): void {
-  const first = newestHeld(turn.state)
-  const signatures = turn.state.signatures.filter(({ index }) => first === null || index >= first)
-  turn.state = { ...turn.state, signatures: [...signatures, logged] }
+export function keepSignature(step: CurrentStep, logged: LoggedSignature): void {
+  const first = newestHeld(step.state)
+  const signatures = step.state.signatures.filter(({ index }) => first === null || index >= first)
+  step.state = { ...step.state, signatures: [...signatures, logged] }
 }
 
 /** The first entry that compaction must leave in the log (GU6). */

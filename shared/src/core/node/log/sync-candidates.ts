@@ -1,18 +1,18 @@
 /** Which nodes of the cluster the master may add to its sync set, best first (EL4, EL7). */
 import type { Instant, NodeId } from '../../../ids.ts'
+import type { CurrentStep } from '../current-step.ts'
 import { homeSite } from '../home.ts'
 import { isLeading, type NodeState } from '../state.ts'
-import type { Turn } from '../turn.ts'
 import { waits } from './back-off.ts'
 import { runGuard } from './run-guard.ts'
 
 /** Tells the guard when the list has changed. */
-export function offerCandidates(turn: Turn): void {
-  const role = turn.state.guard.role
-  if (role.kind !== 'leading' || !isLeading(turn.state)) return
-  const nodes = additionCandidates(turn.state, turn.context.now)
+export function offerCandidates(step: CurrentStep): void {
+  const role = step.state.guard.role
+  if (role.kind !== 'leading' || !isLeading(step.state)) return
+  const nodes = additionCandidates(step.state, step.context.now)
   if (nodes.length === role.candidates.length && nodes.every((node, place) => node === role.candidates[place])) return
-  runGuard(turn, { kind: 'candidates', nodes })
+  runGuard(step, { kind: 'candidates', nodes })
 }
 
 /**

@@ -1,6 +1,7 @@
 /** The masters of all clusters, as far as this node knows them (NW1, NW2). */
 import type { Credential, Grant, Mastership } from '../../../crypto/statement-types.ts'
 import { type ClusterId, compareTokens, type Jws, type NodeId, type Token } from '../../../ids.ts'
+import { type CurrentStep, later, sendTo } from '../current-step.ts'
 import { learnTables } from '../heights/height.ts'
 import { runConsensus } from '../heights/run-consensus.ts'
 import type { VerifiedGrant } from '../io.ts'
@@ -12,66 +13,65 @@ import { resendHeight } from '../peers/show-height.ts'
 import { keepSuperseded } from '../peers/superseded.ts'
 import { acknowledgeEpoch } from '../recovery/epoch-ack.ts'
 import { isLeading } from '../state.ts'
-import { later, sendTo, type Turn } from '../turn.ts'
 import { runElection } from './run-election.ts'
 
 /** NW1: a higher grant replaces the known one at once; a lower one is answered with the higher. */
-export function learnGrants(turn: Turn, grants: readonly VerifiedGrant[], from: NodeId | null): void {
+export function learnGrants(step: CurrentStep, grants: readonly VerifiedGrant[], from: NodeId | null): void {
   verified(
-    turn,
+    step,
     grants.map(({ mastership }) => mastership.credential.grant),
   )
   for (const { mastership, grant } of grants) {
-    const known = turn.state.masterships.get(mastership.cluster)
+    const known = step.state.masterships.get(mastership.cluster)
     const order = known === undefined ? 1 : compareTokens(mastership, known)
-    if (order > 0) adopt(turn, mastership)
+    if (order > 0) adopt(step, mastership)
     else if (order < 0 && known !== undefined) {
-      keepSuperseded(turn, mastership)
+      keepSuperseded(step, mastership)
       const knowsHigher = grants.some(({ mastership: { cluster, credential } }) => {
         return cluster === known.cluster && credential.grant === known.credential.grant
       })
-      if (from !== null && !knowsHigher) sendTo(turn, from, { t: 'inform', credentials: [known.credential] })
+      if (from !== null && !knowsHigher) sendTo(step, from, { t: 'inform', credentials: [known.credential] })
     } else if (order === 0 && known !== undefined && known.node !== mastership.node) {
       // RG8, ID4: two grants with one token prove fraud.
-      turn.events.push({
+      step.events.push({
         kind: 'token-conflict',
         cluster: mastership.cluster,
         token: mastership,
         nodes: [known.node, mastership.node],
       })
-    } else if (from === mastership.node) acknowledgeEpoch(turn, mastership.cluster)
-    if (mastership.cluster === turn.state.config.election.cluster) {
+    } else if (from === mastership.node) acknowledgeEpoch(step, mastership.cluster)
+    if (mastership.cluster === step.state.config.election.cluster) {
       const { nonce, syncSet, version, coming } = grant
-      comeNew(turn, grant)
-      const doubt = doubtOf(turn.state, mastership)
-      if (doubt === null) dropOutdatedReshape(turn, mastership)
-      runElection(turn, { kind: 'grantSeen', mastership, nonce, syncSet, version, coming, doubt })
+      comeNew(step, grant)
+      const doubt = doubtOf(step.state, mastership)
+      if (doubt === null) dropOutdatedReshape(step, mastership)
+      runElection(step, { kind: 'grantSeen', mastership, nonce, syncSet, version, coming, doubt })
     }
   }
   learnTables(
-    turn,
+    step,
     grants.map(({ mastership }) => mastership),
   )
 }
 
-function adopt(turn: Turn, mastership: Mastership): void {
+function adopt(step: CurrentStep, mastership: Mastership): void {
   const { cluster, node } = mastership
-  const foreign = cluster !== turn.state.config.election.cluster
-  const known = turn.state.masterships.get(cluster)
-  const leaderless = new Set(turn.state.leaderless)
+  const foreign = cluster !== step.state.config.election.cluster
+  const known = step.state.masterships.get(cluster)
+  const leaderless = new Set(step.state.leaderless)
   leaderless.delete(cluster)
-  turn.state = {
-    ...turn.state,
-    masterships: new Map(turn.state.masterships).set(cluster, mastership),
+  step.state = {
+    ...step.state,
+    masterships: new Map(step.state.masterships).set(cluster, mastership),
     leaderless,
   }
-  if (known !== undefined) keepSuperseded(turn, known)
-  turn.write.push({ kind: 'mastership', mastership })
-  turn.events.push({ kind: 'mastership-known', cluster, token: tokenOf(mastership), node })
-  if (!foreign || !isLeading(turn.state)) return
+  if (known !== undefined) keepSuperseded(step, known)
+  step.write.push({ kind: 'mastership', mastership })
+  step.events.push({ kind: 'mastership-known', cluster, token: tokenOf(mastership), node })
+  if (!foreign || !isLeading(step.state)) return
   // The tokens a cluster knows of others survive its own switches as records of its log (NW1).
-  logToken(turn, mastership)
-  runConsensus(turn, { kind: 'repriseTokens', cluster, token: tokenOf(mastership) })
+  logToken(step, mastership)
+  runConsensus(step, { kind: 'repriseTokens', cluster, token: tokenOf(mastership) })
 }
 
 /**
@@ -79,25 +79,25 @@ function adopt(turn: Turn, mastership: Mastership): void {
  * founder, whose first grant repeats a challenge that it answered (EL5). Called before the token is adopted, so that the empty log is not
  * transferred (RC3).
  */
-function comeNew(turn: Turn, { node, nonce }: Grant): void {
-  const { own, challenges } = turn.state.election
+function comeNew(step: CurrentStep, { node, nonce }: Grant): void {
+  const { own, challenges } = step.state.election
   if (own !== null) return
-  if (node === turn.state.config.election.node && challenges.includes(nonce)) {
+  if (node === step.state.config.election.node && challenges.includes(nonce)) {
     // The first grant of the cluster. If it repeats a challenge of this process, nothing was signed before. If it repeats one of an earlier
     // process, this may be an old disk.
-    turn.state = { ...turn.state, current: !turn.state.storedChallenges.includes(nonce) }
+    step.state = { ...step.state, current: !step.state.storedChallenges.includes(nonce) }
     return
   }
-  markResync(turn, 'it has no log of its cluster yet')
+  markResync(step, 'it has no log of its cluster yet')
 }
 
 /** Removes credentials that are verified or have failed verification. When none is left, the height that waited for them starts. */
-export function verified(turn: Turn, grants: readonly Jws[]): void {
-  const { unverified } = turn.state
+export function verified(step: CurrentStep, grants: readonly Jws[]): void {
+  const { unverified } = step.state
   if (!grants.some((grant) => unverified.has(grant))) return
   const left = new Map([...unverified].filter(([grant]) => !grants.includes(grant)))
-  turn.state = { ...turn.state, unverified: left }
-  if (left.size === 0) later(turn, { kind: 'execute' })
+  step.state = { ...step.state, unverified: left }
+  if (left.size === 0) later(step, { kind: 'execute' })
 }
 
 function tokenOf(mastership: Mastership): Token {
@@ -105,12 +105,12 @@ function tokenOf(mastership: Mastership): Token {
 }
 
 /** The master of another cluster is new or linked again, so each side may have missed what the other sent. */
-export function greetMaster(turn: Turn, node: NodeId): void {
-  if (!isLeading(turn.state) || !turn.state.links.has(node)) return
-  resendHeight(turn, node)
-  sendTo(turn, node, wantedHeight(turn))
-  const cluster = turn.state.links.get(node)
-  if (cluster !== undefined) acknowledgeEpoch(turn, cluster)
+export function greetMaster(step: CurrentStep, node: NodeId): void {
+  if (!isLeading(step.state) || !step.state.links.has(node)) return
+  resendHeight(step, node)
+  sendTo(step, node, wantedHeight(step))
+  const cluster = step.state.links.get(node)
+  if (cluster !== undefined) acknowledgeEpoch(step, cluster)
 }
 
 /** All credentials that this node has; a `hello` carries them. */

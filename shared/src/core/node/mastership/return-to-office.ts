@@ -1,8 +1,11 @@
 /** RG2: when a returning master leads again, and when it gives up. */
+
 import { compareTokens, type Height, type Ms, type NodeId, sameToken, type Token, type Version } from '../../../ids.ts'
 import type { Proposal, Vote } from '../../consensus/messages.ts'
 import { awaited, hasSeenLogs } from '../../guard/returning.ts'
 import type { ReturningRole } from '../../guard/state.ts'
+import { setTimer } from '../../step.ts'
+import type { CurrentStep } from '../current-step.ts'
 import { startCatchUp } from '../log/fetch-blocks.ts'
 import { markResync } from '../log/resync.ts'
 import { runGuard } from '../log/run-guard.ts'
@@ -10,47 +13,46 @@ import { askForActs, hasAnswers, isQuorum } from '../peers/act-questions.ts'
 import { isLogged } from '../recovery/binding-acts.ts'
 import { decidedElsewhere } from '../results/results.ts'
 import { type NodeState, tipHeight } from '../state.ts'
-import type { Turn } from '../turn.ts'
 import { takeOfficeAgain } from './leadership.ts'
 import { runElection } from './run-election.ts'
 
 const LOOK_MS = 100 as Ms
 
 /** Called after every input of a returning master: asks, waits, then leads or gives up. */
-export function pursueReturn(turn: Turn): void {
-  tellWaiting(turn)
-  const { returning, resync, decided, unverified, config, guard } = turn.state
+export function pursueReturn(step: CurrentStep): void {
+  tellWaiting(step)
+  const { returning, resync, decided, unverified, config, guard } = step.state
   if (returning === null) return
   if (resync !== null) {
-    giveUp(turn, resync)
+    giveUp(step, resync)
     return
   }
-  countAddition(turn)
+  countAddition(step)
   // EL5: the first grant of a cluster, for a challenge that an earlier process answered. That process may have added nodes since, and the
   // registry names them.
-  if (turn.state.storedOwn === null && !isShown(turn.state)) return
+  if (step.state.storedOwn === null && !isShown(step.state)) return
   // Decided heights are executed first. Acts at those heights bind nothing any more, and may come from a predecessor without a log (RC3).
   if (decided.size > 0 || unverified.size > 0) return
-  const { now } = turn.context
-  const heard = { ...returning, ...askForActs(turn, returning) }
-  const reachedAt = returning.reachedAt ?? (isQuorum(turn.state, heard.answered) ? now : null)
-  turn.state = { ...turn.state, returning: { ...heard, reachedAt } }
-  turn.timers.push({ name: 'returning', after: LOOK_MS })
+  const { now } = step.context
+  const heard = { ...returning, ...askForActs(step, returning) }
+  const reachedAt = returning.reachedAt ?? (isQuorum(step.state, heard.answered) ? now : null)
+  step.state = { ...step.state, returning: { ...heard, reachedAt } }
+  setTimer(step, 'returning', LOOK_MS)
   const { role } = guard
-  if (role.kind !== 'returning' || reachedAt === null || !hasAnswers(turn.state, now, heard)) return
+  if (role.kind !== 'returning' || reachedAt === null || !hasAnswers(step.state, now, heard)) return
   // Before the other clusters answered, this node may have been cut off from all. And the guard's wait starts again with each part of a log.
   const late = now - Math.max(reachedAt, role.since) >= config.election.suspectAfterMs
-  const missing = missingAct(turn.state)
-  const complete = hasSeenLogs(guard) && (late || hasSeenPeers(turn.state))
+  const missing = missingAct(step.state)
+  const complete = hasSeenLogs(guard) && (late || hasSeenPeers(step.state))
   if (missing !== null) {
     // Until `late`, a node of the sync set may still show the missing act.
-    if (complete || late) giveUp(turn, `its log lacks ${described(missing)}, which another cluster has seen`)
+    if (complete || late) giveUp(step, `its log lacks ${described(missing)}, which another cluster has seen`)
   } else if (complete) {
-    if (isBehind(turn)) return
-    turn.state = { ...turn.state, returning: null }
-    takeOfficeAgain(turn, returning.resumed)
+    if (isBehind(step)) return
+    step.state = { ...step.state, returning: null }
+    takeOfficeAgain(step, returning.resumed)
   } else if (!role.mayRemove && (late || awaitsOnlyDead(config.election.node, role)))
-    runGuard(turn, { kind: 'mayRemove' })
+    runGuard(step, { kind: 'mayRemove' })
 }
 
 /** Nodes whose hosts refuse connections need no time. */
@@ -60,11 +62,11 @@ function awaitsOnlyDead(self: NodeId, role: ReturningRole): boolean {
 }
 
 /** RG4: a node that a log of this cluster names as added is required too. The disk of this node may be older than its addition. */
-function countAddition(turn: Turn): void {
-  if (turn.state.addition === null) return
-  const { generation, epoch, version, node } = turn.state.addition
+function countAddition(step: CurrentStep): void {
+  if (step.state.addition === null) return
+  const { generation, epoch, version, node } = step.state.addition
   const recorded = (version + 1) as Version
-  runGuard(turn, { kind: 'recorded', token: { generation, epoch }, version: recorded, syncSet: [node] })
+  runGuard(step, { kind: 'recorded', token: { generation, epoch }, version: recorded, syncSet: [node] })
 }
 
 /**
@@ -85,15 +87,15 @@ function hasSeenPeers(state: NodeState): boolean {
 }
 
 /** The other clusters do not report acts at heights that they had decided. So this node signs nothing there, and fetches those blocks first. */
-function isBehind(turn: Turn): boolean {
-  const { returning } = turn.state
+function isBehind(step: CurrentStep): boolean {
+  const { returning } = step.state
   if (returning === null) return false
-  const decided = returning.decided ?? decidedElsewhere(turn.state)
-  turn.state = { ...turn.state, returning: { ...returning, decided } }
-  const tip = tipHeight(turn.state)
-  if (tip < decided) startCatchUp(turn, decided)
+  const decided = returning.decided ?? decidedElsewhere(step.state)
+  step.state = { ...step.state, returning: { ...returning, decided } }
+  const tip = tipHeight(step.state)
+  if (tip < decided) startCatchUp(step, decided)
   // The last block must be on disk before it can be written into the log.
-  return tip < decided || (tip > 0 && turn.context.chain.block(tip) === null)
+  return tip < decided || (tip > 0 && step.context.chain.block(tip) === null)
 }
 
 function isShown({ election: { view }, guard }: NodeState): boolean {
@@ -117,19 +119,19 @@ function logBegins({ masterships, config, crossed, recovered }: NodeState): Toke
 }
 
 /** EL6: this is an old disk. A node with a complete log takes over. */
-function giveUp(turn: Turn, why: string): void {
-  const { guard } = turn.state
-  turn.state = { ...turn.state, returning: null }
-  turn.events.push({ kind: 'log-outdated', token: guard.token, why })
-  markResync(turn, why)
-  runElection(turn, { kind: 'logLost' })
+function giveUp(step: CurrentStep, why: string): void {
+  const { guard } = step.state
+  step.state = { ...step.state, returning: null }
+  step.events.push({ kind: 'log-outdated', token: guard.token, why })
+  markResync(step, why)
+  runElection(step, { kind: 'logLost' })
 }
 
-function tellWaiting(turn: Turn): void {
-  const { returning, guard, config } = turn.state
-  const { now } = turn.context
+function tellWaiting(step: CurrentStep): void {
+  const { returning, guard, config } = step.state
+  const { now } = step.context
   if (returning === null || guard.role.kind !== 'returning' || now - returning.toldAt < TELL_MS) return
-  turn.state = { ...turn.state, returning: { ...returning, toldAt: now } }
+  step.state = { ...step.state, returning: { ...returning, toldAt: now } }
   const { cluster, node } = config.election
   const silent = config.clusters.filter((one) => one !== cluster && !returning.answered.has(one))
   const event = {
@@ -138,7 +140,7 @@ function tellWaiting(turn: Turn): void {
     logs: awaited(node, guard.role),
     clusters: silent,
   } as const
-  turn.events.push(event)
+  step.events.push(event)
 }
 
 /** A `return-waits` event is raised this often. */

@@ -1,23 +1,27 @@
 /** Runs the election, and starts or ends the leadership of this node as it decides. */
+
 import { unreachable } from '../../../assert.ts'
 import { compareTokens, type Instant } from '../../../ids.ts'
+import type { ElectionInput } from '../../election/inputs.ts'
 import { electionStep } from '../../election/machine.ts'
-import type { ElectionInput, ElectionSend, LogStatus } from '../../election/types.ts'
+import type { ElectionSend } from '../../election/outputs.ts'
+import type { LogStatus } from '../../election/types.ts'
 import { durableIndex } from '../../guard/state.ts'
+import { reject, setTimer } from '../../step.ts'
+import { type CurrentStep, sendTo } from '../current-step.ts'
 import { followMaster } from '../log/hand-over.ts'
 import { lagsBehind } from '../peers/chain-elsewhere.ts'
 import { isClaiming } from '../peers/claimants.ts'
 import { wantCurrentHeight } from '../peers/masters.ts'
 import { type NodeState, tipHeight } from '../state.ts'
-import { reject, sendTo, type Turn } from '../turn.ts'
 import { beginLeading, endLeading, resumeLeading } from './leadership.ts'
 
-/** Runs the election with the current log status, and does whatever follows from it in this turn. */
-export function runElection(turn: Turn, input: ElectionInput): void {
-  const log = logStatus(turn.state)
-  if (input.kind !== 'started' && differs(log, turn.state.election.log)) call(turn, { kind: 'logStatus', log })
-  call(turn, input)
-  followOwnToken(turn)
+/** Runs the election with the current log status, and does whatever follows from it in this step. */
+export function runElection(step: CurrentStep, input: ElectionInput): void {
+  const log = logStatus(step.state)
+  if (input.kind !== 'started' && differs(log, step.state.election.log)) call(step, { kind: 'logStatus', log })
+  call(step, input)
+  followOwnToken(step)
 }
 
 export function logStatus(state: NodeState): LogStatus {
@@ -54,22 +58,22 @@ function differs(a: LogStatus, b: LogStatus): boolean {
   )
 }
 
-function call(turn: Turn, input: ElectionInput): void {
-  const wasClaiming = isClaiming(turn.state)
-  const step = electionStep(turn.state.election, input, { now: turn.context.now })
-  turn.state = { ...turn.state, election: step.state }
-  reject(turn, step.rejected)
-  turn.write.push(...step.write)
-  for (const timer of step.timers) turn.timers.push({ name: `election:${timer.name}`, after: timer.after })
-  turn.events.push(...step.events)
-  for (const send of step.send) route(turn, send)
-  if (!wasClaiming && isClaiming(turn.state)) wantCurrentHeight(turn)
+function call(step: CurrentStep, input: ElectionInput): void {
+  const wasClaiming = isClaiming(step.state)
+  const taken = electionStep(step.state.election, input, { now: step.context.now })
+  step.state = { ...step.state, election: taken.state }
+  reject(step, taken.rejected)
+  step.write.push(...taken.write)
+  for (const timer of taken.timers) setTimer(step, `election:${timer.name}`, timer.after)
+  step.events.push(...taken.events)
+  for (const send of taken.send) route(step, send)
+  if (!wasClaiming && isClaiming(step.state)) wantCurrentHeight(step)
 }
 
-function route(turn: Turn, send: ElectionSend): void {
+function route(step: CurrentStep, send: ElectionSend): void {
   switch (send.kind) {
     case 'peer':
-      sendTo(turn, send.peer, send.message)
+      sendTo(step, send.peer, send.message)
       return
     case 'report':
     case 'claim':
@@ -77,20 +81,20 @@ function route(turn: Turn, send: ElectionSend): void {
     case 'answerChallenge':
     case 'probe':
     case 'signResignation':
-      turn.send.push(send)
+      step.send.push(send)
       return
     case 'becomeMaster':
-      beginLeading(turn, send.grant)
+      beginLeading(step, send.grant)
       return
     case 'resumeMaster':
-      resumeLeading(turn)
+      resumeLeading(step)
       return
     case 'stepDown':
-      endLeading(turn, send.token, send.reason)
+      endLeading(step, send.token, send.reason)
       return
     case 'sealGuard':
-      endLeading(turn, send.token, 'resigning')
-      call(turn, { kind: 'sealed', token: send.token })
+      endLeading(step, send.token, 'resigning')
+      call(step, { kind: 'sealed', token: send.token })
       return
     default:
       unreachable(send)
@@ -98,8 +102,8 @@ function route(turn: Turn, send: ElectionSend): void {
 }
 
 /** EL5: the guard promises the highest token of its cluster as soon as the election has it on disk. */
-function followOwnToken(turn: Turn): void {
-  const { election, guard, config } = turn.state
+function followOwnToken(step: CurrentStep): void {
+  const { election, guard, config } = step.state
   const own = election.own
   if (own === null || guard.role.kind === 'leading') return
   // A resigned master stays sealed until it knows a higher token.
@@ -108,5 +112,5 @@ function followOwnToken(turn: Turn): void {
   if (guard.role.kind === 'following' && guard.role.master === own.node && compareTokens(own.token, guard.token) === 0)
     return
   if (own.node === config.election.node && election.role.kind === 'master') return
-  followMaster(turn, own)
+  followMaster(step, own)
 }

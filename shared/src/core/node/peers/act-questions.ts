@@ -2,26 +2,20 @@
  * RG2, RC3: asks the masters of the other clusters which acts of this one they have seen, since this log may come from an old disk. They
  * answer in `seen-acts.ts`.
  */
-import type { ClusterId, Instant, NodeId } from '../../../ids.ts'
-import { quorum } from '../../ledger/types.ts'
-import { type NodeState, tipHeight } from '../state.ts'
-import { sendTo, type Turn } from '../turn.ts'
 
-export interface ActQuestions {
-  /** When the wait for answers began. */
-  readonly since: Instant
-  /** When each master of another cluster was last asked. */
-  readonly asked: ReadonlyMap<NodeId, Instant>
-  readonly answered: ReadonlySet<ClusterId>
-}
+import type { ClusterId, Instant } from '../../../ids.ts'
+import { quorum } from '../../ledger/types.ts'
+import { type CurrentStep, sendTo } from '../current-step.ts'
+import { type NodeState, tipHeight } from '../state.ts'
+import type { ActQuestions } from './types.ts'
 
 /** A master that has not answered after this long is asked again. */
 const ASK_AGAIN_MS = 500
 
 /** Asks the masters that have not answered yet. */
-export function askForActs(turn: Turn, known: ActQuestions): Pick<ActQuestions, 'asked' | 'answered'> {
-  const { masterships, links, config, untold } = turn.state
-  const { now } = turn.context
+export function askForActs(step: CurrentStep, known: ActQuestions): Pick<ActQuestions, 'asked' | 'answered'> {
+  const { masterships, links, config, untold } = step.state
+  const { now } = step.context
   const asked = new Map(known.asked)
   const answered = new Set(known.answered)
   for (const [cluster, { node }] of masterships) {
@@ -30,7 +24,7 @@ export function askForActs(turn: Turn, known: ActQuestions): Pick<ActQuestions, 
     if (untold.has(node)) answered.add(cluster)
     else if (now - (asked.get(node) ?? Number.NEGATIVE_INFINITY) >= ASK_AGAIN_MS) {
       asked.set(node, now)
-      sendTo(turn, node, { t: 'wantActs', height: tipHeight(turn.state) })
+      sendTo(step, node, { t: 'wantActs', height: tipHeight(step.state) })
     }
   }
   return { asked, answered }

@@ -1,34 +1,27 @@
 /** GU5, RG6: a node that has lost its log and has no master to re-sync from fetches the chain from the other clusters. */
-import type { Height, Instant } from '../../../ids.ts'
+import type { Height } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
+import { type CurrentStep, sendTo } from '../current-step.ts'
 import { decidedElsewhere } from '../results/results.ts'
 import { isLeading, type NodeState, tipHeight } from '../state.ts'
-import { sendTo, type Turn } from '../turn.ts'
 import { foreignMasters } from './masters.ts'
-
-/** The last request for blocks, and how many there have been. */
-export interface AskedElsewhere {
-  readonly from: Height
-  readonly at: Instant
-  readonly count: number
-}
 
 /** After this long, the next master is asked, whether the last one was silent or had nothing new. */
 const ASK_AGAIN_MS = 1_000
 
 /** Called with each heartbeat. Asks the masters of the other clusters in turn, so that a silent or lying one does not stop this node. */
-export function followChainElsewhere(turn: Turn): void {
-  const { state, context } = turn
+export function followChainElsewhere(step: CurrentStep): void {
+  const { state, context } = step
   const from = (tipHeight(state) + 1) as Height
   if (!isAlone(state) || state.decided.get(from)?.certified === true) return
   const asked = state.askedElsewhere
   if (asked !== null && asked.from === from && context.now - asked.at < ASK_AGAIN_MS) return
-  const masters = foreignMasters(turn)
+  const masters = foreignMasters(step)
   const count = (asked?.count ?? 0) + 1
   const master = masters[count % masters.length]
   if (master === undefined) return
-  turn.state = { ...state, askedElsewhere: { from, at: context.now, count } }
-  sendTo(turn, master, { t: 'getBlocks', request: 0, from, to: from + LIMITS.blockRange - 1 })
+  step.state = { ...state, askedElsewhere: { from, at: context.now, count } }
+  sendTo(step, master, { t: 'getBlocks', request: 0, from, to: from + LIMITS.blockRange - 1 })
 }
 
 /** EL6: whether this node must re-sync but has no master to do it from: it suspects its master, or is the registered master itself. */

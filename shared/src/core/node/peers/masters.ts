@@ -1,11 +1,11 @@
 /** The masters of the other clusters, and messages to all of them. */
 import type { NodeId } from '../../../ids.ts'
 import type { WantHeight } from '../../../protocol/peer.ts'
-import { sendTo, type Turn } from '../turn.ts'
+import { type CurrentStep, sendTo } from '../current-step.ts'
 
 /** The linked masters of the other clusters. */
-export function foreignMasters(turn: Turn): readonly NodeId[] {
-  const { masterships, links, config } = turn.state
+export function foreignMasters(step: CurrentStep): readonly NodeId[] {
+  const { masterships, links, config } = step.state
   const masters: NodeId[] = []
   for (const [cluster, mastership] of masterships) {
     if (cluster !== config.election.cluster && links.has(mastership.node)) masters.push(mastership.node)
@@ -14,20 +14,20 @@ export function foreignMasters(turn: Turn): readonly NodeId[] {
 }
 
 /** Asks the other masters for what they have of the current height: a claimant, and a new or waiting master, need it. */
-export function wantCurrentHeight(turn: Turn): void {
-  const message = wantedHeight(turn)
-  for (const node of foreignMasters(turn)) sendTo(turn, node, message)
+export function wantCurrentHeight(step: CurrentStep): void {
+  const message = wantedHeight(step)
+  for (const node of foreignMasters(step)) sendTo(step, node, message)
 }
 
-export function wantedHeight(turn: Turn): WantHeight {
-  const { chain, consensus } = turn.state
+export function wantedHeight(step: CurrentStep): WantHeight {
+  const { chain, consensus } = step.state
   const round = consensus.kind === 'running' ? consensus.round : 0
   return { t: 'wantHeight', height: chain.tip.height + 1, round }
 }
 
 /** Sends this node's own grant to every linked node (NW2). */
-export function informAll(turn: Turn): void {
-  const own = turn.state.masterships.get(turn.state.config.election.cluster)
+export function informAll(step: CurrentStep): void {
+  const own = step.state.masterships.get(step.state.config.election.cluster)
   if (own === undefined) return
-  for (const peer of turn.state.links.keys()) sendTo(turn, peer, { t: 'inform', credentials: [own.credential] })
+  for (const peer of step.state.links.keys()) sendTo(step, peer, { t: 'inform', credentials: [own.credential] })
 }

@@ -1,10 +1,12 @@
 /** NW1, NW3: under which tokens the votes and proposals of a cluster count. */
+
 import type { Mastership } from '../../../crypto/statement-types.ts'
 import { type ClusterId, compareTokens, type Height, type NodeId, sameToken, type Token } from '../../../ids.ts'
 import type { Proposal, Vote } from '../../consensus/messages.ts'
 import { allProposals } from '../../consensus/proposal-book.ts'
+import { reject } from '../../step.ts'
+import { type CurrentStep, sendTo } from '../current-step.ts'
 import { isLeading, type NodeState } from '../state.ts'
-import { reject, sendTo, type Turn } from '../turn.ts'
 import { supersededOf } from './superseded.ts'
 
 /**
@@ -70,35 +72,35 @@ export function learnedAt({ masterships, tokenHeights }: NodeState, cluster: Clu
 }
 
 /** True if the vote counts. `verified` is false if the driver did not check its signature, because its token did not count at that time. */
-export function screenVote(turn: Turn, from: NodeId, vote: Vote, verified: boolean): boolean {
-  if (!isLeading(turn.state)) return false
-  const counts = verified && mastershipOfVote(turn.state, vote) !== null
-  if (!counts || turn.state.links.get(from) === vote.cluster) answerLower(turn, from, vote)
-  if (!counts) refuseToken(turn, vote)
+export function screenVote(step: CurrentStep, from: NodeId, vote: Vote, verified: boolean): boolean {
+  if (!isLeading(step.state)) return false
+  const counts = verified && mastershipOfVote(step.state, vote) !== null
+  if (!counts || step.state.links.get(from) === vote.cluster) answerLower(step, from, vote)
+  if (!counts) refuseToken(step, vote)
   return counts
 }
 
 /** Proposals count only under the highest known token of their cluster. */
-export function screenProposal(turn: Turn, from: NodeId, proposal: Proposal): boolean {
-  if (!isLeading(turn.state)) return false
-  const known = turn.state.masterships.get(proposal.cluster)
+export function screenProposal(step: CurrentStep, from: NodeId, proposal: Proposal): boolean {
+  if (!isLeading(step.state)) return false
+  const known = step.state.masterships.get(proposal.cluster)
   if (known !== undefined && sameToken(proposal, known)) return true
-  answerLower(turn, from, proposal)
-  refuseToken(turn, proposal)
+  answerLower(step, from, proposal)
+  refuseToken(step, proposal)
   return false
 }
 
 /** A lower token is answered with the higher grant. */
-function answerLower(turn: Turn, from: NodeId, message: Vote | Proposal): void {
-  const known = turn.state.masterships.get(message.cluster)
+function answerLower(step: CurrentStep, from: NodeId, message: Vote | Proposal): void {
+  const known = step.state.masterships.get(message.cluster)
   if (known === undefined || compareTokens(message, known) >= 0) return
-  sendTo(turn, from, { t: 'inform', credentials: [known.credential] })
+  sendTo(step, from, { t: 'inform', credentials: [known.credential] })
 }
 
-function refuseToken(turn: Turn, message: Vote | Proposal): void {
-  const known = turn.state.masterships.get(message.cluster)
+function refuseToken(step: CurrentStep, message: Vote | Proposal): void {
+  const known = step.state.masterships.get(message.cluster)
   const lower = known !== undefined && compareTokens(message, known) < 0
-  reject(turn, {
+  reject(step, {
     code: lower ? 'LOWER_TOKEN' : 'PEER_UNEXPECTED',
     why: `a message of cluster ${message.cluster} has epoch ${message.epoch}, the known epoch is ${known?.epoch ?? 'none'}`,
   })

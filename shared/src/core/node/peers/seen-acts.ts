@@ -7,8 +7,8 @@ import type { Proposal, Vote } from '../../consensus/messages.ts'
 import { allProposals } from '../../consensus/proposal-book.ts'
 import { allVotes } from '../../consensus/vote-keeper.ts'
 import type { CommitCertificate } from '../../ledger/types.ts'
+import { type CurrentStep, sendTo } from '../current-step.ts'
 import { type NodeState, tipHeight } from '../state.ts'
-import { sendTo, type Turn } from '../turn.ts'
 import { mastershipOfToken } from './screen.ts'
 
 interface SeenActs {
@@ -17,30 +17,30 @@ interface SeenActs {
 }
 
 /** Only the holder of its cluster's highest grant answers, whether it leads or is a returning master itself. */
-export function tellActs(turn: Turn, from: NodeId, height: number): void {
-  const { masterships, config, links } = turn.state
+export function tellActs(step: CurrentStep, from: NodeId, height: number): void {
+  const { masterships, config, links } = step.state
   const cluster = links.get(from)
   if (cluster === undefined || masterships.get(config.election.cluster)?.node !== config.election.node) return
-  const seen = seenActs(turn, cluster, height)
+  const seen = seenActs(step, cluster, height)
   const credentials = new Set<Credential>()
   const known = masterships.get(cluster)
   if (known !== undefined) credentials.add(known.credential)
   for (const act of [...seen.votes, ...seen.proposals]) {
-    const holder = mastershipOfToken(turn.state, cluster, act)
+    const holder = mastershipOfToken(step.state, cluster, act)
     if (holder !== null) credentials.add(holder.credential)
   }
-  sendTo(turn, from, {
+  sendTo(step, from, {
     t: 'acts',
-    height: tipHeight(turn.state),
+    height: tipHeight(step.state),
     credentials: [...credentials].slice(0, LIMITS.actsShown),
     ...seen,
   })
 }
 
 /** Lowest heights first, because the log of an old disk ends there. */
-function seenActs(turn: Turn, cluster: ClusterId, above: number): SeenActs {
-  const { state } = turn
-  const votes = [...certificates(turn, above).flatMap(precommits), ...polkas(state)]
+function seenActs(step: CurrentStep, cluster: ClusterId, above: number): SeenActs {
+  const { state } = step
+  const votes = [...certificates(step, above).flatMap(precommits), ...polkas(state)]
   const proposals: Proposal[] = []
   const { consensus } = state
   if (consensus.kind === 'running' || consensus.kind === 'decided') {
@@ -59,15 +59,15 @@ function seenActs(turn: Turn, cluster: ClusterId, above: number): SeenActs {
 }
 
 /** The certificates of executed blocks, and the verified ones of blocks that wait to be executed. */
-function certificates(turn: Turn, above: number): readonly CommitCertificate[] {
-  const last = Math.min(tipHeight(turn.state), above + LIMITS.actsHeights)
+function certificates(step: CurrentStep, above: number): readonly CommitCertificate[] {
+  const last = Math.min(tipHeight(step.state), above + LIMITS.actsHeights)
   const found: CommitCertificate[] = []
   for (let height = above + 1; height <= last; height++) {
-    const stored = turn.context.chain.block(height as Height)
+    const stored = step.context.chain.block(height as Height)
     const certificate = stored === null ? null : decodeCertificate(stored.certificate)
     if (certificate?.ok) found.push(certificate.value)
   }
-  const decided = [...turn.state.decided.values()].filter(({ certified }) => certified)
+  const decided = [...step.state.decided.values()].filter(({ certified }) => certified)
   return [...found, ...decided.map(({ certificate }) => certificate)]
 }
 

@@ -6,37 +6,37 @@ import type { Mastership } from '../../../crypto/statement-types.ts'
 import { type ClusterId, compareTokens, type NodeId, sameToken } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
 import type { Vote } from '../../consensus/messages.ts'
+import { type CurrentStep, sendTo } from '../current-step.ts'
 import type { NodeState } from '../state.ts'
-import { sendTo, type Turn } from '../turn.ts'
 
 /** The replaced masterships of one cluster, in the order of their tokens. */
 export function supersededOf({ superseded }: NodeState, cluster: ClusterId): readonly Mastership[] {
   return superseded.filter((one) => one.cluster === cluster)
 }
 
-export function keepSuperseded(turn: Turn, mastership: Mastership): void {
-  const { superseded } = turn.state
-  const ofCluster = supersededOf(turn.state, mastership.cluster)
-  if (isNamed(turn.state, mastership) || ofCluster.some((one) => sameToken(one, mastership))) return
+export function keepSuperseded(step: CurrentStep, mastership: Mastership): void {
+  const { superseded } = step.state
+  const ofCluster = supersededOf(step.state, mastership.cluster)
+  if (isNamed(step.state, mastership) || ofCluster.some((one) => sameToken(one, mastership))) return
   const kept = [...ofCluster, mastership].sort(compareTokens).slice(-LIMITS.supersededTokens)
   const others = superseded.filter(({ cluster }) => cluster !== mastership.cluster)
-  turn.state = { ...turn.state, superseded: [...others, ...kept] }
+  step.state = { ...step.state, superseded: [...others, ...kept] }
 }
 
 /** Called when a block was executed: votes of later heights do not count under tokens below those that the block names. */
-export function dropNamed(turn: Turn): void {
-  const left = turn.state.superseded.filter((one) => !isNamed(turn.state, one))
-  if (left.length < turn.state.superseded.length) turn.state = { ...turn.state, superseded: left }
+export function dropNamed(step: CurrentStep): void {
+  const left = step.state.superseded.filter((one) => !isNamed(step.state, one))
+  if (left.length < step.state.superseded.length) step.state = { ...step.state, superseded: left }
 }
 
 /** Called before votes are sent: a receiver that does not know all tokens in between could not count them. */
-export function showSuperseded(turn: Turn, to: NodeId, votes: readonly Vote[]): void {
-  if (turn.state.superseded.length === 0) return
-  for (const [cluster, known] of turn.state.masterships) {
+export function showSuperseded(step: CurrentStep, to: NodeId, votes: readonly Vote[]): void {
+  if (step.state.superseded.length === 0) return
+  for (const [cluster, known] of step.state.masterships) {
     const isOlder = (vote: Vote) => vote.cluster === cluster && compareTokens(vote, known) < 0
     if (!votes.some(isOlder)) continue
-    const masterships = [...supersededOf(turn.state, cluster), known]
-    sendTo(turn, to, { t: 'inform', credentials: masterships.map(({ credential }) => credential) })
+    const masterships = [...supersededOf(step.state, cluster), known]
+    sendTo(step, to, { t: 'inform', credentials: masterships.map(({ credential }) => credential) })
   }
 }
 

@@ -1,14 +1,11 @@
 /** Which acts in the log bind this cluster, and whether a log is complete enough to end a recovery (RC3). */
-import { compareTokens, type Token } from '../../../ids.ts'
-import type { LastClean } from '../../../protocol/control.ts'
-import type { Proposal, Vote } from '../../consensus/messages.ts'
-import type { LegacyMark, LoggedAct, NodeState } from '../state.ts'
 
-/** Shows whether a log is still complete since the last clean epoch. */
-export interface LogOrigin {
-  readonly crossed: Token | null
-  readonly lastToken: Token
-}
+import { compareTokens } from '../../../ids.ts'
+import type { LastClean } from '../../../protocol/registry-view.ts'
+import type { Proposal, Vote } from '../../consensus/messages.ts'
+import type { LegacyMark } from '../log/types.ts'
+import type { LoggedAct, NodeState } from '../state.ts'
+import type { LogOrigin } from './types.ts'
 
 /** True if nothing was cut from the log or written to it since the last clean epoch. An empty log proves nothing. */
 export function isWhole({ crossed, lastToken }: LogOrigin, clean: LastClean): boolean {

@@ -1,23 +1,23 @@
 /** RC1, RC2: acknowledges the token of another cluster's recovering master, with the height up to which this cluster may have voted. */
 import { type ClusterId, type Height, sameToken } from '../../../ids.ts'
+import { type CurrentStep, sendTo } from '../current-step.ts'
 import { isLeading, type NodeState, tipHeight } from '../state.ts'
-import { sendTo, type Turn } from '../turn.ts'
 
 /**
  * Acknowledges the token if its record is held here. A master that is itself recovering does not: it does not know how far its predecessor
  * had voted.
  */
-export function acknowledgeEpoch(turn: Turn, cluster: ClusterId): void {
-  const { masterships, heldTokens, recovery, links } = turn.state
+export function acknowledgeEpoch(step: CurrentStep, cluster: ClusterId): void {
+  const { masterships, heldTokens, recovery, links } = step.state
   const mastership = masterships.get(cluster)
   const held = heldTokens.get(cluster)
-  if (!isLeading(turn.state) || recovery !== null || mastership === undefined || held === undefined) return
+  if (!isLeading(step.state) || recovery !== null || mastership === undefined || held === undefined) return
   if (!mastership.recovering || !sameToken(mastership, held) || !links.has(mastership.node)) return
-  sendTo(turn, mastership.node, { t: 'epochAck', cluster, token: held, height: workingHeight(turn.state) })
+  sendTo(step, mastership.node, { t: 'epochAck', cluster, token: held, height: workingHeight(step.state) })
 }
 
-export function acknowledgeEpochs(turn: Turn): void {
-  for (const cluster of turn.state.heldTokens.keys()) acknowledgeEpoch(turn, cluster)
+export function acknowledgeEpochs(step: CurrentStep): void {
+  for (const cluster of step.state.heldTokens.keys()) acknowledgeEpoch(step, cluster)
 }
 
 /** The highest height at which this cluster may have voted. */

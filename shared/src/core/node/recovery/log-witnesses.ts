@@ -3,43 +3,33 @@
  * have seen. If the log lacks one of them, the recovery ends by height only.
  */
 import type { ClusterId } from '../../../ids.ts'
-import type { Proposal, Vote } from '../../consensus/messages.ts'
+import type { CurrentStep } from '../current-step.ts'
 import type { NodeInput } from '../io.ts'
-import { type ActQuestions, askForActs, hasAnswers } from '../peers/act-questions.ts'
+import { askForActs, hasAnswers } from '../peers/act-questions.ts'
 import { type NodeState, tipHeight } from '../state.ts'
-import type { Turn } from '../turn.ts'
 import { bindingActs, isLogged } from './binding-acts.ts'
 
-/**
- * What the other clusters have seen. They are asked once the log is complete here: no later act can be held with the help of the node that
- * the log came from.
- */
-export interface Witnesses extends ActQuestions {
-  readonly seen: readonly (Vote | Proposal)[]
-  readonly enough: boolean
-}
-
 /** Asks the masters that have not answered yet. */
-export function askWitnesses(turn: Turn): void {
-  const { recovery } = turn.state
+export function askWitnesses(step: CurrentStep): void {
+  const { recovery } = step.state
   if (recovery === null || recovery.witnesses?.enough === true) return
-  const { now } = turn.context
+  const { now } = step.context
   const known = recovery.witnesses ?? { since: now, asked: new Map(), answered: new Set<ClusterId>(), seen: [] }
-  const heard = { ...known, ...askForActs(turn, known) }
-  const witnesses = { ...heard, enough: hasAnswers(turn.state, now, heard) }
-  turn.state = { ...turn.state, recovery: { ...recovery, witnesses } }
+  const heard = { ...known, ...askForActs(step, known) }
+  const witnesses = { ...heard, enough: hasAnswers(step.state, now, heard) }
+  step.state = { ...step.state, recovery: { ...recovery, witnesses } }
 }
 
 /** The driver has verified the signatures of `acts`. */
-export function hearWitness(turn: Turn, { from, acts }: Extract<NodeInput, { kind: 'acts' }>): void {
-  const { recovery, links, masterships } = turn.state
+export function hearWitness(step: CurrentStep, { from, acts }: Extract<NodeInput, { kind: 'acts' }>): void {
+  const { recovery, links, masterships } = step.state
   const cluster = links.get(from)
   if (recovery === null || recovery.witnesses === null) return
   if (cluster === undefined || masterships.get(cluster)?.node !== from) return
   const { witnesses } = recovery
   const answered = new Set(witnesses.answered).add(cluster)
   const heard = { ...witnesses, answered, seen: [...witnesses.seen, ...acts] }
-  turn.state = { ...turn.state, recovery: { ...recovery, witnesses: heard } }
+  step.state = { ...step.state, recovery: { ...recovery, witnesses: heard } }
 }
 
 /** Whether the binding acts include everything that the other clusters have seen above the tip. */

@@ -1,7 +1,7 @@
 /** RG6: how long ago this master heard a vote or proposal of each other cluster. Its reports to the directory contain these times. */
 import type { ClusterId, NodeId } from '../../../ids.ts'
+import type { CurrentStep } from '../current-step.ts'
 import type { NodeState } from '../state.ts'
-import type { Turn } from '../turn.ts'
 
 /** Times are updated at most this often: votes come by the thousand, and silence is measured in seconds. */
 const RESOLUTION_MS = 100
@@ -10,11 +10,11 @@ const RESOLUTION_MS = 100
  * Counts a message that the cluster's own master sent, or that was new to consensus (`fresh`). The others repeat old votes for as long as a
  * height takes, and those prove nothing about the cluster.
  */
-export function noteHeard(turn: Turn, cluster: ClusterId, from: NodeId, fresh: boolean): void {
-  const { heardAt, masterships } = turn.state
-  if (turn.context.now - (heardAt.get(cluster) ?? Number.NEGATIVE_INFINITY) < RESOLUTION_MS) return
+export function noteHeard(step: CurrentStep, cluster: ClusterId, from: NodeId, fresh: boolean): void {
+  const { heardAt, masterships } = step.state
+  if (step.context.now - (heardAt.get(cluster) ?? Number.NEGATIVE_INFINITY) < RESOLUTION_MS) return
   if (!fresh && masterships.get(cluster)?.node !== from) return
-  turn.state = { ...turn.state, heardAt: new Map(heardAt).set(cluster, turn.context.now) }
+  step.state = { ...step.state, heardAt: new Map(heardAt).set(cluster, step.context.now) }
 }
 
 /** Silence in ms. A cluster that was never heard counts as silent since this node began to lead. */

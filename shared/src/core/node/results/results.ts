@@ -4,18 +4,18 @@ import { LIMITS } from '../../../limits.ts'
 import type { MissedRun } from '../../audit/types.ts'
 import { silentClusters } from '../../consensus/vote-keeper.ts'
 import { faultsTolerated } from '../../ledger/types.ts'
+import type { CurrentStep } from '../current-step.ts'
 import { isLeading, type NodeState } from '../state.ts'
-import type { Turn } from '../turn.ts'
 import { tellResult } from './other-than-master.ts'
 
 /**
  * Reports the result of an executed block. Missed votes are known only if this master decided the height itself, not if it fetched the
  * block.
  */
-export function sayResult(turn: Turn, height: Height, block: Hash, result: Hash): void {
-  if (!isLeading(turn.state)) return
-  tellResult(turn, height, result)
-  turn.send.push({ kind: 'result', entry: { height, block, result }, missed: missedAt(turn.state, height) })
+export function sayResult(step: CurrentStep, height: Height, block: Hash, result: Hash): void {
+  if (!isLeading(step.state)) return
+  tellResult(step, height, result)
+  step.send.push({ kind: 'result', entry: { height, block, result }, missed: missedAt(step.state, height) })
 }
 
 function missedAt({ consensus, masterships }: NodeState, height: Height): readonly MissedRun[] {
@@ -32,25 +32,25 @@ function missedAt({ consensus, masterships }: NodeState, height: Height): readon
  * Notes that the certified block of `height` does not continue this node's chain, so it can compute no result from there on. False if that
  * was known already: peers may send the block again and again.
  */
-export function noteDiffering(turn: Turn, height: Height): boolean {
-  if (turn.state.differing?.at === height) return false
-  turn.state = { ...turn.state, differing: { at: height, told: (height - 1) as Height } }
-  if (isLeading(turn.state)) sayNone(turn, height)
+export function noteDiffering(step: CurrentStep, height: Height): boolean {
+  if (step.state.differing?.at === height) return false
+  step.state = { ...step.state, differing: { at: height, told: (height - 1) as Height } }
+  if (isLeading(step.state)) sayNone(step, height)
   return true
 }
 
 /** Reports each further height that the network decides, since this master has no result for it. */
-export function sayDiffering(turn: Turn): void {
-  if (turn.state.differing !== null && isLeading(turn.state)) sayNone(turn, decidedElsewhere(turn.state))
+export function sayDiffering(step: CurrentStep): void {
+  if (step.state.differing !== null && isLeading(step.state)) sayNone(step, decidedElsewhere(step.state))
 }
 
-function sayNone(turn: Turn, upTo: Height): void {
-  const { differing } = turn.state
+function sayNone(step: CurrentStep, upTo: Height): void {
+  const { differing } = step.state
   if (differing === null || upTo <= differing.told) return
   const { told } = differing
-  turn.state = { ...turn.state, differing: { ...differing, told: upTo } }
+  step.state = { ...step.state, differing: { ...differing, told: upTo } }
   for (let height = Math.max(told + 1, upTo - LIMITS.resultsPerReport + 1); height <= upTo; height++) {
-    turn.send.push({ kind: 'result', entry: { height: height as Height, block: null, result: null }, missed: [] })
+    step.send.push({ kind: 'result', entry: { height: height as Height, block: null, result: null }, missed: [] })
   }
 }
 

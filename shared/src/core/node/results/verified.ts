@@ -1,34 +1,28 @@
 /** RG9: a barred node reports that its results match the network's; then its bar may end. */
-import { type Height, type Instant, sameToken } from '../../../ids.ts'
-import type { RegistryView } from '../../../protocol/control.ts'
+import { sameToken } from '../../../ids.ts'
+import type { RegistryView } from '../../../protocol/registry-view.ts'
+import type { CurrentStep } from '../current-step.ts'
 import { isLeading, type NodeState, tipHeight } from '../state.ts'
-import type { Turn } from '../turn.ts'
-
-export interface Verifying {
-  /** The tip when the bar became known. */
-  readonly since: Height
-  readonly saidAt: Instant | null
-}
 
 const SAY_AGAIN_MS = 1_000
 
 /** The registry may already have noted the verification and leave the bar to an operator (RG9). Then there is nothing more to report. */
-export function noteBar(turn: Turn, { bars, quarantine = [] }: RegistryView): void {
-  const { node } = turn.state.config.election
+export function noteBar(step: CurrentStep, { bars, quarantine = [] }: RegistryView): void {
+  const { node } = step.state.config.election
   const known = quarantine.some((barred) => barred.node === node && barred.verified !== null)
   const barred = bars.includes(node) && !known
-  if (barred === (turn.state.verifying !== null)) return
-  turn.state = { ...turn.state, verifying: barred ? { since: tipHeight(turn.state), saidAt: null } : null }
+  if (barred === (step.state.verifying !== null)) return
+  step.state = { ...step.state, verifying: barred ? { since: tipHeight(step.state), saidAt: null } : null }
 }
 
 /** Repeated, at most once a second, until the registry shows that the bar is lifted. */
-export function sayVerified(turn: Turn): void {
-  const { verifying, election } = turn.state
+export function sayVerified(step: CurrentStep): void {
+  const { verifying, election } = step.state
   const { own } = election
-  if (verifying === null || own === null || !isVerified(turn.state) || !election.authority.linkUp) return
-  if (verifying.saidAt !== null && turn.context.now - verifying.saidAt < SAY_AGAIN_MS) return
-  turn.state = { ...turn.state, verifying: { ...verifying, saidAt: turn.context.now } }
-  turn.send.push({ kind: 'verified', token: own.token, height: tipHeight(turn.state) })
+  if (verifying === null || own === null || !isVerified(step.state) || !election.authority.linkUp) return
+  if (verifying.saidAt !== null && step.context.now - verifying.saidAt < SAY_AGAIN_MS) return
+  step.state = { ...step.state, verifying: { ...verifying, saidAt: step.context.now } }
+  step.send.push({ kind: 'verified', token: own.token, height: tipHeight(step.state) })
 }
 
 /**

@@ -1,6 +1,6 @@
 /** RG9: bars, which exclude a node from becoming master, and how they are lifted. */
 import { compareTokens, type NodeId, sameToken, type UnixMs, type Version } from '../../../ids.ts'
-import type { OrderView } from '../../../protocol/control.ts'
+import type { OrderView } from '../../../protocol/registry-view.ts'
 import { stepOf } from '../../step.ts'
 import type { Refusal, RegistryInput, RegistryStep } from '../messages.ts'
 import { accepted, changed, eventOf } from '../outcome.ts'

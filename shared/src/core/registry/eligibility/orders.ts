@@ -1,7 +1,7 @@
 /** RG9: orders to replace a master. The next grant to another node ends the order; the bar on the old master stays. */
 import type { NodeId, UnixMs, Version } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
-import type { OrderView } from '../../../protocol/control.ts'
+import type { OrderView } from '../../../protocol/registry-view.ts'
 import { stepOf } from '../../step.ts'
 import type {
   Refusal,

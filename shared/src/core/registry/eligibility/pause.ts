@@ -1,6 +1,6 @@
 /** RG10: while a pause lasts, only the recorded master is granted an epoch. */
 import type { NodeId, UnixMs, Version } from '../../../ids.ts'
-import type { PauseView } from '../../../protocol/control.ts'
+import type { PauseView } from '../../../protocol/registry-view.ts'
 import { stepOf } from '../../step.ts'
 import type { Refusal, RegistryContext, RegistryStep } from '../messages.ts'
 import { changed, eventOf } from '../outcome.ts'

@@ -4,14 +4,14 @@
  */
 import type { NodeId, UnixMs, Version } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
-import type { SwitchoverView } from '../../../protocol/control.ts'
+import type { SwitchoverView } from '../../../protocol/registry-view.ts'
 import { stepOf } from '../../step.ts'
 import { electableStandbys, electionRefusal, logIsShort, refusal } from '../eligibility/electable.ts'
 import { standstillRefusal } from '../eligibility/freeze.ts'
 import { pauseAt } from '../eligibility/pause.ts'
 import { settlingFor } from '../eligibility/switches.ts'
 import type { OperatorAction, Refusal, RegistryContext, RegistryEvent, RegistryStep } from '../messages.ts'
-import type { Operator, Ruling } from '../operators/operator-acts.ts'
+import type { Operator, Ruling } from '../operators/ruling.ts'
 import { changed, eventOf } from '../outcome.ts'
 import type { FoundedRegistry, Hearing, RegistryState } from '../types.ts'
 

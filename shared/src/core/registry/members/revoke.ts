@@ -1,6 +1,6 @@
 /** ID8: a node with a revoked key cannot become master. If it is master, an order to replace it is recorded (RG9). */
 import type { Version } from '../../../ids.ts'
-import type { OrderView } from '../../../protocol/control.ts'
+import type { OrderView } from '../../../protocol/registry-view.ts'
 import { stepOf } from '../../step.ts'
 import { order } from '../eligibility/orders.ts'
 import type { RegistryContext, RegistryInput, RegistryStep } from '../messages.ts'

@@ -1,4 +1,5 @@
 /** Decides each act of an operator (RG6, RG8, RG9, RG10, RC4). */
+
 import type { NodeId, Version } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
 import { barRefusal, withoutBar } from '../eligibility/bars.ts'
@@ -6,37 +7,11 @@ import { refusal } from '../eligibility/electable.ts'
 import { judgeOrder, waitingEvents } from '../eligibility/orders.ts'
 import { pauseAt } from '../eligibility/pause.ts'
 import { askSwitchover } from '../grants/switchover.ts'
-import type {
-  OperatorAction,
-  Refusal,
-  RegistryContext,
-  RegistryEvent,
-  RegistryEventKind,
-  RegistrySend,
-  RegistryStep,
-} from '../messages.ts'
+import type { OperatorAction, Refusal, RegistryContext, RegistryEventKind } from '../messages.ts'
 import type { Created, FoundedRegistry, RegistryState } from '../types.ts'
 import { raise } from './restore.ts'
 import { acceptIncomplete } from './restore-adopt.ts'
-
-/** The decision on an act. */
-export type Ruling =
-  | {
-      readonly ruling: 'change'
-      readonly registry: Created
-      readonly event: RegistryEventKind
-      readonly more?: readonly RegistryEvent[]
-      readonly send?: readonly RegistrySend[]
-      readonly timers?: RegistryStep['timers']
-    }
-  /** The registry already is as requested (RG1). */
-  | { readonly ruling: 'repeat'; readonly why: string }
-  | { readonly ruling: 'refuse'; readonly refusal: Refusal }
-
-export interface Operator {
-  readonly by: string
-  readonly why: string
-}
+import type { Operator, Ruling } from './ruling.ts'
 
 type Cell<Known extends Created, Name extends OperatorAction['act']> = (
   state: RegistryState & { readonly registry: Known },

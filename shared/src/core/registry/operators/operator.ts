@@ -8,7 +8,8 @@ import type { OperatorAction, RegistryContext, RegistryEventKind, RegistryInput,
 import { accepted, changed, eventOf } from '../outcome.ts'
 import { evidenceOf, type Request, refuse, refuseRequest } from '../refused-request.ts'
 import type { Created, RegistryState } from '../types.ts'
-import { ABOUT_THE_TOKEN, FOUNDED, type Operator, RESTORING, type Ruling } from './operator-acts.ts'
+import { ABOUT_THE_TOKEN, FOUNDED, RESTORING } from './operator-acts.ts'
+import type { Operator, Ruling } from './ruling.ts'
 
 type Input = Extract<RegistryInput, { readonly kind: 'operator' }>
 type State = RegistryState & { readonly registry: Created }

@@ -2,7 +2,7 @@
 import type { Grant, Reshape } from '../../../crypto/statement-types.ts'
 import { compareTokens, type Generation, type NodeId, type Version } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
-import type { OrderView } from '../../../protocol/control.ts'
+import type { OrderView } from '../../../protocol/registry-view.ts'
 import { stepOf } from '../../step.ts'
 import { contradicted } from '../eligibility/freeze.ts'
 import { bestOf } from '../eligibility/restore-best.ts'

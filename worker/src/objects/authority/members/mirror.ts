@@ -4,7 +4,7 @@
  */
 
 import { isNewer } from '@baton/shared/core/arbiter/newer'
-import { step } from '@baton/shared/core/registry/machine'
+import { registryStep } from '@baton/shared/core/registry/machine'
 import type {
   Outcome,
   RegistryContext,
@@ -109,7 +109,7 @@ export class Mirror implements Registrar {
   }
 
   consider(input: RegistryInput): RegistryStep {
-    return step(this.#state, input, this.context())
+    return registryStep(this.#state, input, this.context())
   }
 
   context(): RegistryContext {
@@ -120,7 +120,7 @@ export class Mirror implements Registrar {
   #take(input: RegistryInput): readonly RegistrySend[] {
     const { registry } = this.#state
     if (HEARD.has(input.kind)) {
-      const heard = step(this.#state, input, this.context())
+      const heard = registryStep(this.#state, input, this.context())
       this.#state = { registry, hearing: heard.state.hearing }
       return heard.send.filter(({ kind }) => TOLD.has(kind))
     }
@@ -134,7 +134,7 @@ export class Mirror implements Registrar {
   }
 
   #create(input: Extract<RegistryInput, { readonly kind: 'create' }>): void {
-    if (this.#state.registry.status === 'absent') this.#state = step(this.#state, input, this.context()).state
+    if (this.#state.registry.status === 'absent') this.#state = registryStep(this.#state, input, this.context()).state
   }
 
   /** Until a registry is mirrored, node lists show the nodes that have connected. The founder gets no grant here (RG2). */

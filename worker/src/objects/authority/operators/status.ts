@@ -1,7 +1,7 @@
 /** The status of a cluster for operators: the registry, and the connections of its nodes. */
 import type { Member, RegistryState } from '@baton/shared/core/registry/types'
 import type { ClusterId, Instant } from '@baton/shared/ids'
-import type { RegistryView } from '@baton/shared/protocol/control'
+import type { RegistryView } from '@baton/shared/protocol/registry-view'
 import type { ClusterStatus, HeardMember } from '../../authority-api.ts'
 
 export function statusOf(

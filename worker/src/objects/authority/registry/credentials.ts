@@ -5,7 +5,7 @@ import type { KeyPair } from '@baton/shared/crypto/keys'
 import type { Credential } from '@baton/shared/crypto/statement-types'
 import { signStatement } from '@baton/shared/crypto/statements'
 import type { Jws } from '@baton/shared/ids'
-import type { RegistryView } from '@baton/shared/protocol/control'
+import type { RegistryView } from '@baton/shared/protocol/registry-view'
 import type { Mirror } from '../members/mirror.ts'
 
 export class Credentials {

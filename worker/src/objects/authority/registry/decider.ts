@@ -4,7 +4,7 @@
  */
 import { assert } from '@baton/shared/assert'
 import { brokenInvariants } from '@baton/shared/core/registry/invariants/invariants'
-import { step } from '@baton/shared/core/registry/machine'
+import { registryStep } from '@baton/shared/core/registry/machine'
 import type {
   RegistryContext,
   RegistryEvent,
@@ -74,7 +74,7 @@ export class Decider implements Registrar {
 
   /** The outcome that an input would have now. Changes and records nothing. */
   consider(input: RegistryInput): RegistryStep {
-    return step({ ...this.#state, registry: this.#recorded() }, input, this.context())
+    return registryStep({ ...this.#state, registry: this.#recorded() }, input, this.context())
   }
 
   context(): RegistryContext {
@@ -85,14 +85,14 @@ export class Decider implements Registrar {
   #justHear(inputs: readonly RegistryInput[], context: RegistryContext): readonly RegistryStep[] | null {
     const [input, ...more] = inputs
     if (input?.kind !== 'report' || more.length > 0) return null
-    const taken = step(this.#state, input, context)
+    const taken = registryStep(this.#state, input, context)
     return taken.write.length === 0 && taken.events.length === 0 ? [taken] : null
   }
 
   #decide(inputs: readonly RegistryInput[], context: RegistryContext): readonly RegistryStep[] {
     let state: RegistryState = { ...this.#state, registry: this.#recorded() }
     return inputs.map((input) => {
-      const taken = step(state, input, context)
+      const taken = registryStep(state, input, context)
       const broken = brokenInvariants(state, taken)
       assert(broken.length === 0, broken.join('; '))
       for (const write of taken.write) applyWrite(this.#sql, write)

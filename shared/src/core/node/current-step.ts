@@ -1,0 +1,30 @@
+/**
+ * The step that a node is taking: it collects the outputs of its machines. Calls go one way: the election may call consensus and the guard, and consensus
+ * may call the guard. Each machine works on the state that the previous one left, and the outputs keep that order.
+ */
+
+import type { NodeId } from '../../ids.ts'
+import type { NodeWrite } from '../../ports/node-store.ts'
+import type { PeerMessage } from '../../protocol/peer.ts'
+import { type MutableStep, type Step, stepOf } from '../step.ts'
+import type { NodeContext, NodeEvent, NodeInput, NodeSend, NodeTimer } from './io.ts'
+import type { NodeState } from './state.ts'
+
+export interface CurrentStep extends MutableStep<NodeState, NodeWrite, NodeSend, NodeTimer, NodeEvent> {
+  readonly context: NodeContext
+}
+
+export function beginStep(state: NodeState, context: NodeContext): CurrentStep {
+  return { ...stepOf(state), context }
+}
+
+export function sendTo(step: CurrentStep, to: NodeId, message: PeerMessage): void {
+  step.send.push({ kind: 'peer', to, message })
+}
+
+/** Feeds `input` back to this node in a later step, after the outputs of this one have left. */
+export function later(step: CurrentStep, input: NodeInput): void {
+  step.send.push({ kind: 'self', input })
+}
+
+export type NodeStep = Step<NodeState, NodeWrite, NodeSend, NodeTimer, NodeEvent>

@@ -1,0 +1,37 @@
+/** The types of the state that a node keeps about its log. */
+
+import type { Height, Instant, LogIndex, NodeId, Token } from '../../../ids.ts'
+import type { LogRecord } from '../../guard/records.ts'
+import type { LogPosition } from '../../guard/types.ts'
+import type { SignState } from '../../signer/sign-rules.ts'
+
+/** A `legacy` entry: the beginning or end of a transferred log (RC3). */
+export interface LegacyMark {
+  readonly part: 'begin' | 'end'
+  readonly from: NodeId
+  readonly height: Height
+  readonly index: LogIndex
+  /** The token it was written under. */
+  readonly token: Token
+}
+
+export interface BackOff {
+  readonly leftAt: Instant
+  readonly waitMs: number
+}
+
+export interface HandOver {
+  readonly token: Token
+  readonly master: NodeId
+}
+
+export interface LoggedSignature {
+  readonly index: LogIndex
+  readonly state: SignState
+}
+
+/** What has arrived of one log: its end so far, and its records above this master's tip. */
+export interface IncomingLegacy {
+  readonly end: LogPosition
+  readonly records: readonly LogRecord[]
+}
