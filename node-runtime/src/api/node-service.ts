@@ -236,10 +236,8 @@ export interface ChainService {
   header(height: Height): DecidedHeader | null
 }
 
-/** What needs the memory of the node, and so runs in the office. */
-export interface NodeService {
-  /** Answers operators if this is an arbiter node (MJ1); null when the control plane answers them. */
-  readonly operators: OperatorDesk | null
+/** Takes the transactions of clients, on the main thread. */
+export interface TransactionService {
   /**
    * Resolves when the transaction is in a decided block that the required set holds, submitted here or through the master. A repeated
    * transaction resolves with its first receipt. A receipt with `ok: false` resolves too.
@@ -247,11 +245,17 @@ export interface NodeService {
    * NOT_MASTER (not forwarded), NOT_HELD (outcome unknown: send the same bytes again)
    */
   submit(transaction: Uint8Array): Promise<Submitted>
+  /** Whether this node has a transaction that waits for a block. */
+  waits(id: Hash): boolean
+}
+
+/** What needs the memory of the node, and so runs in the office. */
+export interface NodeService {
+  /** Answers operators if this is an arbiter node (MJ1); null when the control plane answers them. */
+  readonly operators: OperatorDesk | null
   /** For the header `x-baton-master`; null while no master is known. */
   master(): MasterAddress | null
   masters(): MastersAnswer
-  /** Whether this node has a transaction that waits for a block. */
-  waits(id: Hash): boolean
   /** The last executed height. From this call on, `ChainService` has everything up to it. */
   readableTip(): Height
   /** @throws BatonError BAD_REQUEST for a path the application does not know */

@@ -10,28 +10,33 @@ import { BatonError } from '@baton/shared/errors'
 import type { Hash, Jws } from '@baton/shared/ids'
 import { type Answer, answerJson, masterHeaders, type ReportError, toBatonError } from './answer.ts'
 import type { ClientTurns } from './client-turns.ts'
-import type { NodeService } from './node-service.ts'
+import type { NodeService, TransactionService } from './node-service.ts'
 import type { OperatorDesk } from './operator-desk.ts'
 
 export type Office = ReturnType<typeof officeOf>
 export type StatePath = keyof typeof STATE_ANSWERS
 
-export function officeOf(service: NodeService, turns: ClientTurns, report: ReportError) {
+export function officeOf(
+  service: NodeService,
+  transactions: TransactionService,
+  turns: ClientTurns,
+  report: ReportError,
+) {
   const inTurn = async <Result>(source: string, work: () => Result): Promise<Awaited<Result>> =>
     await turns.run(source, withoutYield(work))
   return {
     master: async () => service.master(),
     readableTip: async () => service.readableTip(),
     state: (source: string, path: StatePath) => inTurn(source, () => STATE_ANSWERS[path](service)),
-    waits: (source: string, id: Hash) => inTurn(source, () => service.waits(id)),
+    waits: (source: string, id: Hash) => inTurn(source, () => transactions.waits(id)),
     query: async (source: string, path: string) => answerJson(200, await turns.run(source, service.query(path))),
     async submit(source: string, transaction: ArrayBuffer) {
-      const submitted = await inTurn(source, () => service.submit(new Uint8Array(transaction)))
+      const submitted = await inTurn(source, () => transactions.submit(new Uint8Array(transaction)))
       return { submitted, master: service.master() }
     },
     /** @param ends where each transaction ends in `joined` */
     async submitAll(source: string, joined: ArrayBuffer, ends: readonly number[]) {
-      const outcomes = await turns.run(source, submitAll(service, report, joined, ends))
+      const outcomes = await turns.run(source, submitAll(transactions, report, joined, ends))
       return { results: await Promise.all(outcomes), master: service.master() }
     },
     checkArbiter: (source: string, network: string, cluster: string) =>
@@ -73,7 +78,7 @@ function roleAnswer(service: NodeService, holds: boolean): Answer {
 
 /** Submits all transactions before any result is awaited. The results keep the order of the batch; none of the promises rejects. */
 function* submitAll(
-  service: NodeService,
+  transactions: TransactionService,
   report: ReportError,
   joined: ArrayBuffer,
   ends: readonly number[],
@@ -82,7 +87,7 @@ function* submitAll(
   const outcomes: Promise<unknown>[] = []
   let start = 0
   for (const end of ends) {
-    outcomes.push(service.submit(new Uint8Array(joined, start, end - start)).catch(refused))
+    outcomes.push(transactions.submit(new Uint8Array(joined, start, end - start)).catch(refused))
     start = end
     yield
   }

@@ -13,9 +13,10 @@ import type {
   NodeStatus,
   ProvenTransaction,
   Submitted,
+  TransactionService,
 } from '../../../node-runtime/src/api/node-service.ts'
 
-export interface MemoryService extends NodeService, ChainService {
+export interface MemoryService extends NodeService, TransactionService, ChainService {
   readonly submitted: Uint8Array[]
   /** Errors thrown by the next submits, in order. Null lets one succeed. */
   readonly failures: (Error | null)[]

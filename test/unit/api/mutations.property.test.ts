@@ -24,6 +24,7 @@ import { MemberDesk } from '../../../node-runtime/src/daemon/arbiter/member-desk
 import { nodeService } from '../../../node-runtime/src/daemon/status/node-service.ts'
 import { Mempool } from '../../../node-runtime/src/daemon/transactions/mempool.ts'
 import { Submissions } from '../../../node-runtime/src/daemon/transactions/submissions.ts'
+import { transactionService } from '../../../node-runtime/src/daemon/transactions/transaction-service.ts'
 import { times } from '../../checks/long.ts'
 import { seedOr } from '../../checks/seed.ts'
 import { PAYLOADS } from '../../support/samples/fixed-network.ts'
@@ -99,12 +100,10 @@ const inOffice = nodeService({
   store: host.store,
   commitExecuted: () => {},
   links: { open: () => [] } as never,
-  submissions,
   now: () => world.now,
   authorityConnected: () => true,
   member: { up: true, desk },
   metrics: async () => '',
-  submitted: () => {},
   reasons: () => [],
   version: '',
   peers: () => new Map(),
@@ -115,6 +114,7 @@ const inOffice = nodeService({
 const clusters = world.genesis.clusters.map(({ cluster }) => cluster)
 const service = {
   ...inOffice,
+  ...transactionService({ ...shared, submissions, metrics: { add() {}, observe() {} }, now: () => world.now }),
   ...chainService(host.store, { genesisResult: host.state.chain.tip.result, clusters }, index),
 }
 

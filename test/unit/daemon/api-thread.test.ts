@@ -8,7 +8,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { DATABASE_FILE } from '../../../node-runtime/src/adapters/sqlite/schema.ts'
 import { openSqliteStore } from '../../../node-runtime/src/adapters/sqlite-store.ts'
 import { ClientTurns } from '../../../node-runtime/src/api/client-turns.ts'
-import type { NodeService } from '../../../node-runtime/src/api/node-service.ts'
+import type { NodeService, TransactionService } from '../../../node-runtime/src/api/node-service.ts'
 import { officeOf } from '../../../node-runtime/src/api/office.ts'
 import type { DeskSettings, OfficeCalls } from '../../../node-runtime/src/daemon/api-thread/calls.ts'
 import { startDesk } from '../../../node-runtime/src/daemon/api-thread/start.ts'
@@ -19,7 +19,7 @@ const world = settledWorld()
 submitsUntilAcknowledged(world, 1)
 const master = world.masterOf('c1')!
 
-async function running(changes: Partial<NodeService & Pick<OfficeCalls, 'log'>> = {}, port = 0) {
+async function running(changes: Partial<NodeService & TransactionService & Pick<OfficeCalls, 'log'>> = {}, port = 0) {
   const dataFolder = mkdtempSync(join(tmpdir(), 'baton-desk-'))
   const store = openSqliteStore({ folder: dataFolder })
   onTestFinished(() => {
@@ -31,7 +31,8 @@ async function running(changes: Partial<NodeService & Pick<OfficeCalls, 'log'>> 
     return store.tip()
   }
   const ignore = async () => {}
-  const office = officeOf({ ...createMemoryService(), readableTip, ...changes }, new ClientTurns(), ignore)
+  const service = { ...createMemoryService(), readableTip, ...changes }
+  const office = officeOf(service, service, new ClientTurns(), ignore)
   const address = { host: '127.0.0.1', port }
   const settings: DeskSettings = {
     api: { names: null, files: {} },

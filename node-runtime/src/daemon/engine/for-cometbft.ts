@@ -1,15 +1,20 @@
 /** The CometBFT node beside this one, with this node as its signer (SG1 to SG3). */
-import type { NodeSend } from '@baton/shared/core/node/io'
+import type { NodeInput, NodeSend } from '@baton/shared/core/node/io'
 import { signStateOf } from '@baton/shared/core/node/log/signatures'
-import { isLeading } from '@baton/shared/core/node/state'
+import { isLeading, type NodeState } from '@baton/shared/core/node/state'
 import type { SignRequest } from '@baton/shared/core/signer/sign-rules'
+import type { ClusterId, Instant } from '@baton/shared/ids'
 import type { ChainEngine } from '@baton/shared/ports/chain-engine'
+import type { Log } from '@baton/shared/ports/log'
+import type { PeerLinks } from '@baton/shared/ports/peer-links'
+import type { Metrics } from '../../adapters/metrics.ts'
 import type { CometbftConfig } from '../../config/types.ts'
 import { CometbftEngine } from '../../engines/cometbft/engine.ts'
 import { readValidatorKey, validatorKeyOf } from '../../engines/cometbft/key.ts'
 import { KeyFile } from '../../engines/cometbft/key-file.ts'
 import type { SignAnswer } from '../../engines/cometbft/signer.ts'
-import type { NodeParts } from '../parts/parts.ts'
+import type { PeerWire } from '../peers/peer-wire.ts'
+import type { Alerts } from '../status/alerts.ts'
 import { SharedKey } from './shared-key.ts'
 import { SignDesk } from './sign-desk.ts'
 import { SignerPast } from './signer-past.ts'
@@ -20,13 +25,30 @@ export interface SigningEngine extends ChainEngine {
   onKey: SharedKey['onPeer']
 }
 
+export interface CometbftPorts {
+  readonly cluster: ClusterId
+  readonly dataFolder: string
+  readonly state: () => NodeState
+  readonly enqueue: (input: NodeInput) => void
+  /** Resolves when the running commit of the machine has ended. */
+  readonly committed: () => Promise<void>
+  readonly linked: PeerLinks['open']
+  readonly send: PeerWire['send']
+  readonly alert: Alerts['tell']
+  /** Called when the engine has fallen behind its chain, or has caught up. */
+  readonly changed: () => void
+  readonly fail: (error: unknown) => void
+  readonly now: () => Instant
+  readonly metrics: Metrics
+  readonly log: Log
+}
+
 /** @throws BatonError CONFIG_INVALID */
-export function engineForCometbft(node: NodeParts, config: CometbftConfig, changed: () => void): SigningEngine {
-  const { log, metrics, clock } = node.base
-  const { dataFolder } = node.base.config
-  const desk = new SignDesk(node.enqueue)
+export function engineForCometbft(config: CometbftConfig, ports: CometbftPorts): SigningEngine {
+  const { dataFolder, state, enqueue, changed, metrics, log } = ports
+  const desk = new SignDesk(enqueue)
   const past = new SignerPast({
-    state: node.state,
+    state,
     desk,
     home: config.home,
     dataFolder,
@@ -35,11 +57,11 @@ export function engineForCometbft(node: NodeParts, config: CometbftConfig, chang
   })
   let isPromoted = false
   const ask = async (request: SignRequest): Promise<SignAnswer> => {
-    await awaitTakeover(node.state, clock.now)
+    await awaitTakeover(state, ports.now)
     // The state shows a mastership before its commit has ended.
-    if (!isPromoted) await node.machine.driver.committed
+    if (!isPromoted) await ports.committed()
     // Not left to the machine, which may be master by its next step, before the chain was checked (SG3).
-    if (!isPromoted) return { signs: false, why: 'this node is not master', last: signStateOf(node.state()).last }
+    if (!isPromoted) return { signs: false, why: 'this node is not master', last: signStateOf(state()).last }
     const before = past.objection
     const objection = await past.check(request)
     if (objection !== null && before === null) {
@@ -60,25 +82,25 @@ export function engineForCometbft(node: NodeParts, config: CometbftConfig, chang
     changed,
     needsOperator: () => past.needsOperator(),
     voted: (counted) => metrics.add('baton_engine_votes_total', 1, { outcome: counted ? 'counted' : 'missed' }),
-    signedHeight: () => signStateOf(node.state()).last?.height ?? 0,
+    signedHeight: () => signStateOf(state()).last?.height ?? 0,
     evidence(misconduct, isOwn) {
       const who = isOwn ? 'this validator' : misconduct.validators.join(', ')
       const why = `block ${misconduct.height} of the engine's chain proves that ${who} has signed twice`
       log.warn({ event: 'engine-evidence', ...misconduct }, why)
-      if (isOwn) node.status.alerts.tell({ code: 'signed-twice', why: `${why}: look for another signer with its key` })
+      if (isOwn) ports.alert({ code: 'signed-twice', why: `${why}: look for another signer with its key` })
     },
     unheard() {
       const why = 'the chain decides without the votes from this host'
       log.warn({ event: 'engine-unheard' }, `${why}: it hands over, if another node can take over`)
-      node.enqueue({ kind: 'resign', to: null, leaving: false, why })
+      enqueue({ kind: 'resign', to: null, leaving: false, why })
     },
     log,
   })
   const key = new SharedKey({
     file,
-    cluster: node.base.config.cluster,
-    links: () => node.peers.links.open(),
-    send: (to, message) => node.peers.wire.send(to, message),
+    cluster: ports.cluster,
+    links: ports.linked,
+    send: ports.send,
     objection: objectionToKey,
     log,
   })
@@ -90,7 +112,7 @@ export function engineForCometbft(node: NodeParts, config: CometbftConfig, chang
       void key
         .there()
         .then((there) => there && engine.start())
-        .catch(node.fail)
+        .catch(ports.fail)
     },
     onKey: (from, message) => key.onPeer(from, message),
     behind: () => engine.behind(),
@@ -110,7 +132,7 @@ export function engineForCometbft(node: NodeParts, config: CometbftConfig, chang
       desk.mastershipEnded()
       await engine.stop()
     },
-    heldBack: () => (isLeading(node.state()) ? past.objection : null),
+    heldBack: () => (isLeading(state()) ? past.objection : null),
     take: (send) => desk.take(send),
   }
 }

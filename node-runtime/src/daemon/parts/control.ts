@@ -1,10 +1,15 @@
 /** The arbiter of this cluster and the session with the control plane, and what this node reports to it. */
+
+import type { NodeInput } from '@baton/shared/core/node/io'
 import { shownBy } from '@baton/shared/core/node/log/recorded-reshape'
 import { reportEveryMs } from '@baton/shared/core/node/results/reporting'
+import type { NodeState } from '@baton/shared/core/node/state'
 import type { ControlLink } from '@baton/shared/ports/control-link'
+import type { PeerLinks } from '@baton/shared/ports/peer-links'
+import type { EngineReport } from '@baton/shared/protocol/engine-report'
 import { controlLink } from '../../adapters/control-link.ts'
 import type { MemberBridge } from '../arbiter/member-bridge.ts'
-import { openMember } from '../arbiter/open-member.ts'
+import { type MemberParts, openMember } from '../arbiter/open-member.ts'
 import { AuthorityBridge } from '../authority/authority-bridge.ts'
 import { ClaimRelay } from '../authority/claim-relay.ts'
 import { type FindingsReporter, findingsReporter } from '../authority/findings-reporter.ts'
@@ -12,7 +17,10 @@ import { masterPoll } from '../authority/master-poll.ts'
 import { type ResultReporter, resultReporter } from '../authority/result-reporter.ts'
 import { sessionIdentity } from '../authority/session-identity.ts'
 import { ClockWatch } from '../host/clock-watch.ts'
-import type { NodeParts } from './parts.ts'
+import type { Membership } from '../membership/membership.ts'
+import type { PeerWire } from '../peers/peer-wire.ts'
+import type { TwinWatch } from '../twins/twin-watch.ts'
+import type { Base } from './base.ts'
 
 export interface ControlPart {
   readonly control: ControlLink
@@ -26,17 +34,29 @@ export interface ControlPart {
   stop(): Promise<void>
 }
 
-export function controlPart(node: NodeParts): ControlPart {
-  const { config, log, clock, notices, identity, credentials, metrics } = node.base
-  const { membership, twins } = node.identity
-  const { state, enqueue } = node
+export interface ControlNeeds {
+  readonly membership: Membership
+  readonly twins: Pick<TwinWatch, 'authority' | 'instance'>
+  readonly state: () => NodeState
+  readonly enqueue: (input: NodeInput) => void
+  readonly send: PeerWire['send']
+  readonly linked: PeerLinks['open']
+  /** Reports that a message of a peer was refused. */
+  readonly refused: MemberParts['refused']
+  /** Undefined when the chain is Baton's own. */
+  readonly engineReport: () => EngineReport | undefined
+  readonly fail: (error: unknown) => void
+}
+
+export function controlPart(base: Base, needs: ControlNeeds): ControlPart {
+  const { config, log, clock, notices, identity, credentials, metrics, core } = base
+  const { membership, twins, state, enqueue, send, linked, refused, engineReport, fail } = needs
   const { privateKey } = identity.keys
   const clocks = new ClockWatch(clock)
-  const engine = () => node.engine?.report()
   const relay = new ClaimRelay({
     certificate: () => membership.certificate,
-    peers: () => node.peers.links.open().filter((peer) => peer.cluster === config.cluster),
-    send: (to, message) => node.peers.wire.send(to, message),
+    peers: () => linked().filter((peer) => peer.cluster === config.cluster),
+    send,
     isRevoked: (other) => membership.isRevoked(other),
     bring: (claim, certificate) => control.relay(claim, certificate),
   })
@@ -51,10 +71,10 @@ export function controlPart(node: NodeParts): ControlPart {
     metrics,
     log,
     enqueue,
-    send: (to, message) => node.peers.wire.send(to, message),
-    toEdge: (notice) => control.send(notice.t === 'report' ? { ...notice, engine: engine() } : notice),
-    refused: (...refused) => node.peers.refused(...refused),
-    fail: node.fail,
+    send,
+    toEdge: (notice) => control.send(notice.t === 'report' ? { ...notice, engine: engineReport() } : notice),
+    refused,
+    fail,
   })
   const bridge = new AuthorityBridge({
     genesis: notices.trust,
@@ -69,7 +89,7 @@ export function controlPart(node: NodeParts): ControlPart {
     onMembers: (members) => membership.onMembers(members),
     members: member,
     twins: twins.authority,
-    engine,
+    engine: engineReport,
   })
   const control = controlLink({
     authorityUrl: config.authorityUrl,
@@ -79,7 +99,7 @@ export function controlPart(node: NodeParts): ControlPart {
     onTime: clocks.heard,
   })
   bridge.attach(control)
-  const everyMs = reportEveryMs(node.base.core.election.recoverAfterMs)
+  const everyMs = reportEveryMs(core.election.recoverAfterMs)
   const results = resultReporter({ state, now: clock.now, everyMs, control, privateKey })
   const findings = findingsReporter({ state, everyMs, control, privateKey })
   const poll = masterPoll(control)

@@ -6,8 +6,8 @@ import type { ChainEngine } from '@baton/shared/ports/chain-engine'
 import type { EngineReport } from '@baton/shared/protocol/engine-report'
 import type { ExecConfig } from '../../config/types.ts'
 import { ExecEngine } from '../../engines/exec/engine.ts'
-import { engineForCometbft, type SigningEngine } from '../engine/for-cometbft.ts'
-import type { NodeParts } from './parts.ts'
+import { type CometbftPorts, engineForCometbft, type SigningEngine } from '../engine/for-cometbft.ts'
+import type { Base } from './base.ts'
 
 export interface EnginePart extends Pick<ChainEngine, 'start' | 'stop' | 'behind'> {
   /** Why the cluster signs nothing for the engine; null when it does (SG3). */
@@ -17,11 +17,14 @@ export interface EnginePart extends Pick<ChainEngine, 'start' | 'stop' | 'behind
   report(): EngineReport
 }
 
+export type EngineNeeds = Pick<CometbftPorts, 'state' | 'enqueue' | 'committed' | 'linked' | 'send' | 'alert' | 'fail'>
+
 const HAND_OVER_MS = 1_000
 
 /** @throws BatonError CONFIG_INVALID */
-export function enginePart(node: NodeParts): EnginePart | null {
-  const { config, log } = node.base
+export function enginePart(base: Base, needs: EngineNeeds): EnginePart | null {
+  const { config, log, metrics, clock } = base
+  const { state, enqueue } = needs
   const { engine: settings } = config
   if (settings === null) return null
   let wasReady = false
@@ -30,7 +33,7 @@ export function enginePart(node: NodeParts): EnginePart | null {
   const changed = () => {
     const behind = engine.behind()
     const ready = behind === null
-    node.enqueue({ kind: 'engine', ready })
+    enqueue({ kind: 'engine', ready })
     if (ready) log.info({ event: 'engine-ready' }, 'the engine is in step with its chain')
     else if (wasReady) log.warn({ event: 'engine-behind', why: behind }, `the engine cannot take part: ${behind}`)
     if (ready) wasReady = true
@@ -41,14 +44,16 @@ export function enginePart(node: NodeParts): EnginePart | null {
     const behind = engine.behind()
     if (handsOver !== null || behind === null) return
     const why = `the engine cannot take part: ${behind}`
-    if (isLeading(node.state())) node.enqueue({ kind: 'resign', to: null, leaving: false, why })
+    if (isLeading(state())) enqueue({ kind: 'resign', to: null, leaving: false, why })
     handsOver = setTimeout(() => {
       handsOver = null
       handOver()
     }, HAND_OVER_MS)
   }
-  const signing = settings.kind === 'cometbft' ? engineForCometbft(node, settings, changed) : null
-  const engine = settings.kind === 'exec' ? execEngine(node, settings, changed) : signing!
+  const { dataFolder, cluster } = config
+  const ports = { ...needs, dataFolder, cluster, log, metrics, now: clock.now, changed }
+  const signing = settings.kind === 'cometbft' ? engineForCometbft(settings, ports) : null
+  const engine = settings.kind === 'exec' ? execEngine(base, state, settings, changed) : signing!
   return {
     start: () => engine.start(),
     async stop() {
@@ -70,7 +75,7 @@ export function enginePart(node: NodeParts): EnginePart | null {
   }
 }
 
-function execEngine({ base, state }: NodeParts, settings: ExecConfig, changed: () => void): ChainEngine {
+function execEngine(base: Base, state: EngineNeeds['state'], settings: ExecConfig, changed: () => void): ChainEngine {
   const { node, cluster } = base.config
   return new ExecEngine({
     config: settings,

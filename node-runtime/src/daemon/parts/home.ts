@@ -1,17 +1,9 @@
 /** Brings the mastership of this cluster back to its home site. */
-import { GoingHome } from '../home/going-home.ts'
-import type { NodeParts } from './parts.ts'
+import { GoingHome, type GoingHomePorts } from '../home/going-home.ts'
+import type { Base } from './base.ts'
 
-export function homePart(node: NodeParts): GoingHome {
-  const { config, clock, log } = node.base
-  const { member, bridge } = node.control
-  return new GoingHome({
-    config,
-    state: node.state,
-    clock,
-    links: node.peers.links,
-    alerts: () => node.status.alerts.reasons(),
-    arbiter: member ?? bridge,
-    log,
-  })
+export type HomeNeeds = Pick<GoingHomePorts, 'state' | 'links' | 'alerts' | 'arbiter'>
+
+export function homePart({ config, clock, log }: Base, needs: HomeNeeds): GoingHome {
+  return new GoingHome({ config, clock, log, ...needs })
 }

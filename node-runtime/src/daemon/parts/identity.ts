@@ -1,7 +1,7 @@
 /** Who belongs to the network, and whether this process is the only one with its key. */
-import { Membership } from '../membership/membership.ts'
-import { TwinWatch } from '../twins/twin-watch.ts'
-import type { NodeParts } from './parts.ts'
+import { Membership, type MembershipPorts } from '../membership/membership.ts'
+import { TwinWatch, type TwinWatchPorts } from '../twins/twin-watch.ts'
+import type { Base } from './base.ts'
 
 export interface IdentityPart {
   readonly membership: Membership
@@ -10,30 +10,29 @@ export interface IdentityPart {
   stop(): void
 }
 
-export async function identityPart(node: NodeParts): Promise<IdentityPart> {
-  const { config, log, clock, notices, identity, credentials, refusals } = node.base
+export interface IdentityNeeds
+  extends Pick<MembershipPorts, 'state' | 'enqueue' | 'links' | 'wire' | 'authority'>,
+    Pick<TwinWatchPorts, 'alerts' | 'fail'> {}
+
+/** Calls nothing of `needs` before its start. */
+export async function identityPart(base: Base, needs: IdentityNeeds): Promise<IdentityPart> {
+  const { config, log, clock, notices, identity, credentials, refusals } = base
+  const { state, enqueue, links, wire, authority, alerts, fail } = needs
   const membership = await Membership.open({
     config,
     identity,
     notices,
-    state: node.state,
-    links: () => node.peers.links,
-    wire: () => node.peers.wire,
+    state,
+    links,
+    wire,
     wallNow: clock.wallNow,
     verify: (certificate) => credentials.certificate(certificate),
-    enqueue: node.enqueue,
-    authority: () => node.control.bridge,
+    enqueue,
+    authority,
     log,
     refusals,
   })
-  const twins = new TwinWatch({
-    config,
-    log,
-    fail: node.fail,
-    membership,
-    links: () => node.peers.links,
-    alerts: () => node.status.alerts,
-  })
+  const twins = new TwinWatch({ config, log, fail, membership, links, alerts })
   return {
     membership,
     twins,

@@ -3,14 +3,17 @@ import { openNode } from '@baton/shared/core/node/open'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import { nodeSigner } from '../../adapters/signer.ts'
 import { stallDetector } from '../../adapters/stall-detector.ts'
-import { Driver } from '../driver.ts'
+import { Driver, type DriverPorts } from '../driver.ts'
 import { rulesEnd } from '../host/known-rules.ts'
 import { underThisKey } from '../host/under-this-key.ts'
-import { Outbox } from '../outbox.ts'
+import { Outbox, type OutboxPorts } from '../outbox.ts'
 import { tellRejected } from '../peers/rejected-inputs.ts'
 import { logEvent } from '../status/event-log.ts'
 import { countEvent } from '../status/node-metrics.ts'
-import type { NodeParts } from './parts.ts'
+import type { Base } from './base.ts'
+import type { ControlPart } from './control.ts'
+import type { PeerPart } from './peers.ts'
+import type { TransactionPart } from './transactions.ts'
 
 export interface MachinePart {
   readonly driver: Driver
@@ -19,13 +22,25 @@ export interface MachinePart {
   stop(): void
 }
 
-export function machinePart(node: NodeParts): MachinePart {
-  const { config, log, clock, identity, application, metrics, store, credentials, refusals, core, chain } = node.base
-  const { mempool, filler, gossip, submissions } = node.transactions
-  const { bridge, member, clocks, results, findings } = node.control
-  const { links, wire, blocks, inbox } = node.peers
+export interface MachineNeeds extends Pick<OutboxPorts, 'engine' | 'fetchesBlocks'> {
+  readonly transactions: Pick<TransactionPart, 'mempool' | 'filler' | 'gossip' | 'submissions'>
+  readonly control: Pick<ControlPart, 'bridge' | 'member' | 'clocks' | 'results' | 'findings'>
+  readonly peers: Pick<PeerPart, 'links' | 'wire' | 'blocks' | 'inbox'>
+  /** Called with each event of the machine, after it is counted and logged. */
+  readonly observe: DriverPorts['observe']
+  /** Called when this process has not run for a while. */
+  readonly onStall: () => void
+  readonly fail: (error: unknown) => void
+}
+
+export function machinePart(base: Base, needs: MachineNeeds): MachinePart {
+  const { config, log, clock, identity, application, metrics, store, credentials, refusals, core, chain } = base
+  const { engine, fetchesBlocks, observe, onStall, fail } = needs
+  const { mempool, filler, gossip, submissions } = needs.transactions
+  const { bridge, member, clocks, results, findings } = needs.control
+  const { links, wire, blocks, inbox } = needs.peers
   const outbox = new Outbox({
-    state: node.state,
+    state: () => driver.state,
     network: config.genesis.network,
     privateKey: identity.keys.privateKey,
     links,
@@ -42,10 +57,10 @@ export function machinePart(node: NodeParts): MachinePart {
     blockTime: clocks.blockTime,
     metrics,
     results,
-    engine: () => node.engine,
-    fetchesBlocks: () => !node.snapshots.isTaking(),
+    engine,
+    fetchesBlocks,
   })
-  const driver = new Driver(openNode(core, underThisKey(store.load(), identity), chain, sha256, clock.now()), {
+  const driver: Driver = new Driver(openNode(core, underThisKey(store.load(), identity), chain, sha256, clock.now()), {
     now: clock.now,
     hash: sha256,
     store,
@@ -57,19 +72,17 @@ export function machinePart(node: NodeParts): MachinePart {
     observe: (event) => {
       countEvent(metrics, event)
       logEvent(log, event)
-      node.status.alerts.observe(event)
-      node.status.chain.observe(event)
+      observe(event)
       findings.observe(event)
-      node.home.observe(event)
       if (event.kind === 'mastership-known') filler.hurry()
       if (event.kind === 'executed') endBeforeUnknownRules()
     },
     rejected: (rejection, input) => tellRejected({ metrics, refusals, log }, rejection, input),
-    fail: node.fail,
+    fail,
   })
   const endBeforeUnknownRules = () => {
     const end = rulesEnd(driver.state.chain)
-    if (end !== null) node.fail(end)
+    if (end !== null) fail(end)
   }
   const stalls = stallDetector({
     clock,
@@ -77,7 +90,7 @@ export function machinePart(node: NodeParts): MachinePart {
     onStall: (ms) => {
       metrics.observe('baton_stall_seconds', ms / 1_000)
       driver.enqueueFirst({ kind: 'stalled', ms })
-      node.identity.twins.stalled()
+      onStall()
     },
   })
   return {

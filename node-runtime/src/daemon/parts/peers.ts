@@ -3,14 +3,19 @@ import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { ErrorCode } from '@baton/shared/errors'
 import type { NodeId } from '@baton/shared/ids'
 import { peerLinks, type TlsLinks } from '../../adapters/peer-links.ts'
+import type { MemberBridge } from '../arbiter/member-bridge.ts'
+import type { ClaimRelay } from '../authority/claim-relay.ts'
 import { linkHandler } from '../link-handler.ts'
+import type { Membership } from '../membership/membership.ts'
 import { Greetings } from '../peers/greetings.ts'
-import { PeerInbox } from '../peers/peer-inbox.ts'
+import { PeerInbox, type PeerInboxPorts } from '../peers/peer-inbox.ts'
 import { PeerWire } from '../peers/peer-wire.ts'
 import { VoteJournal } from '../peers/vote-journal.ts'
 import { heartbeatGaps } from '../status/heartbeat-gaps.ts'
+import type { TwinWatch } from '../twins/twin-watch.ts'
 import { BlockVerifier } from '../verification/block-verifier.ts'
-import type { NodeParts } from './parts.ts'
+import type { Base } from './base.ts'
+import type { TransactionPart } from './transactions.ts'
 
 export interface PeerPart {
   readonly links: TlsLinks
@@ -24,12 +29,19 @@ export interface PeerPart {
   stop(why?: ErrorCode): Promise<void>
 }
 
-export function peerPart(node: NodeParts): PeerPart {
-  const { config, clock, notices, identity, credentials, metrics, refusals, origin } = node.base
-  const { membership, twins } = node.identity
-  const { mempool, filler, gossip, submissions, verifier } = node.transactions
-  const { relay, member } = node.control
-  const { state, enqueue } = node
+export interface PeerNeeds extends Pick<PeerInboxPorts, 'state' | 'enqueue' | 'onState' | 'onEngineKey'> {
+  readonly take: NonNullable<PeerInboxPorts['take']>
+  readonly membership: Membership
+  readonly twins: Pick<TwinWatch, 'peers' | 'ofLinks'>
+  readonly transactions: Pick<TransactionPart, 'mempool' | 'filler' | 'gossip' | 'submissions' | 'verifier'>
+  readonly relay: Pick<ClaimRelay, 'onPeer'>
+  readonly member: MemberBridge | null
+}
+
+export function peerPart(base: Base, needs: PeerNeeds): PeerPart {
+  const { config, clock, notices, identity, credentials, metrics, refusals, origin } = base
+  const { membership, twins, relay, member, state, enqueue, take, onState, onEngineKey } = needs
+  const { mempool, filler, gossip, submissions, verifier } = needs.transactions
   const journal = config.voteJournal ? new VoteJournal(config.dataFolder) : null
   const greetings = new Greetings({ genesis: origin.genesis, refusals })
   const wire = new PeerWire(
@@ -53,7 +65,7 @@ export function peerPart(node: NodeParts): PeerPart {
   const inbox = new PeerInbox({
     state,
     enqueue,
-    take: (input) => node.machine.driver.take(input),
+    take,
     hash: sha256,
     verifier: blocks,
     credentials,
@@ -63,8 +75,8 @@ export function peerPart(node: NodeParts): PeerPart {
     onSubmit: (from, message) => submissions.onPeer(from, message),
     onHello: (from, message) => greetings.onHello(from, message),
     onRoster: (from, message) => membership.onRoster(from, message),
-    onState: (from, message) => node.snapshots.onPeer(from, message),
-    onEngineKey: (from, message) => node.engine?.onKey(from, message),
+    onState,
+    onEngineKey,
     onArbiter: (from, message) => member?.onPeer(from, message),
     onHeartbeat: heartbeatGaps({ state, now: clock.now, metrics }),
     wallNow: clock.wallNow,

@@ -1,12 +1,17 @@
 /** The state of the chain and its earlier blocks, given to other nodes and taken from them (LE20). */
+
+import type { NodeState } from '@baton/shared/core/node/state'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { NodeId } from '@baton/shared/ids'
-import type { PeerMessage, StatePage, WantState } from '@baton/shared/protocol/peer'
+import type { PeerLinks } from '@baton/shared/ports/peer-links'
+import type { StatePage, WantState } from '@baton/shared/protocol/peer'
+import type { ClientTurns } from '../../api/client-turns.ts'
+import type { PeerWire } from '../peers/peer-wire.ts'
 import { HistoryFetcher } from '../snapshots/history-fetcher.ts'
 import { StateQuestions } from '../snapshots/state-questions.ts'
 import { StateServer } from '../snapshots/state-server.ts'
 import { StateTaker } from '../snapshots/state-taker.ts'
-import type { NodeParts } from './parts.ts'
+import type { Base } from './base.ts'
 
 export interface SnapshotPart {
   /** While a state is taken, the node asks for no blocks. */
@@ -16,20 +21,29 @@ export interface SnapshotPart {
   stop(): void
 }
 
-export function snapshotPart(node: NodeParts): SnapshotPart {
-  const { config, log, notices, store, credentials, genesisState } = node.base
-  const send = (to: NodeId, message: PeerMessage) => node.peers.wire.send(to, message)
-  const here = { folder: config.dataFolder, state: node.state, hash: sha256, log }
+export interface SnapshotNeeds {
+  readonly state: () => NodeState
+  readonly send: PeerWire['send']
+  readonly linked: PeerLinks['open']
+  readonly turns: ClientTurns
+  /** Starts this node again, with the state that it has taken from a peer. */
+  readonly restart: () => void
+}
+
+export function snapshotPart(base: Base, needs: SnapshotNeeds): SnapshotPart {
+  const { config, log, notices, store, credentials, genesisState } = base
+  const { state, send, linked, turns, restart } = needs
+  const here = { folder: config.dataFolder, state, hash: sha256, log }
   const server = new StateServer({
     ...here,
     store,
     send,
     genesisResult: genesisState.tip.result,
-    turns: node.transactions.turns,
+    turns,
   })
   const questions = new StateQuestions(send)
-  const asking = { genesis: notices.trust, links: () => node.peers.links.open(), credentials, questions }
-  const taker = new StateTaker({ ...here, ...asking, taken: node.restart })
+  const asking = { genesis: notices.trust, links: linked, credentials, questions }
+  const taker = new StateTaker({ ...here, ...asking, taken: restart })
   const history = new HistoryFetcher({ ...asking, store, hash: sha256, log })
   return {
     isTaking: () => taker.isTaking,

@@ -1,51 +1,70 @@
 /** Transactions of clients, from their arrival until they are answered. */
+
+import type { NodeInput } from '@baton/shared/core/node/io'
+import type { NodeState } from '@baton/shared/core/node/state'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import { ed25519Verifier } from '../../adapters/verifier/verifier.ts'
 import { ClientTurns } from '../../api/client-turns.ts'
+import type { TransactionService } from '../../api/node-service.ts'
+import type { PeerWire } from '../peers/peer-wire.ts'
 import { foreignMasters } from '../status/known-masters.ts'
 import { BlockFiller } from '../transactions/block-filler.ts'
-import { Gossip, nextProposer } from '../transactions/gossip.ts'
+import { Gossip, type GossipPorts, nextProposer } from '../transactions/gossip.ts'
 import { Mempool } from '../transactions/mempool.ts'
 import { Submissions } from '../transactions/submissions.ts'
-import type { NodeParts } from './parts.ts'
+import { transactionService } from '../transactions/transaction-service.ts'
+import type { Base } from './base.ts'
 
 export interface TransactionPart {
   readonly mempool: Mempool
   readonly filler: BlockFiller
   readonly gossip: Gossip
   readonly submissions: Submissions
+  /** For the API. */
+  readonly service: TransactionService
   /** The share of the thread that clients get. */
   readonly turns: ClientTurns
   readonly verifier: ReturnType<typeof ed25519Verifier>
   stop(): void
 }
 
-export function transactionPart(node: NodeParts): TransactionPart {
-  const { store, application, core, config } = node.base
+export interface TransactionNeeds {
+  readonly state: () => NodeState
+  readonly enqueue: (input: NodeInput) => void
+  readonly send: PeerWire['send']
+  /** Sends nothing to a peer whose queue is long. */
+  readonly sendIfRoom: GossipPorts['send']
+  /** Why the chain has stalled, or null. */
+  readonly whyStalled: () => string | null
+}
+
+export function transactionPart(base: Base, needs: TransactionNeeds): TransactionPart {
+  const { store, application, core, config, clock, metrics } = base
+  const { state, enqueue, send, sendIfRoom, whyStalled } = needs
   const mempool = new Mempool()
   const filler = new BlockFiller(mempool, core.timeouts.proposeMs, config.gatherMs)
   const turns = new ClientTurns()
   const verifier = ed25519Verifier()
   const gossip = new Gossip({
-    masters: () => foreignMasters(node.state()),
-    proposer: () => nextProposer(node.state()),
+    masters: () => foreignMasters(state()),
+    proposer: () => nextProposer(state()),
     mempool,
-    send: (to, message) => node.machine.outbox.sendIfRoom(to, message),
+    send: sendIfRoom,
   })
   const submissions = new Submissions({
-    state: node.state,
+    state,
     reader: store,
     application,
     hash: sha256,
     verifier,
     mempool,
-    send: (to, message) => node.peers.wire.send(to, message),
+    send,
     spread: (signed) => gossip.spread(signed),
     hasWork() {
       filler.arrived()
-      node.enqueue({ kind: 'work' })
+      enqueue({ kind: 'work' })
     },
-    chainStands: () => node.status.chain.progress().stands?.why ?? null,
+    whyStalled,
     turns,
   })
   return {
@@ -53,6 +72,7 @@ export function transactionPart(node: NodeParts): TransactionPart {
     filler,
     gossip,
     submissions,
+    service: transactionService({ submissions, mempool, metrics, now: clock.now }),
     turns,
     verifier,
     stop() {

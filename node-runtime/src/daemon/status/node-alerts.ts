@@ -26,7 +26,7 @@ export interface NodeAlertsParts {
   readonly chain: Pick<ChainWatch, 'alert'>
   readonly disk: DiskRoomWatch
   readonly clocks: ClockWatch
-  readonly engine: () => Pick<EnginePart, 'behind' | 'signsNothing'> | null
+  readonly engine: Pick<EnginePart, 'behind' | 'signsNothing'> | null
   readonly metrics: Metrics
   readonly log: Log
 }
@@ -53,8 +53,8 @@ export function nodeAlerts(parts: NodeAlertsParts): { readonly alerts: Alerts; r
         revokedMaster: membership.revokedMaster(),
         diskAlert: disk.alert(),
         clockAlert: clocks.alert(),
-        engineAlert: engine()?.behind() ?? null,
-        signerAlert: engine()?.signsNothing() ?? null,
+        engineAlert: engine?.behind() ?? null,
+        signerAlert: engine?.signsNothing() ?? null,
       }),
     now: clock.now,
     wallNow: clock.wallNow,

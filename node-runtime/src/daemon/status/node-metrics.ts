@@ -46,11 +46,6 @@ export function countEvent(metrics: Metrics, event: NodeEvent): void {
 }
 
 /** `outcome` is `acknowledged`, or the code of the refusal. */
-export function countSubmission(metrics: Metrics, outcome: 'acknowledged' | ErrorCode, ms: number): void {
-  metrics.add('baton_submissions_total', 1, { outcome })
-  if (outcome === 'acknowledged') metrics.observe('baton_submission_seconds', ms / 1_000)
-}
-
 export interface GaugeSources {
   readonly links: PeerLinks
   readonly mempool: Mempool

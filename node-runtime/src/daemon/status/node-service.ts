@@ -7,24 +7,16 @@ import { KNOWN_RULES, rulesAt } from '@baton/shared/core/ledger/execution/rules-
 import { answerYielding } from '@baton/shared/core/ledger/proofs/queries'
 import { isLeading, type NodeState, tipHeight } from '@baton/shared/core/node/state'
 import type { HashFunction } from '@baton/shared/core/step'
-import { BatonError, type ErrorCode } from '@baton/shared/errors'
+import { BatonError } from '@baton/shared/errors'
 import type { Height, Instant, NodeId } from '@baton/shared/ids'
 import type { NodeStore } from '@baton/shared/ports/node-store'
 import type { PeerAddress, PeerLinks } from '@baton/shared/ports/peer-links'
-import type {
-  ChainProgress,
-  MasterAddress,
-  NodeRole,
-  NodeService,
-  NodeStatus,
-  Submitted,
-} from '../../api/node-service.ts'
+import type { ChainProgress, MasterAddress, NodeRole, NodeService, NodeStatus } from '../../api/node-service.ts'
 import type { OperatorDesk } from '../../api/operator-desk.ts'
 import type { NodeConfig } from '../../config/types.ts'
 import type { NodeNotices } from '../../identity/node-notices.ts'
 import type { Greetings } from '../peers/greetings.ts'
 import type { Mempool } from '../transactions/mempool.ts'
-import type { Submissions } from '../transactions/submissions.ts'
 import { healthOf, quarantineOf, type Reason } from './health.ts'
 import { knownMasters } from './known-masters.ts'
 import { nodeOverview } from './node-overview.ts'
@@ -37,15 +29,12 @@ export interface NodeServicePorts {
   readonly hash: HashFunction
   readonly commitExecuted: () => void
   readonly links: PeerLinks
-  readonly mempool: Mempool
-  readonly submissions: Submissions
+  readonly mempool: Pick<Mempool, 'size'>
   readonly now: () => Instant
   readonly authorityConnected: () => boolean
   /** MJ1; null: the authority keeps the registry. */
   readonly member: { readonly up: boolean; readonly desk: OperatorDesk } | null
   readonly metrics: () => Promise<string>
-  /** Called when a submission was answered, with the time it took; `outcome` is `acknowledged` or the code of the refusal. */
-  readonly submitted: (outcome: 'acknowledged' | ErrorCode, ms: number) => void
   readonly progress: () => ChainProgress
   /** The current problems of this node. */
   readonly reasons: () => readonly Reason[]
@@ -87,18 +76,6 @@ export function nodeService(ports: NodeServicePorts): NodeService {
 
   function isStalled(): boolean {
     return unheldFor(state().guard, ports.now()) >= config.timing.suspectAfterMs
-  }
-
-  async function submit(transaction: Uint8Array): Promise<Submitted> {
-    const began = ports.now()
-    try {
-      const submitted = await ports.submissions.submit(transaction)
-      ports.submitted('acknowledged', ports.now() - began)
-      return submitted
-    } catch (error) {
-      ports.submitted(error instanceof BatonError ? error.code : 'INTERNAL', ports.now() - began)
-      throw error
-    }
   }
 
   function status(): NodeStatus {
@@ -163,10 +140,8 @@ export function nodeService(ports: NodeServicePorts): NodeService {
 
   return {
     operators: ports.member?.desk ?? null,
-    submit,
     master,
     masters: () => knownMasters(config, state(), ports.greetings, ports.peers(), ports.notices.aboutKeys()),
-    waits: (id) => ports.mempool.get(id) !== undefined || ports.submissions.waits(id),
     readableTip() {
       ports.commitExecuted()
       return tipHeight(state())

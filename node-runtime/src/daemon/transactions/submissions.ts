@@ -36,7 +36,7 @@ export interface SubmissionPorts {
   readonly spread: (signed: SignedTransaction) => void
   readonly hasWork: () => void
   /** Why the chain stands still, or null. */
-  readonly chainStands?: () => string | null
+  readonly whyStalled?: () => string | null
   /** Shared with the API. Default: its own turns. */
   readonly turns?: ClientTurns
 }
@@ -85,7 +85,7 @@ export class Submissions {
     }
   }
 
-  /** @throws BatonError see `NodeService.submit` */
+  /** @throws BatonError see `TransactionService.submit` */
   async submit(bytes: Uint8Array): Promise<Submitted> {
     const { length } = bytes
     if (length > LIMITS.transactionBytes) {
@@ -348,7 +348,7 @@ export class Submissions {
   }
 
   #giveUp(waiting: Waiting): void {
-    const stands = this.#ports.chainStands?.() ?? null
+    const stands = this.#ports.whyStalled?.() ?? null
     const because = stands === null ? '' : `, because the chain stands: ${stands}`
     const error =
       waiting.asked === null && !isLeading(this.#ports.state())

@@ -1,0 +1,37 @@
+/** Where a transaction of the API enters the main thread. Each submission is counted with its outcome. */
+import { BatonError } from '@baton/shared/errors'
+import type { Instant } from '@baton/shared/ids'
+import type { Metrics } from '../../adapters/metrics.ts'
+import type { TransactionService } from '../../api/node-service.ts'
+import type { Mempool } from './mempool.ts'
+import type { Submissions } from './submissions.ts'
+
+export interface TransactionServicePorts {
+  readonly submissions: Pick<Submissions, 'submit' | 'waits'>
+  readonly mempool: Pick<Mempool, 'get'>
+  readonly metrics: Pick<Metrics, 'add' | 'observe'>
+  readonly now: () => Instant
+}
+
+export function transactionService({
+  submissions,
+  mempool,
+  metrics,
+  now,
+}: TransactionServicePorts): TransactionService {
+  return {
+    async submit(transaction) {
+      const began = now()
+      try {
+        const submitted = await submissions.submit(transaction)
+        metrics.add('baton_submissions_total', 1, { outcome: 'acknowledged' })
+        metrics.observe('baton_submission_seconds', (now() - began) / 1_000)
+        return submitted
+      } catch (error) {
+        metrics.add('baton_submissions_total', 1, { outcome: error instanceof BatonError ? error.code : 'INTERNAL' })
+        throw error
+      }
+    },
+    waits: (id) => mempool.get(id) !== undefined || submissions.waits(id),
+  }
+}
