@@ -1,17 +1,6 @@
 /** How `--help` looks: commands by what they are for, required options first, defaults as one would type them, examples. */
 import { Command, type HelpConfiguration, type Option } from 'commander'
 
-/** The commands of `baton --help`, in the order in which a network needs them. */
-const GROUPS: Readonly<Record<string, readonly string[]>> = {
-  'Create a network:': ['demo', 'network', 'control-plane'],
-  'Run a node:': ['join', 'run', 'config', 'key', 'rebuild', 'cometbft'],
-  'See how the network is doing:': ['status', 'console', 'explain', 'events'],
-  'Operate a cluster:': ['switchover', 'failover', 'pause', 'resume', 'evict', 'clear', 'recovery', 'restore'],
-  'Sign as the owner of a cluster:': ['node', 'token', 'operator', 'owner', 'authority', 'rules'],
-  'Use the chain:': ['submit', 'query', 'block', 'export'],
-}
-const OTHER_COMMANDS = 'Other commands:'
-
 /** Options that many commands share come last, in this order. */
 const SHARED = ['reason', 'dry-run', 'yes', 'authority-url', 'token', 'json', 'help']
 /** They choose the key that signs. */
@@ -81,15 +70,13 @@ function isNoHelpCommand(item: Command | Option): boolean {
 
 function headingOf(item: Command | Option): string {
   if (!(item instanceof Command)) return OWNER_KEY.includes(item.name()) ? 'Owner key:' : 'Options:'
-  if (item.parent?.parent) return 'Commands:'
-  return Object.keys(GROUPS).find((heading) => GROUPS[heading]!.includes(item.name())) ?? OTHER_COMMANDS
+  return item.helpGroup() || 'Commands:'
 }
 
+/** Commands keep the order in which they are declared. */
 function rank(item: Command | Option): number {
-  if (!(item instanceof Command)) return item.mandatory ? -1 : SHARED.indexOf(item.name()) + 1
-  if (item.parent?.parent) return 0
-  const place = Object.values(GROUPS).flat().indexOf(item.name())
-  return place === -1 ? Number.MAX_SAFE_INTEGER : place
+  if (item instanceof Command) return 0
+  return item.mandatory ? -1 : SHARED.indexOf(item.name()) + 1
 }
 
 function optionDescription({

@@ -22,7 +22,7 @@ test('the help shows default durations as one would type them', () => {
 })
 
 test('the help of `baton` lists every command under what it is for', () => {
-  expect(helpOf(program)).not.toContain('Other commands:')
+  expect(helpOf(program)).not.toContain('\nCommands:')
 })
 
 test('the help marks required options, and shows them first', () => {

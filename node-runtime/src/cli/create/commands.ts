@@ -1,12 +1,93 @@
-/** `baton control-plane`: deploy a control plane, or run one. */
+/** Commands that create a network and its control plane. */
 import { type Command, Option } from 'commander'
-import { guarded } from '../../program/command-io.ts'
+import { ENGINES } from '../../demo/options.ts'
+import { guarded, list } from '../../program/command-io.ts'
+import { ENCODING_OPTION, encodingOption } from '../encoding-option.ts'
+import { wholeNumber } from '../options.ts'
 
-export function addControlPlane(program: Command, exit: Parameters<Command['exitOverride']>[0]): void {
+export const HEADING = 'Create a network:'
+
+export function addCommands(program: Command): void {
+  addDemo(program)
+  addNetwork(program)
+  addControlPlane(program)
+}
+
+/** `baton demo`: what `npm start` runs. */
+function addDemo(program: Command): void {
+  program
+    .command('demo')
+    .description('run a whole network on this machine: four clusters of three nodes at two sites')
+    .option('--once', 'run the scenario, check the result and exit, with status 0 only if the verdict is true')
+    .option('--json', 'with --once: print the result as one JSON object on the last line')
+    .option('--keep', 'keep the data folder')
+    .option(
+      '--majority <clusters>',
+      'clusters, separated by commas, or all: a majority of their own nodes decides which node is master',
+      list,
+    )
+    .addOption(
+      new Option('--engine <kind>', 'also run a chain of this kind, whose validators are the clusters').choices(
+        ENGINES,
+      ),
+    )
+    .option(
+      '--input <file>',
+      'file with the transactions, one JSON action per line or a JSON list; - for standard input',
+    )
+    .option(...ENCODING_OPTION, encodingOption)
+    .addOption(
+      new Option('--case <name>', 'with --once: run only this case; repeat it for more cases').argParser(
+        (name: string, earlier: string[] | undefined) => [...(earlier ?? []), name],
+      ),
+    )
+    .action(guarded(async (options) => (await import('./demo.ts')).demo(options)))
+}
+
+function addNetwork(program: Command): void {
+  const network = program.command('network').description('create a network')
+  network
+    .command('init')
+    .description('write the genesis document, the keys, and one folder per node, to be copied to its host')
+    .requiredOption('--network <name>', 'name of the network')
+    .requiredOption('--out <folder>', 'folder to write into')
+    .requiredOption('--authority-url <url>', 'address of the control plane')
+    .option('--layout <name>', 'two-company, four-company or custom', 'two-company')
+    .option('--clusters <names>', 'names of the clusters, separated by commas (default: c1,c2,…)', list)
+    .option('--sites <names>', 'names of the sites, separated by commas (default: x,y or w,x,y,z)', list)
+    .option('--nodes-per-cluster <count>', 'number of nodes in each cluster', wholeNumber, 3)
+    .option('--host <name>', 'host name of all nodes, or a template such as {node}.{site}.example.org', '127.0.0.1')
+    .option('--base-port <port>', 'first port; each node uses two', wholeNumber, 7100)
+    .option(
+      '--majority <clusters>',
+      'clusters, separated by commas, or all: a majority of their own nodes decides which node is master, not the control plane; permanent',
+      list,
+    )
+    .option('--preset <name>', 'timing between the hosts: lan, metro or wan', 'lan')
+    .option(
+      '--durability <kind>',
+      'a master without a standby continues alone (preferred) or waits for one (required)',
+      'preferred',
+    )
+    .option(
+      '--audit <file>',
+      'JSON file with the limits for errors of a master: windowMs, threshold, weights, missedInARow',
+    )
+    .option('--settings <file>', 'JSON file with settings of the ledger, such as {"unknown-keys": 0}')
+    .option('--json', 'print the result as one JSON object')
+    .action(guarded(async (options) => (await import('./network-init.ts')).networkInit(options)))
+  network
+    .command('run')
+    .description('run the control plane and all nodes of a network on this machine, to try it; Ctrl-C stops them')
+    .argument('<folder>', 'folder written by `baton network init`')
+    .option('--no-control-plane', 'run only the nodes')
+    .action(guarded(async (folder, options) => (await import('./network-run.ts')).networkRun(folder, options)))
+}
+
+function addControlPlane(program: Command): void {
   const group = program
     .command('control-plane')
     .description('deploy the control plane, check it, or run one on a host of your own')
-    .exitOverride(exit)
   group
     .command('write')
     .description('write the folder that `wrangler deploy` takes, or bring an existing one to this version of Baton')

@@ -5,7 +5,7 @@ import type { RegistryView } from '@baton/shared/protocol/registry-view'
 import type { ActAnswer, AuthorityClient } from '../../client/authority-client.ts'
 import { print, printJson } from '../../program/command-io.ts'
 import { confirm } from '../confirm.ts'
-import type { OperatorOptions } from '../operator-connection.ts'
+import { connected, type OperatorOptions } from '../operator-connection.ts'
 
 export interface ActOptions extends OperatorOptions {
   readonly reason?: string
@@ -60,6 +60,11 @@ export async function perform(client: AuthorityClient, act: Act, options: ActOpt
       if (!(error instanceof BatonError) || error.code !== 'STALE_VERSION' || attempt === ATTEMPTS) throw error
     }
   }
+}
+
+/** For an act that needs nothing from the registry or the token. */
+export async function connectAndPerform(options: ActOptions, act: Act): Promise<void> {
+  await connected(options, async ({ client }) => void (await perform(client, act, options)))
 }
 
 function report({ state, events }: ActAnswer, dryRun: boolean, { json }: ActOptions): void {

@@ -1,36 +1,28 @@
 /** Commands that sign with the key of an owner, most of them on an offline machine (ID1–ID3, ID8). */
-import { type Command, type CommanderError, InvalidArgumentError, Option } from 'commander'
+import { type Command, InvalidArgumentError, Option } from 'commander'
 import { guarded } from '../../program/command-io.ts'
 import { readDuration } from '../duration.ts'
 import { collect, URL_HELP } from '../node-urls.ts'
+import { addEvictAndClear } from '../operate/commands.ts'
+import { takingJoinToken, wholeNumber } from '../options.ts'
 
 /** For what can never be undone. */
 const DRY_RUN = ['--dry-run', 'show what would end, and change nothing'] as const
 const YES = ['--yes', 'do not ask for confirmation (asked only on a terminal)'] as const
 
-type Exit = (error: CommanderError) => never
+export const HEADING = 'Sign as the owner of a cluster:'
 
-export function addToken(program: Command, exit: Exit, count: (text: string) => number): void {
-  const token = program.command('token').description('create and show join tokens').exitOverride(exit)
-  signed(token.command('create'))
-    .description('create a join token, offline; anyone who has it can add nodes to the cluster until it expires')
-    .requiredOption('--cluster <name>', 'cluster that the nodes join')
-    .requiredOption('--authority-url <url>', 'address of the control plane')
-    .option('--site <name>', 'site that the nodes must be at (default: any)')
-    .option('--node <name>', 'name that the node must have (default: any new name)')
-    .option('--uses <count>', 'how many nodes may join with the token', count, 1)
-    .addOption(period('--expires <time>', 'how long the token is valid: 30m, 1h, 2d', '1h'))
-    .addOption(period('--renew-for <time>', 'how long the nodes may renew their certificates', '5y'))
-    .option('--json', 'print one JSON object')
-    .action(guarded(async (options) => (await import('./token-create.ts')).tokenCreate(options)))
-  takingJoinToken(token.command('show'))
-    .description('show the content of a join token, without its secret')
-    .option('--json', 'print one JSON object')
-    .action(guarded(async (text, options) => (await import('./token-show.ts')).tokenShow(text, options)))
+export function addCommands(program: Command): void {
+  addNode(program)
+  addToken(program)
+  addOperator(program)
+  addOwner(program)
+  addAuthority(program)
+  addRules(program)
 }
 
-/** @param node the command group `baton node` */
-export function addNode(node: Command): void {
+function addNode(program: Command): void {
+  const node = program.command('node').description('manage nodes: list, certify, revoke, evict, clear')
   node
     .command('list')
     .description('list the nodes of the network with role, site, state and expiry of the certificate')
@@ -59,7 +51,7 @@ export function addNode(node: Command): void {
     .addOption(period('--valid-for <time>', 'how long the certificate is valid', '1y'))
     .addOption(period('--renew-for <time>', 'how long the node may renew it', '5y'))
     .option('--json', 'print one JSON object')
-    .action(guarded(async (site, options) => (await import('./node-certify.ts')).nodeCertify({ ...options, site })))
+    .action(guarded(async (site, options) => (await import('./node-rename-site.ts')).nodeRenameSite(site, options)))
   revoking(node.command('revoke'))
     .description(
       'revoke the key of a node permanently; with --join-token, revoke a join token and all nodes that joined with it',
@@ -90,31 +82,94 @@ export function addNode(node: Command): void {
     .option(...DRY_RUN)
     .option(...YES)
     .action(guarded(async (file, options) => (await import('./node-send.ts')).noticeSend(file, options)))
+  addEvictAndClear(node)
 }
 
-export function addJoin(program: Command, count: (text: string) => number): void {
-  takingJoinToken(program.command('join'))
-    .description('add this host to a running network as a new node; after a crash, run the same command again')
-    .requiredOption('--data <folder>', 'folder for the key, certificate, configuration and data of the node')
-    .requiredOption('--host <name>', 'name or address at which the other hosts reach this host')
-    .option('--node <name>', 'name of the new node (default: the one in the token)')
-    .option('--site <name>', 'site of this host (default: the one in the token)')
-    .option('--base-port <port>', 'port for peers; the next port is for clients', count, 7100)
-    .option(
-      '--priority <number>',
-      'among equally suitable nodes, the one with the highest priority becomes master',
-      count,
-      50,
-    )
+function addToken(program: Command): void {
+  const token = program.command('token').description('create and show join tokens')
+  signed(token.command('create'))
+    .description('create a join token, offline; anyone who has it can add nodes to the cluster until it expires')
+    .requiredOption('--cluster <name>', 'cluster that the nodes join')
+    .requiredOption('--authority-url <url>', 'address of the control plane')
+    .option('--site <name>', 'site that the nodes must be at (default: any)')
+    .option('--node <name>', 'name that the node must have (default: any new name)')
+    .option('--uses <count>', 'how many nodes may join with the token', wholeNumber, 1)
+    .addOption(period('--expires <time>', 'how long the token is valid: 30m, 1h, 2d', '1h'))
+    .addOption(period('--renew-for <time>', 'how long the nodes may renew their certificates', '5y'))
     .option('--json', 'print one JSON object')
-    .action(guarded(async (token, options) => (await import('../run/join.ts')).join(token, options)))
+    .action(guarded(async (options) => (await import('./token-create.ts')).tokenCreate(options)))
+  takingJoinToken(token.command('show'))
+    .description('show the content of a join token, without its secret')
+    .option('--json', 'print one JSON object')
+    .action(guarded(async (text, options) => (await import('./token-show.ts')).tokenShow(text, options)))
 }
 
-export function addAuthority(program: Command, exit: Exit): void {
+function addOperator(program: Command): void {
+  const operator = program.command('operator').description('create and revoke operator tokens')
+  signed(operator.command('create'))
+    .description('create an operator token, offline, with the owner key of a cluster')
+    .requiredOption('--cluster <name>', 'cluster that the token is for')
+    .requiredOption('--role <role>', 'viewer, operator or owner')
+    .requiredOption('--name <text>', 'person or program that uses the token; the event log shows this name')
+    .requiredOption('--expires <when>', 'period such as 30d, or a time such as 2026-11-30T02:00:00Z')
+    .requiredOption('--out <file>', 'file to write; an existing file is never overwritten')
+    .option('--json', 'print one JSON object')
+    .action(guarded(async (options) => (await import('./operator-create.ts')).operatorCreate(options)))
+  revoking(operator.command('revoke'))
+    .description('revoke an operator token permanently')
+    .argument('<id>', 'id of the token, as `baton operator create` and the event log show it')
+    .action(guarded(async (id, options) => (await import('./operator-revoke.ts')).operatorRevoke(id, options)))
+}
+
+function addOwner(program: Command): void {
+  const owner = program.command('owner').description('replace the key of an owner')
+  addOwnerChanges(owner)
+  signed(owner.command('rotate-key'))
+    .description(
+      'replace the key --owner-key; both keys are valid until --window ends; after a crash, run the same command again',
+    )
+    .requiredOption('--cluster <name>', 'cluster of this owner')
+    .requiredOption('--new-owner-key <file>', 'new key, a file written by `baton key create --passphrase`')
+    .option(
+      '--authority-url <url>',
+      'address of the control plane, which records the change (default: none; work offline, for `baton node send`)',
+    )
+    .addOption(period('--window <time>', 'how long the old key stays valid beside the new one: 10m, 2d, 1y', '30d'))
+    .requiredOption(
+      '--out <file>',
+      'file that later commands need as --owner-changes; an existing file is extended. Offline: a new file for `baton node send`',
+    )
+    .option(
+      '--minter-out <file>',
+      'also write a transaction for `baton submit` that makes the new key the minter in place of the old one',
+    )
+    .option(
+      '--minter-until <height>',
+      'last height of that transaction, at most 100,000 ahead; needed where transactions of format 1 are refused',
+      wholeNumber,
+    )
+    .option('--dry-run', 'show what would be done, and change nothing')
+    .option('--json', 'print one JSON object')
+    .action(guarded(async (options) => (await import('./owner-rotate-key.ts')).ownerRotateKey(options)))
+}
+
+function addOwnerChanges(owner: Command): void {
+  owner
+    .command('changes')
+    .description(
+      'write all key changes and revocations that owners have signed since genesis, for commands on an offline machine',
+    )
+    .option('--genesis <file>', 'genesis document of the network', 'genesis.json')
+    .requiredOption('--authority-url <url>', 'address of the control plane')
+    .requiredOption('--out <file>', 'file to write; an existing file is never overwritten')
+    .option('--json', 'print one JSON object')
+    .action(guarded(async (options) => (await import('./owner-changes.ts')).ownerChanges(options)))
+}
+
+function addAuthority(program: Command): void {
   const authority = program
     .command('authority')
     .description('replace the keys of the authority, which signs the grants')
-    .exitOverride(exit)
   authority
     .command('propose')
     .description('write a proposal of valid authority keys, for the owners to sign')
@@ -144,56 +199,10 @@ export function addAuthority(program: Command, exit: Exit): void {
     .action(guarded(async (file, options) => (await import('./authority.ts')).authoritySign(file, options)))
 }
 
-export function addOwner(program: Command, exit: Exit, count: (text: string) => number): void {
-  const owner = program.command('owner').description('replace the key of an owner').exitOverride(exit)
-  addOwnerChanges(owner)
-  signed(owner.command('rotate-key'))
-    .description(
-      'replace the key --owner-key; both keys are valid until --window ends; after a crash, run the same command again',
-    )
-    .requiredOption('--cluster <name>', 'cluster of this owner')
-    .requiredOption('--new-owner-key <file>', 'new key, a file written by `baton key create --passphrase`')
-    .option(
-      '--authority-url <url>',
-      'address of the control plane, which records the change (default: none; work offline, for `baton node send`)',
-    )
-    .addOption(period('--window <time>', 'how long the old key stays valid beside the new one: 10m, 2d, 1y', '30d'))
-    .requiredOption(
-      '--out <file>',
-      'file that later commands need as --owner-changes; an existing file is extended. Offline: a new file for `baton node send`',
-    )
-    .option(
-      '--minter-out <file>',
-      'also write a transaction for `baton submit` that makes the new key the minter in place of the old one',
-    )
-    .option(
-      '--minter-until <height>',
-      'last height of that transaction, at most 100,000 ahead; needed where transactions of format 1 are refused',
-      count,
-    )
-    .option('--dry-run', 'show what would be done, and change nothing')
-    .option('--json', 'print one JSON object')
-    .action(guarded(async (options) => (await import('./owner-rotate-key.ts')).ownerRotateKey(options)))
-}
-
-function addOwnerChanges(owner: Command): void {
-  owner
-    .command('changes')
-    .description(
-      'write all key changes and revocations that owners have signed since genesis, for commands on an offline machine',
-    )
-    .option('--genesis <file>', 'genesis document of the network', 'genesis.json')
-    .requiredOption('--authority-url <url>', 'address of the control plane')
-    .requiredOption('--out <file>', 'file to write; an existing file is never overwritten')
-    .option('--json', 'print one JSON object')
-    .action(guarded(async (options) => (await import('./owner-changes.ts')).ownerChanges(options)))
-}
-
-export function addRules(program: Command, exit: Exit, count: (text: string) => number): void {
+function addRules(program: Command): void {
   const rules = program
     .command('rules')
     .description('show the version of the rules that the chain follows, and vote for a new one')
-    .exitOverride(exit)
   rules
     .command('show', { isDefault: true })
     .description('show the version in force, the newest one that the node knows, and the votes of the members')
@@ -204,46 +213,12 @@ export function addRules(program: Command, exit: Exit, count: (text: string) => 
     .description(
       'vote as the owner of a cluster; the version begins when more than two thirds of the members have voted for the same height',
     )
-    .argument('<version>', 'new version of the rules', count)
-    .requiredOption('--at <height>', 'first height with this version, the same for all members', count)
+    .argument('<version>', 'new version of the rules', wholeNumber)
+    .requiredOption('--at <height>', 'first height with this version, the same for all members', wholeNumber)
     .option('--url <address>', URL_HELP, collect)
     .option('--yes', 'vote although some nodes do not answer, or although the height is close')
     .option('--json', 'print one JSON object')
     .action(guarded(async (version, options) => (await import('./rules-vote.ts')).rulesVote(version, options)))
-}
-
-/** @param operator the command group `baton operator` */
-export function addOperatorTokens(operator: Command): void {
-  signed(operator.command('create'))
-    .description('create an operator token, offline, with the owner key of a cluster')
-    .requiredOption('--cluster <name>', 'cluster that the token is for')
-    .requiredOption('--role <role>', 'viewer, operator or owner')
-    .requiredOption('--name <text>', 'person or program that uses the token; the event log shows this name')
-    .requiredOption('--expires <when>', 'period such as 30d, or a time such as 2026-11-30T02:00:00Z')
-    .requiredOption('--out <file>', 'file to write; an existing file is never overwritten')
-    .option('--json', 'print one JSON object')
-    .action(guarded(async (options) => (await import('./operator-create.ts')).operatorCreate(options)))
-  revoking(operator.command('revoke'))
-    .description('revoke an operator token permanently')
-    .argument('<id>', 'id of the token, as `baton operator create` and the event log show it')
-    .action(guarded(async (id, options) => (await import('./operator-revoke.ts')).operatorRevoke(id, options)))
-}
-
-/** Any user of a host can see the arguments of its processes, so there are safer ways to give a join token. */
-function takingJoinToken(command: Command): Command {
-  return command
-    .argument(
-      '[token]',
-      '- to read the join token from standard input; or the token itself, which other users of this host can then see',
-    )
-    .option('--token-file <file>', 'file with the join token that `baton token create` has printed')
-    .hook('preAction', ({ args }) => {
-      const isGiven = args.length > 0
-      if (isGiven !== (command.getOptionValue('tokenFile') !== undefined)) return
-      command.error(
-        `error: the join token is ${isGiven ? 'given twice' : 'missing'}: give --token-file FILE, or - to read standard input`,
-      )
-    })
 }
 
 function revoking(command: Command): Command {

@@ -1,0 +1,68 @@
+/** Commands that show how a network is doing, and change nothing. */
+import type { Command } from 'commander'
+import { guarded, list } from '../../program/command-io.ts'
+import { collect, DEFAULT_URL } from '../node-urls.ts'
+import { asOperator, wholeNumber, wholeNumberFromZero } from '../options.ts'
+
+const STATUS_URL_HELP = `API address of any node, host:port; several show only these nodes (default: $BATON_URL, the node of this host, or ${DEFAULT_URL})`
+
+export const HEADING = 'See how the network is doing:'
+
+export function addCommands(program: Command): void {
+  addStatus(program)
+  addConsole(program)
+  addExplain(program)
+  addEvents(program)
+}
+
+function addStatus(program: Command): void {
+  program
+    .command('status')
+    .description('show whether the chain moves, and role, epoch, height and health of all nodes of the network')
+    .option('--url <address>', STATUS_URL_HELP, collect)
+    .option('--watch', 'show it again every two seconds, until interrupted')
+    .option('--json', 'print one JSON object for each node that was asked; the first one has all nodes under "network"')
+    .action(guarded(async (options) => (await import('./status.ts')).status(options)))
+}
+
+function addConsole(program: Command): void {
+  program
+    .command('console')
+    .description('serve the web console on this machine; the operator tokens stay out of the browser')
+    .option(
+      '--url <address>',
+      'API address of a node; repeat it for more (default: $BATON_URL, or what the control plane knows)',
+      collect,
+    )
+    .option('--genesis <file>', 'genesis document from which proofs are checked (default: that of a node)')
+    .option('--port <port>', 'port on 127.0.0.1 (default: a free one)', wholeNumber)
+    .option('--authority-url <url>', 'address of the control plane (default: $BATON_AUTHORITY_URL)')
+    .option(
+      '--token <file>',
+      'file with an operator token; repeat it for more clusters (default: $BATON_OPERATOR_TOKEN_FILE)',
+      collect,
+    )
+    .action(guarded(async (options) => (await import('./console.ts')).runConsole(options)))
+}
+
+function addExplain(program: Command): void {
+  asOperator(program.command('explain'))
+    .description('show whether the cluster could fail over now, to which node, and what is missing')
+    .argument('<cluster>')
+    .action(guarded(async (cluster, options) => (await import('./explain.ts')).explain(cluster, options)))
+}
+
+function addEvents(program: Command): void {
+  asOperator(program.command('events'))
+    .description('show the event log of a cluster, oldest event first')
+    .argument('<cluster>')
+    .option('--follow', 'wait for new events and show them')
+    .option('--after <number>', 'show only events after this number', wholeNumberFromZero)
+    .option(
+      '--kind <kinds>',
+      'show only events of these kinds, separated by commas, such as granted,switchover-done',
+      list,
+    )
+    .option('--last <count>', 'show only this many events, the newest ones', wholeNumberFromZero)
+    .action(guarded(async (cluster, options) => (await import('./events.ts')).events(cluster, options)))
+}

@@ -1,0 +1,21 @@
+import { randomUUID } from 'node:crypto'
+import { connected } from '../operator-connection.ts'
+import { awaitSwitch } from './await-switch.ts'
+import { founded, masterOf } from './current-master.ts'
+import { type ActOptions, perform } from './perform.ts'
+
+export interface FailoverOptions extends ActOptions {
+  readonly wait?: boolean
+}
+
+/** A forced switch (RG9): orders the replacement of the master, and bars it. */
+export async function failover(cluster: string, options: FailoverOptions): Promise<void> {
+  await connected(options, async ({ client }) => {
+    const before = await founded(client, cluster)
+    const { master } = before
+    const danger = `${master} will be replaced as soon as another node can take over, and stays barred until it is verified or cleared.`
+    const fields = { id: randomUUID(), node: master }
+    const done = await perform(client, { name: 'order', cluster, fields, danger, seen: masterOf }, options)
+    if (done !== null && options.wait !== false) await awaitSwitch(client, cluster, before, options)
+  })
+}

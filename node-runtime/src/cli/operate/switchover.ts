@@ -1,0 +1,55 @@
+import { randomUUID } from 'node:crypto'
+import { BatonError } from '@baton/shared/errors'
+import { LIMITS } from '@baton/shared/limits'
+import type { AuthorityClient } from '../../client/authority-client.ts'
+import { parseTime } from '../duration.ts'
+import { connected } from '../operator-connection.ts'
+import { awaitSwitch } from './await-switch.ts'
+import { founded, masterOf } from './current-master.ts'
+import { type ActOptions, perform } from './perform.ts'
+
+export interface SwitchoverOptions extends ActOptions {
+  readonly to?: string
+  readonly at?: string
+  readonly cancel?: boolean
+  readonly wait?: boolean
+}
+
+/** A planned switch: no request fails, and no node is barred. @throws BatonError NOT_ELECTABLE, SETTLING, PAUSED … */
+export async function switchover(cluster: string, options: SwitchoverOptions): Promise<void> {
+  const now = Date.now()
+  const at = options.at === undefined ? 0 : parseTime('--at', options.at, now)
+  await connected(options, async ({ client }) => {
+    if (options.cancel === true) {
+      await perform(client, { name: 'cancel-switchover', cluster }, options)
+      return
+    }
+    const fields = { id: randomUUID(), to: options.to ?? null, at, clock: now }
+    if (at !== 0 && at < now - LIMITS.switchoverLateMs) await refusePast(client, cluster, fields)
+    const before = await founded(client, cluster)
+    const done = await perform(client, { name: 'switchover', cluster, fields, seen: masterOf }, options)
+    if (done?.state?.switchover?.due === true && options.wait !== false) {
+      await awaitSwitch(client, cluster, before, options)
+    }
+  })
+}
+
+/**
+ * The arbiter refuses a time in the past and names both clocks. One of an earlier version would switch at once, and one that cannot be reached says
+ * nothing.
+ */
+async function refusePast(
+  client: AuthorityClient,
+  cluster: string,
+  fields: { at: number; clock: number },
+): Promise<never> {
+  try {
+    await client.act(cluster, 'switchover', { ...fields, why: 'baton switchover', dryRun: true })
+  } catch (error) {
+    if (error instanceof BatonError && error.code === 'BAD_REQUEST') throw error
+  }
+  const [at, clock] = [fields.at, fields.clock].map((time) => new Date(time).toISOString())
+  throw new BatonError('BAD_REQUEST', `--at ${at} has passed: the clock of this host says ${clock}`, {
+    remedy: 'give a time in the future, or leave out --at to switch now',
+  })
+}

@@ -1,0 +1,37 @@
+/** Options and arguments that commands of several groups take. */
+import { type Command, InvalidArgumentError } from 'commander'
+
+export function wholeNumber(text: string): number {
+  if (!/^\d{1,9}$/.test(text) || Number(text) === 0) throw new InvalidArgumentError('It must be a whole number from 1.')
+  return Number(text)
+}
+
+export function wholeNumberFromZero(text: string): number {
+  if (!/^\d{1,9}$/.test(text)) throw new InvalidArgumentError('It must be a whole number.')
+  return Number(text)
+}
+
+/** Options of every command that an operator sends to the arbiter of a cluster (ID7). */
+export function asOperator(command: Command): Command {
+  return command
+    .option('--authority-url <url>', 'address of the control plane (default: $BATON_AUTHORITY_URL)')
+    .option('--token <file>', 'file with the operator token (default: $BATON_OPERATOR_TOKEN_FILE)')
+    .option('--json', 'print JSON')
+}
+
+/** Any user of a host can see the arguments of its processes, so there are safer ways to give a join token. */
+export function takingJoinToken(command: Command): Command {
+  return command
+    .argument(
+      '[token]',
+      '- to read the join token from standard input; or the token itself, which other users of this host can then see',
+    )
+    .option('--token-file <file>', 'file with the join token that `baton token create` has printed')
+    .hook('preAction', ({ args }) => {
+      const isGiven = args.length > 0
+      if (isGiven !== (command.getOptionValue('tokenFile') !== undefined)) return
+      command.error(
+        `error: the join token is ${isGiven ? 'given twice' : 'missing'}: give --token-file FILE, or - to read standard input`,
+      )
+    })
+}

@@ -1,0 +1,118 @@
+/** Commands that are typed on the host of a node. */
+import { type Command, Option } from 'commander'
+import { guarded } from '../../program/command-io.ts'
+import { takingJoinToken, wholeNumber } from '../options.ts'
+
+export const HEADING = 'Run a node:'
+
+export function addCommands(program: Command): void {
+  addJoin(program)
+  addRun(program)
+  addConfig(program)
+  addKey(program)
+  addRebuild(program)
+  addCometbft(program)
+}
+
+function addJoin(program: Command): void {
+  takingJoinToken(program.command('join'))
+    .description('add this host to a running network as a new node; after a crash, run the same command again')
+    .requiredOption('--data <folder>', 'folder for the key, certificate, configuration and data of the node')
+    .requiredOption('--host <name>', 'name or address at which the other hosts reach this host')
+    .option('--node <name>', 'name of the new node (default: the one in the token)')
+    .option('--site <name>', 'site of this host (default: the one in the token)')
+    .option('--base-port <port>', 'port for peers; the next port is for clients', wholeNumber, 7100)
+    .option(
+      '--priority <number>',
+      'among equally suitable nodes, the one with the highest priority becomes master',
+      wholeNumber,
+      50,
+    )
+    .option('--json', 'print one JSON object')
+    .action(guarded(async (token, options) => (await import('./join.ts')).join(token, options)))
+}
+
+function addRun(program: Command): void {
+  program
+    .command('run')
+    .description('run a node; SIGTERM stops it after another node has become master, a second SIGTERM stops it at once')
+    .requiredOption('--config <file>', 'the TOML file of the node')
+    .addOption(
+      new Option(
+        '--wait',
+        'wait for a port or an address that is not free yet, however long it takes; without it, give up after 5 s',
+      ).env('BATON_WAIT'),
+    )
+    .action(guarded(async (options) => (await import('./run.ts')).run(options)))
+}
+
+function addConfig(program: Command): void {
+  program
+    .command('config')
+    .description('check the configuration of a node')
+    .command('check')
+    .description('check a configuration and the files that it names, and list all problems')
+    .argument('<file>', 'the TOML file of a node')
+    .option('--json', 'print one JSON object')
+    .action(guarded(async (file, options) => (await import('./config-check.ts')).configCheck(file, options)))
+}
+
+function addKey(program: Command): void {
+  const key = program.command('key').description('create and replace keys')
+  key
+    .command('create')
+    .description('create an Ed25519 key (file mode 0600) for signing transactions or, with --passphrase, for an owner')
+    .requiredOption('--out <file>', 'file to write; an existing file is never overwritten')
+    .option(
+      '--passphrase',
+      'encrypt the key; the passphrase is asked for, or read from the file in $BATON_PASSPHRASE_FILE',
+    )
+    .option('--json', 'print the public key as one JSON object')
+    .action(guarded(async (options) => (await import('./key-create.ts')).keyCreate(options)))
+  key
+    .command('rotate')
+    .description('create the next key of a node, for the owner to certify; the current key stays in use')
+    .requiredOption('--config <file>', 'the TOML file of the node')
+    .option('--json', 'print the public key as one JSON object')
+    .action(guarded(async (options) => (await import('./key-rotate.ts')).keyRotate(options)))
+  key
+    .command('install')
+    .description('install a new certificate and its key on a node; stop the node first')
+    .requiredOption('--config <file>', 'the TOML file of the node')
+    .requiredOption('--certificate <file>', 'file written by `baton node certify`')
+    .option(
+      '--notices <file>',
+      'file written by `baton node replace-key` or `baton owner changes`; the node passes it on to the other nodes',
+    )
+    .option('--json', 'print one JSON object')
+    .action(guarded(async (options) => (await import('./key-install.ts')).keyInstall(options)))
+}
+
+function addRebuild(program: Command): void {
+  program
+    .command('rebuild')
+    .description('execute every block again on a node whose results differ from the network; stop the node first')
+    .requiredOption('--config <file>', 'the TOML file of the node')
+    .option('--yes', 'do not ask for confirmation')
+    .option('--json', 'print one JSON object')
+    .action(guarded(async (options) => (await import('./rebuild.ts')).rebuild(options)))
+}
+
+function addCometbft(program: Command): void {
+  const group = program.command('cometbft').description('bring a CometBFT validator under Baton, and back')
+  const shared = (command: Command) =>
+    command
+      .requiredOption('--config <file>', 'the TOML file of the node')
+      .option('--yes', 'do not ask for confirmation')
+      .option('--json', 'print one JSON object')
+  shared(group.command('adopt'))
+    .description('stop a validator between two blocks, and let the cluster sign for it')
+    .argument('<home>', 'folder of the CometBFT node that has signed so far')
+    .action(guarded(async (home, options) => (await import('./cometbft.ts')).adopt(home, options)))
+  shared(group.command('release'))
+    .description('give the key back to the CometBFT node; stop all nodes of the cluster first')
+    .action(guarded(async (options) => (await import('./cometbft.ts')).release(options)))
+  shared(group.command('confirm-fenced'))
+    .description('let a cluster sign again that does not know all that its validator has signed')
+    .action(guarded(async (options) => (await import('./cometbft.ts')).confirmFenced(options)))
+}

@@ -1,0 +1,14 @@
+/** What `baton key rotate` and `baton key install` both need. */
+import { loadConfig } from '../../config/load.ts'
+import type { NodeConfig } from '../../config/types.ts'
+
+export function nextKeyFile({ keyFile }: NodeConfig): string {
+  return `${keyFile}.next`
+}
+
+/** The key and the certificate need not exist yet. */
+export function configOf(file: string): NodeConfig {
+  const loaded = loadConfig(file, 'to-come')
+  if (loaded.ok) return loaded.value
+  throw loaded.error
+}
