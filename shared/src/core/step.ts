@@ -78,14 +78,13 @@ export function setState<State extends object>(step: { state: State }, change: P
   step.state = { ...step.state, ...change }
 }
 
-/** Replaces an earlier request of this step for the same timer. */
+/** The driver carries the requests out in order, so the last one for a timer counts. */
 export function setTimer<Timer extends string>(
   { timers }: { readonly timers: TimerRequest<Timer>[] },
   name: NoInfer<Timer>,
   after: Ms | null,
 ): void {
-  const earlier = timers.findIndex((timer) => timer.name === name)
-  timers[earlier < 0 ? timers.length : earlier] = { name, after }
+  timers.push({ name, after })
 }
 
 /** A step reports its first rejection. */
