@@ -4,7 +4,7 @@
  * (prepack).
  */
 
-import { copyFileSync, cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { copyFileSync, cpSync, globSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join, relative } from 'node:path'
 import { type BuildOptions, build, type Plugin } from 'esbuild'
 import { builtConsole } from '../src/api/console-files.ts'
@@ -13,8 +13,6 @@ import { bundleTypes } from './bundle-types.ts'
 
 export const ROOT = join(import.meta.dirname, '../..')
 const PACKAGE = join(ROOT, 'node-runtime')
-/** The rest of the manual, to which the README links. */
-const MANUAL = ['SECURITY.md', 'CONTRIBUTING.md', 'docs']
 
 const COMMON: BuildOptions = {
   absWorkingDir: ROOT,
@@ -147,13 +145,21 @@ function licenceOf(folder: string): string {
 }
 
 /** npm packs only files of the package's own folder, so these are copied there while it packs. */
-const COPIED = ['README.md', 'LICENSE']
+const COPIED = ['README.md', 'LICENSE', 'SECURITY.md', 'CHANGELOG.md', 'docs']
+
+function copyManual(): void {
+  for (const file of COPIED) cpSync(join(ROOT, file), join(PACKAGE, file), { recursive: true })
+  // In the package, the files of `node-runtime` lie beside `docs`.
+  for (const page of globSync(['*.md', 'docs/**/*.md'], { cwd: PACKAGE }).map((file) => join(PACKAGE, file))) {
+    writeFileSync(page, readFileSync(page, 'utf8').replace(/(\]\((?:\.\.\/)*)node-runtime\//g, '$1'))
+  }
+}
 
 if (import.meta.main) {
   if (process.argv[2] === '--clean')
-    for (const file of [...COPIED, ...MANUAL]) rmSync(join(PACKAGE, file), { recursive: true, force: true })
+    for (const file of COPIED) rmSync(join(PACKAGE, file), { recursive: true, force: true })
   else {
     await bundlePackage()
-    for (const file of [...COPIED, ...MANUAL]) cpSync(join(ROOT, file), join(PACKAGE, file), { recursive: true })
+    copyManual()
   }
 }

@@ -2,7 +2,7 @@
 
 import { isAscii } from 'node:buffer'
 import { spawn } from 'node:child_process'
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, globSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -10,6 +10,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import manifest from '../../node-runtime/package.json' with { type: 'json' }
 import { ENV, installPackage, run } from '../support/e2e/installed-package.ts'
 import { expectConsole } from '../support/e2e/served-console.ts'
+import { linksOf } from '../tidy/markdown.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
 
@@ -34,8 +35,8 @@ describe('the package', () => {
     expect(Object.keys(packed.optionalDependencies as object)).toEqual(['miniflare', 'sodium-native'])
     const scripts = Object.keys((packed.scripts ?? {}) as object)
     expect(scripts.filter((name) => /^(pre|post)?install$|^prepare$/.test(name))).toEqual([])
-    const pages = ['CONTRIBUTING.md', 'LICENSE', 'README.md', 'SECURITY.md']
-    expect(readdirSync(installed).sort()).toEqual([...pages, 'dist', 'docs', 'monitoring', 'package.json'])
+    const pages = ['CHANGELOG.md', 'LICENSE', 'README.md', 'SECURITY.md']
+    expect(readdirSync(installed).sort()).toEqual([...pages, 'dist', 'docs', 'monitoring', 'package.json', 'samples'])
     expect(readdirSync(join(installed, 'monitoring')).sort()).toEqual(['alerts.yml', 'grafana.json'])
     expect(readdirSync(join(installed, 'dist')).sort()).toEqual([
       'THIRD-PARTY-LICENSES.txt',
@@ -50,6 +51,15 @@ describe('the package', () => {
       'receivables.jsonl',
       'types',
     ])
+  })
+
+  it('contains every page and file that one of its pages links to', () => {
+    const installed = join(folder, 'prefix/lib/node_modules/@baton/node')
+    const targets = globSync(['*.md', 'docs/**/*.md'], { cwd: installed })
+      .flatMap((path) => linksOf({ path, text: readFileSync(join(installed, path), 'utf8') }))
+      .map(({ target }) => target)
+    expect(targets).toEqual(expect.arrayContaining(['CHANGELOG.md', 'docs/console.png', 'samples/reference.toml']))
+    expect(targets.filter((target) => target.startsWith('../') || !existsSync(join(installed, target)))).toEqual([])
   })
 
   it.each(['main.js', 'desk.js'])(

@@ -1,17 +1,9 @@
 import { existsSync } from 'node:fs'
 import { posix } from 'node:path'
 import { describe, expect, test } from 'vitest'
+import manifest from '../../package.json' with { type: 'json' }
 import { commandLinesOf, commandProblem, isKnownOption, wholeProgram } from './commands.ts'
-import {
-  allBlocksOf,
-  anchorsOf,
-  codeSpansOf,
-  DOCUMENTS,
-  MANUAL,
-  MARKS,
-  shellBlocksOf,
-  withoutBlocks,
-} from './markdown.ts'
+import { allBlocksOf, anchorsOf, codeSpansOf, DOCUMENTS, linksOf, MANUAL, MARKS, shellBlocksOf } from './markdown.ts'
 import { ROOT, sourceFiles } from './source-files.ts'
 
 /** The commands that cannot run in a test. `test/e2e/long/manual.test.ts` runs all others as printed. */
@@ -85,16 +77,27 @@ describe('links and paths in documents', () => {
   const anchors = new Map(DOCUMENTS.map(({ path, text }) => [path, anchorsOf(text)]))
 
   test('every link leads to a file, and to a heading where it names one', () => {
-    const broken = DOCUMENTS.flatMap(({ path, text }) =>
-      [...withoutBlocks(text).matchAll(/\]\((?!https?:)([^)#\s]*)(?:#([^)\s]+))?\)/g)]
-        .filter(([, file, anchor]) => {
-          const target = file === '' ? path : posix.join(posix.dirname(path), file!)
+    const broken = DOCUMENTS.flatMap((document) =>
+      linksOf(document)
+        .filter(({ target, anchor }) => {
           if (!existsSync(posix.join(ROOT, target))) return true
           return anchor !== undefined && anchors.get(target)?.has(anchor) !== true
         })
-        .map(([link]) => `${path} → ${link}`),
+        .map(({ target, anchor }) => `${document.path} → ${target}#${anchor ?? ''}`),
     )
     expect(broken).toEqual([])
+  })
+
+  test('a page of the package links only to files of the package', () => {
+    // npm adds the first two by itself.
+    const packed = ['README.md', 'LICENSE', ...manifest.files]
+    const isPacked = (path: string) => packed.some((entry) => path === entry || path.startsWith(`${entry}/`))
+    const leaving = DOCUMENTS.filter(({ path }) => isPacked(path)).flatMap((document) =>
+      linksOf(document)
+        .filter(({ target }) => !isPacked(target))
+        .map(({ target }) => `${document.path} → ${target}`),
+    )
+    expect(leaving).toEqual([])
   })
 
   test('every path in code exists, from the root or from the document', () => {

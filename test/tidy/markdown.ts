@@ -1,4 +1,5 @@
 /** What the tidy tests read out of Markdown. */
+import { posix } from 'node:path'
 import { type SourceFile, sourceFiles } from './source-files.ts'
 
 export const DOCUMENTS = sourceFiles('.', /\.md$/)
@@ -44,13 +45,27 @@ export function shellBlocksOf(document: string): readonly ShellBlock[] {
     })
 }
 
-export function withoutBlocks(text: string): string {
+function withoutBlocks(text: string): string {
   return text.replace(/^( *)```.*\n[\s\S]*?^\1```$/gm, '')
 }
 
 /** Contents of `inline code`. */
 export function codeSpansOf(text: string): string[] {
   return [...withoutBlocks(text).matchAll(/`([^`\n]+)`/g)].map((match) => match[1]!)
+}
+
+export interface Link {
+  /** From the same folder as the path of the page. */
+  readonly target: string
+  readonly anchor: string | undefined
+}
+
+/** The links and pictures of a page, except those on the web. */
+export function linksOf({ path, text }: SourceFile): Link[] {
+  return [...withoutBlocks(text).matchAll(/\]\((?!https?:)([^)#\s]*)(?:#([^)\s]+))?\)/g)].map(([, file, anchor]) => ({
+    target: file === '' ? path : posix.join(posix.dirname(path), file!),
+    anchor,
+  }))
 }
 
 /** Anchors as GitHub makes them from headings. */
