@@ -122,7 +122,7 @@ export interface WantBlock {
  * RC3: the log above its base, from a node that has stored the recovering `token`. Sent in chunks, one at a time, before
  * any of it is cut. The recovering master decides which logs it accepts.
  */
-export interface Legacy {
+export interface LogTransfer {
   readonly t: 'legacy'
   readonly token: Token
   /** The recovering token that this log already follows; null if none. */
@@ -139,7 +139,7 @@ export interface Legacy {
   readonly last: boolean
 }
 /** RC3: received up to `index`. `done`: the recovering master's required set holds everything useful, so the log may be cut. */
-export interface LegacyAck {
+export interface LogTransferAck {
   readonly t: 'legacyAck'
   readonly token: Token
   readonly index: LogIndex
@@ -273,8 +273,8 @@ export type PeerMessage =
   | WantHeight
   | EpochAck
   | WantBlock
-  | Legacy
-  | LegacyAck
+  | LogTransfer
+  | LogTransferAck
   | WantActs
   | Acts
   | GetBlocks

@@ -70,7 +70,7 @@ test('[GU3] a node that hears of a recovering grant, and then of the clean one a
   ).toBe(true)
   left.feed({ kind: 'granted', from: null, grants: [grant] })
   world.run(100)
-  expect(left.state.handOver).not.toBeNull()
+  expect(left.state.outgoingTransfer).not.toBeNull()
   for (const node of world.hosts.keys()) if (node !== left.node) world.mend(left.node, node)
   world.mendEdge(left.node)
   expect(

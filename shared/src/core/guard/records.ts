@@ -55,7 +55,7 @@ export interface BarrierRecord {
  * RC3: begin and end of a transferred log. Between them stand the acts that the log of `from`, a node of the last clean sync set, had above
  * its tip `height`. They replace every act before `begin`, since this log may have had some that were never held.
  */
-export interface LegacyRecord {
+export interface TransferContent {
   readonly kind: 'legacy'
   readonly part: 'begin' | 'end'
   readonly from: NodeId
@@ -75,6 +75,6 @@ export type LogRecord =
   | DecidedRecord
   | TokenRecord
   | BarrierRecord
-  | LegacyRecord
+  | TransferContent
   | PolkaRecord
   | SignatureRecord

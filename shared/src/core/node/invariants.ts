@@ -37,8 +37,8 @@ function brokenRoles({ guard, election, consensus, config }: NodeState): string 
   return sameToken(guard.token, own.token) ? null : 'EL5: the guard leads under a token that is not the highest known'
 }
 
-function brokenRecovery({ recovery, handOver, consensus, guard }: NodeState): string | null {
-  if (handOver !== null && (guard.role.kind !== 'following' || guard.role.master !== null)) {
+function brokenRecovery({ recovery, outgoingTransfer, consensus, guard }: NodeState): string | null {
+  if (outgoingTransfer !== null && (guard.role.kind !== 'following' || guard.role.master !== null)) {
     return 'RC3: a log follows its new master before it was transferred'
   }
   if (recovery === null) return null

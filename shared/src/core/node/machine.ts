@@ -22,12 +22,12 @@ import { runConsensus } from './heights/run-consensus.ts'
 import { brokenNode } from './invariants.ts'
 import type { NodeContext, NodeInput, PlainPeerMessage } from './io.ts'
 import { catchUpTimeout, receiveBlocks, serveBlocks, serveHeight } from './log/catch-up.ts'
-import { offerLog, receiveLegacyAck } from './log/hand-over.ts'
-import { receiveLegacy } from './log/legacy.ts'
 import { excuseRemoved, heardRegistry, learnSyncSet, sessionOpened, showSyncSet } from './log/passed-sync-set.ts'
+import { receiveTransfer } from './log/receive-log-transfer.ts'
 import { keepReshape, mayRemove } from './log/recorded-reshape.ts'
 import { mayAttach, noteWholeLog } from './log/resync.ts'
 import { runGuard } from './log/run-guard.ts'
+import { offerLog, receiveTransferAck } from './log/send-log-transfer.ts'
 import { signedBefore, signForEngine } from './log/sign-for-engine.ts'
 import { offerCandidates } from './log/sync-candidates.ts'
 import { endRecovery } from './mastership/leadership.ts'
@@ -211,7 +211,7 @@ function linkUp(step: CurrentStep, { peer, cluster, untold }: Extract<NodeInput,
     runElection(step, { kind: 'linkUp', peer })
     runGuard(step, { kind: 'linkUp', peer })
     showSyncSet(step, peer)
-    if (step.state.handOver?.master === peer) offerLog(step)
+    if (step.state.outgoingTransfer?.master === peer) offerLog(step)
     offerCandidates(step)
     return
   }
@@ -302,10 +302,10 @@ function receivePlain(step: CurrentStep, from: NodeId, message: PlainPeerMessage
       runGuard(step, { kind: 'message', from, message })
       return
     case 'legacy':
-      receiveLegacy(step, from, message)
+      receiveTransfer(step, from, message)
       return
     case 'legacyAck':
-      receiveLegacyAck(step, from, message)
+      receiveTransferAck(step, from, message)
       return
     case 'executed':
       hearResult(step, from, message)

@@ -14,7 +14,7 @@ import type { HashFunction } from '../step.ts'
 import { NO_FACTS } from './facts.ts'
 import { UNDATED } from './heights/block-date.ts'
 import { type LoggedAddition, newestAddition } from './log/additions.ts'
-import type { LegacyMark, LoggedSignature } from './log/types.ts'
+import type { LoggedSignature, TransferMark } from './log/types.ts'
 import type { CoreNodeConfig, DecidedHeight, KnownBody, LoggedAct, NodeState } from './state.ts'
 
 const NO_TOKEN = { generation: 0, epoch: 0 } as Token
@@ -33,7 +33,7 @@ export function openNode(
   const decided = new Map<number, DecidedHeight>()
   const executedAt: { height: DecidedHeight['certificate']['height']; index: LogIndex }[] = []
   const unverified = new Map<Jws, Credential>()
-  const legacies: LegacyMark[] = []
+  const transferMarks: TransferMark[] = []
   const tokenHeights = new Map<Jws, Height>()
   const signatures: LoggedSignature[] = []
   let addition: LoggedAddition | null = null
@@ -74,7 +74,7 @@ export function openNode(
       }
       case 'legacy': {
         const { kind: _, ...mark } = record.value
-        legacies.push({ ...mark, index: entry.index, token: entry.token })
+        transferMarks.push({ ...mark, index: entry.index, token: entry.token })
         break
       }
       case 'signature':
@@ -113,7 +113,7 @@ export function openNode(
     heights: new Map(),
     bodies,
     acts,
-    legacies,
+    transferMarks,
     decided,
     executedAt,
     releases: [],
@@ -142,7 +142,7 @@ export function openNode(
     syncSetWord: null,
     registryHeard: false,
     recovery: null,
-    handOver: null,
+    outgoingTransfer: null,
     heldTokens: new Map(),
     tokenHeights,
     heardAt: new Map(),

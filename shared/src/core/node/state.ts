@@ -18,7 +18,7 @@ import type { Dating } from './heights/types.ts'
 import type { Home } from './home.ts'
 import type { NodeInput, UnsignedAct } from './io.ts'
 import type { LoggedAddition, SyncSetRequest } from './log/additions.ts'
-import type { BackOff, HandOver, LegacyMark, LoggedSignature } from './log/types.ts'
+import type { BackOff, LoggedSignature, OutgoingTransfer, TransferMark } from './log/types.ts'
 import type { Returning } from './mastership/types.ts'
 import type { AskedElsewhere, Claimant } from './peers/types.ts'
 import type { Recovery } from './recovery/types.ts'
@@ -124,7 +124,7 @@ export interface NodeState {
   readonly bodies: ReadonlyMap<Hash, KnownBody>
   readonly acts: readonly LoggedAct[]
   /** In log order. */
-  readonly legacies: readonly LegacyMark[]
+  readonly transferMarks: readonly TransferMark[]
   /** By height, all above the tip. */
   readonly decided: ReadonlyMap<number, DecidedHeight>
   /** Log indices of executed heights, oldest first: what may be compacted (GU6). */
@@ -184,7 +184,7 @@ export interface NodeState {
   /** Set while this node leads in recovery and must not vote (RC2). */
   readonly recovery: Recovery | null
   /** RC3: set while this node transfers its log to a recovering master. */
-  readonly handOver: HandOver | null
+  readonly outgoingTransfer: OutgoingTransfer | null
   /** RC1: recovering tokens of other clusters whose records are held here. */
   readonly heldTokens: ReadonlyMap<ClusterId, Token>
   /** By grant: the height that this cluster was working on when the token entered its log (RC1). */

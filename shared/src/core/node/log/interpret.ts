@@ -67,8 +67,11 @@ export function interpret(step: CurrentStep, index: LogIndex, record: LogRecord,
     case 'legacy': {
       const { kind: _, ...mark } = record
       // Compacted marks are dropped: their acts belong to decided heights.
-      const legacies = step.state.legacies.filter((known) => known.index > step.state.guard.base.index)
-      step.state = { ...step.state, legacies: [...legacies, { ...mark, index, token: step.state.guard.token }] }
+      const transferMarks = step.state.transferMarks.filter((known) => known.index > step.state.guard.base.index)
+      step.state = {
+        ...step.state,
+        transferMarks: [...transferMarks, { ...mark, index, token: step.state.guard.token }],
+      }
       return
     }
     case 'signature':
@@ -102,12 +105,12 @@ export function keepBody(step: CurrentStep, body: KnownBody): void {
 
 /** GU3: the entries above `after` were truncated. Removes from the state what they said. */
 export function forgetAfter(step: CurrentStep, after: LogIndex): void {
-  const { bodies, acts, legacies, decided, executedAt, signatures, addition } = step.state
+  const { bodies, acts, transferMarks, decided, executedAt, signatures, addition } = step.state
   step.state = {
     ...step.state,
     addition: addition !== null && addition.index > after ? null : addition,
     acts: acts.filter((act) => act.index <= after),
-    legacies: legacies.filter(({ index }) => index <= after),
+    transferMarks: transferMarks.filter(({ index }) => index <= after),
     signatures: signatures.filter(({ index }) => index <= after),
     executedAt: executedAt.filter(({ index }) => index <= after),
     bodies: new Map(

@@ -9,7 +9,7 @@ import type { LogRecord } from '../../guard/records.ts'
 import { reject } from '../../step.ts'
 import type { CurrentStep } from '../current-step.ts'
 import { acknowledgeEpoch } from '../recovery/epoch-ack.ts'
-import { legacyHeld, recoveryHolds } from '../recovery/recovery.ts'
+import { recoveryHolds, transferHeld } from '../recovery/recovery.ts'
 import { isLeading, type Release } from '../state.ts'
 import { additionIn, describeAddition, isAwaited, isNamed, type SyncSetRequest } from './additions.ts'
 import { noteRemovals } from './back-off.ts'
@@ -130,7 +130,7 @@ function leave(step: CurrentStep, what: Release['what']): void {
       acknowledgeEpoch(step, what.cluster)
       return
     case 'legacy':
-      legacyHeld(step, what.from)
+      transferHeld(step, what.from)
       return
     case 'signature':
       step.send.push({ kind: 'signature', token, request: what.request, date: what.date })

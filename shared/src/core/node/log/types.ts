@@ -6,7 +6,7 @@ import type { LogPosition } from '../../guard/types.ts'
 import type { SignState } from '../../signer/sign-rules.ts'
 
 /** A `legacy` entry: the beginning or end of a transferred log (RC3). */
-export interface LegacyMark {
+export interface TransferMark {
   readonly part: 'begin' | 'end'
   readonly from: NodeId
   readonly height: Height
@@ -20,7 +20,7 @@ export interface BackOff {
   readonly waitMs: number
 }
 
-export interface HandOver {
+export interface OutgoingTransfer {
   readonly token: Token
   readonly master: NodeId
 }
@@ -31,7 +31,7 @@ export interface LoggedSignature {
 }
 
 /** What has arrived of one log: its end so far, and its records above this master's tip. */
-export interface IncomingLegacy {
+export interface IncomingTransfer {
   readonly end: LogPosition
   readonly records: readonly LogRecord[]
 }

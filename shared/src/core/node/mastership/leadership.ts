@@ -69,7 +69,7 @@ function takeOffice(step: CurrentStep, recovering: boolean, token: Token): void 
     ...step.state,
     recovery,
     differing: null,
-    handOver: null,
+    outgoingTransfer: null,
     heldTokens: new Map(),
     heardAt: new Map(),
     leadingSince: now,

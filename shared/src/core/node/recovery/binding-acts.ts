@@ -3,7 +3,7 @@
 import { compareTokens } from '../../../ids.ts'
 import type { LastClean } from '../../../protocol/registry-view.ts'
 import type { Proposal, Vote } from '../../consensus/messages.ts'
-import type { LegacyMark } from '../log/types.ts'
+import type { TransferMark } from '../log/types.ts'
 import type { LoggedAct, NodeState } from '../state.ts'
 import type { LogOrigin } from './types.ts'
 
@@ -14,14 +14,14 @@ export function isWhole({ crossed, lastToken }: LogOrigin, clean: LastClean): bo
 }
 
 /** The end mark of the newest transferred log in this one; null if there is none, or only a beginning. */
-export function completeLegacy({ legacies }: NodeState): LegacyMark | null {
-  const newest = legacies.at(-1)
+export function completeTransfer({ transferMarks }: NodeState): TransferMark | null {
+  const newest = transferMarks.at(-1)
   return newest?.part === 'end' ? newest : null
 }
 
 /** The acts that bind this cluster. A transferred log replaces all acts before it. */
-export function bindingActs({ acts, legacies }: NodeState): readonly LoggedAct[] {
-  const begin = legacies.findLast(({ part }) => part === 'begin')
+export function bindingActs({ acts, transferMarks }: NodeState): readonly LoggedAct[] {
+  const begin = transferMarks.findLast(({ part }) => part === 'begin')
   return begin === undefined ? acts : acts.filter(({ index }) => index > begin.index)
 }
 

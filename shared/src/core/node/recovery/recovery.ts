@@ -13,7 +13,7 @@ import { reject } from '../../step.ts'
 import { type CurrentStep, sendTo } from '../current-step.ts'
 import { foreignMasters } from '../peers/masters.ts'
 import { type NodeState, tipHeight } from '../state.ts'
-import { completeLegacy, isWhole } from './binding-acts.ts'
+import { completeTransfer, isWhole } from './binding-acts.ts'
 import { askWitnesses, isWitnessed } from './log-witnesses.ts'
 import { awaitsLogs } from './longer-logs.ts'
 import type { Recovery } from './types.ts'
@@ -107,15 +107,15 @@ function wholeLog(state: NodeState): NodeId | null {
   const { recovery, guard, config } = state
   const clean = lastClean(state)
   if (clean === null || recovery === null || guard.role.kind !== 'leading') return null
-  const legacy = completeLegacy(state)
-  const ofThisRecovery = legacy !== null && compareTokens(legacy.token, clean.token) > 0
+  const transfer = completeTransfer(state)
+  const ofThisRecovery = transfer !== null && compareTokens(transfer.token, clean.token) > 0
   if (
     ofThisRecovery &&
-    clean.syncSet.includes(legacy.from) &&
-    legacy.index <= guard.role.held &&
-    legacy.height <= tipHeight(state)
+    clean.syncSet.includes(transfer.from) &&
+    transfer.index <= guard.role.held &&
+    transfer.height <= tipHeight(state)
   ) {
-    return legacy.from
+    return transfer.from
   }
   return isOwnLogWhole(state, clean) && guard.role.barrier <= guard.role.held ? config.election.node : null
 }
@@ -174,12 +174,12 @@ function raiseAlert(step: CurrentStep): void {
 }
 
 /** RC3: tells the sender of a log that it may cut it. */
-export function releaseLegacy(step: CurrentStep, to: NodeId): void {
+export function releaseSender(step: CurrentStep, to: NodeId): void {
   sendTo(step, to, { t: 'legacyAck', token: step.state.guard.token, index: 0 as LogIndex, done: true })
 }
 
 /** GU1: the transferred log is held. */
-export function legacyHeld(step: CurrentStep, from: NodeId): void {
-  releaseLegacy(step, from)
+export function transferHeld(step: CurrentStep, from: NodeId): void {
+  releaseSender(step, from)
   sayRecovered(step)
 }

@@ -2,7 +2,7 @@
 
 import type { ClusterId, Height, Instant, NodeId, Token } from '../../../ids.ts'
 import type { Proposal, Vote } from '../../consensus/messages.ts'
-import type { IncomingLegacy } from '../log/types.ts'
+import type { IncomingTransfer } from '../log/types.ts'
 import type { ActQuestions } from '../peers/types.ts'
 
 /**
@@ -23,7 +23,7 @@ export interface Recovery {
   readonly heldHeight: number
   /** What this node's own log was before the grant. It may be the log of a node of the last clean sync set (RC3). */
   readonly origin: LogOrigin
-  readonly incoming: ReadonlyMap<NodeId, IncomingLegacy>
+  readonly incoming: ReadonlyMap<NodeId, IncomingTransfer>
   /** When a part of a log last arrived that was not its end. */
   readonly chunkAt: Instant | null
   /** Acts of this cluster that others have seen; null until there is a log that could end the recovery. */

@@ -7,7 +7,7 @@ import type { LogIndex, Ms, NodeId, Token } from '../../../ids.ts'
 import { compareTokens, sameToken } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
 import type { OwnToken } from '../../../ports/node-store.ts'
-import type { LegacyAck } from '../../../protocol/peer.ts'
+import type { LogTransferAck } from '../../../protocol/peer.ts'
 import { positionAt } from '../../guard/log.ts'
 import { reject, setTimer } from '../../step.ts'
 import { type CurrentStep, sendTo } from '../current-step.ts'
@@ -17,11 +17,11 @@ import { runGuard } from './run-guard.ts'
 /** EL5, GU3: the guard promises the highest token at once, and follows its master as soon as this log may be cut. */
 export function followMaster(step: CurrentStep, own: OwnToken): void {
   const { state } = step
-  if (state.handOver !== null && sameToken(state.handOver.token, own.token)) return
-  if (state.handOver !== null) endHandOver(step)
+  if (state.outgoingTransfer !== null && sameToken(state.outgoingTransfer.token, own.token)) return
+  if (state.outgoingTransfer !== null) endTransfer(step)
   if (!crosses(state, own.token)) runGuard(step, { kind: 'follow', token: own.token, master: own.node, across: false })
-  else if (mustHandOver(state, own)) {
-    step.state = { ...step.state, handOver: { token: own.token, master: own.node } }
+  else if (mustTransfer(state, own)) {
+    step.state = { ...step.state, outgoingTransfer: { token: own.token, master: own.node } }
     runGuard(step, { kind: 'follow', token: own.token, master: null, across: true })
     offerLog(step)
   } else cross(step, own.token, own.node)
@@ -43,7 +43,7 @@ function isRecovering({ masterships, config }: NodeState, token: Token): boolean
 }
 
 /** An incomplete log proves nothing (EL6), and a log that has crossed was transferred before. */
-function mustHandOver(state: NodeState, { token, node }: OwnToken): boolean {
+function mustTransfer(state: NodeState, { token, node }: OwnToken): boolean {
   if (state.resync !== null || node === state.config.election.node || !isRecovering(state, token)) return false
   return state.crossed === null || !sameToken(state.crossed, token)
 }
@@ -60,21 +60,21 @@ function cross(step: CurrentStep, token: Token, master: NodeId): void {
 
 /** Sends the log from its beginning: at first, on a new link, and when no answer has come. */
 export function offerLog(step: CurrentStep): void {
-  if (step.state.handOver === null) return
+  if (step.state.outgoingTransfer === null) return
   sendChunk(step, step.state.guard.base.index, true)
 }
 
 function sendChunk(step: CurrentStep, after: LogIndex, first: boolean): void {
-  const { handOver, guard, crossed, config } = step.state
-  if (handOver === null) return
+  const { outgoingTransfer, guard, crossed, config } = step.state
+  if (outgoingTransfer === null) return
   const { log } = step.context
   const position = positionAt(guard, log, after)
   if (position === null) return
   const to = Math.min(guard.last.index, after + LIMITS.appendEntries) as LogIndex
   const entries = to === after ? [] : log.entries((after + 1) as LogIndex, to, LIMITS.appendBytes)
-  sendTo(step, handOver.master, {
+  sendTo(step, outgoingTransfer.master, {
     t: 'legacy',
-    token: handOver.token,
+    token: outgoingTransfer.token,
     crossed,
     lastToken: guard.last.token,
     height: tipHeight(step.state),
@@ -86,9 +86,9 @@ function sendChunk(step: CurrentStep, after: LogIndex, first: boolean): void {
   setTimer(step, 'legacy', config.election.suspectAfterMs as Ms)
 }
 
-export function receiveLegacyAck(step: CurrentStep, from: NodeId, { token, index, done }: LegacyAck): void {
-  const { handOver, guard } = step.state
-  if (handOver === null || handOver.master !== from || !sameToken(handOver.token, token)) {
+export function receiveTransferAck(step: CurrentStep, from: NodeId, { token, index, done }: LogTransferAck): void {
+  const { outgoingTransfer, guard } = step.state
+  if (outgoingTransfer === null || outgoingTransfer.master !== from || !sameToken(outgoingTransfer.token, token)) {
     reject(step, { code: 'PEER_UNEXPECTED', why: `${from} acknowledged a log that was not sent to it` })
     return
   }
@@ -96,12 +96,12 @@ export function receiveLegacyAck(step: CurrentStep, from: NodeId, { token, index
     if (index >= guard.base.index && index < guard.last.index) sendChunk(step, index, false)
     return
   }
-  endHandOver(step)
+  endTransfer(step)
   step.events.push({ kind: 'legacy-handed-over', to: from, token })
   cross(step, token, from)
 }
 
-function endHandOver(step: CurrentStep): void {
-  step.state = { ...step.state, handOver: null }
+function endTransfer(step: CurrentStep): void {
+  step.state = { ...step.state, outgoingTransfer: null }
   setTimer(step, 'legacy', null)
 }

@@ -5,23 +5,23 @@ import { decodeCertificate } from '../../../codec/certificate.ts'
 import { decodeRecord } from '../../../codec/record.ts'
 import { compareTokens, type Hash, type LogIndex, type NodeId, sameToken } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
-import type { Legacy } from '../../../protocol/peer.ts'
+import type { LogTransfer } from '../../../protocol/peer.ts'
 import type { LastClean } from '../../../protocol/registry-view.ts'
 import type { LogRecord } from '../../guard/records.ts'
 import { reject } from '../../step.ts'
 import { type CurrentStep, sendTo } from '../current-step.ts'
 import { NO_FACTS } from '../facts.ts'
 import { noteHeight } from '../peers/peer-heights.ts'
-import { bindingActs, completeLegacy, isWhole } from '../recovery/binding-acts.ts'
+import { bindingActs, completeTransfer, isWhole } from '../recovery/binding-acts.ts'
 import { described, hasMoreActs } from '../recovery/longer-logs.ts'
-import { isOwnLogWhole, lastClean, releaseLegacy } from '../recovery/recovery.ts'
+import { isOwnLogWhole, lastClean, releaseSender } from '../recovery/recovery.ts'
 import { isLeading, type NodeState, tipHeight } from '../state.ts'
 import { keepBody, learnToken } from './interpret.ts'
 import { logDecided } from './log-records.ts'
 import { runGuard, writeRecord } from './run-guard.ts'
-import type { IncomingLegacy, LegacyMark } from './types.ts'
+import type { IncomingTransfer, TransferMark } from './types.ts'
 
-export function receiveLegacy(step: CurrentStep, from: NodeId, message: Legacy): void {
+export function receiveTransfer(step: CurrentStep, from: NodeId, message: LogTransfer): void {
   const { guard, recovery } = step.state
   // The sender repeats its offer until this node leads.
   if (guard.role.kind === 'returning' && sameToken(message.token, guard.token)) {
@@ -35,7 +35,7 @@ export function receiveLegacy(step: CurrentStep, from: NodeId, message: Legacy):
   const clean = lastClean(step.state)
   // The log is no longer needed, or is not one that counts. Its sender may cut it.
   if (recovery === null || (clean !== null && !(clean.syncSet.includes(from) && isWhole(message, clean)))) {
-    releaseLegacy(step, from)
+    releaseSender(step, from)
     return
   }
   // The registry has not yet said whose logs count. The sender repeats its offer until then.
@@ -48,7 +48,7 @@ export function receiveLegacy(step: CurrentStep, from: NodeId, message: Legacy):
   receiveChunk(step, from, message, clean)
 }
 
-function receiveChunk(step: CurrentStep, from: NodeId, message: Legacy, clean: LastClean): void {
+function receiveChunk(step: CurrentStep, from: NodeId, message: LogTransfer, clean: LastClean): void {
   const { recovery } = step.state
   if (recovery === null) return
   const before = message.first ? { end: message.after, records: [] } : recovery.incoming.get(from)
@@ -65,7 +65,7 @@ function receiveChunk(step: CurrentStep, from: NodeId, message: Legacy, clean: L
 }
 
 /** Several nodes may send their logs at once, each at its own pace. One does not restart the transfer of another. */
-function expect(step: CurrentStep, from: NodeId, incoming: IncomingLegacy | null): void {
+function expect(step: CurrentStep, from: NodeId, incoming: IncomingTransfer | null): void {
   const { recovery } = step.state
   if (recovery === null) return
   const left = new Map(recovery.incoming)
@@ -76,7 +76,7 @@ function expect(step: CurrentStep, from: NodeId, incoming: IncomingLegacy | null
 }
 
 /** Null when the entries do not continue the log, or are too many or unreadable. */
-function extended(step: CurrentStep, before: IncomingLegacy, { entries }: Legacy): IncomingLegacy | null {
+function extended(step: CurrentStep, before: IncomingTransfer, { entries }: LogTransfer): IncomingTransfer | null {
   const records = [...before.records]
   let end = before.end
   for (const entry of entries) {
@@ -86,7 +86,7 @@ function extended(step: CurrentStep, before: IncomingLegacy, { entries }: Legacy
     if (!record.ok) return null
     if (isOfUse(step, record.value)) records.push(record.value)
   }
-  return records.length <= LIMITS.legacyRecords ? { ...before, end, records } : null
+  return records.length <= LIMITS.transferEntries ? { ...before, end, records } : null
 }
 
 function isOfUse(step: CurrentStep, record: LogRecord): boolean {
@@ -115,10 +115,10 @@ function isOfUse(step: CurrentStep, record: LogRecord): boolean {
 function weigh(step: CurrentStep, from: NodeId, offered: readonly LogRecord[], height: number, clean: LastClean): void {
   const { state } = step
   const binding = bindingActs(state).map(({ record }) => record)
-  const taken = completeLegacy(state)
+  const taken = completeTransfer(state)
   if (taken !== null && compareTokens(taken.token, clean.token) > 0 && !hasMoreActs(state, offered, binding)) {
     const held = state.guard.role.kind === 'leading' && state.guard.role.held >= taken.index
-    if (held || isOnlyDisk(state)) releaseLegacy(step, from)
+    if (held || isOnlyDisk(state)) releaseSender(step, from)
     return
   }
   // The transfer is written also when this master's own acts go into it: after a restart, only a transferred log still counts.
@@ -128,18 +128,18 @@ function weigh(step: CurrentStep, from: NodeId, offered: readonly LogRecord[], h
 }
 
 /** Writes everything in one step and thus in one commit. A copy that ends in between has no `end` entry and cannot end the recovery. */
-function takeOver(step: CurrentStep, from: NodeId, records: readonly LogRecord[], height: Legacy['height']): void {
+function takeOver(step: CurrentStep, from: NodeId, records: readonly LogRecord[], height: LogTransfer['height']): void {
   const problem = contradiction(step, records)
   if (problem !== null) {
     reject(step, { code: 'PEER_MALFORMED', why: `the log of ${from} cannot be taken over: ${problem}` })
     return
   }
-  const mark = { kind: 'legacy', from, height: height as LegacyMark['height'] } as const
+  const mark = { kind: 'legacy', from, height: height as TransferMark['height'] } as const
   writeRecord(step, { ...mark, part: 'begin' }, null)
   for (const record of records) takeRecord(step, record)
   writeRecord(step, { ...mark, part: 'end' }, { kind: 'legacy', from })
   step.events.push({ kind: 'legacy-taken', from, records: records.length })
-  if (isOnlyDisk(step.state)) releaseLegacy(step, from)
+  if (isOnlyDisk(step.state)) releaseSender(step, from)
 }
 
 /**

@@ -1,9 +1,9 @@
 import { nodeStep } from '@baton/shared/core/node/machine'
-import { bindingActs, completeLegacy, isWhole } from '@baton/shared/core/node/recovery/binding-acts'
+import { bindingActs, completeTransfer, isWhole } from '@baton/shared/core/node/recovery/binding-acts'
 import type { NodeState } from '@baton/shared/core/node/state'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import { type Height, type NodeId, sameToken, type Token } from '@baton/shared/ids'
-import type { Legacy } from '@baton/shared/protocol/peer'
+import type { LogTransfer } from '@baton/shared/protocol/peer'
 import { expect, test } from 'vitest'
 import { describeWorld } from '../../support/world/checks.ts'
 import type { Host } from '../../support/world/host.ts'
@@ -260,7 +260,7 @@ test('[RC3] only a complete log of a node of the last clean sync set counts', ()
     entries: [],
     last: true,
   } as const
-  const show = (from: string, change: Partial<Legacy> = {}) => {
+  const show = (from: string, change: Partial<LogTransfer> = {}) => {
     const input = { kind: 'peer', from: from as NodeId, message: { ...message, ...change } } as const
     const { links } = host.state
     const state = { ...host.state, links: new Map(links).set(input.from, host.cluster) }
@@ -326,14 +326,14 @@ test('[RC3 GU7] transferred records replace earlier ones, which the clean epoch 
   const mark = { from: 'c1-n2' as NodeId, height: 8 as Height, token: state.guard.token }
   const begin = { ...mark, part: 'begin', index: 5 as never } as const
   const acts = [at(3), at(6), at(9)]
-  expect(bindingActs({ ...state, acts, legacies: [] })).toEqual(acts)
-  const half = { ...state, acts, legacies: [begin] }
+  expect(bindingActs({ ...state, acts, transferMarks: [] })).toEqual(acts)
+  const half = { ...state, acts, transferMarks: [begin] }
   expect(bindingActs(half)).toEqual(acts.slice(1))
-  expect(completeLegacy(half)).toBeNull()
-  const whole = { ...half, legacies: [begin, { ...begin, part: 'end', index: 7 as never } as const] }
+  expect(completeTransfer(half)).toBeNull()
+  const whole = { ...half, transferMarks: [begin, { ...begin, part: 'end', index: 7 as never } as const] }
   expect(bindingActs(whole)).toEqual(acts.slice(1))
-  expect(completeLegacy(whole)).toMatchObject({ from: 'c1-n2', index: 7 })
-  const again = { ...whole, legacies: [...whole.legacies, { ...begin, index: 8 as never }] }
+  expect(completeTransfer(whole)).toMatchObject({ from: 'c1-n2', index: 7 })
+  const again = { ...whole, transferMarks: [...whole.transferMarks, { ...begin, index: 8 as never }] }
   expect(bindingActs(again)).toEqual(acts.slice(2))
-  expect(completeLegacy(again)).toBeNull()
+  expect(completeTransfer(again)).toBeNull()
 })
