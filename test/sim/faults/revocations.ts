@@ -70,9 +70,9 @@ class Revocation {
     const { node, cluster } = this.#host
     for (const other of this.#knowing) {
       if (other === this.#host) continue
-      const inOffice = other.state.masterships.get(cluster)?.node === node
-      if (inOffice && this.#cut.delete(other)) world.mend(other.node, node)
-      if (inOffice || this.#cut.has(other)) continue
+      const isMaster = other.state.masterships.get(cluster)?.node === node
+      if (isMaster && this.#cut.delete(other)) world.mend(other.node, node)
+      if (isMaster || this.#cut.has(other)) continue
       this.#cut.add(other)
       world.cut(other.node, node)
     }

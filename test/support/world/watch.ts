@@ -23,7 +23,7 @@ import { Chain } from './invariants/chain.ts'
 import { CountedVotes } from './invariants/counted-votes.ts'
 import { ForeignTokens } from './invariants/foreign-tokens.ts'
 import { Held } from './invariants/held.ts'
-import { Offices } from './invariants/offices.ts'
+import { Masterships } from './invariants/masterships.ts'
 import { Recoveries } from './invariants/recovery.ts'
 import { RevokedKeys } from './invariants/revoked-keys.ts'
 import { Rulings } from './invariants/rulings.ts'
@@ -47,7 +47,7 @@ export class Watch {
   readonly #chain: Chain
   readonly #votes: Votes
   readonly #foreign: ForeignTokens
-  readonly #offices: Offices
+  readonly #masterships: Masterships
   readonly #recoveries: Recoveries
   readonly #rulings: Rulings
   readonly #audits: Audits
@@ -74,7 +74,7 @@ export class Watch {
     this.#chain = new Chain(scene)
     this.#votes = new Votes(scene)
     this.#foreign = new ForeignTokens(scene)
-    this.#offices = new Offices(scene, this.#held, (cluster) => this.forgets(cluster))
+    this.#masterships = new Masterships(scene, this.#held, (cluster) => this.forgets(cluster))
     this.#recoveries = new Recoveries(scene)
     this.#rulings = new Rulings(scene)
     this.#audits = new Audits(scene)
@@ -116,7 +116,7 @@ export class Watch {
     this.#revoked.stepped(host, before, input, step)
     this.#stolen.stepped(host, before, input, step)
     this.#foreign.stepped(host, before, step.state)
-    this.#offices.stepped(host, before, step)
+    this.#masterships.stepped(host, before, step)
     if (input.kind === 'vote') this.#counted.stepped(host, before, input, step)
     if (step.events.length > 0) this.#recoveries.stepped(host, step)
   }
@@ -126,7 +126,7 @@ export class Watch {
     this.#revoked.registryStepped(cluster, before, input, step)
     for (const broken of brokenInvariants(before, step)) this.#breach('RG registry step', `${cluster}: ${broken}`)
     if (this.#lying.has(cluster)) return
-    this.#offices.registryStepped(cluster, before, input, step)
+    this.#masterships.registryStepped(cluster, before, input, step)
     this.#rulings.stepped(cluster, before, input, step)
     this.#recoveries.registryStepped(cluster, before.registry, input, step.state.registry)
     if (givesUp(step)) this.#givesUp(cluster)
@@ -172,7 +172,7 @@ export class Watch {
 
   resigned(host: Host, resignation: Resignation): void {
     if (this.#lying.has(host.cluster)) return
-    this.#offices.resigned(host, resignation)
+    this.#masterships.resigned(host, resignation)
   }
 
   held(host: Host, claim: HeldClaim): void {
@@ -186,7 +186,7 @@ export class Watch {
     if (this.#lying.has(host.cluster)) return
     this.evaluations += 1
     this.#acts.signed(host, token, unsigned)
-    this.#offices.signed(host, token)
+    this.#masterships.signed(host, token)
     this.#foreign.signed(host, token)
     this.#recoveries.signed(host, token)
     const { height } = unsigned.kind === 'vote' ? unsigned.vote : unsigned.proposal

@@ -8,7 +8,7 @@ import type { CurrentStep } from './current-step.ts'
 import { setPeer } from './current-step.ts'
 import type { Input } from './inputs.ts'
 import { latest, registry } from './known.ts'
-import { plannedFor, standingOrder } from './office.ts'
+import { plannedFor, standingOrder } from './registry-orders.ts'
 import type { ElectionState, PeerState, Suspicion } from './types.ts'
 
 const UNKNOWN_PEER: PeerState = { linkUp: false, heartbeat: null, heardAt: null, asMaster: null, probe: 'none' }

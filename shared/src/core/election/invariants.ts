@@ -105,8 +105,11 @@ export function brokenInStep(before: ElectionState, input: ElectionInput, step: 
         'RG6: a claim has the evidence `lost` exactly if its node lacks the records of the sync set',
       )
       must(!after.revoked.has(after.config.node), 'ID8: nothing is claimed under a revoked key')
-      const ownOffice = registry(after)?.master === after.config.node
-      must(!after.config.noFailover || ownOffice, 'EL4: a node with noFailover never claims the mastership of another')
+      const ownMastership = registry(after)?.master === after.config.node
+      must(
+        !after.config.noFailover || ownMastership,
+        'EL4: a node with noFailover never claims the mastership of another',
+      )
     }
     if (send.kind === 'answerChallenge') {
       must(own !== null || after.challenges.includes(send.challenge), 'EL5: a challenge is kept before it is answered')

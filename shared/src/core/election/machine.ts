@@ -15,10 +15,10 @@ import { onHeartbeat, onTick } from './heartbeat.ts'
 import type { ElectionInput, Input } from './inputs.ts'
 import { brokenInStep } from './invariants.ts'
 import { NO_TOKEN } from './known.ts'
-import { leaveOffice, onGrantSeen } from './mastership.ts'
-import { obeyOrder, renewGeneration } from './office.ts'
+import { endMastership, onGrantSeen } from './mastership.ts'
 import type { ElectionStep, ElectionTimer } from './outputs.ts'
 import { onPreVote, onPreVoteAnswer, onRoundOver, withdrawObjections } from './pre-vote.ts'
+import { obeyOrder, renewGeneration } from './registry-orders.ts'
 import { heartbeatOf, sendHeartbeats, sendReport, spokenRole } from './reporting.ts'
 import { onHandover, onHandoverOverdue, onResign, onResignationSigned, onSealed } from './resignation.ts'
 import { noticeStall, onStalled, regainCertainty } from './stall.ts'
@@ -162,7 +162,7 @@ function onLogStatus(step: CurrentStep, { log }: Input<'logStatus'>): void {
 /** RG2, EL6: this node keeps its token but no longer acts under it. A node with a complete log claims the next one. */
 function onLogLost(step: CurrentStep): void {
   if (step.state.role.kind !== 'master') return
-  leaveOffice(step, 'logLost', null)
+  endMastership(step, 'logLost', null)
   setState(step, { log: { ...step.state.log, complete: false } })
   become(step, { kind: 'follower' }, 'this node runs from an old disk')
 }

@@ -76,7 +76,7 @@ function isOurs(step: CurrentStep, grant: KnownGrant): boolean {
 function becomeMaster(step: CurrentStep, grant: KnownGrant): void {
   const token = tokenOf(grant)
   // If this node is master already, its work under the lower token ends first.
-  leaveOffice(step, 'higherToken', { token, node: grant.mastership.node })
+  endMastership(step, 'higherToken', { token, node: grant.mastership.node })
   setState(step, { asked: null, unsureSince: null })
   become(step, { kind: 'master', token, since: step.now }, `granted ${formatToken(token)}`)
   step.send.push({ kind: 'becomeMaster', grant })
@@ -86,14 +86,14 @@ function follow(step: CurrentStep, successor: OwnToken): void {
   const { role, asked } = step.state
   if (asked !== null && compareTokens(successor.token, asked.token) >= 0) setState(step, { asked: null })
   if (role.kind === 'stopped') return
-  leaveOffice(step, role.kind === 'resigning' ? 'handedOver' : 'higherToken', successor)
+  endMastership(step, role.kind === 'resigning' ? 'handedOver' : 'higherToken', successor)
   const why = `${successor.node} is master at ${formatToken(successor.token)}`
   if (role.kind === 'resigning' && role.leaving) become(step, { kind: 'stopped' }, why)
   else if (role.kind !== 'follower') become(step, { kind: 'follower' }, why)
 }
 
 /** Ends this node's mastership, if it has one. */
-export function leaveOffice(step: CurrentStep, reason: StepDownReason, successor: OwnToken | null): void {
+export function endMastership(step: CurrentStep, reason: StepDownReason, successor: OwnToken | null): void {
   const { role } = step.state
   if (role.kind !== 'master' && role.kind !== 'resigning') return
   step.send.push({ kind: 'stepDown', token: role.token, reason, successor })
@@ -105,7 +105,7 @@ export function leaveOffice(step: CurrentStep, reason: StepDownReason, successor
  * does not answer under a lower one either. It does not enter recovery, because the same arbiter would record the end of that.
  */
 function distrust(step: CurrentStep, { token, node }: OwnToken, grant: KnownGrant, why: string): void {
-  leaveOffice(step, 'higherToken', null)
+  endMastership(step, 'higherToken', null)
   step.events.push({ kind: 'grantDoubted', code: 'STATEMENT_INVALID', grant, why })
   setState(step, { asked: null, suspectedSince: null })
   become(step, { kind: 'frozen', token, nodes: [node, node] }, why)
@@ -114,7 +114,7 @@ function distrust(step: CurrentStep, { token, node }: OwnToken, grant: KnownGran
 
 /** RG8: two grants with one token prove fraud by the arbiter (ID4). The node stops, keeps both, and waits for an operator. */
 function freeze(step: CurrentStep, known: OwnToken, other: KnownGrant): void {
-  leaveOffice(step, 'tokenConflict', null)
+  endMastership(step, 'tokenConflict', null)
   step.events.push({ kind: 'tokenConflict', code: 'TOKEN_CONFLICT', known, knownGrant: step.state.grant, other })
   const why = `${formatToken(known.token)} names ${known.node} and ${other.mastership.node}`
   setState(step, { asked: null, suspectedSince: null })

@@ -7,7 +7,7 @@ import { successor } from './candidates.ts'
 import type { CurrentStep } from './current-step.ts'
 import { become } from './current-step.ts'
 import type { Input } from './inputs.ts'
-import { leaveOffice } from './mastership.ts'
+import { endMastership } from './mastership.ts'
 
 export function onResign(step: CurrentStep, { to, leaving, why: reason = 'as requested' }: Input<'resign'>): void {
   const { role } = step.state
@@ -32,7 +32,7 @@ export function onResign(step: CurrentStep, { to, leaving, why: reason = 'as req
   }
   // No node can take over, so this one may resume at its token when it is back (RG2).
   step.events.push({ kind: 'noSuccessor', why })
-  leaveOffice(step, 'stopping', null)
+  endMastership(step, 'stopping', null)
   become(step, { kind: 'stopped' }, 'this node is shutting down without a successor')
 }
 
@@ -97,7 +97,7 @@ export function onHandoverOverdue(step: CurrentStep): void {
 function giveUp(step: CurrentStep): void {
   const { role } = step.state
   if (role.kind !== 'resigning') return
-  leaveOffice(step, role.leaving ? 'stopping' : 'resigned', null)
+  endMastership(step, role.leaving ? 'stopping' : 'resigned', null)
   become(step, role.leaving ? { kind: 'stopped' } : { kind: 'follower' }, 'no node took over')
 }
 

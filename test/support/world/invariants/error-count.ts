@@ -59,7 +59,7 @@ export class ErrorCount {
       }
       case 'accusation': {
         const { by, against, height, round } = input
-        if (by.cluster === against.cluster || !this.#inOffice(against)) return
+        if (by.cluster === against.cluster || !this.#isMaster(against)) return
         const what = `invalid ${height}/${round}`
         const key = `${keyOf(against)} ${what}`
         const accusers = (this.#accusers.get(key) ?? new Set()).add(by.cluster)
@@ -129,7 +129,7 @@ export class ErrorCount {
 
   #once(by: Reporter, what: string, kind: ErrorKind, now: number): void {
     const key = `${keyOf(by)} ${what}`
-    if (!this.#inOffice(by) || this.#counted.has(key)) return
+    if (!this.#isMaster(by) || this.#counted.has(key)) return
     this.#counted.add(key)
     this.#count(by.cluster, kind, now)
   }
@@ -138,7 +138,7 @@ export class ErrorCount {
     this.#errors.set(cluster, [...(this.#errors.get(cluster) ?? []), { at: now, kind }])
   }
 
-  #inOffice(by: Reporter): boolean {
+  #isMaster(by: Reporter): boolean {
     const master = this.#masters.get(by.cluster)
     return master !== undefined && sameToken(master, by) && master.node === by.node
   }

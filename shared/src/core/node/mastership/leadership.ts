@@ -29,7 +29,7 @@ export function beginLeading(step: CurrentStep, grant: KnownGrant): void {
     informAll(step)
     return
   }
-  takeOffice(step, mastership.recovering, token)
+  startAsMaster(step, mastership.recovering, token)
   releaseDecided(step)
   runGuard(step, { kind: 'lead', token, syncSet, version, nonce: processNonce(step, token) })
   if (mastership.recovering) loseSignatures(step)
@@ -40,19 +40,19 @@ export function beginLeading(step: CurrentStep, grant: KnownGrant): void {
 export function resumeLeading(step: CurrentStep): void {
   const { required } = step.state
   assert(required !== null, 'RG2: resuming without a required set on disk')
-  if (step.state.current) takeOfficeAgain(step, true)
+  if (step.state.current) leadAgain(step, true)
   else beginReturning(step, required, true)
 }
 
 /** RG2: the log has proved to be current. The required set on disk may have changed in the meantime (RG4). */
-export function takeOfficeAgain(step: CurrentStep, resumed: boolean): void {
+export function leadAgain(step: CurrentStep, resumed: boolean): void {
   const { required } = step.state
   assert(required !== null, 'RG4: the required set is on disk before it counts')
   // The grant on disk says `recovering`. That the recovery has ended is stored separately.
   const { masterships, config, recovered } = step.state
   const known = masterships.get(config.election.cluster)
   const ended = recovered !== null && sameToken(recovered, required.token)
-  takeOffice(
+  startAsMaster(
     step,
     known !== undefined && sameToken(known, required.token) && known.recovering && !ended,
     required.token,
@@ -62,7 +62,7 @@ export function takeOfficeAgain(step: CurrentStep, resumed: boolean): void {
   announce(step, required.token, resumed)
 }
 
-function takeOffice(step: CurrentStep, recovering: boolean, token: Token): void {
+function startAsMaster(step: CurrentStep, recovering: boolean, token: Token): void {
   const { now } = step.context
   const recovery = recovering ? blankRecovery(step.state, now) : null
   step.state = {

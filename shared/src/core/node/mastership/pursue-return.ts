@@ -13,7 +13,7 @@ import { askForActs, hasAnswers, isQuorum } from '../peers/act-questions.ts'
 import { isLogged } from '../recovery/binding-acts.ts'
 import { decidedElsewhere } from '../results/results.ts'
 import { type NodeState, tipHeight } from '../state.ts'
-import { takeOfficeAgain } from './leadership.ts'
+import { leadAgain } from './leadership.ts'
 import { runElection } from './run-election.ts'
 
 const LOOK_MS = 100 as Ms
@@ -50,7 +50,7 @@ export function pursueReturn(step: CurrentStep): void {
   } else if (complete) {
     if (isBehind(step)) return
     step.state = { ...step.state, returning: null }
-    takeOfficeAgain(step, returning.resumed)
+    leadAgain(step, returning.resumed)
   } else if (!role.mayRemove && (late || awaitsOnlyDead(config.election.node, role)))
     runGuard(step, { kind: 'mayRemove' })
 }

@@ -13,7 +13,7 @@ import type { Scene } from './scene.ts'
 /** Clocks of machines differ by at most 500 ppm. */
 const CLOCK_SLACK_MS = 5
 
-export class Offices {
+export class Masterships {
   readonly #scene: Scene
   readonly #held: Held
   /** When each authority last heard its master as master, by the authority's own clock. */
