@@ -254,7 +254,7 @@ export const LIMITS = {
   tailSpans: 1_024,
   /** Decided heights whose log entries are kept for slow followers (GU6). */
   logHeightsKept: 64,
-  /** RC3: records above the tip in one log transfer: the acts of one or two heights in up to `roundsKept` rounds, and their blocks. */
+  /** RC3: entries above the tip in one log transfer: the acts of one or two heights in up to `roundsKept` rounds, and their blocks. */
   transferEntries: 1_024,
   /**
    * EL8: a node that left the sync set is added again after this delay at the earliest. The delay doubles each time and

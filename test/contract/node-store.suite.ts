@@ -1,7 +1,7 @@
 /** What every `NodeStore` must do. Each implementation has a test file that runs this suite. */
 import { ZERO_HASH } from '@baton/shared/codec/hash-bytes'
 import { logEntryHash } from '@baton/shared/codec/log-entry'
-import type { LogEntry, RecordKind, RequiredSet } from '@baton/shared/core/guard/types'
+import type { EntryKind, LogEntry, RequiredSet } from '@baton/shared/core/guard/types'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { RecordedReshape } from '@baton/shared/crypto/recorded-sync-set'
 import type { Mastership } from '@baton/shared/crypto/statement-types'
@@ -285,7 +285,7 @@ function mastership(cluster: string, epoch: number): Mastership {
 }
 
 /** Entries of 10 bytes that continue the hash chain from `base`. */
-function chain(count: number, kinds: RecordKind[] = [], base = firstBase, token = TOKEN): LogEntry[] {
+function chain(count: number, kinds: EntryKind[] = [], base = firstBase, token = TOKEN): LogEntry[] {
   const entries: LogEntry[] = []
   let previous: Hash = base.hash
   for (let i = 0; i < count; i++) {

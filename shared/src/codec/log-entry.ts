@@ -1,14 +1,14 @@
 /** The hash that chains the log of a cluster (GU3). */
-import type { LogEntry, RecordKind } from '../core/guard/types.ts'
+import type { EntryKind, LogEntry } from '../core/guard/types.ts'
 import type { HashFunction } from '../core/step.ts'
 import type { Hash } from '../ids.ts'
 import { encodeCanonical } from './cbor.ts'
 import { hashToBytes } from './hash-bytes.ts'
 
-export { decodeRecord, encodeRecord } from './record.ts'
+export { decodeContent, encodeContent } from './entry-content.ts'
 
 /** The order defines the numbers in messages and hashes: only append. */
-export const RECORD_KINDS: readonly RecordKind[] = [
+export const ENTRY_KINDS: readonly EntryKind[] = [
   'barrier',
   'body',
   'proposal',

@@ -1,4 +1,4 @@
-/** Fields of a `signature` record: what binds the next signature for a foreign engine (SG1). */
+/** Fields of a `signature` entry: what binds the next signature for a foreign engine (SG1). */
 import { SIGN_STEPS, type SignState } from '../core/signer/sign-rules.ts'
 import { LIMITS } from '../limits.ts'
 import type { FieldReader } from './field-reader.ts'

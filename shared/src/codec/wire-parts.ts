@@ -6,7 +6,7 @@ import type { Token } from '../ids.ts'
 import { LIMITS } from '../limits.ts'
 import type { FieldReader } from './field-reader.ts'
 import { hashToBytes } from './hash-bytes.ts'
-import { RECORD_KINDS } from './log-entry.ts'
+import { ENTRY_KINDS } from './log-entry.ts'
 
 const VOTE_TYPES: readonly VoteType[] = ['prevote', 'precommit']
 
@@ -35,7 +35,7 @@ export function readSpan(fields: FieldReader): TailSpan {
 }
 
 export function writeEntry(entry: LogEntry): readonly unknown[] {
-  const kind = RECORD_KINDS.indexOf(entry.kind)
+  const kind = ENTRY_KINDS.indexOf(entry.kind)
   return [
     entry.index,
     ...writeToken(entry.token),
@@ -50,7 +50,7 @@ export function readEntry(fields: FieldReader): LogEntry {
   return {
     index: fields.logIndex(),
     token: fields.token(),
-    kind: fields.indexOf(RECORD_KINDS),
+    kind: fields.indexOf(ENTRY_KINDS),
     body: fields.bytes(LIMITS.blockBytes),
     previous: fields.hash(),
     hash: fields.hash(),

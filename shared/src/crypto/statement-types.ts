@@ -59,7 +59,7 @@ export interface Grant {
   readonly version: Version
   readonly node: NodeId
   readonly syncSet: readonly NodeId[]
-  /** The new master lacks the vote records of earlier masters (RG6, RC1). */
+  /** The new master lacks the logged votes of earlier masters (RG6, RC1). */
   readonly recovering: boolean
   /** The next standby, only announced here (EL7). */
   readonly coming: NodeId | null

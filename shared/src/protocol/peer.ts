@@ -36,7 +36,7 @@ export interface Heartbeat {
   readonly t: 'heartbeat'
   readonly token: Token
   readonly role: 'master' | 'follower'
-  /** The sender's event loop or disk is stalled, or it can hold no record (RG3). */
+  /** The sender's event loop or disk is stalled, or it can hold no entry (RG3). */
   readonly stalled: boolean
   readonly durableIndex: LogIndex
   readonly height: number
@@ -103,7 +103,7 @@ export interface WantHeight {
 }
 
 /**
- * RC1, to the recovering master: the sender's cluster holds a record of the recovering token of `cluster` and refuses
+ * RC1, to the recovering master: the sender's cluster holds an entry of the recovering token of `cluster` and refuses
  * older tokens of it above `height`, the height it is working on.
  */
 export interface EpochAck {

@@ -6,7 +6,7 @@ import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { decodeRecord } from '@baton/shared/codec/record'
+import { decodeContent } from '@baton/shared/codec/entry-content'
 import type { SignLock, SignRequest, SignStep } from '@baton/shared/core/signer/sign-rules'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { CometbftChain, killEngine } from '../../../node-runtime/src/local-network/cometbft/chain.ts'
@@ -67,7 +67,7 @@ function lockOf(node: string): SignLock | null {
   const database = new DatabaseSync(join(dataFolder, 'node.db'), { readOnly: true })
   try {
     const query = "SELECT body FROM log WHERE kind = 'signature' ORDER BY position DESC LIMIT 1"
-    const record = decodeRecord('signature', database.prepare(query).get()!.body as Uint8Array)
+    const record = decodeContent('signature', database.prepare(query).get()!.body as Uint8Array)
     return record.ok && record.value.kind === 'signature' ? record.value.state.lock : null
   } finally {
     database.close()

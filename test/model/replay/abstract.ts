@@ -1,9 +1,9 @@
 /** The abstraction function: translates a state of the real machines into that of the spec (`state.qnt`). */
-import { decodeRecord } from '@baton/shared/codec/record'
+import { decodeContent } from '@baton/shared/codec/entry-content'
 import type { LogEntry } from '@baton/shared/core/guard/types'
 import { type Cluster, NODES, type Place, place, type Request, type View } from '../cluster/types.ts'
+import { heightOfDecided, voteValue } from './entries.ts'
 import { type SpecEntry, type SpecHost, type SpecRequest, type SpecState, type SpecView, sorted } from './itf.ts'
-import { heightOfDecided, voteValue } from './records.ts'
 
 export type Compared = Pick<SpecState, 'views' | 'requests'> & {
   readonly hosts: Readonly<Record<string, Omit<SpecHost, 'handed'>>>
@@ -58,9 +58,9 @@ function entriesOf(entries: readonly LogEntry[]): readonly SpecEntry[] {
   let life = 0
   return entries.map((entry) => {
     const { epoch } = entry.token
-    const record = decodeRecord(entry.kind, entry.body)
-    if (!record.ok) throw new Error(`entry ${entry.index} cannot be read`)
-    const { value } = record
+    const content = decodeContent(entry.kind, entry.body)
+    if (!content.ok) throw new Error(`entry ${entry.index} cannot be read`)
+    const { value } = content
     if (value.kind === 'barrier') life = lifeOf(value.process)
     const written = { kind: entry.kind, epoch, life }
     if (value.kind === 'vote') return { ...written, height: value.height, value: voteValue(value.block) }

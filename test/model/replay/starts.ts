@@ -4,8 +4,8 @@ import { claimOf, cross, foundCluster, hear } from '../cluster/acts.ts'
 import { commitPlace, deliverAll, runGuard } from '../cluster/guards.ts'
 import { arrive } from '../cluster/registry.ts'
 import { type Cluster, NODES } from '../cluster/types.ts'
+import { decided, voteFor } from './entries.ts'
 import { add, attach, notYetLinked } from './links.ts'
-import { decided, voteFor } from './records.ts'
 
 const [A, B, C] = NODES
 

@@ -4,7 +4,7 @@ import { claimOf, crash, cross, hear, news, owesItsLog, restart } from '../clust
 import { breakLink, commitPlace, deliver, runGuard } from '../cluster/guards.ts'
 import { arrive, endRecovery } from '../cluster/registry.ts'
 import { type Cluster, isLeading, NODES, place } from '../cluster/types.ts'
-import { voteFor } from '../replay/records.ts'
+import { voteFor } from '../replay/entries.ts'
 import type { Bounds, Spent } from './bounds.ts'
 
 export interface Move {

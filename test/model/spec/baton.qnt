@@ -320,7 +320,7 @@ module baton {
   val twoMastersAtOnce = NODES.filter(n => leads(s.hosts.get(n))).size() >= 2
   /// A lock survives a switch: one vote is released under two epochs.
   val oneVoteUnderTwoEpochs = s.released.exists(v => s.released.exists(w => v.height == w.height and v.epoch < w.epoch))
-  /// A record that was streamed but not held is dropped by the next epoch.
+  /// An entry that was streamed but not held is dropped by the next epoch.
   val unheldIsDropped = NODES.exists(n => NODES.exists(m => {
     val h = s.hosts.get(m)
     leads(s.hosts.get(n)) and common(h.log, s.hosts.get(n).log) < h.log.length() and h.role == "following"

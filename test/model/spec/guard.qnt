@@ -6,7 +6,7 @@ module guard {
   pure def entry(h: Host, kind: str, height: int, value: int): Entry =
     { kind: kind, epoch: h.promised, life: h.life, height: height, value: value }
 
-  /// Every node except the master whose disk must store a record.
+  /// Every node except the master whose disk must store an entry.
   pure def others(n: Node, h: Host): Set[Node] =
     h.required.syncSet.union(h.required.pending).exclude(Set(n))
 
@@ -33,7 +33,7 @@ module guard {
     { ...s, hosts: s.hosts.set(n, after), truth: if (counts) sure(after) else s.truth }
   }
 
-  /// Every step except writing a record starts with the node's log synced.
+  /// Every step except writing an entry starts with the node's log synced.
   pure def settled(h: Host): Host = { ...h, synced: h.log.length() }
 
   pure def nobody(number: int): Node -> int = NODES.mapBy(_ => number)
@@ -88,7 +88,7 @@ module guard {
       kind: "reshape", epoch: h.promised, version: h.required.version, node: n, life: 0, syncSet: h.asked })) }
   }
 
-  /// Writes and streams a record. It is synced on this disk only with the next step.
+  /// Writes and streams an entry. It is synced on this disk only with the next step.
   pure def write(s: State, n: Node, e: Entry): State = {
     val h = s.hosts.get(n)
     place(s, n, { ...h, log: h.log.append(e),

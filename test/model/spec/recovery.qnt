@@ -14,7 +14,7 @@ module recovery {
   /// The height that the other clusters are working on.
   pure def working(s: State): int = s.chain.length() + 1
 
-  /// Another cluster's master learns of a recovering epoch, stores it as a held record, and replies with its working height.
+  /// Another cluster's master learns of a recovering epoch, stores it as a held entry, and replies with its working height.
   pure def acknowledgeEpoch(s: State, q: Cluster, epoch: int): State =
     { ...s, peers: s.peers.set(q, { knows: epoch, said: working(s) }) }
 

@@ -33,7 +33,7 @@ module registry {
         lastClean: if (not(recovering)) NO_CLEAN
           else if (begins) { epoch: v.epoch, syncSet: v.syncSet } else v.lastClean
       }),
-      // Only here are held records given up, because the nodes that have them are lost.
+      // Only here are held entries given up, because the nodes that have them are lost.
       truth: if (recovering and not(clean)) [] else s.truth,
       truthFrom: if (recovering and not(clean)) r.epoch else s.truthFrom
     }

@@ -16,7 +16,7 @@ import type { Fault, Stage } from './stage.ts'
 
 /**
  * RG4: a returning master removes absent nodes from its sync set. When the master has an old disk, its cluster can
- * thereby lose records that only those nodes have, as if all its disks had been put back (`putBackMember`).
+ * thereby lose entries that only those nodes have, as if all its disks had been put back (`putBackMember`).
  */
 export function forgetsByLeavingOut(
   world: World,
@@ -92,7 +92,7 @@ export const oldStandbyFaults = {
     weight: 0.3,
     strike: (stage, random) => putBackOrdered(stage, random, 200, () => {}),
   },
-  /** The link to the old master, which alone has the last records, closes for a moment just when the standby is granted. */
+  /** The link to the old master, which alone has the last entries, closes for a moment just when the standby is granted. */
   putBackOrderedCut: {
     weight: 0.15,
     strike: (stage, random) => {

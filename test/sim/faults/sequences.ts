@@ -129,7 +129,7 @@ export const sequenceFaults = {
       if (pair === null) return null
       const { master } = pair
       const authority = stage.world.authorities.get(master.cluster)!
-      // MJ1: arbiter nodes are not asked to show what they hold, so this would end with held records given up although no disk was lost.
+      // MJ1: arbiter nodes are not asked to show what they hold, so this would end with held entries given up although no disk was lost.
       if (authority.arbiter === 'majority') return null
       const [diesAfter, deadFor, raiseAfterMs] = [
         random.between(10, 500),

@@ -38,14 +38,14 @@ export const CONSENSUS_MUTANTS: readonly Mutant[] = [
     'lock-does-not-travel',
     'a new master does not take over the lock of its predecessor',
     'consensus/resume.ts',
-    'locked = { round: record.round, block: record.block }',
+    'locked = { round: content.round, block: content.block }',
     'locked = null',
   ),
   mutant(
     'own-votes-forgotten',
     'a new master does not take over the votes of its predecessor',
     'consensus/resume.ts',
-    'acts = withVote(acts, record.round, record.type, record.block)',
+    'acts = withVote(acts, content.round, content.type, content.block)',
     '',
   ),
   mutant(
@@ -119,7 +119,7 @@ export const CONSENSUS_MUTANTS: readonly Mutant[] = [
     'own-proposal-forgotten',
     'a new master does not take over the proposals of its predecessor, and makes new ones',
     'node/heights/height.ts',
-    '.filter((act) => act.record.height === height)',
-    ".filter((act) => act.record.height === height && act.record.kind === 'vote')",
+    '.filter((act) => act.content.height === height)',
+    ".filter((act) => act.content.height === height && act.content.kind === 'vote')",
   ),
 ]

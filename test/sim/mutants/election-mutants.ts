@@ -66,7 +66,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     'foreign-token-of-the-log-not-learned',
     'a follower does not learn the tokens of other clusters from its log',
     'node/log/interpret.ts',
-    "if (from === 'master') learnToken(step, record.credential)",
+    "if (from === 'master') learnToken(step, content.credential)",
     '',
   ),
   mutant(

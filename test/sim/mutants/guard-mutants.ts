@@ -4,7 +4,7 @@ import { type Mutant, mutant } from './mutant.ts'
 export const GUARD_MUTANTS: readonly Mutant[] = [
   mutant(
     'released-before-held',
-    'a record counts as held when only the master has it on disk: the guard is switched off',
+    'an entry counts as held when only the master has it on disk: the guard is switched off',
     'guard/held.ts',
     'for (const node of requiredOthers(state.policy, role)) {',
     'for (const node of [] as NodeId[]) {',
@@ -55,7 +55,7 @@ export const GUARD_MUTANTS: readonly Mutant[] = [
   mutant(
     'acknowledged-before-held',
     'clients get an answer when a decided block is written, not when it is held',
-    'node/log/log-records.ts',
+    'node/log/log-entries.ts',
     `  const entry = { index: index as never, certificate, certified, asked: false }`,
     `  step.send.push({ kind: 'heldHeight', height: certificate.height })
   const entry = { index: index as never, certificate, certified, asked: false }`,

@@ -35,13 +35,13 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
   mutant(
     'epoch-acknowledged-before-held',
     "another cluster's recovering epoch is acknowledged before it is held, so that a failover loses it",
-    'node/log/log-records.ts',
-    "writeRecord(step, { kind: 'token', credential, height }, release)",
+    'node/log/log-entries.ts',
+    "writeEntry(step, { kind: 'token', credential, height }, release)",
     `step.state = { ...step.state, heldTokens: new Map(step.state.heldTokens).set(cluster, { generation, epoch }) }
   const holder = step.state.masterships.get(cluster)!.node
   const message = { t: 'epochAck', cluster, token: { generation, epoch }, height: workingHeight(step.state) } as const
   if (recovering && step.state.recovery === null && step.state.links.has(holder)) step.send.push({ kind: 'peer', to: holder, message })
-  writeRecord(step, { kind: 'token', credential, height }, release)`,
+  writeEntry(step, { kind: 'token', credential, height }, release)`,
   ),
   mutant(
     'recovery-without-silence',

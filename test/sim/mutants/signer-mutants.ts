@@ -1,7 +1,7 @@
 /** Defects of what a cluster signs for a foreign engine (SG1 to SG3). */
 import { type Mutant, mutant } from './mutant.ts'
 
-const HELD = "writeRecord(step, { kind: 'signature', state }, { kind: 'signature', request, date })\n}\n\n/** SG3"
+const HELD = "writeEntry(step, { kind: 'signature', state }, { kind: 'signature', request, date })\n}\n\n/** SG3"
 
 export const SIGNER_MUTANTS: readonly Mutant[] = [
   mutant(
@@ -20,10 +20,10 @@ export const SIGNER_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     'signature-before-its-record',
-    'a signature leaves before its record is held',
+    'a signature leaves before its entry is held',
     'node/log/sign-for-engine.ts',
     HELD,
-    `writeRecord(step, { kind: 'signature', state }, null)
+    `writeEntry(step, { kind: 'signature', state }, null)
   step.send.push({ kind: 'signature', token: step.state.guard.token, request, date })\n}\n\n/** SG3`,
   ),
 ]

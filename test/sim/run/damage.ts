@@ -47,7 +47,7 @@ export interface Circumstances {
   readonly round: number
   /** Remaining time of the slowest commit that began before its disk was repaired. */
   readonly stallMs: number
-  /** Time for the records of one height to reach a standby. */
+  /** Time for the entries of one height to reach a standby. */
   readonly streamMs: number
 }
 
@@ -79,7 +79,7 @@ export function goesOnWithinMs(damage: Damage, { policy, round, stallMs, streamM
 }
 
 /** A block, its proposal, own votes and the decision. In addition, there are tokens of other clusters. */
-const RECORDS_OF_A_HEIGHT = 5
+const ENTRIES_OF_A_HEIGHT = 5
 
 type Stream = Pick<RunSpec, 'jitterMs' | 'appendEntries'>
 
@@ -89,7 +89,7 @@ export function circumstancesOf(world: World, { jitterMs, appendEntries }: Strea
   const alive = [...world.hosts.values()].filter((host) => host.alive)
   const rounds = alive.map(({ state: { consensus } }) => (consensus.kind === 'running' ? consensus.round : 0))
   const stalls = alive.map(({ commitsUntil }) => commitsUntil - world.now)
-  const messages = Math.ceil((RECORDS_OF_A_HEIGHT + world.genesis.clusters.length) / appendEntries)
+  const messages = Math.ceil((ENTRIES_OF_A_HEIGHT + world.genesis.clusters.length) / appendEntries)
   return {
     policy,
     round: Math.max(0, ...rounds),

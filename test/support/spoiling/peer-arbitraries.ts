@@ -1,5 +1,5 @@
 /** Arbitraries for every message that a correct node can send. */
-import { RECORD_KINDS } from '@baton/shared/codec/log-entry'
+import { ENTRY_KINDS } from '@baton/shared/codec/log-entry'
 import { type PeerMessage, STATE_PAGES } from '@baton/shared/protocol/peer'
 import fc, { type Arbitrary } from 'fast-check'
 
@@ -26,7 +26,7 @@ const vote = fc.record({ ...own, type: fc.constantFrom('prevote', 'precommit'), 
 const entry = fc.record({
   index: count,
   token,
-  kind: fc.constantFrom(...RECORD_KINDS),
+  kind: fc.constantFrom(...ENTRY_KINDS),
   body: bytes,
   previous: hash,
   hash,

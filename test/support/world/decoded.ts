@@ -1,8 +1,8 @@
 /** Decodes immutable bytes once, because every host of a world reads the same bytes. */
 import { decodeBlock } from '@baton/shared/codec/block'
 import { decodeCertificate } from '@baton/shared/codec/certificate'
-import { decodeRecord } from '@baton/shared/codec/record'
-import type { LogRecord } from '@baton/shared/core/guard/records'
+import { decodeContent } from '@baton/shared/codec/entry-content'
+import type { EntryContent } from '@baton/shared/core/guard/entry-content'
 import type { LogEntry } from '@baton/shared/core/guard/types'
 import type { Block, CommitCertificate } from '@baton/shared/core/ledger/types'
 import { sha256 } from '@baton/shared/crypto/hash-node'
@@ -10,7 +10,7 @@ import type { Result } from '@baton/shared/result'
 
 const blocks = new WeakMap<Uint8Array, Result<Block>>()
 const certificates = new WeakMap<Uint8Array, CommitCertificate>()
-const records = new WeakMap<LogEntry, LogRecord>()
+const contents = new WeakMap<LogEntry, EntryContent>()
 const undamaged = new WeakMap<Uint8Array, Uint8Array>()
 
 /** A copy with one bit flipped. The invariants go on reading what was written, since its node notices the damage only when it starts. */
@@ -50,12 +50,12 @@ export function certificateIn(bytes: Uint8Array): CommitCertificate {
   return decoded.value
 }
 
-/** Throws if the entry is not a valid record. */
-export function recordIn(entry: LogEntry): LogRecord {
-  const known = records.get(entry)
+/** Throws if the entry has no valid content. */
+export function contentOf(entry: LogEntry): EntryContent {
+  const known = contents.get(entry)
   if (known !== undefined) return known
-  const decoded = decodeRecord(entry.kind, asWritten(entry.body))
-  if (!decoded.ok) throw new Error(`not a record: ${decoded.why}`)
-  records.set(entry, decoded.value)
+  const decoded = decodeContent(entry.kind, asWritten(entry.body))
+  if (!decoded.ok) throw new Error(`not an entry: ${decoded.why}`)
+  contents.set(entry, decoded.value)
   return decoded.value
 }

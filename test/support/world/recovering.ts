@@ -1,5 +1,5 @@
 /** Worlds in which a cluster has lost its whole sync set, and what recovery tests ask of them. */
-import { decodeRecord } from '@baton/shared/codec/record'
+import { decodeContent } from '@baton/shared/codec/entry-content'
 import type { NodeEvent } from '@baton/shared/core/node/io'
 import { isLeading } from '@baton/shared/core/node/state'
 import type { OperatorAction } from '@baton/shared/core/registry/messages'
@@ -60,8 +60,8 @@ export function eventsOf<Name extends NodeEvent['kind']>(
 export function actsUnder(host: Host, epoch: number): readonly number[] {
   return host.disk.entries.flatMap(({ kind, body, token }) => {
     if (token.epoch !== epoch || (kind !== 'vote' && kind !== 'proposal')) return []
-    const record = decodeRecord(kind, body)
-    return record.ok && 'height' in record.value ? [record.value.height] : []
+    const content = decodeContent(kind, body)
+    return content.ok && 'height' in content.value ? [content.value.height] : []
   })
 }
 

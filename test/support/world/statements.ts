@@ -152,7 +152,7 @@ export function openResignation(jws: Jws): Resignation | null {
   }
 }
 
-/** The member record of a node: what its owner has certified and what the node says itself. */
+/** The member registration of a node: what its owner has certified and what the node says itself. */
 export function memberOf(host: Pick<Host, 'node' | 'cluster' | 'site'>): Member {
   return {
     node: host.node,

@@ -259,7 +259,7 @@ export class Watch {
   }
 }
 
-/** After a recovering grant, or when a restore ends before all nodes have answered, held records may be lost. */
+/** After a recovering grant, or when a restore ends before all nodes have answered, held entries may be lost. */
 function givesUp({ write, events }: RegistryStep): boolean {
   return (
     write.some((each) => each.kind === 'grant' && each.grant.recovering) ||

@@ -1,6 +1,6 @@
-import { isIntactEntry, logEntryHash, RECORD_KINDS } from '@baton/shared/codec/log-entry'
-import { decodeRecord, encodeRecord } from '@baton/shared/codec/record'
-import type { LogRecord } from '@baton/shared/core/guard/records'
+import { decodeContent, encodeContent } from '@baton/shared/codec/entry-content'
+import { ENTRY_KINDS, isIntactEntry, logEntryHash } from '@baton/shared/codec/log-entry'
+import type { EntryContent } from '@baton/shared/core/guard/entry-content'
 import type { LogEntry } from '@baton/shared/core/guard/types'
 import { toHex } from '@baton/shared/crypto/bytes'
 import { sha256 } from '@baton/shared/crypto/hash-node'
@@ -14,7 +14,7 @@ import { C1, C1B, HASH_A, HASH_B, OPAQUE_JWS } from '../../support/samples/fixed
 const token = { generation: 0 as Generation, epoch: 3 as Epoch }
 const height = 9 as Height
 const round = 1 as Round
-const RECORDS: { readonly [K in LogRecord['kind']]: Extract<LogRecord, { readonly kind: K }> } = {
+const CONTENTS: { readonly [K in EntryContent['kind']]: Extract<EntryContent, { readonly kind: K }> } = {
   barrier: { kind: 'barrier', process: 'nonce-of-claim' },
   body: { kind: 'body', block: Uint8Array.of(1, 2, 3) },
   proposal: { kind: 'proposal', height, round, validRound: -1, block: HASH_A },
@@ -38,28 +38,28 @@ const RECORDS: { readonly [K in LogRecord['kind']]: Extract<LogRecord, { readonl
     },
   },
 }
-const entryOf = (record: LogRecord): Omit<LogEntry, 'hash'> => ({
+const entryOf = (content: EntryContent): Omit<LogEntry, 'hash'> => ({
   index: 42 as LogIndex,
   token,
-  kind: record.kind,
-  body: encodeRecord(record),
+  kind: content.kind,
+  body: encodeContent(content),
   previous: HASH_B,
 })
 
 test('[GU3] body and hash of an entry of every kind match the stored ones', () => {
-  const stored = RECORD_KINDS.map((kind) => {
-    const entry = entryOf(RECORDS[kind])
+  const stored = ENTRY_KINDS.map((kind) => {
+    const entry = entryOf(CONTENTS[kind])
     return [kind, { body: toHex(entry.body), hash: logEntryHash(sha256, entry) }]
   })
   expectGolden('log-entries', Object.fromEntries(stored))
 })
 
-test.each(RECORD_KINDS)('[GU3] a %s record can be decoded again', (kind) => {
-  expect(decodeRecord(kind, encodeRecord(RECORDS[kind]))).toEqual({ ok: true, value: RECORDS[kind] })
+test.each(ENTRY_KINDS)('[GU3] a %s entry can be decoded again', (kind) => {
+  expect(decodeContent(kind, encodeContent(CONTENTS[kind]))).toEqual({ ok: true, value: CONTENTS[kind] })
 })
 
 test('[GU3] the hash covers every field of an entry', () => {
-  const entry = entryOf(RECORDS.vote)
+  const entry = entryOf(CONTENTS.vote)
   const others: Omit<LogEntry, 'hash'>[] = [
     { ...entry, index: 43 as LogIndex },
     { ...entry, token: { ...entry.token, epoch: 4 as Epoch } },
@@ -76,13 +76,13 @@ test('[GU3] the hash covers every field of an entry', () => {
   expect(isIntactEntry(sha256, { ...whole, body: Uint8Array.of(0) })).toBe(false)
 })
 
-test('[GU3] any bytes are either the only encoding of a record, or refused', () => {
+test('[GU3] any bytes are either the only encoding of an entry, or refused', () => {
   fc.assert(
-    fc.property(fc.constantFrom(...RECORD_KINDS), fc.uint8Array({ maxLength: 60 }), fc.nat(), (kind, bytes, at) => {
-      const changed = encodeRecord(RECORDS[kind])
+    fc.property(fc.constantFrom(...ENTRY_KINDS), fc.uint8Array({ maxLength: 60 }), fc.nat(), (kind, bytes, at) => {
+      const changed = encodeContent(CONTENTS[kind])
       for (const body of [bytes, changed.with(at % changed.length, bytes[0] ?? 0)]) {
-        const decoded = decodeRecord(kind, body)
-        if (decoded.ok) expect(encodeRecord(decoded.value)).toEqual(body)
+        const decoded = decodeContent(kind, body)
+        if (decoded.ok) expect(encodeContent(decoded.value)).toEqual(body)
         else expect(decoded.code).toBe('PEER_MALFORMED')
       }
     }),
@@ -90,8 +90,8 @@ test('[GU3] any bytes are either the only encoding of a record, or refused', () 
   )
 })
 
-test('[GU3] a record of one kind is never read as another', () => {
-  expect(decodeRecord('proposal', encodeRecord(RECORDS.vote))).toMatchObject({ ok: false })
-  expect(decodeRecord('vote', encodeRecord(RECORDS.proposal))).toMatchObject({ ok: false })
-  expect(decodeRecord('token', encodeRecord(RECORDS.barrier))).toMatchObject({ ok: false })
+test('[GU3] an entry of one kind is never read as another', () => {
+  expect(decodeContent('proposal', encodeContent(CONTENTS.vote))).toMatchObject({ ok: false })
+  expect(decodeContent('vote', encodeContent(CONTENTS.proposal))).toMatchObject({ ok: false })
+  expect(decodeContent('token', encodeContent(CONTENTS.barrier))).toMatchObject({ ok: false })
 })

@@ -3,7 +3,7 @@
 import { checkConsensus } from '@baton/shared/core/consensus/invariants'
 import { type ConsensusOutput, consensusStep, IDLE } from '@baton/shared/core/consensus/machine'
 import type { Proposal, Vote, VoteType } from '@baton/shared/core/consensus/messages'
-import { type OwnRecord, type PolkaRecord, resumeFrom } from '@baton/shared/core/consensus/resume'
+import { type ActContent, type PolkaContent, resumeFrom } from '@baton/shared/core/consensus/resume'
 import type {
   ConsensusEvent,
   ConsensusInput,
@@ -48,15 +48,15 @@ export function proposal(cluster: ClusterId, at: number, block: Hash, validRound
   return { cluster, ...epoch(1), height: HEIGHT, round: round(at), validRound, block, signature: new Uint8Array(0) }
 }
 
-export function ownVote(type: VoteType, at: number, block: Hash | null): OwnRecord {
+export function ownVote(type: VoteType, at: number, block: Hash | null): ActContent {
   return { kind: 'vote', height: HEIGHT, round: round(at), type, block }
 }
 
-export function ownProposal(at: number, block: Hash, validRound = -1): OwnRecord {
+export function ownProposal(at: number, block: Hash, validRound = -1): ActContent {
   return { kind: 'proposal', height: HEIGHT, round: round(at), validRound, block }
 }
 
-export function polka(at: number, block: Hash, clusters: readonly ClusterId[]): PolkaRecord {
+export function polka(at: number, block: Hash, clusters: readonly ClusterId[]): PolkaContent {
   const votes = clusters.map((cluster) => ({ cluster, ...epoch(1), signature: new Uint8Array(0) }))
   return { kind: 'polka', height: HEIGHT, round: round(at), block, votes }
 }
@@ -69,14 +69,14 @@ export class Bench {
   /** Running timers by kind, in ms. */
   readonly timers = new Map<string, number>()
 
-  /** Starts `self` at `HEIGHT`. It waits, unless there are records. */
+  /** Starts `self` at `HEIGHT`. It waits, unless there are entries. */
   constructor(
     self: ClusterId,
-    options: { records?: (OwnRecord | PolkaRecord)[]; mayVote?: boolean; clusters?: ClusterId[] } = {},
+    options: { entries?: (ActContent | PolkaContent)[]; mayVote?: boolean; clusters?: ClusterId[] } = {},
   ) {
-    const { records = [], mayVote = true, clusters = CLUSTERS } = options
+    const { entries = [], mayVote = true, clusters = CLUSTERS } = options
     this.self = self
-    this.give({ kind: 'start', height: HEIGHT, clusters, self, resume: resumeFrom(records), mayVote })
+    this.give({ kind: 'start', height: HEIGHT, clusters, self, resume: resumeFrom(entries), mayVote })
   }
 
   give(input: ConsensusInput): ConsensusOutput {

@@ -144,7 +144,7 @@ test('[NW3] names the proposer at the start of each round, so that the host can 
 
 test('[NW3 L28] accepts the polka of a discarded round when the current proposal names that round, and no other', () => {
   const at = LIMITS.roundsKept + 17
-  const bench = new Bench(C4, { records: [ownVote('prevote', at - 1, null)] })
+  const bench = new Bench(C4, { entries: [ownVote('prevote', at - 1, null)] })
   bench.votes([C1, C2], 'precommit', at, null)
   bench.asked()
   const refused = bench.vote(C1, 'prevote', 1, B)

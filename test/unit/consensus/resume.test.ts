@@ -15,13 +15,13 @@ test('[GU7] the locked block and the valid block are those of the last non-nil p
   expect(resume).toMatchObject({ round: 3, locked: { round: 1, block: B } })
 })
 
-test('[GU7] without records, the height starts from the beginning', () => {
+test('[GU7] without entries, the height starts from the beginning', () => {
   expect(resumeFrom([])).toBeNull()
 })
 
 test('[GU7] an act that was written under two epochs counts once', () => {
-  const records = [ownVote('prevote', 0, A), ownVote('precommit', 0, A), ownVote('prevote', 0, A)]
-  expect(resumeFrom(records)?.records).toEqual(records.slice(0, 2))
+  const entries = [ownVote('prevote', 0, A), ownVote('precommit', 0, A), ownVote('prevote', 0, A)]
+  expect(resumeFrom(entries)?.entries).toEqual(entries.slice(0, 2))
 })
 
 test('[GU7] a log with two different votes for one round and type stops the process', () => {
@@ -30,8 +30,8 @@ test('[GU7] a log with two different votes for one round and type stops the proc
 })
 
 test('[GU7] a new master releases every recorded act again, in order, and signs no new one', () => {
-  const records = [ownProposal(0, A), ownVote('prevote', 0, A), ownVote('precommit', 0, A)]
-  const bench = new Bench(C1, { records })
+  const entries = [ownProposal(0, A), ownVote('prevote', 0, A), ownVote('precommit', 0, A)]
+  const bench = new Bench(C1, { entries })
   expect(bench.asked()).toEqual(['propose 0 a -1 again', 'prevote 0 a again', 'precommit 0 a again'])
   expect(bench.running).toMatchObject({ round: 0, progress: { step: 'precommit' }, locked: { round: 0, block: A } })
   bench.proposal(0, B)
@@ -41,7 +41,7 @@ test('[GU7] a new master releases every recorded act again, in order, and signs 
 })
 
 test('[GU7] after a recorded prevote, a new master waits in the prevote step', () => {
-  const bench = new Bench(C4, { records: [ownVote('prevote', 1, null)] })
+  const bench = new Bench(C4, { entries: [ownVote('prevote', 1, null)] })
   expect(bench.asked()).toEqual(['prevote 1 nil again'])
   bench.proposal(1, B)
   expect(bench.asked()).toEqual([])
@@ -50,7 +50,7 @@ test('[GU7] after a recorded prevote, a new master waits in the prevote step', (
 })
 
 test('[GU7] a new master of the proposer repeats the recorded proposal and requests no other block', () => {
-  const bench = new Bench(C1, { records: [ownProposal(0, A)] })
+  const bench = new Bench(C1, { entries: [ownProposal(0, A)] })
   expect(bench.asked()).toEqual(['propose 0 a -1 again'])
   expect(bench.timers.get('propose')).toBe(300)
   bench.value(0, B)
@@ -60,7 +60,7 @@ test('[GU7] a new master of the proposer repeats the recorded proposal and reque
 })
 
 test('[GU7] no vote is made in a round below the resumed one', () => {
-  const bench = new Bench(C4, { records: [ownVote('prevote', 2, null)] })
+  const bench = new Bench(C4, { entries: [ownVote('prevote', 2, null)] })
   bench.asked()
   bench.proposal(0, A)
   bench.votes([C1, C2, C3], 'prevote', 0, A)
@@ -70,7 +70,7 @@ test('[GU7] no vote is made in a round below the resumed one', () => {
 })
 
 test('[GU7] a resumed lock rejects a different new block in the next round', () => {
-  const bench = new Bench(C4, { records: [ownVote('prevote', 0, A), ownVote('precommit', 0, A)] })
+  const bench = new Bench(C4, { entries: [ownVote('prevote', 0, A), ownVote('precommit', 0, A)] })
   bench.asked()
   bench.votes([C1, C2], 'precommit', 1, null)
   bench.proposal(1, B)
@@ -78,7 +78,7 @@ test('[GU7] a resumed lock rejects a different new block in the next round', () 
 })
 
 test('[GU7] a resumed proposer that received the polka of its lock proposes the block with the round of the lock', () => {
-  const bench = new Bench(C2, { records: [ownVote('prevote', 0, A), ownVote('precommit', 0, A)] })
+  const bench = new Bench(C2, { entries: [ownVote('prevote', 0, A), ownVote('precommit', 0, A)] })
   bench.asked()
   bench.votes([C1, C2, C3], 'prevote', 0, A)
   bench.votes([C1, C3], 'precommit', 1, null)
@@ -86,31 +86,31 @@ test('[GU7] a resumed proposer that received the polka of its lock proposes the 
 })
 
 test('[GU7] a resumed proposer with the polka of its lock in its log proposes the block with the round of the lock', () => {
-  const records = [ownVote('prevote', 0, A), polka(0, A, [C1, C2, C3]), ownVote('precommit', 0, A)]
-  const bench = new Bench(C2, { records })
+  const entries = [ownVote('prevote', 0, A), polka(0, A, [C1, C2, C3]), ownVote('precommit', 0, A)]
+  const bench = new Bench(C2, { entries })
   expect(bench.asked()).toEqual(['prevote 0 a again', 'precommit 0 a again'])
   bench.votes([C1, C3], 'precommit', 1, null)
   expect(bench.asked()).toEqual(['propose 1 a 0'])
 })
 
 test('[GU7] of several polkas, that of the lock counts, and a polka without a precommit is not a lock', () => {
-  const records = [
+  const entries = [
     ownVote('prevote', 0, A),
     polka(0, A, [C1, C2, C3]),
     ownVote('precommit', 0, A),
     ownVote('prevote', 1, B),
     polka(1, B, [C2, C3, C4]),
   ]
-  expect(resumeFrom(records)).toMatchObject({ locked: { round: 0, block: A }, polka: { round: 0, block: A } })
-  expect(resumeFrom([...records, ownVote('precommit', 1, B)])).toMatchObject({
+  expect(resumeFrom(entries)).toMatchObject({ locked: { round: 0, block: A }, polka: { round: 0, block: A } })
+  expect(resumeFrom([...entries, ownVote('precommit', 1, B)])).toMatchObject({
     locked: { round: 1, block: B },
     polka: { round: 1, block: B },
   })
-  expect(resumeFrom(records)?.records).toHaveLength(3)
+  expect(resumeFrom(entries)?.entries).toHaveLength(3)
 })
 
 test('[GU7] a resumed proposer without the polka of its lock proposes the block as new', () => {
-  const bench = new Bench(C2, { records: [ownVote('prevote', 0, A), ownVote('precommit', 0, A)] })
+  const bench = new Bench(C2, { entries: [ownVote('prevote', 0, A), ownVote('precommit', 0, A)] })
   bench.asked()
   bench.votes([C1, C2], 'prevote', 0, A)
   bench.votes([C1, C3], 'precommit', 1, null)
@@ -120,7 +120,7 @@ test('[GU7] a resumed proposer without the polka of its lock proposes the block 
 })
 
 test('[GU7] a mastership that returns within the height resumes the same way', () => {
-  const bench = new Bench(C4, { records: [ownVote('prevote', 0, A)] })
+  const bench = new Bench(C4, { entries: [ownVote('prevote', 0, A)] })
   bench.votes([C1, C2], 'prevote', 0, A)
   bench.asked()
   const resume = resumeFrom([ownVote('prevote', 0, A), ownVote('precommit', 0, null)])
@@ -130,7 +130,7 @@ test('[GU7] a mastership that returns within the height resumes the same way', (
 })
 
 test('[RC2] an observer enters the resumed round and releases nothing', () => {
-  const bench = new Bench(C4, { records: [ownVote('prevote', 2, A)], mayVote: false })
+  const bench = new Bench(C4, { entries: [ownVote('prevote', 2, A)], mayVote: false })
   expect(bench.running.round).toBe(2)
   expect(bench.asked()).toEqual([])
 })

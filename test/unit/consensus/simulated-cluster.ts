@@ -3,7 +3,7 @@ import { checkConsensus } from '@baton/shared/core/consensus/invariants'
 import { consensusStep, IDLE } from '@baton/shared/core/consensus/machine'
 import type { Proposal, Vote } from '@baton/shared/core/consensus/messages'
 import { allProposals } from '@baton/shared/core/consensus/proposal-book'
-import { type OwnRecord, type PolkaRecord, resumeFrom } from '@baton/shared/core/consensus/resume'
+import { type ActContent, type PolkaContent, resumeFrom } from '@baton/shared/core/consensus/resume'
 import type { ConsensusInput, ConsensusRequest, ConsensusState, InputOf } from '@baton/shared/core/consensus/types'
 import { allVotes, prevotesFor } from '@baton/shared/core/consensus/vote-keeper'
 import type { ClusterId, Hash, Instant, Round } from '@baton/shared/ids'
@@ -36,10 +36,10 @@ export class SimulatedCluster {
   readonly timers = new Map<string, ArmedTimer>()
   equivocationsSeen = 0
   /** The acts and polkas in the log. Those before `#held` are held. */
-  #log: (OwnRecord | PolkaRecord)[] = []
+  #log: (ActContent | PolkaContent)[] = []
   #held = 0
   /** Held acts that wait for their release, in the order of the requests, with the log length that each needs. */
-  #toRelease: { readonly record: OwnRecord; readonly needs: number }[] = []
+  #toRelease: { readonly content: ActContent; readonly needs: number }[] = []
 
   constructor(id: ClusterId, setting: Setting) {
     this.id = id
@@ -64,7 +64,7 @@ export class SimulatedCluster {
     this.#held = this.#log.length
     const released: Message[] = []
     while (this.#toRelease.length > 0 && this.#toRelease[0]!.needs <= this.#held) {
-      const message = this.#sign(this.#toRelease.shift()!.record)
+      const message = this.#sign(this.#toRelease.shift()!.content)
       released.push(message, ...this.#shownWith(message))
       this.give(message)
     }
@@ -140,9 +140,9 @@ export class SimulatedCluster {
     }
   }
 
-  #write(record: OwnRecord, again: boolean): void {
-    if (!again) this.#log.push(record)
-    this.#toRelease.push({ record, needs: this.#log.length })
+  #write(content: ActContent, again: boolean): void {
+    if (!again) this.#log.push(content)
+    this.#toRelease.push({ content, needs: this.#log.length })
   }
 
   #arm(name: string, after: number | null): void {
@@ -155,14 +155,14 @@ export class SimulatedCluster {
     this.timers.set(name, { due: this.now + after, input })
   }
 
-  #sign(record: OwnRecord): Message {
+  #sign(content: ActContent): Message {
     const signed = { cluster: this.id, ...epoch(this.epoch), height: HEIGHT, signature: new Uint8Array(0) }
-    const { round, block } = record
-    if (record.kind === 'vote') {
-      return { kind: 'vote', vote: { ...signed, round, type: record.type, block } satisfies Vote }
+    const { round, block } = content
+    if (content.kind === 'vote') {
+      return { kind: 'vote', vote: { ...signed, round, type: content.type, block } satisfies Vote }
     }
-    const proposal: Proposal = { ...signed, round, validRound: record.validRound, block: record.block }
-    return { kind: 'proposal', proposal, valid: isGood(record.block), tokens: [] }
+    const proposal: Proposal = { ...signed, round, validRound: content.validRound, block: content.block }
+    return { kind: 'proposal', proposal, valid: isGood(content.block), tokens: [] }
   }
 }
 

@@ -100,8 +100,8 @@ test('a timeout that fires during a commit is dropped when the committed step ha
   await driver.committed
   const { cluster } = driver.state.config.election
   const { token } = driver.state.guard
-  const { record } = driver.state.acts.at(-1)!
-  const proposal = { ...record, ...token, cluster, signature: new Uint8Array(64) } as unknown as Proposal
+  const { content } = driver.state.acts.at(-1)!
+  const proposal = { ...content, ...token, cluster, signature: new Uint8Array(64) } as unknown as Proposal
   await driver.take({ kind: 'signed', token, signed: { kind: 'proposal', proposal } })
   driver.enqueue({ kind: 'timer', name: 'consensus:propose' })
   syncs[1]!.resolve()

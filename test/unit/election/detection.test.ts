@@ -99,7 +99,7 @@ describe('heartbeats and reports', () => {
     expect(step.send.filter((send) => send.kind === 'report')).toHaveLength(1)
   })
 
-  it('[RG3] a master that can neither hold records nor reach the authority for suspectAfter reports that it is stalled', () => {
+  it('[RG3] a master that can neither hold entries nor reach the authority for suspectAfter reports that it is stalled', () => {
     const node = new LoneNode().leading()
     const cannotHoldSince = node.now as never
     node.feed({ kind: 'logStatus', log: { ...node.state.log, cannotHoldSince } })

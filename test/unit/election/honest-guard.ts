@@ -1,5 +1,5 @@
 /**
- * A correct but much simplified guard. A record is held when the whole required set has it. A follower that promised a
+ * A correct but much simplified guard. An entry is held when the whole required set has it. A follower that promised a
  * higher token acknowledges nothing. The sync set changes only through the registry. It also checks the invariants.
  */
 import { assert } from '@baton/shared/assert'
@@ -24,22 +24,22 @@ export class HonestGuard {
   readonly #net: GuardNet
   /** The last entry that a master considered held. */
   #held: Entry | null = null
-  #records = 0
+  #entries = 0
   readonly #masters = new Map<string, NodeId>()
 
   constructor(net: GuardNet) {
     this.#net = net
   }
 
-  /** Number of held records. */
+  /** Number of held entries. */
   held(): number {
     return this.#held?.index ?? 0
   }
 
-  /** A grant makes a node master. It must have every held record. */
+  /** A grant makes a node master. It must have every held entry. */
   becomeMaster(host: Host, process: Process, required: Required): void {
     const has = entryAt(host.disk.log, this.held()) === this.#held
-    assert(has, `${host.node} became master at ${formatToken(required.token)} without a held record`)
+    assert(has, `${host.node} became master at ${formatToken(required.token)} without a held entry`)
     this.resume(host, process, required)
   }
 
@@ -55,14 +55,14 @@ export class HonestGuard {
     process.leading = { token, required: host.disk.required, acknowledged, ackedAt, unheldSince: null, sealed: false }
   }
 
-  /** A master appends a record when the last one is held, and sends its log to every linked node. */
+  /** A master appends an entry when the last one is held, and sends its log to every linked node. */
   work(host: Host, leading: Leading): void {
     if (leading.sealed) return
     const { index } = host.disk.log ?? { index: 0 }
     const pending = index > this.held()
     if (!pending) {
-      this.#records += 1
-      const record = `${formatToken(leading.token)}/${this.#records}`
+      this.#entries += 1
+      const record = `${formatToken(leading.token)}/${this.#entries}`
       host.disk.log = { index: index + 1, record, previous: host.disk.log }
     }
     const { log } = host.disk
@@ -104,7 +104,7 @@ export class HonestGuard {
     const length = host.disk.log?.index ?? 0
     const upTo = Math.min(length, ...others.map((node) => leading.acknowledged.get(node) ?? 0))
     if (upTo <= this.held() || leading.sealed) return
-    assert(entryAt(host.disk.log, this.held()) === this.#held, `a held record was contradicted by ${host.node}`)
+    assert(entryAt(host.disk.log, this.held()) === this.#held, `a held entry was contradicted by ${host.node}`)
     this.#held = entryAt(host.disk.log, upTo)
     leading.unheldSince = null
   }
@@ -126,7 +126,7 @@ export class HonestGuard {
     const whole = (node: NodeId) => (leading.acknowledged.get(node) ?? 0) >= length - 2
     const ready = [...this.#net.hosts.keys()].find((node) => node !== host.node && !silent(node) && whole(node))
     if (ready === undefined) return
-    // Written before the request: from here on, every record needs this node too.
+    // Written before the request: from here on, every entry needs this node too.
     leading.required = { ...required, pending: [ready] }
     host.disk.required = leading.required
     this.#net.reshape(host, leading, [...required.syncSet, ready])

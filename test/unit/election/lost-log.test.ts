@@ -1,4 +1,4 @@
-/** RG6 from the view of a node whose own log has lost records that the sync set held. */
+/** RG6 from the view of a node whose own log has lost entries that the sync set held. */
 import type { LogIndex } from '@baton/shared/ids'
 import { describe, expect, test } from 'vitest'
 import { A, B, C, grantOf, HEARTBEAT, LoneNode, viewOf } from './lone-node.ts'

@@ -45,7 +45,7 @@ function repair(world: World): void {
 
 /**
  * `World` checks after every step: the machine's invariants, one master per token, tokens that never decrease, and
- * every held record in the log of every later master. This test adds the end: after the repair, the cluster has one
+ * every held entry in the log of every later master. This test adds the end: after the repair, the cluster has one
  * master and makes progress.
  */
 describe('any sequence of faults', () => {

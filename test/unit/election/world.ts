@@ -1,6 +1,6 @@
 /**
  * A cluster of election machines with links, a simplified guard and the real registry, in virtual time. It checks
- * during every run: the invariants of every step (by the machine), one master per token, and that no held record is
+ * during every run: the invariants of every step (by the machine), one master per token, and that no held entry is
  * lost (by the guard).
  */
 import { assert } from '@baton/shared/assert'
@@ -45,7 +45,7 @@ export class World {
   readonly #cut = new Set<string>()
   readonly #workMs: number
 
-  /** The first node is the founder. `workMs`: how often a master appends a record. */
+  /** The first node is the founder. `workMs`: how often a master appends an entry. */
   constructor(nodes: readonly NodeId[] = [A, B, C], workMs = 10) {
     this.#workMs = workMs
     for (const node of nodes) this.hosts.set(node, newHost(node))

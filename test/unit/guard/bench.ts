@@ -1,5 +1,5 @@
 /** Several guards with disks in memory. The test delivers, delays or loses the messages between them. */
-import { encodeRecord } from '@baton/shared/codec/record'
+import { encodeContent } from '@baton/shared/codec/entry-content'
 import { extend } from '@baton/shared/core/guard/log'
 import { guardStep } from '@baton/shared/core/guard/machine'
 import type { GuardInput, GuardSend, GuardStep } from '@baton/shared/core/guard/machine-types'
@@ -111,7 +111,7 @@ export class GuardBench {
     return this.step(node, { kind: 'follow', token: token(epoch), master, across })
   }
 
-  /** Appends `count` small records. */
+  /** Appends `count` small entries. */
   append(node: NodeId, count = 1, commit = true): void {
     for (let n = 0; n < count; n++) this.step(node, { kind: 'append', entryKind: 'vote', body: this.#vote() }, commit)
   }
@@ -197,7 +197,7 @@ export class GuardBench {
   #vote(): Uint8Array {
     this.#votes += 1
     const round = this.#votes as Round
-    return encodeRecord({ kind: 'vote', height: 1 as Height, round, type: 'prevote', block: null })
+    return encodeContent({ kind: 'vote', height: 1 as Height, round, type: 'prevote', block: null })
   }
 }
 

@@ -80,7 +80,7 @@ test('[RG5] with durability `preferred`, a master alone can hold entries', () =>
 
 test('[GU1] a lone master never reports unsynced entries as held to a follower', () => {
   const bench = led(new GuardBench([A, C, D]), [A], [C, D])
-  // Two records in one batch: both are streamed, then the process dies before the commit.
+  // Two entries in one batch: both are streamed, then the process dies before the commit.
   bench.append(A, 2, false)
   bench.passes = (from) => from === A
   bench.pump()

@@ -25,7 +25,7 @@ test('[RG4] a removal takes effect only when the registry shows it', () => {
   expect(bench.role(A).held).toBe(bench.state(A).last.index)
 })
 
-test('[RG4] an addition is on disk before it is requested, and from then on every record needs the new node', () => {
+test('[RG4] an addition is on disk before it is requested, and from then on every entry needs the new node', () => {
   const bench = alone()
   offer(bench, C)
   expect(bench.take(A, 'reshape')).toHaveLength(1)
@@ -64,7 +64,7 @@ test('[RG2 RG4] a requested addition survives a restart of the master', () => {
   bench.resume(A)
   bench.link(A, B)
   bench.pump()
-  // C may already be recorded. So B must not replace it, and every record needs C.
+  // C may already be recorded. So B must not replace it, and every entry needs C.
   offer(bench, B)
   bench.append(A)
   bench.pump()

@@ -42,7 +42,7 @@ test('[GU7] a claimant signs nothing, and votes for the block under way in the s
   expect([isClaiming(heir.state), heir.state.acts]).toEqual([true, []])
   expect(world.run(1_000, () => isLeading(heir.state))).toBe(true)
   const prevote = { kind: 'vote', type: 'prevote', round: 0, block: expect.any(String) }
-  expect(heir.state.acts.map(({ record }) => record)).toContainEqual(expect.objectContaining(prevote))
+  expect(heir.state.acts.map(({ content }) => content)).toContainEqual(expect.objectContaining(prevote))
   expect(violations(world)).toEqual([])
 })
 

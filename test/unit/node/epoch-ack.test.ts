@@ -325,7 +325,7 @@ test('[RC1] an acknowledgement names the highest height at which its cluster may
     step(world, other, linked, change).send.flatMap((send) =>
       send.kind === 'peer' && send.message.t === 'epochAck' ? [send.message.height] : [],
     )
-  const record = {
+  const content = {
     kind: 'vote',
     height: (height + 3) as Height,
     round: 0 as Round,
@@ -333,6 +333,6 @@ test('[RC1] an acknowledgement names the highest height at which its cluster may
     block: null,
   } as const
   expect(heights({})).toEqual([height + 1])
-  expect(heights({ acts: [{ index: 1 as never, record }] })).toEqual([height + 3])
+  expect(heights({ acts: [{ index: 1 as never, content }] })).toEqual([height + 3])
   expect(heights({ heldTokens: new Map() })).toEqual([])
 })

@@ -14,7 +14,7 @@ import { epochOf, submitsUntilAcknowledged } from '../../support/world/settled.t
 import { openCredential } from '../../support/world/statements.ts'
 import type { World } from '../../support/world/world.ts'
 
-/** One node is cut off from the whole network. It considers more records held than the continuing log has. */
+/** One node is cut off from the whole network. It considers more entries held than the continuing log has. */
 test('[GU3] a node that was cut off during a recovery and the next switch follows the continuing log', () => {
   const world = worldToRecover({ nodes: 4 })
   const left = world.host('c1-n2')
@@ -115,7 +115,7 @@ test('[RC2] an old master that is one height ahead of all others, and has propos
   for (const node of others) world.clog('c1-n1', node)
   world.submit('c1-n1', 'unseen')
   expect(
-    world.run(100, () => old.state.acts.some(({ record }) => record.height === height + 1)),
+    world.run(100, () => old.state.acts.some(({ content }) => content.height === height + 1)),
     describeWorld(world),
   ).toBe(true)
   world.run(5)

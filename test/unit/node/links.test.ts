@@ -34,7 +34,7 @@ test.each(['cut', 'clog'] as const)(
   (way) => {
     const world = settledWorld()
     world[way](A, B)
-    // On a silent link, the cut is noticed with the next record.
+    // On a silent link, the cut is noticed with the next entry.
     world.submit(A, 'key')
     expect(
       world.run(5_000, () => !syncSetOf(world, 'c1').includes(B)),

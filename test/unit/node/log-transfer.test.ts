@@ -24,8 +24,8 @@ import type { World } from '../../support/world/world.ts'
 
 /** The block that c1 precommits at `height` according to this node's log; null when there is none. */
 function precommitOf(host: Host, height: Height): string | null {
-  for (const { record } of host.state.acts) {
-    if (record.kind === 'vote' && record.type === 'precommit' && record.height === height) return record.block
+  for (const { content } of host.state.acts) {
+    if (content.kind === 'vote' && content.type === 'precommit' && content.height === height) return content.block
   }
   return null
 }
@@ -140,7 +140,7 @@ test('[RC3] a node of the last clean sync set that becomes the recovering master
   decides(world, host, height, block)
 })
 
-test('[RC3] the transferred records are in the log, so the end of recovery can be reported after a restart', () => {
+test('[RC3] the transferred entries are in the log, so the end of recovery can be reported after a restart', () => {
   const { world, height, block } = unseenPrecommit()
   const host = recovers(world, 'c1-n3')
   world.run(1_000)
@@ -189,7 +189,7 @@ test('[RC3 EL6] an emptied disk of a node of the last clean sync set does not en
   allIsWell(world)
 })
 
-test('[RC3 GU1] a log may be cut only after its records are held by the new master', () => {
+test('[RC3 GU1] a log may be cut only after its entries are held by the new master', () => {
   const world = worldToRecover({ nodes: 4 })
   killCluster(world, 'c4')
   loseSyncSet(world)
@@ -318,11 +318,11 @@ function epoch(number: number): Token {
   return { generation: 0, epoch: number } as Token
 }
 
-test('[RC3 GU7] transferred records replace earlier ones, which the clean epoch may have given up; an incomplete transfer has no effect', () => {
+test('[RC3 GU7] transferred entries replace earlier ones, which the clean epoch may have given up; an incomplete transfer has no effect', () => {
   const world = worldToRecover()
   const { state } = world.host('c1-n1')
   const vote = { kind: 'vote', height: 9 as Height, round: 0 as never, type: 'prevote', block: null } as const
-  const at = (index: number) => ({ index: index as never, record: vote })
+  const at = (index: number) => ({ index: index as never, content: vote })
   const mark = { from: 'c1-n2' as NodeId, height: 8 as Height, token: state.guard.token }
   const begin = { ...mark, part: 'begin', index: 5 as never } as const
   const acts = [at(3), at(6), at(9)]

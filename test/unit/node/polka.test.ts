@@ -3,19 +3,19 @@ import { hasPolka } from '@baton/shared/core/consensus/vote-keeper'
 import { isLeading } from '@baton/shared/core/node/state'
 import { expect, test } from 'vitest'
 import { describeWorld } from '../../support/world/checks.ts'
-import { recordIn } from '../../support/world/decoded.ts'
+import { contentOf } from '../../support/world/decoded.ts'
 import type { Host } from '../../support/world/host.ts'
 import { allIsWell, killCluster, startCluster, untilTurnOfC1, worldToRecover } from '../../support/world/recovering.ts'
 import { keyOf } from '../../support/world/statements.ts'
 import type { World } from '../../support/world/world.ts'
 
-/** The last precommit for a block in this node's log, the record right before it, and the block's height. */
+/** The last precommit for a block in this node's log, the entry right before it, and the block's height. */
 function lockIn({ disk, state }: Host) {
-  const records = disk.entries.map(recordIn)
-  const at = records.findLastIndex(
-    (record) => record.kind === 'vote' && record.type === 'precommit' && record.block !== null,
+  const contents = disk.entries.map(contentOf)
+  const at = contents.findLastIndex(
+    (content) => content.kind === 'vote' && content.type === 'precommit' && content.block !== null,
   )
-  const [lock, before] = [records[at], records[at - 1]]
+  const [lock, before] = [contents[at], contents[at - 1]]
   if (lock?.kind !== 'vote' || lock.height <= state.chain.tip.height) return null
   return { lock, before }
 }

@@ -28,7 +28,7 @@ function putBack(world: World, hosts: readonly Host[], ageMs: number): void {
   for (const [host, disk] of copies) host.putBack(disk)
 }
 
-test('[RG2] a master whose disk was put back gets the missing records from its standby, and loses nothing that was held', () => {
+test('[RG2] a master whose disk was put back gets the missing entries from its standby, and loses nothing that was held', () => {
   for (let seed = 1; seed <= times(60, 3); seed++) {
     const world = settledWorld({ ...SETTING, seed })
     submitsUntilAcknowledged(world, 3)
@@ -59,7 +59,7 @@ test('[RG2 EL6] a cluster whose hosts were all put back contradicts nothing: it 
     submitsUntilAcknowledged(world, 3)
     const hosts = world.nodesOf('c1')
     putBack(world, hosts, 20 + ((seed * 7) % 41) * 3)
-    // The records are on no disk any more.
+    // The entries are on no disk any more.
     world.watch.forgets(hosts[0]!.cluster)
     for (const { node } of hosts) world.start(node)
     for (let n = 0; n < 40; n++) world.after(n * 25, () => world.submit('c2-n1', `later-${n}`))

@@ -70,7 +70,7 @@ test('[SG1, SG2, GU2] a new master signs nothing else for a place, and keeps to 
   expect(violations(world)).toEqual([])
 })
 
-test('[SG1, GU2] a signature waits until the standby has its record', () => {
+test('[SG1, GU2] a signature waits until the standby has its entry', () => {
   const world = settledWorld({ clusters: 4, nodes: 2, signs: true })
   const engine = new TestEngine(world)
   const master = world.masterOf('c1')!

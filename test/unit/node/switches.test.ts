@@ -51,7 +51,7 @@ test('[RG2] only the last node of the sync set may lead, even if others come bac
   becomesWhole(world)
 })
 
-test('[GU2 EL3] a switchover while records wait to be held: the old master signs none of them afterwards', () => {
+test('[GU2 EL3] a switchover while entries wait to be held: the old master signs none of them afterwards', () => {
   const world = settledWorld({ commitMs: 5 })
   world.clog('c1-n1', 'c1-n2')
   world.submit('c1-n1', 'waits')

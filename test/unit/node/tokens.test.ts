@@ -1,12 +1,12 @@
 import { decodeCertificate } from '@baton/shared/codec/certificate'
-import { decodeRecord } from '@baton/shared/codec/record'
+import { decodeContent } from '@baton/shared/codec/entry-content'
 import { mastershipOfVote } from '@baton/shared/core/node/peers/screen'
 import type { ClusterId, Epoch, Generation, Height, NodeId, Round } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import { expect, test } from 'vitest'
 import { tellRejected } from '../../../node-runtime/src/daemon/peers/rejected-inputs.ts'
 import { describeWorld, violations } from '../../support/world/checks.ts'
-import { recordIn } from '../../support/world/decoded.ts'
+import { contentOf } from '../../support/world/decoded.ts'
 import type { Host } from '../../support/world/host.ts'
 import { epochOf, settledWorld, submitsUntilAcknowledged, syncSetOf } from '../../support/world/settled.ts'
 import { openCredential } from '../../support/world/statements.ts'
@@ -30,10 +30,10 @@ function handOver(world: World, cluster: string, epoch: number): void {
 /** Tokens of other clusters in a node's log, as `cluster epoch`. With `under`, only those written under that epoch. */
 function tokensInLog(host: Host, under?: number): readonly string[] {
   return host.disk.entries.flatMap(({ kind, body, token }) => {
-    const record = decodeRecord(kind, body)
+    const content = decodeContent(kind, body)
     if (under !== undefined && token.epoch !== under) return []
-    if (!record.ok || record.value.kind !== 'token') return []
-    const grant = openCredential(record.value.credential)
+    if (!content.ok || content.value.kind !== 'token') return []
+    const grant = openCredential(content.value.credential)
     return grant === null ? [] : [`${grant.mastership.cluster} ${grant.mastership.epoch}`]
   })
 }
@@ -80,9 +80,9 @@ test('[NW1 RC1 GU6] a token that no block names yet stays in the log, with its f
   const { last } = master.state.guard
   expect(world.run(3_000, () => master.disk.base.index >= last.index)).toBe(true)
   expect(master.state.chain.tokens.entries.find(({ cluster }) => cluster === C2)?.epoch).toBe(1)
-  const records = master.disk.entries.map(recordIn).filter((record) => record.kind === 'token')
+  const contents = master.disk.entries.map(contentOf).filter((content) => content.kind === 'token')
   const { credential } = master.state.masterships.get(C2)!
-  expect(records.at(-1)).toEqual({ kind: 'token', credential, height: learnedAt })
+  expect(contents.at(-1)).toEqual({ kind: 'token', credential, height: learnedAt })
   expect(violations(world)).toEqual([])
 })
 

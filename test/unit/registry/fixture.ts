@@ -13,10 +13,10 @@ import type {
 } from '@baton/shared/core/registry/messages'
 import {
   type FoundedRegistry,
-  type GrantRecord,
   type Member,
   type Registry,
   type RegistryState,
+  type StoredGrant,
   startAuthority,
 } from '@baton/shared/core/registry/types'
 import type { Claim, ClaimEvidence, Grant, Reshape, Resignation } from '@baton/shared/crypto/statement-types'
@@ -81,7 +81,7 @@ export class RegistryUnderTest {
   now = 10_000
   last: RegistryStep | undefined
   /** Every grant written, in order. */
-  readonly granted: GrantRecord[] = []
+  readonly granted: StoredGrant[] = []
   private sessions = 0
 
   readonly policy: ClusterPolicy
@@ -199,7 +199,7 @@ export class RegistryUnderTest {
   }
 
   /** The node shows in its current session what it holds. */
-  shows(node: NodeId, grant: GrantRecord | null, reshape: Partial<Reshape> | null = null): RegistryStep {
+  shows(node: NodeId, grant: StoredGrant | null, reshape: Partial<Reshape> | null = null): RegistryStep {
     const shownGrant = grant === null ? null : grantOf(grant)
     const shownReshape = reshape === null || grant === null ? null : reshapeOf(grant, reshape)
     return this.send({ kind: 'shown', node, session: this.session(node), grant: shownGrant, reshape: shownReshape })
@@ -240,13 +240,13 @@ export class RegistryUnderTest {
   }
 }
 
-export function grantOf(record: GrantRecord): Grant {
-  const { certificate: _, ...grant } = record
+export function grantOf(stored: StoredGrant): Grant {
+  const { certificate: _, ...grant } = stored
   return { network: NETWORK, cluster: CLUSTER, ...grant }
 }
 
 /** A reshape made by the holder of `grant` under its token. */
-export function reshapeOf(grant: GrantRecord, overrides: Partial<Reshape>): Reshape {
+export function reshapeOf(grant: StoredGrant, overrides: Partial<Reshape>): Reshape {
   const { generation, epoch, version, node, syncSet } = grant
   return { network: NETWORK, cluster: CLUSTER, generation, epoch, version, node, syncSet, ...overrides }
 }

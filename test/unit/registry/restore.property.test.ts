@@ -1,4 +1,4 @@
-import type { GrantRecord, Registry } from '@baton/shared/core/registry/types'
+import type { Registry, StoredGrant } from '@baton/shared/core/registry/types'
 import type { Reshape } from '@baton/shared/crypto/statement-types'
 import type { NodeId, Version } from '@baton/shared/ids'
 import fc from 'fast-check'
@@ -20,10 +20,10 @@ type Change = typeof change extends fc.Arbitrary<infer Value> ? Value : never
 
 /** What each node has on disk: its highest grant, and the newest reshape that it knows to be in force. */
 class Memories {
-  readonly grants = new Map<NodeId, GrantRecord>()
+  readonly grants = new Map<NodeId, StoredGrant>()
   readonly reshapes = new Map<NodeId, Reshape>()
 
-  learn(who: NodeId, grant: GrantRecord, reshape: Reshape | null): void {
+  learn(who: NodeId, grant: StoredGrant, reshape: Reshape | null): void {
     this.grants.set(who, grant)
     if (reshape === null) this.reshapes.delete(who)
     else this.reshapes.set(who, reshape)

@@ -1,5 +1,5 @@
 /** A cluster whose registry was restored from an old copy. */
-import type { GrantRecord } from '@baton/shared/core/registry/types'
+import type { StoredGrant } from '@baton/shared/core/registry/types'
 import type { NodeId, Version } from '@baton/shared/ids'
 import { expect } from 'vitest'
 import { A, B, C, foundedCluster, type RegistryUnderTest, token } from './fixture.ts'
@@ -13,7 +13,7 @@ const REFUSED = { kind: 'refused' } as const
  */
 export function restored(): {
   cluster: RegistryUnderTest
-  granted: GrantRecord
+  granted: StoredGrant
   addedC: { version: Version; syncSet: NodeId[] }
 } {
   const cluster = foundedCluster()

@@ -39,7 +39,7 @@ export const CLUSTER_METRICS: Readonly<Record<string, { readonly help: string; r
     read: ({ state }) => flag(state?.frozen),
   },
   baton_cluster_recovering: {
-    help: '1 while the cluster is recovering without its vote records',
+    help: '1 while the cluster is recovering without its logged votes',
     read: ({ state }) => one(Number(state?.recovering ?? false)),
   },
   baton_cluster_orders: { help: 'Number of standing orders', read: ({ state }) => one(state?.orders.length) },

@@ -1,7 +1,7 @@
 /** Loads and checks everything that a starting node needs. An altered row or a break in the hash chain is damage and never skipped (EL6, GU3). */
 
 import { ZERO_HASH } from '@baton/shared/codec/hash-bytes'
-import { isIntactEntry, RECORD_KINDS } from '@baton/shared/codec/log-entry'
+import { ENTRY_KINDS, isIntactEntry } from '@baton/shared/codec/log-entry'
 import type { LogEntry } from '@baton/shared/core/guard/types'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import { compareTokens, type Epoch, type Generation, HASH_PATTERN, type LogIndex } from '@baton/shared/ids'
@@ -55,7 +55,7 @@ function checkedEntries(folder: string, log: LogTable, base: LogBase): readonly 
 
 function entryProblem(last: LogBase, entry: LogEntry): string | null {
   if (entry.index !== last.index + 1) return `it follows entry ${last.index}`
-  if (!RECORD_KINDS.includes(entry.kind)) return `its kind "${entry.kind}" does not exist`
+  if (!ENTRY_KINDS.includes(entry.kind)) return `its kind "${entry.kind}" does not exist`
   if (compareTokens(entry.token, last.token) < 0) return 'its token is lower than that of the entry before it'
   if (entry.previous !== last.hash) return 'it does not continue the hash chain'
   // Checked before hashing: the encoder treats a malformed hash as a bug of this program.

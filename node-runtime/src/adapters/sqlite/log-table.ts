@@ -1,6 +1,6 @@
 /** The replicated log above its base (GU3). */
 import type { DatabaseSync, SQLInputValue } from 'node:sqlite'
-import type { LogEntry, RecordKind } from '@baton/shared/core/guard/types'
+import type { EntryKind, LogEntry } from '@baton/shared/core/guard/types'
 import type { Epoch, Generation, Hash, LogIndex } from '@baton/shared/ids'
 
 export interface LogTable {
@@ -47,7 +47,7 @@ function entryOf(row: Row): LogEntry {
   return {
     index: row.position as LogIndex,
     token: { generation: row.generation as Generation, epoch: row.epoch as Epoch },
-    kind: row.kind as RecordKind,
+    kind: row.kind as EntryKind,
     body: row.body,
     previous: row.previous as Hash,
     hash: row.hash as Hash,

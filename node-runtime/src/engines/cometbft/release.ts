@@ -1,7 +1,7 @@
 /** Moves a validator between CometBFT's own signer and Baton. */
 import { existsSync, mkdirSync, renameSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { decodeRecord } from '@baton/shared/codec/record'
+import { decodeContent } from '@baton/shared/codec/entry-content'
 import { signStateOf } from '@baton/shared/core/node/log/signatures'
 import { comparePlaces, SIGN_STEPS, type SignPlace } from '@baton/shared/core/signer/sign-rules'
 import { BatonError } from '@baton/shared/errors'
@@ -49,7 +49,7 @@ export function lastSigned({ dataFolder, node }: Pick<NodeConfig, 'dataFolder' |
     const signatures = entries
       .filter(({ kind }) => kind === 'signature')
       .flatMap(({ index, kind, body }) => {
-        const record = decodeRecord(kind, body)
+        const record = decodeContent(kind, body)
         return record.ok && record.value.kind === 'signature' ? [{ index, state: record.value.state }] : []
       })
     const { last, lost } = signStateOf({ signatures })

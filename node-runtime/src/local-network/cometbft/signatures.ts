@@ -1,7 +1,7 @@
 /** Reads from the logs of the nodes of a cluster what it has signed for its engine. */
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
-import { decodeRecord } from '@baton/shared/codec/record'
+import { decodeContent } from '@baton/shared/codec/entry-content'
 
 /** What one cluster has signed, from the logs of all its nodes. A log keeps its newest entries only, so look often. */
 export class SignedPlaces {
@@ -42,7 +42,7 @@ function signedIn(dataFolder: string): readonly (readonly [place: string, conten
   try {
     const rows = database.prepare("SELECT body FROM log WHERE kind = 'signature' ORDER BY position").all()
     return rows.flatMap(({ body }) => {
-      const record = decodeRecord('signature', body as Uint8Array)
+      const record = decodeContent('signature', body as Uint8Array)
       if (!record.ok) throw new Error(`${dataFolder} has a signature that cannot be read: ${record.why}`)
       const last = record.value.kind === 'signature' ? record.value.state.last : null
       return last === null ? [] : [[`height ${last.height}, round ${last.round}, ${last.step}`, last.content] as const]

@@ -5,8 +5,8 @@ import type { CommitVote } from '../ledger/types.ts'
 import type { VoteType } from './messages.ts'
 import { NO_ACTS, type OwnActs, withProposal, withVote } from './own-acts.ts'
 
-/** A record of the cluster's log: an act that was about to be signed (GU2). */
-export type OwnRecord =
+/** An entry of the cluster's log: an act that was about to be signed (GU2). */
+export type ActContent =
   | {
       readonly kind: 'vote'
       readonly height: Height
@@ -23,7 +23,7 @@ export type OwnRecord =
     }
 
 /** The prevotes that justify a lock, each with the token under which it counted. With them a new master can prove the lock to others (L28). */
-export interface PolkaRecord {
+export interface PolkaContent {
   readonly kind: 'polka'
   readonly height: Height
   readonly round: Round
@@ -42,12 +42,12 @@ export interface ResumeState {
   /** The highest round with an act. */
   readonly round: Round
   /** Without repeats, in log order. */
-  readonly records: readonly OwnRecord[]
+  readonly entries: readonly ActContent[]
   readonly acts: OwnActs
   /** The non-nil precommit of the highest round. It is both the lock and the valid value (GU7). */
   readonly locked: ValueAtRound | null
   /** The prevotes for the lock. Null when an older program wrote the lock without them. */
-  readonly polka: PolkaRecord | null
+  readonly polka: PolkaContent | null
 }
 
 /**
@@ -55,34 +55,34 @@ export interface ResumeState {
  * when there is no act, and the height starts from the beginning. Stops the process on two different acts for one round and type: the log is damaged
  * then, and any further vote could contradict one that was released.
  */
-export function resumeFrom(logged: readonly (OwnRecord | PolkaRecord)[]): ResumeState | null {
-  const records = logged.filter((record) => record.kind !== 'polka')
-  const first = records[0]
+export function resumeFrom(logged: readonly (ActContent | PolkaContent)[]): ResumeState | null {
+  const entries = logged.filter((content) => content.kind !== 'polka')
+  const first = entries[0]
   if (first === undefined) return null
-  const distinct: OwnRecord[] = []
+  const distinct: ActContent[] = []
   let acts = NO_ACTS
   let round = first.round
   let locked: ValueAtRound | null = null
-  for (const record of records) {
-    assert(record.height === first.height, 'resume from records of one height')
+  for (const content of entries) {
+    assert(content.height === first.height, 'resume from log entries of one height')
     const before = acts
-    if (record.kind === 'proposal') {
-      acts = withProposal(acts, record.round, { validRound: record.validRound, block: record.block })
+    if (content.kind === 'proposal') {
+      acts = withProposal(acts, content.round, { validRound: content.validRound, block: content.block })
     } else {
-      acts = withVote(acts, record.round, record.type, record.block)
-      if (record.type === 'precommit' && record.block !== null && record.round >= (locked?.round ?? 0)) {
-        locked = { round: record.round, block: record.block }
+      acts = withVote(acts, content.round, content.type, content.block)
+      if (content.type === 'precommit' && content.block !== null && content.round >= (locked?.round ?? 0)) {
+        locked = { round: content.round, block: content.block }
       }
     }
-    if (acts !== before) distinct.push(record)
-    if (record.round > round) round = record.round
+    if (acts !== before) distinct.push(content)
+    if (content.round > round) round = content.round
   }
-  return { height: first.height, round, records: distinct, acts, locked, polka: polkaOf(logged, locked) }
+  return { height: first.height, round, entries: distinct, acts, locked, polka: polkaOf(logged, locked) }
 }
 
-function polkaOf(logged: readonly (OwnRecord | PolkaRecord)[], locked: ValueAtRound | null): PolkaRecord | null {
-  for (const record of logged) {
-    if (record.kind === 'polka' && record.round === locked?.round && record.block === locked.block) return record
+function polkaOf(logged: readonly (ActContent | PolkaContent)[], locked: ValueAtRound | null): PolkaContent | null {
+  for (const content of logged) {
+    if (content.kind === 'polka' && content.round === locked?.round && content.block === locked.block) return content
   }
   return null
 }

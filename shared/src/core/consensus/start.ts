@@ -3,7 +3,7 @@ import { assert } from '../../assert.ts'
 import type { Round } from '../../ids.ts'
 import { type CurrentStep, cancelTimers, startTimer } from './current-step.ts'
 import { proposer } from './proposer.ts'
-import type { OwnRecord, ResumeState } from './resume.ts'
+import type { ActContent, ResumeState } from './resume.ts'
 import { type Roster, rosterOf } from './roster.ts'
 import { blankHeight, enterRound } from './round.ts'
 import { LAN_TIMEOUTS } from './timeouts.ts'
@@ -23,7 +23,7 @@ export function startHeight(before: ConsensusState, input: InputOf<'start'>, ste
   const { height, self, resume, mayVote } = input
   if (before.kind !== 'idle') assert(height >= before.height, 'heights never fall')
   if (before.kind === 'decided') assert(height > before.height, 'a decided height is not started again')
-  assert(resume === null || resume.height === height, 'resume from records of this height')
+  assert(resume === null || resume.height === height, 'resume from log entries of this height')
   cancelTimers(before, step)
   const roster = rosterFor(before, input)
   assert(roster.positions.has(self), 'this cluster is one of the network')
@@ -40,7 +40,7 @@ export function begin(state: WaitingState, step: CurrentStep): RunningState {
 }
 
 /**
- * GU7: takes round, step, lock and valid block from the records. Every recorded act is released again, because it may never have left the node, or
+ * GU7: takes round, step, lock and valid block from the entries. Every recorded act is released again, because it may never have left the node, or
  * only under a lower token. No new act replaces a recorded one, so nothing is contradicted. The released votes count when the host feeds them back.
  * The prevotes that justify the lock count at once, so that they can be shown to others (L28).
  */
@@ -58,7 +58,7 @@ function resumeHeight(at: WaitingState, resume: ResumeState, step: CurrentStep):
   }
   const turn = proposer(at.setting.roster.clusters, at.height, round)
   step.events.push({ kind: 'roundEntered', height: at.height, round, proposer: turn })
-  for (const record of resume.records) step.send.push(releasedAgain(record))
+  for (const content of resume.entries) step.send.push(releasedAgain(content))
   if (state.progress.step === 'propose') startTimer(state, 'propose', step)
   return state
 }
@@ -70,8 +70,8 @@ function resumedProgress({ round, acts }: ResumeState): RoundProgress {
   return { step: 'propose', awaitsValue: false }
 }
 
-function releasedAgain(record: OwnRecord): ConsensusRequest {
-  return record.kind === 'proposal' ? { ...record, kind: 'propose', again: true } : { ...record, again: true }
+function releasedAgain(content: ActContent): ConsensusRequest {
+  return content.kind === 'proposal' ? { ...content, kind: 'propose', again: true } : { ...content, again: true }
 }
 
 /** Reuses the roster of the previous height if the list of clusters is the same object. */

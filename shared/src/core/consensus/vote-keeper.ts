@@ -3,7 +3,7 @@ import { assert } from '../../assert.ts'
 import type { ClusterId, Hash, Round } from '../../ids.ts'
 import { LIMITS } from '../../limits.ts'
 import type { Vote } from './messages.ts'
-import type { PolkaRecord } from './resume.ts'
+import type { PolkaContent } from './resume.ts'
 import type { Roster } from './roster.ts'
 import { addToTally, countBesides, EMPTY_TALLY, type Tally, type TallyOutcome, votesIn } from './tally.ts'
 
@@ -40,7 +40,7 @@ export function prevotesFor(keeper: VoteKeeper, round: Round, block: Hash): read
 }
 
 /** Adds the prevotes that justify a lock (GU7). They were checked before they were written to the log. */
-export function withPolka(keeper: VoteKeeper, { height, round, block, votes }: PolkaRecord): VoteKeeper {
+export function withPolka(keeper: VoteKeeper, { height, round, block, votes }: PolkaContent): VoteKeeper {
   const known = votes.filter(({ cluster }) => keeper.roster.positions.has(cluster))
   return known.reduce((kept, vote) => addVote(kept, { ...vote, height, round, type: 'prevote', block }).keeper, keeper)
 }

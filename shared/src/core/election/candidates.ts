@@ -50,7 +50,7 @@ function isRefused(state: ElectionState): boolean {
   )
 }
 
-/** Why this node may not stand for the reason `why`; null if it may. `lost` is for nodes without the records of the sync set (RG6). */
+/** Why this node may not stand for the reason `why`; null if it may. `lost` is for nodes without the entries of the sync set (RG6). */
 export function barToStanding(state: ElectionState, why: Suspicion['kind']): string | null {
   const { config, log } = state
   const known = registry(state)

@@ -80,7 +80,7 @@ function heardElectableAt(state: ElectionState, nodes: Iterable<NodeId>): Instan
 }
 
 /**
- * RG6: since when this node, which lacks the records of the sync set, has heard no node that has them. Null if it may have them itself, or
+ * RG6: since when this node, which lacks the entries of the sync set, has heard no node that has them. Null if it may have them itself, or
  * knows no registry. A node outside the sync set looks for nodes of the sync set; one without a complete log looks for any node that has
  * one.
  */

@@ -99,10 +99,10 @@ export function brokenInStep(before: ElectionState, input: ElectionInput, step: 
         'RG2: a claim asks for the next epoch',
       )
       const lost = send.claim.evidence.kind === 'lost'
-      const records = hasWholeLog(after) && registry(after)?.syncSet.includes(after.config.node) === true
+      const hasEntries = hasWholeLog(after) && registry(after)?.syncSet.includes(after.config.node) === true
       must(
-        lost !== records,
-        'RG6: a claim has the evidence `lost` exactly if its node lacks the records of the sync set',
+        lost !== hasEntries,
+        'RG6: a claim has the evidence `lost` exactly if its node lacks the log entries of the sync set',
       )
       must(!after.revoked.has(after.config.node), 'ID8: nothing is claimed under a revoked key')
       const ownMastership = registry(after)?.master === after.config.node

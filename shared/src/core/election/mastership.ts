@@ -37,7 +37,7 @@ export function onGrantSeen(step: CurrentStep, input: Input<'grantSeen'>): void 
   else if (step.state.grant === null) setState(step, { grant })
   if (ours && doubt !== null) distrust(step, seen, grant, doubt)
   else if (ours && (mastership.recovering || step.state.log.complete)) becomeMaster(step, grant)
-  // EL6: without a complete log, a clean grant does not make this node master, since others would rely on records that it lacks. It claims
+  // EL6: without a complete log, a clean grant does not make this node master, since others would rely on entries that it lacks. It claims
   // again with the right evidence.
   else if (ours || order > 0) follow(step, seen)
 }

@@ -48,7 +48,7 @@ export interface LogStatus {
   readonly engineBehind?: true
   /** On a master: the barrier of its epoch is held, so every node of the sync set has the whole log (GU3). */
   readonly barrierHeld?: true
-  /** On a master: since when records cannot be held; null while they can. */
+  /** On a master: since when entries cannot be held; null while they can. */
   readonly cannotHoldSince: Instant | null
 }
 
@@ -79,7 +79,7 @@ export type Suspicion =
   | { readonly kind: 'ordered'; readonly order: string }
   /** EL8: a planned switch to this node is due. */
   | { readonly kind: 'planned'; readonly switchover: string }
-  /** RG6: this node lacks the records of the sync set, and has heard no node that has them since then. */
+  /** RG6: this node lacks the entries of the sync set, and has heard no node that has them since then. */
   | { readonly kind: 'lost'; readonly since: Instant }
 
 /** The role of a node; each has only its own fields. */

@@ -84,7 +84,7 @@ export function receiveAppend(state: GuardState, from: NodeId, message: Append, 
 }
 
 /**
- * GU3: the master lacks held records, for example because it runs from an old disk. This node keeps its log and acknowledges nothing more
+ * GU3: the master lacks held entries, for example because it runs from an old disk. This node keeps its log and acknowledges nothing more
  * to that process. The master stalls until it has removed this node from the sync set.
  */
 function refuseCut(state: GuardState, from: NodeId, after: LogIndex): GuardStep {
@@ -135,7 +135,7 @@ export function receiveBehind(state: GuardState, from: NodeId, message: Behind, 
 
 /**
  * Continues this log from the master's base, since this node has executed all blocks below it. Entries above the base are dropped only if
- * this log does not have the base: on a standby they may be all that is left of a held record.
+ * this log does not have the base: on a standby they may be all that is left of a held entry.
  */
 export function rebase(state: GuardState, base: LogBase, context: GuardContext): GuardStep {
   const { role } = state

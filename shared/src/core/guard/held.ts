@@ -1,4 +1,4 @@
-/** GU1: which records are held. */
+/** GU1: which entries are held. */
 import type { Instant, LogIndex, NodeId } from '../../ids.ts'
 import type { GuardPolicy, GuardState, LeadingRole } from './state.ts'
 import type { RequiredSet } from './types.ts'
@@ -8,7 +8,7 @@ export function requiredNodes(self: NodeId, { syncSet, pending }: RequiredSet): 
   return [...new Set([...syncSet, ...pending])].filter((node) => node !== self)
 }
 
-/** The other nodes whose disks must have a record: sync set, pending additions, and the node that is about to be added (RG4). */
+/** The other nodes whose disks must have an entry: sync set, pending additions, and the node that is about to be added (RG4). */
 export function requiredOthers(policy: GuardPolicy, { required, reshaping }: LeadingRole): readonly NodeId[] {
   const nodes = requiredNodes(policy.self, required)
   return reshaping?.kind === 'adding' && !nodes.includes(reshaping.node) ? [...nodes, reshaping.node] : nodes

@@ -1,6 +1,6 @@
 /** The guard of a master: it streams its log to the followers and says what is held. */
 import { assert } from '../../assert.ts'
-import { encodeRecord } from '../../codec/record.ts'
+import { encodeContent } from '../../codec/entry-content.ts'
 import { formatToken, type LogIndex, type NodeId, sameToken, type Token } from '../../ids.ts'
 import { LIMITS } from '../../limits.ts'
 import { type MutableStep, stepOf, unchanged } from '../step.ts'
@@ -9,7 +9,7 @@ import { commonPosition, extend, nextEntry, positionAt } from './log.ts'
 import type { GuardContext, GuardEvent, GuardSend, GuardStep, GuardWrite } from './machine-types.ts'
 import type { Follower, GuardState, LeadingRole } from './state.ts'
 import { nextSyncSetChange, pendingRequest, withRecorded } from './sync-set.ts'
-import type { AppendAck, Attach, LogEntry, RecordKind, RequiredSet } from './types.ts'
+import type { AppendAck, Attach, EntryKind, LogEntry, RequiredSet } from './types.ts'
 
 /** The step that a leading guard is taking. `finish` then works out what became held and how the sync set should change. */
 interface CurrentStep extends MutableStep<GuardState, GuardWrite, GuardSend, 'guard', GuardEvent> {
@@ -24,7 +24,7 @@ export function startLeading(
   context: GuardContext,
 ): GuardStep {
   const token = required.token
-  const barrier = nextEntry(context.hash, state, token, 'barrier', encodeRecord({ kind: 'barrier', process: nonce }))
+  const barrier = nextEntry(context.hash, state, token, 'barrier', encodeContent({ kind: 'barrier', process: nonce }))
   const blank: LeadingRole = {
     kind: 'leading',
     required,
@@ -66,7 +66,7 @@ function returnedTo({ role, last }: GuardState): Pick<LeadingRole, 'followers' |
   return { followers, acknowledged }
 }
 
-export function appendRecord(state: GuardState, kind: RecordKind, body: Uint8Array, context: GuardContext): GuardStep {
+export function appendOwnEntry(state: GuardState, kind: EntryKind, body: Uint8Array, context: GuardContext): GuardStep {
   const step = begin(state)
   const entry = nextEntry(context.hash, state, state.token, kind, body)
   step.state = { ...step.state, ...extend(step.state, entry) }

@@ -5,7 +5,7 @@ import { type Hash, type LogIndex, sameToken, type Token } from '../../ids.ts'
 import type { LogBase, LogReader } from '../../ports/node-store.ts'
 import type { HashFunction } from '../step.ts'
 import type { GuardState } from './state.ts'
-import type { Attach, LogEntry, LogPosition, RecordKind, TailSpan } from './types.ts'
+import type { Attach, EntryKind, LogEntry, LogPosition, TailSpan } from './types.ts'
 
 type LogEnds = Pick<GuardState, 'base' | 'last' | 'spans'>
 
@@ -14,7 +14,7 @@ export function nextEntry(
   hash: HashFunction,
   ends: LogEnds,
   token: Token,
-  kind: RecordKind,
+  kind: EntryKind,
   body: Uint8Array,
 ): LogEntry {
   const fields = { index: (ends.last.index + 1) as LogIndex, token, kind, body, previous: ends.last.hash }

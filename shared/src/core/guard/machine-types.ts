@@ -3,7 +3,7 @@ import type { Height, LogIndex, NodeId, Token, Version } from '../../ids.ts'
 import type { LogBase, LogReader, PromiseWrite } from '../../ports/node-store.ts'
 import type { HashFunction, Moment, Step } from '../step.ts'
 import type { GuardState } from './state.ts'
-import type { GuardMessage, LogEntry, RecordKind, RequiredSet } from './types.ts'
+import type { EntryKind, GuardMessage, LogEntry, RequiredSet } from './types.ts'
 
 export type GuardInput =
   /** This node became master by a grant (GU3: the log begins with a barrier). `nonce` is unique to this process. */
@@ -22,17 +22,17 @@ export type GuardInput =
   | { readonly kind: 'mayRemove' }
   /** RC3: this node offers its log from before the recovery, and attaches only when that is accepted. */
   | { readonly kind: 'offered'; readonly from: NodeId }
-  /** GU3: the registry has removed this node from the sync set, so its master may go on without records that only this log has. */
+  /** GU3: the registry has removed this node from the sync set, so its master may go on without entries that only this log has. */
   | { readonly kind: 'excused' }
   /**
    * Follow the master of the highest known token (EL5). `master: null`: promise the token, but keep the log as it is. `across`: a
-   * recovering grant lies between, so the new master's log may lack records that this node knows to be held (GU3).
+   * recovering grant lies between, so the new master's log may lack entries that this node knows to be held (GU3).
    */
   | { readonly kind: 'follow'; readonly token: Token; readonly master: NodeId | null; readonly across: boolean }
   /** This node's mastership ends: release nothing more. */
   | { readonly kind: 'seal' }
-  /** Only while leading: write a record and have it held. */
-  | { readonly kind: 'append'; readonly entryKind: RecordKind; readonly body: Uint8Array }
+  /** Only while leading: write an entry and have it held. */
+  | { readonly kind: 'append'; readonly entryKind: EntryKind; readonly body: Uint8Array }
   | { readonly kind: 'linkUp'; readonly peer: NodeId }
   | { readonly kind: 'linkDown'; readonly peer: NodeId }
   /** The peer's host refused a reconnect: its process is dead (EL1). */
@@ -78,7 +78,7 @@ export type GuardEvent =
   | { readonly kind: 'guard-damage'; readonly why: string }
   /** RG2: entries that a node of the sync set had and this returning master had lost. */
   | { readonly kind: 'guard-log-taken'; readonly peer: NodeId; readonly entries: number }
-  /** GU3: the master's log would cut records that are known to be held here. This node has refused its entries. */
+  /** GU3: the master's log would cut entries that are known to be held here. This node has refused its entries. */
   | { readonly kind: 'guard-cut-refused'; readonly peer: NodeId; readonly after: LogIndex; readonly held: LogIndex }
 
 export interface GuardContext extends Moment {

@@ -1,6 +1,6 @@
 /**
  * The guard keeps the replicated log of one cluster, and it alone decides what may leave the cluster (GU1, GU2). On a master it writes
- * records and says when they are held. On a follower it stores the master's entries and acknowledges them.
+ * entries and says when they are held. On a follower it stores the master's entries and acknowledges them.
  */
 import { assert, unreachable } from '../../assert.ts'
 import { compareTokens, type LogIndex, sameToken } from '../../ids.ts'
@@ -9,7 +9,7 @@ import { excuse, rebase, receiveAppend, receiveBehind, seekMaster, showLog } fro
 import { requiredOthers } from './held.ts'
 import { brokenGuard } from './invariants.ts'
 import {
-  appendRecord,
+  appendOwnEntry,
   lookAround,
   peerGone,
   receiveAck,
@@ -62,7 +62,7 @@ const IN_ANY_ROLE = {
 export const TRANSITIONS: { readonly [Role in RoleName]: { readonly [Name in InputName]: Cell<Name> } } = {
   following: {
     ...IN_ANY_ROLE,
-    append: takesNoRecord,
+    append: takesNoEntry,
     linkUp: seekLinkedMaster,
     linkDown: loseMaster,
     dead: loseMaster,
@@ -78,7 +78,7 @@ export const TRANSITIONS: { readonly [Role in RoleName]: { readonly [Name in Inp
   },
   returning: {
     ...IN_ANY_ROLE,
-    append: takesNoRecord,
+    append: takesNoEntry,
     linkUp: unchangedBy,
     linkDown: (state, input, context) => losePeer(state, input.peer, false, context),
     dead: (state, input, context) => losePeer(state, input.peer, true, context),
@@ -94,7 +94,7 @@ export const TRANSITIONS: { readonly [Role in RoleName]: { readonly [Name in Inp
   },
   leading: {
     ...IN_ANY_ROLE,
-    append: (state, input, context) => appendRecord(state, input.entryKind, input.body, context),
+    append: (state, input, context) => appendOwnEntry(state, input.entryKind, input.body, context),
     linkUp: unchangedBy,
     linkDown: (state, input, context) => peerGone(state, input.peer, false, context),
     dead: (state, input, context) => peerGone(state, input.peer, true, context),
@@ -111,7 +111,7 @@ export const TRANSITIONS: { readonly [Role in RoleName]: { readonly [Name in Inp
   /** The mastership of this node has ended. Only a new token changes this role. */
   sealed: {
     ...IN_ANY_ROLE,
-    append: takesNoRecord,
+    append: takesNoEntry,
     linkUp: unchangedBy,
     linkDown: unchangedBy,
     dead: unchangedBy,
@@ -136,15 +136,15 @@ function unchangedBy(state: GuardState): GuardStep {
   return unchanged(state)
 }
 
-function takesNoRecord(state: GuardState): GuardStep {
-  return unchanged(state, { code: 'NOT_MASTER', why: `a node that is ${state.role.kind} cannot write records` })
+function takesNoEntry(state: GuardState): GuardStep {
+  return unchanged(state, { code: 'NOT_MASTER', why: `a node that is ${state.role.kind} cannot write log entries` })
 }
 
 function isContradicted({ role }: GuardState): boolean {
   return role.kind === 'following' && role.contradicted === true
 }
 
-/** GU3: if the master has restarted, its new process may have the records that the earlier one lacked. So this node tries again. */
+/** GU3: if the master has restarted, its new process may have the entries that the earlier one lacked. So this node tries again. */
 function seekLinkedMaster(state: GuardState, { peer }: Input<'linkUp'>, context: GuardContext): GuardStep {
   const { role } = state
   if (role.kind !== 'following' || role.master !== peer) return unchanged(state)
@@ -204,7 +204,7 @@ function follow(state: GuardState, { token, master, across }: Input<'follow'>, c
   if (order < 0) return unchanged(state, { code: 'LOWER_TOKEN', why: 'a higher token is already promised' })
   if (order === 0 && state.role.kind === 'leading') return unchanged(state)
   if (order === 0 && state.role.kind === 'following' && state.role.master === master) return unchanged(state)
-  // GU3: if a whole sync set was lost, the log that continues may lack records that it held. So this node forgets what was held, as it does
+  // GU3: if a whole sync set was lost, the log that continues may lack entries that it held. So this node forgets what was held, as it does
   // in a restart.
   const knownHeld = across && master !== null ? state.base.index : state.knownHeld
   const role = { kind: 'following', master, attached: false, across } as const

@@ -1,7 +1,7 @@
 /**
  * RG2: the guard of a returning master. It may run from an old disk, so the other nodes of its required set show their logs before it
  * leads, and it takes over what they have beyond its own. They may have more for two reasons: entries reach them before this node's fsync,
- * and an old disk lacks held records.
+ * and an old disk lacks held entries.
  */
 import { compareTokens, formatToken, type Instant, type LogIndex, type Ms, type NodeId, sameToken } from '../../ids.ts'
 import { stepOf, unchanged } from '../step.ts'

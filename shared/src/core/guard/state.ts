@@ -26,7 +26,7 @@ export interface Follower {
 /** A change of the sync set on its way through the registry (RG4). */
 export type Reshaping =
   /**
-   * Every record needs the node from here on, but the arbiter does not know of the addition yet. It is requested when the node has
+   * Every entry needs the node from here on, but the arbiter does not know of the addition yet. It is requested when the node has
    * acknowledged the log up to `from`.
    */
   | { readonly kind: 'adding'; readonly node: NodeId; readonly from: LogIndex }
@@ -50,7 +50,7 @@ export type GuardRole =
       readonly attached: boolean
       /** GU3: a recovering grant lies between this log and the master's. */
       readonly across: boolean
-      /** GU3: the master's log lacks records that are known to be held here. This node refuses its entries and cuts nothing. */
+      /** GU3: the master's log lacks entries that are known to be held here. This node refuses its entries and cuts nothing. */
       readonly contradicted?: true
     }
   /** RG2: this node holds the token but has not yet seen the logs of all other required nodes. It writes and releases nothing. */
@@ -97,7 +97,7 @@ export interface GuardState {
   readonly last: LogBase
   /** The runs above the base, oldest first; the final one ends at `last`. */
   readonly spans: readonly TailSpan[]
-  /** The highest index this node knows to be held: truncating below it would lose an acknowledged record (GU3). */
+  /** The highest index this node knows to be held: truncating below it would lose an acknowledged entry (GU3). */
   readonly knownHeld: LogIndex
   readonly role: GuardRole
 }

@@ -6,7 +6,7 @@ import type { Hash, LogIndex, NodeId, Token, Version } from '../../ids.ts'
  * acts, written before they leave (GU2); `polka` is the prevotes that justify a lock (GU7); `decided` is a certificate; `token` is another
  * cluster's grant (NW1); `legacy` opens and closes a transferred log (RC3); `signature` is what was signed for a foreign engine (SG1).
  */
-export type RecordKind =
+export type EntryKind =
   | 'barrier'
   | 'body'
   | 'proposal'
@@ -20,8 +20,8 @@ export type RecordKind =
 export interface LogEntry {
   readonly index: LogIndex
   readonly token: Token
-  readonly kind: RecordKind
-  /** Encoded record (`codec/record.ts`). */
+  readonly kind: EntryKind
+  /** Encoded content (`codec/entry-content.ts`). */
   readonly body: Uint8Array
   /** Hash of the entry before this one. */
   readonly previous: Hash
@@ -103,7 +103,7 @@ export interface LogShown {
 /** The messages between the guards of one cluster. */
 export type GuardMessage = Attach | Append | AppendAck | Behind | ShowLog | LogShown
 
-/** The nodes whose disks must have a record before it counts: sync set and pending additions (RG4, GU1). */
+/** The nodes whose disks must have an entry before it counts: sync set and pending additions (RG4, GU1). */
 export interface RequiredSet {
   readonly token: Token
   readonly version: Version

@@ -58,7 +58,7 @@ function brokenReleases({ releases, guard }: NodeState): string | null {
     previous = index
   }
   if (previous > guard.last.index) return 'GU2: a release waits for an entry that is not in the log'
-  return releases[0]!.index > guard.role.held ? null : 'GU2: a release of a held record was forgotten'
+  return releases[0]!.index > guard.role.held ? null : 'GU2: a release of a held entry was forgotten'
 }
 
 function brokenChain(before: NodeState, { chain, decided }: NodeState): string | null {

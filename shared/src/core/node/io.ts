@@ -208,9 +208,9 @@ export type NodeSend =
   | { readonly kind: 'recovered'; readonly token: Token; readonly by: RecoveredBy }
   | { readonly kind: 'verified'; readonly token: Token; readonly height: Height }
   | { readonly kind: 'signResignation'; readonly resignation: Resignation }
-  /** GU2: the record of this act is held. Sign the act with the node key and feed it back as `signed`. */
+  /** GU2: the entry of this act is held. Sign the act with the node key and feed it back as `signed`. */
   | { readonly kind: 'sign'; readonly token: Token; readonly act: UnsignedAct }
-  /** SG1: the record of this request is held. Sign it with this date for the engine. */
+  /** SG1: the entry of this request is held. Sign it with this date for the engine. */
   | { readonly kind: 'signature'; readonly token: Token; readonly request: number; readonly date: Uint8Array }
   | { readonly kind: 'notSigned'; readonly request: number; readonly why: string; readonly last: SignPlace | null }
   | { readonly kind: 'getTransactions'; readonly height: Height; readonly round: Round }

@@ -1,7 +1,7 @@
 /** Builds the state of a node from its disk. */
 import { decodeBlock } from '../../codec/block.ts'
 import { decodeCertificate } from '../../codec/certificate.ts'
-import { decodeRecord } from '../../codec/record.ts'
+import { decodeContent } from '../../codec/entry-content.ts'
 import type { Credential } from '../../crypto/statement-types.ts'
 import { BatonError } from '../../errors.ts'
 import type { ClusterId, Hash, Height, Instant, Jws, LogIndex, Token } from '../../ids.ts'
@@ -41,16 +41,16 @@ export function openNode(
   const tip = chain.tip.height
   for (const entry of stored.entries) {
     ends = extend(ends, entry)
-    const record = decodeRecord(entry.kind, entry.body)
-    if (!record.ok) throw damagedEntry(entry.index, record.why)
-    switch (record.value.kind) {
+    const content = decodeContent(entry.kind, entry.body)
+    if (!content.ok) throw damagedEntry(entry.index, content.why)
+    switch (content.value.kind) {
       case 'vote':
       case 'proposal':
       case 'polka':
-        if (record.value.height > tip) acts.push({ index: entry.index, record: record.value })
+        if (content.value.height > tip) acts.push({ index: entry.index, content: content.value })
         break
       case 'body': {
-        const block = decodeBlock(hash, record.value.block)
+        const block = decodeBlock(hash, content.value.block)
         if (!block.ok) throw damagedEntry(entry.index, block.why)
         if (block.value.header.height > tip) {
           bodies.set(block.value.hash, { block: block.value, facts: NO_FACTS, logged: entry.index })
@@ -58,7 +58,7 @@ export function openNode(
         break
       }
       case 'decided': {
-        const certificate = decodeCertificate(record.value.certificate)
+        const certificate = decodeCertificate(content.value.certificate)
         if (!certificate.ok) throw damagedEntry(entry.index, certificate.why)
         const { height } = certificate.value
         if (height > tip)
@@ -67,21 +67,21 @@ export function openNode(
         break
       }
       case 'token': {
-        const { credential, height } = record.value
+        const { credential, height } = content.value
         if (!tokenHeights.has(credential.grant)) tokenHeights.set(credential.grant, height)
         if (!verified.has(credential.grant)) unverified.set(credential.grant, credential)
         break
       }
       case 'legacy': {
-        const { kind: _, ...mark } = record.value
+        const { kind: _, ...mark } = content.value
         transferMarks.push({ ...mark, index: entry.index, token: entry.token })
         break
       }
       case 'signature':
-        signatures.push({ index: entry.index, state: record.value.state })
+        signatures.push({ index: entry.index, state: content.value.state })
         break
       case 'barrier':
-        addition = newestAddition(addition, entry.index, record.value.process)
+        addition = newestAddition(addition, entry.index, content.value.process)
         break
     }
   }

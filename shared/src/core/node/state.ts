@@ -5,7 +5,7 @@ import type { Credential, Mastership } from '../../crypto/statement-types.ts'
 import type { Genesis } from '../../genesis.ts'
 import type { ClusterId, Hash, Height, Instant, Jws, LogIndex, NodeId, Round, SiteId, Token } from '../../ids.ts'
 import type { LogBase, OwnToken } from '../../ports/node-store.ts'
-import type { OwnRecord, PolkaRecord } from '../consensus/resume.ts'
+import type { ActContent, PolkaContent } from '../consensus/resume.ts'
 import type { ConsensusTimeouts, TimeoutKind } from '../consensus/timeouts.ts'
 import type { ConsensusState } from '../consensus/types.ts'
 import type { ElectionConfig, ElectionState } from '../election/types.ts'
@@ -54,7 +54,7 @@ export interface KnownBody {
 /** An act of this cluster in the log, or the prevotes that justify a lock (GU7). */
 export interface LoggedAct {
   readonly index: LogIndex
-  readonly record: OwnRecord | PolkaRecord
+  readonly content: ActContent | PolkaContent
 }
 
 /** A decided height that is not executed yet. */
@@ -158,7 +158,7 @@ export interface NodeState {
   /** When the current height began on this master. */
   readonly heightSince: Instant
   /**
-   * Credentials from token records in the log that are not verified yet, by grant (NW1, ID4). No height starts while there are any: a
+   * Credentials from token entries in the log that are not verified yet, by grant (NW1, ID4). No height starts while there are any: a
    * master must not judge blocks or count votes by tokens older than those that its cluster has acknowledged (RC1).
    */
   readonly unverified: ReadonlyMap<Jws, Credential>
@@ -185,7 +185,7 @@ export interface NodeState {
   readonly recovery: Recovery | null
   /** RC3: set while this node transfers its log to a recovering master. */
   readonly outgoingTransfer: OutgoingTransfer | null
-  /** RC1: recovering tokens of other clusters whose records are held here. */
+  /** RC1: recovering tokens of other clusters whose entries are held here. */
   readonly heldTokens: ReadonlyMap<ClusterId, Token>
   /** By grant: the height that this cluster was working on when the token entered its log (RC1). */
   readonly tokenHeights: ReadonlyMap<Jws, Height>

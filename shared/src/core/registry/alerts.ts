@@ -64,7 +64,7 @@ export function standingAlerts(
     standing.push({ code: 'order-waits', why })
   }
   if (registry.recovery !== null) {
-    const why = `${registry.master} lacks the vote records of the previous master and does not vote yet. See: baton explain ${registry.cluster}`
+    const why = `${registry.master} lacks the logged votes of the previous master and does not vote yet. See: baton explain ${registry.cluster}`
     standing.push({ code: 'recovering', why })
   }
   if (!couldFailOver) standing.push({ code: 'no-failover', why: lines[0] ?? '' })

@@ -19,7 +19,7 @@ import type {
 import type { EngineReport } from '../../protocol/engine-report.ts'
 import type { OrderView, SwitchoverView } from '../../protocol/registry-view.ts'
 import type { Moment, Step } from '../step.ts'
-import type { Acknowledged, Created, ForeignSilence, GrantRecord, Member, RegistryState } from './types.ts'
+import type { Acknowledged, Created, ForeignSilence, Member, RegistryState, StoredGrant } from './types.ts'
 
 /** Where a reply goes: the session or HTTP request that asked, and the number it gave the request. */
 export interface RequestRef {
@@ -181,7 +181,7 @@ export type RegistryWrite =
   | { readonly kind: 'cluster'; readonly registry: Created }
   | { readonly kind: 'member'; readonly member: Member }
   /** Inserted, never replaced: a second row for one token breaks an invariant (RG8). */
-  | { readonly kind: 'grant'; readonly grant: GrantRecord }
+  | { readonly kind: 'grant'; readonly grant: StoredGrant }
   | { readonly kind: 'reshape'; readonly token: Token; readonly version: Version; readonly statement: Jws }
   | { readonly kind: 'acknowledged'; readonly node: NodeId; readonly acknowledged: Acknowledged }
   /** Stores nothing that is read later. The write proves that this instance of the authority may still write (RG7). */
@@ -208,7 +208,7 @@ export type RegistrySend =
   /** The node has opened a newer session, or a restore begins and each node must open a new one to show its grants. */
   | { readonly kind: 'closeSession'; readonly session: string; readonly why: 'superseded' | 'restore' }
   /** Send this grant to the directory (NW2). */
-  | { readonly kind: 'directory'; readonly grant: GrantRecord }
+  | { readonly kind: 'directory'; readonly grant: StoredGrant }
 
 /** An entry of the cluster's event log (RG11). */
 export interface RegistryEvent {

@@ -33,7 +33,7 @@ export interface Member extends MemberView, Pick<NodeCertificate, 'key' | 'expir
 export type KnownGrant = Omit<Grant, 'network' | 'cluster'>
 
 /** Stored once per token and never deleted (RG8). Contains everything needed to sign the same grant again, byte for byte. */
-export interface GrantRecord extends KnownGrant {
+export interface StoredGrant extends KnownGrant {
   /** The node's certificate at the time of the grant, so that the credential of a token never changes. */
   readonly certificate: Jws
 }
@@ -44,7 +44,7 @@ export interface Acknowledged {
   readonly durableIndex: LogIndex
 }
 
-/** Marks a cluster that has lost its vote records. Stays until the end of recovery is recorded (RG6). */
+/** Marks a cluster that has lost its logged votes. Stays until the end of recovery is recorded (RG6). */
 export interface Recovery {
   /** The registry's token and sync set before the first recovering grant. Later grants can only remove nodes from this sync set. */
   readonly lastClean: LastClean
@@ -133,7 +133,7 @@ export interface FoundedRegistry extends Registered {
   /** An operator lets this node become a recovering master at once: without the waiting time of RG6, and even if its log is incomplete. */
   readonly dataLoss: (OperatorWord & { readonly node: NodeId }) | null
   /** Has the recorded token. After a restore it has the token of an earlier generation, until the next grant. */
-  readonly lastGrant: GrantRecord
+  readonly lastGrant: StoredGrant
   /** The master's signed statement for the sync set; null while the sync set is that of the last grant (ID4). */
   readonly reshape: Jws | null
 }

@@ -3,7 +3,7 @@
 import type { Credential, Grant, RecordedSyncSet } from '../../crypto/statement-types.ts'
 import type { MemberView, RegistryView } from '../../protocol/registry-view.ts'
 import { standstill } from './eligibility/freeze.ts'
-import type { FoundedRegistry, GrantRecord, Member } from './types.ts'
+import type { FoundedRegistry, Member, StoredGrant } from './types.ts'
 
 /** `credential` is the signed form of `registry.lastGrant`. */
 export function viewOf(registry: FoundedRegistry, credential: Credential): RegistryView {
@@ -34,9 +34,9 @@ export function viewOf(registry: FoundedRegistry, credential: Credential): Regis
   }
 }
 
-/** The payload of the grant statement. One record always gives the same payload, and therefore the same signature. */
-export function grantOf(registry: FoundedRegistry, record: GrantRecord): Grant {
-  const { certificate: _, ...payload } = record
+/** The payload of the grant statement. One stored grant always gives the same payload, and therefore the same signature. */
+export function grantOf(registry: FoundedRegistry, stored: StoredGrant): Grant {
+  const { certificate: _, ...payload } = stored
   return { network: registry.network, cluster: registry.cluster, ...payload }
 }
 

@@ -49,7 +49,7 @@ export type SignDecision =
 /** @param token of the master that signs */
 export function signRules({ last, lock, lost }: SignState, request: SignRequest, token: Token): SignDecision {
   const { height, round, step, content, block, date } = request
-  if (lost) return { kind: 'refuse', why: 'the cluster has lost the record of what it signed' }
+  if (lost) return { kind: 'refuse', why: 'the cluster has lost the log entry of what it signed' }
   const order = last === null ? 1 : comparePlaces(request, last)
   if (last !== null && order === 0 && content === last.content) return { kind: 'repeat', date: last.date }
   if (last !== null && order <= 0) {

@@ -2,11 +2,11 @@
  * GU2, GU7, NW3: a cluster signs an act only when the act is held and its block body is known, and it never signs two
  * different acts for the same height, round and type.
  */
-import type { LogRecord } from '@baton/shared/core/guard/records'
+import type { EntryContent } from '@baton/shared/core/guard/entry-content'
 import type { LogEntry } from '@baton/shared/core/guard/types'
 import type { UnsignedAct } from '@baton/shared/core/node/io'
 import { compareTokens, type Height, type Token } from '@baton/shared/ids'
-import { blockOf, recordIn } from '../decoded.ts'
+import { blockOf, contentOf } from '../decoded.ts'
 import type { Host } from '../host.ts'
 import { electableWith, isVoid, type Scene } from './scene.ts'
 
@@ -27,8 +27,8 @@ export class Acts {
     const entry = entryOf(host, token, unsigned)
     if (entry !== null) this.#recorded(host, entry, unsigned, act.place)
     else if (heightOf(unsigned) > host.state.chain.tip.height) {
-      // The record of an act at an executed height may be compacted.
-      this.#scene.breach('GU2 signs only what is held', `${host.node} signs ${act.place} without a record of it`)
+      // The entry of an act at an executed height may be compacted.
+      this.#scene.breach('GU2 signs only what is held', `${host.node} signs ${act.place} without an entry of it`)
     }
     const first = this.#acts.get(act.place)
     this.#all.push(act)
@@ -75,36 +75,36 @@ function hasBody(host: Host, { index }: LogEntry, unsigned: UnsignedAct): boolea
   return false
 }
 
-/** The record of this act under its own token. By the time the act leaves, a new mastership of this node may have written the act again. */
+/** The entry of this act under its own token. By the time the act leaves, a new mastership of this node may have written the act again. */
 function entryOf(host: Host, token: Token, unsigned: UnsignedAct): LogEntry | null {
   const { entries } = host.disk
   for (let at = entries.length - 1; at >= 0; at--) {
     const entry = entries[at]!
     const order = compareTokens(entry.token, token)
     if (order < 0) break
-    if (order === 0 && entry.kind === unsigned.kind && isRecordOf(recordIn(entry), unsigned)) return entry
+    if (order === 0 && entry.kind === unsigned.kind && isEntryOf(contentOf(entry), unsigned)) return entry
   }
   return null
 }
 
-function isRecordOf(record: LogRecord, unsigned: UnsignedAct): boolean {
+function isEntryOf(content: EntryContent, unsigned: UnsignedAct): boolean {
   if (unsigned.kind === 'vote') {
     const { height, round, type, block } = unsigned.vote
     return (
-      record.kind === 'vote' &&
-      record.height === height &&
-      record.round === round &&
-      record.type === type &&
-      record.block === block
+      content.kind === 'vote' &&
+      content.height === height &&
+      content.round === round &&
+      content.type === type &&
+      content.block === block
     )
   }
   const { height, round, validRound, block } = unsigned.proposal
   return (
-    record.kind === 'proposal' &&
-    record.height === height &&
-    record.round === round &&
-    record.validRound === validRound &&
-    record.block === block
+    content.kind === 'proposal' &&
+    content.height === height &&
+    content.round === round &&
+    content.validRound === validRound &&
+    content.block === block
   )
 }
 

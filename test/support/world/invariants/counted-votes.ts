@@ -5,7 +5,7 @@ import type { NodeInput } from '@baton/shared/core/node/io'
 import type { NodeState } from '@baton/shared/core/node/state'
 import type { Mastership } from '@baton/shared/crypto/statement-types'
 import { compareTokens, formatToken } from '@baton/shared/ids'
-import { recordIn } from '../decoded.ts'
+import { contentOf } from '../decoded.ts'
 import type { Host } from '../host.ts'
 import type { Scene } from './scene.ts'
 
@@ -48,8 +48,8 @@ function isOfNamedPolka({ consensus }: NodeState, vote: Received['vote']): boole
 function learnedAt({ disk }: Host, { credential }: Mastership): number {
   for (const entry of disk.entries) {
     if (entry.kind !== 'token') continue
-    const record = recordIn(entry)
-    if (record.kind === 'token' && record.credential.grant === credential.grant) return record.height
+    const content = contentOf(entry)
+    if (content.kind === 'token' && content.credential.grant === credential.grant) return content.height
   }
   return Number.POSITIVE_INFINITY
 }

@@ -1,4 +1,4 @@
-/** RG2: how much of its wait a returning master could reach no node that has the last held record. */
+/** RG2: how much of its wait a returning master could reach no node that has the last held entry. */
 interface Look {
   readonly at: number
   readonly cutOff: boolean

@@ -1,4 +1,4 @@
-/** GU1, RG4: a held record is on the disk of every node that could get the next epoch, and stays there. */
+/** GU1, RG4: a held entry is on the disk of every node that could get the next epoch, and stays there. */
 import { type ClusterId, sameToken } from '@baton/shared/ids'
 import type { HeldClaim, Host } from '../host.ts'
 import { electableWith, isVoid, type Scene, standsStill } from './scene.ts'
@@ -19,12 +19,12 @@ export class Held {
       if (other.hasDurably(claim.index, claim.hash)) continue
       const where = `which is not on the disk of ${other.node}`
       this.#scene.breach(
-        'GU1 a held record is on every required disk',
+        'GU1 a held entry is on every required disk',
         `${host.node} considers ${claim.index} held, ${where}`,
       )
     }
     const known = this.#held.get(host.cluster)
-    // A clean successor starts without a held position, but has all of these records in its log.
+    // A clean successor starts without a held position, but has all of these entries in its log.
     if (known === undefined || claim.index >= known.index) this.#held.set(host.cluster, claim)
   }
 
@@ -32,7 +32,7 @@ export class Held {
     return this.#held.get(cluster)
   }
 
-  /** After a recovering grant, held records may be lost. */
+  /** After a recovering grant, held entries may be lost. */
   lost(cluster: ClusterId): void {
     this.#held.delete(cluster)
   }
@@ -48,7 +48,7 @@ export class Held {
       if (host.hasDurably(claim.index, claim.hash)) host.recovered()
       else if (!host.wiped) {
         const what = `${node} is electable but lacks the held index ${claim.index}`
-        this.#scene.breach('RG4 electable nodes have every held record', what)
+        this.#scene.breach('RG4 electable nodes have every held entry', what)
       }
     }
   }
@@ -74,7 +74,7 @@ export class Held {
 }
 
 /**
- * RG6: a recovering master still knows the held position from before its grant. The grant says that these records may
+ * RG6: a recovering master still knows the held position from before its grant. The grant says that these entries may
  * be lost. The master considers nothing new held yet.
  */
 function isInherited({ authorities }: Scene, cluster: ClusterId, { token, index, barrier }: HeldClaim): boolean {

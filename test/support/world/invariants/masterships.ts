@@ -76,12 +76,12 @@ export class Masterships {
     this.#scene.breach('RG3 a master that is heard is not replaced', what)
   }
 
-  /** Uses the sync set at the moment of the step: a record may be released after the second disk was removed. */
+  /** Uses the sync set at the moment of the step: an entry may be released after the second disk was removed. */
   #holdsMore(host: Host, syncSet: readonly NodeId[]): void {
     if (host.state.config.guard.durability !== 'required' || syncSet.length >= 2) return
     this.#scene.breach(
       'RG5 required durability needs two disks',
-      `${host.node} considers a record held that only its own disk must store`,
+      `${host.node} considers an entry held that only its own disk must store`,
     )
   }
 
@@ -91,7 +91,7 @@ export class Masterships {
     const mastership = state.masterships.get(host.cluster)
     if (claim === undefined || mastership?.recovering === true) return
     if (compareTokens(claim.token, state.guard.token) >= 0 && !sameToken(claim.token, state.guard.token)) return
-    // It may take over the missing records and start to lead in one step.
+    // It may take over the missing entries and start to lead in one step.
     const isTaken = write.some((one) => one.kind === 'entry' && one.entry.hash === claim.hash)
     if (isTaken || host.has(claim.index, claim.hash)) return
     // No guarantee covers an old disk and the loss of every other copy (docs/architecture.md). The member then counts as faulty.
@@ -100,7 +100,7 @@ export class Masterships {
       return
     }
     const what = `${host.node} leads under ${formatToken(state.guard.token)} without the held index ${claim.index}`
-    this.#scene.breach('RG2 a clean master has every held record', what)
+    this.#scene.breach('RG2 a clean master has every held entry', what)
   }
 
   #waitsOn(host: Host, state: NodeState, resumed: boolean): void {

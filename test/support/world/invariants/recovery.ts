@@ -6,7 +6,7 @@ import type { RegistryInput } from '@baton/shared/core/registry/messages'
 import type { Registry } from '@baton/shared/core/registry/types'
 import { type ClusterId, compareTokens, formatToken, sameToken, type Token } from '@baton/shared/ids'
 import type { EpochAck } from '@baton/shared/protocol/peer'
-import { recordIn } from '../decoded.ts'
+import { contentOf } from '../decoded.ts'
 import type { Host } from '../host.ts'
 import { openCredential } from '../statements.ts'
 import { electableWith, isVoid, type Scene, standsStill } from './scene.ts'
@@ -104,15 +104,15 @@ export class Recoveries {
   }
 }
 
-/** True when the token is in a record of the log or, after compaction, among the stored masterships. */
+/** True when the token is in an entry of the log or, after compaction, among the stored masterships. */
 function remembers(host: Host, cluster: ClusterId, token: Token): boolean {
   const kept = host.disk.masterships.get(cluster)
   if (kept !== undefined && compareTokens(kept, token) >= 0) return true
   return host.disk.entries.some((entry) => {
     if (entry.kind !== 'token' || !host.hasDurably(entry.index, entry.hash)) return false
-    const record = recordIn(entry)
-    if (record.kind !== 'token') return false
-    const grant = openCredential(record.credential)?.grant
+    const content = contentOf(entry)
+    if (content.kind !== 'token') return false
+    const grant = openCredential(content.credential)?.grant
     return grant?.cluster === cluster && compareTokens(grant, token) >= 0
   })
 }

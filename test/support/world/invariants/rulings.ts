@@ -51,7 +51,7 @@ export class Rulings {
       if (write.kind !== 'grant' || input.kind !== 'claim') continue
       this.#granted(registry, write.grant, clock.now())
       if (input.claim.evidence.kind === 'lost' && !write.grant.recovering) {
-        const what = `${write.grant.node} reports that it lacks the records of its cluster, but is granted as clean`
+        const what = `${write.grant.node} reports that it lacks the entries of its cluster, but is granted as clean`
         this.#scene.breach('RG6 a node that lost its log is granted as recovering', what)
       }
       const left = hearing.sessions.get(registry.master)?.state === 'closed'

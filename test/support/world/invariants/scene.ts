@@ -12,13 +12,13 @@ export type InvariantName =
   | 'RG1 one holder per token'
   | 'RG registry step'
   | 'MJ1 one sequence of decisions'
-  | 'RG4 electable nodes have every held record'
+  | 'RG4 electable nodes have every held entry'
   | 'EL5 tokens never decrease'
   | 'EL6 an emptied node is not electable'
   | 'EL5 answers only under a token on disk'
   | 'EL5 signs only under the highest promised token'
   | 'NW1 known tokens never decrease'
-  | 'GU1 a held record is on every required disk'
+  | 'GU1 a held entry is on every required disk'
   | 'GU2 signs only what is held'
   | 'GU2 acknowledges only what is held'
   | 'GU7 signs only with the body'
@@ -34,7 +34,7 @@ export type InvariantName =
   | 'NW3 a vote from before a recovery does not count'
   | 'GU7 a lock survives a switch'
   | 'a precommit needs a polka'
-  | 'RG2 a clean master has every held record'
+  | 'RG2 a clean master has every held entry'
   | 'SG1 one signature for each height, round and step'
   | 'SG2 the lock of an engine survives a switch'
   | 'RG3 a master that is heard is not replaced'
@@ -102,9 +102,9 @@ export function electableWith({ hosts, authorities }: Scene, host: Host): readon
 }
 
 /**
- * RG6: true when records held under this token may be lost to the cluster: after a recovering grant, or after an
+ * RG6: true when entries held under this token may be lost to the cluster: after a recovering grant, or after an
  * operator ended a restore early (the next grant is then recovering, RG8). An old master that still runs may consider
- * records held that no successor has. That both sign conflicting acts is still a breach.
+ * entries held that no successor has. That both sign conflicting acts is still a breach.
  */
 export function isVoid({ authorities }: Scene, cluster: ClusterId, token: Token): boolean {
   const { grants, givenUpBelow } = authorities.get(cluster)!

@@ -2,7 +2,7 @@
 import { comparePlaces, type SignLock, type SignRequest } from '@baton/shared/core/signer/sign-rules'
 import { toHex } from '@baton/shared/crypto/bytes'
 import { type ClusterId, compareTokens, formatToken, type Hash, sameToken, type Token } from '@baton/shared/ids'
-import { recordIn } from '../decoded.ts'
+import { contentOf } from '../decoded.ts'
 import type { Host } from '../host.ts'
 import type { Scene } from './scene.ts'
 
@@ -69,17 +69,17 @@ export class Signatures {
 /** The engine that knew the lock had asked for this very vote, and its signature never left. It is that engine's vote, only late. */
 function wasAskedByHolder({ disk }: Host, lock: SignLock, ask: SignRequest): boolean {
   return disk.entries.some((entry) => {
-    const record = entry.kind === 'signature' && sameToken(entry.token, lock.token) ? recordIn(entry) : null
-    const last = record?.kind === 'signature' ? record.state.last : null
+    const content = entry.kind === 'signature' && sameToken(entry.token, lock.token) ? contentOf(entry) : null
+    const last = content?.kind === 'signature' ? content.state.last : null
     return last !== null && comparePlaces(last, ask) === 0 && last.content === ask.content
   })
 }
 
-/** The master that locked `lock` may have locked another block later, in a record whose signature never left. */
+/** The master that locked `lock` may have locked another block later, in an entry whose signature never left. */
 function lastLocked({ disk }: Host, lock: SignLock): Hash {
   const locks = disk.entries.flatMap((entry) => {
-    const record = entry.kind === 'signature' ? recordIn(entry) : null
-    return record?.kind === 'signature' && record.state.lock !== null ? [record.state.lock] : []
+    const content = entry.kind === 'signature' ? contentOf(entry) : null
+    return content?.kind === 'signature' && content.state.lock !== null ? [content.state.lock] : []
   })
   const later = locks.findLast(({ height, token }) => height === lock.height && sameToken(token, lock.token))
   return later?.block ?? lock.block

@@ -21,7 +21,7 @@ export class Wholeness {
     if (claim !== undefined) this.#owed.set(host, claim)
   }
 
-  /** Under an older token than that of the loss, the node may have met a master that does not know of the missing records. */
+  /** Under an older token than that of the loss, the node may have met a master that does not know of the missing entries. */
   says(host: Host, message: PeerMessage): void {
     const owed = this.#owed.get(host)
     if (owed === undefined || message.t !== 'heartbeat' || !message.electable) return
@@ -34,7 +34,7 @@ export class Wholeness {
     this.#scene.breach('EL6 an emptied node is not electable', what)
   }
 
-  /** After a recovering grant, held records may be lost. */
+  /** After a recovering grant, held entries may be lost. */
   lost(cluster: ClusterId): void {
     for (const host of [...this.#owed.keys()]) if (host.cluster === cluster) this.#owed.delete(host)
   }

@@ -14,7 +14,7 @@ import type { NodeInput } from '../io.ts'
 import { catchUpAfterBlock } from '../log/catch-up.ts'
 import { startCatchUp } from '../log/fetch-blocks.ts'
 import { keepBody } from '../log/interpret.ts'
-import { renewTokens } from '../log/log-records.ts'
+import { renewTokens } from '../log/log-entries.ts'
 import { markResync, noteWholeLog } from '../log/resync.ts'
 import { runGuard } from '../log/run-guard.ts'
 import { renewSignature } from '../log/sign-for-engine.ts'
@@ -73,7 +73,7 @@ export function executeNext(step: CurrentStep): void {
   step.state = {
     ...step.state,
     chain: done.chain,
-    acts: step.state.acts.filter((act) => act.record.height > height),
+    acts: step.state.acts.filter((act) => act.content.height > height),
     bodies: new Map([...step.state.bodies].filter(([, known]) => known.block.header.height > height)),
     decided: new Map([...step.state.decided].filter(([of]) => of > height)),
     early: new Map([...step.state.early].filter(([of]) => of > height)),

@@ -43,16 +43,16 @@ export function startHeight(step: CurrentStep): void {
   if (isBeyondRules(state.chain)) return
   if (!isLeading(state) || state.decided.size > 0 || state.unverified.size > 0 || isReplaced(state)) return
   if (state.consensus.kind !== 'idle' && state.consensus.height === height) return
-  const records = bindingActs(state)
-    .filter((act) => act.record.height === height)
-    .map((act) => act.record)
+  const entries = bindingActs(state)
+    .filter((act) => act.content.height === height)
+    .map((act) => act.content)
   step.state = { ...step.state, heightSince: step.context.now }
   runConsensus(step, {
     kind: 'start',
     height,
     clusters: state.config.clusters,
     self: state.config.election.cluster,
-    resume: resumeFrom(records),
+    resume: resumeFrom(entries),
     mayVote: state.recovery === null,
     timeouts: state.config.timeouts,
   })
@@ -215,8 +215,8 @@ function commitOfTip(step: CurrentStep): CommitCertificate | null {
 }
 
 /**
- * GU2: the act is held and signed. Sends it to the other masters, and counts it here like an act of any other cluster. Its record is on disk, so it does
- * not wait for the record of the next act, which this step may write.
+ * GU2: the act is held and signed. Sends it to the other masters, and counts it here like an act of any other cluster. Its entry is on disk, so it does
+ * not wait for the entry of the next act, which this step may write.
  */
 export function receiveSigned(step: CurrentStep, signed: SignedAct): void {
   const masters = listeners(step)

@@ -1,4 +1,4 @@
-/** Runs consensus. Every vote or proposal that it asks for becomes a log record first (GU2). */
+/** Runs consensus. Every vote or proposal that it asks for becomes a log entry first (GU2). */
 
 import { assert, unreachable } from '../../../assert.ts'
 import { compareTokens, type Hash, type Ms } from '../../../ids.ts'
@@ -11,8 +11,8 @@ import type { CommitCertificate } from '../../ledger/types.ts'
 import { reject, setTimer } from '../../step.ts'
 import type { CurrentStep } from '../current-step.ts'
 import { coversCredentials } from '../facts.ts'
-import { logBody, logDecided, logPolka } from '../log/log-records.ts'
-import { writeRecord } from '../log/run-guard.ts'
+import { logBody, logDecided, logPolka } from '../log/log-entries.ts'
+import { writeEntry } from '../log/run-guard.ts'
 import { wantCurrentHeight } from '../peers/masters.ts'
 import { isLeading } from '../state.ts'
 
@@ -53,7 +53,7 @@ function serve(step: CurrentStep, request: ConsensusRequest): void {
     case 'propose': {
       const { height, round, validRound, block } = request
       logBody(step, block)
-      writeRecord(
+      writeEntry(
         step,
         { kind: 'proposal', height, round, validRound, block },
         { kind: 'act', act: { kind: 'proposal', proposal: { cluster, ...token, height, round, validRound, block } } },
@@ -64,7 +64,7 @@ function serve(step: CurrentStep, request: ConsensusRequest): void {
       const { height, round, type, block, polka = [] } = request
       if (block !== null) logBody(step, block)
       if (block !== null && polka.length > 0) logPolka(step, height, round, block, polka)
-      writeRecord(
+      writeEntry(
         step,
         { kind: 'vote', height, round, type, block },
         { kind: 'act', act: { kind: 'vote', vote: { cluster, ...token, height, round, type, block } } },

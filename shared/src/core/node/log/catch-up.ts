@@ -12,7 +12,7 @@ import { resendHeight } from '../peers/show-height.ts'
 import { isLeading, tipHeight } from '../state.ts'
 import { askForBlocks, nearestPeers } from './fetch-blocks.ts'
 import { keepBody } from './interpret.ts'
-import { logDecided } from './log-records.ts'
+import { logDecided } from './log-entries.ts'
 import { runGuard } from './run-guard.ts'
 
 /** Sends blocks of this node's chain. */

@@ -5,7 +5,7 @@ import { decodeBlock } from '../../../codec/block.ts'
 import { decodeCertificate } from '../../../codec/certificate.ts'
 import type { Credential } from '../../../crypto/statement-types.ts'
 import type { LogIndex } from '../../../ids.ts'
-import type { LogRecord, TokenRecord } from '../../guard/records.ts'
+import type { EntryContent, TokenContent } from '../../guard/entry-content.ts'
 import { reject } from '../../step.ts'
 import { type CurrentStep, later } from '../current-step.ts'
 import { NO_FACTS } from '../facts.ts'
@@ -13,21 +13,21 @@ import { type KnownBody, tipHeight } from '../state.ts'
 import { newestAddition } from './additions.ts'
 import { keepSignature } from './signatures.ts'
 
-/** `from: 'own'`: this master has just written the record, so its contents are already known and verified. */
-export function interpret(step: CurrentStep, index: LogIndex, record: LogRecord, from: 'own' | 'master'): void {
+/** `from: 'own'`: this master has just written the entry, so its contents are already known and verified. */
+export function interpret(step: CurrentStep, index: LogIndex, content: EntryContent, from: 'own' | 'master'): void {
   const tip = tipHeight(step.state)
-  switch (record.kind) {
+  switch (content.kind) {
     case 'barrier':
-      step.state = { ...step.state, addition: newestAddition(step.state.addition, index, record.process) }
+      step.state = { ...step.state, addition: newestAddition(step.state.addition, index, content.process) }
       return
     case 'vote':
     case 'proposal':
     case 'polka':
-      if (record.height > tip) step.state = { ...step.state, acts: [...step.state.acts, { index, record }] }
+      if (content.height > tip) step.state = { ...step.state, acts: [...step.state.acts, { index, content }] }
       return
     case 'body': {
       if (from === 'own') return
-      const block = decodeBlock(step.context.hash, record.block)
+      const block = decodeBlock(step.context.hash, content.block)
       if (!block.ok) {
         reject(step, { code: block.code, why: `block in log entry ${index}: ${block.why}` })
         return
@@ -39,7 +39,7 @@ export function interpret(step: CurrentStep, index: LogIndex, record: LogRecord,
     }
     case 'decided': {
       if (from === 'own') return
-      const certificate = decodeCertificate(record.certificate)
+      const certificate = decodeCertificate(content.certificate)
       if (!certificate.ok) {
         reject(step, { code: certificate.code, why: `certificate in log entry ${index}: ${certificate.why}` })
         return
@@ -60,12 +60,12 @@ export function interpret(step: CurrentStep, index: LogIndex, record: LogRecord,
       return
     }
     case 'token':
-      // The master verified the credential before it wrote the record, but each node also verifies it itself (ID4).
-      if (from === 'master') learnToken(step, record.credential)
-      keepTokenHeight(step, record)
+      // The master verified the credential before it wrote the entry, but each node also verifies it itself (ID4).
+      if (from === 'master') learnToken(step, content.credential)
+      keepTokenHeight(step, content)
       return
     case 'legacy': {
-      const { kind: _, ...mark } = record
+      const { kind: _, ...mark } = content
       // Compacted marks are dropped: their acts belong to decided heights.
       const transferMarks = step.state.transferMarks.filter((known) => known.index > step.state.guard.base.index)
       step.state = {
@@ -75,15 +75,15 @@ export function interpret(step: CurrentStep, index: LogIndex, record: LogRecord,
       return
     }
     case 'signature':
-      keepSignature(step, { index, state: record.state })
+      keepSignature(step, { index, state: content.state })
       return
     default:
-      unreachable(record)
+      unreachable(content)
   }
 }
 
-/** RC1: the first record of a token counts, whichever master wrote it. The heights of replaced tokens are dropped. */
-function keepTokenHeight(step: CurrentStep, { credential, height }: TokenRecord): void {
+/** RC1: the first entry of a token counts, whichever master wrote it. The heights of replaced tokens are dropped. */
+function keepTokenHeight(step: CurrentStep, { credential, height }: TokenContent): void {
   const { tokenHeights, masterships } = step.state
   if (tokenHeights.has(credential.grant)) return
   const known = new Set([...masterships.values()].map((mastership) => mastership.credential.grant))

@@ -56,8 +56,8 @@ export function showSyncSet(step: CurrentStep, peer: NodeId): void {
 }
 
 /**
- * GU3: the master lacks held records, and this node has refused its entries. Once the registry shows a sync set without this node, that
- * master may go on without the records, and this node may follow it.
+ * GU3: the master lacks held entries, and this node has refused its entries. Once the registry shows a sync set without this node, that
+ * master may go on without the entries, and this node may follow it.
  */
 export function excuseRemoved(step: CurrentStep): void {
   const { guard, syncSetWord, election, config } = step.state

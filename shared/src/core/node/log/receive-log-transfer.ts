@@ -2,12 +2,12 @@
 
 import { decodeBlock } from '../../../codec/block.ts'
 import { decodeCertificate } from '../../../codec/certificate.ts'
-import { decodeRecord } from '../../../codec/record.ts'
+import { decodeContent } from '../../../codec/entry-content.ts'
 import { compareTokens, type Hash, type LogIndex, type NodeId, sameToken } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
 import type { LogTransfer } from '../../../protocol/peer.ts'
 import type { LastClean } from '../../../protocol/registry-view.ts'
-import type { LogRecord } from '../../guard/records.ts'
+import type { EntryContent } from '../../guard/entry-content.ts'
 import { reject } from '../../step.ts'
 import { type CurrentStep, sendTo } from '../current-step.ts'
 import { NO_FACTS } from '../facts.ts'
@@ -17,8 +17,8 @@ import { described, hasMoreActs } from '../recovery/longer-logs.ts'
 import { isOwnLogWhole, lastClean, releaseSender } from '../recovery/recovery.ts'
 import { isLeading, type NodeState, tipHeight } from '../state.ts'
 import { keepBody, learnToken } from './interpret.ts'
-import { logDecided } from './log-records.ts'
-import { runGuard, writeRecord } from './run-guard.ts'
+import { logDecided } from './log-entries.ts'
+import { runGuard, writeEntry } from './run-guard.ts'
 import type { IncomingTransfer, TransferMark } from './types.ts'
 
 export function receiveTransfer(step: CurrentStep, from: NodeId, message: LogTransfer): void {
@@ -51,7 +51,7 @@ export function receiveTransfer(step: CurrentStep, from: NodeId, message: LogTra
 function receiveChunk(step: CurrentStep, from: NodeId, message: LogTransfer, clean: LastClean): void {
   const { recovery } = step.state
   if (recovery === null) return
-  const before = message.first ? { end: message.after, records: [] } : recovery.incoming.get(from)
+  const before = message.first ? { end: message.after, contents: [] } : recovery.incoming.get(from)
   if (before === undefined || before.end.hash !== message.after.hash) return
   const incoming = extended(step, before, message)
   if (incoming === null) {
@@ -60,7 +60,7 @@ function receiveChunk(step: CurrentStep, from: NodeId, message: LogTransfer, cle
     return
   }
   expect(step, from, message.last ? null : incoming)
-  if (message.last) weigh(step, from, incoming.records, message.height, clean)
+  if (message.last) weigh(step, from, incoming.contents, message.height, clean)
   else sendTo(step, from, { t: 'legacyAck', token: message.token, index: incoming.end.index, done: false })
 }
 
@@ -77,31 +77,31 @@ function expect(step: CurrentStep, from: NodeId, incoming: IncomingTransfer | nu
 
 /** Null when the entries do not continue the log, or are too many or unreadable. */
 function extended(step: CurrentStep, before: IncomingTransfer, { entries }: LogTransfer): IncomingTransfer | null {
-  const records = [...before.records]
+  const contents = [...before.contents]
   let end = before.end
   for (const entry of entries) {
     if (entry.index !== end.index + 1 || entry.previous !== end.hash) return null
     end = { index: entry.index, hash: entry.hash }
-    const record = decodeRecord(entry.kind, entry.body)
-    if (!record.ok) return null
-    if (isOfUse(step, record.value)) records.push(record.value)
+    const content = decodeContent(entry.kind, entry.body)
+    if (!content.ok) return null
+    if (isOfUse(step, content.value)) contents.push(content.value)
   }
-  return records.length <= LIMITS.transferEntries ? { ...before, end, records } : null
+  return contents.length <= LIMITS.transferEntries ? { ...before, end, contents } : null
 }
 
-function isOfUse(step: CurrentStep, record: LogRecord): boolean {
+function isOfUse(step: CurrentStep, content: EntryContent): boolean {
   const tip = tipHeight(step.state)
-  switch (record.kind) {
+  switch (content.kind) {
     case 'vote':
     case 'proposal':
     case 'polka':
-      return record.height > tip
+      return content.height > tip
     case 'body': {
-      const block = decodeBlock(step.context.hash, record.block)
+      const block = decodeBlock(step.context.hash, content.block)
       return block.ok && block.value.header.height > tip
     }
     case 'decided': {
-      const certificate = decodeCertificate(record.certificate)
+      const certificate = decodeCertificate(content.certificate)
       return certificate.ok && certificate.value.height > tip
     }
     case 'token':
@@ -112,9 +112,15 @@ function isOfUse(step: CurrentStep, record: LogRecord): boolean {
 }
 
 /** A log has arrived whole. If this master has one already, that with more acts binds. */
-function weigh(step: CurrentStep, from: NodeId, offered: readonly LogRecord[], height: number, clean: LastClean): void {
+function weigh(
+  step: CurrentStep,
+  from: NodeId,
+  offered: readonly EntryContent[],
+  height: number,
+  clean: LastClean,
+): void {
   const { state } = step
-  const binding = bindingActs(state).map(({ record }) => record)
+  const binding = bindingActs(state).map(({ content }) => content)
   const taken = completeTransfer(state)
   if (taken !== null && compareTokens(taken.token, clean.token) > 0 && !hasMoreActs(state, offered, binding)) {
     const held = state.guard.role.kind === 'leading' && state.guard.role.held >= taken.index
@@ -123,22 +129,27 @@ function weigh(step: CurrentStep, from: NodeId, offered: readonly LogRecord[], h
   }
   // The transfer is written also when this master's own acts go into it: after a restart, only a transferred log still counts.
   const keepsOwn = isOwnLogWhole(state, clean) && hasMoreActs(state, binding, offered)
-  const isAct = ({ kind }: LogRecord) => kind === 'vote' || kind === 'proposal' || kind === 'polka'
-  takeOver(step, from, keepsOwn ? [...offered.filter((record) => !isAct(record)), ...binding] : offered, height)
+  const isAct = ({ kind }: EntryContent) => kind === 'vote' || kind === 'proposal' || kind === 'polka'
+  takeOver(step, from, keepsOwn ? [...offered.filter((content) => !isAct(content)), ...binding] : offered, height)
 }
 
 /** Writes everything in one step and thus in one commit. A copy that ends in between has no `end` entry and cannot end the recovery. */
-function takeOver(step: CurrentStep, from: NodeId, records: readonly LogRecord[], height: LogTransfer['height']): void {
-  const problem = contradiction(step, records)
+function takeOver(
+  step: CurrentStep,
+  from: NodeId,
+  contents: readonly EntryContent[],
+  height: LogTransfer['height'],
+): void {
+  const problem = contradiction(step, contents)
   if (problem !== null) {
     reject(step, { code: 'PEER_MALFORMED', why: `the log of ${from} cannot be taken over: ${problem}` })
     return
   }
   const mark = { kind: 'legacy', from, height: height as TransferMark['height'] } as const
-  writeRecord(step, { ...mark, part: 'begin' }, null)
-  for (const record of records) takeRecord(step, record)
-  writeRecord(step, { ...mark, part: 'end' }, { kind: 'legacy', from })
-  step.events.push({ kind: 'legacy-taken', from, records: records.length })
+  writeEntry(step, { ...mark, part: 'begin' }, null)
+  for (const content of contents) takeEntry(step, content)
+  writeEntry(step, { ...mark, part: 'end' }, { kind: 'legacy', from })
+  step.events.push({ kind: 'legacy-taken', from, records: contents.length })
   if (isOnlyDisk(step.state)) releaseSender(step, from)
 }
 
@@ -152,32 +163,32 @@ function isOnlyDisk({ guard: { role, policy } }: NodeState): boolean {
   return role.required.syncSet.length === 1 && role.required.pending.length === 0
 }
 
-function takeRecord(step: CurrentStep, record: LogRecord): void {
-  switch (record.kind) {
+function takeEntry(step: CurrentStep, content: EntryContent): void {
+  switch (content.kind) {
     case 'vote':
     case 'proposal':
     case 'polka':
-      if (record.height > tipHeight(step.state)) writeRecord(step, record, null)
+      if (content.height > tipHeight(step.state)) writeEntry(step, content, null)
       return
     case 'body': {
-      const block = decodeBlock(step.context.hash, record.block)
+      const block = decodeBlock(step.context.hash, content.block)
       if (!block.ok || block.value.header.height <= tipHeight(step.state)) return
       const known = step.state.bodies.get(block.value.hash)
       if (known !== undefined && known.logged !== null) return
       const index = (step.state.guard.last.index + 1) as LogIndex
-      writeRecord(step, record, null)
+      writeEntry(step, content, null)
       keepBody(step, { block: block.value, facts: known?.facts ?? NO_FACTS, logged: index })
       return
     }
     case 'decided': {
-      const certificate = decodeCertificate(record.certificate)
+      const certificate = decodeCertificate(content.certificate)
       if (!certificate.ok || certificate.value.height <= tipHeight(step.state)) return
       if (step.state.decided.has(certificate.value.height) || !step.state.bodies.has(certificate.value.block)) return
       logDecided(step, certificate.value, false)
       return
     }
     case 'token':
-      learnToken(step, record.credential)
+      learnToken(step, content.credential)
       return
     default:
       return
@@ -185,17 +196,18 @@ function takeRecord(step: CurrentStep, record: LogRecord): void {
 }
 
 /** Finds faults that would stop this process later: two different acts for one place, or an act without its block (GU7). */
-function contradiction(step: CurrentStep, records: readonly LogRecord[]): string | null {
+function contradiction(step: CurrentStep, contents: readonly EntryContent[]): string | null {
   const acts = new Map<string, string>()
   const bodies = new Set<Hash>(step.state.bodies.keys())
-  for (const record of records) {
-    if (record.kind === 'body') {
-      const block = decodeBlock(step.context.hash, record.block)
+  for (const content of contents) {
+    if (content.kind === 'body') {
+      const block = decodeBlock(step.context.hash, content.block)
       if (block.ok) bodies.add(block.value.hash)
     }
-    if (record.kind !== 'vote' && record.kind !== 'proposal') continue
-    if (record.block !== null && !bodies.has(record.block)) return `an act names block ${record.block} without its body`
-    const { place, value } = described(record)
+    if (content.kind !== 'vote' && content.kind !== 'proposal') continue
+    if (content.block !== null && !bodies.has(content.block))
+      return `an act names block ${content.block} without its body`
+    const { place, value } = described(content)
     if ((acts.get(place) ?? value) !== value) return `two acts at ${place}`
     acts.set(place, value)
   }

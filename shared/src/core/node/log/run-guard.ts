@@ -1,11 +1,11 @@
-/** Runs the guard: writes records, and releases acts when their records are held. */
+/** Runs the guard: writes entries, and releases acts when their entries are held. */
 
 import { unreachable } from '../../../assert.ts'
-import { decodeRecord, encodeRecord } from '../../../codec/record.ts'
+import { decodeContent, encodeContent } from '../../../codec/entry-content.ts'
 import { type LogIndex, type NodeId, sameToken } from '../../../ids.ts'
+import type { EntryContent } from '../../guard/entry-content.ts'
 import { guardStep } from '../../guard/machine.ts'
 import type { GuardInput, GuardSend } from '../../guard/machine-types.ts'
-import type { LogRecord } from '../../guard/records.ts'
 import { reject } from '../../step.ts'
 import type { CurrentStep } from '../current-step.ts'
 import { acknowledgeEpoch } from '../recovery/epoch-ack.ts'
@@ -35,13 +35,13 @@ export function runGuard(step: CurrentStep, input: GuardInput): void {
   sendRequest(step)
 }
 
-/** Writes a record into the log of this cluster; `release` leaves when the record is held (GU2). Does nothing if this node does not lead. */
-export function writeRecord(step: CurrentStep, record: LogRecord, release: Release['what'] | null): void {
+/** Writes an entry into the log of this cluster; `release` leaves when the entry is held (GU2). Does nothing if this node does not lead. */
+export function writeEntry(step: CurrentStep, content: EntryContent, release: Release['what'] | null): void {
   if (!isLeading(step.state)) return
   const index = (step.state.guard.last.index + 1) as LogIndex
   if (release !== null) step.state = { ...step.state, releases: [...step.state.releases, { index, what: release }] }
-  interpret(step, index, record, 'own')
-  runGuard(step, { kind: 'append', entryKind: record.kind, body: encodeRecord(record) })
+  interpret(step, index, content, 'own')
+  runGuard(step, { kind: 'append', entryKind: content.kind, body: encodeContent(content) })
 }
 
 function route(step: CurrentStep, send: GuardSend): void {
@@ -60,12 +60,12 @@ function route(step: CurrentStep, send: GuardSend): void {
       releaseUpTo(step, send.upTo)
       return
     case 'appended':
-      // A master interprets its own records as it writes them.
+      // A master interprets its own entries as it writes them.
       if (isLeading(step.state)) return
       for (const entry of send.entries) {
-        const record = decodeRecord(entry.kind, entry.body)
-        if (record.ok) interpret(step, entry.index, record.value, 'master')
-        else reject(step, { code: record.code, why: `log entry ${entry.index}: ${record.why}` })
+        const content = decodeContent(entry.kind, entry.body)
+        if (content.ok) interpret(step, entry.index, content.value, 'master')
+        else reject(step, { code: content.code, why: `log entry ${entry.index}: ${content.why}` })
       }
       return
     case 'truncated':
@@ -86,7 +86,7 @@ function askForSyncSet(step: CurrentStep, request: SyncSetRequest): void {
   step.state = { ...step.state, request }
   const addition = additionIn(step.state.guard, request)
   if (addition === null || isNamed(addition, step.state.addition)) return
-  writeRecord(step, { kind: 'barrier', process: describeAddition(addition) }, null)
+  writeEntry(step, { kind: 'barrier', process: describeAddition(addition) }, null)
 }
 
 /** Sends the request for a sync set when the nodes that answer have the entry that names the addition. */

@@ -1,10 +1,10 @@
-/** SG1: what this cluster signs for a foreign engine. The record of a signature is held before the signature leaves (GU2). */
+/** SG1: what this cluster signs for a foreign engine. The entry of a signature is held before the signature leaves (GU2). */
 import type { LogIndex } from '../../../ids.ts'
 import { comparePlaces, SIGNATURES_LOST, signRules } from '../../signer/sign-rules.ts'
 import type { CurrentStep } from '../current-step.ts'
 import type { NodeInput } from '../io.ts'
 import { isLeading } from '../state.ts'
-import { writeRecord } from './run-guard.ts'
+import { writeEntry } from './run-guard.ts'
 import { signStateOf } from './signatures.ts'
 
 /** Of a place that only an operator or a file has named: no request can repeat it. */
@@ -21,9 +21,9 @@ export function signForEngine(step: CurrentStep, { request, ask }: Extract<NodeI
     refuse(step, request, decision.why)
     return
   }
-  // The first signature may not have left yet, so a repeated one waits for a record of its own.
+  // The first signature may not have left yet, so a repeated one waits for an entry of its own.
   const [state, date] = decision.kind === 'sign' ? [decision.state, ask.date] : [known, decision.date]
-  writeRecord(step, { kind: 'signature', state }, { kind: 'signature', request, date })
+  writeEntry(step, { kind: 'signature', state }, { kind: 'signature', request, date })
 }
 
 /** SG3: an operator, or the file of an earlier signer, says what the cluster has signed at most. */
@@ -36,7 +36,7 @@ export function signedBefore(
   else if (last !== null && comparePlaces(place, last) <= 0) refuse(step, request, 'the cluster has signed more since')
   else {
     const state = { last: { ...place, ...UNKNOWN }, lock, lost: false }
-    writeRecord(step, { kind: 'signature', state }, { kind: 'signature', request, date: UNKNOWN.date })
+    writeEntry(step, { kind: 'signature', state }, { kind: 'signature', request, date: UNKNOWN.date })
   }
 }
 
@@ -46,11 +46,11 @@ function refuse(step: CurrentStep, request: number, why: string): void {
 
 /** RG6: the log of a recovering master may lack signatures of its predecessors. */
 export function loseSignatures(step: CurrentStep): void {
-  if (step.state.config.signs === true) writeRecord(step, { kind: 'signature', state: SIGNATURES_LOST }, null)
+  if (step.state.config.signs === true) writeEntry(step, { kind: 'signature', state: SIGNATURES_LOST }, null)
 }
 
 /** GU6: writes the newest signature again before heights above it are compacted, so that an idle engine does not hold up compaction. */
 export function renewSignature(step: CurrentStep, upTo: LogIndex): void {
   const newest = step.state.signatures.at(-1)
-  if (newest !== undefined && newest.index <= upTo) writeRecord(step, { kind: 'signature', state: newest.state }, null)
+  if (newest !== undefined && newest.index <= upTo) writeEntry(step, { kind: 'signature', state: newest.state }, null)
 }

@@ -1,7 +1,7 @@
 /** The types of the state that a node keeps about its log. */
 
 import type { Height, Instant, LogIndex, NodeId, Token } from '../../../ids.ts'
-import type { LogRecord } from '../../guard/records.ts'
+import type { EntryContent } from '../../guard/entry-content.ts'
 import type { LogPosition } from '../../guard/types.ts'
 import type { SignState } from '../../signer/sign-rules.ts'
 
@@ -30,8 +30,8 @@ export interface LoggedSignature {
   readonly state: SignState
 }
 
-/** What has arrived of one log: its end so far, and its records above this master's tip. */
+/** What has arrived of one log: its end so far, and its entries above this master's tip. */
 export interface IncomingTransfer {
   readonly end: LogPosition
-  readonly records: readonly LogRecord[]
+  readonly contents: readonly EntryContent[]
 }

@@ -8,9 +8,9 @@ import { setTimer } from '../../step.ts'
 import { type CurrentStep, later } from '../current-step.ts'
 import { REPAIR_MS, restOfConsensus, startHeight } from '../heights/height.ts'
 import { TEND_MS } from '../heights/repair.ts'
-import { logDecided, logToken } from '../log/log-records.ts'
+import { logDecided, logToken } from '../log/log-entries.ts'
 import { beginWithoutLog } from '../log/resync.ts'
-import { runGuard, writeRecord } from '../log/run-guard.ts'
+import { runGuard, writeEntry } from '../log/run-guard.ts'
 import { loseSignatures } from '../log/sign-for-engine.ts'
 import { informAll, wantCurrentHeight } from '../peers/masters.ts'
 import { isNamed } from '../peers/superseded.ts'
@@ -152,9 +152,9 @@ function loggedHeight({ executedAt, guard }: NodeState): number | null {
 function logExecuted(step: CurrentStep, height: Height): void {
   const stored = step.context.chain.block(height)
   assert(stored !== null, `block ${height} is on the chain`)
-  writeRecord(step, { kind: 'body', block: stored.bytes }, null)
+  writeEntry(step, { kind: 'body', block: stored.bytes }, null)
   const index = (step.state.guard.last.index + 1) as LogIndex
-  writeRecord(step, { kind: 'decided', certificate: stored.certificate }, { kind: 'height', height })
+  writeEntry(step, { kind: 'decided', certificate: stored.certificate }, { kind: 'height', height })
   step.state = { ...step.state, executedAt: [...step.state.executedAt, { height, index }] }
 }
 

@@ -5,7 +5,7 @@ import { type CurrentStep, later, sendTo } from '../current-step.ts'
 import { learnTables } from '../heights/height.ts'
 import { runConsensus } from '../heights/run-consensus.ts'
 import type { VerifiedGrant } from '../io.ts'
-import { logToken } from '../log/log-records.ts'
+import { logToken } from '../log/log-entries.ts'
 import { doubtOf, dropOutdatedReshape } from '../log/recorded-reshape.ts'
 import { markResync } from '../log/resync.ts'
 import { wantedHeight } from '../peers/masters.ts'
@@ -69,7 +69,7 @@ function adopt(step: CurrentStep, mastership: Mastership): void {
   step.write.push({ kind: 'mastership', mastership })
   step.events.push({ kind: 'mastership-known', cluster, token: tokenOf(mastership), node })
   if (!foreign || !isLeading(step.state)) return
-  // The tokens a cluster knows of others survive its own switches as records of its log (NW1).
+  // The tokens a cluster knows of others survive its own switches as entries of its log (NW1).
   logToken(step, mastership)
   runConsensus(step, { kind: 'repriseTokens', cluster, token: tokenOf(mastership) })
 }

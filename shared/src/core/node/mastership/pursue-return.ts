@@ -55,7 +55,7 @@ export function pursueReturn(step: CurrentStep): void {
     runGuard(step, { kind: 'mayRemove' })
 }
 
-/** Nodes whose hosts refuse connections need no time. */
+/** Whether the hosts of all awaited nodes refuse connections. No log will come from them, so the master need not wait for the timeout. */
 function awaitsOnlyDead(self: NodeId, role: ReturningRole): boolean {
   const nodes = awaited(self, role)
   return nodes.length > 0 && nodes.every((node) => role.dead.has(node))
@@ -111,7 +111,7 @@ function missingAct(state: NodeState): Vote | Proposal | null {
   return returning?.seen.find((act) => binds(act) && !isLogged(acts, act)) ?? null
 }
 
-/** RC2: the newest token at which this log began without the records of earlier masters; null if it has them all. */
+/** RC2: the newest token at which this log began without the entries of earlier masters; null if it has them all. */
 function logBegins({ masterships, config, crossed, recovered }: NodeState): Token | null {
   const own = masterships.get(config.election.cluster)
   const tokens = [crossed, recovered, own?.recovering ? own : null].filter((token) => token !== null)

@@ -36,7 +36,7 @@ export function logStatus(state: NodeState): LogStatus {
   }
 }
 
-/** RG3: a returning master cannot hold records either. */
+/** RG3: a returning master cannot hold entries either. */
 function cannotHoldSince({ role }: NodeState['guard']): Instant | null {
   if (role.kind === 'returning') return role.since
   return role.kind === 'leading' ? role.unheldSince : null

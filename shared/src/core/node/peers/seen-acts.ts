@@ -76,10 +76,10 @@ function precommits({ height, round, block, votes }: CommitCertificate): readonl
 }
 
 function polkas({ acts }: NodeState): readonly Vote[] {
-  return acts.flatMap(({ record }) => {
-    if (record.kind !== 'polka') return []
-    const { height, round, block } = record
-    return record.votes.map((vote): Vote => ({ ...vote, height, round, type: 'prevote', block }))
+  return acts.flatMap(({ content }) => {
+    if (content.kind !== 'polka') return []
+    const { height, round, block } = content
+    return content.votes.map((vote): Vote => ({ ...vote, height, round, type: 'prevote', block }))
   })
 }
 

@@ -26,8 +26,8 @@ export function bindingActs({ acts, transferMarks }: NodeState): readonly Logged
 }
 
 export function isLogged(acts: readonly LoggedAct[], act: Vote | Proposal): boolean {
-  return acts.some(({ record }) => {
-    if (record.height !== act.height || record.round !== act.round || record.block !== act.block) return false
-    return 'type' in act ? record.kind === 'vote' && record.type === act.type : record.kind === 'proposal'
+  return acts.some(({ content }) => {
+    if (content.height !== act.height || content.round !== act.round || content.block !== act.block) return false
+    return 'type' in act ? content.kind === 'vote' && content.type === act.type : content.kind === 'proposal'
   })
 }

@@ -4,7 +4,7 @@ import { type CurrentStep, sendTo } from '../current-step.ts'
 import { isLeading, type NodeState, tipHeight } from '../state.ts'
 
 /**
- * Acknowledges the token if its record is held here. A master that is itself recovering does not: it does not know how far its predecessor
+ * Acknowledges the token if its entry is held here. A master that is itself recovering does not: it does not know how far its predecessor
  * had voted.
  */
 export function acknowledgeEpoch(step: CurrentStep, cluster: ClusterId): void {
@@ -24,6 +24,6 @@ export function acknowledgeEpochs(step: CurrentStep): void {
 export function workingHeight(state: NodeState): Height {
   let height = tipHeight(state) + 1
   for (const decided of state.decided.keys()) height = Math.max(height, decided + 1)
-  for (const { record } of state.acts) height = Math.max(height, record.height)
+  for (const { content } of state.acts) height = Math.max(height, content.height)
   return height as Height
 }

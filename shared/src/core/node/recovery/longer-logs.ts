@@ -3,8 +3,8 @@
  * clean sync set get time to show theirs, and the log with more acts binds.
  */
 import type { Instant, NodeId } from '../../../ids.ts'
-import type { OwnRecord } from '../../consensus/resume.ts'
-import type { LogRecord } from '../../guard/records.ts'
+import type { ActContent } from '../../consensus/resume.ts'
+import type { EntryContent } from '../../guard/entry-content.ts'
 import { type NodeState, tipHeight } from '../state.ts'
 
 /** Whether a node of `syncSet` may still show its log. One that follows this master has shown it, or has none that counts. */
@@ -21,20 +21,20 @@ export function awaitsLogs(
 }
 
 /** Whether `log` has every act of `other` above the tip, and more. */
-export function hasMoreActs(state: NodeState, log: readonly LogRecord[], other: readonly LogRecord[]): boolean {
+export function hasMoreActs(state: NodeState, log: readonly EntryContent[], other: readonly EntryContent[]): boolean {
   const [more, fewer] = [actsIn(state, log), actsIn(state, other)]
   return more.size > fewer.size && [...fewer].every((act) => more.has(act))
 }
 
-function actsIn(state: NodeState, records: readonly LogRecord[]): ReadonlySet<string> {
-  const acts = records.filter((record) => record.kind === 'vote' || record.kind === 'proposal')
+function actsIn(state: NodeState, contents: readonly EntryContent[]): ReadonlySet<string> {
+  const acts = contents.filter((content) => content.kind === 'vote' || content.kind === 'proposal')
   const open = acts.filter(({ height }) => height > tipHeight(state))
   return new Set(open.map(described).map(({ place, value }) => `${place} ${value}`))
 }
 
-export function described(record: OwnRecord): { readonly place: string; readonly value: string } {
-  const at = `${record.height}/${record.round}`
-  return record.kind === 'vote'
-    ? { place: `${at} ${record.type}`, value: `${record.block}` }
-    : { place: `${at} proposal`, value: `${record.block} from ${record.validRound}` }
+export function described(content: ActContent): { readonly place: string; readonly value: string } {
+  const at = `${content.height}/${content.round}`
+  return content.kind === 'vote'
+    ? { place: `${at} ${content.type}`, value: `${content.block}` }
+    : { place: `${at} proposal`, value: `${content.block} from ${content.validRound}` }
 }

@@ -1,5 +1,5 @@
 /**
- * The recovering master (RC1–RC4). It lacks the vote records of its predecessor, so it only observes until it may vote. SPEC.md proves that
+ * The recovering master (RC1–RC4). It lacks the logged votes of its predecessor, so it only observes until it may vote. SPEC.md proves that
  * this is enough.
  */
 

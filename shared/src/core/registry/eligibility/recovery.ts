@@ -1,4 +1,4 @@
-/** RG6: when a node without the vote records of the previous master may become a recovering master. */
+/** RG6: when a node without the logged votes of the previous master may become a recovering master. */
 import type { Claim } from '../../../crypto/statement-types.ts'
 import { type Instant, type NodeId, sameToken } from '../../../ids.ts'
 import { faultsTolerated } from '../../ledger/types.ts'

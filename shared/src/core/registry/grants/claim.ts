@@ -12,7 +12,7 @@ import type { Refusal, RegistryContext } from '../messages.ts'
 import type { FoundedRegistry, Hearing, Member } from '../types.ts'
 
 export type ClaimVerdict =
-  /** `recovering`: the claimant lacks the vote records of the previous master, and is alone in the new sync set (RG6). */
+  /** `recovering`: the claimant lacks the logged votes of the previous master, and is alone in the new sync set (RG6). */
   | { readonly kind: 'grant'; readonly member: Member; readonly recovering: boolean; readonly why: string }
   /** The claim was granted before: a retry after a lost answer (RG1). */
   | { readonly kind: 'repeat' }

@@ -4,7 +4,7 @@ import { stepOf } from '../../step.ts'
 import { NO_SWITCHES } from '../eligibility/switches.ts'
 import type { RegistryContext, RegistryStep } from '../messages.ts'
 import { changed, eventOf, masterActed } from '../outcome.ts'
-import type { FoundedRegistry, GrantRecord, Member, Recovery, RegistryState, UnfoundedRegistry } from '../types.ts'
+import type { FoundedRegistry, Member, Recovery, RegistryState, StoredGrant, UnfoundedRegistry } from '../types.ts'
 
 /** Changes the registry from `unfounded` to `founded`: the founder becomes master of epoch 1, alone in the sync set (RG2). */
 export function found(
@@ -17,7 +17,7 @@ export function found(
   const version = (state.registry.version + 1) as Version
   // A later generation without a founder means that the registry was lost and restored: the cluster may have had masters before (RG8).
   const recovery = generation === 0 ? null : NOTHING_CLEAN
-  const grant: GrantRecord = {
+  const grant: StoredGrant = {
     generation,
     epoch: 1 as Epoch,
     version,
@@ -61,7 +61,7 @@ type Standing =
   | 'switchover'
 
 /** The parts of the registry that every grant replaces. The words of operators about the previous token end with it. */
-export function standingAfter(grant: GrantRecord): Pick<FoundedRegistry, Standing> {
+export function standingAfter(grant: StoredGrant): Pick<FoundedRegistry, Standing> {
   const { epoch, version, node, syncSet, coming } = grant
   const unsaid = { fenced: null, dataLoss: null, switchover: null }
   return {
@@ -81,7 +81,7 @@ export function standingAfter(grant: GrantRecord): Pick<FoundedRegistry, Standin
 export function granted(
   state: RegistryState,
   registry: FoundedRegistry,
-  grant: GrantRecord,
+  grant: StoredGrant,
   why: string,
   context: RegistryContext,
   evidence?: Parameters<typeof eventOf>[2]['evidence'],

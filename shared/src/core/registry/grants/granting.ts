@@ -12,7 +12,7 @@ import { flushReports } from '../members/reports.ts'
 import type { RegistryContext, RegistryInput, RegistryStep, RegistryWrite } from '../messages.ts'
 import { accepted, eventOf } from '../outcome.ts'
 import { evidenceOf, refuse } from '../refused-request.ts'
-import { type FoundedRegistry, type GrantRecord, type RegistryState, tokenOf } from '../types.ts'
+import { type FoundedRegistry, type RegistryState, type StoredGrant, tokenOf } from '../types.ts'
 import { judgeClaim } from './claim.ts'
 import { granted, standingAfter } from './granted.ts'
 import { switchoverEvents } from './switchover.ts'
@@ -42,7 +42,7 @@ export function claim(state: Founded, input: Input<'claim'>, context: RegistryCo
   const heirs = registry.syncSet.filter((node) => node !== registry.master && node !== who)
   const syncSet = verdict.recovering ? [who] : [who, ...heirs]
   const recovery = verdict.recovering ? recoveryAfter(registry, state.hearing, input.claim) : registry.recovery
-  const grant: GrantRecord = {
+  const grant: StoredGrant = {
     generation: registry.generation,
     epoch: (registry.epoch + 1) as Epoch,
     version: (registry.version + 1) as Version,

@@ -1,6 +1,6 @@
 /** Invariants of orders, bars, pauses and the words of operators. */
 
-import type { FoundedRegistry, GrantRecord } from '../types.ts'
+import type { FoundedRegistry, StoredGrant } from '../types.ts'
 import { restored } from './succession-invariants.ts'
 
 export function brokenStandingOrders(registry: FoundedRegistry): readonly string[] {
@@ -24,7 +24,7 @@ export function brokenStandingOrders(registry: FoundedRegistry): readonly string
 export function brokenOrders(
   was: FoundedRegistry,
   is: FoundedRegistry,
-  grants: readonly GrantRecord[],
+  grants: readonly StoredGrant[],
 ): readonly string[] {
   const broken: string[] = []
   const switched = grants.some(({ node }) => node !== was.master)

@@ -1,8 +1,8 @@
 /** Invariants of tokens, grants and the recovery mark from one step to the next. */
 import { compareTokens, sameToken } from '../../../ids.ts'
-import { type Created, type FoundedRegistry, type GrantRecord, type Recovery, tokenOf } from '../types.ts'
+import { type Created, type FoundedRegistry, type Recovery, type StoredGrant, tokenOf } from '../types.ts'
 
-type Grants = readonly GrantRecord[]
+type Grants = readonly StoredGrant[]
 
 /** RG8: a registry that is frozen or being restored decides nothing about the mastership. */
 export function brokenStandstill(was: Created, is: Created, grants: Grants): readonly string[] {

@@ -94,7 +94,7 @@ function candidatesOf(
     const { node } = member
     const missing: string[] = []
     const inSyncSet = registry.syncSet.includes(node)
-    if (!inSyncSet) missing.push('it is not in the sync set, so its log may lack records')
+    if (!inSyncSet) missing.push('it is not in the sync set, so its log may lack entries')
     const refusal = electionRefusal(registry, member, wallClock)
     if (refusal !== null) missing.push(refusal.why)
     if (logIsShort(hearing, node)) missing.push('its log is incomplete until it has re-synced')

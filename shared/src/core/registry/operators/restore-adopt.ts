@@ -4,7 +4,7 @@ import { type Epoch, sameToken, type Token, type Version } from '../../../ids.ts
 import { ordersAfter } from '../eligibility/orders.ts'
 import { type Best, bestOf } from '../eligibility/restore-best.ts'
 import { switchesAfterRestore } from '../eligibility/switches.ts'
-import type { Created, FoundedRegistry, GrantRecord, KnownGrant, Recovery } from '../types.ts'
+import type { Created, FoundedRegistry, KnownGrant, Recovery, StoredGrant } from '../types.ts'
 
 /**
  * Ends a restore before all nodes have shown their grants. There may have been later masters, so the next grant is recovering. If no grant is
@@ -41,7 +41,7 @@ export function adopt(registry: Created, best: Best): FoundedRegistry {
     syncSetVersion: version,
     coming: null,
     recovery: recoveryOf(registry, best),
-    lastGrant: recordOf(registry, grant),
+    lastGrant: storedGrantOf(registry, grant),
     switches: switchesAfterRestore(founded, grant),
     reshape: null,
     restore: null,
@@ -58,7 +58,7 @@ function recoveryOf(registry: Created, { grant }: Best): Recovery | null {
   return grant.recovering ? { lastClean: { token: tokenIn(grant), syncSet: [] } } : null
 }
 
-function recordOf(registry: Created, grant: KnownGrant): GrantRecord {
+function storedGrantOf(registry: Created, grant: KnownGrant): StoredGrant {
   if (registry.status === 'founded' && registry.lastGrant === grant) return registry.lastGrant
   const member = registry.members.get(grant.node)
   assert(member !== undefined, `RG8: ${grant.node} has shown its grant, but is not registered`)

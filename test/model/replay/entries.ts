@@ -1,5 +1,5 @@
-/** Converts the records of a trace into real log records and back. */
-import { encodeRecord } from '@baton/shared/codec/record'
+/** Converts the entries of a trace into real log entries and back. */
+import { encodeContent } from '@baton/shared/codec/entry-content'
 import type { GuardInput } from '@baton/shared/core/guard/machine-types'
 import type { Hash, Height, Round } from '@baton/shared/ids'
 
@@ -9,7 +9,7 @@ type Append = Extract<GuardInput, { kind: 'append' }>
 export function voteFor(height: number, value: number): Append {
   const block = `${value}`.padEnd(64, '0') as Hash
   const vote = { kind: 'vote', height: height as Height, round: 0 as Round, type: 'precommit', block } as const
-  return { kind: 'append', entryKind: 'vote', body: encodeRecord(vote) }
+  return { kind: 'append', entryKind: 'vote', body: encodeContent(vote) }
 }
 
 export function voteValue(block: Hash | null): number {

@@ -1,12 +1,12 @@
-/** Decoded log entries. Acts of this cluster are recorded unsigned; they are signed when the record is held (GU2). */
+/** Decoded log entries. Acts of this cluster are recorded unsigned; they are signed when the entry is held (GU2). */
 import type { Credential } from '../../crypto/statement-types.ts'
 import type { Hash, Height, NodeId, Round } from '../../ids.ts'
 import type { VoteType } from '../consensus/messages.ts'
-import type { PolkaRecord } from '../consensus/resume.ts'
+import type { PolkaContent } from '../consensus/resume.ts'
 import type { SignState } from '../signer/sign-rules.ts'
 
 /** A vote of this cluster under the entry's token; `block: null` is nil. */
-export interface VoteRecord {
+export interface VoteContent {
   readonly kind: 'vote'
   readonly height: Height
   readonly round: Round
@@ -15,7 +15,7 @@ export interface VoteRecord {
 }
 
 /** A proposal of this cluster under the entry's token; `validRound` is -1 if there is none. */
-export interface ProposalRecord {
+export interface ProposalContent {
   readonly kind: 'proposal'
   readonly height: Height
   readonly round: Round
@@ -24,19 +24,19 @@ export interface ProposalRecord {
 }
 
 /** An encoded block (GU7). */
-export interface BodyRecord {
+export interface BodyContent {
   readonly kind: 'body'
   readonly block: Uint8Array
 }
 
 /** An encoded commit certificate: the block it names is decided. */
-export interface DecidedRecord {
+export interface DecidedContent {
   readonly kind: 'decided'
   readonly certificate: Uint8Array
 }
 
 /** The mastership of another cluster (NW1), and the height that this cluster was working on when it recorded it (RC1). */
-export interface TokenRecord {
+export interface TokenContent {
   readonly kind: 'token'
   readonly credential: Credential
   readonly height: Height
@@ -46,7 +46,7 @@ export interface TokenRecord {
  * Opens an epoch (GU3). `process` is unique to the process that wrote it: see `TailSpan`. A further barrier of the same process names a node
  * that it adds to the sync set (`core/node/log/additions.ts`).
  */
-export interface BarrierRecord {
+export interface BarrierContent {
   readonly kind: 'barrier'
   readonly process: string
 }
@@ -62,19 +62,19 @@ export interface TransferContent {
   readonly height: Height
 }
 
-/** Everything that binds the next signature for a foreign engine (SG1). Only the newest such record counts. */
-export interface SignatureRecord {
+/** Everything that binds the next signature for a foreign engine (SG1). Only the newest such entry counts. */
+export interface SignatureContent {
   readonly kind: 'signature'
   readonly state: SignState
 }
 
-export type LogRecord =
-  | VoteRecord
-  | ProposalRecord
-  | BodyRecord
-  | DecidedRecord
-  | TokenRecord
-  | BarrierRecord
+export type EntryContent =
+  | VoteContent
+  | ProposalContent
+  | BodyContent
+  | DecidedContent
+  | TokenContent
+  | BarrierContent
   | TransferContent
-  | PolkaRecord
-  | SignatureRecord
+  | PolkaContent
+  | SignatureContent

@@ -1,4 +1,4 @@
-/** Records that a master writes besides its acts: block bodies, polkas, decisions, and tokens of other clusters. */
+/** Entries that a master writes besides its acts: block bodies, polkas, decisions, and tokens of other clusters. */
 import { assert } from '../../../assert.ts'
 import { encodeCertificate } from '../../../codec/certificate.ts'
 import type { Mastership } from '../../../crypto/statement-types.ts'
@@ -9,7 +9,7 @@ import { type CurrentStep, later } from '../current-step.ts'
 import { isNamed } from '../peers/superseded.ts'
 import { workingHeight } from '../recovery/epoch-ack.ts'
 import { keepBody } from './interpret.ts'
-import { writeRecord } from './run-guard.ts'
+import { writeEntry } from './run-guard.ts'
 
 /** GU7: the body is in the log before any act that names it. */
 export function logBody(step: CurrentStep, block: Hash): void {
@@ -17,21 +17,21 @@ export function logBody(step: CurrentStep, block: Hash): void {
   assert(body !== undefined, `GU7: an act names block ${block}, whose body is missing`)
   if (body.logged !== null) return
   const index = step.state.guard.last.index + 1
-  writeRecord(step, { kind: 'body', block: body.block.bytes }, null)
+  writeEntry(step, { kind: 'body', block: body.block.bytes }, null)
   keepBody(step, { ...body, logged: index as never })
 }
 
 /** GU7: writes the polka before the vote that locks on it, so that a new master can prove the lock. */
 export function logPolka(step: CurrentStep, height: Height, round: Round, block: Hash, polka: readonly Vote[]): void {
   const votes = polka.map(({ cluster, generation, epoch, signature }) => ({ cluster, generation, epoch, signature }))
-  writeRecord(step, { kind: 'polka', height, round, block, votes }, null)
+  writeEntry(step, { kind: 'polka', height, round, block, votes }, null)
 }
 
 /** Writes a decided height into the log. The block is executed in a later step, when the entry is on its way to the standby. */
 export function logDecided(step: CurrentStep, certificate: CommitCertificate, certified: boolean): void {
   logBody(step, certificate.block)
   const index = step.state.guard.last.index + 1
-  writeRecord(
+  writeEntry(
     step,
     { kind: 'decided', certificate: encodeCertificate(certificate) },
     { kind: 'height', height: certificate.height },
@@ -42,16 +42,19 @@ export function logDecided(step: CurrentStep, certificate: CommitCertificate, ce
 }
 
 /**
- * NW1: records the token of another cluster. A recovering token is acknowledged only when its record is held, so that a successor also
+ * NW1: records the token of another cluster. A recovering token is acknowledged only when its entry is held, so that a successor also
  * rejects the old token. A token that is recorded again keeps its first height: the acknowledgements rest on it (RC1).
  */
 export function logToken(step: CurrentStep, { cluster, generation, epoch, recovering, credential }: Mastership): void {
   const release = recovering ? ({ kind: 'token', cluster, token: { generation, epoch } } as const) : null
   const height = step.state.tokenHeights.get(credential.grant) ?? workingHeight(step.state)
-  writeRecord(step, { kind: 'token', credential, height }, release)
+  writeEntry(step, { kind: 'token', credential, height }, release)
 }
 
-/** NW1: a follower that begins after a compaction learns tokens from blocks. So those that no block names yet are recorded again before it. */
+/**
+ * NW1: before a compaction, writes the tokens that no block names yet into the log again. A follower whose log begins after the compaction
+ * learns the other tokens from blocks.
+ */
 export function renewTokens(step: CurrentStep): void {
   const { masterships, config } = step.state
   for (const [cluster, mastership] of masterships) {

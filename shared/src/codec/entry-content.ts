@@ -1,7 +1,7 @@
-/** Encodes the bodies of log entries. Small records are canonical CBOR arrays; blocks and certificates are stored as their own bytes. */
+/** Encodes the bodies of log entries. Small entries are canonical CBOR arrays; blocks and certificates are stored as their own bytes. */
 import { unreachable } from '../assert.ts'
-import type { LogRecord } from '../core/guard/records.ts'
-import type { RecordKind } from '../core/guard/types.ts'
+import type { EntryContent } from '../core/guard/entry-content.ts'
+import type { EntryKind } from '../core/guard/types.ts'
 import type { Height } from '../ids.ts'
 import { LIMITS } from '../limits.ts'
 import { type Result, success } from '../result.ts'
@@ -11,37 +11,37 @@ import { decodeFields } from './decode-fields.ts'
 import { hashToBytes } from './hash-bytes.ts'
 import { readSignState, writeSignState } from './sign-state.ts'
 
-export function encodeRecord(record: LogRecord): Uint8Array {
-  switch (record.kind) {
+export function encodeContent(content: EntryContent): Uint8Array {
+  switch (content.kind) {
     case 'barrier':
-      return encodeCanonical([record.process])
+      return encodeCanonical([content.process])
     case 'body':
-      return record.block
+      return content.block
     case 'decided':
-      return record.certificate
+      return content.certificate
     case 'vote': {
-      const block = record.block === null ? null : hashToBytes(record.block)
-      return encodeCanonical([record.height, record.round, record.type, block])
+      const block = content.block === null ? null : hashToBytes(content.block)
+      return encodeCanonical([content.height, content.round, content.type, block])
     }
     case 'proposal':
-      return encodeCanonical([record.height, record.round, record.validRound, hashToBytes(record.block)])
+      return encodeCanonical([content.height, content.round, content.validRound, hashToBytes(content.block)])
     case 'token':
-      return encodeCanonical([record.credential.grant, record.credential.certificate, record.height])
+      return encodeCanonical([content.credential.grant, content.credential.certificate, content.height])
     case 'legacy':
-      return encodeCanonical([record.part, record.from, record.height])
+      return encodeCanonical([content.part, content.from, content.height])
     case 'polka': {
-      const { height, round, block, votes } = record
+      const { height, round, block, votes } = content
       return encodeCanonical([height, round, hashToBytes(block), votes.map(writeCommitVote)])
     }
     case 'signature':
-      return encodeCanonical(writeSignState(record.state))
+      return encodeCanonical(writeSignState(content.state))
     default:
-      return unreachable(record)
+      return unreachable(content)
   }
 }
 
-/** Fails with `PEER_MALFORMED` when the body is not a record of this kind. Does not decode blocks and certificates. */
-export function decodeRecord(kind: RecordKind, body: Uint8Array): Result<LogRecord> {
+/** Fails with `PEER_MALFORMED` when the body does not fit this kind of entry. Does not decode blocks and certificates. */
+export function decodeContent(kind: EntryKind, body: Uint8Array): Result<EntryContent> {
   switch (kind) {
     case 'barrier':
       return decodeFields(body, (fields) => ({ kind, process: fields.text(LIMITS.nonceCharacters) }))
@@ -89,8 +89,8 @@ export function decodeRecord(kind: RecordKind, body: Uint8Array): Result<LogReco
   }
 }
 
-/** Older records have no height. They are read as learned at height 0, so that no earlier height counts. */
-function decodeToken(body: Uint8Array): Result<LogRecord> {
+/** Older entries have no height. They are read as learned at height 0, so that no earlier height counts. */
+function decodeToken(body: Uint8Array): Result<EntryContent> {
   const kind = 'token'
   const read = decodeFields(
     body,
