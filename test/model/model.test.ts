@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { crash } from './cluster/acts.ts'
+import { crash } from './cluster/actions.ts'
 import { type Cluster, NODES, place, withPlace } from './cluster/types.ts'
 import type { Trace } from './replay/itf.ts'
 import { kept } from './replay/kept.ts'

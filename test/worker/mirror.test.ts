@@ -141,7 +141,7 @@ async function answering(node: TestNode, answer: (ask: Extract<FromAuthority, { 
   answer(await node.take('ask'))
 }
 
-test('[MJ1, ID7] an operator’s act goes to the master’s session first, and the answer is that of the arbiter nodes', async () => {
+test('[MJ1, ID7] an operation goes to the master’s session first, and the answer is that of the arbiter nodes', async () => {
   const [a, b] = [await connected('a'), await connected('b')]
   const authorization = await operatorToken(OWN_ARBITER, 'owner')
   const done = act(OWN_ARBITER, 'pause', { forMs: 60_000 })

@@ -25,8 +25,8 @@ export async function operatorToken(
   return signStatement('operatorToken', payload, (await keyOf(signer)).privateKey)
 }
 
-/** A valid body for each act. */
-export const ACT_BODIES: { readonly [Name in OperatorAction['act']]: object } = {
+/** A valid body for each operation. */
+export const OPERATION_BODIES: { readonly [Name in OperatorAction['act']]: object } = {
   order: { id: 'o-1', node: 'c1-a' },
   evict: { id: 'o-1', node: 'c1-a' },
   clear: { node: 'c1-a' },

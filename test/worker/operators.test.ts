@@ -2,17 +2,17 @@ import type { OperatorAction } from '@baton/shared/core/registry/messages'
 import { OPERATOR_ROLES, type OperatorRole } from '@baton/shared/crypto/statement-types'
 import type { ClusterId } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
-import { ACTS } from '@baton/shared/protocol/operator-acts'
+import { OPERATIONS } from '@baton/shared/protocol/operations'
 import { describe, expect, test } from 'vitest'
 import { CLUSTERS, NETWORK } from './network.ts'
-import { ACT_BODIES, act, bearer, eventsOf, operatorToken } from './operator-client.ts'
+import { act, bearer, eventsOf, OPERATION_BODIES, operatorToken } from './operator-client.ts'
 import { clusterUrl, get, ORIGIN, TestNode } from './test-node.ts'
 
 const clusters = CLUSTERS[Symbol.iterator]()
 const fresh = () => clusters.next().value!
 const UNAUTHENTICATED = { error: 'UNAUTHENTICATED', remedy: expect.stringContaining('baton operator create') }
 
-const NAMES = Object.keys(ACT_BODIES) as OperatorAction['act'][]
+const NAMES = Object.keys(OPERATION_BODIES) as OperatorAction['act'][]
 
 async function statusOf(cluster: ClusterId): Promise<unknown> {
   return (await get(clusterUrl(cluster))).json()
@@ -21,7 +21,7 @@ async function statusOf(cluster: ClusterId): Promise<unknown> {
 describe('permissions', () => {
   const cluster = fresh()
 
-  test('[ID7] an act needs a token signed by the owner of the cluster, and each failed attempt is an event', async () => {
+  test('[ID7] an operation needs a token signed by the owner of the cluster, and each failed attempt is an event', async () => {
     await TestNode.online(cluster, 'a')
     const before = await statusOf(cluster)
     const wrong: readonly [string, string | null][] = [
@@ -60,15 +60,15 @@ describe('permissions', () => {
   test.each(NAMES)(
     '[ID7] %s needs its role: lower roles are refused by name, with an event, and change nothing',
     async (name) => {
-      const place = OPERATOR_ROLES.indexOf(ACTS[name].role)
+      const place = OPERATOR_ROLES.indexOf(OPERATIONS[name].role)
       expect(place).toBeGreaterThan(0)
       const before = await statusOf(cluster)
       for (const role of OPERATOR_ROLES.slice(0, place)) {
-        const answer = await act(cluster, name, ACT_BODIES[name], await operatorToken(cluster, role))
+        const answer = await act(cluster, name, OPERATION_BODIES[name], await operatorToken(cluster, role))
         expect(answer.status).toBe(403)
         expect(await answer.json()).toMatchObject({
           error: 'FORBIDDEN',
-          message: expect.stringContaining(ACTS[name].role),
+          message: expect.stringContaining(OPERATIONS[name].role),
         })
       }
       expect(await statusOf(cluster)).toMatchObject({ state: (before as { state: object }).state })
@@ -77,7 +77,7 @@ describe('permissions', () => {
         const answer = await act(
           cluster,
           name,
-          { ...ACT_BODIES[name], dryRun: true },
+          { ...OPERATION_BODIES[name], dryRun: true },
           await operatorToken(cluster, role),
         )
         expect([200, 400, 404, 409]).toContain(answer.status)
@@ -85,10 +85,10 @@ describe('permissions', () => {
     },
   )
 
-  test('[ID7] acts that can lose data or split a cluster’s memory are for owners, all others for operators', () => {
-    const forOwners = NAMES.filter((name) => ACTS[name].role === 'owner').sort()
+  test('[ID7] operations that can lose data or split a cluster’s memory are for owners, all others for operators', () => {
+    const forOwners = NAMES.filter((name) => OPERATIONS[name].role === 'owner').sort()
     expect(forOwners).toEqual(['accept-incomplete-restore', 'allow-data-loss', 'end-recovery', 'raise-generation'])
-    expect(NAMES.filter((name) => ACTS[name].role === 'viewer')).toEqual([])
+    expect(NAMES.filter((name) => OPERATIONS[name].role === 'viewer')).toEqual([])
   })
 
   test('[ID7] any role can read events, explanation and metrics; without a role, nothing can be read', async () => {

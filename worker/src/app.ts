@@ -6,7 +6,6 @@ import { httpDisagreement } from '@baton/shared/protocol/http'
 import { OpenAPIHono } from '@hono/zod-openapi'
 import { HTTPException } from 'hono/http-exception'
 import { answerOf, errorAnswer } from './error-answer.ts'
-import { actRoutes } from './routes/acts.ts'
 import { clusterRoutes } from './routes/cluster.ts'
 import { serveConsole } from './routes/console.ts'
 import { type AppContext, requireConfig } from './routes/context.ts'
@@ -16,6 +15,7 @@ import { identityRoutes } from './routes/identity.ts'
 import { insightRoutes } from './routes/insight.ts'
 import { limitBody } from './routes/limit-body.ts'
 import { networkRoutes } from './routes/network.ts'
+import { operationRoutes } from './routes/operations.ts'
 import { overviewRoutes } from './routes/overview.ts'
 import { requestRoutes } from './routes/requests.ts'
 import { sessionRoute } from './routes/session.ts'
@@ -44,7 +44,7 @@ export function createApp(): OpenAPIHono<AppContext> {
   requestRoutes(app)
   identityRoutes(app)
   sessionRoute(app)
-  actRoutes(app)
+  operationRoutes(app)
   insightRoutes(app)
   historyRoutes(app)
   overviewRoutes(app)

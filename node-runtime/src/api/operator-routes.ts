@@ -57,19 +57,19 @@ export function operatorRoutes(app: Hono<NodeRequest>, { office, refused }: ApiP
   })
   app.post(`${CLUSTER}/acts/:act`, async (context) => {
     await checkArbiter(context)
-    const { ACTS, actStatus } = await import('@baton/shared/protocol/operator-acts')
-    const name = context.req.param('act') as keyof typeof ACTS
-    if (!Object.hasOwn(ACTS, name)) {
+    const { OPERATIONS, operationStatus } = await import('@baton/shared/protocol/operations')
+    const name = context.req.param('act') as keyof typeof OPERATIONS
+    if (!Object.hasOwn(OPERATIONS, name)) {
       throw new BatonError('NOT_FOUND', `there is no act ${name}`, {
-        remedy: `choose from: ${Object.keys(ACTS).join(', ')}`,
+        remedy: `choose from: ${Object.keys(OPERATIONS).join(', ')}`,
       })
     }
-    const operator = await admit(context, ACTS[name].role)
+    const operator = await admit(context, OPERATIONS[name].role)
     const answer = await office.act(operator, name, await bodyOf(context.env.incoming, refused))
     if (answer.ok) return json(200, answer)
     const { code, why, retryAfterMs, state } = answer
     const refusal = { ...new BatonError(code, why).toJSON(), retryAfterMs, state }
-    return json(actStatus(code), refusal)
+    return json(operationStatus(code), refusal)
   })
 }
 

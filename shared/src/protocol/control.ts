@@ -54,7 +54,7 @@ export type FromAuthority =
   /** Answer to every `report`: the authority has received it. */
   | { readonly t: 'heard'; readonly report: number; readonly version: Version }
   | { readonly t: 'refused'; readonly code: string; readonly why: string }
-  /** MJ1: an order or operator act that the control plane submits to the arbiter nodes. Answered by `asked`. */
+  /** MJ1: an order or operation that the control plane submits to the arbiter nodes. Answered by `asked`. */
   | { readonly t: 'ask'; readonly request: number; readonly ask: EdgeAsk }
   /** MJ1: when other clusters last saw votes of this cluster (RG6). Sent repeatedly. */
   | ({ readonly t: 'foreignSilence' } & SilenceElsewhere)
@@ -118,7 +118,7 @@ export type ToAuthority =
   | { readonly t: 'here'; readonly question: string }
 
 /**
- * An order of the directory (NW5), or an operator's act with the operator's own token: the arbiter nodes do not accept
+ * An order of the directory (NW5), or an operation with the operator's own token: the arbiter nodes do not accept
  * the word of the control plane alone (ID7).
  */
 export type EdgeAsk =

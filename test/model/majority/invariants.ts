@@ -1,7 +1,7 @@
 /** MJ1: what must hold for three arbiter nodes and their disks, independently of the machines' own assertions. */
 import type { Accepted } from '@baton/shared/core/arbiter/types'
 import { NODES } from '../cluster/types.ts'
-import { MAJORITY } from './acts.ts'
+import { MAJORITY } from './actions.ts'
 import { type Members, stateOf } from './types.ts'
 import { ballotOf, grantsOf } from './words.ts'
 

@@ -2,13 +2,13 @@
 import type { NodeId } from '@baton/shared/ids'
 import { difference, type Replayed } from '../replay/compare.ts'
 import { key, plainStates } from '../replay/itf.ts'
-import { again, arrive, ask, giveUp, putBack, recall, restart, wipe } from './acts.ts'
+import { again, arrive, ask, giveUp, putBack, recall, restart, wipe } from './actions.ts'
 import { REGISTER_STARTS } from './starts.ts'
 import type { Members } from './types.ts'
 import { comparedOf, registerOf, type SpecAsk, type SpecMessage, type SpecRegister } from './words.ts'
 
 export interface RegisterStep {
-  readonly act: string
+  readonly name: string
   readonly node: string
   readonly message: SpecMessage
   readonly ask: SpecAsk
@@ -27,9 +27,9 @@ export function replayRegister(
   { states }: RegisterTrace,
   alter: (members: Members, step: RegisterStep) => Members = (members) => members,
 ): Replayed {
-  let members = REGISTER_STARTS[states[0]!.last.act]!()
+  let members = REGISTER_STARTS[states[0]!.last.name]!()
   for (const [at, { s, last }] of states.entries()) {
-    const where = `step ${at}, ${last.act} ${last.node} ${last.message.kind}`
+    const where = `step ${at}, ${last.name} ${last.node} ${last.message.kind}`
     try {
       if (at > 0) members = alter(perform(members, last), last)
     } catch (error) {
@@ -43,7 +43,7 @@ export function replayRegister(
 
 function perform(members: Members, step: RegisterStep): Members {
   const node = step.node as NodeId
-  switch (step.act) {
+  switch (step.name) {
     case 'arrive':
       return arrive(members, key(step.message))
     case 'repeat':
@@ -63,6 +63,6 @@ function perform(members: Members, step: RegisterStep): Members {
     case 'recall':
       return recall(members, node)
     default:
-      throw new Error(`no real machine knows the step ${step.act}`)
+      throw new Error(`no real machine knows the step ${step.name}`)
   }
 }

@@ -5,7 +5,7 @@ import { type Created, startAuthority, tokenOf } from '@baton/shared/core/regist
 import type { Instant, Jws, UnixMs } from '@baton/shared/ids'
 import { FROM, founded, memberOf, NAMES, POLICY } from '../cluster/registry.ts'
 import { NODES } from '../cluster/types.ts'
-import { arrive, ask, run, startMember } from './acts.ts'
+import { arrive, ask, run, startMember } from './actions.ts'
 import type { Letter, Members } from './types.ts'
 
 const [A, B, C] = NODES

@@ -91,7 +91,7 @@ export function ballotOf(ballot: Ballot | null): number {
   return ballot === null ? 0 : 10 * ballot.counter + NODES.indexOf(ballot.node) + 1
 }
 
-/** The nonce of a claim contains all grants that its sender knows, and the grant that it asks for (`acts.ts`). */
+/** The nonce of a claim contains all grants that its sender knows, and the grant that it asks for (`actions.ts`). */
 export function grantsOf({ registry }: RegisterValue): readonly SpecGrant[] {
   if (registry.status !== 'founded') throw new Error('a value without a grant')
   const { epoch, node, nonce } = registry.lastGrant

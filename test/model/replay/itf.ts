@@ -61,7 +61,7 @@ export interface SpecState {
 }
 
 export interface SpecStep {
-  readonly act: string
+  readonly name: string
   readonly node: string
   readonly peer: string
   readonly number: number

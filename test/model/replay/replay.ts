@@ -8,8 +8,8 @@ import { STARTS } from './starts.ts'
 
 export function replay(trace: Trace): Replayed {
   const first = trace.states[0]!
-  const start = STARTS[first.last.act]
-  if (start === undefined) throw new Error(`no start named ${first.last.act}`)
+  const start = STARTS[first.last.name]
+  if (start === undefined) throw new Error(`no start named ${first.last.name}`)
   let cluster: Cluster = start()
   for (const [at, { s, last }] of trace.states.entries()) {
     try {
@@ -24,6 +24,6 @@ export function replay(trace: Trace): Replayed {
   return { steps: trace.states.length, difference: null }
 }
 
-function describe({ act, node, peer, number }: SpecStep): string {
-  return [act, node, peer, number].filter((part) => part !== '').join(' ')
+function describe({ name, node, peer, number }: SpecStep): string {
+  return [name, node, peer, number].filter((part) => part !== '').join(' ')
 }

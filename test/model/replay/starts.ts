@@ -1,6 +1,6 @@
 /** The initial states of the spec, reached on the real machines. */
 import type { NodeId } from '@baton/shared/ids'
-import { claimOf, cross, foundCluster, hear } from '../cluster/acts.ts'
+import { claimOf, cross, foundCluster, hear } from '../cluster/actions.ts'
 import { commitPlace, deliverAll, runGuard } from '../cluster/guards.ts'
 import { arrive } from '../cluster/registry.ts'
 import { type Cluster, NODES } from '../cluster/types.ts'

@@ -1,6 +1,6 @@
 /** Everything that can happen next to a cluster of real machines. */
 import type { NodeId } from '@baton/shared/ids'
-import { claimOf, crash, cross, hear, news, owesItsLog, restart } from '../cluster/acts.ts'
+import { claimOf, crash, cross, hear, news, owesItsLog, restart } from '../cluster/actions.ts'
 import { breakLink, commitPlace, deliver, runGuard } from '../cluster/guards.ts'
 import { arrive, endRecovery } from '../cluster/registry.ts'
 import { type Cluster, isLeading, NODES, place } from '../cluster/types.ts'

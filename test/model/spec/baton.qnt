@@ -8,12 +8,12 @@ module baton {
 
   var s: State
   /// The last step: the name of an action, its nodes, a number, and the decided request. The replay reads it.
-  type Step = { act: str, node: Node, peer: Node, number: int, request: Request }
+  type Step = { name: str, node: Node, peer: Node, number: int, request: Request }
   var last: Step
 
   pure val NO_REQUEST: Request = { kind: "", epoch: 0, version: 0, node: "", life: 0, syncSet: Set() }
-  pure def named(act: str, node: Node, peer: Node, number: int): Step =
-    { act: act, node: node, peer: peer, number: number, request: NO_REQUEST }
+  pure def named(name: str, node: Node, peer: Node, number: int): Step =
+    { name: name, node: node, peer: peer, number: number, request: NO_REQUEST }
 
   // ---- Initial states ----
 
@@ -331,8 +331,8 @@ module baton {
   /// Recovery has ended by height, and the cluster votes again.
   val votesAfterRecovery = viewsOf(s).exists(v => v.recovering and s.released.exists(r => r.epoch >= v.epoch))
   /// Recovery ends early, by a log of the last clean sync set.
-  val endsByHandedLog = last.act == "endRecovery" and last.number == 1
-  val endsByTheHeight = last.act == "endRecovery" and last.number == 0
+  val endsByHandedLog = last.name == "endRecovery" and last.number == 1
+  val endsByTheHeight = last.name == "endRecovery" and last.number == 0
   /// The old master still votes after the recovering master was granted.
   val predecessorVotesUnseen =
     now(s).recovering and s.released.exists(v => v.epoch < now(s).epoch and v.height == s.chain.length() + 1 and s.chain.length() > 0)

@@ -6,7 +6,7 @@ module majority {
 
   var s: State
   /// The last step: the name of an action, its node, and the message or request. The replay reads it.
-  type Step = { act: str, node: Node, message: Message, ask: Ask }
+  type Step = { name: str, node: Node, message: Message, ask: Ask }
   var last: Step
 
   pure val COUNTERS = 14
@@ -14,8 +14,8 @@ module majority {
   pure val CRASHES = 3
   pure val WIPES = 2
 
-  pure def named(act: str, node: Node): Step =
-    { act: act, node: node, message: blank("", "", "", 0), ask: { kind: "", after: 0 } }
+  pure def named(name: str, node: Node): Step =
+    { name: name, node: node, message: blank("", "", "", 0), ask: { kind: "", after: 0 } }
 
   // ---- Initial states ----
 
@@ -180,10 +180,10 @@ module majority {
   val minorityTakenUp = decided.exists(v => s.votes.exists(w =>
     w.ballot < v.ballot and not(isDecided(s, w.ballot)) and w.grants == v.grants and w.node != "" and w.ballot % 10 != v.ballot % 10))
   /// A node that lost its disk has a value again.
-  val wipedIsReseated = s.wipes > 0 and last.message.kind == "memory" and last.act == "arrive"
+  val wipedIsReseated = s.wipes > 0 and last.message.kind == "memory" and last.name == "arrive"
     and s.members.get(last.node).standing == "seated"
   /// A disk that was put back to a state before a grant has that grant again.
-  val putBackCatchesUp = s.wipes > 0 and last.message.kind == "memory" and last.act == "arrive"
+  val putBackCatchesUp = s.wipes > 0 and last.message.kind == "memory" and last.name == "arrive"
     and s.members.get(last.node).accepted.grants.length() > 1 and not(s.lost.contains(last.node))
   /// A proposal that met a higher ballot finishes, and so does the other one.
   val rivalsBothEnd = s.met.exists(n => s.ended.contains(n)) and s.ended.size() >= 2
@@ -196,6 +196,6 @@ module majority {
   val lateVote = s.wire.exists(r => r.kind == "accepted" and s.members.get(r.to).proposal.phase == "accepting"
     and r.ballot < s.members.get(r.to).proposal.ballot)
   /// The cluster is founded after a node has lost its disk.
-  val foundedAfterALoss = s.wipes > 0 and last.act == "arrive" and last.message.kind == "accepted"
+  val foundedAfterALoss = s.wipes > 0 and last.name == "arrive" and last.message.kind == "accepted"
     and decided.exists(v => v.grants.length() == 1 and v.ballot > 11)
 }

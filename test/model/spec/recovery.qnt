@@ -69,8 +69,8 @@ module recovery {
   pure def handOver(s: State, from: Node, n: Node): State = {
     val h = settled(s.hosts.get(n))
     val takes = h.marked and isCustodian(s, from, n)
-    val acts = if (takes) lacking(s, from, n) else []
-    val written = acts.foldl({ ...s, hosts: s.hosts.set(n, h) }, (rest, e) => write(rest, n, e))
+    val lacked = if (takes) lacking(s, from, n) else []
+    val written = lacked.foldl({ ...s, hosts: s.hosts.set(n, h) }, (rest, e) => write(rest, n, e))
     val got = settled(written.hosts.get(n))
     val kept = if (takes) { ...got, handed: h.handed.union(Set(from)), handedAt: got.log.length() } else got
     val shown = place(written, n, kept)

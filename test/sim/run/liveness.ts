@@ -170,7 +170,7 @@ function heal(world: World, away: Away): void {
   world.renewLinks()
 }
 
-/** Operators keep lifting bars and pauses: an earlier act of theirs may have found no majority. */
+/** Operators keep lifting bars and pauses: an earlier operation of theirs may have found no majority. */
 function tidyUp(world: World): void {
   for (const authority of world.authorities.values()) {
     const { registry } = authority.state

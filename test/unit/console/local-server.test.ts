@@ -8,7 +8,7 @@ import { Sources } from '../../../node-runtime/src/console/local/sources.ts'
 import { exchange } from '../../../node-runtime/src/http/http-exchange.ts'
 import { overviewOf } from './overviews.ts'
 
-const ACTS = '/v1/networks/trade/clusters/c1/acts'
+const OPERATIONS = '/v1/networks/trade/clusters/c1/acts'
 let asked: string[]
 let url: URL
 
@@ -54,7 +54,7 @@ function ask(path: string, body?: object, headers: Record<string, string> = {}) 
 
 const everything = async (headers = {}) => [
   (await ask('/v1/query?path=x', undefined, headers)).status,
-  (await ask(`${ACTS}/resume`, { against: 5 }, headers)).status,
+  (await ask(`${OPERATIONS}/resume`, { against: 5 }, headers)).status,
   (await ask('/v1/demo', { fault: 'heal', cluster: 'c1' }, headers)).status,
 ]
 
@@ -75,10 +75,10 @@ test.each([
 })
 
 test.each([
-  [`${ACTS}/allow-data-loss`, { against: 5 }, 404],
-  [`${ACTS}/freeze`, { against: 5 }, 404],
-  [`${ACTS}/resume`, {}, 400],
-  [`${ACTS.replace('c1', 'c2')}/resume`, { against: 5 }, 403],
+  [`${OPERATIONS}/allow-data-loss`, { against: 5 }, 404],
+  [`${OPERATIONS}/freeze`, { against: 5 }, 404],
+  [`${OPERATIONS}/resume`, {}, 400],
+  [`${OPERATIONS.replace('c1', 'c2')}/resume`, { against: 5 }, 403],
   ['/v1/transactions', {}, 404],
   ['/v1/demo', { fault: 'constructor', cluster: 'c1' }, 400],
 ])('POST %s %j is not passed on', async (path, body, status) => {

@@ -126,7 +126,7 @@ describe('a frozen registry', () => {
     expect(cluster.registry).toMatchObject({ frozen: null, generation: 1 })
   })
 
-  test('[RG8] refuses operator acts that depend on unknown state, but accepts orders and pauses', () => {
+  test('[RG8] refuses operations that depend on unknown state, but accepts orders and pauses', () => {
     const cluster = frozen()
     expect(cluster.operator({ act: 'allow-data-loss', node: C })).toMatchObject(FROZEN)
     expect(cluster.operator({ act: 'end-recovery' })).toMatchObject(FROZEN)

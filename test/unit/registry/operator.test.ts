@@ -75,7 +75,7 @@ describe('confirm-fenced', () => {
   })
 })
 
-test('[RC4] an operator can end a recovery that cannot end by itself, and the act is logged', () => {
+test('[RC4] an operator can end a recovery that cannot end by itself, and the operation is logged', () => {
   const cluster = lostCluster()
   cluster.claim(C, LOST)
   expect(cluster.operator({ act: 'end-recovery' })).toEqual({ ok: true })
@@ -100,7 +100,7 @@ test('[RG11] name and reason of an operator are limited in length, because they 
   }
 })
 
-test('[RG11] every act of an operator is an event with author and reason, and a refused one with the reason of the refusal', () => {
+test('[RG11] every operation is an event with author and reason, and a refused one with the reason of the refusal', () => {
   const cluster = foundedCluster()
   cluster.operator({ act: 'allow-data-loss', node: D })
   const action = { act: 'allow-data-loss', node: D }

@@ -84,7 +84,7 @@ describe('an eviction', () => {
   })
 })
 
-describe('an act of an operator', () => {
+describe('an operation', () => {
   const act = (against: Version) =>
     ({
       kind: 'operator',

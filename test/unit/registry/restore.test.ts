@@ -329,7 +329,7 @@ describe('a registry that was lost completely', () => {
     expect(cluster.registry.recovery).not.toBeNull()
   })
 
-  test('[RG8] accepts only operator acts that restore it', () => {
+  test('[RG8] accepts only operations that restore it', () => {
     const { cluster } = lost()
     expect(cluster.operator({ act: 'clear', node: A })).toMatchObject({ ok: false, code: 'NOT_ELECTABLE' })
   })

@@ -191,7 +191,7 @@ export const REQUESTS: readonly Attack[] = [
     run: ({ c }) => c.confirm(),
   },
   {
-    what: 'an act that the role of the operator token does not allow',
+    what: 'an operation that the role of the operator token does not allow',
     code: 'FORBIDDEN',
     event: 'operator-refused',
     run: async () => act(C1, 'freeze', {}, await operatorToken(C1, 'viewer')),

@@ -7,7 +7,7 @@ import type { OperatorAction, RegistryEvent } from '@baton/shared/core/registry/
 import { verifyCredential } from '@baton/shared/crypto/credential'
 import { compareTokens, type Jws, type NodeId } from '@baton/shared/ids'
 import { parseToAuthority } from '@baton/shared/protocol/control-schemas'
-import { actStatus, restoreRefusal } from '@baton/shared/protocol/operator-acts'
+import { operationStatus, restoreRefusal } from '@baton/shared/protocol/operations'
 import type { RegistryView } from '@baton/shared/protocol/registry-view'
 import fc from 'fast-check'
 import { afterEach, beforeAll, beforeEach, expect, test } from 'vitest'
@@ -17,7 +17,7 @@ import { exchangeLeaves, type Mutation, mutateText, mutateTree, mutations } from
 import { eventually } from '../eventually.ts'
 import { Members } from '../majority-fixture.ts'
 import { keyOf, MEMBERS, OWN_ARBITER, testGenesis } from '../network.ts'
-import { ACT_BODIES, act, bearer, operatorToken } from '../operator-client.ts'
+import { act, bearer, OPERATION_BODIES, operatorToken } from '../operator-client.ts'
 import { clusterUrl, get, TestNode } from '../test-node.ts'
 import { EVENTS, nested, nextValue, OUTCOMES, spoiltMirror, TELLS } from './mirror-samples.ts'
 import { durable, lastSeq, settled, toldAfter } from './scene.ts'
@@ -71,15 +71,15 @@ async function refusalIn(answer: Response, said = ''): Promise<string | null> {
 
 const viewer = async () => ({ headers: bearer(await operatorToken(OWN_ARBITER, 'viewer')) })
 const VIEWS = ['', '/nodes', '/explain', '/metrics', '/events?after=0&limit=5']
-const ACT_NAMES = Object.keys(ACT_BODIES) as OperatorAction['act'][]
+const OPERATION_NAMES = Object.keys(OPERATION_BODIES) as OperatorAction['act'][]
 
-/** Uses nodes of this cluster where an act names one. */
+/** Uses nodes of this cluster where an operation names one. */
 function bodyOf(name: OperatorAction['act']): object {
-  const body = ACT_BODIES[name]
+  const body = OPERATION_BODIES[name]
   return 'node' in body ? { ...body, node: A } : body
 }
 
-/** An act that waits for the answer of an arbiter node, and the request that the node has received. */
+/** An operation that waits for the answer of an arbiter node, and the request that the node has received. */
 async function asked() {
   const answer = act(OWN_ARBITER, 'resume')
   const { request } = await member.take('ask')
@@ -118,7 +118,7 @@ test('[RG11, MJ1] evidence that could not be read back is refused with its frame
 
 test('[RG11, MJ1] a corrupted value is either refused with a code or covered by the signatures of a majority, and stays readable', async () => {
   let before: Awaited<ReturnType<typeof durable>> | null = null
-  const [how, acts] = [fc.constantFrom(...TELLS), fc.constantFrom(...ACT_NAMES)]
+  const [how, acts] = [fc.constantFrom(...TELLS), fc.constantFrom(...OPERATION_NAMES)]
   const property = fc.asyncProperty(how, mutations, acts, async (way, changes, name) => {
     before ??= await settled(OWN_ARBITER)
     const known = member.known
@@ -153,7 +153,8 @@ test('[RG11, MJ1] a corrupted value is either refused with a code or covered by 
 test('[RG11, MJ1, ID7] a corrupted answer of an arbiter node is passed on if it can be read; otherwise a later answer is accepted', async () => {
   const expectAnswer = async (answer: Promise<Response>, outcome: object, said: string) => {
     const got = await answer
-    const fits = 'code' in outcome ? [actStatus(outcome.code as never), { error: outcome.code }] : [200, { ok: true }]
+    const fits =
+      'code' in outcome ? [operationStatus(outcome.code as never), { error: outcome.code }] : [200, { ok: true }]
     expect([got.status, await got.json()], said).toMatchObject(fits)
   }
   for (const outcome of OUTCOMES) {
@@ -227,11 +228,11 @@ async function spoiltCall(call: Call, how: How, changes: readonly Mutation[]): P
   return get(url.href, { method: 'POST', headers, body: how === 'text' ? mutateText(text, changes) : text })
 }
 
-/** Possible answers of this registry to a valid act; null when it would be carried out. */
+/** Possible answers of this registry to a valid operation; null when it would be carried out. */
 const SOUND = [null, 'PAUSED', 'UNKNOWN_NODE', 'NOT_ELECTABLE', 'BAD_REQUEST']
 
-test.each(ACT_NAMES)(
-  '[RG11, MJ1, ID7] the act %s while no arbiter node is connected: a corrupted call is answered with a code and changes nothing',
+test.each(OPERATION_NAMES)(
+  '[RG11, MJ1, ID7] the operation %s while no arbiter node is connected: a corrupted call is answered with a code and changes nothing',
   async (name) => {
     await leave()
     const never = restoreRefusal(name, OWN_ARBITER)

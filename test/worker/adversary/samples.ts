@@ -8,7 +8,7 @@ import type { RegistryView } from '@baton/shared/protocol/registry-view'
 import { findingsOf, reportOf } from '../audited.ts'
 import { join, makeToken, nodeSubject, revocationOf, tokenNode } from '../identity-fixture.ts'
 import { CLUSTERS, NETWORK } from '../network.ts'
-import { ACT_BODIES, bearer, operatorToken } from '../operator-client.ts'
+import { bearer, OPERATION_BODIES, operatorToken } from '../operator-client.ts'
 import { get, ORIGIN, TestNode } from '../test-node.ts'
 
 export const [ASKED, OPERATED, SPOKEN, REPORTED] = CLUSTERS as unknown as [ClusterId, ClusterId, ClusterId, ClusterId]
@@ -57,7 +57,7 @@ const posted = (path: string, kind: StatementKind, by: string, make: () => Promi
 /** A dry run: it is answered, but leaves the cluster unchanged for the next call. */
 const acted = (name: string) => async (): Promise<Sample> => {
   const headers = { 'content-type': 'application/json', ...bearer(await operatorToken(OPERATED, 'owner')) }
-  const body = { why: 'a test', dryRun: true, ...ACT_BODIES[name as OperatorAction['act']] }
+  const body = { why: 'a test', dryRun: true, ...OPERATION_BODIES[name as OperatorAction['act']] }
   return { method: 'POST', path: `${of(OPERATED)}/acts/${name}`, headers, body }
 }
 
@@ -129,7 +129,10 @@ export const ROUTES: Readonly<Record<string, () => Promise<Sample>>> = {
     renewal,
   ),
   ...Object.fromEntries(
-    Object.keys(ACT_BODIES).map((name) => [`POST /v1/networks/:network/clusters/:cluster/acts/${name}`, acted(name)]),
+    Object.keys(OPERATION_BODIES).map((name) => [
+      `POST /v1/networks/:network/clusters/:cluster/acts/${name}`,
+      acted(name),
+    ]),
   ),
 }
 

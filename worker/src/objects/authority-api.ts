@@ -71,7 +71,7 @@ export interface OperatorRequest {
   readonly authorization: Jws
   readonly why: string
   readonly action: OperatorAction
-  /** RG1: the registry version that the act is based on; null for any. */
+  /** RG1: the registry version that the operation is based on; null for any. */
   readonly against: Version | null
   /** Return the outcome without changing anything. */
   readonly dryRun: boolean

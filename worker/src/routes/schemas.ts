@@ -128,7 +128,7 @@ export const explanationSchema = z
   })
   .openapi('Explanation')
 
-export const actAnswerSchema = z
+export const operationAnswerSchema = z
   .object({
     ok: z.literal(true),
     dryRun: z.boolean(),

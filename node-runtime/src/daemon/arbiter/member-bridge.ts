@@ -19,7 +19,7 @@ import type { Log } from '@baton/shared/ports/log'
 import type { LinkedPeer } from '@baton/shared/ports/peer-links'
 import { readArbiterMessage, writeArbiterMessage } from '@baton/shared/protocol/arbiter/messages'
 import type { EdgeAsk, FromAuthority, SilenceElsewhere } from '@baton/shared/protocol/control'
-import { ACTS } from '@baton/shared/protocol/operator-acts'
+import { OPERATIONS } from '@baton/shared/protocol/operations'
 import type { PeerMessage } from '@baton/shared/protocol/peer'
 import type { RegistryView } from '@baton/shared/protocol/registry-view'
 import type { Arbiter } from '../authority/arbiter.ts'
@@ -108,7 +108,7 @@ export class MemberBridge implements Arbiter, EdgeOfMembers {
   /** ID7: the operator token is checked here, because the control plane passes it on unchecked. */
   async #operateFor(request: number, { authorization, why, action, against }: OperatorAsk): Promise<void> {
     try {
-      const operator = await this.desk.admit(authorization, ACTS[action.act].role)
+      const operator = await this.desk.admit(authorization, OPERATIONS[action.act].role)
       const said = { by: operator.name, why, action, role: operator.role, token: operator.id }
       const made = against === undefined ? {} : { against }
       this.#ask({ kind: 'operator', from: { channel: EDGE, request }, ...said, ...made })

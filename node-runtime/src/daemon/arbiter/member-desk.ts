@@ -16,7 +16,7 @@ import type { OperatorRole, OperatorToken } from '@baton/shared/crypto/statement
 import { BatonError } from '@baton/shared/errors'
 import type { ClusterId, Jws, NodeId } from '@baton/shared/ids'
 import type { Clock } from '@baton/shared/ports/clock'
-import { ACTS, restoreRefusal } from '@baton/shared/protocol/operator-acts'
+import { OPERATIONS, restoreRefusal } from '@baton/shared/protocol/operations'
 import type { ActAnswer, DeskExplanation, DeskStatus, OperatorDesk } from '../../api/operator-desk.ts'
 import { viewOfDecided } from './decided-view.ts'
 
@@ -76,20 +76,20 @@ export class MemberDesk implements OperatorDesk {
     return { cluster: this.#ports.cluster, ...explanation, alerts: standingAlerts(known, explanation, context) }
   }
 
-  async act(operator: OperatorToken, name: keyof typeof ACTS, body: unknown): Promise<ActAnswer> {
+  async act(operator: OperatorToken, name: keyof typeof OPERATIONS, body: unknown): Promise<ActAnswer> {
     const { cluster, clock, ask } = this.#ports
     const refusal = restoreRefusal(name, cluster)
     if (refusal !== null) throw new BatonError('BAD_REQUEST', refusal)
-    const asked = ACTS[name].body.safeParse(body)
+    const asked = OPERATIONS[name].body.safeParse(body)
     if (!asked.success) {
       const [issue] = asked.error.issues
       throw new BatonError('BAD_REQUEST', `${issue?.path.join('.') || 'body'}: ${issue?.message}`)
     }
-    const late = ACTS[name].refusal(asked.data, clock.wallNow())
+    const late = OPERATIONS[name].refusal(asked.data, clock.wallNow())
     if (late !== null) throw new BatonError('BAD_REQUEST', late)
     const { why, against, dryRun } = asked.data
     const { name: by, role, id: token } = operator
-    const said = { by, why, action: ACTS[name].action(asked.data, clock.wallNow()), role, token }
+    const said = { by, why, action: OPERATIONS[name].action(asked.data, clock.wallNow()), role, token }
     const input = { kind: 'operator', ...said, ...(against === undefined ? {} : { against }) } as const
     const { outcome, events } = dryRun ? this.#consider(input) : await ask(input)
     const { decided } = this.#ports.state()

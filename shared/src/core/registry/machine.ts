@@ -1,5 +1,5 @@
 /**
- * The registry of one cluster's mastership: a pure machine that decides claims, changes of the sync set and acts of operators. SPEC.md
+ * The registry of one cluster's mastership: a pure machine that decides claims, changes of the sync set and operations. SPEC.md
  * describes it. The driver verifies signatures before a step, and applies the writes of a step in one transaction (RG7).
  */
 import { stepOf } from '../step.ts'

@@ -50,7 +50,7 @@ export interface Report {
   readonly engine?: EngineReport | undefined
 }
 
-/** Acts of operators. The driver checks the operator's role before the step (ID7). */
+/** What an operator can ask for. The driver checks the operator's role before the step (ID7). */
 export type OperatorAction =
   | { readonly act: 'order'; readonly id: string; readonly node: NodeId }
   /** Like `order`, but only `clear` lifts the bar: the node is removed for good (RG9). */
@@ -158,7 +158,7 @@ export type RegistryInput =
       /** The operator's role and the id of its operator token (ID7). */
       readonly role?: OperatorRole | undefined
       readonly token?: string | undefined
-      /** The version on which the operator based the act: refused if the registry has another one (RG1). Left out: any version. */
+      /** The version on which the operator based the operation: refused if the registry has another one (RG1). Left out: any version. */
       readonly against?: Version | undefined
     }
   /** The highest grant and newest reshape on a node's disk, sent once at the start of each session (RG8). */

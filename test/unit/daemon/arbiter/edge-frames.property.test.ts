@@ -41,7 +41,7 @@ const ACTIONS: { readonly [Name in Act]: (id: string) => Extract<OperatorAction,
   'allow-data-loss': () => ({ act: 'allow-data-loss', ...AGAINST_C }),
   'end-recovery': () => ({ act: 'end-recovery' }),
 }
-const ACTS = Object.keys(ACTIONS) as Act[]
+const OPERATIONS = Object.keys(ACTIONS) as Act[]
 
 let members: RealMembers
 let authorization: Jws
@@ -97,7 +97,7 @@ function expectSound(): void {
   }
 }
 
-test.each<'directory' | Act>(['directory', ...ACTS])(
+test.each<'directory' | Act>(['directory', ...OPERATIONS])(
   '[MJ1, ID4] a valid request for %s is accepted; a corrupted one is answered once, with a code, and ends no process',
   async (kind) => {
     const sound = askOf(kind)

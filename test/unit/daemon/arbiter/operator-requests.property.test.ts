@@ -7,7 +7,7 @@ import type { OperatorAction } from '@baton/shared/core/registry/messages'
 import { roleSuffices } from '@baton/shared/crypto/operator-token'
 import { STATEMENT_SCHEMAS } from '@baton/shared/crypto/statement-schemas'
 import { OPERATOR_ROLES, type OperatorRole } from '@baton/shared/crypto/statement-types'
-import { ACTS } from '@baton/shared/protocol/operator-acts'
+import { OPERATIONS } from '@baton/shared/protocol/operations'
 import fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { ApiServer } from '../../../../node-runtime/src/api/server.ts'
@@ -52,7 +52,7 @@ const BODIES: { readonly [Name in Act]: (id: string) => object } = {
   'raise-generation': () => ({ generation: 1, bars: [C1C], orders: [] }),
   'accept-incomplete-restore': () => ({}),
 }
-const NAMES_OF_ACTS = Object.keys(ACTS) as Act[]
+const NAMES_OF_ACTS = Object.keys(OPERATIONS) as Act[]
 /** A register of arbiter nodes is never restored, and the votes of this cluster carry its epoch. */
 const NEVER: ReadonlySet<Act> = new Set(['freeze', 'raise-generation', 'accept-incomplete-restore', 'confirm-fenced'])
 

@@ -3,10 +3,10 @@ import { type ApplicationFailure, applicationFailure, type ExecutionOutcome } fr
 import type { Draft } from './draft.ts'
 
 /** `data` is in the receipt. */
-export type Acted = { readonly ok: true; readonly data?: unknown } | ApplicationFailure
+export type ActionResult = { readonly ok: true; readonly data?: unknown } | ApplicationFailure
 
 /** Returns the data of one action, or the list of the data of several. The caller discards all writes when one of them fails. */
-export function allOrNone<Action>(actions: readonly Action[], perform: (action: Action) => Acted): Acted {
+export function allOrNone<Action>(actions: readonly Action[], perform: (action: Action) => ActionResult): ActionResult {
   const data: unknown[] = []
   for (const [index, action] of actions.entries()) {
     const acted = perform(action)
@@ -18,7 +18,7 @@ export function allOrNone<Action>(actions: readonly Action[], perform: (action: 
 }
 
 /** The outcome of actions that have written into `draft`. */
-export function withWrites(acted: Acted, draft: Draft): ExecutionOutcome {
+export function withWrites(acted: ActionResult, draft: Draft): ExecutionOutcome {
   if (!acted.ok) return acted
   const writes = draft.writes()
   return acted.data === undefined ? { ok: true, writes } : { ok: true, data: acted.data, writes }

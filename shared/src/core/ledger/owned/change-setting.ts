@@ -1,12 +1,12 @@
 /** The action that changes a setting of the network. */
 
 import { encodeCanonical } from '../../../codec/cbor.ts'
-import type { Acted } from '../execution/all-or-none.ts'
+import type { ActionResult } from '../execution/all-or-none.ts'
 import { type Acting, DONE, unauthorized } from './acting.ts'
 import { settingKey } from './settings.ts'
 import type { OwnedAction } from './types.ts'
 
-export function set({ setting, value }: Extract<OwnedAction, { kind: 'set' }>, acting: Acting): Acted {
+export function set({ setting, value }: Extract<OwnedAction, { kind: 'set' }>, acting: Acting): ActionResult {
   if (!acting.signers.areMostMembers()) return unauthorized('most members')
   acting.draft.set(settingKey(setting), encodeCanonical([value]))
   return DONE

@@ -1,11 +1,11 @@
 /** Actions that only transactions of format 1 have. Under version 2 of the rules they go on working, with the rights of their key. */
 
 import { executeMint, executeTransfer, readMinted } from '../built-in/transfers.ts'
-import type { Acted } from '../execution/all-or-none.ts'
+import type { ActionResult } from '../execution/all-or-none.ts'
 import type { Action } from '../types.ts'
 import { type Acting, DONE, refuse, unauthorized } from './acting.ts'
 
-export function executeFormat1(action: Extract<Action, { kind: 'transfer' | 'mint' }>, acting: Acting): Acted {
+export function executeFormat1(action: Extract<Action, { kind: 'transfer' | 'mint' }>, acting: Acting): ActionResult {
   const { signers, minters, settings, draft } = acting
   if (action.kind === 'mint') {
     if (!minters.mints(signers.first, draft)) return unauthorized('an owner key')

@@ -206,9 +206,9 @@ function contradiction(step: CurrentStep, contents: readonly EntryContent[]): st
     }
     if (content.kind !== 'vote' && content.kind !== 'proposal') continue
     if (content.block !== null && !bodies.has(content.block))
-      return `an act names block ${content.block} without its body`
+      return `a vote or proposal names block ${content.block} without its body`
     const { place, value } = described(content)
-    if ((acts.get(place) ?? value) !== value) return `two acts at ${place}`
+    if ((acts.get(place) ?? value) !== value) return `two votes or proposals at ${place}`
     acts.set(place, value)
   }
   return null

@@ -29,7 +29,10 @@ export function receiveActs(step: CurrentStep, { from, acts }: Extract<NodeInput
   const { returning, links, masterships } = step.state
   const cluster = links.get(from)
   if (returning === null || cluster === undefined || masterships.get(cluster)?.node !== from) {
-    reject(step, { code: 'PEER_UNEXPECTED', why: `${from} sent the acts it has seen, but was not asked for them` })
+    reject(step, {
+      code: 'PEER_UNEXPECTED',
+      why: `${from} sent the votes and proposals it has seen, but was not asked for them`,
+    })
     return
   }
   if (returning.answered.has(cluster)) return

@@ -153,7 +153,7 @@ function candidateLine({ node, missing }: CandidateView): string {
   return missing.length === 0 ? `${node} could take over.` : `${node} could not take over: ${missing.join('; ')}.`
 }
 
-/** Orders, bars, planned switchovers and other acts that still have an effect, and what ends each. */
+/** Orders, bars, planned switchovers and other operations that still have an effect, and what ends each. */
 function standing(registry: FoundedRegistry, hearing: Hearing, context: RegistryContext): readonly string[] {
   const { orders, quarantine, switchover, master, syncSet, dataLoss, fenced } = registry
   const lines = orders.map(

@@ -1,4 +1,4 @@
-/** Answers the acts of operators, and records each as an event (RG11). `operator-acts.ts` decides them. */
+/** Answers the operations, and records each as an event (RG11). `operations.ts` decides them. */
 import { unreachable } from '../../../assert.ts'
 import { LIMITS } from '../../../limits.ts'
 import { stepOf } from '../../step.ts'
@@ -8,17 +8,17 @@ import type { OperatorAction, RegistryContext, RegistryEventKind, RegistryInput,
 import { accepted, changed, eventOf } from '../outcome.ts'
 import { evidenceOf, type Request, refuse, refuseRequest } from '../refused-request.ts'
 import type { Created, RegistryState } from '../types.ts'
-import { ABOUT_THE_TOKEN, FOUNDED, RESTORING } from './operator-acts.ts'
+import { ABOUT_THE_TOKEN, FOUNDED, RESTORING } from './operations.ts'
 import type { Operator, Ruling } from './ruling.ts'
 
 type Input = Extract<RegistryInput, { readonly kind: 'operator' }>
 type State = RegistryState & { readonly registry: Created }
-type Act = (state: State, action: OperatorAction, operator: Input, context: RegistryContext) => Ruling
+type Operation = (state: State, action: OperatorAction, operator: Input, context: RegistryContext) => Ruling
 
 export function operator(state: State, input: Input, context: RegistryContext): RegistryStep {
   const { by, why, action } = input
   const table = state.registry.status === 'founded' ? FOUNDED : RESTORING
-  const act = (table as Partial<Record<OperatorAction['act'], unknown>>)[action.act] as Act | undefined
+  const act = (table as Partial<Record<OperatorAction['act'], unknown>>)[action.act] as Operation | undefined
   if (act === undefined) return refuseRequest(state, input)
   if (by.length > LIMITS.operatorTextCharacters || why.length > LIMITS.operatorTextCharacters) {
     return refuse(

@@ -8,7 +8,7 @@ export interface Operator {
   readonly why: string
 }
 
-/** The decision on an act. */
+/** The decision on an operation. */
 export type Ruling =
   | {
       readonly ruling: 'change'

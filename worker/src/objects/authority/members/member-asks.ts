@@ -1,5 +1,5 @@
 /**
- * MJ1: submits orders and operator acts to the arbiter nodes of a cluster: to the master first, then to another one if it
+ * MJ1: submits orders and operations to the arbiter nodes of a cluster: to the master first, then to another one if it
  * does not answer. Repeats are idempotent, because each request has an id or names the version it is based on.
  */
 import { askMs } from '@baton/shared/core/arbiter/pace'

@@ -1,4 +1,4 @@
-/** MJ1: the control plane's side of a cluster with arbiter nodes. It mirrors their decisions and submits orders and operator acts to them. */
+/** MJ1: the control plane's side of a cluster with arbiter nodes. It mirrors their decisions and submits orders and operations to them. */
 import type { Trust } from '@baton/shared/crypto/authority-keys'
 import { verifyCredential } from '@baton/shared/crypto/credential'
 import { type ProvenValue, verifyRegisterValue } from '@baton/shared/crypto/register-value'
@@ -6,7 +6,7 @@ import type { GenesisCluster } from '@baton/shared/genesis'
 import type { Clock } from '@baton/shared/ports/clock'
 import { readValue } from '@baton/shared/protocol/arbiter/messages'
 import type { EdgeAsk, ToAuthority } from '@baton/shared/protocol/control'
-import { restoreRefusal } from '@baton/shared/protocol/operator-acts'
+import { restoreRefusal } from '@baton/shared/protocol/operations'
 import type { OrderView, RegistryView } from '@baton/shared/protocol/registry-view'
 import { failure, type Result } from '@baton/shared/result'
 import type { OperatorAnswer, OperatorRequest, OrderAnswer } from '../../authority-api.ts'

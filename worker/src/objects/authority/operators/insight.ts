@@ -65,13 +65,13 @@ export class Insight {
     return { facts: { ...known, ...recorded, graceMs: Math.max(0, Math.ceil(graceMs)) }, top: sightings.top() }
   }
 
-  /** The outcome that an act would have. Changes nothing. */
+  /** The outcome that an operation would have. Changes nothing. */
   async consider(input: RegistryInput): Promise<OperatorAnswer> {
     const { decider, credentials } = this.#parts
     const { state, send, events } = decider.consider(input)
     const view = state.registry.status === 'founded' ? await credentials.view(state.registry) : null
     const reply = send.find((each) => each.kind === 'reply')
-    assert(reply !== undefined, 'an act of an operator was not answered')
+    assert(reply !== undefined, 'an operation was not answered')
     return { ...answerOf(reply.outcome, view), events }
   }
 }

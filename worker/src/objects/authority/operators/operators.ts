@@ -1,4 +1,4 @@
-/** Admits operators to their cluster's authority and turns their acts into registry inputs (ID7, RG11). */
+/** Admits operators to their cluster's authority and turns their operations into registry inputs (ID7, RG11). */
 import type { RegistryInput } from '@baton/shared/core/registry/messages'
 import { eventOf } from '@baton/shared/core/registry/outcome'
 import type { Revocations } from '@baton/shared/crypto/notices'

@@ -90,7 +90,7 @@ describe('acts', () => {
     ])
   })
 
-  test('[EL8] an impossible act gets status 409 with the reason and the state; an unknown object gets 404', async () => {
+  test('[EL8] an impossible operation gets status 409 with the reason and the state; an unknown object gets 404', async () => {
     const [a, , c] = await threeNodes(fresh())
     const outside = await act(a.cluster, 'switchover', { id: 's-1', to: c.node })
     expect(outside.status).toBe(409)

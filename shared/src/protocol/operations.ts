@@ -1,6 +1,6 @@
 /**
- * The operator acts of the HTTP API: one entry for each act of the registry, with the required role (ID7). The control
- * plane and arbiter nodes offer the same acts (MJ1).
+ * The operations of the HTTP API: one entry for each operation of the registry, with the required role (ID7). The control
+ * plane and arbiter nodes offer the same operations (MJ1).
  */
 import { z } from 'zod'
 import type { OperatorAction } from '../core/registry/messages.ts'
@@ -13,17 +13,17 @@ import { orderViewSchema } from './control-schemas.ts'
 
 const text = z.string().trim().min(1).max(LIMITS.operatorTextCharacters)
 
-/** Common to all acts. */
+/** Common to all operations. */
 const asked = z.object({
   why: text.describe('The reason, shown in the event log.'),
-  /** Refuse the act unless the registry has this version (RG1). */
+  /** Refuse the operation unless the registry has this version (RG1). */
   against: id.version.optional(),
   dryRun: z.boolean().default(false).describe('Return the outcome without changing anything.'),
 })
 
 export type Asked = z.infer<typeof asked>
 
-export interface ActRoute {
+export interface OperationRoute {
   readonly role: OperatorRole
   readonly summary: string
   readonly body: z.ZodType<Asked>
@@ -33,13 +33,13 @@ export interface ActRoute {
   readonly refusal: (body: Asked, now: UnixMs) => string | null
 }
 
-function act<Shape extends z.core.$ZodLooseShape>(
+function operation<Shape extends z.core.$ZodLooseShape>(
   role: OperatorRole,
   summary: string,
   shape: Shape,
   action: (body: z.infer<z.ZodObject<Shape>>, now: UnixMs) => OperatorAction,
   refusal: (body: z.infer<z.ZodObject<Shape>>, now: UnixMs) => string | null = () => null,
-): ActRoute {
+): OperationRoute {
   const body = asked.extend(shape) as unknown as z.ZodType<Asked>
   return { role, summary, body, action: action as never, refusal: refusal as never }
 }
@@ -62,15 +62,15 @@ function iso(time: UnixMs): string {
   return time <= 8.64e15 ? new Date(time).toISOString() : `${time} ms`
 }
 
-/** HTTP status of a refused act. Here 403 means only that the operator's role does not suffice. */
-export function actStatus(code: ErrorCode): number {
+/** HTTP status of a refused operation. Here 403 means only that the operator's role does not suffice. */
+export function operationStatus(code: ErrorCode): number {
   const own: { readonly [Code in ErrorCode]?: number } = { NOT_ELECTABLE: 409, UNKNOWN_NODE: 404 }
   return own[code] ?? ERROR_CODES[code].status
 }
 
-/** MJ1: why acts for restoring a registry (RG8) do not apply to one kept by arbiter nodes; null for other acts. */
-export function restoreRefusal(act: OperatorAction['act'], cluster: ClusterId): string | null {
-  if (act !== 'freeze' && act !== 'raise-generation' && act !== 'accept-incomplete-restore') return null
+/** MJ1: why operations for restoring a registry (RG8) do not apply to one kept by arbiter nodes; null for other operations. */
+export function restoreRefusal(name: OperatorAction['act'], cluster: ClusterId): string | null {
+  if (name !== 'freeze' && name !== 'raise-generation' && name !== 'accept-incomplete-restore') return null
   return `the registry of ${cluster} is replicated by its arbiter nodes: it has no backup and cannot be restored (MJ1)`
 }
 
@@ -78,14 +78,19 @@ const node = id.nodeId
 /** Chosen by the caller, so that repeats are idempotent (RG1). */
 const orderId = id.nonce
 
-/** The compiler reports a missing act. Acts that can lose data or contradict earlier votes need the role `owner`. */
-export const ACTS: { readonly [Name in OperatorAction['act']]: ActRoute } = {
-  order: act('operator', 'Replace a master, and bar the node from election (RG9)', { id: orderId, node }, (body) => ({
-    act: 'order',
-    id: body.id,
-    node: body.node,
-  })),
-  evict: act(
+/** The compiler reports a missing operation. Operations that can lose data or contradict earlier votes need the role `owner`. */
+export const OPERATIONS: { readonly [Name in OperatorAction['act']]: OperationRoute } = {
+  order: operation(
+    'operator',
+    'Replace a master, and bar the node from election (RG9)',
+    { id: orderId, node },
+    (body) => ({
+      act: 'order',
+      id: body.id,
+      node: body.node,
+    }),
+  ),
+  evict: operation(
     'operator',
     'Bar a node until an operator clears it; replace it if it is master (RG9)',
     { id: orderId, node },
@@ -95,8 +100,8 @@ export const ACTS: { readonly [Name in OperatorAction['act']]: ActRoute } = {
       node: body.node,
     }),
   ),
-  clear: act('operator', 'Lift the bar on a node (RG9)', { node }, (body) => ({ act: 'clear', node: body.node })),
-  switchover: act(
+  clear: operation('operator', 'Lift the bar on a node (RG9)', { node }, (body) => ({ act: 'clear', node: body.node })),
+  switchover: operation(
     'operator',
     'Plan a clean change of master: no node is barred, nothing is lost',
     {
@@ -110,15 +115,15 @@ export const ACTS: { readonly [Name in OperatorAction['act']]: ActRoute } = {
     (body) => ({ act: 'switchover', id: body.id, to: body.to, at: body.at }),
     pastRefusal,
   ),
-  'cancel-switchover': act('operator', 'Drop a planned switchover', {}, () => ({ act: 'cancel-switchover' })),
-  pause: act(
+  'cancel-switchover': operation('operator', 'Drop a planned switchover', {}, () => ({ act: 'cancel-switchover' })),
+  pause: operation(
     'operator',
     'Prevent any change of master for a limited time (RG10)',
     { forMs: z.int().positive().max(LIMITS.pauseMs) },
     (body, now) => ({ act: 'pause', until: (now + body.forMs) as UnixMs }),
   ),
-  resume: act('operator', 'End a pause (RG10)', {}, () => ({ act: 'resume' })),
-  'confirm-fenced': act(
+  resume: operation('operator', 'End a pause (RG10)', {}, () => ({ act: 'resume' })),
+  'confirm-fenced': operation(
     'operator',
     'Confirm that the hosts of the lost master are switched off or disconnected (RG6)',
     {},
@@ -126,15 +131,15 @@ export const ACTS: { readonly [Name in OperatorAction['act']]: ActRoute } = {
       act: 'confirm-fenced',
     }),
   ),
-  'allow-data-loss': act('owner', 'Let a node take over once, even if data is lost (RG6)', { node }, (body) => ({
+  'allow-data-loss': operation('owner', 'Let a node take over once, even if data is lost (RG6)', { node }, (body) => ({
     act: 'allow-data-loss',
     node: body.node,
   })),
-  'end-recovery': act('owner', 'End a recovery that cannot complete (RC4)', {}, () => ({ act: 'end-recovery' })),
-  freeze: act('operator', 'Refuse all grants and changes until the generation is raised (RG8)', {}, () => ({
+  'end-recovery': operation('owner', 'End a recovery that cannot complete (RC4)', {}, () => ({ act: 'end-recovery' })),
+  freeze: operation('operator', 'Refuse all grants and changes until the generation is raised (RG8)', {}, () => ({
     act: 'freeze',
   })),
-  'raise-generation': act(
+  'raise-generation': operation(
     'owner',
     'Start the restore of a registry that has lost data (RG8)',
     {
@@ -144,7 +149,7 @@ export const ACTS: { readonly [Name in OperatorAction['act']]: ActRoute } = {
     },
     ({ generation, bars, orders }) => ({ act: 'raise-generation', generation, bars, orders }),
   ),
-  'accept-incomplete-restore': act(
+  'accept-incomplete-restore': operation(
     'owner',
     'Complete a restore without the nodes that have not reported (RG8)',
     {},

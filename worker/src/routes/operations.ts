@@ -1,18 +1,18 @@
-/** Operator acts: `POST …/acts/{act}`, each with its required role (ID7). */
+/** Operations: `POST …/acts/{act}`, each with its required role (ID7). */
 import type { OperatorAction } from '@baton/shared/core/registry/messages'
 import type { UnixMs } from '@baton/shared/ids'
-import { ACTS, actStatus } from '@baton/shared/protocol/operator-acts'
+import { OPERATIONS, operationStatus } from '@baton/shared/protocol/operations'
 import { createRoute, type OpenAPIHono } from '@hono/zod-openapi'
 import { codedError } from '../error-answer.ts'
 import { type AppContext, authorityOf } from './context.ts'
 import { type OperatorContext, operatorAccess } from './operator-access.ts'
 import { json } from './responses.ts'
-import { actAnswerSchema, clusterPath, refusalSchema } from './schemas.ts'
+import { clusterPath, operationAnswerSchema, refusalSchema } from './schemas.ts'
 
-export function actRoutes(app: OpenAPIHono<AppContext>): void {
+export function operationRoutes(app: OpenAPIHono<AppContext>): void {
   const operators = app as unknown as OpenAPIHono<OperatorContext>
-  for (const name of Object.keys(ACTS) as OperatorAction['act'][]) {
-    const { role, summary, body, action, refusal: refusalOf } = ACTS[name]
+  for (const name of Object.keys(OPERATIONS) as OperatorAction['act'][]) {
+    const { role, summary, body, action, refusal: refusalOf } = OPERATIONS[name]
     const route = createRoute({
       method: 'post',
       path: `/v1/networks/{network}/clusters/{cluster}/acts/${name}`,
@@ -22,9 +22,9 @@ export function actRoutes(app: OpenAPIHono<AppContext>): void {
       middleware: [operatorAccess(role)] as const,
       request: {
         params: clusterPath,
-        body: { required: true, ...json('The reason, and the parameters of the act', body) },
+        body: { required: true, ...json('The reason, and the parameters of the operation', body) },
       },
-      responses: { 200: json('Done', actAnswerSchema), default: json('Refused', refusalSchema) },
+      responses: { 200: json('Done', operationAnswerSchema), default: json('Refused', refusalSchema) },
     })
     operators.openapi(route, async (context) => {
       const { cluster, authority } = authorityOf(context, context.req.valid('param'))
@@ -43,7 +43,7 @@ export function actRoutes(app: OpenAPIHono<AppContext>): void {
       if (answer.ok) return context.json({ ...answer, dryRun: asked.dryRun } as never, 200)
       const { code, why, retryAfterMs, state } = answer
       const refusal = { ...codedError(code, why).toJSON(), retryAfterMs, state }
-      return context.json(refusal as never, actStatus(code) as never)
+      return context.json(refusal as never, operationStatus(code) as never)
     })
   }
 }

@@ -1,4 +1,4 @@
-/** Decides each act of an operator (RG6, RG8, RG9, RG10, RC4). */
+/** Decides each operation (RG6, RG8, RG9, RG10, RC4). */
 
 import type { NodeId, Version } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
@@ -20,10 +20,10 @@ type Cell<Known extends Created, Name extends OperatorAction['act']> = (
   context: RegistryContext,
 ) => Ruling
 
-export type RestoringAct = 'freeze' | 'raise-generation' | 'accept-incomplete-restore'
+export type RestoringOperation = 'freeze' | 'raise-generation' | 'accept-incomplete-restore'
 
-/** Acts of a restore (RG8). Also allowed before a cluster has a master, because its whole registry may have been lost. */
-export const RESTORING: { readonly [Name in RestoringAct]: Cell<Created, Name> } = {
+/** Operations of a restore (RG8). Also allowed before a cluster has a master, because its whole registry may have been lost. */
+export const RESTORING: { readonly [Name in RestoringOperation]: Cell<Created, Name> } = {
   freeze: ({ registry }, _action, { by, why }) => {
     if (registry.frozen !== null) return { ruling: 'repeat', why: 'the registry is already frozen' }
     return change(registry, 'frozen', { frozen: `${by}: ${why}`, restore: null })
@@ -48,7 +48,7 @@ export const RESTORING: { readonly [Name in RestoringAct]: Cell<Created, Name> }
   },
 }
 
-/** Acts on a cluster that has a master. The compiler reports a missing one. */
+/** Operations on a cluster that has a master. The compiler reports a missing one. */
 export const FOUNDED: { readonly [Name in OperatorAction['act']]: Cell<FoundedRegistry, Name> } = {
   ...RESTORING,
   order: (state, { id, node }, operator, context) => order(state, id, node, operator, context, false),
@@ -90,7 +90,7 @@ export const FOUNDED: { readonly [Name in OperatorAction['act']]: Cell<FoundedRe
   },
 }
 
-/** Acts that refer to the recorded token. Refused while the registry is frozen or being restored, because its token may be out of date. */
+/** Operations that refer to the recorded token. Refused while the registry is frozen or being restored, because its token may be out of date. */
 export const ABOUT_THE_TOKEN: ReadonlySet<OperatorAction['act']> = new Set([
   'confirm-fenced',
   'allow-data-loss',
