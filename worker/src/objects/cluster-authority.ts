@@ -165,12 +165,12 @@ export class ClusterAuthority extends DurableObject<Env> implements AuthorityApi
 
   async join(cluster: ClusterId, request: Jws, source: string): Promise<Result<JoinAnswer>> {
     const authority = this.#asked(cluster)
-    return authority.ok ? authority.value.door.join(request, source) : authority
+    return authority.ok ? authority.value.signedRequests.join(request, source) : authority
   }
 
   async renew(cluster: ClusterId, request: Jws, source: string): Promise<Result<RenewalAnswer>> {
     const authority = this.#asked(cluster)
-    return authority.ok ? authority.value.door.renew(request, source) : authority
+    return authority.ok ? authority.value.signedRequests.renew(request, source) : authority
   }
 
   async notices(cluster: ClusterId, statements: readonly Jws[]): Promise<Result<null>> {

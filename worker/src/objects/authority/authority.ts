@@ -46,12 +46,12 @@ import { RegistryLog } from './registry/registry-log.ts'
 import { claimInput, memberKeys, reshapeInput } from './registry/statements.ts'
 import { type AdmissionParts, acceptCertificate } from './sessions/admission.ts'
 import { Attempts } from './sessions/attempts.ts'
-import { Door } from './sessions/door.ts'
 import { EngineReports } from './sessions/engine-reports.ts'
 import { Enrolment } from './sessions/enrolment.ts'
 import { Entrance, type EntranceParts } from './sessions/entrance.ts'
 import { Lanes } from './sessions/lanes.ts'
 import { Refusals } from './sessions/refusals.ts'
+import { SignedRequests } from './sessions/signed-requests.ts'
 import { type Attachment, attachmentOf } from './sessions/sockets.ts'
 
 const DIRECTORY_RETRY_MS = 1_000
@@ -79,7 +79,7 @@ export class Authority {
   readonly #enrolment: Enrolment
   readonly #refusals: Refusals
   readonly #revoker: Revoker
-  readonly door: Door
+  readonly signedRequests: SignedRequests
   readonly insight: Insight
   readonly owners: Notices['owners']
   readonly engines = new EngineReports(() => this.#parts.sockets.open())
@@ -135,18 +135,18 @@ export class Authority {
       revocations: notices.revocations,
       registry: () => this.#decider.state.registry,
     }
-    const door = { admission: this.#admission, enrolment: this.#enrolment, attempts }
-    this.door = new Door({
+    const admitting = { admission: this.#admission, enrolment: this.#enrolment, attempts }
+    this.signedRequests = new SignedRequests({
       sql,
       events,
       clock,
       authority: parts.config.authority,
-      ...door,
+      ...admitting,
       onRenewed: (...renewed) => this.#renewed(...renewed),
     })
     this.#entrance = new Entrance({
       ...parts,
-      ...door,
+      ...admitting,
       decider: this.#decider,
       directory: this.#directory,
       outbox: this.#outbox,

@@ -15,7 +15,7 @@ import type { Attempts } from './attempts.ts'
 import type { Enrolment } from './enrolment.ts'
 import type { IdentityEvent } from './identity-events.ts'
 
-export interface DoorParts {
+export interface SignedRequestsParts {
   readonly sql: Sql
   readonly events: EventLog
   readonly clock: Clock
@@ -27,10 +27,10 @@ export interface DoorParts {
   readonly onRenewed: (node: NodeId, certificate: Jws, expiresAt: UnixMs) => void
 }
 
-export class Door {
-  readonly #parts: DoorParts
+export class SignedRequests {
+  readonly #parts: SignedRequestsParts
 
-  constructor(parts: DoorParts) {
+  constructor(parts: SignedRequestsParts) {
     this.#parts = parts
   }
 
