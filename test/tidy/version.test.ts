@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { VERSION } from '../../node-runtime/src/program/version.ts'
 import { VERSION as WORKER_VERSION } from '../../worker/src/version.ts'
 import { RELEASES } from '../support/released/releases.ts'
-import { page } from './markdown.ts'
+import { codeSpansOf, DOCUMENTS, page, shellBlocksOf } from './markdown.ts'
 import { sourceFiles } from './source-files.ts'
 
 /** The manifest of the published package. */
@@ -61,4 +61,15 @@ test('the page on upgrades has the steps from each version to the next', () => {
 test('every folder of test/released is a listed release', () => {
   const folders = sourceFiles('test/released', /\/held\.json$/).map(({ path }) => path.split('/')[2])
   expect(folders.sort()).toEqual(RELEASES.map(({ commit }) => commit).sort())
+})
+
+test('no command in a document has a version of Baton', () => {
+  const versions = [VERSION, ...RELEASES.map(({ version }) => version)]
+  const hasVersion = (line: string) => /baton-node-\d/.test(line) || versions.some((version) => line.includes(version))
+  const found = DOCUMENTS.flatMap(({ path, text }) => {
+    const inline = codeSpansOf(text).filter((code) => /^(baton|npm|npx)\b/.test(code))
+    const commands = [...shellBlocksOf(text).flatMap((block) => block.text.split('\n')), ...inline]
+    return commands.filter(hasVersion).map((line) => `${path}: ${line}`)
+  })
+  expect(found).toEqual([])
 })
