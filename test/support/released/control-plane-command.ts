@@ -18,7 +18,10 @@ export async function runControlPlaneCommand(url: string, ...options: string[]):
   await untilTrue(() => {
     if (child.exitCode !== null) throw new Error(`the control plane has ended:\n${log}`)
     return log.includes('"event":"listening"')
-  }, START_MS_MAX)
+  }, START_MS_MAX).catch((error: unknown) => {
+    child.kill('SIGKILL')
+    throw error
+  })
   return async () => {
     child.kill()
     await closed
