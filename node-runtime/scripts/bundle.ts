@@ -60,7 +60,7 @@ async function bundlePackage(dist: string = join(PACKAGE, 'dist')): Promise<stri
     outfile: join(dist, 'baton.js'),
     external: ['./main.js'],
   })
-  const desk = await bundleDesk(dist)
+  const apiThread = await bundleApiThread(dist)
   const libraries = await Promise.all(
     Object.entries(LIBRARIES).map(([entry, file]) =>
       build({ ...COMMON, platform: 'node', entryPoints: [entry], outfile: join(dist, file), banner: { js: REQUIRE } }),
@@ -84,7 +84,7 @@ async function bundlePackage(dist: string = join(PACKAGE, 'dist')): Promise<stri
   }
   writeFileSync(
     join(dist, 'THIRD-PARTY-LICENSES.txt'),
-    licences([sources, ...[command, desk, worker, ...libraries].map(({ metafile }) => metafile!.inputs)]),
+    licences([sources, ...[command, apiThread, worker, ...libraries].map(({ metafile }) => metafile!.inputs)]),
   )
   return dist
 }
@@ -96,8 +96,8 @@ export function bundleCommand(outfile: string, plugins: readonly Plugin[] = []):
 }
 
 /** The second thread of a node, into the folder of the bundled command. */
-export function bundleDesk(folder: string): ReturnType<typeof build> {
-  return bundleThread('node-runtime/src/daemon/api-thread/main.ts', join(folder, 'desk.js'), [], [])
+export function bundleApiThread(folder: string): ReturnType<typeof build> {
+  return bundleThread('node-runtime/src/daemon/api-thread/main.ts', join(folder, 'api-thread.js'), [], [])
 }
 
 async function bundleThread(

@@ -1,7 +1,7 @@
 /**
  * Measures what clients can do to a master: many readers of proofs and many posts of the largest allowed size at the
  * same time. Half of the posts contain valid transactions, the others invalid ones. Reports switches, and how late the
- * standby heard its master. The readers also ask for what the office answers: proofs of the state, and metrics.
+ * standby heard its master. The readers also ask for what the main thread answers: proofs of the state, and metrics.
  */
 import { encodeCanonical } from '@baton/shared/codec/cbor'
 import { generateKeyPair } from '@baton/shared/crypto/keys'

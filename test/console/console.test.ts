@@ -61,7 +61,7 @@ async function falsify(page: Page, urls: RegExp, change: (text: string) => strin
   })
 }
 
-/** Goes through the dialog of an act, and once more if the cluster has changed its sync set in between. */
+/** Goes through the dialog of an operation, and once more if the cluster has changed its sync set in between. */
 async function act(page: Page, name: string, fields: Record<string, string>, typed?: string): Promise<void> {
   const dialog = page.getByRole('dialog')
   const until = async (text: string) => {
@@ -185,7 +185,8 @@ describe('the pages', () => {
   })
 
   test('[RG11] Events pages, filters and exports the log, and notices a changed event', async () => {
-    for (let count = 0; count < 101; count++) await operator('c2').act('c2', 'resume', { why: 'filler', dryRun: false })
+    for (let count = 0; count < 101; count++)
+      await operator('c2').operate('c2', 'resume', { why: 'filler', dryRun: false })
     const page = await local('events?log=c2')
     await shows(card(page, 'Hash chains'), 'unbroken in this range')
     await press(page, 'Show older')
@@ -239,7 +240,7 @@ describe('tokens', () => {
     ] as const) {
       await go(page, `cluster?name=${cluster}`)
       await shows(card(page, 'Switches'), switches)
-      expect(await card(page, 'Acts').count()).toBe(acts)
+      expect(await card(page, 'Operations').count()).toBe(acts)
     }
     expect(
       await page.evaluate('JSON.stringify([localStorage, sessionStorage, document.cookie, location])'),
@@ -269,8 +270,8 @@ describe('tokens', () => {
   })
 })
 
-describe('acts', () => {
-  test('[RG1] by keyboard: a reason is needed, the dry run changes nothing, and a changed cluster refuses the act', async () => {
+describe('operations', () => {
+  test('[RG1] by keyboard: a reason is needed, the dry run changes nothing, and a changed cluster refuses the operation', async () => {
     const page = await local('cluster?name=c1')
     const dialog = page.getByRole('dialog')
     await page.getByRole('button', { name: 'Fail over' }).press('Enter')
@@ -284,7 +285,7 @@ describe('acts', () => {
     expect(await dialog.locator('input:invalid:focus').count()).toBe(1)
     await expectAccessible(page, 'act')
     for (const name of ['pause', 'resume'] as const)
-      await operator('c1').act('c1', name, { why: 'a colleague', forMs: 60_000, dryRun: false })
+      await operator('c1').operate('c1', name, { why: 'a colleague', forMs: 60_000, dryRun: false })
     await page.keyboard.type('1\n')
     await shows(dialog, 'The cluster has changed since the dry run')
     expect((await registry('c1')).bars).toEqual([])

@@ -45,7 +45,7 @@ describe('the package', () => {
       'baton.js',
       'client.js',
       'console.json',
-      'desk.js',
+      'api-thread.js',
       'faulty-application.mjs',
       'main.js',
       'receivables.jsonl',
@@ -62,7 +62,7 @@ describe('the package', () => {
     expect(targets.filter((target) => target.startsWith('../') || !existsSync(join(installed, target)))).toEqual([])
   })
 
-  it.each(['main.js', 'desk.js'])(
+  it.each(['main.js', 'api-thread.js'])(
     'has only ASCII in %s, so that a node keeps its source in half the memory',
     (file) => {
       expect(isAscii(readFileSync(join(folder, 'prefix/lib/node_modules/@baton/node/dist', file)))).toBe(true)

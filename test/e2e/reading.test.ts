@@ -102,7 +102,7 @@ test('[API5] a block names the nodes that signed it, and who was missing', async
   expect(stdout).toContain(`${id}  put "without-c4"`)
 })
 
-test('[API14] a transaction is unknown, waits while the chain stands, and is then decided', async () => {
+test('[API14] a transaction is unknown, waits while the chain has stalled, and is then decided', async () => {
   await network.node('c3-n1').kill()
   const { bytes, id } = await signPut(ann, { key: 'waits', value: 'x' })
   expect(await client.transactionState(id)).toBe('unknown')

@@ -1,4 +1,4 @@
-/** Signs with the node's key, synchronously: a vote is signed in the turn in which it is released (GU2). */
+/** Signs with the node's key, synchronously: a vote is signed in the iteration in which it is released (GU2). */
 import { KeyObject, sign } from 'node:crypto'
 import type { KeyPair } from '@baton/shared/crypto/keys'
 import type { Signer } from '@baton/shared/ports/signing'

@@ -1,5 +1,5 @@
 /**
- * Detects that this process stood still: a long turn of the event loop, a stopped process (SIGSTOP), or a suspended host. EL2: a node must notice a
+ * Detects that this process stood still: a long iteration of the event loop, a stopped process (SIGSTOP), or a suspended host. EL2: a node must notice a
  * stall before it answers anything, so the driver checks before it handles a batch. The timer only covers the time when nothing arrives.
  */
 import type { Instant, Ms } from '@baton/shared/ids'
@@ -14,7 +14,7 @@ export interface StallDetector {
 
 export interface StallOptions {
   readonly clock: Clock
-  /** A gap between two turns longer than this is a stall. */
+  /** A gap between two iterations longer than this is a stall. */
   readonly thresholdMs: Ms
   /** Called at the end of every stall with its length. */
   readonly onStall: (lengthMs: number) => void

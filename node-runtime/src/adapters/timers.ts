@@ -23,7 +23,7 @@ export function namedTimers<Name extends string>(
   function fire(name: Name): void {
     const timer = running.get(name)
     if (timer === undefined) return
-    // libuv counts whole milliseconds from the start of a turn, so a timer may fire a fraction early.
+    // libuv counts whole milliseconds from the start of an iteration, so a timer may fire a fraction early.
     if (clock.now() < timer.due) {
       arm(name, timer.due)
       return

@@ -1,14 +1,14 @@
 import type { ApiReports } from './answer.ts'
-import type { ClientTurns } from './client-turns.ts'
+import type { MainThread } from './main-thread.ts'
 import type { ChainService } from './node-service.ts'
-import type { Office } from './office.ts'
 import type { OpenRequests } from './open-requests.ts'
+import type { TimeSlices } from './time-slices.ts'
 
 /** Everything that the routes of the API use. */
 export interface ApiPorts extends ApiReports {
-  readonly office: Office
+  readonly mainThread: MainThread
   /** Made at the first read: its modules need memory, and many nodes have no readers. */
   readonly chain: () => Promise<ChainService>
-  readonly turns: ClientTurns
+  readonly slices: TimeSlices
   readonly open: OpenRequests
 }

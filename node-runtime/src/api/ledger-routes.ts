@@ -1,5 +1,5 @@
 /** The routes that read the chain and the state. */
-import { setImmediate as nextTurn } from 'node:timers/promises'
+import { setImmediate as nextIteration } from 'node:timers/promises'
 import type { LongWork } from '@baton/shared/core/long-work'
 import { BatonError } from '@baton/shared/errors'
 import { HASH_PATTERN, type Hash, type Height } from '@baton/shared/ids'
@@ -7,11 +7,11 @@ import { LIMITS } from '@baton/shared/limits'
 import type { Hono, HonoRequest } from 'hono'
 import { type Answer, answerJson, answerText, reply, stringify } from './answer.ts'
 import type { ApiPorts } from './api-ports.ts'
-import { sourceOf } from './client-turns.ts'
 import type { BlockSummary, ChainService } from './node-service.ts'
 import type { NodeRequest } from './operator-routes.ts'
 import { type BlockRange, blockRange, heightOf, lastBlocks, searchPage } from './page-parameters.ts'
 import { renderBlock, renderPlace, renderTransaction } from './render.ts'
+import { sourceOf } from './time-slices.ts'
 
 export const LEDGER_ROUTES = [
   'GET /v1/transactions?key=…',
@@ -24,23 +24,23 @@ export const LEDGER_ROUTES = [
   'GET /v1/query?path=…',
 ] as const
 
-/** Runs steps in the turn of the client, when everything that the node had executed before can be read. */
+/** Runs steps in a time slice of the client, when everything that the node had executed before can be read. */
 type Read = <Result>(steps: (tip: Height) => LongWork<Result>) => Promise<Result>
 
-interface Reading extends Pick<ApiPorts, 'office'> {
+interface Reading extends Pick<ApiPorts, 'mainThread'> {
   readonly chain: ChainService
   readonly request: HonoRequest
   readonly source: string
   readonly read: Read
 }
 
-export function ledgerRoutes(app: Hono<NodeRequest>, { office, chain, turns, open }: ApiPorts): void {
+export function ledgerRoutes(app: Hono<NodeRequest>, { mainThread, chain, slices, open }: ApiPorts): void {
   let nextTip: Promise<Height> | null = null
-  /** The requests of one turn of the event loop share a question. One that is on its way may be too early for them. */
+  /** The requests of one iteration of the event loop share a question. One that is on its way may be too early for them. */
   function readableTip(): Promise<Height> {
-    nextTip ??= nextTurn().then(() => {
+    nextTip ??= nextIteration().then(() => {
       nextTip = null
-      return office.readableTip()
+      return mainThread.readableTip()
     })
     return nextTip
   }
@@ -48,8 +48,8 @@ export function ledgerRoutes(app: Hono<NodeRequest>, { office, chain, turns, ope
   function get(path: string, answer: (reading: Reading) => Promise<Answer>): void {
     app.get(path, async ({ req: request, env }) => {
       const source = sourceOf(env.incoming)
-      const read: Read = async (steps) => turns.run(source, withRoom(open, steps(await readableTip())))
-      return reply(await answer({ office, chain: await chain(), request, source, read }))
+      const read: Read = async (steps) => slices.run(source, withRoom(open, steps(await readableTip())))
+      return reply(await answer({ mainThread, chain: await chain(), request, source, read }))
     })
   }
 
@@ -72,7 +72,7 @@ export function ledgerRoutes(app: Hono<NodeRequest>, { office, chain, turns, ope
     const path = request.query('path')
     if (path === undefined) throw new BatonError('BAD_REQUEST', 'the query has no path: /v1/query?path=record/KEY')
     open.checkRoom()
-    return reply(await office.query(sourceOf(env.incoming), path))
+    return reply(await mainThread.query(sourceOf(env.incoming), path))
   })
 }
 
@@ -82,7 +82,7 @@ function* withRoom<Result>(open: ApiPorts['open'], steps: LongWork<Result>): Lon
 }
 
 /** Programs of earlier versions expect NOT_FOUND for a transaction that is in no block yet, so its `state` is in the details. */
-async function transactionAnswer({ office, chain, request, source, read }: Reading): Promise<Answer> {
+async function transactionAnswer({ mainThread, chain, request, source, read }: Reading): Promise<Answer> {
   const id = request.param('id') as Hash
   if (!HASH_PATTERN.test(id)) throw new BatonError('BAD_REQUEST', `"${id}" is not a transaction id: 64 hex digits`)
   function* proven(): LongWork<Answer | null> {
@@ -91,7 +91,7 @@ async function transactionAnswer({ office, chain, request, source, read }: Readi
   }
   const answer = await read(proven)
   if (answer !== null) return answer
-  const waits = await office.waits(source, id)
+  const waits = await mainThread.waits(source, id)
   // It may have been executed between the two questions.
   const executed = waits ? null : await read(proven)
   if (executed !== null) return executed

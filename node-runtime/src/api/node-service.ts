@@ -28,7 +28,7 @@ import type {
 } from '@baton/shared/ids'
 import type { Overview } from '@baton/shared/insight/overview'
 import type { QuarantineView } from '@baton/shared/protocol/registry-view'
-import type { OperatorDesk } from './operator-desk.ts'
+import type { OperatorService } from './operator-service.ts'
 
 /** The master of this node's cluster as this node knows it. */
 export interface MasterAddress {
@@ -126,7 +126,7 @@ export interface ChainProgress {
   readonly stands: { readonly since: UnixMs; readonly why: string; readonly missing: readonly MissingVote[] } | null
 }
 
-/** The rules of the chain (LE19). */
+/** The ledger rules (LE19). */
 export interface RulesStatus {
   /** The version that is in force for the next block, and the newest one that the program of this node knows. */
   readonly version: number
@@ -223,7 +223,7 @@ export interface MastersAnswer {
   readonly notices?: readonly Jws[]
 }
 
-/** What the desk reads from the database by itself (API16). */
+/** What the API thread reads from the database by itself (API16). */
 export interface ChainService {
   /** Null when no decided block on this node contains the transaction. */
   transaction(id: Hash): LongWork<ProvenTransaction | null>
@@ -249,10 +249,10 @@ export interface TransactionService {
   waits(id: Hash): boolean
 }
 
-/** What needs the memory of the node, and so runs in the office. */
+/** What needs the memory of the node, and so runs on the main thread. */
 export interface NodeService {
   /** Answers operators if this is an arbiter node (MJ1); null when the control plane answers them. */
-  readonly operators: OperatorDesk | null
+  readonly operators: OperatorService | null
   /** For the header `x-baton-master`; null while no master is known. */
   master(): MasterAddress | null
   masters(): MastersAnswer

@@ -11,8 +11,8 @@ import type { HttpBindings } from '@hono/node-server'
 import type { Context, Hono } from 'hono'
 import { answerJson, type ReportRefusal, reply } from './answer.ts'
 import type { ApiPorts } from './api-ports.ts'
-import { sourceOf } from './client-turns.ts'
 import { readBody } from './read-body.ts'
+import { sourceOf } from './time-slices.ts'
 
 const CLUSTER = '/v1/networks/:network/clusters/:cluster'
 
@@ -23,11 +23,11 @@ export interface NodeRequest {
   Bindings: HttpBindings
 }
 
-export function operatorRoutes(app: Hono<NodeRequest>, { office, refused }: ApiPorts): void {
+export function operatorRoutes(app: Hono<NodeRequest>, { mainThread, refused }: ApiPorts): void {
   const from = ({ env }: Context<NodeRequest>) => sourceOf(env.incoming)
   function checkArbiter(context: Context<NodeRequest>): Promise<void> {
     const { network, cluster } = context.req.param() as { network: string; cluster: string }
-    return office.checkArbiter(from(context), network, cluster)
+    return mainThread.checkArbiter(from(context), network, cluster)
   }
   /** Reports each refusal, so that attempts with a stolen or guessed token show in the log (RG11). */
   async function admit(context: Context<NodeRequest>, role: OperatorRole): Promise<OperatorToken> {
@@ -35,7 +35,7 @@ export function operatorRoutes(app: Hono<NodeRequest>, { office, refused }: ApiP
       const { bearerToken } = await import('@baton/shared/crypto/operator-token')
       const token = bearerToken(context.req.header('authorization') ?? null)
       if (!token.ok) throw new BatonError(token.code, token.why)
-      return await office.admit(from(context), token.value, role)
+      return await mainThread.admit(from(context), token.value, role)
     } catch (error) {
       if (error instanceof BatonError && error.code !== 'BUSY') {
         const { code, message: why } = error
@@ -48,24 +48,24 @@ export function operatorRoutes(app: Hono<NodeRequest>, { office, refused }: ApiP
   app.get(CLUSTER, async (context) => {
     await checkArbiter(context)
     await admit(context, 'viewer')
-    return json(200, await office.registry(from(context)))
+    return json(200, await mainThread.registry(from(context)))
   })
   app.get(`${CLUSTER}/explain`, async (context) => {
     await checkArbiter(context)
     await admit(context, 'viewer')
-    return json(200, await office.explain(from(context)))
+    return json(200, await mainThread.explain(from(context)))
   })
   app.post(`${CLUSTER}/acts/:act`, async (context) => {
     await checkArbiter(context)
     const { OPERATIONS, operationStatus } = await import('@baton/shared/protocol/operations')
     const name = context.req.param('act') as keyof typeof OPERATIONS
     if (!Object.hasOwn(OPERATIONS, name)) {
-      throw new BatonError('NOT_FOUND', `there is no act ${name}`, {
+      throw new BatonError('NOT_FOUND', `there is no operation ${name}`, {
         remedy: `choose from: ${Object.keys(OPERATIONS).join(', ')}`,
       })
     }
     const operator = await admit(context, OPERATIONS[name].role)
-    const answer = await office.act(operator, name, await bodyOf(context.env.incoming, refused))
+    const answer = await mainThread.operate(operator, name, await bodyOf(context.env.incoming, refused))
     if (answer.ok) return json(200, answer)
     const { code, why, retryAfterMs, state } = answer
     const refusal = { ...new BatonError(code, why).toJSON(), retryAfterMs, state }

@@ -1,12 +1,12 @@
 /**
- * Bounds pipelined requests. Node reads up to 64 KiB from a connection at once, and 18 bytes can be a request: up to 3,600 in one turn, and no
+ * Bounds pipelined requests. Node reads up to 64 KiB from a connection at once, and 18 bytes can be a request: up to 3,600 in one iteration, and no
  * setting limits that. The parser stops when `onIncoming` returns 2, which means an upgrade.
  */
 import type { Socket } from 'node:net'
 
 const STOP = 2
 
-/** Undocumented interface of Node. If it is missing, the connection is still closed, but only after the turn. */
+/** Undocumented interface of Node. If it is missing, the connection is still closed, but only after the iteration. */
 interface Parsed {
   readonly parser?: { onIncoming?: (request: unknown, keepAlive: boolean) => number } | null
 }

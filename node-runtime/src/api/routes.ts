@@ -1,15 +1,15 @@
-/** All routes except the submission of transactions (`submit-handler.ts`). Slow work runs in the slices of `client-turns.ts`. */
+/** All routes except the submission of transactions (`submit-handler.ts`). Slow work runs in the slices of `time-slices.ts`. */
 
 import { BatonError } from '@baton/shared/errors'
 import { httpDisagreement } from '@baton/shared/protocol/http'
 import { Hono } from 'hono'
 import { answerError, reply } from './answer.ts'
 import type { ApiPorts } from './api-ports.ts'
-import { sourceOf } from './client-turns.ts'
 import { LEDGER_ROUTES, ledgerRoutes } from './ledger-routes.ts'
-import { STATE_PATHS } from './office.ts'
+import { STATE_PATHS } from './main-thread.ts'
 import { type NodeRequest, OPERATOR_ROUTES, operatorRoutes } from './operator-routes.ts'
 import { serveConsole } from './serve-console.ts'
+import { sourceOf } from './time-slices.ts'
 
 export const ROUTES = [
   'POST /v1/transactions',
@@ -28,12 +28,12 @@ export const ROUTES = [
 ] as const
 
 export function createRoutes(ports: ApiPorts): Hono<NodeRequest> {
-  const { office, report } = ports
+  const { mainThread, report } = ports
   const app = new Hono<NodeRequest>()
 
   ledgerRoutes(app, ports)
   for (const path of STATE_PATHS) {
-    app.get(path, async ({ env }) => reply(await office.state(sourceOf(env.incoming), path)))
+    app.get(path, async ({ env }) => reply(await mainThread.state(sourceOf(env.incoming), path)))
   }
   operatorRoutes(app, ports)
 

@@ -10,14 +10,14 @@ import { type Access, refuseAccess } from './access/access.ts'
 import { createTlsServer } from './access/tls-server.ts'
 import { type ApiReports, answerError } from './answer.ts'
 import type { ApiPorts } from './api-ports.ts'
-import { ClientTurns, sourceOf } from './client-turns.ts'
 import { limitCalls } from './limit-calls.ts'
 import { listen } from './listen.ts'
-import { type Office, STATE_PATHS } from './office.ts'
+import { type MainThread, STATE_PATHS } from './main-thread.ts'
 import { OpenRequests } from './open-requests.ts'
 import { limitPipelining } from './pipelining.ts'
 import { refuseBroken } from './refuse-broken.ts'
 import { handleSubmit, send } from './submit-handler.ts'
+import { sourceOf, TimeSlices } from './time-slices.ts'
 
 export interface ApiServer {
   /** The address in use, with the actual port if port 0 was configured. */
@@ -41,12 +41,16 @@ export interface ApiOptions extends ApiReports {
 const KEEP_ALIVE_MS = 65_000
 
 /** Starts the local HTTP API of a node. @throws BatonError PORT_TAKEN, CONFIG_INVALID */
-export async function serveApi(office: Office, chain: ApiPorts['chain'], options: ApiOptions): Promise<ApiServer> {
+export async function serveApi(
+  mainThread: MainThread,
+  chain: ApiPorts['chain'],
+  options: ApiOptions,
+): Promise<ApiServer> {
   const { listen: address, report, refused, requestMs = LIMITS.apiRequestMs, headersMs = LIMITS.apiHeadersMs } = options
   const { access } = options
-  const turns = new ClientTurns()
+  const slices = new TimeSlices()
   const open = new OpenRequests()
-  const ports = { office: limitCalls(office), chain, turns, open, report, refused }
+  const ports = { mainThread: limitCalls(mainThread), chain, slices, open, report, refused }
   let routes: Promise<RequestListener> | undefined
   // Without this, a connection that was busy when `stop` was called would stay open after its answer.
   let stopping = false
@@ -78,14 +82,14 @@ export async function serveApi(office: Office, chain: ApiPorts['chain'], options
     // Load balancers and monitoring ask every node, so their requests do not need the routes.
     const isRead = request.method === 'GET' || request.method === 'HEAD'
     const path = isRead ? STATE_PATHS.find((known) => known === request.url) : undefined
-    if (path !== undefined) return send(response, await ports.office.state(source, path))
+    if (path !== undefined) return send(response, await ports.mainThread.state(source, path))
     routes ??= import('./hono-listener.ts').then(({ honoListener }) => honoListener(ports))
     const listener = await routes
     const handled = () => {
       // The client may have disconnected while the request waited.
       if (!request.socket.destroyed) void listener(request, response)
     }
-    await turns.run(source, withoutYield(handled))
+    await slices.run(source, withoutYield(handled))
   }
   const limits = {
     requireHostHeader: false,
@@ -121,7 +125,7 @@ export async function serveApi(office: Office, chain: ApiPorts['chain'], options
         const timer = setTimeout(() => server.closeAllConnections(), graceMs)
         server.close(() => {
           clearTimeout(timer)
-          turns.stop()
+          slices.stop()
           resolve()
         })
         server.closeIdleConnections()

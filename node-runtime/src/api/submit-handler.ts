@@ -6,10 +6,10 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { type LongWork, withoutYield } from '@baton/shared/core/long-work'
 import { type Answer, answerError, answerJson, masterHeaders } from './answer.ts'
 import type { ApiPorts } from './api-ports.ts'
-import { sourceOf } from './client-turns.ts'
 import type { BodyRoom } from './open-requests.ts'
 import { joined, readChunks } from './read-body.ts'
 import { BATCH_BODY_BYTES, batchTransactions, SINGLE_BODY_BYTES, singleTransaction } from './submit-body.ts'
+import { sourceOf } from './time-slices.ts'
 
 const SINGLE = '/v1/transactions'
 const BATCH = '/v1/transactions/batch'
@@ -18,12 +18,15 @@ const BATCH = '/v1/transactions/batch'
 export function handleSubmit(ports: ApiPorts, request: IncomingMessage, response: ServerResponse): boolean {
   if (request.method !== 'POST' || (request.url !== SINGLE && request.url !== BATCH)) return false
   const submit = request.url === SINGLE ? submitOne : submitBatch
-  const { report, office } = ports
+  const { report, mainThread } = ports
   const room = ports.open.body()
   submit(ports, request, room)
     .catch(async (error: unknown) => {
       const answer = answerError(error, `POST ${request.url}`, report)
-      return { ...answer, headers: { ...answer.headers, ...masterHeaders(await office.master().catch(() => null)) } }
+      return {
+        ...answer,
+        headers: { ...answer.headers, ...masterHeaders(await mainThread.master().catch(() => null)) },
+      }
     })
     .then((answer) => {
       room.release()
@@ -34,24 +37,24 @@ export function handleSubmit(ports: ApiPorts, request: IncomingMessage, response
 }
 
 async function submitOne(ports: ApiPorts, request: IncomingMessage, room: BodyRoom): Promise<Answer> {
-  const { office, turns, refused } = ports
+  const { mainThread, slices, refused } = ports
   const source = sourceOf(request)
   const body = await readChunks(request, SINGLE_BODY_BYTES, refused, room)
   const read = () => new Uint8Array(singleTransaction(joined(body), request.headers['content-type'])).buffer
-  const { submitted, master } = await office.submit(source, await turns.run(source, withoutYield(read)))
+  const { submitted, master } = await mainThread.submit(source, await slices.run(source, withoutYield(read)))
   return answerJson(200, submitted, masterHeaders(master))
 }
 
 async function submitBatch(ports: ApiPorts, request: IncomingMessage, room: BodyRoom): Promise<Answer> {
-  const { office, turns, refused } = ports
+  const { mainThread, slices, refused } = ports
   const source = sourceOf(request)
   const body = await readChunks(request, BATCH_BODY_BYTES, refused, room)
-  const { buffer, ends } = await turns.run(source, packed(body, request.headers['content-type']))
-  const { results, master } = await office.submitAll(source, buffer, ends)
+  const { buffer, ends } = await slices.run(source, packed(body, request.headers['content-type']))
+  const { results, master } = await mainThread.submitAll(source, buffer, ends)
   return answerJson(200, { results }, masterHeaders(master))
 }
 
-/** The transactions of a batch in one buffer, which the office takes over without copying it. */
+/** The transactions of a batch in one buffer, which the main thread takes over without copying it. */
 function* packed(
   body: readonly Buffer[],
   contentType: string | undefined,

@@ -5,7 +5,7 @@ import type { Action } from '@baton/shared/core/ledger/types'
 import { HASH_PATTERN, NAME_PATTERN, PUBLIC_KEY_PATTERN } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import { z } from 'zod'
-import { HALF_CHARACTER } from '../text/json-member.ts'
+import { HALF_CHARACTER } from '../text/json-field.ts'
 
 const wellFormed = (text: string) => text.isWellFormed()
 const TOO_LARGE = `must have at most ${LIMITS.recordValueBytes / 1024} KiB`
@@ -33,7 +33,7 @@ const namespace = z
   .string()
   .min(1, 'must not be empty')
   .max(LIMITS.recordKeyCharacters)
-  .refine((name) => !name.includes('/'), 'must have no /: it is what stands before the first one in a key')
+  .refine((name) => !name.includes('/'), 'must have no /: it is what comes before the first one in a key')
   .refine(wellFormed, HALF_CHARACTER)
 
 const party = z

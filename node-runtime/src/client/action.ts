@@ -1,13 +1,13 @@
 /**
  * Parses unsigned actions from a JSON line: `{"put":{…}}`, `{"pay":{…}}`, or several that take effect together, `{"all":[{"put":{…}},{"pay":{…}}]}`.
- * The value of a record is text. An object or a list stands for its compact JSON text (`memberText`).
+ * The value of a record is text. An object or a list stands for its compact JSON text (`fieldText`).
  */
 import type { OwnedAction } from '@baton/shared/core/ledger/owned/types'
 import type { Action } from '@baton/shared/core/ledger/types'
 import { LIMITS } from '@baton/shared/limits'
 import { failure, type Result, success } from '@baton/shared/result'
 import type { z } from 'zod'
-import { itemTexts, memberText } from '../text/json-member.ts'
+import { fieldText, itemTexts } from '../text/json-field.ts'
 import { FORMAT_1_FIELDS, PLAIN_FIELDS, PROPOSAL_FIELDS } from './action-fields.ts'
 
 /** An action of a transaction of either format. */
@@ -36,7 +36,7 @@ export function parseAction(line: string): Result<Action> {
  * @param value the parsed line
  */
 export function readActions(value: unknown, line: string): Result<readonly AnyAction[]> {
-  if (onlyMember(value)?.[0] === ALL) return readList((value as { all: unknown }).all, line, [ALL], FORMAT_2)
+  if (onlyField(value)?.[0] === ALL) return readList((value as { all: unknown }).all, line, [ALL], FORMAT_2)
   const action = readAction(value, line, { ...FORMAT_1, ...FORMAT_2 }, [ALL])
   return action.ok ? success([action.value]) : action
 }
@@ -52,14 +52,14 @@ export function fitsFormat1(actions: readonly AnyAction[]): actions is readonly 
 }
 
 function readAction(value: unknown, text: string, known: Fields, others: readonly string[] = []): Result<AnyAction> {
-  const member = onlyMember(value)
-  if (member === null || !Object.hasOwn(known, member[0])) {
+  const field = onlyField(value)
+  if (field === null || !Object.hasOwn(known, field[0])) {
     const names = [...Object.keys(known), ...others].join(', ')
-    const isElsewhere = member !== null && Object.hasOwn({ ...FORMAT_1, ...FORMAT_2 }, member[0])
-    const why = isElsewhere ? `${member[0]} is not possible here, only` : 'not an object with one of'
+    const isElsewhere = field !== null && Object.hasOwn({ ...FORMAT_1, ...FORMAT_2 }, field[0])
+    const why = isElsewhere ? `${field[0]} is not possible here, only` : 'not an object with one of'
     return failure('BAD_REQUEST', `${why} ${names}`)
   }
-  const [kind, content] = member
+  const [kind, content] = field
   const fields = kind === 'put' ? withText(content, text) : success(content)
   if (!fields.ok) return fields
   const parsed = known[kind]!.safeParse(fields.value)
@@ -78,7 +78,7 @@ function readList(list: unknown, text: string, path: readonly string[], known: F
   const wrong = (why: string) => failure('BAD_REQUEST', `${path.join('.')}: ${why}`)
   if (!Array.isArray(list) || list.length === 0) return wrong('must be a list of actions')
   if (list.length > LIMITS.transactionActions) return wrong(`must have at most ${LIMITS.transactionActions} actions`)
-  const whole = memberText(text, path)
+  const whole = fieldText(text, path)
   if (!whole.ok) return wrong(whole.why)
   const actions: AnyAction[] = []
   for (const [index, item] of itemTexts(whole.value).entries()) {
@@ -89,17 +89,17 @@ function readList(list: unknown, text: string, path: readonly string[], known: F
   return success(actions)
 }
 
-/** Name and content; null unless it is an object with exactly one member. */
-function onlyMember(value: unknown): readonly [string, unknown] | null {
-  const [member, ...rest] = Object.entries(typeof value === 'object' && value !== null ? value : {})
-  return member === undefined || rest.length > 0 ? null : member
+/** Name and content; null unless it is an object with exactly one field. */
+function onlyField(value: unknown): readonly [string, unknown] | null {
+  const [field, ...rest] = Object.entries(typeof value === 'object' && value !== null ? value : {})
+  return field === undefined || rest.length > 0 ? null : field
 }
 
 /** @param content of a `put`, whose value may be an object or a list */
 function withText(content: unknown, text: string): Result<unknown> {
   const value = (content as { value?: unknown } | null)?.value
   if (typeof value !== 'object' || value === null) return success(content)
-  const stored = memberText(text, ['put', 'value'])
+  const stored = fieldText(text, ['put', 'value'])
   return stored.ok
     ? success({ ...(content as object), value: stored.value })
     : failure(stored.code, `put.value: ${stored.why}`)

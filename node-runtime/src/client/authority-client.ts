@@ -16,7 +16,7 @@ export interface AuthorityClientOptions {
   readonly ca?: string
 }
 
-export interface ActRequest {
+export interface OperationRequest {
   readonly why: string
   readonly dryRun: boolean
   /** The version of the registry that the operator has seen (RG1). */
@@ -25,7 +25,7 @@ export interface ActRequest {
 }
 
 /** The recorded events; in a dry run, those that would be recorded. `state` is null until the founder has registered. */
-export interface ActAnswer {
+export interface OperationAnswer {
   readonly state: RegistryView | null
   readonly events: readonly RegistryEvent[]
 }
@@ -73,7 +73,7 @@ export class AuthorityClient {
     return this.#ask(`${cluster}/explain`)
   }
 
-  act(cluster: string, name: OperatorAction['act'], body: ActRequest): Promise<ActAnswer> {
+  operate(cluster: string, name: OperatorAction['act'], body: OperationRequest): Promise<OperationAnswer> {
     return this.#ask(`${cluster}/acts/${name}`, { body })
   }
 

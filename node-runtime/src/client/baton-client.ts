@@ -135,7 +135,7 @@ export class BatonClient {
   }
 
   /**
-   * Signs one or more actions, which all take effect or none. Where the network has only version 1 of its rules, this must be one action that version
+   * Signs one or more actions, which all take effect or none. Where the network has only version 1 of the ledger rules, this must be one action that version
    * 1 knows. Keep the result until `submit` has returned: after a failure, the same bytes can be submitted again.
    * @throws BatonError BAD_REQUEST when the network does not know such a transaction yet
    */

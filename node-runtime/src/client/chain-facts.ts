@@ -13,9 +13,9 @@ import { freshNonce } from './sign.ts'
 
 export interface ChainFacts {
   readonly network: NetworkId
-  /** Null: the node is older than version 2 of the rules. */
+  /** Null: the node is older than version 2 of the ledger rules. */
   readonly genesis: Hash | null
-  /** The version of the rules in force. */
+  /** The version of the ledger rules in force. */
   readonly rules: number
   readonly height: Height
 }
@@ -52,7 +52,7 @@ function formatFor({ rules }: Pick<ChainFacts, 'rules'>, actions: readonly AnyAc
   if (rules >= 2) return success(2)
   if (fitsFormat1(actions)) return success(1)
   const what = actions.length === 1 ? `the action ${actions[0]!.kind}` : 'a transaction with several actions'
-  return failure('BAD_REQUEST', `the network has version 1 of its rules, and ${what} needs version 2`)
+  return failure('BAD_REQUEST', `the network has version 1 of the ledger rules, and ${what} needs version 2`)
 }
 
 /** @throws BatonError BAD_REQUEST when the network does not know such a transaction */

@@ -35,7 +35,7 @@ export async function signAction(
 }
 
 /**
- * Signs up to 1,000 actions that all take effect, or none, as a transaction of format 2. The network must have version 2 of its rules.
+ * Signs up to 1,000 actions that all take effect, or none, as a transaction of format 2. The network must have version 2 of the ledger rules.
  * @param until the last height at which it can be executed: at most 100,000 above the next block
  * @param nonce as for `signAction`
  */

@@ -101,7 +101,7 @@ export interface NodeConfig {
   readonly timing: TimingConfig
   /** RG5. */
   readonly durability: 'preferred' | 'required'
-  /** Number of standbys that must store a record. */
+  /** Number of standbys that must store a log entry. */
   readonly syncReplicas: number
   /** EL4: among equal candidates, the one with the higher priority becomes master. */
   readonly priority: number
@@ -109,7 +109,7 @@ export interface NodeConfig {
   readonly noFailover: boolean
   /** Where the master of the cluster belongs; null: it stays where it is. */
   readonly home: Home | null
-  /** How long nothing may be amiss before a master goes home. */
+  /** How long there must be no obstacle before a master goes home. */
   readonly homeAfterMs: Ms
   readonly consensus: ConsensusConfig
   /** How long a proposal may wait for more transactions. */

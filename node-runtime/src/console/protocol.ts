@@ -4,7 +4,7 @@ import type { OperatorToken } from '@baton/shared/crypto/statement-types'
 import type { Overview } from '@baton/shared/insight/overview'
 
 /** Recovery and restore stay on the command line. */
-export const CONSOLE_ACTS = [
+export const CONSOLE_OPERATIONS = [
   'switchover',
   'cancel-switchover',
   'pause',
@@ -13,7 +13,7 @@ export const CONSOLE_ACTS = [
   'evict',
   'clear',
 ] as const satisfies readonly OperatorAction['act'][]
-export type ConsoleAct = (typeof CONSOLE_ACTS)[number]
+export type ConsoleOperation = (typeof CONSOLE_OPERATIONS)[number]
 
 export const DEMO_FAULTS = ['kill-master', 'freeze-master', 'kill-site', 'stop-control-plane', 'heal'] as const
 export type DemoFault = (typeof DEMO_FAULTS)[number]

@@ -65,7 +65,7 @@ export async function buildParts(
     sendIfRoom: (to, message) => machine.outbox.sendIfRoom(to, message),
     whyStalled: () => status.chain.progress().stands?.why ?? null,
   })
-  const { mempool, turns } = transactions
+  const { mempool, slices } = transactions
   const control: ControlPart = controlPart(base, {
     membership,
     twins,
@@ -77,13 +77,13 @@ export async function buildParts(
     refused: (from, code, why) => peers.refused(from, code, why),
     engineReport: () => engine?.report(),
   })
-  const { relay, member, bridge } = control
+  const { relay, arbiterNode, bridge } = control
   const peers: PeerPart = peerPart(base, {
     membership,
     twins,
     transactions,
     relay,
-    member,
+    arbiterNode,
     state,
     enqueue,
     take: (input) => machine.driver.take(input),
@@ -118,13 +118,13 @@ export async function buildParts(
   const api = apiPart(base, {
     node: status.service,
     transactions: transactions.service,
-    turns,
+    slices,
     disk: status.disk,
     fail,
   })
   const alerts = () => status.alerts.reasons()
-  const home = homePart(base, { state, links: peers.links, alerts, arbiter: member ?? bridge })
-  const snapshots = snapshotPart(base, { state, send, linked, turns, restart })
+  const home = homePart(base, { state, links: peers.links, alerts, arbiter: arbiterNode ?? bridge })
+  const snapshots = snapshotPart(base, { state, send, linked, slices, restart })
   const parts: Parts = { identity, transactions, control, peers, machine, engine, status, api, home, snapshots }
   return parts
 }

@@ -1,5 +1,5 @@
 /**
- * Runs the machine of one node on a real host. Inputs queue up while the event loop turns. The driver steps through each batch, commits its writes
+ * Runs the machine of one node on a real host. Inputs queue up while the event loop runs. The driver steps through each batch, commits its writes
  * with one fsync (group commit), and only then sends anything (core/step.ts): stream → write → fsync → send → timers → events.
  *
  * While the disk syncs, the event loop decodes, verifies and serves clients, but the machine takes no step: it counts its own earlier entries as durable.
@@ -30,7 +30,7 @@ export interface DriverPorts {
   readonly checkStall: () => void
   /** Sends what `perform` has queued, before the commit that follows delays it. */
   readonly flush: () => void
-  /** Called when a block with this many transactions was executed and applied in one turn of this length. */
+  /** Called when a block with this many transactions was executed and applied in one iteration of this length. */
   readonly executed: (transactions: number, ms: number) => void
   readonly observe: (event: NodeEvent) => void
   readonly rejected: (rejection: Rejection, input: NodeInput) => void
@@ -162,7 +162,7 @@ export class Driver {
       }
       // Inputs that arrive on the links meanwhile, such as a heartbeat, wait for one long step at most.
       if (now() >= until) {
-        this.#pace.turnWasLong(now())
+        this.#pace.iterationWasLong(now())
         break
       }
     }

@@ -1,6 +1,6 @@
 /**
- * EL1: when a master's next heartbeat is due. A long turn of the event loop holds heartbeats up, and would come on top of the time since the last
- * one. So a master that has had a long turn sends them more often.
+ * EL1: when a master's next heartbeat is due. A long iteration of the event loop holds heartbeats up, and would come on top of the time since the last
+ * one. So a master that has had a long iteration sends them more often.
  */
 import type { ElectionState } from '@baton/shared/core/election/types'
 import type { Instant } from '@baton/shared/ids'
@@ -9,7 +9,7 @@ import { LIMITS } from '@baton/shared/limits'
 export class HeartbeatPace {
   #busyUntil = Number.NEGATIVE_INFINITY
 
-  turnWasLong(now: Instant): void {
+  iterationWasLong(now: Instant): void {
     this.#busyUntil = now + LIMITS.busyMs
   }
 

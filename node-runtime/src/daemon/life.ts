@@ -91,7 +91,7 @@ async function stop({ store }: Base, parts: Parts, why?: ErrorCode): Promise<voi
   transactions.stop()
   identity.stop()
   await Promise.all([engine?.stop(), peers.stop(why), control.stop(), status.stop(), api.stop()])
-  transactions.turns.stop()
+  transactions.slices.stop()
   // A database that is closed during a sync leaves its journal behind.
   await machine.driver.committed
   store.close()

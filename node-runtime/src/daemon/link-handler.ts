@@ -4,7 +4,7 @@ import type { ClusterId, NodeId } from '@baton/shared/ids'
 import type { LinkedPeer, PeerLinksHandler } from '@baton/shared/ports/peer-links'
 import { ACTS_SINCE, PEER_PROTOCOL, type PeerMessage } from '@baton/shared/protocol/peer'
 import type { Metrics } from '../adapters/metrics.ts'
-import type { MemberBridge } from './arbiter/member-bridge.ts'
+import type { ArbiterNode } from './arbiter/arbiter-node.ts'
 import type { Membership } from './membership/membership.ts'
 import type { PeerInbox } from './peers/peer-inbox.ts'
 import type { PeerWire } from './peers/peer-wire.ts'
@@ -25,13 +25,14 @@ export interface LinkHandlerPorts {
   /** `said`: the reason that the node itself gave; empty if none. */
   readonly linkClosed: (node: NodeId, said: string) => void
   /** MJ1: null when the authority keeps the registry. */
-  readonly member: Pick<MemberBridge, 'linkOpened' | 'linkClosed'> | null
+  readonly arbiterNode: Pick<ArbiterNode, 'linkOpened' | 'linkClosed'> | null
   /** ID9. */
   readonly twins?: TwinWatch['peers']
 }
 
 export function linkHandler(ports: LinkHandlerPorts): PeerLinksHandler {
-  const { enqueue, metrics, refusals, hello, wire, membership, inbox, protocolOf, linkClosed, member, twins } = ports
+  const { enqueue, metrics, refusals, hello, wire, membership, inbox, protocolOf, linkClosed, arbiterNode, twins } =
+    ports
   /** The clusters of all nodes that have ever had a link here. */
   const linkedClusters = new Map<NodeId, ClusterId>()
   return {
@@ -49,7 +50,7 @@ export function linkHandler(ports: LinkHandlerPorts): PeerLinksHandler {
       // Before the greeting, which may contain statements signed with keys that only these notices announce (ID1).
       membership.linkOpened(peer)
       wire.send(peer.node, hello())
-      member?.linkOpened(peer)
+      arbiterNode?.linkOpened(peer)
     },
     onMessage(node, frame) {
       metrics.add('baton_peer_received_bytes_total', frame.length)
@@ -58,7 +59,7 @@ export function linkHandler(ports: LinkHandlerPorts): PeerLinksHandler {
     onClose(node, reason, said = '') {
       metrics.add('baton_peer_links_closed_total', 1, { reason })
       linkClosed(node, said)
-      member?.linkClosed(node)
+      arbiterNode?.linkClosed(node)
       const cluster = linkedClusters.get(node)
       if (cluster !== undefined) enqueue({ kind: 'link', peer: node, cluster, up: false })
     },

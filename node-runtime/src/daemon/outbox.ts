@@ -162,7 +162,7 @@ export class Outbox {
     metrics.add('baton_transactions_total', failed, { result: 'failed' })
   }
 
-  /** GU2: the record of this act is held. The signature is made in the turn in which the act is released. */
+  /** GU2: the log entry of this act is held. The signature is made in the iteration in which the act is released. */
   #sign(token: Token, act: UnsignedAct, driver: Driver): void {
     const { signer, network, blocks } = this.#ports
     if (act.kind === 'vote') {

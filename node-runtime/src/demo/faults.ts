@@ -76,7 +76,7 @@ export async function loseSite(network: DemoNetwork, site: string, tell: Tell): 
 }
 
 /**
- * kill -9 of a whole sync set at once, which leaves no node with the vote records of the cluster. Another node becomes master by recovery
+ * kill -9 of a whole sync set at once, which leaves no node with the log of the cluster. Another node becomes master by recovery
  * (RG6), and does not vote until it can no longer contradict earlier votes (RC1–RC3). Then the standby restarts, and after it the old master.
  */
 export async function killMasterAndStandby(network: DemoNetwork, cluster: string, tell: Tell): Promise<Fault> {

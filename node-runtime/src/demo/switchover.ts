@@ -32,7 +32,7 @@ export async function askSwitchover(network: DemoNetwork, cluster: string): Prom
   const client = new AuthorityClient({ url: network.authorityUrl, network: genesis.network, token })
   try {
     const atMs = nowMs()
-    await client.act(cluster, 'switchover', {
+    await client.operate(cluster, 'switchover', {
       id: randomUUID(),
       to: null,
       at: 0,

@@ -10,7 +10,7 @@ export interface MachineFigures {
   readonly cores: number
   /** The highest average over a minute of the processes that ran or waited for a core. */
   readonly load: number
-  /** The longest time that this process waited for its turn. */
+  /** The longest time that this process waited for a core. */
   readonly eventLoopDelayMs: number
   /** A living master was silent for at least this long; null when unknown, or when masters were stopped on purpose. */
   readonly heartbeatGapMs: number | null

@@ -35,7 +35,7 @@ export interface NetworkOptions {
   /** Single values of the policy over the preset. */
   readonly policy?: Partial<ClusterPolicy>
   readonly heartbeatBlockMs?: number
-  /** LE19: the rules with which the network begins. 1: programs of the first release can join. Default: 2. */
+  /** LE19: the ledger rules with which the network begins. 1: programs of the first release can join. Default: 2. */
   readonly rules?: 1 | 2
   /** NW5: how errors of masters count. Values that are not given have their defaults. */
   readonly audit?: GenesisAudit
@@ -185,14 +185,14 @@ function describe(
         syncReplicas: Math.min(1, nodes.length - 1),
         ...options.policy,
       },
-      ...(arbiter === 'majority' ? { arbiter: membersOf(places, cluster) } : {}),
+      ...(arbiter === 'majority' ? { arbiter: arbiterOf(places, cluster) } : {}),
     })),
   }
 }
 
-function membersOf(places: readonly Place[], of: string): MajorityArbiter {
-  const members = places.filter(({ cluster }) => cluster === of)
-  return { kind: 'majority', members: members.map(({ node, keys }) => ({ node: node as NodeId, key: keys.publicKey })) }
+function arbiterOf(places: readonly Place[], of: string): MajorityArbiter {
+  const nodes = places.filter(({ cluster }) => cluster === of)
+  return { kind: 'majority', members: nodes.map(({ node, keys }) => ({ node: node as NodeId, key: keys.publicKey })) }
 }
 
 async function nodeFiles(

@@ -26,7 +26,7 @@ import { ensureX509File } from '../identity/x509-file.ts'
 import { systemdUnit } from '../program/systemd-unit.ts'
 import type { NodeAddresses } from './addresses.ts'
 import { configText, type NodeSettings } from './config-text.ts'
-import { checkMayJoin } from './fixed-members.ts'
+import { checkMayJoin } from './fixed-arbiter-nodes.ts'
 import { hostOption } from './host-option.ts'
 
 export interface JoinOptions {

@@ -34,7 +34,7 @@ export const EXPLANATIONS: Readonly<Record<ErrorCode, Explanation>> = {
     remedy: 'stop the other process',
   },
   RULES_UNKNOWN: {
-    why: 'the members have agreed on new rules for the chain, and this version of Baton does not know them',
+    why: 'the members have agreed on new ledger rules, and this version of Baton does not know them',
     remedy: 'install the newest Baton on this host, then start the node again: it continues where it stopped',
   },
   DATA_FOLDER_FOREIGN: {
@@ -150,7 +150,7 @@ export const EXPLANATIONS: Readonly<Record<ErrorCode, Explanation>> = {
     remedy: 'stop the cluster and compare both grants; the authority key may be stolen',
   },
   NOT_HELD: {
-    why: 'the sync set did not confirm the record in time, so the outcome is unknown',
+    why: 'the sync set did not confirm the log entry in time, so the outcome is unknown',
     remedy: 'send the same bytes again: a transaction executes only once',
   },
   IDENTITY_IN_USE: {

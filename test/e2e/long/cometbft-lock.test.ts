@@ -22,7 +22,7 @@ const ABSTAINS = 'an earlier master has precommitted another block'
 let network: E2eNetwork
 let chain: CometbftChain
 let signers: readonly ForgetfulSigner[] = []
-/** What the plain validators do not sign from a height on, so that the chain stands there. */
+/** What the plain validators do not sign from a height on, so that the chain stalls there. */
 let withheld: { readonly from: number; readonly step: SignStep } | null = null
 
 const allows = ({ height, step }: SignRequest) => withheld === null || height < withheld.from || step !== withheld.step
@@ -50,7 +50,7 @@ beforeAll(async () => {
         ...Object.fromEntries(PLAIN.map((name) => [name, [name]])),
       })
       for (const node of files.nodes) chain.giveTo(node)
-      // On a busy machine a proposal could come too late, and the round in which the chain stands would have no block.
+      // On a busy machine a proposal could come too late, and the round in which the chain has stalled would have no block.
       waitInRounds('8s')
       startPlain()
     },

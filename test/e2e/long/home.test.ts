@@ -4,7 +4,7 @@ import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
 import { NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 
-/** Instead of five minutes. A turn is a fifth of it, and a cluster asks in the first half of its turn. */
+/** Instead of five minutes. A slot is a fifth of it, and a cluster asks in the first half of its slot. */
 const HOME_AFTER_MS = 20_000
 const HOME_MS_MAX = 180_000
 const PER_SECOND = 20

@@ -35,7 +35,7 @@ export interface Longer {
 
 const COMMIT_EVERY = 500
 
-/** Returns the last transaction. The network needs version 2 of the rules. */
+/** Returns the last transaction. The network needs version 2 of the ledger rules. */
 export async function lengthen(genesis: Genesis, nodes: readonly NodeFiles[], by: Longer): Promise<SignedTransaction> {
   const stores = nodes.map((node) => {
     const store = openSqliteStore({ folder: node.dataFolder })

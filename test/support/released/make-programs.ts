@@ -19,7 +19,7 @@ const apiThreadInside: Plugin = {
   name: 'api-thread-inside',
   setup({ onLoad }) {
     onLoad({ filter: /daemon\/api-thread\/file\.ts$/ }, () => ({
-      contents: 'export const DESK_FILE = import.meta.filename',
+      contents: 'export const API_THREAD_FILE = import.meta.filename',
     }))
   },
 }

@@ -111,10 +111,10 @@ describe('signing and verifying', () => {
   test('[GU4] a bulk verification does not block the event loop, and several at the same time all finish', async () => {
     const verifier = ed25519Verifier()
     const all = Array.from({ length: 600 }, (_, i) => signed(`transaction ${i}`))
-    let turns = 0
+    let iterations = 0
     let done = false
     const count = () => {
-      turns++
+      iterations++
       if (!done) setImmediate(count)
     }
     setImmediate(count)
@@ -122,8 +122,8 @@ describe('signing and verifying', () => {
     done = true
     expect(first.every(Boolean) && second.every(Boolean)).toBe(true)
     expect([first.length, second.length]).toEqual([600, 100])
-    // On this thread, everything would run in one turn.
-    expect(turns).toBeGreaterThan(20)
+    // On this thread, everything would run in one iteration.
+    expect(iterations).toBeGreaterThan(20)
   })
 
   test('[GU4] signatures that a vote waits for are verified before those of client transactions', async () => {

@@ -6,10 +6,10 @@ import type { SignedMessage } from '@baton/shared/ports/signing'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { nodeSigner } from '../../../node-runtime/src/adapters/signer.ts'
-import type { Crew } from '../../../node-runtime/src/adapters/verifier/crew.ts'
 import { KnownKeys } from '../../../node-runtime/src/adapters/verifier/keys.ts'
+import type { Pool } from '../../../node-runtime/src/adapters/verifier/pool.ts'
 import { agreesWithOpenssl, loadSodium } from '../../../node-runtime/src/adapters/verifier/sodium.ts'
-import { sodiumCrew } from '../../../node-runtime/src/adapters/verifier/sodium-crew.ts'
+import { sodiumPool } from '../../../node-runtime/src/adapters/verifier/sodium-pool.ts'
 import { ed25519Verifier } from '../../../node-runtime/src/adapters/verifier/verifier.ts'
 import { times } from '../../checks/long.ts'
 import { seedOr } from '../../checks/seed.ts'
@@ -80,18 +80,18 @@ describe.each(VERIFIERS)('%s', (_name, verifier) => {
 
 const INSTALLED = [loadSodium()].filter((sodium) => sodium !== null)
 
-/** Gives a crew full batches until it takes another number at once: its threads are ready, or have failed. Then it gets one more. */
-async function roomUnderLoad(crew: Crew): Promise<number> {
+/** Gives a pool full batches until it takes another number at once: its threads are ready, or have failed. Then it gets one more. */
+async function roomUnderLoad(pool: Pool): Promise<number> {
   const signer = nodeSigner(NODE)
   const key = new KnownKeys().find(signer.publicKey)!
   const all = Array.from({ length: 64 }, (_, at) => {
     const message = new Uint8Array(at + 1)
     return { key, message, signature: signer.sign(at % 7 === 3 ? message.with(0, 1) : message) }
   })
-  const first = crew.room()
+  const first = pool.room()
   for (;;) {
-    const batch = all.slice(0, crew.room())
-    expect(await new Promise((done) => crew.check(batch, done))).toEqual(batch.map((_, at) => at % 7 !== 3))
+    const batch = all.slice(0, pool.room())
+    expect(await new Promise((done) => pool.check(batch, done))).toEqual(batch.map((_, at) => at % 7 !== 3))
     if (batch.length !== first) return batch.length
   }
 }
@@ -99,7 +99,7 @@ async function roomUnderLoad(crew: Crew): Promise<number> {
 test.each(INSTALLED)(
   '[ID6] under load threads take over, and no signature waits for their start',
   async (sodium) => {
-    expect(await roomUnderLoad(sodiumCrew(sodium))).toBe(64)
+    expect(await roomUnderLoad(sodiumPool(sodium))).toBe(64)
   },
   30_000,
 )
@@ -107,8 +107,8 @@ test.each(INSTALLED)(
 test.each(INSTALLED)(
   '[ID6] the threads accept exactly the valid ones of the golden signatures',
   async (sodium) => {
-    const crew = sodiumCrew(sodium)
-    await roomUnderLoad(crew)
+    const pool = sodiumPool(sodium)
+    await roomUnderLoad(pool)
     const keys = new KnownKeys()
     const admitted = SIGNATURE_VECTORS.flatMap(({ key, message, signature, valid }) => {
       const known = keys.find(toBase64Url(bytesOf(key)) as PublicKey)
@@ -118,8 +118,8 @@ test.each(INSTALLED)(
     expect(new Set(admitted.map(({ valid }) => valid)).size).toBe(2)
     for (const one of admitted) {
       // A full batch never stays on the event loop.
-      const batch = Array.from({ length: crew.room() }, () => one)
-      expect(await new Promise((done) => crew.check(batch, done))).toEqual(Array(64).fill(one.valid))
+      const batch = Array.from({ length: pool.room() }, () => one)
+      expect(await new Promise((done) => pool.check(batch, done))).toEqual(Array(64).fill(one.valid))
     }
   },
   30_000,
@@ -128,7 +128,7 @@ test.each(INSTALLED)(
 test.each(INSTALLED)(
   '[ID6] when the threads cannot start, OpenSSL takes over',
   async (sodium) => {
-    expect(await roomUnderLoad(sodiumCrew({ ...sodium, path: 'no-such-module' }))).toBe(1)
+    expect(await roomUnderLoad(sodiumPool({ ...sodium, path: 'no-such-module' }))).toBe(1)
   },
   30_000,
 )

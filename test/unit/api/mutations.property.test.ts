@@ -15,12 +15,12 @@ import fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { systemClock } from '../../../node-runtime/src/adapters/clock.ts'
 import { ed25519Verifier } from '../../../node-runtime/src/adapters/verifier/verifier.ts'
-import type { OperatorDesk } from '../../../node-runtime/src/api/operator-desk.ts'
+import type { OperatorService } from '../../../node-runtime/src/api/operator-service.ts'
 import { createRoutes, ROUTES } from '../../../node-runtime/src/api/routes.ts'
 import type { ApiServer } from '../../../node-runtime/src/api/server.ts'
 import { chainService } from '../../../node-runtime/src/daemon/api-thread/chain-service.ts'
 import { TransactionIndex } from '../../../node-runtime/src/daemon/api-thread/transaction-index.ts'
-import { MemberDesk } from '../../../node-runtime/src/daemon/arbiter/member-desk.ts'
+import { ArbiterOperators } from '../../../node-runtime/src/daemon/arbiter/arbiter-operators.ts'
 import { nodeService } from '../../../node-runtime/src/daemon/status/node-service.ts'
 import { Mempool } from '../../../node-runtime/src/daemon/transactions/mempool.ts'
 import { Submissions } from '../../../node-runtime/src/daemon/transactions/submissions.ts'
@@ -52,24 +52,24 @@ const submissions = new Submissions({
 submissions.held(Number.MAX_SAFE_INTEGER as Height)
 
 /**
- * Every caller is an operator here, and the result of an act does not matter: a request that cannot be read must never
- * get that far. Tokens, and acts that arbiter nodes decide, are tested in
+ * Every caller is an operator here, and the result of an operation does not matter: a request that cannot be read must never
+ * get that far. Tokens, and operations that arbiter nodes decide, are tested in
  * `daemon/arbiter/operator-requests.property.test.ts`.
  */
-const desk: OperatorDesk = Object.assign(
-  new MemberDesk({
+const operators: OperatorService = Object.assign(
+  new ArbiterOperators({
     cluster: host.cluster,
     trust: world.genesis,
     revocations: new Revocations(),
     clock: systemClock,
-    state: () => memberState(),
+    state: () => arbiterState(),
     ask: async () => ({ outcome: { ok: true }, events: [] }),
   }),
   { admit: async () => PAYLOADS.operatorToken },
 )
 
 /** An arbiter node that knows the decided value: the registry of the cluster. */
-function memberState(): ArbiterState {
+function arbiterState(): ArbiterState {
   const { registry } = world.authorities.get(host.cluster)!.state
   if (registry.status !== 'founded') throw new Error('not founded')
   const { network, cluster, founder, policy, members } = registry
@@ -88,7 +88,7 @@ const index = new TransactionIndex({
   load: async () => ({ isBusy: false, room: null }),
 })
 
-const inOffice = nodeService({
+const ofMainThread = nodeService({
   ...shared,
   config: {
     node: host.node,
@@ -102,7 +102,7 @@ const inOffice = nodeService({
   links: { open: () => [] } as never,
   now: () => world.now,
   authorityConnected: () => true,
-  member: { up: true, desk },
+  arbiterNode: { up: true, operators },
   metrics: async () => '',
   reasons: () => [],
   version: '',
@@ -113,7 +113,7 @@ const inOffice = nodeService({
 })
 const clusters = world.genesis.clusters.map(({ cluster }) => cluster)
 const service = {
-  ...inOffice,
+  ...ofMainThread,
   ...transactionService({ ...shared, submissions, metrics: { add() {}, observe() {} }, now: () => world.now }),
   ...chainService(host.store, { genesisResult: host.state.chain.tip.result, clusters }, index),
 }

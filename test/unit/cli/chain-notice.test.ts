@@ -15,7 +15,7 @@ beforeEach(() => {
 })
 afterEach(() => void vi.useRealTimers())
 
-test('a submission that waits because the chain stands says so once, with the missing members', async () => {
+test('a submission that waits because the chain has stalled says so once, with the missing members', async () => {
   const tally = { total: 9, skipped: 0, executed: 0, refused: 0, failed: 0 }
   const written: string[] = []
   stands = false
@@ -24,7 +24,7 @@ test('a submission that waits because the chain stands says so once, with the mi
   expect(written).toEqual([])
   stands = true
   await vi.advanceTimersByTimeAsync(20_000)
-  expect(written).toEqual([`the transactions wait, because the chain stands: ${WHY}\n`])
+  expect(written).toEqual([`the transactions wait, because the chain has stalled: ${WHY}\n`])
   end()
 })
 

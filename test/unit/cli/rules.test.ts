@@ -61,7 +61,7 @@ const sent = () =>
 describe('baton rules', { timeout: TIMEOUT_MS }, () => {
   it('[LE19] shows the version in force, the known one, the votes and the agreed height', async () => {
     expect((await runBaton(['rules', '--url', url(0)])).stdout).toBe(
-      `Version 1 of the rules is in force at height 1000.
+      `Version 1 of the ledger rules is in force at height 1000.
 The program of c1-n1 knows version 2.
 
 VERSION  BEGINS          VOTES
@@ -80,7 +80,7 @@ VERSION  BEGINS          VOTES
     const outcome = await vote('--at', '9000', ...owner('c4'))
     expect(outcome).toMatchObject({ status: 0, stderr: '' })
     expect(outcome.stdout).toBe(
-      `c4 has voted for version 2 of the rules from height 9000 on (block 1).
+      `c4 has voted for version 2 of the ledger rules from height 9000 on (block 1).
 2 of 4 members have voted for this height, and 3 are needed.
 c3 has voted for height 7000: only votes for the same height count together.
 `,

@@ -16,7 +16,7 @@ import { runBaton } from './run-baton.ts'
 const TIMEOUT_MS = 30_000
 
 const MOVES: ChainProgress = { lastBlockMsAgo: 400, stands: null }
-const STANDS: ChainProgress = {
+const STALLED: ChainProgress = {
   lastBlockMsAgo: 85_000,
   stands: { since: Date.parse('2026-12-22T12:01:33Z') as never, why: 'c2 is missing', missing: [] },
 }
@@ -181,22 +181,22 @@ describe('the first line of baton status', () => {
   const now = Date.parse('2026-12-22T12:02:58Z')
   const lineOf = (...statuses: NodeStatus[]) => chainLine(chainOf(statuses), now)
 
-  it('says since when the chain stands, and why', () => {
-    expect(lineOf(statusOf('c1-n1', { chain: STANDS }))).toBe(
-      'THE CHAIN STANDS since 12:01:33 UTC (85 s) at height 9: c2 is missing.',
+  it('says since when the chain has stalled, and why', () => {
+    expect(lineOf(statusOf('c1-n1', { chain: STALLED }))).toBe(
+      'THE CHAIN HAS STALLED since 12:01:33 UTC (85 s) at height 9: c2 is missing.',
     )
   })
 
   it('does not believe a node that is cut off: it lags, or the other masters know better', () => {
-    const cutOff = statusOf('c1-n1', { chain: STANDS })
+    const cutOff = statusOf('c1-n1', { chain: STALLED })
     expect(lineOf(cutOff, statusOf('c2-n1', { height: 10 as never }))).toMatch('The chain moves: height 10')
     expect(lineOf(cutOff, statusOf('c2-n1'), statusOf('c3-n1'))).toMatch('The chain moves')
-    expect(lineOf(cutOff, statusOf('c2-n1', { chain: STANDS }), statusOf('c3-n1'))).toMatch('THE CHAIN STANDS')
+    expect(lineOf(cutOff, statusOf('c2-n1', { chain: STALLED }), statusOf('c3-n1'))).toMatch('THE CHAIN HAS STALLED')
   })
 
   it('believes a standby only if no master answers', () => {
-    const standby = statusOf('c1-n2', { role: 'standby', chain: STANDS })
-    expect(lineOf(standby)).toMatch('THE CHAIN STANDS')
+    const standby = statusOf('c1-n2', { role: 'standby', chain: STALLED })
+    expect(lineOf(standby)).toMatch('THE CHAIN HAS STALLED')
     expect(lineOf(standby, statusOf('c2-n1'))).toMatch('The chain moves')
   })
 

@@ -54,7 +54,7 @@ describe('execute', () => {
     await older.execute(OUTSIDER, put('a'))
     expect(sent()).toMatchObject([{ action: { kind: 'mint' } }, { action: put('a') }])
     await expect(older.execute(OUTSIDER, [put('a'), put('b')])).rejects.toThrow(
-      'the network has version 1 of its rules, and a transaction with several actions needs version 2',
+      'the network has version 1 of the ledger rules, and a transaction with several actions needs version 2',
     )
     await expect(older.sign(OUTSIDER, { kind: 'approve', proposal: HASH_A as Hash })).rejects.toThrow('action approve')
     await older.close()

@@ -1,4 +1,4 @@
-/** The desk on a real thread, over a real database. The office is this thread. */
+/** The API thread on a real thread, over a real database. The main thread is this thread. */
 import { execFileSync } from 'node:child_process'
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { getPriority, tmpdir } from 'node:os'
@@ -7,11 +7,11 @@ import type { Height } from '@baton/shared/ids'
 import { expect, onTestFinished, test } from 'vitest'
 import { DATABASE_FILE } from '../../../node-runtime/src/adapters/sqlite/schema.ts'
 import { openSqliteStore } from '../../../node-runtime/src/adapters/sqlite-store.ts'
-import { ClientTurns } from '../../../node-runtime/src/api/client-turns.ts'
+import { mainThreadOf } from '../../../node-runtime/src/api/main-thread.ts'
 import type { NodeService, TransactionService } from '../../../node-runtime/src/api/node-service.ts'
-import { officeOf } from '../../../node-runtime/src/api/office.ts'
-import type { DeskSettings, OfficeCalls } from '../../../node-runtime/src/daemon/api-thread/calls.ts'
-import { startDesk } from '../../../node-runtime/src/daemon/api-thread/start.ts'
+import { TimeSlices } from '../../../node-runtime/src/api/time-slices.ts'
+import type { ApiThreadSettings, MainThreadCalls } from '../../../node-runtime/src/daemon/api-thread/calls.ts'
+import { startApiThread } from '../../../node-runtime/src/daemon/api-thread/start.ts'
 import { settledWorld, submitsUntilAcknowledged } from '../../support/world/settled.ts'
 import { createMemoryService } from '../api/memory-service.ts'
 
@@ -19,8 +19,11 @@ const world = settledWorld()
 submitsUntilAcknowledged(world, 1)
 const master = world.masterOf('c1')!
 
-async function running(changes: Partial<NodeService & TransactionService & Pick<OfficeCalls, 'log'>> = {}, port = 0) {
-  const dataFolder = mkdtempSync(join(tmpdir(), 'baton-desk-'))
+async function running(
+  changes: Partial<NodeService & TransactionService & Pick<MainThreadCalls, 'log'>> = {},
+  port = 0,
+) {
+  const dataFolder = mkdtempSync(join(tmpdir(), 'baton-api-thread-'))
   const store = openSqliteStore({ folder: dataFolder })
   onTestFinished(() => {
     store.close()
@@ -32,9 +35,9 @@ async function running(changes: Partial<NodeService & TransactionService & Pick<
   }
   const ignore = async () => {}
   const service = { ...createMemoryService(), readableTip, ...changes }
-  const office = officeOf(service, service, new ClientTurns(), ignore)
+  const mainThread = mainThreadOf(service, service, new TimeSlices(), ignore)
   const address = { host: '127.0.0.1', port }
-  const settings: DeskSettings = {
+  const settings: ApiThreadSettings = {
     api: { names: null, files: {} },
     listen: { api: address, peer: address },
     advertise: { api: 'node:1', peer: 'node:2' },
@@ -46,13 +49,13 @@ async function running(changes: Partial<NodeService & TransactionService & Pick<
   }
   const load = async () => ({ isBusy: false, room: null })
   const failed = Promise.withResolvers<unknown>()
-  const calls = { ...office, log: changes.log ?? ignore, refused: ignore, certificateExpires: ignore, load }
-  const desk = await startDesk(settings, calls, failed.resolve)
-  onTestFinished(desk.stop)
-  return { desk, store, dataFolder, failed: failed.promise, url: `http://127.0.0.1:${desk.address.port}` }
+  const calls = { ...mainThread, log: changes.log ?? ignore, refused: ignore, certificateExpires: ignore, load }
+  const apiThread = await startApiThread(settings, calls, failed.resolve)
+  onTestFinished(apiThread.stop)
+  return { apiThread, store, dataFolder, failed: failed.promise, url: `http://127.0.0.1:${apiThread.address.port}` }
 }
 
-test('[API16] a block can be read as soon as the office has executed it', async () => {
+test('[API16] a block can be read as soon as the main thread has executed it', async () => {
   const { store, url } = await running()
   const height = 1 as Height
   const block = master.store.block(height)!
@@ -61,7 +64,7 @@ test('[API16] a block can be read as soon as the office has executed it', async 
   expect(await answer.json()).toMatchObject({ blocks: [{ height, hash: block.hash }] })
 }, 30_000)
 
-test('[API16] the desk speaks HTTP while the office is blocked, but never says for it that the node is master', async () => {
+test('[API16] the API thread speaks HTTP while the main thread is blocked, but never says for it that the node is master', async () => {
   const { url } = await running()
   const client = `
     const ask = (path, signal) => fetch('${url}' + path, { signal }).then(({ status }) => status, ({ name }) => name)
@@ -71,28 +74,28 @@ test('[API16] the desk speaks HTTP while the office is blocked, but never says f
   )
 }, 30_000)
 
-test('[API16] on Linux the desk has a lower priority than the office', async () => {
+test('[API16] on Linux the API thread has a lower priority than the main thread', async () => {
   const before = getPriority()
   await running()
   expect(getPriority()).toBe(before)
   if (process.platform !== 'linux') return
-  const isDesk = (thread: string) => readFileSync(`/proc/self/task/${thread}/comm`, 'utf8') === 'desk\n'
+  const isApiThread = (thread: string) => readFileSync(`/proc/self/task/${thread}/comm`, 'utf8') === 'api\n'
   const priorities = readdirSync('/proc/self/task')
-    .filter(isDesk)
+    .filter(isApiThread)
     .map((thread) => getPriority(Number(thread)))
   expect(priorities).toEqual([Math.min(before + 5, 19)])
 }, 30_000)
 
 test('[API7] a taken port is reported with its code and remedy', async () => {
-  const { desk } = await running()
+  const { apiThread } = await running()
   const error = { code: 'PORT_TAKEN', remedy: expect.stringContaining('listen.api'), details: { key: 'listen.api' } }
-  await expect(running({}, desk.address.port)).rejects.toMatchObject(error)
+  await expect(running({}, apiThread.address.port)).rejects.toMatchObject(error)
 }, 30_000)
 
-test('[API8] after a stop, the desk does not keep the journal of the database', async () => {
-  const { desk, store, url, dataFolder } = await running()
+test('[API8] after a stop, the API thread does not keep the journal of the database', async () => {
+  const { apiThread, store, url, dataFolder } = await running()
   expect((await fetch(`${url}/v1/blocks/1`)).status).toBe(404)
-  await desk.stop()
+  await apiThread.stop()
   store.close()
   expect(existsSync(join(dataFolder, `${DATABASE_FILE}-wal`))).toBe(false)
 }, 30_000)
@@ -101,18 +104,18 @@ function throwing(): never {
   throw { cannotBeCopied() {} }
 }
 
-test('[API3] an error of the office that cannot be copied is answered INTERNAL', async () => {
+test('[API3] an error of the main thread that cannot be copied is answered INTERNAL', async () => {
   const { url } = await running({ query: throwing })
   expect(await (await fetch(`${url}/v1/query?path=any`)).json()).toMatchObject({ error: 'INTERNAL' })
 }, 30_000)
 
-test('[API16] when the desk ends by an error, the office is told of a bug, not of a failed disk', async () => {
+test('[API16] when the API thread ends by an error, the main thread is told of a bug, not of a failed disk', async () => {
   const { url, failed } = await running({ query: throwing, log: () => Promise.reject(new Error('no log')) })
   await fetch(`${url}/v1/query?path=any`).catch(() => undefined)
   expect(await failed).toMatchObject({ name: 'AssertionFailure', message: expect.stringContaining('no log') })
 }, 30_000)
 
-test('[API15, API16] the desk keeps the index, and a search finds what the office has executed just now', async () => {
+test('[API15, API16] the API thread keeps the index, and a search finds what the main thread has executed just now', async () => {
   const { store, url } = await running()
   const search = async () => (await fetch(`${url}/v1/transactions?key=none`)).json()
   await expect.poll(search).toMatchObject({ indexed: 0 })

@@ -36,8 +36,8 @@ function bridgeTo(reply: ControlReply, more: Partial<AuthorityBridgePorts> = {})
     credentials: { verify: async () => success(GRANT) },
     shown: () => ({ credential: null, reshape: null }),
     notices: () => [],
-    onMembers: async () => {},
-    members: null,
+    onClusterNodes: async () => {},
+    arbiterNode: null,
     enqueue: (input: NodeInput) => fed.push(input),
     log: { warn: (fields: unknown) => warned.push(fields), error: (fields: unknown) => warned.push(fields) },
     ...more,
@@ -228,13 +228,13 @@ test('[RG4] the authority’s statement about the sync set is passed on with the
 
 test('[MJ1] with arbiter nodes, the control plane’s registry is ignored, but the requests that it forwards are not', async () => {
   const submitted: unknown[] = []
-  const members: AuthorityBridgePorts['members'] = {
+  const arbiterNode: AuthorityBridgePorts['arbiterNode'] = {
     onUp: () => submitted.push(['up']),
     onAsk: ({ request }) => submitted.push(['ask', request]),
     onForeignSilence: ({ silentForMs }) => submitted.push(['silence', silentForMs]),
     keysChanged: () => submitted.push(['keys']),
   }
-  const { bridge, fed, sent } = bridgeTo({ ok: true, state: STATE }, { members, genesis: GENESIS })
+  const { bridge, fed, sent } = bridgeTo({ ok: true, state: STATE }, { arbiterNode, genesis: GENESIS })
   const masters = await signStatement(
     'masterTable',
     { network: NETWORK, version: 1, masters: [] },

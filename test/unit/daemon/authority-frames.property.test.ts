@@ -84,9 +84,9 @@ async function told(frame: FromAuthority) {
     log: { debug: note, info: note, warn: note, error: note } as unknown as AuthorityBridgePorts['log'],
     notices: () => [],
     onNotices: async () => {},
-    onMembers: async () => {},
+    onClusterNodes: async () => {},
     // `ask` and `foreignSilence` are for arbiter nodes and are tested in `arbiter/edge-frames.property.test.ts`.
-    members: null,
+    arbiterNode: null,
   })
   const answer = (reply: ControlReply) =>
     bridge.attach({ request: async () => reply, send: () => true } as unknown as ControlLink)

@@ -22,7 +22,7 @@ function watched(world: World, host: Host) {
   }
 }
 
-test('a chain that lacks votes stands, and every node names the missing members', () => {
+test('a chain that lacks votes stalls, and every node names the missing members', () => {
   const world = settledWorld({ nodes: 2, heartbeatBlockMs: 2_000 })
   const [master, other] = ['c1', 'c4'].map((cluster) => world.masterOf(cluster)!)
   const standby = world.nodesOf('c1').find(({ node }) => node !== master!.node)!
@@ -44,7 +44,7 @@ test('a chain that lacks votes stands, and every node names the missing members'
   expect(world.run(20_000, () => watches.every((watch) => watch().alert() === null))).toBe(true)
 })
 
-test('an idle chain does not stand: its next block is not due yet', () => {
+test('an idle chain has not stalled: its next block is not due yet', () => {
   const world = settledWorld({ nodes: 2, heartbeatBlockMs: 12_000 })
   const watch = watched(world, world.masterOf('c1')!)
   world.run(10_000)

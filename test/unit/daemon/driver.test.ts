@@ -1,5 +1,5 @@
 /** The driver with the real machine of a master that is alone, over a disk whose syncs end when the test says so. */
-import { setImmediate as turn } from 'node:timers/promises'
+import { setImmediate as iteration } from 'node:timers/promises'
 import type { Proposal } from '@baton/shared/core/consensus/messages'
 import type { NodeInput, NodeSend } from '@baton/shared/core/node/io'
 import type { NodeState } from '@baton/shared/core/node/state'
@@ -53,9 +53,9 @@ async function proposing() {
   return { driver, sync: syncs[0]!, syncs, sent, failures, time, flushedAt }
 }
 
-test('[GU2] an act is signed after the sync of its record, and what came before the record does not wait', async () => {
+test('[GU2] an act is signed after the sync of its log entry, and what came before the entry does not wait', async () => {
   const { sync, sent } = await proposing()
-  await turn()
+  await iteration()
   expect(sent).toEqual(['getTransactions'])
   sync.resolve()
   await expect.poll(() => sent).toContain('sign')
@@ -64,8 +64,8 @@ test('[GU2] an act is signed after the sync of its record, and what came before 
 test('[GU1] the machine takes no step while the disk syncs', async () => {
   const { driver, sync } = await proposing()
   const taken = driver.take({ kind: 'engine', ready: false })
-  await turn()
-  await turn()
+  await iteration()
+  await iteration()
   expect(driver.state.engineReady).toBe(true)
   sync.resolve()
   await taken
@@ -83,7 +83,7 @@ test('[GU2] a node that has stopped during a sync signs nothing after it', async
   const { driver, sync, sent } = await proposing()
   driver.stop()
   sync.resolve()
-  await turn()
+  await iteration()
   expect(sent).not.toContain('sign')
 })
 
@@ -143,7 +143,7 @@ test('[EL1] a heartbeat that is due leaves before the inputs that wait', async (
   expect(flushedAt.find(({ election }) => election.lastTickAt > lastTickAt)).toMatchObject({ engineReady: true })
 })
 
-test('[EL1] after a long turn a master sends its heartbeats earlier, for a while', async () => {
+test('[EL1] after a long iteration a master sends its heartbeats earlier, for a while', async () => {
   const { driver, sync, time } = await proposing()
   const { heartbeatMs } = driver.state.election.config
   sync.resolve()

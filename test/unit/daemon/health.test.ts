@@ -70,7 +70,7 @@ test('a node that the control plane refuses names the reason of the refusal', ()
   expect(said).toMatchObject([{ code: 'authority-down', why: expect.stringContaining('its clock is wrong') }])
 })
 
-test('while the chain stands, no reason says that it continues, and a load balancer keeps sending requests', () => {
+test('while the chain has stalled, no reason says that it continues, and a load balancer keeps sending requests', () => {
   const chainAlert = 'no block since noon'
   const said = reasonsOf({ ...WELL, chainAlert })
   expect(healthOf(said)).toEqual({ healthy: true, reasons: [], warnings: [{ code: 'chain-stands', why: chainAlert }] })

@@ -13,7 +13,7 @@ import type { PeerMessage } from '@baton/shared/protocol/peer'
 import { expect, onTestFinished, test } from 'vitest'
 import { openSqliteStore } from '../../../node-runtime/src/adapters/sqlite-store.ts'
 import { ed25519Verifier } from '../../../node-runtime/src/adapters/verifier/verifier.ts'
-import { ClientTurns } from '../../../node-runtime/src/api/client-turns.ts'
+import { TimeSlices } from '../../../node-runtime/src/api/time-slices.ts'
 import { signPut } from '../../../node-runtime/src/client/sign.ts'
 import { TransactionProofs } from '../../../node-runtime/src/daemon/api-thread/transaction-proofs.ts'
 import { Mempool } from '../../../node-runtime/src/daemon/transactions/mempool.ts'
@@ -45,7 +45,7 @@ function heapBytes(): number {
 function daemon() {
   const folder = mkdtempSync(join(tmpdir(), 'baton-held-'))
   const store = openSqliteStore({ folder })
-  const turns = new ClientTurns()
+  const slices = new TimeSlices()
   const mempool = new Mempool()
   const sent: Extract<PeerMessage, { t: 'submit' }>[] = []
   const node = { is: standby }
@@ -60,7 +60,7 @@ function daemon() {
     send: (_, message) => sent.push(message as never) > 0,
     spread: () => {},
     hasWork: () => {},
-    turns,
+    slices,
   })
   onTestFinished(() => {
     submissions.stop()
@@ -77,7 +77,7 @@ function daemon() {
     submissions.executed(height as Height, receipts)
     return receipts
   }
-  return { submissions, mempool, turns, sent, node, execute, held: () => submissions.held(height as Height) }
+  return { submissions, mempool, slices, sent, node, execute, held: () => submissions.held(height as Height) }
 }
 
 type Daemon = ReturnType<typeof daemon>
@@ -110,10 +110,10 @@ async function acknowledged({ submissions, mempool, execute, held }: Daemon): Pr
   await Promise.all(answers)
 }
 
-async function read({ turns }: Daemon, proofs: TransactionProofs): Promise<void> {
+async function read({ slices }: Daemon, proofs: TransactionProofs): Promise<void> {
   let answers = 0
   for (let n = 0; n < PER_BLOCK; n++) {
-    if ((await turns.run(`reader ${n}`, proofs.prove(proven)))?.id === proven) answers++
+    if ((await slices.run(`reader ${n}`, proofs.prove(proven)))?.id === proven) answers++
   }
   expect(answers).toBe(PER_BLOCK)
 }
@@ -137,6 +137,6 @@ test('[API10] after a hundred thousand requests, a node keeps nothing of them in
   await serve(30_000)
   const before = heapBytes()
   await serve(REQUESTS)
-  expect([node.submissions.open, node.mempool.size, node.turns.waiting]).toEqual([0, 0, 0])
+  expect([node.submissions.open, node.mempool.size, node.slices.waiting]).toEqual([0, 0, 0])
   expect((heapBytes() - before) / REQUESTS).toBeLessThan(BYTES_PER_REQUEST)
 }, 120_000)

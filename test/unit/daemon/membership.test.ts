@@ -21,7 +21,7 @@ test('[ID3] a backdated certificate from a join token cannot replace a known nod
   const thief = await underToken(OUTSIDER.publicKey)
   expect(membership.objection(thief.certificate)).toBeNull()
   const real = await underToken(NODE.publicKey)
-  await membership.onMembers([memberOf(C1B, real.jws)])
+  await membership.onClusterNodes([memberOf(C1B, real.jws)])
   expect(membership.objection(thief.certificate)).toMatchObject({ reason: 'replaced' })
   expect(membership.objection(real.certificate)).toBeNull()
 })
@@ -30,7 +30,7 @@ test('[ID3, ID4] the authority’s entry for a node counts only when the node’
   const { membership } = await opened()
   const real = await underToken(NODE.publicKey)
   const forged = await certificateOf({ node: C1B, key: OUTSIDER.publicKey, issuedAt: (NOW + 1) as UnixMs }, OUTSIDER)
-  await membership.onMembers([memberOf(C1B, forged.jws)])
+  await membership.onClusterNodes([memberOf(C1B, forged.jws)])
   expect(membership.objection(real.certificate)).toBeNull()
 })
 
@@ -45,7 +45,7 @@ test('[ID3, ID5] a joined node keeps its name, although a node of another cluste
   ]
   await membership.onRoster(C2A, { t: 'roster', nodes: lie, notices: [] })
   expect(membership.book.peers().get(C1B)).toMatchObject({ cluster: C2, claimed: true })
-  await membership.onMembers([memberOf(C1B, joined.jws, 'host:9')])
+  await membership.onClusterNodes([memberOf(C1B, joined.jws, 'host:9')])
   expect(membership.book.peers().get(C1B)).toEqual({ cluster: C1, address: 'host:9' })
   const foreign = { ...joined.certificate, cluster: 'c3' as ClusterId, node: 'c3-a' as NodeId }
   membership.linkOpened({ node: foreign.node, cluster: foreign.cluster, certificate: foreign, protocol: 5 })
@@ -57,9 +57,9 @@ test('[ID2] after an owner has given a node another key, the old key opens no li
   const { membership } = await opened()
   const old = await certificateOf({ node: C1B })
   const next = await certificateOf({ node: C1B, key: OUTSIDER.publicKey, issuedAt: (NOW + 1) as UnixMs })
-  await membership.onMembers([memberOf(C1B, old.jws)])
+  await membership.onClusterNodes([memberOf(C1B, old.jws)])
   expect(membership.objection(next.certificate)).toBeNull()
-  await membership.onMembers([memberOf(C1B, next.jws)])
+  await membership.onClusterNodes([memberOf(C1B, next.jws)])
   expect(membership.objection(old.certificate)).toMatchObject({ reason: 'replaced' })
 })
 
@@ -102,10 +102,10 @@ test('[ID8] the machine is told which nodes of its cluster are revoked, includin
   await membership.takeNotices([await revocationOf(C1A, NODE.publicKey)], null)
   expect(fed.at(-1)).toEqual({ kind: 'revoked', nodes: expect.arrayContaining([C1A, C1B]) })
   const next = await certificateOf({ node: C1B, key: DELEGATE.publicKey, issuedAt: (NOW + 1) as UnixMs })
-  await membership.onMembers([memberOf(C1B, next.jws)])
+  await membership.onClusterNodes([memberOf(C1B, next.jws)])
   expect(fed.at(-1)).toEqual({ kind: 'revoked', nodes: [C1A] })
   const length = fed.length
-  await membership.onMembers([memberOf(C1B, next.jws)])
+  await membership.onClusterNodes([memberOf(C1B, next.jws)])
   expect(fed).toHaveLength(length)
 })
 
@@ -151,7 +151,7 @@ test('[ID4, ID8, RG11] a forged notice is an event that names its sender, and ch
 test('[ID8] a node knows that it is revoked: from the notice, or because its own cluster refuses its links for this reason', async () => {
   const { membership } = await opened()
   const peer = await underToken(OUTSIDER.publicKey)
-  await membership.onMembers([memberOf(C1B, peer.jws)])
+  await membership.onClusterNodes([memberOf(C1B, peer.jws)])
   membership.refusedAsRevoked({ by: 'them', node: C2A })
   membership.refusedAsRevoked({ by: 'us', node: C1B })
   expect(membership.revocation()).toBeNull()

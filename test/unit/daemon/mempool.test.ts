@@ -12,7 +12,7 @@ function filled(count: number, bytes: number): Mempool {
   return mempool
 }
 
-test('[LE9] a block takes the oldest transactions, limited in number and bytes so that it fits into one turn of the event loop', () => {
+test('[LE9] a block takes the oldest transactions, limited in number and bytes so that it fits into one iteration of the event loop', () => {
   const many = filled(LIMITS.proposedTransactions + 5, 1)
   expect(many.next(1 as Height).map(({ id }) => id)).toEqual(
     Array.from({ length: LIMITS.proposedTransactions }, (_, n) => `${n}`),

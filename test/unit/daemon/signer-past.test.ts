@@ -35,7 +35,7 @@ class Master {
     this.state = state
     this.past = new SignerPast({
       state: () => ({ signatures: [{ index: 1 as LogIndex, state: this.state }] }) as unknown as NodeState,
-      desk: {
+      requests: {
         signedBefore: async (place) => {
           this.told.push(place)
           const { last } = this.state
@@ -78,7 +78,7 @@ test('[SG3] the signer’s own file counts for a validator that comes under Bato
   expect(master.told).toEqual([{ height: 19, round: 1, step: 'precommit' }])
 })
 
-test('[SG3, RG6] a cluster that has lost its records votes from the second height on, once no other signer is left', async () => {
+test('[SG3, RG6] a cluster that has lost its log votes from the second height on, once no other signer is left', async () => {
   const master = new Master(SIGNATURES_LOST)
   expect(await master.past.check(at(21))).toContain('confirm-fenced')
   expect(master.past.needsOperator()).toBe(true)

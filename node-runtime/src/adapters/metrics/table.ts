@@ -17,7 +17,11 @@ export const METRICS = {
   baton_generation: { type: 'gauge', help: 'Generation of the highest token known', labels: [] },
   baton_epoch: { type: 'gauge', help: 'Epoch of the highest token known', labels: [] },
   baton_electable: { type: 'gauge', help: '1 while this node may be elected', labels: [] },
-  baton_stalled: { type: 'gauge', help: '1 while this master cannot get records stored by the sync set', labels: [] },
+  baton_stalled: {
+    type: 'gauge',
+    help: '1 while this master cannot get log entries stored by the sync set',
+    labels: [],
+  },
   baton_switches_total: { type: 'counter', help: 'Changes of master seen', labels: [] },
   baton_claims_total: { type: 'counter', help: 'Claims made by this node, by outcome', labels: ['outcome'] },
   baton_heartbeat_gap_seconds: {

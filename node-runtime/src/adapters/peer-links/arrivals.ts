@@ -1,9 +1,9 @@
 /**
  * New connections, before their TLS handshake. A handshake costs this thread about a millisecond, and anyone can cause it. So only a few begin in
- * each turn of the event loop, and the client addresses take turns.
+ * each iteration of the event loop, and the client addresses are served round robin.
  */
 import type { Socket } from 'node:net'
-import { HANDSHAKES_PER_TURN } from './constants.ts'
+import { HANDSHAKES_PER_ITERATION } from './constants.ts'
 
 export class Arrivals {
   readonly #begin: (connection: Socket) => void
@@ -27,7 +27,7 @@ export class Arrivals {
   readonly #serve = (): void => {
     let begun = 0
     for (const [address, connections] of this.#waiting) {
-      if (begun === HANDSHAKES_PER_TURN) break
+      if (begun === HANDSHAKES_PER_ITERATION) break
       const connection = connections.shift()!
       // This address goes to the end of the queue.
       this.#waiting.delete(address)

@@ -17,8 +17,8 @@ export const FAREWELL_MS = 250
 export const STRANGERS_MAX = 1_024
 /** All connections to the peer port: links to every node of the largest network, and connections that are not links yet. More are dropped. */
 export const CONNECTIONS_MAX = LIMITS.clusters * LIMITS.nodesPerCluster + 2 * STRANGERS_MAX
-/** Handshakes begun in one turn of the event loop. */
-export const HANDSHAKES_PER_TURN = 4
+/** Handshakes begun in one iteration of the event loop. */
+export const HANDSHAKES_PER_ITERATION = 4
 
 /** The first redial is immediate. Later pauses double between these limits, each ± half. */
 export const REDIAL_MS = { first: 50, max: 1_000 } as const

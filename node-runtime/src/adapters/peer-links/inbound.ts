@@ -26,10 +26,10 @@ import {
 } from './instance.ts'
 import type { OpenedSocket } from './link.ts'
 import { listenForPeers } from './listen-for-peers.ts'
+import { NodeQueues } from './node-queues.ts'
 import { refusalIn, remoteAddress, remoteHost, sendRefusalAnswer } from './refusals.ts'
 import { Strangers } from './strangers.ts'
 import { secureContext } from './tls-options.ts'
-import { Turns } from './turns.ts'
 import { agreeOn, formatRange, PROTOCOL_HEADER } from './versions.ts'
 
 export interface Inbound {
@@ -69,7 +69,7 @@ export function inboundLinks(options: InboundOptions): Inbound {
   /** Every connection below TLS, even if it never sends anything. */
   const connections = new Set<Socket>()
   const strangers = new Strangers()
-  const turns = new Turns()
+  const queues = new NodeQueues()
   const upgrader = new WebSocketServer({
     noServer: true,
     clientTracking: false,
@@ -139,7 +139,7 @@ export function inboundLinks(options: InboundOptions): Inbound {
       open(request, socket, head, agreed.protocol)
       return
     }
-    turns.take(certificate.node, async () => {
+    queues.take(certificate.node, async () => {
       if (!pending.has(socket)) return
       const asks = request.url === QUESTION_PATH
       const place = placeOf(newcomer, remoteHost(socket))

@@ -143,7 +143,7 @@ export class Link {
     this.#webSocket.send(frame, SEND_OPTIONS)
   }
 
-  /** Frames of one turn share a system call and mostly a TLS record, which is by far the largest cost of a small frame. */
+  /** Frames of one iteration share a system call and mostly a TLS record, which is by far the largest cost of a small frame. */
   #gather(): void {
     if (this.#gathering) return
     this.#gathering = true

@@ -40,7 +40,7 @@ export function rewriteJournal(database: string): void {
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error)
     throw new BatonError('STORAGE_FAILED', `the journal ${path} cannot be written to disk again: ${reason}`, {
-      remedy: `check the disk and the permissions of ${path}, then start the node again; keep the file: it holds the latest records of this node`,
+      remedy: `check the disk and the permissions of ${path}, then start the node again; keep the file: it holds the latest log entries of this node`,
       details: { path },
       cause: error,
     })

@@ -19,7 +19,7 @@ export function setDatabaseAside(folder: string, now: Date): string {
   try {
     const aside = join(folder, `aside-${now.toISOString().replaceAll(':', '-')}`)
     mkdirSync(aside, { mode: 0o700 })
-    // The database first: without its journal it would open without its latest records, while a journal without a database is ignored.
+    // The database first: without its journal it would open without its latest log entries, while a journal without a database is ignored.
     for (const end of ['', '-wal', '-shm']) {
       const file = `${DATABASE_FILE}${end}`
       if (existsSync(join(folder, file))) renameSync(join(folder, file), join(aside, file))

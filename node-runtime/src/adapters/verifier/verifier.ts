@@ -2,12 +2,12 @@
 import { verify } from 'node:crypto'
 import { signatureProblem } from '@baton/shared/crypto/strict-ed25519'
 import type { BulkOptions, SignedMessage, Verifier } from '@baton/shared/ports/signing'
-import { type Admitted, type Crew, opensslCrew } from './crew.ts'
 import { KnownKeys } from './keys.ts'
+import { type Admitted, opensslPool, type Pool } from './pool.ts'
 import { loadSodium, type Sodium } from './sodium.ts'
-import { sodiumCrew } from './sodium-crew.ts'
+import { sodiumPool } from './sodium-pool.ts'
 
-/** Wrong keys and signatures answered in one go. More of them wait for the next turn of the event loop. */
+/** Wrong keys and signatures answered in one go. More of them wait for the next iteration of the event loop. */
 const REFUSED_AT_ONCE = 16
 
 /** One call of `verifyAll`. */
@@ -57,7 +57,7 @@ let installed: Sodium | null | undefined
 export function ed25519Verifier(sodium: Sodium | null | undefined = undefined): Verifier {
   installed ??= loadSodium()
   const native = sodium === undefined ? installed : sodium
-  const crew: Crew = native === null ? opensslCrew() : sodiumCrew(native)
+  const pool: Pool = native === null ? opensslPool() : sodiumPool(native)
   const keys = new KnownKeys()
   /** A block that a vote waits for is verified before any transactions of clients. */
   const urgent = new Queue()
@@ -70,7 +70,7 @@ export function ed25519Verifier(sodium: Sodium | null | undefined = undefined): 
     return known === null ? null : { key: known, message, signature }
   }
 
-  /** The next jobs for the crew. Keys are parsed only now: parsing a thousand new ones at once would block this thread for a tenth of a second. */
+  /** The next jobs for the pool. Keys are parsed only now: parsing a thousand new ones at once would block this thread for a tenth of a second. */
   function next(room: number): readonly (readonly [Job, Admitted])[] {
     const batch: (readonly [Job, Admitted])[] = []
     for (let refused = 0; batch.length < room && refused < REFUSED_AT_ONCE; ) {
@@ -91,7 +91,7 @@ export function ed25519Verifier(sodium: Sodium | null | undefined = undefined): 
     return batch
   }
 
-  /** The calls of one turn of the event loop share batches. */
+  /** The calls of one iteration of the event loop share batches. */
   function pumpSoon(): void {
     if (isDue) return
     isDue = true
@@ -102,10 +102,10 @@ export function ed25519Verifier(sodium: Sodium | null | undefined = undefined): 
   }
 
   function pump(): void {
-    for (let room = crew.room(); room > 0; room = crew.room()) {
+    for (let room = pool.room(); room > 0; room = pool.room()) {
       const batch = next(room)
       if (batch.length === 0) return
-      crew.check(
+      pool.check(
         batch.map(([, admitted]) => admitted),
         (valid) => {
           for (const [at, [job]] of batch.entries()) answer(job, valid[at] === true)

@@ -49,7 +49,7 @@ export async function runConsole(options: ConsoleOptions): Promise<void> {
     print(`console of ${network}: ${server.url}`)
     print(
       tokens.length === 0
-        ? 'For events and acts, give --authority-url and --token. Ctrl-C ends it.'
+        ? 'For events and operations, give --authority-url and --token. Ctrl-C ends it.'
         : 'Whoever has this address can use your tokens until Ctrl-C ends the console.',
     )
     await aborted(stop)

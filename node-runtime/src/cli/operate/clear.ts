@@ -1,8 +1,8 @@
 import { connected } from '../operator-connection.ts'
-import { type ActOptions, perform } from './perform.ts'
+import { type OperationOptions, perform } from './perform.ts'
 
 /** Lifts the bar on a node (RG9). */
-export async function clear(node: string, options: ActOptions): Promise<void> {
+export async function clear(node: string, options: OperationOptions): Promise<void> {
   await connected(options, async ({ client, operator }) => {
     const danger = `${node} can be elected again, even if it has not verified its results.`
     await perform(client, { name: 'clear', cluster: operator.cluster, fields: { node }, danger }, options)

@@ -19,7 +19,7 @@ export function addCommands(program: Command): void {
 }
 
 function addSwitchover(program: Command): void {
-  asAct(program.command('switchover'))
+  asOperation(program.command('switchover'))
     .description('switch to another master as planned: no request fails, and no node is barred')
     .argument('<cluster>')
     .option('--to <node>', 'new master, a node of the sync set (default: the best)')
@@ -30,7 +30,7 @@ function addSwitchover(program: Command): void {
 }
 
 function addFailover(program: Command): void {
-  asAct(program.command('failover'))
+  asOperation(program.command('failover'))
     .description('replace the master and bar it from election; it stays master until another node can take over')
     .argument('<cluster>')
     .option('--no-wait', 'do not wait for the new master')
@@ -39,7 +39,7 @@ function addFailover(program: Command): void {
 }
 
 function addPause(program: Command): void {
-  asAct(program.command('pause'))
+  asOperation(program.command('pause'))
     .description('prevent any change of master for a limited time, also when the master fails')
     .argument('<cluster>')
     .requiredOption('--for <span>', 'length of the pause, such as 90s, 15m or 2h; at most 7d')
@@ -47,7 +47,7 @@ function addPause(program: Command): void {
 }
 
 function addResume(program: Command): void {
-  asAct(program.command('resume'))
+  asOperation(program.command('resume'))
     .description('end a pause')
     .argument('<cluster>')
     .action(guarded(async (cluster, options) => (await import('./resume.ts')).resume(cluster, options)))
@@ -55,12 +55,12 @@ function addResume(program: Command): void {
 
 /** Also for `baton node`. */
 export function addEvictAndClear(parent: Command): void {
-  asAct(parent.command('evict'))
+  asOperation(parent.command('evict'))
     .description('remove a node from the sync set, and bar it from election until an operator clears it')
     .argument('<node>')
     .option(...YES)
     .action(guarded(async (node, options) => (await import('./evict.ts')).evict(node, options)))
-  asAct(parent.command('clear'))
+  asOperation(parent.command('clear'))
     .description('lift the bar on a node, so that it can be elected again')
     .argument('<node>')
     .option(...YES)
@@ -69,17 +69,17 @@ export function addEvictAndClear(parent: Command): void {
 
 function addRecovery(program: Command): void {
   const recovery = program.command('recovery').description('recover a cluster that has lost its master and its standby')
-  asAct(recovery.command('confirm-fenced'))
+  asOperation(recovery.command('confirm-fenced'))
     .description('confirm that the hosts of the lost master and standby are switched off or disconnected')
     .argument('<cluster>')
     .option(...YES)
     .action(guarded(async (cluster, options) => (await import('./recovery.ts')).confirmFenced(cluster, options)))
-  asAct(recovery.command('allow-data-loss'))
-    .description('let a node take over once, although it lacks records of the lost nodes')
+  asOperation(recovery.command('allow-data-loss'))
+    .description('let a node take over once, although it lacks log entries of the lost nodes')
     .argument('<node>')
     .option(...YES)
     .action(guarded(async (node, options) => (await import('./recovery.ts')).allowDataLoss(node, options)))
-  asAct(recovery.command('end'))
+  asOperation(recovery.command('end'))
     .description('end a recovery that cannot finish by itself; the cluster votes at once')
     .argument('<cluster>')
     .option(...YES)
@@ -88,13 +88,13 @@ function addRecovery(program: Command): void {
 
 function addRestore(program: Command): void {
   const restore = program.command('restore').description('restore a cluster whose registry is an old copy')
-  asAct(restore.command('freeze'))
+  asOperation(restore.command('freeze'))
     .description('freeze the registry: no other node can take over until the generation is raised')
     .argument('<cluster>')
     .option(...YES)
     .action(guarded(async (cluster, options) => (await import('./restore.ts')).freeze(cluster, options)))
-  asAct(restore.command('raise-generation'))
-    .description('start a new generation of the registry from the records of the nodes')
+  asOperation(restore.command('raise-generation'))
+    .description('start a new generation of the registry from what the nodes have stored')
     .argument('<cluster>')
     .option('--to <generation>', 'new generation (default: one more than recorded)', wholeNumberFromZero)
     .option(
@@ -105,14 +105,14 @@ function addRestore(program: Command): void {
     .option('--order <node>', 'order the replacement of this node again; repeat it for more nodes', collect)
     .option(...YES)
     .action(guarded(async (cluster, options) => (await import('./restore.ts')).raiseGeneration(cluster, options)))
-  asAct(restore.command('accept-incomplete'))
-    .description('do not wait for nodes that have not shown their records')
+  asOperation(restore.command('accept-incomplete'))
+    .description('do not wait for nodes that have not shown what they have stored')
     .argument('<cluster>')
     .option(...YES)
     .action(guarded(async (cluster, options) => (await import('./restore.ts')).acceptIncomplete(cluster, options)))
 }
 
-function asAct(command: Command): Command {
+function asOperation(command: Command): Command {
   return asOperator(command)
     .option('--reason <text>', 'reason for the event log')
     .option('--dry-run', 'show what would happen, and change nothing')

@@ -1,10 +1,10 @@
 import { randomUUID } from 'node:crypto'
 import { connected } from '../operator-connection.ts'
 import { founded, masterOf } from './current-master.ts'
-import { type ActOptions, perform } from './perform.ts'
+import { type OperationOptions, perform } from './perform.ts'
 
 /** Removes a node from the sync set and bars it until an operator clears it (RG9). */
-export async function evict(node: string, options: ActOptions): Promise<void> {
+export async function evict(node: string, options: OperationOptions): Promise<void> {
   await connected(options, async ({ client, operator }) => {
     const { cluster } = operator
     const { master } = await founded(client, cluster)

@@ -2,9 +2,9 @@ import { randomUUID } from 'node:crypto'
 import { connected } from '../operator-connection.ts'
 import { awaitSwitch } from './await-switch.ts'
 import { founded, masterOf } from './current-master.ts'
-import { type ActOptions, perform } from './perform.ts'
+import { type OperationOptions, perform } from './perform.ts'
 
-export interface FailoverOptions extends ActOptions {
+export interface FailoverOptions extends OperationOptions {
   readonly wait?: boolean
 }
 

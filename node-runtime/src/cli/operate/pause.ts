@@ -1,7 +1,7 @@
 import { parseDuration } from '../duration.ts'
-import { type ActOptions, connectAndPerform } from './perform.ts'
+import { connectAndPerform, type OperationOptions } from './perform.ts'
 
-export interface PauseOptions extends ActOptions {
+export interface PauseOptions extends OperationOptions {
   readonly for: string
 }
 

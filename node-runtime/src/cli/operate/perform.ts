@@ -1,37 +1,41 @@
-/** One act of an operator (CLI9): a dry run, a confirmation if the act is dangerous, then the act itself. */
+/** One operation of an operator (CLI9): a dry run, a confirmation if the operation is dangerous, then the operation itself. */
 import type { OperatorAction } from '@baton/shared/core/registry/messages'
 import { BatonError } from '@baton/shared/errors'
 import type { RegistryView } from '@baton/shared/protocol/registry-view'
-import type { ActAnswer, AuthorityClient } from '../../client/authority-client.ts'
+import type { AuthorityClient, OperationAnswer } from '../../client/authority-client.ts'
 import { print, printJson } from '../../program/command-io.ts'
 import { confirm } from '../confirm.ts'
 import { connected, type OperatorOptions } from '../operator-connection.ts'
 
-export interface ActOptions extends OperatorOptions {
+export interface OperationOptions extends OperatorOptions {
   readonly reason?: string
   readonly dryRun?: boolean
   readonly yes?: boolean
 }
 
-export interface Act {
+export interface Operation {
   readonly name: OperatorAction['act']
   readonly cluster: string
   readonly fields?: Readonly<Record<string, unknown>>
-  /** The consequence, as a sentence. If given, a person must confirm the act. */
+  /** The consequence, as a sentence. If given, a person must confirm the operation. */
   readonly danger?: string
-  /** The part of the registry that the decision depends on. If it has changed since the dry run, the act is not done (RG1). */
+  /** The part of the registry that the decision depends on. If it has changed since the dry run, the operation is not done (RG1). */
   readonly seen?: (state: RegistryView) => unknown
 }
 
-/** The registry may also change in a part that does not matter for this act: then the act is repeated with the new version. */
+/** The registry may also change in a part that does not matter for this operation: then the operation is repeated with the new version. */
 const ATTEMPTS = 5
 
 /** Prints the answer of the authority. Returns null for a dry run. @throws BatonError of the authority; BAD_REQUEST when not confirmed */
-export async function perform(client: AuthorityClient, act: Act, options: ActOptions): Promise<ActAnswer | null> {
-  const { name, cluster, fields = {}, danger, seen } = act
+export async function perform(
+  client: AuthorityClient,
+  operation: Operation,
+  options: OperationOptions,
+): Promise<OperationAnswer | null> {
+  const { name, cluster, fields = {}, danger, seen } = operation
   const why = options.reason ?? `baton ${name}`
   const before = seen === undefined ? null : (await client.status(cluster)).state
-  const would = await client.act(cluster, name, { ...fields, why, dryRun: true })
+  const would = await client.operate(cluster, name, { ...fields, why, dryRun: true })
   if (options.dryRun === true) {
     report(would, true, options)
     return null
@@ -53,7 +57,7 @@ export async function perform(client: AuthorityClient, act: Act, options: ActOpt
     }
     try {
       const against = now === null ? {} : { against: now.version }
-      const done = await client.act(cluster, name, { ...fields, why, dryRun: false, ...against })
+      const done = await client.operate(cluster, name, { ...fields, why, dryRun: false, ...against })
       report(done, false, options)
       return done
     } catch (error) {
@@ -62,12 +66,12 @@ export async function perform(client: AuthorityClient, act: Act, options: ActOpt
   }
 }
 
-/** For an act that needs nothing from the registry or the token. */
-export async function connectAndPerform(options: ActOptions, act: Act): Promise<void> {
-  await connected(options, async ({ client }) => void (await perform(client, act, options)))
+/** For an operation that needs nothing from the registry or the token. */
+export async function connectAndPerform(options: OperationOptions, operation: Operation): Promise<void> {
+  await connected(options, async ({ client }) => void (await perform(client, operation, options)))
 }
 
-function report({ state, events }: ActAnswer, dryRun: boolean, { json }: ActOptions): void {
+function report({ state, events }: OperationAnswer, dryRun: boolean, { json }: OperationOptions): void {
   if (json === true) {
     printJson({ dryRun, events, state })
     return

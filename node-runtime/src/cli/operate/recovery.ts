@@ -1,24 +1,24 @@
 /** `baton recovery`: for a cluster that has lost its master and its standby. */
 import { connected } from '../operator-connection.ts'
-import { type ActOptions, connectAndPerform, perform } from './perform.ts'
+import { connectAndPerform, type OperationOptions, perform } from './perform.ts'
 
 /** RG6. */
-export async function confirmFenced(cluster: string, options: ActOptions): Promise<void> {
+export async function confirmFenced(cluster: string, options: OperationOptions): Promise<void> {
   const danger = `You confirm that no host of the old sync set of ${cluster} can still sign. If one can, it may contradict the cluster.`
   await connectAndPerform(options, { name: 'confirm-fenced', cluster, danger })
 }
 
 /** RG6. */
-export async function allowDataLoss(node: string, options: ActOptions): Promise<void> {
+export async function allowDataLoss(node: string, options: OperationOptions): Promise<void> {
   await connected(options, async ({ client, operator }) => {
-    const danger = `${node} may take over once. Records that it lacks are lost, and the cluster does not vote until it has recovered.`
+    const danger = `${node} may take over once. Log entries that it lacks are lost, and the cluster does not vote until it has recovered.`
     const { cluster } = operator
     await perform(client, { name: 'allow-data-loss', cluster, fields: { node }, danger }, options)
   })
 }
 
 /** RC4. */
-export async function endRecovery(cluster: string, options: ActOptions): Promise<void> {
+export async function endRecovery(cluster: string, options: OperationOptions): Promise<void> {
   const danger = `${cluster} will vote at once, although not all clusters know its new master. If the old one still runs, votes may conflict.`
   await connectAndPerform(options, { name: 'end-recovery', cluster, danger })
 }

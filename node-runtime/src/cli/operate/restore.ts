@@ -2,16 +2,16 @@
 import { randomUUID } from 'node:crypto'
 import { BatonError } from '@baton/shared/errors'
 import { connected } from '../operator-connection.ts'
-import { type ActOptions, connectAndPerform, perform } from './perform.ts'
+import { connectAndPerform, type OperationOptions, perform } from './perform.ts'
 
-export interface RaiseOptions extends ActOptions {
+export interface RaiseOptions extends OperationOptions {
   readonly to?: number
   readonly bar?: readonly string[]
   readonly order?: readonly string[]
 }
 
 /** RG8. */
-export async function freeze(cluster: string, options: ActOptions): Promise<void> {
+export async function freeze(cluster: string, options: OperationOptions): Promise<void> {
   const danger = `The registry of ${cluster} will be frozen: the master continues, but no other node can take over until the generation is raised.`
   await connectAndPerform(options, { name: 'freeze', cluster, danger })
 }
@@ -26,7 +26,7 @@ export async function raiseGeneration(cluster: string, options: RaiseOptions): P
         remedy: 'give --to N, higher than every generation that `baton status` shows',
       })
     }
-    const danger = `Generation ${generation} voids the recorded master and sync set: no node can take over until all have shown their records.`
+    const danger = `Generation ${generation} voids the recorded master and sync set: no node can take over until all have shown what they have stored.`
     const orders = (options.order ?? []).map((node) => {
       return { id: randomUUID(), node, cause: 'operator', why: options.reason ?? 'repeated in a restore' }
     })
@@ -36,7 +36,7 @@ export async function raiseGeneration(cluster: string, options: RaiseOptions): P
 }
 
 /** RG8. */
-export async function acceptIncomplete(cluster: string, options: ActOptions): Promise<void> {
-  const danger = `The restore of ${cluster} will ignore nodes that have not shown their records. The next master must recover before it votes.`
+export async function acceptIncomplete(cluster: string, options: OperationOptions): Promise<void> {
+  const danger = `The restore of ${cluster} will ignore nodes that have not shown what they have stored. The next master must recover before it votes.`
   await connectAndPerform(options, { name: 'accept-incomplete-restore', cluster, danger })
 }

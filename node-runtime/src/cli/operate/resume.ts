@@ -1,5 +1,5 @@
-import { type ActOptions, connectAndPerform } from './perform.ts'
+import { connectAndPerform, type OperationOptions } from './perform.ts'
 
-export async function resume(cluster: string, options: ActOptions): Promise<void> {
+export async function resume(cluster: string, options: OperationOptions): Promise<void> {
   await connectAndPerform(options, { name: 'resume', cluster })
 }

@@ -6,9 +6,9 @@ import { parseTime } from '../duration.ts'
 import { connected } from '../operator-connection.ts'
 import { awaitSwitch } from './await-switch.ts'
 import { founded, masterOf } from './current-master.ts'
-import { type ActOptions, perform } from './perform.ts'
+import { type OperationOptions, perform } from './perform.ts'
 
-export interface SwitchoverOptions extends ActOptions {
+export interface SwitchoverOptions extends OperationOptions {
   readonly to?: string
   readonly at?: string
   readonly cancel?: boolean
@@ -44,7 +44,7 @@ async function refusePast(
   fields: { at: number; clock: number },
 ): Promise<never> {
   try {
-    await client.act(cluster, 'switchover', { ...fields, why: 'baton switchover', dryRun: true })
+    await client.operate(cluster, 'switchover', { ...fields, why: 'baton switchover', dryRun: true })
   } catch (error) {
     if (error instanceof BatonError && error.code === 'BAD_REQUEST') throw error
   }

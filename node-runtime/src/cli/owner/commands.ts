@@ -202,7 +202,7 @@ function addAuthority(program: Command): void {
 function addRules(program: Command): void {
   const rules = program
     .command('rules')
-    .description('show the version of the rules that the chain follows, and vote for a new one')
+    .description('show the version of the ledger rules that the chain follows, and vote for a new one')
   rules
     .command('show', { isDefault: true })
     .description('show the version in force, the newest one that the node knows, and the votes of the members')
@@ -213,7 +213,7 @@ function addRules(program: Command): void {
     .description(
       'vote as the owner of a cluster; the version begins when more than two thirds of the members have voted for the same height',
     )
-    .argument('<version>', 'new version of the rules', wholeNumber)
+    .argument('<version>', 'new version of the ledger rules', wholeNumber)
     .requiredOption('--at <height>', 'first height with this version, the same for all members', wholeNumber)
     .option('--url <address>', URL_HELP, collect)
     .option('--yes', 'vote although some nodes do not answer, or although the height is close')

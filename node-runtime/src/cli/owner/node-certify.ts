@@ -8,7 +8,7 @@ import { reasonOf } from '../../config/file-error.ts'
 import { writeNewFiles } from '../../config/write-files.ts'
 import { ownersOf } from '../../identity/known-notices.ts'
 import { type OwnerKeyOptions, ownerSigner, signAsOwner } from '../../identity/owner-signer.ts'
-import { checkMemberKey } from '../../network/fixed-members.ts'
+import { checkArbiterKey } from '../../network/fixed-arbiter-nodes.ts'
 import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
 import { readText } from '../../text/read-text.ts'
 import { shellWord } from '../../text/shell-word.ts'
@@ -57,7 +57,7 @@ export async function nodeCertify(options: NodeCertifyOptions): Promise<void> {
       remedy: 'give its current certificate with --certificate, or all of --cluster, --node, --site and --key',
     })
   }
-  checkMemberKey(await ownersOf(genesis, options.ownerChanges), payload.data)
+  checkArbiterKey(await ownersOf(genesis, options.ownerChanges), payload.data)
   const jws = await signAsOwner(genesis, 'certificate', payload.data, await ownerSigner(options), options.ownerChanges)
   const file = resolve(options.out)
   writeNewFiles(dirname(file), [{ path: basename(file), content: jws }])

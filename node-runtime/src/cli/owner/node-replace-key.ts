@@ -77,7 +77,7 @@ function checkIsArbiter(trust: Trust, cluster: ClusterId, node: NodeId): void {
     )
   }
   if (keysOfMember(trust, cluster, node).length > 0) return
-  const names = owned.arbiter.members.map((member) => member.node).join(', ')
+  const names = owned.arbiter.members.map((each) => each.node).join(', ')
   throw new BatonError('BAD_REQUEST', `${node} is not an arbiter node of ${cluster}: ${names}`, {
     remedy:
       'the names of arbiter nodes are fixed when the network is created: a new host takes the name of the lost one (MJ1)',

@@ -1,4 +1,4 @@
-/** `baton rules` (LE19): which version of the rules is in force, and for which height the members have voted. */
+/** `baton rules` (LE19): which version of the ledger rules is in force, and for which height the members have voted. */
 import type { RulesStatus } from '../../api/node-service.ts'
 import { BatonClient } from '../../client/baton-client.ts'
 import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
@@ -17,7 +17,7 @@ export async function rulesShow({ url, json = false }: RulesOptions): Promise<vo
   try {
     const { node, height, rules = OLD_PROGRAM } = await client.status()
     if (json) return printJson({ node, height, ...rules })
-    print(`Version ${rules.version} of the rules is in force at height ${height}.`)
+    print(`Version ${rules.version} of the ledger rules is in force at height ${height}.`)
     print(`The program of ${node} knows version ${rules.known}.`)
     const versions = versionsIn(rules)
     if (versions.length === 0) return print('No member has voted for a newer version.')

@@ -1,4 +1,4 @@
-/** `baton rules vote` (LE19): the owner of a cluster names the first height with a new version of the rules. */
+/** `baton rules vote` (LE19): the owner of a cluster names the first height with a new version of the ledger rules. */
 import { quorum } from '@baton/shared/core/ledger/types'
 import { BatonError } from '@baton/shared/errors'
 import type { PublicKey } from '@baton/shared/ids'
@@ -49,7 +49,7 @@ export async function rulesVote(version: number, options: RulesVoteOptions): Pro
     const same = 1 + others.filter(([, wanted]) => wanted === at).length
     const needed = quorum(genesis.clusters.length)
     if (json) return printJson({ id, height, cluster, version, at, same, needed })
-    print(`${cluster} has voted for version ${version} of the rules from height ${at} on (block ${height}).`)
+    print(`${cluster} has voted for version ${version} of the ledger rules from height ${at} on (block ${height}).`)
     print(`${same} of ${genesis.clusters.length} members have voted for this height, and ${needed} are needed.`)
     if (same >= needed && height < at) print(`So version ${version} begins at height ${at}.`)
     for (const [name, wanted] of others) {

@@ -1,4 +1,4 @@
-/** `baton cometbft`: a validator comes under Baton, leaves it, or signs again after its records were lost. */
+/** `baton cometbft`: a validator comes under Baton, leaves it, or signs again after its log was lost. */
 import { resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { BatonError } from '@baton/shared/errors'

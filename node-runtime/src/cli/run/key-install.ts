@@ -13,7 +13,7 @@ import { readKeyFile } from '../../identity/key-file.ts'
 import { askNotices, keepNotices } from '../../identity/known-notices.ts'
 import { readStatements } from '../../identity/statements-file.ts'
 import { ensureX509File } from '../../identity/x509-file.ts'
-import { checkMemberKey } from '../../network/fixed-members.ts'
+import { checkArbiterKey } from '../../network/fixed-arbiter-nodes.ts'
 import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
 import { readText } from '../../text/read-text.ts'
 import { shellWord } from '../../text/shell-word.ts'
@@ -45,7 +45,7 @@ export async function keyInstall({
   if (node !== config.node || cluster !== config.cluster)
     throw unusable(certificateFile, `it is for ${cluster}/${node}`)
   const next = nextKeyFile(config)
-  checkMemberKey(trust, verified.value)
+  checkArbiterKey(trust, verified.value)
   // A host that replaces a lost one has no current key.
   const present = existsSync(config.keyFile) ? await readKeyFile(config.keyFile) : null
   if (present?.publicKey !== key) {

@@ -14,7 +14,7 @@ import { listen } from '../../api/listen.ts'
 import type { NodeRequest } from '../../api/operator-routes.ts'
 import { readBody } from '../../api/read-body.ts'
 import { serveConsole } from '../../api/serve-console.ts'
-import { CONSOLE_ACTS, DEMO_FAULTS, type DemoFault, type LocalOverview } from '../protocol.ts'
+import { CONSOLE_OPERATIONS, DEMO_FAULTS, type DemoFault, type LocalOverview } from '../protocol.ts'
 import { ownPageOnly, withKey } from './guard.ts'
 import type { Sources } from './sources.ts'
 
@@ -40,7 +40,7 @@ const OF_NODES = ['genesis', 'masters', 'query', 'transactions', 'transactions/:
 
 const faultSchema = z.object({ fault: z.enum(DEMO_FAULTS), cluster: z.string() })
 /** The arbiter checks the rest. */
-const actSchema = z.looseObject({ against: z.int() })
+const operationSchema = z.looseObject({ against: z.int() })
 
 /** @throws BatonError PORT_TAKEN */
 export async function startLocalConsole(options: LocalConsoleOptions): Promise<LocalConsole> {
@@ -73,10 +73,12 @@ function routes({ sources, genesis, steer, report }: LocalConsoleOptions, key: s
   for (const path of [`${NETWORK}/events/newest`, `${CLUSTER}/events/newest`, `${CLUSTER}/switches`]) {
     app.get(path, async (context) => json(await sources.ask(context.req.param('cluster') ?? null, pathOf(context))))
   }
-  for (const act of CONSOLE_ACTS) {
-    app.post(`${CLUSTER}/acts/${act}`, async (context) => {
+  for (const operation of CONSOLE_OPERATIONS) {
+    app.post(`${CLUSTER}/acts/${operation}`, async (context) => {
       return json(
-        await sources.ask(context.req.param('cluster'), pathOf(context), { body: await bodyOf(context, actSchema) }),
+        await sources.ask(context.req.param('cluster'), pathOf(context), {
+          body: await bodyOf(context, operationSchema),
+        }),
       )
     })
   }

@@ -2,24 +2,24 @@
 import type { ClusterId, Hash } from '@baton/shared/ids'
 import type { LogFields } from '@baton/shared/ports/log'
 import type { RefusedRequest } from '../../api/answer.ts'
-import type { Office } from '../../api/office.ts'
+import type { MainThread } from '../../api/main-thread.ts'
 import type { Address, NodeConfig } from '../../config/types.ts'
 import type { NodeLoad } from './transaction-index.ts'
 
-export interface DeskSettings
+export interface ApiThreadSettings
   extends Pick<NodeConfig, 'api' | 'listen' | 'advertise' | 'dataFolder' | 'indexTransactions' | 'fetchHistory'> {
   readonly clusters: readonly ClusterId[]
   readonly genesisResult: Hash
 }
 
-export interface DeskCalls {
+export interface ApiThreadCalls {
   /** @throws BatonError PORT_TAKEN, CONFIG_INVALID */
-  open(settings: DeskSettings): Promise<Address>
+  open(settings: ApiThreadSettings): Promise<Address>
   /** Also after `open` has failed. */
   close(): Promise<void>
 }
 
-export interface OfficeCalls extends Office {
+export interface MainThreadCalls extends MainThread {
   log(level: 'info' | 'warn' | 'error', fields: LogFields, sentence: string): Promise<void>
   refused(request: RefusedRequest): Promise<void>
   certificateExpires(atSeconds: number): Promise<void>

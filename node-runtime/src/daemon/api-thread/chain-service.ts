@@ -1,16 +1,16 @@
-/** What the desk answers from the database alone. */
+/** What the API thread answers from the database alone. */
 import { decidedHeader } from '@baton/shared/core/ledger/proofs/decided-header'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { ChainReader } from '@baton/shared/ports/node-store'
 import type { ChainService } from '../../api/node-service.ts'
-import type { DeskSettings } from './calls.ts'
+import type { ApiThreadSettings } from './calls.ts'
 import { ChainReadings } from './read-chain.ts'
 import type { TransactionIndex } from './transaction-index.ts'
 import { TransactionProofs } from './transaction-proofs.ts'
 
 export function chainService(
   reader: ChainReader,
-  { genesisResult, clusters }: Pick<DeskSettings, 'genesisResult' | 'clusters'>,
+  { genesisResult, clusters }: Pick<ApiThreadSettings, 'genesisResult' | 'clusters'>,
   index: Pick<TransactionIndex, 'find'> | null,
 ): ChainService {
   const proofs = new TransactionProofs(sha256, reader, genesisResult)

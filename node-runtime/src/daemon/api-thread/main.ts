@@ -1,4 +1,4 @@
-/** The desk: the thread that speaks HTTP with clients, and reads the chain for them (API16). */
+/** The API thread: it speaks HTTP with clients, and reads the chain for them (API16). */
 import { constants, getPriority, setPriority } from 'node:os'
 import { parentPort } from 'node:worker_threads'
 import type { LogMethod } from '@baton/shared/ports/log'
@@ -9,36 +9,36 @@ import { type ApiAccess, openAccess } from '../../api/access/access.ts'
 import { reportTo } from '../../api/answer.ts'
 import type { ChainService } from '../../api/node-service.ts'
 import { type ApiServer, serveApi } from '../../api/server.ts'
-import type { DeskCalls, DeskSettings, OfficeCalls } from './calls.ts'
+import type { ApiThreadCalls, ApiThreadSettings, MainThreadCalls } from './calls.ts'
 import { openIndex } from './open-index.ts'
 import type { TransactionIndex } from './transaction-index.ts'
 
-/** Steps of `nice` below the office: about a third of its share of a busy core. */
+/** Steps of `nice` below the main thread: about a third of its share of a busy core. */
 const NICE = 5
 
-if (parentPort !== null) runDesk(parentPort)
+if (parentPort !== null) runApiThread(parentPort)
 
-function runDesk(port: NonNullable<typeof parentPort>): void {
+function runApiThread(port: NonNullable<typeof parentPort>): void {
   let reader: ReturnType<typeof openReadOnlyChain> | undefined
   let access: ApiAccess | undefined
   let api: ApiServer | undefined
   let index: TransactionIndex | null = null
-  yieldToOffice()
-  const calls: DeskCalls = {
+  yieldToMainThread()
+  const calls: ApiThreadCalls = {
     async open(settings) {
       const log = { info: logAs('info'), warn: logAs('warn'), error: logAs('error') }
       reader = openReadOnlyChain(settings.dataFolder)
       access = await openAccess(settings, {
         log,
-        expires: (atSeconds) => void office.certificateExpires(atSeconds),
+        expires: (atSeconds) => void mainThread.certificateExpires(atSeconds),
         renew: (tls) => api?.renew(tls),
       })
-      index = openIndex(settings, reader, office, log)
-      api = await serveApi(office, onDemand(reader, settings, index), {
+      index = openIndex(settings, reader, mainThread, log)
+      api = await serveApi(mainThread, onDemand(reader, settings, index), {
         listen: settings.listen.api,
         access,
         report: reportTo(log),
-        refused: (request) => void office.refused(request),
+        refused: (request) => void mainThread.refused(request),
       })
       index?.start()
       return api.address
@@ -50,26 +50,26 @@ function runDesk(port: NonNullable<typeof parentPort>): void {
       reader?.close()
     },
   }
-  const office = connectThreads<OfficeCalls>(port, calls)
+  const mainThread = connectThreads<MainThreadCalls>(port, calls)
 
-  function logAs(level: Parameters<OfficeCalls['log']>[0]): LogMethod {
-    return (fields, sentence) => void office.log(level, fields, sentence)
+  function logAs(level: Parameters<MainThreadCalls['log']>[0]): LogMethod {
+    return (fields, sentence) => void mainThread.log(level, fields, sentence)
   }
 }
 
 /** Only Linux has a priority for each thread. Elsewhere this would lower the whole process. */
-function yieldToOffice(): void {
+function yieldToMainThread(): void {
   if (process.platform !== 'linux') return
   try {
     setPriority(Math.min(constants.priority.PRIORITY_LOW, getPriority() + NICE))
   } catch {
-    // A filter of system calls may forbid it. The desk then has the priority of the office.
+    // A filter of system calls may forbid it. The API thread then has the priority of the main thread.
   }
 }
 
 function onDemand(
   reader: ChainReader,
-  settings: DeskSettings,
+  settings: ApiThreadSettings,
   index: TransactionIndex | null,
 ): () => Promise<ChainService> {
   let made: Promise<ChainService> | undefined

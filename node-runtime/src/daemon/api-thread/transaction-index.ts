@@ -1,5 +1,5 @@
 /**
- * Finds transactions by sender, account and key, on the desk. It follows the executed blocks in short slices, also those from before it existed, and nothing waits
+ * Finds transactions by sender, account and key, on the API thread. It follows the executed blocks in short slices, also those from before it existed, and nothing waits
  * for it. When it fails, the node goes on without it, and it tries again later.
  */
 import { decodeStoredBlock } from '@baton/shared/codec/block'
@@ -19,7 +19,7 @@ import { numberOf, placeOf, rangeOf, termsOf } from './index-terms.ts'
 
 /** What decides how much time and space the index may take. */
 export interface NodeLoad {
-  /** The office has little time left. */
+  /** The main thread has little time left. */
   readonly isBusy: boolean
   /** Of the folder's disk; null while it is not known. */
   readonly room: DiskRoom | null
@@ -115,16 +115,16 @@ export class TransactionIndex {
   }
 
   #again(ms: number): void {
-    this.#timer = setTimeout(() => void this.#turn(), ms)
+    this.#timer = setTimeout(() => void this.#advance(), ms)
     this.#timer.unref()
   }
 
-  async #turn(): Promise<void> {
+  async #advance(): Promise<void> {
     const timer = this.#timer
     const { isBusy, room } = await this.#ports.load()
     if (this.#timer !== timer) return
     this.#mayGrow = room === null || room.free >= Math.min(room.size * LIMITS.indexFreePart, LIMITS.indexFreeBytes)
-    // Blocks come first. One slice is made all the same, so that the index never stands still.
+    // Blocks come first. One slice is made all the same, so that the index never stalls.
     const hasMore = this.#grow()
     if (!this.#mayGrow) this.#again(LIMITS.indexRetryMs)
     else this.#again(hasMore ? (isBusy ? LIMITS.indexBusyMs : LIMITS.indexPauseMs) : LIMITS.indexLookMs)
@@ -228,7 +228,7 @@ export class TransactionIndex {
       if (isSpoilt) deleteIndexFile(folder)
       this.#open = this.#opened()
     } catch {
-      // The next turn tries again.
+      // It is tried again later.
     }
   }
 

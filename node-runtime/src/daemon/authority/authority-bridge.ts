@@ -38,11 +38,11 @@ export interface AuthorityBridgePorts {
   readonly notices: () => readonly Jws[]
   readonly onNotices: (notices: readonly Jws[]) => Promise<void>
   /** Called with the nodes of the cluster, at every change. */
-  readonly onMembers: (members: RegistryView['members']) => Promise<void>
+  readonly onClusterNodes: (nodes: RegistryView['members']) => Promise<void>
   /**
    * MJ1: set when arbiter nodes keep the registry of the cluster; what the control plane says about it is then ignored. Null: the authority keeps it.
    */
-  readonly members: EdgeOfMembers | null
+  readonly arbiterNode: ArbiterNodeHandler | null
   /** ID9. */
   readonly twins?: TwinWatch['authority']
   /** Undefined without a foreign engine. */
@@ -50,7 +50,7 @@ export interface AuthorityBridgePorts {
 }
 
 /** What arbiter nodes learn from the control plane, which mirrors their registry and submits requests, and about the keys of their owner. */
-export interface EdgeOfMembers {
+export interface ArbiterNodeHandler {
   onUp(): void
   onAsk(ask: Extract<FromAuthority, { readonly t: 'ask' }>): void
   onForeignSilence(silence: SilenceElsewhere): void
@@ -88,8 +88,8 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
 
   /** MJ1: the control plane grants nothing to an arbiter node, so its challenges are not stored. */
   onChallenge: ControlLinkHandler['onChallenge'] = (challenge) => {
-    const { members, enqueue } = this.#ports
-    if (members !== null) return Promise.resolve()
+    const { arbiterNode, enqueue } = this.#ports
+    if (arbiterNode !== null) return Promise.resolve()
     return new Promise((answer) => {
       this.#challenged = { challenge, answer }
       enqueue({ kind: 'challenged', challenge })
@@ -108,9 +108,9 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
     this.#ports.twins?.welcomed()
     // Revocations first: the statements shown next may complete a restore, and it must not grant anything to a revoked node (RG8).
     this.tellNotices(this.#ports.notices())
-    const { members } = this.#ports
-    if (members !== null) {
-      members.onUp()
+    const { arbiterNode } = this.#ports
+    if (arbiterNode !== null) {
+      arbiterNode.onUp()
       this.#next(() => this.#learnTable(welcome.masters))
       return
     }
@@ -129,7 +129,7 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
 
   /** The keys that statements are checked against have changed. */
   learnAgain(): void {
-    this.#ports.members?.keysChanged()
+    this.#ports.arbiterNode?.keysChanged()
     this.#next(async () => {
       const table = this.#unverified
       this.#unverified = null
@@ -140,18 +140,18 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
 
   onDown = (why: string): void => {
     this.#ports.twins?.unreachable()
-    const { members, log } = this.#ports
+    const { arbiterNode, log } = this.#ports
     const meanwhile =
-      members === null
+      arbiterNode === null
         ? 'the chain does not need it, but a failover has to wait'
         : 'the arbiter nodes of this cluster continue without it'
     const what = this.#refusal === null ? 'the control plane is out of reach' : 'the control plane refuses this node'
     log.warn({ event: 'authority-down', why }, `${what} (${why}): ${meanwhile}`)
-    if (members === null) this.#next(async () => this.#ports.enqueue({ kind: 'authority', up: false }))
+    if (arbiterNode === null) this.#next(async () => this.#ports.enqueue({ kind: 'authority', up: false }))
   }
 
   onState = (state: RegistryView): void => {
-    if (this.#ports.members === null) this.#next(() => this.#views.learn(state))
+    if (this.#ports.arbiterNode === null) this.#next(() => this.#views.learn(state))
   }
 
   onMasters = (table: Jws): void => this.#next(() => this.#learnTable(table))
@@ -159,17 +159,18 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
   onNotices = (notices: readonly Jws[]): void => this.#next(() => this.#ports.onNotices(notices))
 
   onSessionClosed: ControlLinkHandler['onSessionClosed'] = (node) => {
-    if (this.#ports.members !== null) return
+    if (this.#ports.arbiterNode !== null) return
     this.#next(async () => this.#ports.enqueue({ kind: 'sessionClosed', node }))
   }
 
   onHeard: ControlLinkHandler['onHeard'] = ({ report, version }) => {
-    if (this.#ports.members === null) this.#ports.enqueue({ kind: 'heardByAuthority', report, version })
+    if (this.#ports.arbiterNode === null) this.#ports.enqueue({ kind: 'heardByAuthority', report, version })
   }
 
-  onAsk: ControlLinkHandler['onAsk'] = (ask) => this.#ports.members?.onAsk(ask)
+  onAsk: ControlLinkHandler['onAsk'] = (ask) => this.#ports.arbiterNode?.onAsk(ask)
 
-  onForeignSilence: ControlLinkHandler['onForeignSilence'] = (silence) => this.#ports.members?.onForeignSilence(silence)
+  onForeignSilence: ControlLinkHandler['onForeignSilence'] = (silence) =>
+    this.#ports.arbiterNode?.onForeignSilence(silence)
 
   onRefused = (code: string, why: string): void => {
     this.#refusal = { code, why }
@@ -180,7 +181,7 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
   report: Arbiter['report'] = (report) => void this.#link?.send({ ...report, engine: this.#ports.engine?.() })
 
   async claim(request: number, claim: Claim): Promise<void> {
-    // On this thread: the claim then leaves in the turn in which it was decided.
+    // On this thread: the claim then leaves in the iteration in which it was decided.
     const key = KeyObject.from(this.#ports.privateKey)
     const statement = await signStatementWith('claim', claim, async (message) => sign(null, message, key))
     let reply = await this.#ask({ t: 'claim', claim: statement })

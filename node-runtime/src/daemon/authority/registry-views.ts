@@ -12,7 +12,7 @@ export interface RegistryViewsPorts {
   readonly credentials: Credentials
   readonly enqueue: (input: NodeInput) => void
   /** Called with the nodes of the cluster, at every change. */
-  readonly onMembers: (members: RegistryView['members']) => Promise<void>
+  readonly onClusterNodes: (nodes: RegistryView['members']) => Promise<void>
   readonly log: Log
   /** Where the views come from, for the log. */
   readonly shownBy: string
@@ -36,7 +36,7 @@ export class RegistryViews {
     const syncSet = await this.#syncSetIn(view)
     const verified = { ...(reshape === null ? {} : { reshape }), ...(syncSet === null ? {} : { syncSet }) }
     this.#ports.enqueue({ kind: 'view', view, ...verified })
-    await this.#ports.onMembers(view.members)
+    await this.#ports.onClusterNodes(view.members)
   }
 
   async learnGrant(view: RegistryView): Promise<void> {

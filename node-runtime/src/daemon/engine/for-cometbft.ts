@@ -16,7 +16,7 @@ import type { SignAnswer } from '../../engines/cometbft/signer.ts'
 import type { PeerWire } from '../peers/peer-wire.ts'
 import type { Alerts } from '../status/alerts.ts'
 import { SharedKey } from './shared-key.ts'
-import { SignDesk } from './sign-desk.ts'
+import { SignRequests } from './sign-requests.ts'
 import { SignerPast } from './signer-past.ts'
 import { awaitTakeover } from './takeover-wait.ts'
 
@@ -46,10 +46,10 @@ export interface CometbftPorts {
 /** @throws BatonError CONFIG_INVALID */
 export function engineForCometbft(config: CometbftConfig, ports: CometbftPorts): SigningEngine {
   const { dataFolder, state, enqueue, changed, metrics, log } = ports
-  const desk = new SignDesk(enqueue)
+  const requests = new SignRequests(enqueue)
   const past = new SignerPast({
     state,
-    desk,
+    requests,
     home: config.home,
     dataFolder,
     behind: () => engine.behind(),
@@ -67,7 +67,7 @@ export function engineForCometbft(config: CometbftConfig, ports: CometbftPorts):
     if (objection !== null && before === null) {
       log.warn({ event: 'signs-nothing', why: objection }, `nothing is signed for the engine: ${objection}`)
     }
-    return objection === null ? desk.sign(request) : { signs: false, why: objection, last: null }
+    return objection === null ? requests.sign(request) : { signs: false, why: objection, last: null }
   }
   const file = new KeyFile(config)
   const engine = new CometbftEngine({
@@ -124,16 +124,16 @@ export function engineForCometbft(config: CometbftConfig, ports: CometbftPorts):
     },
     demote() {
       isPromoted = false
-      desk.mastershipEnded()
+      requests.mastershipEnded()
       engine.demote()
     },
     async stop() {
       key.stop()
-      desk.mastershipEnded()
+      requests.mastershipEnded()
       await engine.stop()
     },
     heldBack: () => (isLeading(state()) ? past.objection : null),
-    take: (send) => desk.take(send),
+    take: (send) => requests.take(send),
   }
 }
 

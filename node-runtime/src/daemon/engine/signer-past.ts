@@ -8,11 +8,11 @@ import { comparePlaces, type SignPlace } from '@baton/shared/core/signer/sign-ru
 import { signedInFile } from '../../engines/cometbft/home.ts'
 import { deleteOrder, hasOrder, isOutdated, readOrder } from '../../engines/cometbft/order-file.ts'
 import type { SignedChain } from '../../engines/cometbft/rpc.ts'
-import type { SignDesk } from './sign-desk.ts'
+import type { SignRequests } from './sign-requests.ts'
 
 export interface SignerPastPorts {
   readonly state: () => NodeState
-  readonly desk: Pick<SignDesk, 'signedBefore'>
+  readonly requests: Pick<SignRequests, 'signedBefore'>
   /** Of the CometBFT node. */
   readonly home: string
   readonly dataFolder: string
@@ -79,7 +79,7 @@ export class SignerPast {
     }
     if (order !== null) deleteOrder(dataFolder)
     const before = signStateOf(state())
-    if (before.lost) return `the cluster has lost the record of what it signed: ${REMEDY}`
+    if (before.lost) return `the cluster has lost the log of what it signed: ${REMEDY}`
     const inFile = before.last === null ? signedInFile(home) : null
     if (inFile !== null) {
       const told = await this.#tell(inFile)
@@ -95,7 +95,7 @@ export class SignerPast {
   }
 
   async #tell(place: SignPlace): Promise<string | null> {
-    const told = await this.#ports.desk.signedBefore(place, null)
+    const told = await this.#ports.requests.signedBefore(place, null)
     return told.signs ? null : told.why
   }
 }

@@ -1,5 +1,5 @@
 /**
- * CometBFT asks for each vote once. If a standby refuses it just before it takes over, the vote is lost, and a chain that needs it stands still. So the
+ * CometBFT asks for each vote once. If a standby refuses it just before it takes over, the vote is lost, and a chain that needs it stalls. So the
  * standby of a dead master lets a request wait. The rules of SG1 to SG3 apply after the wait.
  */
 import { setTimeout as sleep } from 'node:timers/promises'

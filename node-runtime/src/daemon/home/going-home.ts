@@ -10,7 +10,7 @@ import type { PeerLinks } from '@baton/shared/ports/peer-links'
 import type { NodeConfig } from '../../config/types.ts'
 import type { Arbiter } from '../authority/arbiter.ts'
 import type { Reason } from '../status/health.ts'
-import { amiss, heirAt } from './amiss.ts'
+import { heirAt, obstacleOf } from './obstacle.ts'
 import { firstSight, type Memory, type Sight, waitMs, wayHome } from './way-home.ts'
 
 const LOOK_MS = 1_000
@@ -61,10 +61,7 @@ export class GoingHome {
     if (before.heir === null && memory.heir !== null) this.#announce(memory)
     if (goes === null) return
     const why = `${config.cluster} goes home to site ${this.#home()}`
-    log.info(
-      { event: 'goes-home', to: goes },
-      `${why}: nothing is amiss, so ${goes} takes over in a planned switchover`,
-    )
+    log.info({ event: 'goes-home', to: goes }, `${why}: all is well, so ${goes} takes over in a planned switchover`)
     const id = randomBytes(16).toString('base64url')
     void arbiter.switchover({ token: state().guard.token, id, to: goes, why })
   }
@@ -76,7 +73,7 @@ export class GoingHome {
     const minutes = Math.ceil(waitMs(memory, homeAfterMs) / 60_000)
     const sentence = memory.sentHere
       ? `${cluster} stays at site ${site}, where a planned switchover has put it, until a node at site ${this.#home()} was away`
-      : `${cluster} goes home to site ${this.#home()} once nothing has been amiss for ${minutes} min`
+      : `${cluster} goes home to site ${this.#home()} once all has been well for ${minutes} min`
     log.info({ event: 'home-ready', standby: memory.heir }, sentence)
   }
 
@@ -87,10 +84,10 @@ export class GoingHome {
   #sight(): Sight {
     const { config, clock, links, alerts } = this.#ports
     const state = this.#ports.state()
-    const members = state.election.view?.members ?? []
+    const nodes = state.election.view?.members ?? []
     const home = this.#home()
-    const there = new Set(members.flatMap(({ node, site }) => (site === home ? [node] : [])))
-    if (home !== null && members.length > 0 && there.size === 0) this.#warn(home)
+    const there = new Set(nodes.flatMap(({ node, site }) => (site === home ? [node] : [])))
+    if (home !== null && nodes.length > 0 && there.size === 0) this.#warn(home)
     const time = { now: clock.now(), wallClock: clock.wallNow() }
     const away = home !== null && home !== config.site && isLeading(state)
     return {
@@ -101,7 +98,7 @@ export class GoingHome {
       grants: new Map([...state.masterships].map(([cluster, { credential }]) => [cluster, credential.grant])),
       links: new Map(links.open().flatMap((link) => (there.has(link.node) ? [[link.node, link]] : []))),
       heir: away ? heirAt(state, home) : null,
-      amiss: away ? amiss(state, alerts(), time) : null,
+      obstacle: away ? obstacleOf(state, alerts(), time) : null,
     }
   }
 

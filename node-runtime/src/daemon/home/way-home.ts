@@ -8,9 +8,9 @@ import { LIMITS } from '@baton/shared/limits'
 /** What a node sees at one moment. */
 export interface Sight {
   readonly now: Instant
-  /** Decides whose turn it is, so the clocks of the masters must agree within half a turn. */
+  /** Decides whose slot it is, so the clocks of the masters must agree within half a slot. */
   readonly wallClock: UnixMs
-  /** How long nothing may be amiss before a master goes home. */
+  /** How long there must be no obstacle before a master goes home. */
   readonly afterMs: Ms
   readonly cluster: ClusterId
   /** All clusters, in the order of genesis. */
@@ -21,13 +21,13 @@ export interface Sight {
   readonly links: ReadonlyMap<NodeId, object>
   /** The standby at home that could take over; null: there is none, or this node is not a master away from home. */
   readonly heir: NodeId | null
-  /** Why this is no time for a planned switch; null: nothing is amiss. */
-  readonly amiss: string | null
+  /** Why this is no time for a planned switch; null: there is no obstacle. */
+  readonly obstacle: string | null
 }
 
 /** What a node remembers from one sight to the next. */
 export interface Memory extends Pick<Sight, 'grants' | 'links' | 'heir'> {
-  /** Since when nothing was amiss, and this cluster and its home site were the same. */
+  /** Since when there was no obstacle, and this cluster and its home site were the same. */
   readonly calmSince: Instant
   /** When this node saw its cluster change its master, oldest first. */
   readonly switches: readonly Instant[]
@@ -39,8 +39,8 @@ export interface Memory extends Pick<Sight, 'grants' | 'links' | 'heir'> {
 
 /** More changes than this do not lengthen the wait. */
 const SWITCHES_MAX = 24
-/** A turn takes a minute. A cluster asks in the first half of its turn, so its switch has ended, or was dropped, before the next turn. */
-const TURNS_PER_WAIT = 5
+/** A slot takes a minute. A cluster asks in the first half of its slot, so its switch has ended, or was dropped, before the next slot. */
+const SLOTS_PER_WAIT = 5
 
 export function firstSight(sight: Pick<Sight, 'now' | 'grants' | 'links' | 'heir'>): Memory {
   const { now, grants, links, heir } = sight
@@ -54,17 +54,17 @@ export function wayHome(before: Memory, sight: Sight): { readonly memory: Memory
   if (heir === null || memory.sentHere || sight.now - memory.calmSince < waitMs(memory, sight.afterMs)) {
     return { memory, goes: null }
   }
-  if (!isItsTurn(memory, sight)) return { memory, goes: null }
-  // If nothing comes of it, something was amiss, and the wait begins again.
+  if (!isItsSlot(memory, sight)) return { memory, goes: null }
+  // If nothing comes of it, there was an obstacle, and the wait begins again.
   return { memory: { ...memory, calmSince: sight.now }, goes: heir }
 }
 
 function remember(before: Memory, sight: Sight): Memory {
-  const { now, cluster, grants, links, heir, amiss } = sight
+  const { now, cluster, grants, links, heir, obstacle } = sight
   const switched = [...grants].filter(([of, grant]) => before.grants.has(of) && before.grants.get(of) !== grant)
   const own = switched.some(([of]) => of === cluster)
   const moved = !sameLinks(before.links, links)
-  const calm = amiss === null && !own && !moved && before.heir === heir
+  const calm = obstacle === null && !own && !moved && before.heir === heir
   const recent = before.switches.filter((at) => now - at < LIMITS.homeForgetMs)
   return {
     grants,
@@ -84,11 +84,11 @@ export function waitMs({ switches }: Memory, afterMs: Ms): number {
 }
 
 /** One cluster at a time goes home: nodes need not agree on anything for that but the time. */
-function isItsTurn({ lastSwitchAt }: Memory, { now, wallClock, afterMs, cluster, clusters }: Sight): boolean {
-  const turnMs = afterMs / TURNS_PER_WAIT
-  if (lastSwitchAt !== null && now - lastSwitchAt < turnMs / 2) return false
-  const turn = Math.floor(wallClock / turnMs)
-  return clusters[turn % clusters.length] === cluster && wallClock - turn * turnMs < turnMs / 2
+function isItsSlot({ lastSwitchAt }: Memory, { now, wallClock, afterMs, cluster, clusters }: Sight): boolean {
+  const slotMs = afterMs / SLOTS_PER_WAIT
+  if (lastSwitchAt !== null && now - lastSwitchAt < slotMs / 2) return false
+  const slot = Math.floor(wallClock / slotMs)
+  return clusters[slot % clusters.length] === cluster && wallClock - slot * slotMs < slotMs / 2
 }
 
 function sameLinks(a: Sight['links'], b: Sight['links']): boolean {

@@ -1,4 +1,4 @@
-/** LE19: a node stops before the first height whose rules its program does not know, and says so from the moment when the members have agreed on it. */
+/** LE19: a node stops before the first height whose ledger rules its program does not know, and says so from the moment when the members have agreed on it. */
 import type { ChainState } from '@baton/shared/core/ledger/chain'
 import { isBeyondRules, unknownRules } from '@baton/shared/core/ledger/execution/rules-votes'
 import { BatonError } from '@baton/shared/errors'
@@ -7,7 +7,7 @@ import { BatonError } from '@baton/shared/errors'
 export function rulesEnd(chain: ChainState): BatonError | null {
   if (!isBeyondRules(chain)) return null
   const { version, from } = unknownRules(chain.votes)!
-  const what = `from height ${from} on, the chain follows version ${version} of its rules, which this program does not know`
+  const what = `from height ${from} on, the chain follows version ${version} of the ledger rules, which this program does not know`
   return new BatonError('RULES_UNKNOWN', what, {
     remedy: 'install the newest Baton on this host, then start the node again',
     details: { version, from },

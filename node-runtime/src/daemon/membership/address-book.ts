@@ -49,11 +49,11 @@ export class AddressBook {
     return changed
   }
 
-  learnMembers(members: readonly MemberView[]): boolean {
+  learnClusterNodes(nodes: readonly MemberView[]): boolean {
     const { cluster } = this.#ports
     return this.learn(
       cluster,
-      members.map(({ node, peerAddress }) => ({ node, address: peerAddress })),
+      nodes.map(({ node, peerAddress }) => ({ node, address: peerAddress })),
     )
   }
 

@@ -57,7 +57,7 @@ export class Membership {
   readonly #notices: NodeNotices
   readonly #watch: CertificateWatch
   /** Certificates of the nodes of this cluster, from the registry, verified to the owner. */
-  readonly #members = new Map<NodeId, NodeCertificate>()
+  readonly #clusterNodes = new Map<NodeId, NodeCertificate>()
   #certificate: Jws
   /** The revoked nodes as last reported to the node's machine (ID8). */
   #revoked: ReadonlySet<NodeId> = new Set()
@@ -132,7 +132,7 @@ export class Membership {
     if (master?.node === node && master.key === key) return null
     const revocation = this.#notices.revocations.of(certificate)
     if (revocation !== null) return { reason: 'revoked', why: `its owner revoked it: ${revocation.reason}` }
-    const known = this.#members.get(node)
+    const known = this.#clusterNodes.get(node)
     if (known !== undefined && replacedBy(known, certificate)) {
       return { reason: 'replaced', why: `the owner has signed a later certificate for ${node}` }
     }
@@ -212,17 +212,17 @@ export class Membership {
   }
 
   /** Takes the nodes of this cluster from the registry, which has those that joined after the configuration was written. */
-  async onMembers(members: readonly MemberView[]): Promise<void> {
+  async onClusterNodes(nodes: readonly MemberView[]): Promise<void> {
     const { cluster } = this.#ports.config
     let proven = false
-    for (const { node, certificate } of members) {
+    for (const { node, certificate } of nodes) {
       const verified = await this.#ports.verify(certificate)
       if (!verified.ok || verified.value.node !== node || verified.value.cluster !== cluster) continue
-      this.#members.set(node, verified.value)
+      this.#clusterNodes.set(node, verified.value)
       proven = this.book.prove(node, cluster) || proven
     }
     this.#learnRevoked()
-    const learned = this.book.learnMembers(members)
+    const learned = this.book.learnClusterNodes(nodes)
     if (learned || proven) this.#dialBook()
     if (!learned) return
     const roster: Roster = { t: 'roster', nodes: this.book.own(), notices: [] }
@@ -260,7 +260,7 @@ export class Membership {
   /** The newest certificate of each node of this cluster, from the registry, the links and the last grant. */
   #newestCertificates(): ReadonlyMap<NodeId, NodeCertificate> {
     const { config, links, state } = this.#ports
-    const newest = new Map(this.#members)
+    const newest = new Map(this.#clusterNodes)
     const learn = (certificate: NodeCertificate) => {
       const known = newest.get(certificate.node)
       const own = certificate.cluster === config.cluster

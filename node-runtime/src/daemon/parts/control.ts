@@ -8,8 +8,8 @@ import type { ControlLink } from '@baton/shared/ports/control-link'
 import type { PeerLinks } from '@baton/shared/ports/peer-links'
 import type { EngineReport } from '@baton/shared/protocol/engine-report'
 import { controlLink } from '../../adapters/control-link.ts'
-import type { MemberBridge } from '../arbiter/member-bridge.ts'
-import { type MemberParts, openMember } from '../arbiter/open-member.ts'
+import type { ArbiterNode } from '../arbiter/arbiter-node.ts'
+import { type ArbiterNodeParts, openArbiterNode } from '../arbiter/open-arbiter-node.ts'
 import { AuthorityBridge } from '../authority/authority-bridge.ts'
 import { ClaimRelay } from '../authority/claim-relay.ts'
 import { type FindingsReporter, findingsReporter } from '../authority/findings-reporter.ts'
@@ -27,7 +27,7 @@ export interface ControlPart {
   readonly bridge: AuthorityBridge
   readonly relay: ClaimRelay
   /** MJ1; null: the authority keeps the registry. */
-  readonly member: MemberBridge | null
+  readonly arbiterNode: ArbiterNode | null
   readonly clocks: ClockWatch
   readonly results: ResultReporter
   readonly findings: FindingsReporter
@@ -42,7 +42,7 @@ export interface ControlNeeds {
   readonly send: PeerWire['send']
   readonly linked: PeerLinks['open']
   /** Reports that a message of a peer was refused. */
-  readonly refused: MemberParts['refused']
+  readonly refused: ArbiterNodeParts['refused']
   /** Undefined when the chain is Baton's own. */
   readonly engineReport: () => EngineReport | undefined
   readonly fail: (error: unknown) => void
@@ -60,7 +60,7 @@ export function controlPart(base: Base, needs: ControlNeeds): ControlPart {
     isRevoked: (other) => membership.isRevoked(other),
     bring: (claim, certificate) => control.relay(claim, certificate),
   })
-  const member = openMember({
+  const arbiterNode = openArbiterNode({
     config,
     identity,
     notices,
@@ -86,8 +86,8 @@ export function controlPart(base: Base, needs: ControlNeeds): ControlPart {
     log,
     notices: () => membership.notices(),
     onNotices: (taken) => membership.takeNotices(taken, null),
-    onMembers: (members) => membership.onMembers(members),
-    members: member,
+    onClusterNodes: (nodes) => membership.onClusterNodes(nodes),
+    arbiterNode,
     twins: twins.authority,
     engine: engineReport,
   })
@@ -107,12 +107,12 @@ export function controlPart(base: Base, needs: ControlNeeds): ControlPart {
     control,
     bridge,
     relay,
-    member,
+    arbiterNode,
     clocks,
     results,
     findings,
     stop() {
-      member?.stop()
+      arbiterNode?.stop()
       poll.stop()
       results.stop()
       findings.stop()

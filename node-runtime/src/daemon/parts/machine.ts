@@ -24,7 +24,7 @@ export interface MachinePart {
 
 export interface MachineNeeds extends Pick<OutboxPorts, 'engine' | 'fetchesBlocks'> {
   readonly transactions: Pick<TransactionPart, 'mempool' | 'filler' | 'gossip' | 'submissions'>
-  readonly control: Pick<ControlPart, 'bridge' | 'member' | 'clocks' | 'results' | 'findings'>
+  readonly control: Pick<ControlPart, 'bridge' | 'arbiterNode' | 'clocks' | 'results' | 'findings'>
   readonly peers: Pick<PeerPart, 'links' | 'wire' | 'blocks' | 'inbox'>
   /** Called with each event of the machine, after it is counted and logged. */
   readonly observe: DriverPorts['observe']
@@ -37,7 +37,7 @@ export function machinePart(base: Base, needs: MachineNeeds): MachinePart {
   const { config, log, clock, identity, application, metrics, store, credentials, refusals, core, chain } = base
   const { engine, fetchesBlocks, observe, onStall, fail } = needs
   const { mempool, filler, gossip, submissions } = needs.transactions
-  const { bridge, member, clocks, results, findings } = needs.control
+  const { bridge, arbiterNode, clocks, results, findings } = needs.control
   const { links, wire, blocks, inbox } = needs.peers
   const outbox = new Outbox({
     state: () => driver.state,
@@ -45,7 +45,7 @@ export function machinePart(base: Base, needs: MachineNeeds): MachinePart {
     privateKey: identity.keys.privateKey,
     links,
     wire,
-    arbiter: member ?? bridge,
+    arbiter: arbiterNode ?? bridge,
     signer: nodeSigner(identity.keys),
     blocks,
     credentials,

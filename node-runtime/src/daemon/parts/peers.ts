@@ -3,7 +3,7 @@ import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { ErrorCode } from '@baton/shared/errors'
 import type { NodeId } from '@baton/shared/ids'
 import { peerLinks, type TlsLinks } from '../../adapters/peer-links.ts'
-import type { MemberBridge } from '../arbiter/member-bridge.ts'
+import type { ArbiterNode } from '../arbiter/arbiter-node.ts'
 import type { ClaimRelay } from '../authority/claim-relay.ts'
 import { linkHandler } from '../link-handler.ts'
 import type { Membership } from '../membership/membership.ts'
@@ -35,12 +35,12 @@ export interface PeerNeeds extends Pick<PeerInboxPorts, 'state' | 'enqueue' | 'o
   readonly twins: Pick<TwinWatch, 'peers' | 'ofLinks'>
   readonly transactions: Pick<TransactionPart, 'mempool' | 'filler' | 'gossip' | 'submissions' | 'verifier'>
   readonly relay: Pick<ClaimRelay, 'onPeer'>
-  readonly member: MemberBridge | null
+  readonly arbiterNode: ArbiterNode | null
 }
 
 export function peerPart(base: Base, needs: PeerNeeds): PeerPart {
   const { config, clock, notices, identity, credentials, metrics, refusals, origin } = base
-  const { membership, twins, relay, member, state, enqueue, take, onState, onEngineKey } = needs
+  const { membership, twins, relay, arbiterNode, state, enqueue, take, onState, onEngineKey } = needs
   const { mempool, filler, gossip, submissions, verifier } = needs.transactions
   const journal = config.voteJournal ? new VoteJournal(config.dataFolder) : null
   const greetings = new Greetings({ genesis: origin.genesis, refusals })
@@ -77,7 +77,7 @@ export function peerPart(base: Base, needs: PeerNeeds): PeerPart {
     onRoster: (from, message) => membership.onRoster(from, message),
     onState,
     onEngineKey,
-    onArbiter: (from, message) => member?.onPeer(from, message),
+    onArbiter: (from, message) => arbiterNode?.onPeer(from, message),
     onHeartbeat: heartbeatGaps({ state, now: clock.now, metrics }),
     wallNow: clock.wallNow,
     onWantHeight: (from) => gossip.offer(from, mempool.transactions()),
@@ -99,7 +99,7 @@ export function peerPart(base: Base, needs: PeerNeeds): PeerPart {
       filler.hurry()
       greetings.onFarewell(peer, said)
     },
-    member,
+    arbiterNode,
     twins: twins.peers,
   })
   const links: TlsLinks = peerLinks({

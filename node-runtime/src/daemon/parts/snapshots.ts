@@ -5,7 +5,7 @@ import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { NodeId } from '@baton/shared/ids'
 import type { PeerLinks } from '@baton/shared/ports/peer-links'
 import type { StatePage, WantState } from '@baton/shared/protocol/peer'
-import type { ClientTurns } from '../../api/client-turns.ts'
+import type { TimeSlices } from '../../api/time-slices.ts'
 import type { PeerWire } from '../peers/peer-wire.ts'
 import { HistoryFetcher } from '../snapshots/history-fetcher.ts'
 import { StateQuestions } from '../snapshots/state-questions.ts'
@@ -25,21 +25,21 @@ export interface SnapshotNeeds {
   readonly state: () => NodeState
   readonly send: PeerWire['send']
   readonly linked: PeerLinks['open']
-  readonly turns: ClientTurns
+  readonly slices: TimeSlices
   /** Starts this node again, with the state that it has taken from a peer. */
   readonly restart: () => void
 }
 
 export function snapshotPart(base: Base, needs: SnapshotNeeds): SnapshotPart {
   const { config, log, notices, store, credentials, genesisState } = base
-  const { state, send, linked, turns, restart } = needs
+  const { state, send, linked, slices, restart } = needs
   const here = { folder: config.dataFolder, state, hash: sha256, log }
   const server = new StateServer({
     ...here,
     store,
     send,
     genesisResult: genesisState.tip.result,
-    turns,
+    slices,
   })
   const questions = new StateQuestions(send)
   const asking = { genesis: notices.trust, links: linked, credentials, questions }

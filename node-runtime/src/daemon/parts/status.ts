@@ -32,7 +32,7 @@ export interface StatusNeeds {
   readonly commitExecuted: () => void
   readonly membership: Membership
   readonly mempool: Mempool
-  readonly control: Pick<ControlPart, 'control' | 'member' | 'clocks' | 'bridge'>
+  readonly control: Pick<ControlPart, 'control' | 'arbiterNode' | 'clocks' | 'bridge'>
   readonly peers: Pick<PeerPart, 'links' | 'greetings'>
   /** Null when the chain is Baton's own. */
   readonly engine: Pick<EnginePart, 'behind' | 'signsNothing'> | null
@@ -41,11 +41,11 @@ export interface StatusNeeds {
 export function statusPart(base: Base, needs: StatusNeeds): StatusPart {
   const { config, log, clock, notices, application, metrics, store, refusals } = base
   const { state, commitExecuted, membership, mempool, engine } = needs
-  const { control, member, clocks, bridge } = needs.control
+  const { control, arbiterNode, clocks, bridge } = needs.control
   const { links, greetings } = needs.peers
   const disk = new DiskRoomWatch(config.dataFolder)
   const chain = new ChainWatch({ state, ...clock })
-  const watched = { control, member, membership, disk, clocks }
+  const watched = { control, arbiterNode, membership, disk, clocks }
   const { alerts, webhook } = nodeAlerts({ config, clock, state, ...watched, engine, chain, bridge, metrics, log })
   const service = nodeService({
     config,
@@ -58,7 +58,7 @@ export function statusPart(base: Base, needs: StatusNeeds): StatusPart {
     mempool,
     now: clock.now,
     authorityConnected: () => control.connected,
-    member,
+    arbiterNode,
     metrics: () => renderMetrics(metrics, state(), { links, mempool, ...watched }),
     progress: () => chain.progress(),
     reasons: () => alerts.reasons(),

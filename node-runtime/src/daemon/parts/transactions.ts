@@ -4,8 +4,8 @@ import type { NodeInput } from '@baton/shared/core/node/io'
 import type { NodeState } from '@baton/shared/core/node/state'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import { ed25519Verifier } from '../../adapters/verifier/verifier.ts'
-import { ClientTurns } from '../../api/client-turns.ts'
 import type { TransactionService } from '../../api/node-service.ts'
+import { TimeSlices } from '../../api/time-slices.ts'
 import type { PeerWire } from '../peers/peer-wire.ts'
 import { foreignMasters } from '../status/known-masters.ts'
 import { BlockFiller } from '../transactions/block-filler.ts'
@@ -23,7 +23,7 @@ export interface TransactionPart {
   /** For the API. */
   readonly service: TransactionService
   /** The share of the thread that clients get. */
-  readonly turns: ClientTurns
+  readonly slices: TimeSlices
   readonly verifier: ReturnType<typeof ed25519Verifier>
   stop(): void
 }
@@ -43,7 +43,7 @@ export function transactionPart(base: Base, needs: TransactionNeeds): Transactio
   const { state, enqueue, send, sendIfRoom, whyStalled } = needs
   const mempool = new Mempool()
   const filler = new BlockFiller(mempool, core.timeouts.proposeMs, config.gatherMs)
-  const turns = new ClientTurns()
+  const slices = new TimeSlices()
   const verifier = ed25519Verifier()
   const gossip = new Gossip({
     masters: () => foreignMasters(state()),
@@ -65,7 +65,7 @@ export function transactionPart(base: Base, needs: TransactionNeeds): Transactio
       enqueue({ kind: 'work' })
     },
     whyStalled,
-    turns,
+    slices,
   })
   return {
     mempool,
@@ -73,7 +73,7 @@ export function transactionPart(base: Base, needs: TransactionNeeds): Transactio
     gossip,
     submissions,
     service: transactionService({ submissions, mempool, metrics, now: clock.now }),
-    turns,
+    slices,
     verifier,
     stop() {
       filler.stop()

@@ -1,6 +1,6 @@
 /**
  * Handles what arrives on peer links: decodes it, verifies it, and passes it to the node in the order of each link. A verification may take several
- * turns of the event loop. Later messages on that link wait for it, except heartbeats and pre-votes.
+ * iterations of the event loop. Later messages on that link wait for it, except heartbeats and pre-votes.
  */
 import { decodeBlock } from '@baton/shared/codec/block'
 import { decodeCertificate } from '@baton/shared/codec/certificate'
@@ -227,7 +227,7 @@ export class PeerInbox {
       known.votes.every((vote) => verifier.vote(vote, signer(vote)!.key)) &&
       known.proposals.every((proposal) => verifier.proposal(proposal, signer(proposal)!.key))
     if (!isSigned) {
-      refused(from, 'PEER_SIGNATURE', 'an act in the name of this cluster has a wrong signature')
+      refused(from, 'PEER_SIGNATURE', 'a vote or proposal in the name of this cluster has a wrong signature')
       return
     }
     if (verified.value.length > 0) enqueue({ kind: 'granted', from, grants: verified.value })
@@ -258,7 +258,7 @@ export class PeerInbox {
     const { cluster } = config.election
     const master = masterships.get(cluster)
     if (master === undefined || statement === syncSetWord?.statement) return
-    // Undefined: the machine learns of the link in its next turn, before any message from it.
+    // Undefined: the machine learns of the link in its next iteration, before any message from it.
     const comesFrom = links.get(from)
     if (comesFrom !== undefined && comesFrom !== cluster) {
       refused(from, 'PEER_UNEXPECTED', 'a sync set of this cluster, from a node of another cluster')

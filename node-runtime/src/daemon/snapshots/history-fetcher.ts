@@ -54,11 +54,11 @@ export class HistoryFetcher {
 
   #again(ms: number): void {
     if (this.#stopped || readHistoryPlace(this.#ports.store) === null) return
-    this.#timer = setTimeout(() => void this.#turn(), ms)
+    this.#timer = setTimeout(() => void this.#advance(), ms)
     this.#timer.unref()
   }
 
-  async #turn(): Promise<void> {
+  async #advance(): Promise<void> {
     const { links, log } = this.#ports
     const peer = peerToAsk(links(), this.#without)
     if (peer === undefined) {

@@ -17,7 +17,7 @@ import type { ChainReader } from '@baton/shared/ports/node-store'
 import type { PeerMessage, WantState } from '@baton/shared/protocol/peer'
 import { chainTables } from '../../adapters/sqlite/chain-tables.ts'
 import { DATABASE_FILE } from '../../adapters/sqlite/schema.ts'
-import type { ClientTurns } from '../../api/client-turns.ts'
+import type { TimeSlices } from '../../api/time-slices.ts'
 import { compareKeys } from './page-rows.ts'
 
 export interface StateServerPorts {
@@ -28,7 +28,7 @@ export interface StateServerPorts {
   readonly hash: HashFunction
   readonly genesisResult: Hash
   readonly send: (to: NodeId, message: PeerMessage) => boolean
-  readonly turns: Pick<ClientTurns, 'run'>
+  readonly slices: Pick<TimeSlices, 'run'>
   readonly log: Pick<Log, 'warn'>
 }
 
@@ -59,10 +59,10 @@ export class StateServer {
   }
 
   async onPeer(from: NodeId, message: WantState): Promise<void> {
-    const { turns, send, log } = this.#ports
+    const { slices, send, log } = this.#ports
     let page: Uint8Array = NOTHING
     try {
-      page = await turns.run(
+      page = await slices.run(
         from,
         withoutYield(() => Promise.resolve(this.#page(message))),
       )

@@ -159,7 +159,7 @@ export class StateTaker {
     if (entries !== leaves) throw new Error(`it has sent ${entries} of ${leaves} entries`)
     const votes = votesIn(file.reader.stateValue(VOTES_KEY) ?? new Uint8Array(0), height)
     if (!isSelfContained({ tip: { height }, votes: votes.votes }, file.reader)) {
-      throw new Error('its state still lacks what the blocks before version 2 of the rules have')
+      throw new Error('its state still lacks what the blocks before version 2 of the ledger rules have')
     }
     const history = writeHistoryPlace({ next: 1 as Height, changed: 0 as Height, end: (height + 1) as Height })
     file.write([...writesFrom(head, head.tokens), votes.write, history])

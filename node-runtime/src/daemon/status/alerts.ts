@@ -23,7 +23,7 @@ export interface AlertsPorts {
 }
 
 /** A problem raises an alert only after this time, so that a link that breaks for a moment does not. */
-const STANDS_MS = 3_000
+const RAISE_AFTER_MS = 3_000
 /** An alert from an event lasts this long after the last such event. */
 const LATCHED_MS = 600_000
 const LOOK_MS = 1_000
@@ -73,14 +73,14 @@ export class Alerts {
   look(): void {
     const now = this.#ports.now()
     const alarming = this.reasons().filter(({ code }) => !INTENDED.has(code))
-    const standing = new Map(alarming.map(({ code, why }) => [code, why]))
-    for (const code of [...this.#since.keys()]) if (!standing.has(code)) this.#since.delete(code)
-    for (const [code, why] of standing) {
+    const active = new Map(alarming.map(({ code, why }) => [code, why]))
+    for (const code of [...this.#since.keys()]) if (!active.has(code)) this.#since.delete(code)
+    for (const [code, why] of active) {
       const since = this.#since.get(code) ?? now
       this.#since.set(code, since)
-      if (now - since >= STANDS_MS) this.#raise({ code, why })
+      if (now - since >= RAISE_AFTER_MS) this.#raise({ code, why })
     }
-    for (const [code, why] of [...this.#raised]) if (!standing.has(code)) this.#clear({ code, why })
+    for (const [code, why] of [...this.#raised]) if (!active.has(code)) this.#clear({ code, why })
   }
 
   #raise({ code, why }: Reason): void {
@@ -137,7 +137,7 @@ function reasonOfEvent(event: NodeEvent): Reason | null {
     case 'guard-cut-refused':
       return {
         code: 'old-disk',
-        why: `the master ${event.peer} has an old disk and lacks records. This node has them and does not follow it: run baton failover to make this node master`,
+        why: `the master ${event.peer} has an old disk and lacks log entries. This node has them and does not follow it: run baton failover to make this node master`,
       }
     case 'guard-damage':
       return { code: 'log-damaged', why: event.why }

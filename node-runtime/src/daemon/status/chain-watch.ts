@@ -1,4 +1,4 @@
-/** Notices when the chain stands still: a block is due and does not come. An idle chain makes a block every `heartbeatBlockMs`. */
+/** Notices when the chain has stalled: a block is due and does not come. An idle chain makes a block every `heartbeatBlockMs`. */
 import type { NodeEvent } from '@baton/shared/core/node/io'
 import { type NodeState, tipHeight } from '@baton/shared/core/node/state'
 import type { Epoch, Height, Instant, UnixMs } from '@baton/shared/ids'
@@ -18,7 +18,7 @@ export class ChainWatch {
   readonly #ports: ChainWatchPorts
   readonly #startedAt: Instant
   /** The mastership of this cluster, and since when. */
-  #office: { readonly epoch: Epoch; readonly at: Instant }
+  #mastership: { readonly epoch: Epoch; readonly at: Instant }
   #block: { readonly at: Instant; readonly wall: UnixMs } | null = null
   /** The height that this master votes on, and since when. */
   #voting: { readonly height: Height; readonly since: Instant } | null = null
@@ -26,14 +26,14 @@ export class ChainWatch {
   constructor(ports: ChainWatchPorts) {
     this.#ports = ports
     this.#startedAt = ports.now()
-    this.#office = { epoch: ports.state().guard.token.epoch, at: this.#startedAt }
+    this.#mastership = { epoch: ports.state().guard.token.epoch, at: this.#startedAt }
   }
 
   observe(event: NodeEvent): void {
     const { now, wallNow, state } = this.#ports
     if (event.kind === 'executed') this.#block = { at: now(), wall: wallNow() }
     const { epoch } = state().guard.token
-    if (epoch !== this.#office.epoch) this.#office = { epoch, at: now() }
+    if (epoch !== this.#mastership.epoch) this.#mastership = { epoch, at: now() }
     if (event.kind === 'roundEntered' && this.#voting?.height !== event.height) {
       this.#voting = { height: event.height, since: now() }
     }
@@ -65,7 +65,7 @@ export class ChainWatch {
     if (consensus.kind === 'running' && consensus.height === this.#voting?.height) return this.#voting.since
     const last = this.#block?.at ?? this.#startedAt
     // In a network of one cluster, no other master makes the next block, and a new one waits for its whole time again.
-    return Math.max(last, config.clusters.length === 1 ? this.#office.at : last) + config.heartbeatBlockMs
+    return Math.max(last, config.clusters.length === 1 ? this.#mastership.at : last) + config.heartbeatBlockMs
   }
 }
 

@@ -101,7 +101,7 @@ export function describe(event: NodeEvent): Line {
         'warn',
         'recovery-began',
         { ...token, height },
-        `this master is recovering, epoch ${formatToken(token)}: it does not vote yet, because it lacks the vote records of the last master`,
+        `this master is recovering, epoch ${formatToken(token)}: it does not vote yet, because it lacks the log of the last master`,
       )
     }
     case 'recovery-horizon': {
@@ -140,7 +140,7 @@ export function describe(event: NodeEvent): Line {
         'info',
         'legacy-taken',
         { from: event.from, records: event.records },
-        `this master has received the vote records of ${event.from}`,
+        `this master has received the log of ${event.from}`,
       )
     case 'legacy-handed-over':
       return line(
@@ -226,7 +226,7 @@ export function describe(event: NodeEvent): Line {
     }
     case 'guard-cut-refused': {
       const { peer, after, held } = event
-      const sentence = `the master ${peer} lacks records that must not be lost: this node keeps its log, and does not follow until it is removed from the sync set`
+      const sentence = `the master ${peer} lacks log entries that must not be lost: this node keeps its log, and does not follow until it is removed from the sync set`
       return line('error', 'cut-refused', { peer, after, held }, sentence)
     }
     case 'roundEntered':

@@ -69,7 +69,7 @@ export interface HealthPorts {
   readonly authorityRefuses: string | null
   /** ID8: why this node is revoked, or null. A revoked master still votes: see `revokedMaster`. */
   readonly revoked: string | null
-  /** Why the chain stands still, or null. */
+  /** Why the chain has stalled, or null. */
   readonly chainAlert: string | null
   /** MJ1: whether a majority of the arbiter nodes is in reach, and if not, why; null: the authority keeps the registry. */
   readonly majority: { readonly up: boolean; readonly why: string } | null
@@ -105,7 +105,8 @@ export function reasonsOf(ports: HealthPorts): readonly Reason[] {
   const say = (code: ReasonCode, why: string) => reasons.push({ code, why })
   // A revoked node has no links, and sees no block.
   if (chainAlert !== null && ports.revoked === null) say('chain-stands', chainAlert)
-  const meanwhile = chainAlert === null ? 'the chain continues, but a failover' : 'the chain stands, and a failover'
+  const meanwhile =
+    chainAlert === null ? 'the chain continues, but a failover' : 'the chain has stalled, and a failover'
   if (majority?.up === false) say('no-majority', `${majority.why}: ${meanwhile} has to wait`)
   if (election.own === null) say('no-master', 'no master of this cluster is known yet')
   if (ports.revoked !== null) say('revoked', explainRevoked(ports.revoked))
@@ -121,7 +122,7 @@ export function reasonsOf(ports: HealthPorts): readonly Reason[] {
   }
   if (resync !== null) say('resync', resync)
   if (unheldFor(guard, now) >= suspectAfterMs)
-    say('stalled', 'the sync set does not confirm new records, so this master cannot vote')
+    say('stalled', 'the sync set does not confirm new log entries, so this master cannot vote')
   if (guard.role.kind === 'following' && !guard.role.attached) {
     say('not-following', 'this node does not receive its master’s log')
   }
@@ -141,10 +142,7 @@ export function reasonsOf(ports: HealthPorts): readonly Reason[] {
   }
   if (guard.role.kind === 'returning' && now - guard.role.since >= suspectAfterMs) say('returning', returnWaits(state))
   if (recovery !== null)
-    say(
-      'recovering',
-      'this master is recovering: it does not vote yet, because it lacks the vote records of the last master',
-    )
+    say('recovering', 'this master is recovering: it does not vote yet, because it lacks the log of the last master')
   if (view !== null && view.frozen !== null) say('cluster-frozen', view.frozen)
   const pause = view?.pause ?? null
   if (pause !== null && ports.wallNow < pause.until) say('paused', explainPause(pause, config.election.cluster))

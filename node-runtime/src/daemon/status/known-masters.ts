@@ -17,9 +17,9 @@ export function knownMasters(
   peers: ReadonlyMap<NodeId, { readonly cluster: ClusterId }>,
   notices: readonly Jws[] = [],
 ): MastersAnswer {
-  const members = new Map((state.election.view?.members ?? []).map(({ node, apiAddress }) => [node, apiAddress]))
+  const listed = new Map((state.election.view?.members ?? []).map(({ node, apiAddress }) => [node, apiAddress]))
   const addressOf = (node: NodeId): string | null =>
-    node === config.node ? config.advertise.api : (apiAddresses.get(node) ?? members.get(node) ?? null)
+    node === config.node ? config.advertise.api : (apiAddresses.get(node) ?? listed.get(node) ?? null)
   const masters = [...state.masterships.values()].map(
     ({ cluster, generation, epoch, node, recovering, credential }) => {
       return { cluster, generation, epoch, node, recovering, apiAddress: addressOf(node), credential }

@@ -7,7 +7,7 @@ import type { MissingVote } from '../../api/node-service.ts'
 
 /**
  * A master sees the votes of the running height. Other nodes see only links and grants, so they name a recovering member only if the silent ones do
- * not explain why the chain stands: its recovery may have ended.
+ * not explain why the chain has stalled: its recovery may have ended.
  */
 export function missingVotes(state: NodeState): readonly MissingVote[] {
   const { consensus, config } = state
@@ -60,7 +60,7 @@ function ownTrouble({ config, guard, recovery }: NodeState, cluster: ClusterId):
   if (recovery !== null) return 'recovers'
   if (guard.role.kind === 'returning') return 'has a returning master, which waits for answers'
   return guard.role.kind === 'leading' && guard.role.unheldSince !== null
-    ? 'waits for its standby, which does not acknowledge records'
+    ? 'waits for its standby, which does not acknowledge log entries'
     : null
 }
 

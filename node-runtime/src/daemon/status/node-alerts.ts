@@ -20,7 +20,7 @@ export interface NodeAlertsParts {
   readonly clock: Clock
   readonly state: () => NodeState
   readonly control: Pick<ControlLink, 'connected'>
-  readonly member: HealthPorts['majority']
+  readonly arbiterNode: HealthPorts['majority']
   readonly bridge: Pick<AuthorityBridge, 'refusal'>
   readonly membership: Pick<Membership, 'alert' | 'revokedMaster' | 'revocation'>
   readonly chain: Pick<ChainWatch, 'alert'>
@@ -32,7 +32,8 @@ export interface NodeAlertsParts {
 }
 
 export function nodeAlerts(parts: NodeAlertsParts): { readonly alerts: Alerts; readonly webhook: AlertWebhook | null } {
-  const { config, clock, state, control, bridge, member, membership, chain, disk, clocks, engine, metrics, log } = parts
+  const { config, clock, state, control, bridge, arbiterNode, membership, chain, disk, clocks, engine, metrics, log } =
+    parts
   const webhook = config.alerts === null ? null : new AlertWebhook({ ...config.alerts, log })
   const alerts = new Alerts({
     network: config.genesis.network,
@@ -45,7 +46,7 @@ export function nodeAlerts(parts: NodeAlertsParts): { readonly alerts: Alerts; r
         authorityRefuses: bridge.refusal?.why ?? null,
         revoked: isLeading(state()) ? null : (membership.revocation() ?? revokedIn(bridge.refusal)),
         chainAlert: chain.alert(),
-        majority: member,
+        majority: arbiterNode,
         now: clock.now(),
         wallNow: clock.wallNow(),
         suspectAfterMs: config.timing.suspectAfterMs,

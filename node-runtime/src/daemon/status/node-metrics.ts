@@ -52,7 +52,7 @@ export interface GaugeSources {
   readonly control: ControlLink
   readonly membership: Membership
   /** MJ1: null when the authority keeps the registry. */
-  readonly member: { readonly up: boolean } | null
+  readonly arbiterNode: { readonly up: boolean } | null
   readonly disk: DiskRoomWatch
   readonly clocks: ClockWatch
 }
@@ -66,7 +66,7 @@ export function renderMetrics(metrics: Metrics, state: NodeState, sources: Gauge
 function refreshGauges(
   metrics: Metrics,
   state: NodeState,
-  { links, mempool, control, membership, member, disk, clocks }: GaugeSources,
+  { links, mempool, control, membership, arbiterNode, disk, clocks }: GaugeSources,
 ): void {
   const { election, guard } = state
   const token = election.own?.token
@@ -85,7 +85,7 @@ function refreshGauges(
   metrics.set('baton_mempool_bytes', mempool.bytes)
   metrics.set('baton_peers_connected', links.open().length)
   metrics.set('baton_authority_connected', control.connected ? 1 : 0)
-  metrics.set('baton_arbiter_reachable', (member?.up ?? control.connected) ? 1 : 0)
+  metrics.set('baton_arbiter_reachable', (arbiterNode?.up ?? control.connected) ? 1 : 0)
   if (disk.room !== null) metrics.set('baton_disk_free_bytes', disk.room.free)
   const aheadMs = clocks.aheadMs()
   if (aheadMs !== null) metrics.set('baton_clock_ahead_seconds', aheadMs / 1_000)

@@ -12,7 +12,7 @@ import type { Height, Instant, NodeId } from '@baton/shared/ids'
 import type { NodeStore } from '@baton/shared/ports/node-store'
 import type { PeerAddress, PeerLinks } from '@baton/shared/ports/peer-links'
 import type { ChainProgress, MasterAddress, NodeRole, NodeService, NodeStatus } from '../../api/node-service.ts'
-import type { OperatorDesk } from '../../api/operator-desk.ts'
+import type { OperatorService } from '../../api/operator-service.ts'
 import type { NodeConfig } from '../../config/types.ts'
 import type { NodeNotices } from '../../identity/node-notices.ts'
 import type { Greetings } from '../peers/greetings.ts'
@@ -33,7 +33,7 @@ export interface NodeServicePorts {
   readonly now: () => Instant
   readonly authorityConnected: () => boolean
   /** MJ1; null: the authority keeps the registry. */
-  readonly member: { readonly up: boolean; readonly desk: OperatorDesk } | null
+  readonly arbiterNode: { readonly up: boolean; readonly operators: OperatorService } | null
   readonly metrics: () => Promise<string>
   readonly progress: () => ChainProgress
   /** The current problems of this node. */
@@ -54,8 +54,8 @@ export function nodeService(ports: NodeServicePorts): NodeService {
     const own = state().election.own
     if (own === null) return null
     if (own.node === config.node) return { node: own.node, apiAddress: config.advertise.api }
-    const member = state().election.view?.members.find(({ node }) => node === own.node)
-    return { node: own.node, apiAddress: ports.greetings.apiAddresses.get(own.node) ?? member?.apiAddress ?? null }
+    const listed = state().election.view?.members.find(({ node }) => node === own.node)
+    return { node: own.node, apiAddress: ports.greetings.apiAddresses.get(own.node) ?? listed?.apiAddress ?? null }
   }
 
   function role(): NodeRole {
@@ -132,14 +132,14 @@ export function nodeService(ports: NodeServicePorts): NodeService {
   }
 
   function arbiter(): NodeStatus['arbiter'] {
-    const { member } = ports
-    return member === null
+    const { arbiterNode } = ports
+    return arbiterNode === null
       ? { kind: 'edge', inReach: ports.authorityConnected() }
-      : { kind: 'majority', inReach: member.up }
+      : { kind: 'majority', inReach: arbiterNode.up }
   }
 
   return {
-    operators: ports.member?.desk ?? null,
+    operators: ports.arbiterNode?.operators ?? null,
     master,
     masters: () => knownMasters(config, state(), ports.greetings, ports.peers(), ports.notices.aboutKeys()),
     readableTip() {

@@ -53,7 +53,7 @@ export class Mempool {
   }
 
   /**
-   * The transactions for the next block. A larger block is valid, but every node executes a block in one turn of its event loop, and its heartbeats
+   * The transactions for the next block. A larger block is valid, but every node executes a block in one iteration of its event loop, and its heartbeats
    * wait for that. An action counts like a transaction, because it takes about as long. Transactions whose last height is over are removed. The
    * result counts as `proposed`.
    */

@@ -17,8 +17,8 @@ import { LIMITS } from '@baton/shared/limits'
 import type { ChainReader } from '@baton/shared/ports/node-store'
 import type { Verifier } from '@baton/shared/ports/signing'
 import type { PeerMessage, Submit, SubmitResult } from '@baton/shared/protocol/peer'
-import { ClientTurns } from '../../api/client-turns.ts'
 import type { Submitted } from '../../api/node-service.ts'
+import { TimeSlices } from '../../api/time-slices.ts'
 import { signedMessage } from '../verification/block-verifier.ts'
 import type { Mempool } from './mempool.ts'
 import { submissionError, unknownOutcome } from './submission-remedies.ts'
@@ -35,10 +35,10 @@ export interface SubmissionPorts {
   /** Called when a transaction of a client of this cluster has entered the mempool: the other masters need it too. */
   readonly spread: (signed: SignedTransaction) => void
   readonly hasWork: () => void
-  /** Why the chain stands still, or null. */
+  /** Why the chain has stalled, or null. */
   readonly whyStalled?: () => string | null
-  /** Shared with the API. Default: its own turns. */
-  readonly turns?: ClientTurns
+  /** Shared with the API. Default: its own slices. */
+  readonly slices?: TimeSlices
 }
 
 /** A client waits this long; a switch takes about a second. */
@@ -47,7 +47,7 @@ const SWEEP_MS = 250
 
 export class Submissions {
   readonly #ports: SubmissionPorts
-  readonly #turns: ClientTurns
+  readonly #slices: TimeSlices
   readonly #waiting = new WaitingSubmissions()
   /** Submissions that are not answered yet. */
   #open = 0
@@ -64,7 +64,7 @@ export class Submissions {
 
   constructor(ports: SubmissionPorts) {
     this.#ports = ports
-    this.#turns = ports.turns ?? new ClientTurns()
+    this.#slices = ports.slices ?? new TimeSlices()
     this.#sweeper = setInterval(() => this.#sweep(), SWEEP_MS)
     this.#sweeper.unref()
   }
@@ -135,7 +135,7 @@ export class Submissions {
     this.#receivedBytes += bytes
     try {
       const fresh: SignedTransaction[] = []
-      await this.#turns.run('other masters', this.#decodeFresh(transactions, fresh))
+      await this.#slices.run('other masters', this.#decodeFresh(transactions, fresh))
       if (fresh.length === 0) return
       // A proposal often overtakes the gossip of its transactions. They are then verified with the block, and not a second time.
       const isWanted = (at: number) => !this.#ports.mempool.isProposed(fresh[at]!.id)
@@ -208,7 +208,7 @@ export class Submissions {
   held(height: Height): void {
     this.#held = Math.max(this.#held, height)
     const held = this.#waiting.takeHeld(height)
-    if (held.length > 0) void this.#turns.goOn(this.#settleAll(held))
+    if (held.length > 0) void this.#slices.goOn(this.#settleAll(held))
   }
 
   /** This cluster has another master, on this node or on another one. */
@@ -234,7 +234,7 @@ export class Submissions {
       outcome = { ok: false, code: 'NOT_MASTER', why: 'this node is not the master', master }
     } else {
       try {
-        const { receipt } = await this.#turns.run(
+        const { receipt } = await this.#slices.run(
           from,
           withoutYield(() => this.submit(transaction)),
         )
@@ -327,7 +327,7 @@ export class Submissions {
     this.#sweepAgain = this.#isSweeping
     if (this.#isSweeping) return
     this.#isSweeping = true
-    void this.#turns.goOn(this.#sweepAll()).finally(() => {
+    void this.#slices.goOn(this.#sweepAll()).finally(() => {
       this.#isSweeping = false
       if (this.#sweepAgain) this.#sweep()
     })
@@ -348,8 +348,8 @@ export class Submissions {
   }
 
   #giveUp(waiting: Waiting): void {
-    const stands = this.#ports.whyStalled?.() ?? null
-    const because = stands === null ? '' : `, because the chain stands: ${stands}`
+    const stalled = this.#ports.whyStalled?.() ?? null
+    const because = stalled === null ? '' : `, because the chain has stalled: ${stalled}`
     const error =
       waiting.asked === null && !isLeading(this.#ports.state())
         ? new BatonError('NOT_MASTER', 'no master of this cluster could be reached', {

@@ -26,7 +26,7 @@ export async function verifyRecorded(
   ) {
     return failure('STATEMENT_INVALID', 'it was made by another master, or under another token')
   }
-  if (reshape.syncSet.length !== syncSet.length || !syncSet.every((member) => reshape.syncSet.includes(member))) {
+  if (reshape.syncSet.length !== syncSet.length || !syncSet.every((node) => reshape.syncSet.includes(node))) {
     return failure('STATEMENT_INVALID', 'it is for another sync set than the one shown')
   }
   return success({ reshape, statement })

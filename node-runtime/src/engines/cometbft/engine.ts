@@ -213,7 +213,7 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
     // Some peer has each block a moment earlier. In a chain with slow blocks, that must not cause a switch.
     this.#outrunAt ??= performance.now()
     const isBrief = others === height + AHEAD && performance.now() - this.#outrunAt < STILL_MS
-    return this.#behind === null && isBrief ? null : `it stands at height ${height}, and its peers are at ${others - 1}`
+    return this.#behind === null && isBrief ? null : `it is at height ${height}, and its peers are at ${others - 1}`
   }
 
   /** The last block may still get votes. */
@@ -229,14 +229,14 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
     }
   }
 
-  /** A chain that needs this validator stands still after a refused signature, until its process starts again. */
+  /** A chain that needs this validator stalls after a refused signature, until its process starts again. */
   #wake(): void {
     const now = performance.now()
     if (!this.#isMaster || this.#refusedAt !== this.#height + 1 || now - this.#changedAt < STILL_MS) return
     if (now - this.#wokenAt < WAKE_MS || this.#ports.needsOperator()) return
     this.#wokenAt = now
     if (this.#process === null) {
-      const why = 'the chain stands still after a refused signature: restart CometBFT, so that it asks again'
+      const why = 'the chain has stalled after a refused signature: restart CometBFT, so that it asks again'
       this.#ports.log.warn({ event: 'engine-stands', height: this.#height }, why)
       return
     }

@@ -7,7 +7,7 @@ import type { KeyFile } from './key-file.ts'
 
 export interface ValidatorKey {
   readonly publicKey: Uint8Array
-  /** As it stands in commits. */
+  /** As it appears in commits. */
   readonly address: string
   sign(bytes: Uint8Array): Uint8Array
 }

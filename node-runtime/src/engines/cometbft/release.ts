@@ -49,11 +49,11 @@ export function lastSigned({ dataFolder, node }: Pick<NodeConfig, 'dataFolder' |
     const signatures = entries
       .filter(({ kind }) => kind === 'signature')
       .flatMap(({ index, kind, body }) => {
-        const record = decodeContent(kind, body)
-        return record.ok && record.value.kind === 'signature' ? [{ index, state: record.value.state }] : []
+        const entry = decodeContent(kind, body)
+        return entry.ok && entry.value.kind === 'signature' ? [{ index, state: entry.value.state }] : []
       })
     const { last, lost } = signStateOf({ signatures })
-    if (lost) throw new BatonError('BAD_REQUEST', 'the cluster has lost the record of what it signed')
+    if (lost) throw new BatonError('BAD_REQUEST', 'the cluster has lost the log of what it signed')
     return last
   } finally {
     store.close()

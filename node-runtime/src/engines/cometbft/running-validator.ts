@@ -16,7 +16,7 @@ import { hasKey } from './release.ts'
 import { resultOf, statusOf } from './rpc.ts'
 
 const LOOK_MS = 10
-/** A chain that stands still, or does not pause between blocks, has no best moment. */
+/** A chain that has stalled, or does not pause between blocks, has no best moment. */
 const PAUSE_MS_MAX = 15_000
 /** A chain without empty blocks may not ask for a vote that soon. */
 const TAKEN = { lookMs: 100, msMax: 10_000 } as const

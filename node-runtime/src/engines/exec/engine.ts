@@ -31,7 +31,7 @@ export class ExecEngine implements ChainEngine {
   #failed: string | null = null
   #stopped = false
   /** Ends the running command or pause, because something else is to be done. */
-  #turn = new AbortController()
+  #interrupt = new AbortController()
   #work: Promise<void> = Promise.resolve()
 
   constructor(ports: ExecPorts) {
@@ -71,14 +71,14 @@ export class ExecEngine implements ChainEngine {
 
   #become(master: boolean): void {
     this.#isMaster = master
-    this.#turn.abort()
+    this.#interrupt.abort()
   }
 
   /** One command runs at a time. */
   async #pursue(): Promise<void> {
     while (!this.#stopped || this.#takesPart !== false) {
-      this.#turn = new AbortController()
-      const { signal } = this.#turn
+      this.#interrupt = new AbortController()
+      const { signal } = this.#interrupt
       if (this.#isMaster !== this.#takesPart) {
         if (!(await this.#change(this.#isMaster, signal))) {
           if (this.#stopped) return

@@ -1,4 +1,4 @@
-/** Finds the names of a table's columns, which may stand below a title, and the separator. */
+/** Finds the names of a table's columns, which may be below a title, and the separator. */
 import { LIMITS } from '@baton/shared/limits'
 import { lineEnds } from '../input-line.ts'
 import { Columns } from './columns.ts'

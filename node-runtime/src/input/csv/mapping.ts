@@ -6,7 +6,7 @@ import { BatonError } from '@baton/shared/errors'
 import { failure, type Result, success } from '@baton/shared/result'
 import { z } from 'zod'
 import { reasonOf } from '../../config/file-error.ts'
-import { memberText } from '../../text/json-member.ts'
+import { fieldText } from '../../text/json-field.ts'
 import { readText } from '../../text/read-text.ts'
 import { formatSchema } from './format.ts'
 import type { TableRow } from './table-row.ts'
@@ -187,7 +187,7 @@ function valueField(value: unknown, mapping: string, note: (parts: Template) => 
     return parts.ok ? success(asText(note(parts.value))) : parts
   }
   if (typeof value !== 'object' || value === null) return failure('BAD_REQUEST', 'must be text, an object or a list')
-  const text = memberText(mapping, ['put', 'value'])
+  const text = fieldText(mapping, ['put', 'value'])
   if (!text.ok) return text
   const pieces: Field[] = []
   // Splitting with two groups gives: text between strings, string, colon, …

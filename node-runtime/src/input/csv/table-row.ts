@@ -3,7 +3,7 @@ import type { Columns } from './columns.ts'
 import type { Format } from './format.ts'
 import type { Template } from './template.ts'
 
-/** The cells of a row, by column. Cells of columns with a format are read with it everywhere; all others are text as they stand. */
+/** The cells of a row, by column. Cells of columns with a format are read with it everywhere; all others are text as they are written. */
 export class TableRow {
   readonly #columns: Columns
   readonly #formats: ReadonlyMap<number, Format>

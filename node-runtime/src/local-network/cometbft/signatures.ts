@@ -42,9 +42,9 @@ function signedIn(dataFolder: string): readonly (readonly [place: string, conten
   try {
     const rows = database.prepare("SELECT body FROM log WHERE kind = 'signature' ORDER BY position").all()
     return rows.flatMap(({ body }) => {
-      const record = decodeContent('signature', body as Uint8Array)
-      if (!record.ok) throw new Error(`${dataFolder} has a signature that cannot be read: ${record.why}`)
-      const last = record.value.kind === 'signature' ? record.value.state.last : null
+      const entry = decodeContent('signature', body as Uint8Array)
+      if (!entry.ok) throw new Error(`${dataFolder} has a signature that cannot be read: ${entry.why}`)
+      const last = entry.value.kind === 'signature' ? entry.value.state.last : null
       return last === null ? [] : [[`height ${last.height}, round ${last.round}, ${last.step}`, last.content] as const]
     })
   } finally {

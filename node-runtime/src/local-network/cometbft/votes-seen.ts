@@ -36,16 +36,16 @@ export class VotesSeen {
     await this.#ended
   }
 
-  /** Asks one node, and the next one when that does not answer or stands still. */
+  /** Asks one node, and the next one when that does not answer or has stalled. */
   async #watch(): Promise<void> {
     const { signal } = this.#stopped
     const { homes } = this.#chain
     const appeared = new Map<number, number>()
-    for (let turn = 0, silent = 0; !signal.aborted; ) {
-      const { name } = homes[turn % homes.length]!
+    for (let asked = 0, silent = 0; !signal.aborted; ) {
+      const { name } = homes[asked % homes.length]!
       const height = await this.#chain.height(name, SILENT_MS * (1 + silent)).catch(() => null)
       silent = height === null ? silent + 1 : 0
-      if (height === null || !(await this.#note(name, height, appeared))) turn += 1
+      if (height === null || !(await this.#note(name, height, appeared))) asked += 1
       await sleep(LOOK_MS, undefined, { signal }).catch(() => undefined)
     }
   }

@@ -94,7 +94,7 @@ export class Load {
   /** Resolves when every transaction is answered or has failed. */
   async run(): Promise<void> {
     for await (const action of this.#input.actions()) {
-      await this.#turn()
+      await this.#untilDue()
       if (this.#stopped) break
       this.#submitted += 1
       await this.#dispatch.add(orderingKey(action), () => this.#one(action))
@@ -104,7 +104,7 @@ export class Load {
     this.#done = true
   }
 
-  async #turn(): Promise<void> {
+  async #untilDue(): Promise<void> {
     while (!this.#stopped && this.unsubmitted <= this.#pace.reserve) {
       await new Promise<void>((resolve) => {
         this.#paceChanged = resolve

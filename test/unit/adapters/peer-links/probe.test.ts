@@ -18,7 +18,7 @@ test('[EL1] a probe during which its own process stalled still tells that nobody
   const { server, address } = await listening()
   await new Promise((resolve) => server.close(resolve))
   const answer = probeAddress(address, TIMEOUT_MS)
-  // The connection is started in a later turn of the loop.
+  // The connection is started in a later iteration of the loop.
   await new Promise((resolve) => setImmediate(resolve))
   stall()
   expect(await answer).toBe('refused')

@@ -1,4 +1,4 @@
-/** The store learns of the end of a sync only when the test lets the event loop turn. */
+/** The store learns of the end of a sync only when the test lets the event loop run. */
 import { execFileSync } from 'node:child_process'
 import { cpSync, existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

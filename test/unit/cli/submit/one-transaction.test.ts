@@ -194,7 +194,7 @@ test(
     const older = await submit(['--restart'])
     expect(older.status).toBe(65)
     expect(results(older)).toMatchObject([
-      { ok: false, message: 'the network has version 1 of its rules, and the action pay needs version 2' },
+      { ok: false, message: 'the network has version 1 of the ledger rules, and the action pay needs version 2' },
       { ok: true },
     ])
     expect('actions' in transaction(service.submitted.at(-1)!)).toBe(false)
@@ -240,7 +240,7 @@ describe('after a kill', { timeout: TIMEOUT_MS }, () => {
     expect(service.submitted.filter((bytes) => Buffer.compare(bytes, service.submitted[1]!) === 0)).toHaveLength(2)
   })
 
-  test('[CLI7] a submission that began under version 1 of the rules goes on with transactions of format 1', async () => {
+  test('[CLI7] a submission that began under version 1 of the ledger rules goes on with transactions of format 1', async () => {
     write([put('a'), put('b')])
     writeFileSync(join(folder, 'in.jsonl.progress'), '{"format":"baton-progress/1","run":"r1"}\n')
     expect((await submit()).status).toBe(0)

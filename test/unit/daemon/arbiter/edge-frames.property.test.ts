@@ -17,7 +17,7 @@ import { C1A, C1B } from '../../../support/samples/fixed-network.ts'
 import { C1C } from '../../../support/samples/majority-members.ts'
 import { everyExchange, jsonWay, mutateJson, mutateText, mutations } from '../../../support/spoiling/mutations.ts'
 import { untilTrue } from '../../../support/until-true.ts'
-import { asked, NAMES, RealMembers, tokenOf } from './real-members.ts'
+import { asked, NAMES, RealArbiterNodes, tokenOf } from './real-arbiter-nodes.ts'
 
 const BOUND_MS = 20_000
 const HOUR_MS = 3_600_000
@@ -25,11 +25,11 @@ const HOUR_MS = 3_600_000
 type Ask = Extract<FromAuthority, { readonly t: 'ask' }>
 type Silence = Extract<FromAuthority, { readonly t: 'foreignSilence' }>
 /** A register of arbiter nodes is never restored, so the control plane cannot request it. */
-type Act = Exclude<OperatorAction['act'], 'freeze' | 'raise-generation' | 'accept-incomplete-restore'>
+type Operation = Exclude<OperatorAction['act'], 'freeze' | 'raise-generation' | 'accept-incomplete-restore'>
 
 const AGAINST_C: { readonly node: NodeId } = { node: C1C }
 /** One valid action of each kind. `id` is a new one. */
-const ACTIONS: { readonly [Name in Act]: (id: string) => Extract<OperatorAction, { readonly act: Name }> } = {
+const ACTIONS: { readonly [Name in Operation]: (id: string) => Extract<OperatorAction, { readonly act: Name }> } = {
   order: (id) => ({ act: 'order', id, ...AGAINST_C }),
   evict: (id) => ({ act: 'evict', id, ...AGAINST_C }),
   clear: () => ({ act: 'clear', ...AGAINST_C }),
@@ -41,27 +41,27 @@ const ACTIONS: { readonly [Name in Act]: (id: string) => Extract<OperatorAction,
   'allow-data-loss': () => ({ act: 'allow-data-loss', ...AGAINST_C }),
   'end-recovery': () => ({ act: 'end-recovery' }),
 }
-const OPERATIONS = Object.keys(ACTIONS) as Act[]
+const OPERATIONS = Object.keys(ACTIONS) as Operation[]
 
-let members: RealMembers
+let arbiterNodes: RealArbiterNodes
 let authorization: Jws
 /** Every text that C1B has sent to another node. */
 const said: string[] = []
 
 beforeAll(async () => {
-  members = await RealMembers.start()
-  await members.found()
+  arbiterNodes = await RealArbiterNodes.start()
+  await arbiterNodes.found()
   authorization = await tokenOf('owner')
-  members.of(C1B).bridge.onUp()
-  members.tamper = (from, _to, text) => {
+  arbiterNodes.of(C1B).bridge.onUp()
+  arbiterNodes.tamper = (from, _to, text) => {
     if (from === C1B) said.push(text)
     return text
   }
 })
-afterAll(() => members.stop())
+afterAll(() => arbiterNodes.stop())
 
 let number = 0
-function askOf(kind: 'directory' | Act, token: string = authorization): Ask {
+function askOf(kind: 'directory' | Operation, token: string = authorization): Ask {
   number += 1
   const id = `id-${number}`
   const order = { id, ...AGAINST_C, cause: 'threshold', why: 'wrong results' } as const
@@ -72,11 +72,11 @@ function askOf(kind: 'directory' | Act, token: string = authorization): Ask {
   return { t: 'ask', request: number, ask }
 }
 
-const versionAt = (node: NodeId) => members.of(node).bridge.desk.status().state?.version
+const versionAt = (node: NodeId) => arbiterNodes.of(node).bridge.operators.status().state?.version
 
 /** The next answer of C1B, which must be to this request. */
 async function answerTo(frame: Ask) {
-  const member = members.of(C1B)
+  const member = arbiterNodes.of(C1B)
   const before = asked(member).length
   member.bridge.onAsk(frame)
   await untilTrue(() => asked(member).length > before, BOUND_MS, 1)
@@ -88,7 +88,7 @@ async function answerTo(frame: Ask) {
 /** Expects that no process has ended, no node had to refuse a message, and the control plane can read what it was sent. */
 function expectSound(): void {
   for (const node of NAMES) {
-    const { failures, refused, toEdge } = members.of(node)
+    const { failures, refused, toEdge } = arbiterNodes.of(node)
     expect([node, failures, refused.splice(0)]).toEqual([node, [], []])
     for (const notice of toEdge.splice(0)) {
       const read = parseToAuthority(JSON.stringify(notice))
@@ -97,7 +97,7 @@ function expectSound(): void {
   }
 }
 
-test.each<'directory' | Act>(['directory', ...OPERATIONS])(
+test.each<'directory' | Operation>(['directory', ...OPERATIONS])(
   '[MJ1, ID4] a valid request for %s is accepted; a corrupted one is answered once, with a code, and ends no process',
   async (kind) => {
     const sound = askOf(kind)
@@ -148,11 +148,11 @@ function silenceTold(): unknown {
 test('[MJ1, RG6] what the directory reports about votes elsewhere is passed on unchanged, and corrupted reports cause no refused promise', async () => {
   const sound: Silence = { t: 'foreignSilence', reporters: 2, clusters: 4, silentForMs: 900 }
   const tell = async ({ t: _, ...silence }: Silence) => {
-    members.of(C1B).bridge.onForeignSilence(silence)
+    arbiterNodes.of(C1B).bridge.onForeignSilence(silence)
     said.length = 0
-    const { generation, epoch } = members.view(C1A)!
+    const { generation, epoch } = arbiterNodes.view(C1A)!
     // C1A sends a proposal to all nodes, and its master is confirmed by their answers.
-    await members.of(C1A).bridge.confirm({ generation, epoch })
+    await arbiterNodes.of(C1A).bridge.confirm({ generation, epoch })
     await untilTrue(() => silenceTold() !== undefined, BOUND_MS, 1)
     expect(silenceTold()).toEqual({ ...silence, ageMs: expect.any(Number) })
   }
@@ -168,8 +168,8 @@ test('[MJ1, RG6] what the directory reports about votes elsewhere is passed on u
 
 test('[MJ1] after all these messages, each node can read its disk and knows what was decided', async () => {
   const version = versionAt(C1B)!
-  await members.restart()
-  await members.known((view) => view.version >= version)
+  await arbiterNodes.restart()
+  await arbiterNodes.known((view) => view.version >= version)
   expect(await answerTo(askOf('resume'))).toEqual({ ok: true })
   expectSound()
 })

@@ -30,14 +30,14 @@ import {
 import { createMemoryService } from '../../api/memory-service.ts'
 import { bodyOf, exchange, type RawRequest, requestBytes, statusOf } from '../../api/raw-requests.ts'
 import { startApi } from '../../api/start-api.ts'
-import { NAMES, RealMembers, tokenOf } from './real-members.ts'
+import { NAMES, RealArbiterNodes, tokenOf } from './real-arbiter-nodes.ts'
 
 const CLUSTER = `/v1/networks/${NETWORK}/clusters/${C1}`
-type Act = OperatorAction['act']
+type Operation = OperatorAction['act']
 
 const AGAINST_C = { node: C1C }
-/** One valid body of each act. `id` is a new one. */
-const BODIES: { readonly [Name in Act]: (id: string) => object } = {
+/** One valid body of each operation. `id` is a new one. */
+const BODIES: { readonly [Name in Operation]: (id: string) => object } = {
   order: (id) => ({ id, ...AGAINST_C }),
   evict: (id) => ({ id, ...AGAINST_C }),
   clear: () => AGAINST_C,
@@ -52,44 +52,49 @@ const BODIES: { readonly [Name in Act]: (id: string) => object } = {
   'raise-generation': () => ({ generation: 1, bars: [C1C], orders: [] }),
   'accept-incomplete-restore': () => ({}),
 }
-const NAMES_OF_ACTS = Object.keys(OPERATIONS) as Act[]
+const OPERATION_NAMES = Object.keys(OPERATIONS) as Operation[]
 /** A register of arbiter nodes is never restored, and the votes of this cluster carry its epoch. */
-const NEVER: ReadonlySet<Act> = new Set(['freeze', 'raise-generation', 'accept-incomplete-restore', 'confirm-fenced'])
+const NEVER: ReadonlySet<Operation> = new Set([
+  'freeze',
+  'raise-generation',
+  'accept-incomplete-restore',
+  'confirm-fenced',
+])
 
-let members: RealMembers
+let arbiterNodes: RealArbiterNodes
 let api: ApiServer
 const reported: unknown[] = []
 
 beforeAll(async () => {
-  members = await RealMembers.start()
-  await members.found()
+  arbiterNodes = await RealArbiterNodes.start()
+  await arbiterNodes.found()
   const memory = createMemoryService()
   const status = () => ({ ...memory.status(), network: NETWORK, cluster: C1 })
   api = await startApi(
-    { ...memory, status, operators: members.of(C1B).bridge.desk },
+    { ...memory, status, operators: arbiterNodes.of(C1B).bridge.operators },
     { listen: { host: '127.0.0.1', port: 0 }, report: (error) => reported.push(error), refused: () => {} },
   )
 })
 afterAll(async () => {
   await api.stop(0)
-  members.stop()
+  arbiterNodes.stop()
 })
 
-const version = () => members.of(C1B).bridge.desk.status().state?.version
+const version = () => arbiterNodes.of(C1B).bridge.operators.status().state?.version
 
 async function ask(request: RawRequest) {
   const what = `${request.method} ${request.path}`
   const before = version()
   const answer = await exchange(requestBytes(request), api.address.port)
   expect(reported, what).toEqual([])
-  for (const node of NAMES) expect(members.of(node).failures, what).toEqual([])
+  for (const node of NAMES) expect(arbiterNodes.of(node).failures, what).toEqual([])
   const status = statusOf(answer, what)
   const text = bodyOf(answer)
   return { status, body: text === '' ? {} : JSON.parse(text), changed: version() !== before }
 }
 
 let number = 0
-const post = (act: Act): RawRequest & { readonly value: object; readonly body: Uint8Array } => {
+const post = (act: Operation): RawRequest & { readonly value: object; readonly body: Uint8Array } => {
   number += 1
   const value = { why: 'works on the power', dryRun: false, ...BODIES[act](`id-${number}`) }
   return { method: 'POST', path: `${CLUSTER}/acts/${act}`, value, body: Buffer.from(JSON.stringify(value)) }
@@ -161,7 +166,7 @@ test.each(ROUTES.map(([role, request]) => [request().path, role, request] as con
   },
 )
 
-test.each(NAMES_OF_ACTS)(
+test.each(OPERATION_NAMES)(
   '[MJ1, API2] the act %s: a corrupted body is answered with a code, and neither a dry run nor an invalid act changes anything',
   async (act) => {
     const token = await tokenOf('owner')
@@ -198,6 +203,6 @@ test('[MJ1, API2] a corrupted path is either a valid route or refused with a cod
 
 test('[MJ1] after all these requests, each node can read its disk and knows what was decided', async () => {
   const known = version()!
-  await members.restart()
-  await members.known((view) => view.version >= known)
+  await arbiterNodes.restart()
+  await arbiterNodes.known((view) => view.version >= known)
 })

@@ -31,7 +31,7 @@ class Master {
       grants: new Map(this.grants),
       links: new Map([[AT_HOME, LINK]]),
       heir: AT_HOME,
-      amiss: null,
+      obstacle: null,
       ...this.seen,
     }
   }
@@ -60,13 +60,13 @@ class Master {
 }
 
 describe('a master away from home', () => {
-  test('[EL9] goes when nothing was amiss for five minutes, in the next turn of its cluster', () => {
+  test('[EL9] goes when there was no obstacle for five minutes, in the next slot of its cluster', () => {
     expect(new Master().asksAfter()).toBe(8)
     expect(new Master('c6' as ClusterId).asksAfter()).toBe(5)
   })
 
   test.each<[string, Partial<Sight>]>([
-    ['something is amiss', { amiss: 'alert no-standby' }],
+    ['there is an obstacle', { obstacle: 'alert no-standby' }],
     ['no standby is at home', { heir: null }],
     ['its home site has just lost a node', { links: new Map() }],
     ['a node at home has restarted', { links: new Map([[AT_HOME, {}]]) }],

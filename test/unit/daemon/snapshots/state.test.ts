@@ -23,7 +23,7 @@ import fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { adoptStateFile } from '../../../../node-runtime/src/adapters/sqlite/state-file.ts'
 import { openSqliteStore, type SqliteStore } from '../../../../node-runtime/src/adapters/sqlite-store.ts'
-import { ClientTurns } from '../../../../node-runtime/src/api/client-turns.ts'
+import { TimeSlices } from '../../../../node-runtime/src/api/time-slices.ts'
 import { HistoryFetcher } from '../../../../node-runtime/src/daemon/snapshots/history-fetcher.ts'
 import { StateQuestions } from '../../../../node-runtime/src/daemon/snapshots/state-questions.ts'
 import { StateServer } from '../../../../node-runtime/src/daemon/snapshots/state-server.ts'
@@ -121,7 +121,7 @@ function between(alter: (page: StatePage, of: PeerMessage) => StatePage) {
     store: donor,
     hash: sha256,
     genesisResult: chain.genesisResult,
-    turns: new ClientTurns(),
+    slices: new TimeSlices(),
     log: { warn: () => {} },
     send: (_, message) => {
       questions.onPeer(DONOR, alter(message as StatePage, last))

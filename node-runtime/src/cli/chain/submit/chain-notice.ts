@@ -1,4 +1,4 @@
-/** Tells whoever waits for transactions that the chain stands, and which members are missing. */
+/** Tells whoever waits for transactions that the chain has stalled, and which members are missing. */
 import { BatonError } from '@baton/shared/errors'
 import type { BatonClient } from '../../../client/baton-client.ts'
 import { retryableCode } from '../../../client/retry.ts'
@@ -8,7 +8,7 @@ type StatusClient = Pick<BatonClient, 'status'>
 
 const LOOK_MS = 2_000
 
-/** Writes one line when no transaction gets an answer because the chain stands. @returns ends the watch */
+/** Writes one line when no transaction gets an answer because the chain has stalled. @returns ends the watch */
 export function watchChain(client: StatusClient, tally: Tally, write: (text: string) => void): () => void {
   let before = -1
   let ended = false
@@ -20,20 +20,20 @@ export function watchChain(client: StatusClient, tally: Tally, write: (text: str
     const answered = tally.executed + tally.refused + tally.failed
     const isWaiting = answered === before
     before = answered
-    const why = isWaiting ? await whyStanding(client) : null
+    const why = isWaiting ? await whyStalled(client) : null
     if (why === null || ended) return
     end()
-    write(`the transactions wait, because the chain stands: ${why}\n`)
+    write(`the transactions wait, because the chain has stalled: ${why}\n`)
   }
   const timer = setInterval(() => void look(), LOOK_MS)
   return end
 }
 
-/** The error with which a submission ends: if the chain stands, that is the reason, and not the node that took too long. */
+/** The error with which a submission ends: if the chain has stalled, that is the reason, and not the node that took too long. */
 export async function withChain(error: unknown, client: StatusClient): Promise<unknown> {
-  const why = error instanceof BatonError && retryableCode(error.code) ? await whyStanding(client) : null
+  const why = error instanceof BatonError && retryableCode(error.code) ? await whyStalled(client) : null
   if (!(error instanceof BatonError) || why === null) return error
-  return new BatonError(error.code, `the transactions were not confirmed, because the chain stands: ${why}`, {
+  return new BatonError(error.code, `the transactions were not confirmed, because the chain has stalled: ${why}`, {
     remedy:
       'bring the missing members back (baton status shows them), then run the same command again: it continues where it stopped',
     details: error.details,
@@ -41,7 +41,7 @@ export async function withChain(error: unknown, client: StatusClient): Promise<u
   })
 }
 
-async function whyStanding(client: StatusClient): Promise<string | null> {
+async function whyStalled(client: StatusClient): Promise<string | null> {
   try {
     return (await client.status({ retryForMs: 0 })).chain?.stands?.why ?? null
   } catch {

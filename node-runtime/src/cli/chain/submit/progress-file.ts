@@ -19,7 +19,7 @@ const FORMAT = 'baton-progress/1'
 export interface Progress {
   /** Part of every nonce, so that each run of this submission creates the same transactions. */
   readonly run: string
-  /** The version of the rules at the first run. All runs use the format of transactions that follows from it, for the same reason. */
+  /** The version of the ledger rules at the first run. All runs use the format of transactions that follows from it, for the same reason. */
   readonly rules: number
   /** Lines that earlier runs have completed. */
   readonly doneBefore: number
@@ -55,7 +55,7 @@ export function withoutProgress(rules: number): Progress {
 
 /** What a new file begins with. */
 export interface Beginning {
-  /** The version of the rules that is in force. */
+  /** The version of the ledger rules that is in force. */
   readonly rules: number
   /** The key that signs; null: the input is signed already. */
   readonly signer: PublicKey | null

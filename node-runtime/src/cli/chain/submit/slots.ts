@@ -1,4 +1,4 @@
-/** Lets `max` tasks run at the same time. The others wait for their turn. */
+/** Lets `max` tasks run at the same time. The others wait. */
 export class Slots {
   #free: number
   readonly #waiting: (() => void)[] = []

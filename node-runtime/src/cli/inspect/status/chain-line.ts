@@ -20,17 +20,17 @@ export function chainOf(statuses: readonly NodeStatus[]): Chain | null {
   if (telling.length === 0) return null
   const ages = top.flatMap(({ chain }) => chain?.lastBlockMsAgo ?? [])
   const lastBlockMsAgo = ages.length === 0 ? null : Math.max(0, Math.min(...ages))
-  const standing = telling.flatMap(({ stands }) => stands ?? [])
+  const stalled = telling.flatMap(({ stands }) => stands ?? [])
   // The one that misses the fewest members sees most.
-  const [best] = standing.sort((a, b) => a.missing.length - b.missing.length)
-  return { height, lastBlockMsAgo, stands: best === undefined || standing.length * 2 < telling.length ? null : best }
+  const [best] = stalled.sort((a, b) => a.missing.length - b.missing.length)
+  return { height, lastBlockMsAgo, stands: best === undefined || stalled.length * 2 < telling.length ? null : best }
 }
 
 export function chainLine(chain: Chain | null, now: number): string {
   if (chain === null) return 'It is unknown whether the chain moves: no node says so.'
   const { height, lastBlockMsAgo, stands } = chain
   if (stands !== null) {
-    return `THE CHAIN STANDS since ${timeOf(stands.since, now)} (${age(now - stands.since)}) at height ${height}: ${stands.why}.`
+    return `THE CHAIN HAS STALLED since ${timeOf(stands.since, now)} (${age(now - stands.since)}) at height ${height}: ${stands.why}.`
   }
   if (lastBlockMsAgo === null) return 'The chain has no block yet.'
   return `The chain moves: height ${height}, last block ${age(lastBlockMsAgo)} ago.`

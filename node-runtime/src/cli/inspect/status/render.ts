@@ -6,7 +6,7 @@ import type { Answer, Told } from './ask-node.ts'
 import type { Linked, Surveyed } from './survey.ts'
 
 const HEADING = ['CLUSTER', 'NODE', 'SITE', 'ROLE', 'EPOCH', 'HEIGHT', 'SYNC SET', 'HEALTH']
-/** Where `LAG` stands among the columns of a network. */
+/** Where `LAG` is among the columns of a network. */
 const AFTER_HEIGHT = HEADING.indexOf('HEIGHT') + 1
 
 /** Nodes that were asked one by one. */
@@ -15,7 +15,7 @@ export function nodeTable(told: readonly Told[]): string {
   return formatTable([HEADING, ...rows])
 }
 
-/** All nodes of a network. LAG is how many blocks a node is behind the highest height. That the chain stands is not said of each node again. */
+/** All nodes of a network. LAG is how many blocks a node is behind the highest height. That the chain has stalled is not said of each node again. */
 export function networkTable(nodes: readonly Surveyed[], highest: number): string {
   const rows = nodes.map(({ cluster, node, answer, linked }) => {
     if (answer === null) {

@@ -1,13 +1,13 @@
-/** Refuses a vote for new rules that would not count, or after which a node would stop. */
+/** Refuses a vote for new ledger rules that would not count, or after which a node would stop. */
 import { BatonError } from '@baton/shared/errors'
 import type { NodeStatus, RulesStatus } from '../../../api/node-service.ts'
 import type { Surveyed } from '../../inspect/status/survey.ts'
 
-/** What a program says that is older than the status of the rules. */
+/** What a program says that is older than the status of the ledger rules. */
 export const OLD_PROGRAM: RulesStatus = { version: 1, known: 1, named: {}, from: {} }
 
 /**
- * Blocks before the new rules: in these, the other members vote. Then each node looks through its earlier blocks, some with each new one. What is left
+ * Blocks before the new ledger rules: in these, the other members vote. Then each node looks through its earlier blocks, some with each new one. What is left
  * at the height itself delays that block.
  */
 const LEAST_AHEAD = 100

@@ -3,10 +3,10 @@ import { withoutMaster } from '@baton/shared/insight/loss'
 import type { ClusterFacts, NodeFacts, Overview } from '@baton/shared/insight/overview'
 import type { Switch } from '@baton/shared/insight/switches'
 import { useState } from 'preact/hooks'
-import type { ConsoleAct } from '../../protocol.ts'
-import { ActDialog, type Intent } from '../parts/act-dialog.tsx'
-import { NodeState, Standing, whyStops } from '../parts/cluster-parts.tsx'
+import type { ConsoleOperation } from '../../protocol.ts'
+import { InEffect, NodeState, whyStops } from '../parts/cluster-parts.tsx'
 import { Awaited, Card, Mark, Pager, Said, Table, Verdict } from '../parts/elements.tsx'
+import { type Intent, OperationDialog } from '../parts/operation-dialog.tsx'
 import { failure, operators } from '../state/live.ts'
 import { useReading } from '../state/reading.ts'
 import { href, route } from '../state/route.ts'
@@ -41,20 +41,20 @@ export function Cluster({ seen }: { seen: Overview }) {
 }
 
 function OneCluster({ seen, facts }: Shown) {
-  const { cluster: texts, words, roles, act, acts, needsToken } = t()
+  const { cluster: texts, words, roles, operation, operations, needsToken } = t()
   const [intent, setIntent] = useState<Intent | null>(null)
   const operator = operators.value.find(({ cluster }) => cluster === facts.cluster)
-  const mayAct = operator !== undefined && operator.role !== 'viewer' && facts.version !== null
-  const button = (name: ConsoleAct, node?: string) => (
-    <button type="button" class={node && 'small'} onClick={() => setIntent({ act: name, node })}>
-      {acts[name]}
+  const mayOperate = operator !== undefined && operator.role !== 'viewer' && facts.version !== null
+  const button = (name: ConsoleOperation, node?: string) => (
+    <button type="button" class={node && 'small'} onClick={() => setIntent({ operation: name, node })}>
+      {operations[name]}
       {node && <span class="unseen"> {node}</span>}
     </button>
   )
   return (
     <>
       {failure.value === null && <Readiness seen={seen} facts={facts} />}
-      <Standing clusters={[facts]} />
+      <InEffect clusters={[facts]} />
       <Card title={texts.nodes}>
         <Table
           heads={[
@@ -64,7 +64,7 @@ function OneCluster({ seen, facts }: Shown) {
             words.state,
             words.height,
             texts.takeOver,
-            ...(mayAct ? [act.title] : []),
+            ...(mayOperate ? [operation.title] : []),
           ]}
           rows={facts.nodes.map((one) => [
             one.node,
@@ -81,20 +81,22 @@ function OneCluster({ seen, facts }: Shown) {
           ])}
         />
       </Card>
-      {mayAct && (
-        <Card title={act.title}>
+      {mayOperate && (
+        <Card title={operation.title}>
           <div class="controls">
             {button(facts.switchover ? 'cancel-switchover' : 'switchover')}
             {button(facts.pause ? 'resume' : 'pause')}
             {button('order')}
           </div>
-          <small>{act.as(operator.name)}</small>
+          <small>{operation.as(operator.name)}</small>
         </Card>
       )}
       <Card title={texts.switches}>
         {operator ? <Switches seen={seen} facts={facts} /> : <p class="soft">{needsToken[place]}</p>}
       </Card>
-      {intent && <ActDialog network={seen.network} facts={facts} intent={intent} closed={() => setIntent(null)} />}
+      {intent && (
+        <OperationDialog network={seen.network} facts={facts} intent={intent} closed={() => setIntent(null)} />
+      )}
     </>
   )
 }

@@ -212,7 +212,7 @@ function List({ logs }: { logs: readonly LoadedLog[] }) {
 
 function rowOf(log: string, { seq, at, event }: ChainedEvent): Row {
   const { event: kind, who, why, outageMs, evidence, ...rest } = event as Record<string, unknown>
-  // The reason of an act does not say which node it is about.
+  // The reason of an operation does not say which node it is about.
   const { node, to } = (evidence as { action?: { node?: unknown; to?: unknown } } | null)?.action ?? {}
   const notes = [
     node ?? to,

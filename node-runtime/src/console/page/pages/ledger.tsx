@@ -58,7 +58,7 @@ function Findings({ text }: { text: string }) {
 
 function Strip({ height }: { height: number | undefined }) {
   const { ledger } = t()
-  // The strip stands still while a link in it has the focus, which would be lost with its block.
+  // The strip does not move while a link in it has the focus, which would be lost with its block.
   const [held, setHeld] = useState<number | undefined>()
   const { value, refusal } = useReading<{ blocks: readonly BlockSummary[] }>(
     `blocks/summaries?limit=${STRIP_BLOCKS}`,

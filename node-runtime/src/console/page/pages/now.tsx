@@ -2,7 +2,7 @@
 import { explainLoss, NO_LOSS, withoutMaster } from '@baton/shared/insight/loss'
 import { knowsRegistry, type Overview } from '@baton/shared/insight/overview'
 import type { Problem } from '@baton/shared/insight/problems'
-import { ClusterLink, NodeState, Standing } from '../parts/cluster-parts.tsx'
+import { ClusterLink, InEffect, NodeState } from '../parts/cluster-parts.tsx'
 import { Demo } from '../parts/demo.tsx'
 import { Card, Mark, Said, Table, Verdict } from '../parts/elements.tsx'
 import { failure, overview, problems } from '../state/live.ts'
@@ -30,7 +30,7 @@ export function Now({ seen }: { seen: Overview }) {
       {failure.value === null && <Figures seen={seen} />}
       {overview.value?.demo && <Demo clusters={seen.clusters.map(({ cluster }) => cluster)} />}
       <Grid seen={seen} />
-      <Standing clusters={seen.clusters} />
+      <InEffect clusters={seen.clusters} />
       {others.length > 0 && (
         <Card title={now.more}>
           <Problems list={others.slice(0, PROBLEMS_OPEN)} />
@@ -84,7 +84,7 @@ function Figures({ seen }: { seen: Overview }) {
         <dt>{now.chain}</dt>
         <dd>
           {chain ? (
-            <Mark tone={chain.stands ? 'bad' : 'good'}>{chain.stands ? now.stands : now.grows}</Mark>
+            <Mark tone={chain.stands ? 'bad' : 'good'}>{chain.stands ? now.stalled : now.grows}</Mark>
           ) : (
             <Mark tone="plain">{words.unknown}</Mark>
           )}

@@ -32,12 +32,12 @@ export function whyStops(reasons: readonly StopReason[]): string {
   return reasons.map((code) => t().stops[code]).join(t().words.separator)
 }
 
-/** Acts and orders that still have an effect. */
-export function Standing({ clusters }: { clusters: readonly ClusterFacts[] }) {
-  const { standing, act, now } = t()
+/** Operations and orders that still have an effect. */
+export function InEffect({ clusters }: { clusters: readonly ClusterFacts[] }) {
+  const { inEffect, operation, now } = t()
   const lines = clusters.flatMap(({ cluster, pause, switchover, orders, nodes, policy }) => {
     const who = operators.value.some((one) => one.cluster === cluster) && (
-      <a href={href('events', { log: cluster, kind: 'acts' })}>{standing.who}</a>
+      <a href={href('events', { log: cluster, kind: 'acts' })}>{inEffect.who}</a>
     )
     const line = (says: string, why: string | undefined, more: typeof who = false) => (
       <li key={cluster + says + why}>
@@ -51,21 +51,21 @@ export function Standing({ clusters }: { clusters: readonly ClusterFacts[] }) {
       </li>
     )
     return [
-      ...(pause ? [line(standing.paused(pause.by, time(pause.until)), pause.why)] : []),
+      ...(pause ? [line(inEffect.paused(pause.by, time(pause.until)), pause.why)] : []),
       ...(switchover
-        ? [line(standing.planned(switchover.by, switchover.to ?? act.best, time(switchover.at)), switchover.why)]
+        ? [line(inEffect.planned(switchover.by, switchover.to ?? operation.best, time(switchover.at)), switchover.why)]
         : []),
-      ...orders.map(({ node, why }) => line(standing.ordered(node), why, who)),
+      ...orders.map(({ node, why }) => line(inEffect.ordered(node), why, who)),
       ...nodes
         .filter(({ obstacles }) => obstacles.includes('barred'))
         .map(({ node, bar }) => {
           const endsByItself = !bar?.evicted && policy.barsEnd !== 'operator' && (bar?.verified ?? null) === null
-          return line(standing[endsByItself ? 'untilVerified' : 'untilCleared'](node), bar?.why, who)
+          return line(inEffect[endsByItself ? 'untilVerified' : 'untilCleared'](node), bar?.why, who)
         }),
     ]
   })
   return lines.length === 0 ? null : (
-    <Card title={now.standing}>
+    <Card title={now.inEffect}>
       <ul class="lines">{lines}</ul>
     </Card>
   )

@@ -71,7 +71,7 @@ export const en = {
     operatorToken: 'Operator token',
     apiToken: 'API token of this node',
     memory: 'The token stays in the memory of this tab, until you close or reload it.',
-    several: 'Any token shows the whole network. For the events and acts of a cluster, add its token.',
+    several: 'Any token shows the whole network. For the events and operations of a cluster, add its token.',
     noToken: 'This is not a token. Paste the whole content of its file.',
     tokens: 'Tokens',
     signOut: (cluster: string) => `Sign out of ${cluster}`,
@@ -91,7 +91,7 @@ export const en = {
     others: (count: number) => `${count} more`,
     chain: 'Chain',
     grows: 'grows',
-    stands: 'stands still',
+    stalled: 'has stalled',
     lastBlock: (height: string, ago: string) => `Block ${height}, ${ago} ago`,
     votes: 'Votes',
     of: (some: number, all: number) => `${some} of ${all}`,
@@ -106,10 +106,10 @@ export const en = {
     up: 'running',
     inStep: 'in step',
     lag: (blocks: number) => `lag ${blocks}`,
-    standing: 'Paused, planned, ordered, barred',
+    inEffect: 'Paused, planned, ordered, barred',
   },
   problems: {
-    'chain-stands': (): string => 'The chain stands still.',
+    'chain-stands': (): string => 'The chain has stalled.',
     'no-master': (name: string) => `${name} has no master.`,
     'master-down': (name: string) => `The master of ${name} is not heard.`,
     'not-voting': (name: string) => `The master of ${name} waits for a standby and cannot vote.`,
@@ -130,7 +130,7 @@ export const en = {
     'no-master': 'Start its founder, the node that genesis names.',
     'master-down': 'If no standby takes over within seconds, start the master again.',
     'not-voting': 'Start its standby, and check that the arbiter is in reach.',
-    recovering: 'Wait while the chain grows. If it stands, start the clusters that are down.',
+    recovering: 'Wait while the chain grows. If it has stalled, start the clusters that are down.',
     'control-plane-down':
       'Bring it back: the chain does not need it, but only clusters with their own arbiter can fail over without it.',
     'cluster-unknown': 'See the log of the control plane.',
@@ -143,10 +143,10 @@ export const en = {
     'node-lags': 'If it does not catch up, check its disk and network.',
     'node-unhealthy': 'See its log.',
   },
-  standing: {
+  inEffect: {
     paused: (by: string, until: string) => `${by} has paused switches until ${until}.`,
     planned: (by: string, to: string, at: string) => `${by} has planned a switchover to ${to} for ${at}.`,
-    ordered: (node: string) => `An order stands to replace ${node}.`,
+    ordered: (node: string) => `An order to replace ${node} is active.`,
     untilCleared: (node: string) => `${node} is barred until an operator clears it.`,
     untilVerified: (node: string) => `${node} is barred until it has verified the chain.`,
     who: 'Who ordered it?',
@@ -179,7 +179,7 @@ export const en = {
     when: (master: string, after: string) =>
       `At once if the process of ${master} dies; after about ${after} if it falls silent.`,
     missing: (what: string) => `Why: ${what}.`,
-    recovery: 'No standby has all vote records, so only a recovery is possible.',
+    recovery: 'No standby has all log entries, so only a recovery is possible.',
     unknown: (name: string) => `Whether ${name} could fail over cannot be seen from here.`,
     askElsewhere: 'Only its own nodes and its arbiter know its standby. Use baton console.',
     nodes: 'Nodes',
@@ -203,7 +203,7 @@ export const en = {
     planned: 'planned',
     lost: 'recovery: master and standby were lost',
   },
-  acts: {
+  operations: {
     switchover: 'Switch over',
     'cancel-switchover': 'Cancel the switchover',
     pause: 'Pause switches',
@@ -221,8 +221,8 @@ export const en = {
     evict: 'The node leaves the sync set and is barred until it is cleared. A master is replaced first.',
     clear: 'The node can be elected again, even if it has not verified its results.',
   },
-  act: {
-    title: 'Acts',
+  operation: {
+    title: 'Operations',
     as: (name: string) => `Recorded under the name ${name}. Recovery and restore are on the command line.`,
     to: 'New master',
     best: 'the best standby',
@@ -334,7 +334,7 @@ export const en = {
   kinds: {
     all: 'All',
     switches: 'Switches',
-    acts: 'Acts and orders',
+    acts: 'Operations and orders',
     refusals: 'Refusals',
   },
   demo: {

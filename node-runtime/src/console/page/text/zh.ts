@@ -93,7 +93,7 @@ export const zh: Dictionary = {
     others: (count) => `另有 ${count} 项`,
     chain: '链',
     grows: '正在增长',
-    stands: '已停止',
+    stalled: '已停止',
     lastBlock: (height, ago) => `区块 ${height}，${ago}前`,
     votes: '票数',
     of: (some, all) => `${some} / ${all}`,
@@ -108,7 +108,7 @@ export const zh: Dictionary = {
     up: '运行中',
     inStep: '已同步',
     lag: (blocks) => `落后 ${blocks} 块`,
-    standing: '暂停、计划、指令与禁选',
+    inEffect: '暂停、计划、指令与禁选',
   },
   problems: {
     'chain-stands': () => '链已停止出块。',
@@ -144,7 +144,7 @@ export const zh: Dictionary = {
     'node-lags': '如果它一直追不上，请检查其磁盘和网络。',
     'node-unhealthy': '请查看该节点的日志。',
   },
-  standing: {
+  inEffect: {
     paused: (by, until) => `${by} 已暂停切换，直到 ${until}。`,
     planned: (by, to, at) => `${by} 计划于 ${at} 切换到 ${to}。`,
     ordered: (node) => `已下令更换 ${node}。`,
@@ -179,7 +179,7 @@ export const zh: Dictionary = {
     yes: (name, to) => `${name} 现在可以故障切换到 ${to}。`,
     when: (master, after) => `如果 ${master} 的进程退出，立即切换；如果它失去响应，约 ${after}后切换。`,
     missing: (what) => `原因：${what}。`,
-    recovery: '没有备节点拥有全部投票记录，只能通过恢复来接管。',
+    recovery: '没有备节点拥有全部日志条目，只能通过恢复来接管。',
     unknown: (name) => `从这里看不出 ${name} 能否故障切换。`,
     askElsewhere: '只有该集群的节点和仲裁方知道其备节点。请使用 baton console。',
     nodes: '节点',
@@ -203,7 +203,7 @@ export const zh: Dictionary = {
     planned: '计划内切换',
     lost: '恢复：主备节点均已丢失',
   },
-  acts: {
+  operations: {
     switchover: '计划切换',
     'cancel-switchover': '取消计划切换',
     pause: '暂停切换',
@@ -221,7 +221,7 @@ export const zh: Dictionary = {
     evict: '该节点将退出同步集并被禁止参选，直到被解除。如果它是主节点，会先被更换。',
     clear: '该节点将可以再次当选，即使它尚未验证自己的结果。',
   },
-  act: {
+  operation: {
     title: '操作',
     as: (name) => `将以 ${name} 的名义记录。恢复与还原请使用命令行。`,
     to: '新的主节点',

@@ -20,43 +20,43 @@ import {
 } from '../../../support/samples/fixed-network.ts'
 import { C1C, MEMBER_KEYS, voteOf } from '../../../support/samples/majority-members.ts'
 import { untilTrue as untilTrueWithin } from '../../../support/until-true.ts'
-import { asked, NAMES, RealMembers, TRUST, tokenOf } from './real-members.ts'
+import { asked, NAMES, RealArbiterNodes, TRUST, tokenOf } from './real-arbiter-nodes.ts'
 
 const BOUND_MS = 20_000
 const untilTrue = (condition: () => boolean) => untilTrueWithin(condition, BOUND_MS)
 
-let members: RealMembers
-afterEach(() => members.stop())
+let arbiterNodes: RealArbiterNodes
+afterEach(() => arbiterNodes.stop())
 
-async function founded(): Promise<RealMembers> {
-  members = await RealMembers.start()
-  await members.found()
-  return members
+async function founded(): Promise<RealArbiterNodes> {
+  arbiterNodes = await RealArbiterNodes.start()
+  await arbiterNodes.found()
+  return arbiterNodes
 }
 
-const known: RealMembers['known'] = (...asked) => members.known(...asked)
-const claimOf = (node: NodeId) => members.claimOf(node)
-const replies = (node: NodeId) => members.replies(node)
+const known: RealArbiterNodes['known'] = (...asked) => arbiterNodes.known(...asked)
+const claimOf = (node: NodeId) => arbiterNodes.claimOf(node)
+const replies = (node: NodeId) => arbiterNodes.replies(node)
 
 test('[MJ1, RG2] the arbiter nodes found their cluster, and anyone can verify the founder’s grant against genesis', async () => {
   await founded()
   for (const node of NAMES) {
-    const { credential, master } = members.view(node)!
+    const { credential, master } = arbiterNodes.view(node)!
     expect(master).toBe(C1A)
     expect(await verifyCredential(TRUST, credential)).toMatchObject({ ok: true, value: { node: C1A, epoch: 1 } })
-    expect(members.of(node).inputs.some((input) => input.kind === 'authority' && input.up)).toBe(true)
-    expect(members.of(node).failures).toEqual([])
+    expect(arbiterNodes.of(node).inputs.some((input) => input.kind === 'authority' && input.up)).toBe(true)
+    expect(arbiterNodes.of(node).failures).toEqual([])
   }
-  expect(members.view(C1C)!.reshape).not.toBeNull()
+  expect(arbiterNodes.view(C1C)!.reshape).not.toBeNull()
 })
 
 test('[MJ1, RG3] two of three nodes replace a dead master, and the claimant gets its answer after it has learned of its grant', async () => {
   await founded()
-  members.end(C1A)
-  await members.of(C1B).bridge.claim(7, claimOf(C1B))
+  arbiterNodes.end(C1A)
+  await arbiterNodes.of(C1B).bridge.claim(7, claimOf(C1B))
   await untilTrue(() => replies(C1B).length > 0)
   expect(replies(C1B)).toMatchObject([{ request: 7, outcome: { ok: true, state: { master: C1B, epoch: 2 } } }])
-  const { inputs } = members.of(C1B)
+  const { inputs } = arbiterNodes.of(C1B)
   const granted = inputs.findIndex((input) => input.kind === 'granted' && input.grants[0]?.mastership.epoch === 2)
   expect(granted).toBeGreaterThan(-1)
   expect(granted).toBeLessThan(inputs.findIndex(({ kind }) => kind === 'claimReply'))
@@ -65,60 +65,60 @@ test('[MJ1, RG3] two of three nodes replace a dead master, and the claimant gets
 
 test('[MJ1, EL6] a node that lost its seat gets it back from all others, and knows what was decided', async () => {
   await founded()
-  members.end(C1C)
-  await members.begin(C1C)
-  const { bridge } = members.of(C1C)
+  arbiterNodes.end(C1C)
+  await arbiterNodes.begin(C1C)
+  const { bridge } = arbiterNodes.of(C1C)
   expect([bridge.up, bridge.why]).toEqual([false, expect.stringMatching(/waits for c1-a, c1-b$/)])
   for (const peer of [C1A, C1B]) {
-    members.link(C1C, peer)
-    members.link(peer, C1C)
+    arbiterNodes.link(C1C, peer)
+    arbiterNodes.link(peer, C1C)
   }
-  await untilTrue(() => members.of(C1C).events.some(({ kind }) => kind === 'reseated'))
+  await untilTrue(() => arbiterNodes.of(C1C).events.some(({ kind }) => kind === 'reseated'))
   await known((view) => view.epoch === 1, [C1C])
-  expect(members.of(C1C).bridge.up).toBe(true)
+  expect(arbiterNodes.of(C1C).bridge.up).toBe(true)
 })
 
 test('[MJ1, RG8] nodes whose disks were all put back to before a failover recover from the grant that another cluster shows', async () => {
   await founded()
-  const disks = await members.backUp()
+  const disks = await arbiterNodes.backUp()
   await known((view) => view.epoch === 1)
-  members.end(C1A)
-  await members.of(C1B).bridge.claim(7, claimOf(C1B))
+  arbiterNodes.end(C1A)
+  await arbiterNodes.of(C1B).bridge.claim(7, claimOf(C1B))
   await untilTrue(() => replies(C1B).length > 0)
-  const shown = members
+  const shown = arbiterNodes
     .of(C1B)
     .inputs.filter((input) => input.kind === 'granted')
     .at(-1)!
-  await members.begin(C1A)
-  await members.restart(disks)
+  await arbiterNodes.begin(C1A)
+  await arbiterNodes.restart(disks)
   await known((view) => view.epoch === 1)
-  members.of(C1C).inputs.push(shown)
+  arbiterNodes.of(C1C).inputs.push(shown)
   await known((view) => view.epoch === 2)
   for (const node of NAMES) {
-    const { master, recovering, credential } = members.view(node)!
+    const { master, recovering, credential } = arbiterNodes.view(node)!
     expect([master, recovering]).toEqual([C1B, true])
     expect(await verifyCredential(TRUST, credential)).toMatchObject({ ok: true, value: { node: C1B, epoch: 2 } })
-    expect(members.of(node).refused).toEqual([])
+    expect(arbiterNodes.of(node).refused).toEqual([])
   }
 })
 
 test('[MJ1] a vote with another signature, for another grant, or of another node does not count, so there is no majority', async () => {
   await founded()
-  members.end(C1A)
+  arbiterNodes.end(C1A)
   const wrong: string[] = [await voteOf(C1C, { ballot: { counter: 99, node: C1B } }), 'a.b.c']
   const [, , foreign] = (await voteOf(C1C, {}, OUTSIDER)).split('.')
-  members.tamper = (from, _to, text) => {
+  arbiterNodes.tamper = (from, _to, text) => {
     const read = readArbiterMessage(text)
     if (from !== C1C || !read.ok || read.value.m !== 'accepted' || read.value.signature === null) return text
     const [said, payload] = read.value.signature.split('.')
     const signature = (wrong.shift() ?? `${said}.${payload}.${foreign}`) as never
     return writeArbiterMessage({ ...read.value, signature })
   }
-  await members.of(C1B).bridge.claim(8, claimOf(C1B))
+  await arbiterNodes.of(C1B).bridge.claim(8, claimOf(C1B))
   await untilTrue(() => replies(C1B).length > 0)
   expect(replies(C1B)).toMatchObject([{ outcome: { ok: false, code: 'UNREACHABLE' } }])
-  expect(members.view(C1B)!.epoch).toBe(1)
-  const refused = members.of(C1B).refused.map(({ from, code }) => `${from} ${code}`)
+  expect(arbiterNodes.view(C1B)!.epoch).toBe(1)
+  const refused = arbiterNodes.of(C1B).refused.map(({ from, code }) => `${from} ${code}`)
   expect(new Set(refused)).toEqual(new Set([`${C1C} PEER_SIGNATURE`]))
   expect(refused.length).toBeGreaterThanOrEqual(3)
 })
@@ -126,12 +126,12 @@ test('[MJ1] a vote with another signature, for another grant, or of another node
 test('[MJ1] a decision without a valid proof is ignored, whichever node sends it', async () => {
   await founded()
   const decided = await new Promise<Extract<ArbiterMessage, { m: 'decided' }>>((resolve) => {
-    members.tamper = (_from, _to, text) => {
+    arbiterNodes.tamper = (_from, _to, text) => {
       const read = readArbiterMessage(text)
       if (read.ok && read.value.m === 'decided') resolve(read.value)
       return text
     }
-    members.of(C1A).bridge.onAsk({
+    arbiterNodes.of(C1A).bridge.onAsk({
       t: 'ask',
       request: 1,
       ask: { kind: 'order', order: { id: 'o1', node: C1C, cause: 'threshold', why: 'wrong results' }, bars: true },
@@ -151,25 +151,25 @@ test('[MJ1] a decision without a valid proof is ignored, whichever node sends it
     { m: 'accept', ballot: { ...accepted.ballot, node: C1A }, value: accepted.value, founding: false },
     { m: 'memory', life: 'x', promised: accepted.ballot, accepted },
   ])
-  for (const message of forged) await members.of(C1B).bridge.onPeer(C1A, writeArbiterMessage(message))
+  for (const message of forged) await arbiterNodes.of(C1B).bridge.onPeer(C1A, writeArbiterMessage(message))
   const refusals = forged.map(() => ({ from: C1A, code: 'PEER_SIGNATURE' }))
-  expect(members.of(C1B).refused).toMatchObject(refusals)
+  expect(arbiterNodes.of(C1B).refused).toMatchObject(refusals)
   await known((view) => view.bars.includes(C1C), [C1B])
-  expect(members.view(C1B)!.credential.grant).not.toBe(proof)
+  expect(arbiterNodes.view(C1B)!.credential.grant).not.toBe(proof)
 })
 
 test('[MJ1] messages are ignored from a node of another cluster, with another key, or that is not an arbiter node', async () => {
   await founded()
-  const { bridge, refused } = members.of(C1A)
+  const { bridge, refused } = arbiterNodes.of(C1A)
   const text = writeArbiterMessage({ m: 'recall', life: 'somebody/1' })
   await bridge.onPeer('c1-x' as NodeId, text)
   expect(refused.splice(0)).toMatchObject([{ from: 'c1-x', code: 'PEER_UNEXPECTED' }])
   // The node's own link has closed. Another link under its name does not count as its link.
   bridge.linkClosed(C1C)
-  members.link(C1A, C1C, { cluster: C2 })
-  members.link(C1A, C1C, { key: OUTSIDER.publicKey })
+  arbiterNodes.link(C1A, C1C, { cluster: C2 })
+  arbiterNodes.link(C1A, C1C, { key: OUTSIDER.publicKey })
   let answers = 0
-  members.tamper = (from, to, said) => {
+  arbiterNodes.tamper = (from, to, said) => {
     if (from === C1A && to === C1C) answers += 1
     return said
   }
@@ -177,19 +177,19 @@ test('[MJ1] messages are ignored from a node of another cluster, with another ke
   expect([answers, refused]).toEqual([0, []])
 })
 
-test('[MJ1] a member without a link to any other says whom it cannot reach', async () => {
+test('[MJ1] an arbiter node without a link to any other says whom it cannot reach', async () => {
   await founded()
-  const { bridge } = members.of(C1A)
+  const { bridge } = arbiterNodes.of(C1A)
   bridge.linkClosed(C1B)
   bridge.linkClosed(C1C)
   expect([bridge.up, bridge.why]).toEqual([false, expect.stringContaining('c1-b, c1-c cannot be reached')])
-  members.link(C1A, C1B)
+  arbiterNodes.link(C1A, C1B)
   expect(bridge.up).toBe(true)
 })
 
 test('[MJ1, RG9] an order submitted by the control plane is recorded once and answered, and a repeat is answered at once', async () => {
   await founded()
-  const member = members.of(C1A)
+  const member = arbiterNodes.of(C1A)
   const order = { id: 'o9', node: C1C, cause: 'threshold', why: 'wrong results' } as const
   const ask = (request: number, change: object = {}) =>
     member.bridge.onAsk({ t: 'ask', request, ask: { kind: 'order', order: { ...order, ...change }, bars: true } })
@@ -206,9 +206,9 @@ test('[MJ1, RG9] an order submitted by the control plane is recorded once and an
   await known((view) => view.bars.includes(C1C))
 })
 
-test('[MJ1, ID7] the arbiter nodes decide an operator’s act, and the control plane gets the new value before the answer', async () => {
+test('[MJ1, ID7] the arbiter nodes decide an operator’s operation, and the control plane gets the new value before the answer', async () => {
   await founded()
-  const member = members.of(C1B)
+  const member = arbiterNodes.of(C1B)
   member.bridge.onUp()
   const pause = { act: 'pause', until: (Date.now() + 60_000) as never } as const
   const by = { authorization: await tokenOf('operator'), why: 'works on the power' }
@@ -229,7 +229,7 @@ test('[MJ1, ID7] the arbiter nodes decide an operator’s act, and the control p
 
 test('[MJ1, ID7] the control plane cannot act for an operator: without a valid token, the arbiter nodes are not asked', async () => {
   await founded()
-  const member = members.of(C1B)
+  const member = arbiterNodes.of(C1B)
   const loss = { act: 'allow-data-loss', node: C1C } as const
   const tokens = [
     await tokenOf('operator'),
@@ -255,8 +255,8 @@ test('[MJ1, ID7] the control plane cannot act for an operator: without a valid t
 
 test('[MJ1, ID8, RG9] the arbiter nodes mark a revoked master and order a switch, and the mark stays when the master is seen again', async () => {
   await founded()
-  const { key } = members.of(C1A).certificate
-  members.revocations.add({
+  const { key } = arbiterNodes.of(C1A).certificate
+  arbiterNodes.revocations.add({
     network: NETWORK,
     cluster: C1,
     id: 'stolen-1',
@@ -265,13 +265,13 @@ test('[MJ1, ID8, RG9] the arbiter nodes mark a revoked master and order a switch
     at: 1 as never,
   })
   await known((view) => view.orders.some(({ node }) => node === C1A))
-  expect(members.view(C1B)).toMatchObject({ bars: [C1A], master: C1A, orders: [{ id: `stolen-1:${C1A}` }] })
-  const { version } = members.view(C1A)!
+  expect(arbiterNodes.view(C1B)).toMatchObject({ bars: [C1A], master: C1A, orders: [{ id: `stolen-1:${C1A}` }] })
+  const { version } = arbiterNodes.view(C1A)!
   for (let n = 0; n < 3; n++) {
-    members.report(200 + n)
+    arbiterNodes.report(200 + n)
     await new Promise((resolve) => setTimeout(resolve, 50))
   }
-  expect(members.view(C1A)!.version).toBe(version)
+  expect(arbiterNodes.view(C1A)!.version).toBe(version)
 })
 
 const SILENT_HEARING = { listeningMs: 0, reports: [], links: [], grantedMs: null, foreignSilence: null }
@@ -286,23 +286,23 @@ const NEW_KEY_OF_C: MemberKey = {
 
 test('[MJ1] a lost host returns with another key, and votes when all others know the change and have told it what they hold', async () => {
   await founded()
-  members.end(C1C)
-  await members.begin(C1C, undefined, NEW_KEY, [NEW_KEY_OF_C])
+  arbiterNodes.end(C1C)
+  await arbiterNodes.begin(C1C, undefined, NEW_KEY, [NEW_KEY_OF_C])
   for (const peer of [C1A, C1B]) {
-    members.link(C1C, peer)
-    members.link(peer, C1C)
+    arbiterNodes.link(C1C, peer)
+    arbiterNodes.link(peer, C1C)
   }
-  members.tell(C1A, NEW_KEY_OF_C)
-  await untilTrue(() => members.of(C1C).bridge.why.endsWith('it waits for c1-b'))
-  expect(members.of(C1C).bridge.up).toBe(false)
-  members.tell(C1B, NEW_KEY_OF_C)
-  await untilTrue(() => members.of(C1C).bridge.up)
-  await known((view) => view.members.some(({ certificate }) => certificate === members.of(C1C).certificateJws))
-  members.end(C1A)
-  await members.of(C1B).bridge.claim(9, claimOf(C1B))
+  arbiterNodes.tell(C1A, NEW_KEY_OF_C)
+  await untilTrue(() => arbiterNodes.of(C1C).bridge.why.endsWith('it waits for c1-b'))
+  expect(arbiterNodes.of(C1C).bridge.up).toBe(false)
+  arbiterNodes.tell(C1B, NEW_KEY_OF_C)
+  await untilTrue(() => arbiterNodes.of(C1C).bridge.up)
+  await known((view) => view.members.some(({ certificate }) => certificate === arbiterNodes.of(C1C).certificateJws))
+  arbiterNodes.end(C1A)
+  await arbiterNodes.of(C1B).bridge.claim(9, claimOf(C1B))
   await untilTrue(() => replies(C1B).length > 0)
   expect(replies(C1B)).toMatchObject([{ outcome: { ok: true, state: { master: C1B, epoch: 2 } } }])
-  const { credential } = members.view(C1B)!
+  const { credential } = arbiterNodes.view(C1B)!
   const told = withMemberKeys(TRUST, [NEW_KEY_OF_C])
   expect(await verifyCredential(told, credential)).toMatchObject({ ok: true, value: { node: C1B, epoch: 2 } })
   // A node that does not know the new key accepts no grant that depends on it.
@@ -311,22 +311,22 @@ test('[MJ1] a lost host returns with another key, and votes when all others know
 
 test('[MJ1] an arbiter node whose key was replaced loses its vote as soon as that is known, although its process still runs', async () => {
   await founded()
-  for (const node of [C1A, C1B]) members.tell(node, NEW_KEY_OF_C)
-  members.end(C1A)
-  expect(members.of(C1B).bridge.up).toBe(false)
-  await members.of(C1B).bridge.claim(10, claimOf(C1B))
+  for (const node of [C1A, C1B]) arbiterNodes.tell(node, NEW_KEY_OF_C)
+  arbiterNodes.end(C1A)
+  expect(arbiterNodes.of(C1B).bridge.up).toBe(false)
+  await arbiterNodes.of(C1B).bridge.claim(10, claimOf(C1B))
   await untilTrue(() => replies(C1B).length > 0)
   expect(replies(C1B)).toMatchObject([{ outcome: { ok: false, code: 'UNREACHABLE' } }])
   // Its process keeps running, and reports the problem as soon as it learns of the change.
-  expect(members.of(C1C).bridge.up).toBe(true)
-  members.tell(C1C, NEW_KEY_OF_C)
-  const { up, why } = members.of(C1C).bridge
+  expect(arbiterNodes.of(C1C).bridge.up).toBe(true)
+  arbiterNodes.tell(C1C, NEW_KEY_OF_C)
+  const { up, why } = arbiterNodes.of(C1C).bridge
   expect([up, why]).toEqual([false, expect.stringContaining('has replaced the key of c1-c')])
 })
 
 test('[MJ1] no text from an arbiter node causes an exception', async () => {
   await founded()
-  const { bridge, refused } = members.of(C1A)
+  const { bridge, refused } = arbiterNodes.of(C1A)
   for (const text of ['', '{', '{"m":"prepare"}', ' '.repeat(LIMITS.registerCharacters + 1)])
     await bridge.onPeer(C1B, text)
   expect(refused.map(({ code }) => code)).toEqual(Array.from({ length: 4 }, () => 'PEER_MALFORMED'))

@@ -9,7 +9,7 @@ export interface Admitted {
   readonly signature: Uint8Array
 }
 
-export interface Crew {
+export interface Pool {
   /** How many signatures it takes now; 0 when it is busy. */
   room(): number
   /** At most `room()` of them. Calls `done` later, with an answer for each. */
@@ -20,7 +20,7 @@ export interface Crew {
 const IN_FLIGHT = 16
 
 /** OpenSSL on libuv's threads. Passing a signature to them costs the event loop about 0.01 ms. */
-export function opensslCrew(): Crew {
+export function opensslPool(): Pool {
   let inFlight = 0
   return {
     room: () => (inFlight < IN_FLIGHT ? 1 : 0),

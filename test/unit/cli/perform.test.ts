@@ -1,11 +1,11 @@
 import { BatonError } from '@baton/shared/errors'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { type Act, perform } from '../../../node-runtime/src/cli/operate/perform.ts'
-import type { ActRequest, AuthorityClient } from '../../../node-runtime/src/client/authority-client.ts'
+import { type Operation, perform } from '../../../node-runtime/src/cli/operate/perform.ts'
+import type { AuthorityClient, OperationRequest } from '../../../node-runtime/src/client/authority-client.ts'
 
 interface Said {
   readonly name: string
-  readonly body: ActRequest
+  readonly body: OperationRequest
 }
 
 /** An authority whose registry shows the next entry of `looks` at each reading. */
@@ -26,7 +26,7 @@ function authority(looks: readonly { version: number; master: string }[], refuse
       look += 1
       return { state }
     },
-    act: async (_cluster: string, name: string, body: ActRequest) => {
+    operate: async (_cluster: string, name: string, body: OperationRequest) => {
       said.push({ name, body })
       const code = body.dryRun ? null : refusals.shift()
       if (code) throw new BatonError(code as 'STALE_VERSION', 'said the test')
@@ -37,10 +37,10 @@ function authority(looks: readonly { version: number; master: string }[], refuse
 }
 
 const masterOf = ({ master }: { master: string }) => master
-const ORDER: Act = { name: 'order', cluster: 'c1', fields: { id: 'o-1', node: 'c1-n1' }, seen: masterOf as never }
-const DANGEROUS: Act = { ...ORDER, danger: 'c1-n1 will be replaced as master' }
+const ORDER: Operation = { name: 'order', cluster: 'c1', fields: { id: 'o-1', node: 'c1-n1' }, seen: masterOf as never }
+const DANGEROUS: Operation = { ...ORDER, danger: 'c1-n1 will be replaced as master' }
 
-describe('an act of an operator on the command line', () => {
+describe('an operation of an operator on the command line', () => {
   let output = ''
   let errors = ''
   beforeEach(() => {

@@ -2,7 +2,7 @@ import type { NodeState } from '@baton/shared/core/node/state'
 import type { Instant, NodeId, SiteId, UnixMs } from '@baton/shared/ids'
 import type { RegistryView } from '@baton/shared/protocol/registry-view'
 import { expect, test } from 'vitest'
-import { amiss, heirAt } from '../../../../node-runtime/src/daemon/home/amiss.ts'
+import { heirAt, obstacleOf } from '../../../../node-runtime/src/daemon/home/obstacle.ts'
 import { settledWorld } from '../../../support/world/settled.ts'
 
 const world = settledWorld()
@@ -20,9 +20,9 @@ function withStandby(changes: object): NodeState {
   return { ...state, election: { ...state.election, peers } }
 }
 
-test('[EL9] nothing is amiss in a healthy cluster, also after the end of a pause', () => {
-  expect(amiss(state, [], time)).toBeNull()
-  expect(amiss(withView({ pause: { by: 'ann', why: 'firewall', until: 999 as UnixMs } }), [], time)).toBeNull()
+test('[EL9] there is no obstacle in a healthy cluster, also after the end of a pause', () => {
+  expect(obstacleOf(state, [], time)).toBeNull()
+  expect(obstacleOf(withView({ pause: { by: 'ann', why: 'firewall', until: 999 as UnixMs } }), [], time)).toBeNull()
 })
 
 test.each<[string, NodeState]>([
@@ -31,13 +31,13 @@ test.each<[string, NodeState]>([
   ['the cluster is recovering', withView({ recovering: true })],
   ['a switchover is planned', withView({ switchover: { id: 's-1' } as never })],
   ['c1-n2 is stalled', withStandby({ stalled: true })],
-  ['the chain stands still', { ...state, heightSince: (world.now - 30_001) as Instant }],
+  ['the chain has stalled', { ...state, heightSince: (world.now - 30_001) as Instant }],
 ])('[EL9] a master stays where it is while %s', (why, changed) => {
-  expect(amiss(changed, [], time)).toBe(why)
+  expect(obstacleOf(changed, [], time)).toBe(why)
 })
 
 test('[EL9] an alert of the master keeps it where it is', () => {
-  expect(amiss(state, [{ code: 'no-standby', why: 'it is alone' }], time)).toBe('alert no-standby')
+  expect(obstacleOf(state, [{ code: 'no-standby', why: 'it is alone' }], time)).toBe('alert no-standby')
 })
 
 test('[EL9] only an electable node of the sync set can take over at home', () => {

@@ -22,15 +22,15 @@ import { RegistryViews, type RegistryViewsPorts } from '../authority/registry-vi
 import { bindSeat } from '../host/folder-owner.ts'
 import type { Membership } from '../membership/membership.ts'
 import type { Credentials } from '../verification/credentials.ts'
+import { ArbiterNode } from './arbiter-node.ts'
 import { EdgeMirror } from './edge-mirror.ts'
 import { logArbiterEvent } from './log-arbiter-event.ts'
-import { MemberBridge } from './member-bridge.ts'
 
-export interface MemberParts {
+export interface ArbiterNodeParts {
   readonly config: NodeConfig
   readonly identity: NodeIdentity
   readonly notices: Pick<NodeNotices, 'trust' | 'revocations'>
-  readonly membership: Pick<Membership, 'certificate' | 'expiresAt' | 'onMembers'>
+  readonly membership: Pick<Membership, 'certificate' | 'expiresAt' | 'onClusterNodes'>
   readonly credentials: Credentials
   readonly state: () => NodeState
   readonly clock: Clock
@@ -48,13 +48,13 @@ export interface MemberParts {
  * @throws BatonError IDENTITY_INVALID when this node is not an arbiter node or does not have its current key, DATA_FOLDER_FOREIGN, STORAGE_FULL,
  *   STORAGE_FAILED, STORAGE_DAMAGED
  */
-export function openMember(parts: MemberParts): MemberBridge | null {
+export function openArbiterNode(parts: ArbiterNodeParts): ArbiterNode | null {
   const { config, identity, notices, membership, credentials, metrics, log, enqueue } = parts
   const { trust, revocations } = notices
   const cluster = clusterOf(config.genesis, config.cluster)
   if (cluster?.arbiter === undefined) return null
   const { arbiter } = cluster
-  checkMember(trust, config.cluster, config.node, identity.keys.publicKey)
+  checkArbiterNode(trust, config.cluster, config.node, identity.keys.publicKey)
   const store = openSeatStore({
     folder: config.dataFolder,
     injectFsyncMs: config.injectFsyncMs,
@@ -70,8 +70,8 @@ export function openMember(parts: MemberParts): MemberBridge | null {
   const { network } = config.genesis
   const { founder, policy } = cluster
   const names = arbiter.members.map(({ node }) => node).sort()
-  const onMembers: RegistryViewsPorts['onMembers'] = (shown) => membership.onMembers(shown)
-  return new MemberBridge({
+  const onClusterNodes: RegistryViewsPorts['onClusterNodes'] = (shown) => membership.onClusterNodes(shown)
+  return new ArbiterNode({
     ...parts,
     trust,
     revocations,
@@ -81,19 +81,26 @@ export function openMember(parts: MemberParts): MemberBridge | null {
     mastership: () => parts.state().masterships.get(config.cluster),
     privateKey: identity.keys.privateKey,
     store,
-    views: new RegistryViews({ genesis: trust, credentials, enqueue, onMembers, log, shownBy: 'the arbiter nodes' }),
+    views: new RegistryViews({
+      genesis: trust,
+      credentials,
+      enqueue,
+      onClusterNodes,
+      log,
+      shownBy: 'the arbiter nodes',
+    }),
     mirror: new EdgeMirror({ send: parts.toEdge, log }),
     observe: (event: ArbiterEvent) => logArbiterEvent(log, event),
   })
 }
 
-function checkMember(trust: Trust, cluster: ClusterId, node: NodeId, key: PublicKey): void {
+function checkArbiterNode(trust: Trust, cluster: ClusterId, node: NodeId, key: PublicKey): void {
   const keys = keysOfMember(trust, cluster, node)
   if (keys.at(-1) === key) return
   const said = `this node cannot be an arbiter node of ${cluster}`
   if (keys.length === 0) {
-    const members = clusterOf(trust, cluster)?.arbiter?.members ?? []
-    const names = members.map((member) => member.node).join(', ')
+    const listed = clusterOf(trust, cluster)?.arbiter?.members ?? []
+    const names = listed.map((each) => each.node).join(', ')
     throw new BatonError('IDENTITY_INVALID', `${said}: ${node} is not one of its arbiter nodes (${names})`, {
       remedy: 'genesis fixes the names of arbiter nodes (MJ1): set `node` in the configuration to one of them',
     })

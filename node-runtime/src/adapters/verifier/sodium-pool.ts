@@ -1,17 +1,17 @@
 /** libsodium on threads of its own. Each message to a thread carries many signatures, because a message costs as much as one of them. */
 import { availableParallelism } from 'node:os'
 import { Worker } from 'node:worker_threads'
-import { type Admitted, type Crew, opensslCrew } from './crew.ts'
+import { type Admitted, opensslPool, type Pool } from './pool.ts'
 import type { Sodium } from './sodium.ts'
 
 /** A block that a vote waits for comes behind the batches that a thread has, so they take a few ms each. */
 const BATCH = 64
 /** The next batch waits at the thread while it works on one. */
 const BATCHES = 2
-/** The event loop verifies this many itself in one turn, in about 1 ms, while the threads are idle or not ready. */
+/** The event loop verifies this many itself in one iteration, in about 1 ms, while the threads are idle or not ready. */
 const FEW = 16
-/** The threads start when the event loop had more to verify in so many turns in a row. A node under light load saves their memory. */
-const FULL_TURNS = 16
+/** The threads start when the event loop had more to verify in so many iterations in a row. A node under light load saves their memory. */
+const FULL_ITERATIONS = 16
 const THREADS_MAX = 4
 const KEY_BYTES = 32
 const SIGNATURE_BYTES = 64
@@ -38,17 +38,17 @@ interface Batch {
   readonly done: (valid: readonly boolean[]) => void
 }
 
-export function sodiumCrew({ path, verify }: Sodium): Crew {
+export function sodiumPool({ path, verify }: Sodium): Pool {
   /** Those that have answered once. */
   const threads: Thread[] = []
   /** Does the work when a thread has failed. */
-  let openssl: Crew | null = null
-  let isTurnUsed = false
-  let fullTurns = 0
+  let openssl: Pool | null = null
+  let isIterationUsed = false
+  let fullIterations = 0
   let hasStarted = false
 
   function failed(left: readonly Batch[]): void {
-    openssl ??= opensslCrew()
+    openssl ??= opensslPool()
     for (const { signed, done } of left) openssl.check(signed, done)
   }
 
@@ -62,12 +62,12 @@ export function sodiumCrew({ path, verify }: Sodium): Crew {
   }
 
   function checkHere({ signed, done }: Batch): void {
-    isTurnUsed = true
-    fullTurns = signed.length < FEW ? 0 : fullTurns + 1
-    if (fullTurns >= FULL_TURNS && !hasStarted) startThreads()
+    isIterationUsed = true
+    fullIterations = signed.length < FEW ? 0 : fullIterations + 1
+    if (fullIterations >= FULL_ITERATIONS && !hasStarted) startThreads()
     const valid = signed.map(({ key, message, signature }) => verify(signature, message, key.bytes))
     setImmediate(() => {
-      isTurnUsed = false
+      isIterationUsed = false
       done(valid)
     })
   }
@@ -75,7 +75,7 @@ export function sodiumCrew({ path, verify }: Sodium): Crew {
   return {
     room() {
       if (openssl !== null) return openssl.room()
-      if (isTurnUsed) return 0
+      if (isIterationUsed) return 0
       if (threads.length === 0) return FEW
       return threads.some(({ waiting }) => waiting < BATCHES) ? BATCH : 0
     },

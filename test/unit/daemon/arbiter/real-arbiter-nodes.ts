@@ -34,8 +34,8 @@ import { PEER_PROTOCOL, type PeerMessage } from '@baton/shared/protocol/peer'
 import type { RegistryView } from '@baton/shared/protocol/registry-view'
 import { systemClock } from '../../../../node-runtime/src/adapters/clock.ts'
 import { openSeatStore } from '../../../../node-runtime/src/adapters/seat-store.ts'
+import { ArbiterNode } from '../../../../node-runtime/src/daemon/arbiter/arbiter-node.ts'
 import { EdgeMirror } from '../../../../node-runtime/src/daemon/arbiter/edge-mirror.ts'
-import { MemberBridge } from '../../../../node-runtime/src/daemon/arbiter/member-bridge.ts'
 import { RegistryViews } from '../../../../node-runtime/src/daemon/authority/registry-views.ts'
 import { Credentials } from '../../../../node-runtime/src/daemon/verification/credentials.ts'
 import { C1, C1A, C1B, LAN, NETWORK, OWNER_C1 } from '../../../support/samples/fixed-network.ts'
@@ -55,8 +55,8 @@ export interface Refused {
 }
 
 /** One arbiter node, with everything that its machine, its log and the control plane were sent. */
-export interface RealMember {
-  readonly bridge: MemberBridge
+export interface RealArbiterNode {
+  readonly bridge: ArbiterNode
   readonly folder: string
   readonly certificate: NodeCertificate
   readonly certificateJws: Jws
@@ -69,19 +69,19 @@ export interface RealMember {
   readonly failures: unknown[]
 }
 
-export class RealMembers {
-  readonly #members = new Map<NodeId, RealMember>()
+export class RealArbiterNodes {
+  readonly #arbiterNodes = new Map<NodeId, RealArbiterNode>()
   readonly #folders: string[] = []
   /** Changes a message between two nodes. Null: the message is lost. */
   tamper: (from: NodeId, to: NodeId, text: string) => string | null = (_from, _to, text) => text
 
   readonly revocations = new Revocations()
 
-  static async start(): Promise<RealMembers> {
-    const members = new RealMembers()
-    for (const node of NAMES) await members.begin(node)
-    members.#linkAll()
-    return members
+  static async start(): Promise<RealArbiterNodes> {
+    const arbiterNodes = new RealArbiterNodes()
+    for (const node of NAMES) await arbiterNodes.begin(node)
+    arbiterNodes.#linkAll()
+    return arbiterNodes
   }
 
   /** The cluster is founded by C1A, has C1B in its sync set, and all nodes have reported. */
@@ -127,10 +127,10 @@ export class RealMembers {
     return this.of(node).inputs.flatMap((input) => (input.kind === 'claimReply' ? [input] : []))
   }
 
-  of(node: NodeId): RealMember {
-    const member = this.#members.get(node)
-    if (member === undefined) throw new Error(`${node} does not run`)
-    return member
+  of(node: NodeId): RealArbiterNode {
+    const running = this.#arbiterNodes.get(node)
+    if (running === undefined) throw new Error(`${node} does not run`)
+    return running
   }
 
   /** Starts a process with its previous disk or an empty one, and with the notices that it knows. */
@@ -147,7 +147,7 @@ export class RealMembers {
     const place = { network: NETWORK, cluster: C1, node, key: keys.publicKey, site: 'x' as SiteId }
     const certificate: NodeCertificate = { ...place, issuedAt: 1 as UnixMs, expiresAt: EXPIRES }
     const jws = await signStatement('certificate', certificate, OWNER_C1.privateKey)
-    const told: Omit<RealMember, 'bridge'> = {
+    const told: Omit<RealArbiterNode, 'bridge'> = {
       folder,
       certificate,
       certificateJws: jws,
@@ -162,7 +162,7 @@ export class RealMembers {
       told.inputs.push(input)
       // As the node does after it has stored the challenge.
       if (input.kind === 'challenged')
-        setImmediate(() => this.#members.get(node)?.bridge.answerChallenge(input.challenge))
+        setImmediate(() => this.#arbiterNodes.get(node)?.bridge.answerChallenge(input.challenge))
     }
     const credentials = new Credentials(book.trust)
     const self: Member = {
@@ -176,8 +176,8 @@ export class RealMembers {
       priority: 0,
       noFailover: false,
     }
-    const shown = { genesis: book.trust, credentials, enqueue, onMembers: async () => {}, log: SILENT }
-    const bridge = new MemberBridge({
+    const shown = { genesis: book.trust, credentials, enqueue, onClusterNodes: async () => {}, log: SILENT }
+    const bridge = new ArbiterNode({
       config: { member: self, network: NETWORK, cluster: C1, founder: C1A, policy: POLICY, members: NAMES },
       life: `${node}/${crypto.randomUUID()}`,
       trust: book.trust,
@@ -190,14 +190,14 @@ export class RealMembers {
       enqueue,
       send: (to, message) => this.#carry(node, to, message),
       credentials,
-      views: new RegistryViews({ ...shown, shownBy: 'the members' }),
+      views: new RegistryViews({ ...shown, shownBy: 'the arbiter nodes' }),
       mirror: new EdgeMirror({ send: (notice) => told.toEdge.push(notice) > 0, log: SILENT }),
       observe: (event) => told.events.push(event),
       refused: (from, code, why) => told.refused.push({ from, code, why }),
       fail: (error) => told.failures.push(error),
       log: SILENT,
     })
-    this.#members.set(node, { ...told, bridge })
+    this.#arbiterNodes.set(node, { ...told, bridge })
   }
 
   /** One side learns of the link. */
@@ -221,21 +221,21 @@ export class RealMembers {
   /** The process ends, and the others lose their links to it. */
   end(node: NodeId): void {
     const { bridge } = this.of(node)
-    this.#members.delete(node)
+    this.#arbiterNodes.delete(node)
     bridge.stop()
-    for (const { bridge: other } of this.#members.values()) other.linkClosed(node)
+    for (const { bridge: other } of this.#arbiterNodes.values()) other.linkClosed(node)
   }
 
   /** Stops all nodes and deletes their disks. */
   stop(): void {
-    for (const { bridge } of this.#members.values()) bridge.stop()
-    this.#members.clear()
+    for (const { bridge } of this.#arbiterNodes.values()) bridge.stop()
+    this.#arbiterNodes.clear()
     for (const folder of this.#folders.splice(0)) rmSync(folder, { recursive: true, force: true })
   }
 
   /** Copies all disks, as a backup does. No process runs meanwhile. */
   async backUp(): Promise<ReadonlyMap<NodeId, string>> {
-    const folders = [...this.#members].map(([node, { folder }]) => [node, folder] as const)
+    const folders = [...this.#arbiterNodes].map(([node, { folder }]) => [node, folder] as const)
     for (const [node] of folders) this.end(node)
     const copies = folders.map(([node, folder]) => {
       const copy = this.#emptyDisk()
@@ -249,7 +249,7 @@ export class RealMembers {
 
   /** Ends every process, and starts it again with its own disk or with that in `disks`. @throws BatonError STORAGE_DAMAGED */
   async restart(disks?: ReadonlyMap<NodeId, string>): Promise<void> {
-    const folders = disks ?? new Map([...this.#members].map(([node, { folder }]) => [node, folder]))
+    const folders = disks ?? new Map([...this.#arbiterNodes].map(([node, { folder }]) => [node, folder]))
     for (const node of folders.keys()) this.end(node)
     for (const [node, folder] of folders) await this.begin(node, folder)
     this.#linkAll()
@@ -263,7 +263,7 @@ export class RealMembers {
 
   /** All nodes report. The followers' logs are as long as the master's. */
   report(number: number): void {
-    for (const [node, { bridge }] of this.#members) {
+    for (const [node, { bridge }] of this.#arbiterNodes) {
       const view = this.view(node)
       const token = { generation: view?.generation ?? 0, epoch: view?.epoch ?? 0 } as Token
       const role = view?.master === node ? 'master' : 'follower'
@@ -273,7 +273,7 @@ export class RealMembers {
   }
 
   #carry(from: NodeId, to: NodeId, message: PeerMessage): boolean {
-    if (message.t !== 'arbiter') throw new Error(`a member says ${message.t}`)
+    if (message.t !== 'arbiter') throw new Error(`an arbiter node says ${message.t}`)
     const text = this.tamper(from, to, message.message)
     if (text !== null) setImmediate(() => void this.hear(to, from, text))
     return true
@@ -281,11 +281,11 @@ export class RealMembers {
 
   /** Passes on a text from a link, as the inbox of a node does. A rejection counts as an unexpected error. */
   async hear(node: NodeId, from: NodeId, text: string): Promise<void> {
-    const member = this.#members.get(node)
+    const running = this.#arbiterNodes.get(node)
     try {
-      await member?.bridge.onPeer(from, text)
+      await running?.bridge.onPeer(from, text)
     } catch (error) {
-      member?.refused.push({ from, code: 'INTERNAL', why: String(error) })
+      running?.refused.push({ from, code: 'INTERNAL', why: String(error) })
     }
   }
 
@@ -317,8 +317,8 @@ export async function tokenOf(role: OperatorRole, change: object = {}, by = OWNE
 }
 
 /** The answers to operators or the directory. */
-export function asked(member: RealMember): readonly Extract<ControlNotice, { t: 'asked' }>[] {
-  return member.toEdge.flatMap((notice) => (notice.t === 'asked' ? [notice] : []))
+export function asked(running: RealArbiterNode): readonly Extract<ControlNotice, { t: 'asked' }>[] {
+  return running.toEdge.flatMap((notice) => (notice.t === 'asked' ? [notice] : []))
 }
 
 const SILENT: Log = {

@@ -25,7 +25,7 @@ import {
   mutations,
 } from '../../../support/spoiling/mutations.ts'
 import { untilTrue } from '../../../support/until-true.ts'
-import { asked, NAMES, RealMembers, tokenOf } from './real-members.ts'
+import { asked, NAMES, RealArbiterNodes, tokenOf } from './real-arbiter-nodes.ts'
 
 type Kind = ArbiterMessage['m']
 const KINDS = Object.keys(TRANSITIONS.seated) as Kind[]
@@ -36,32 +36,32 @@ const said = new Map<Kind, string[]>(KINDS.map((kind) => [kind, []]))
 
 const kindOf = (text: string) => (JSON.parse(text) as { readonly m: Kind }).m
 const token = await tokenOf('owner')
-let members: RealMembers
+let arbiterNodes: RealArbiterNodes
 let number = 0
 
-async function founded(): Promise<RealMembers> {
-  members = await RealMembers.start()
-  await members.found()
-  return members
+async function founded(): Promise<RealArbiterNodes> {
+  arbiterNodes = await RealArbiterNodes.start()
+  await arbiterNodes.found()
+  return arbiterNodes
 }
 
 /** Starts the node without a disk, so that it asks the others what they hold. */
 async function reseat(node: NodeId): Promise<void> {
-  await members.begin(node)
+  await arbiterNodes.begin(node)
   for (const peer of NAMES) {
     if (peer === node) continue
-    members.link(node, peer)
-    members.link(peer, node)
+    arbiterNodes.link(node, peer)
+    arbiterNodes.link(peer, node)
   }
 }
 
-const isReseated = (node: NodeId) => members.of(node).events.some(({ kind }) => kind === 'reseated')
+const isReseated = (node: NodeId) => arbiterNodes.of(node).events.some(({ kind }) => kind === 'reseated')
 
 /** Requests something that all nodes have to agree on. */
 function ask(node: NodeId): number {
   number += 1
   const action = { act: 'allow-data-loss', node: C1C } as const
-  members.of(node).bridge.onAsk({
+  arbiterNodes.of(node).bridge.onAsk({
     t: 'ask',
     request: number,
     ask: { kind: 'operator', authorization: token, why: 'its disk is lost', action },
@@ -72,7 +72,7 @@ function ask(node: NodeId): number {
 /** Whether the nodes agreed on it. */
 async function act(node: NodeId): Promise<boolean> {
   const request = ask(node)
-  const answer = () => asked(members.of(node)).find((each) => each.request === request)
+  const answer = () => asked(arbiterNodes.of(node)).find((each) => each.request === request)
   await untilTrue(() => answer() !== undefined, BOUND_MS, 1)
   const { outcome } = answer()!
   expect(outcome.ok || isForeseen(outcome.code)).toBe(true)
@@ -84,41 +84,41 @@ const isForeseen = (code: unknown) => isErrorCode(code) && code !== 'INTERNAL'
 /** Expects that no process has ended, that every refusal has a code, and that operators can read the known state. */
 function expectAlive(): void {
   for (const node of NAMES) {
-    const { failures, refused, bridge } = members.of(node)
-    if (bridge.desk.status().state !== null) bridge.desk.explain()
+    const { failures, refused, bridge } = arbiterNodes.of(node)
+    if (bridge.operators.status().state !== null) bridge.operators.explain()
     expect([node, failures, refused.splice(0).filter(({ code }) => !isForeseen(code))]).toEqual([node, [], []])
   }
 }
 
 /** Stops all nodes and starts them again from their disks. */
 async function expectDisks(): Promise<void> {
-  await members.restart()
+  await arbiterNodes.restart()
   expectAlive()
-  members.stop()
+  arbiterNodes.stop()
 }
 
 beforeAll(async () => {
-  members = await RealMembers.start()
-  members.tamper = (_from, _to, text) => {
+  arbiterNodes = await RealArbiterNodes.start()
+  arbiterNodes.tamper = (_from, _to, text) => {
     said.get(kindOf(text))!.push(text)
     return text
   }
-  await members.found()
+  await arbiterNodes.found()
   // Two at once, so that one of them meets a higher ballot.
   expect(await Promise.all([act(C1B), act(C1C)])).toEqual([true, true])
   // A claim of a node that does not know the later one would be based on an old version.
-  const newest = () => Math.max(...NAMES.map((node) => members.view(node)!.version))
-  await members.known(({ version }) => version === newest())
-  members.end(C1A)
-  await members.of(C1B).bridge.claim(1, members.claimOf(C1B))
-  await untilTrue(() => members.replies(C1B).length > 0, BOUND_MS)
-  expect(members.replies(C1B)).toMatchObject([{ outcome: { ok: true, state: { master: C1B, epoch: 2 } } }])
+  const newest = () => Math.max(...NAMES.map((node) => arbiterNodes.view(node)!.version))
+  await arbiterNodes.known(({ version }) => version === newest())
+  arbiterNodes.end(C1A)
+  await arbiterNodes.of(C1B).bridge.claim(1, arbiterNodes.claimOf(C1B))
+  await untilTrue(() => arbiterNodes.replies(C1B).length > 0, BOUND_MS)
+  expect(arbiterNodes.replies(C1B)).toMatchObject([{ outcome: { ok: true, state: { master: C1B, epoch: 2 } } }])
   await reseat(C1A)
   await untilTrue(() => isReseated(C1A), BOUND_MS)
-  await members.known((view) => view.epoch === 2)
-  members.stop()
+  await arbiterNodes.known((view) => view.epoch === 2)
+  arbiterNodes.stop()
 })
-afterAll(() => members.stop())
+afterAll(() => arbiterNodes.stop())
 
 test('[MJ1] every kind of message between arbiter nodes was recorded', () => {
   for (const [kind, texts] of said) expect(texts.length, kind).toBeGreaterThan(0)
@@ -134,7 +134,7 @@ test.each(KINDS)(
       const node = NAMES[to]!
       const others = NAMES.filter((other) => other !== node)
       const sound: unknown = JSON.parse(texts[sample % texts.length]!)
-      await members.hear(node, others[from]!, mutateJson(sound, way, changes))
+      await arbiterNodes.hear(node, others[from]!, mutateJson(sound, way, changes))
       expectAlive()
     })
     await fc.assert(property, { seed: seedOr(1), numRuns: times(400, 25) })
@@ -155,7 +155,7 @@ class Waiting {
 
   constructor(kind: (typeof ANSWERS)[number]) {
     this.#kind = kind
-    members.tamper = (from, to, text) => {
+    arbiterNodes.tamper = (from, to, text) => {
       const message = JSON.parse(text) as ArbiterMessage
       if (kind === 'refused' && from === C1A && message.m === 'prepare') {
         const { ballot } = message
@@ -180,27 +180,32 @@ class Waiting {
   }
 
   #isOver(): boolean {
-    const { events } = members.of(C1A)
+    const { events } = arbiterNodes.of(C1A)
     if (this.#kind === 'memory') return events.some(({ kind }) => kind === 'reseated' || kind === 'fresh')
-    const answered = this.#kind === 'vote' ? members.replies(C1A) : asked(members.of(C1A))
+    const answered = this.#kind === 'vote' ? arbiterNodes.replies(C1A) : asked(arbiterNodes.of(C1A))
     return answered.some(({ request }) => request === this.#request)
   }
 
   /** The master claims again. This needs no permission, but does need signatures. */
   async #claim(): Promise<void> {
-    const { state } = members.of(C1A).bridge.desk.status()
+    const { state } = arbiterNodes.of(C1A).bridge.operators.status()
     const { epoch, version } = state!
     this.#request = ++number
-    const claim = { ...members.claimOf(C1A), epoch: (epoch + 1) as Epoch, version, evidence: { kind: 'own' } } as const
-    await members.of(C1A).bridge.claim(this.#request, claim)
+    const claim = {
+      ...arbiterNodes.claimOf(C1A),
+      epoch: (epoch + 1) as Epoch,
+      version,
+      evidence: { kind: 'own' },
+    } as const
+    await arbiterNodes.of(C1A).bridge.claim(this.#request, claim)
   }
 
   async #loseDisk(): Promise<void> {
-    const { folder } = members.of(C1A)
-    members.end(C1A)
+    const { folder } = arbiterNodes.of(C1A)
+    arbiterNodes.end(C1A)
     // The stored state must be readable before it is deleted.
-    await members.begin(C1A, folder)
-    members.end(C1A)
+    await arbiterNodes.begin(C1A, folder)
+    arbiterNodes.end(C1A)
     await reseat(C1A)
   }
 }
@@ -226,7 +231,11 @@ test.each(ANSWERS)(
       await waiting.begin()
       const sound = JSON.parse(waiting.kept.get(from)!) as ArbiterMessage
       const signed = signs && sound.m === 'accepted' ? await signedAnew(from, sound, changes) : null
-      await members.hear(C1A, from, signed === null ? mutateJson(sound, way, changes) : writeArbiterMessage(signed))
+      await arbiterNodes.hear(
+        C1A,
+        from,
+        signed === null ? mutateJson(sound, way, changes) : writeArbiterMessage(signed),
+      )
       expectAlive()
     })
     await fc.assert(property, { seed: seedOr(1), numRuns: times(150, 20) })
@@ -264,21 +273,21 @@ test.each(WITH_VALUE.flatMap((kind) => (Object.keys(FIELDS) as Field[]).map((fie
     const registry = '"registry":{'
     const kept = new Map<NodeId, string>()
     // Only the corrupted messages of the liar are delivered. A node that waits for a promise also gets those of the other nodes.
-    members.tamper = (from, to, text) => {
+    arbiterNodes.tamper = (from, to, text) => {
       if (kindOf(text) !== kind) return text
       if (from === C1C) kept.set(to, text)
       return from === C1C || kind === 'promise' ? null : text
     }
     if (kind === 'memory') {
-      members.end(C1B)
+      arbiterNodes.end(C1B)
       await reseat(C1B)
-      await untilTrue(() => members.of(C1B).bridge.why.endsWith('waits for c1-c'), BOUND_MS, 1)
+      await untilTrue(() => arbiterNodes.of(C1B).bridge.why.endsWith('waits for c1-c'), BOUND_MS, 1)
     } else ask(kind === 'promise' ? C1A : C1C)
     await untilTrue(() => kept.size > 0, BOUND_MS, 1)
     for (const [to, sound] of kept) {
       const text = JSON.stringify(newest(JSON.parse(sound) as ArbiterMessage))
       const room = Math.floor(LIMITS.registerCharacters - text.length - '"later":,'.length)
-      await members.hear(to, C1C, text.replace(registry, `${registry}"later":${FIELDS[field](room)},`))
+      await arbiterNodes.hear(to, C1C, text.replace(registry, `${registry}"later":${FIELDS[field](room)},`))
     }
     expectAlive()
     await expectDisks()

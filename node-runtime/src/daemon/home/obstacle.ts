@@ -3,11 +3,11 @@ import type { NodeState } from '@baton/shared/core/node/state'
 import type { Instant, NodeId, SiteId, UnixMs } from '@baton/shared/ids'
 import type { Reason } from '../status/health.ts'
 
-/** An idle chain decides an empty block every `heartbeatBlockMs`. After this many of them without a block, it stands still. */
+/** An idle chain decides an empty block every `heartbeatBlockMs`. After this many of them without a block, it has stalled. */
 const BLOCKS_MISSED = 3
 
-/** Null: nothing is amiss. */
-export function amiss(
+/** Why this is no time for a planned switch; null when there is no obstacle. */
+export function obstacleOf(
   state: NodeState,
   alerts: readonly Reason[],
   { now, wallClock }: { readonly now: Instant; readonly wallClock: UnixMs },
@@ -23,7 +23,7 @@ export function amiss(
   if (view.switchover) return 'a switchover is planned'
   const stalled = [...peers].find(([, { linkUp, heartbeat }]) => linkUp && heartbeat?.stalled)
   if (stalled !== undefined) return `${stalled[0]} is stalled`
-  return now - heightSince > BLOCKS_MISSED * config.heartbeatBlockMs ? 'the chain stands still' : null
+  return now - heightSince > BLOCKS_MISSED * config.heartbeatBlockMs ? 'the chain has stalled' : null
 }
 
 /** The best standby at that site. It has everything that the master has promised, because it is in the sync set. */

@@ -21,7 +21,7 @@ export function checkMayJoin(genesis: Genesis, cluster: string): void {
 }
 
 /** @throws BatonError BAD_REQUEST when genesis does not name the node as an arbiter node, or when its current key is another one */
-export function checkMemberKey(
+export function checkArbiterKey(
   trust: Trust,
   { cluster, node, key }: { readonly cluster: ClusterId; readonly node: NodeId; readonly key: string },
 ): void {

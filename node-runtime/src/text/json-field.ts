@@ -3,12 +3,12 @@ import { failure, type Result, success } from '@baton/shared/result'
 const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\],:]|[^\s{}[\],:"]+/g
 
 /**
- * The value of a member in compact JSON: fields in the order of `text`, numbers digit by digit. Objects and numbers of JavaScript keep neither.
+ * The value of a field in compact JSON: fields in the order of `text`, numbers digit by digit. Objects and numbers of JavaScript keep neither.
  * Fails with BAD_REQUEST when programs could read the value in different ways.
- * @param text valid JSON: an object that has the member
- * @param path the names that lead to the member
+ * @param text valid JSON: an object that has the field
+ * @param path the names that lead to the field
  */
-export function memberText(text: string, path: readonly string[]): Result<string> {
+export function fieldText(text: string, path: readonly string[]): Result<string> {
   /** For each open object or list, the last name in it, and all names when it is an object of the value. */
   const open: { name: string | null; readonly names: Set<string> | null }[] = []
   let value = ''
@@ -31,7 +31,7 @@ export function memberText(text: string, path: readonly string[]): Result<string
       if (object.names.has(string)) return failure('BAD_REQUEST', `has the field ${JSON.stringify(string)} twice`)
       object.names.add(string)
     } else if (atPath && path.every((name, depth) => open[depth]!.name === name)) {
-      // Of two members with one name, JSON.parse takes the last one.
+      // Of two fields with one name, JSON.parse takes the last one.
       inValue = true
       value = ''
     }
@@ -39,7 +39,7 @@ export function memberText(text: string, path: readonly string[]): Result<string
   return success(value)
 }
 
-/** The texts of the elements of a list that is not empty. @param list compact JSON, as `memberText` returns it */
+/** The texts of the elements of a list that is not empty. @param list compact JSON, as `fieldText` returns it */
 export function itemTexts(list: string): readonly string[] {
   const items: string[] = []
   let depth = 0

@@ -3,7 +3,7 @@ import type { NodeInput, NodeSend } from '@baton/shared/core/node/io'
 import type { SignLock, SignPlace, SignRequest } from '@baton/shared/core/signer/sign-rules'
 import type { SignAnswer } from '../../engines/cometbft/signer.ts'
 
-export class SignDesk {
+export class SignRequests {
   readonly #enqueue: (input: NodeInput) => void
   readonly #waiting = new Map<number, (answer: SignAnswer) => void>()
   #requests = 0
@@ -12,7 +12,7 @@ export class SignDesk {
     this.#enqueue = enqueue
   }
 
-  /** Resolves when the record of the signature is held, or with the refusal. */
+  /** Resolves when the log entry of the signature is held, or with the refusal. */
   sign(ask: SignRequest): Promise<SignAnswer> {
     return this.#ask((request) => ({ kind: 'signRequest', request, ask }))
   }
@@ -29,7 +29,7 @@ export class SignDesk {
     this.#waiting.delete(send.request)
   }
 
-  /** Records that were not held yet will not be answered any more. */
+  /** Log entries that were not held yet will not be answered any more. */
   mastershipEnded(): void {
     for (const answer of this.#waiting.values()) {
       answer({ signs: false, why: 'this node is no longer master', last: null })

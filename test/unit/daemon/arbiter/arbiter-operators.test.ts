@@ -8,19 +8,19 @@ import { C1C } from '../../../support/samples/majority-members.ts'
 import { untilTrue } from '../../../support/until-true.ts'
 import { createMemoryService } from '../../api/memory-service.ts'
 import { startApi } from '../../api/start-api.ts'
-import { NAMES, RealMembers, tokenOf } from './real-members.ts'
+import { NAMES, RealArbiterNodes, tokenOf } from './real-arbiter-nodes.ts'
 
 const PATH = `/v1/networks/${NETWORK}/clusters/${C1}`
 
-let members: RealMembers
+let arbiterNodes: RealArbiterNodes
 beforeAll(async () => {
-  members = await RealMembers.start()
+  arbiterNodes = await RealArbiterNodes.start()
   await untilTrue(() => {
-    members.report(1)
-    return NAMES.every((node) => members.view(node)?.members.length === NAMES.length)
+    arbiterNodes.report(1)
+    return NAMES.every((node) => arbiterNodes.view(node)?.members.length === NAMES.length)
   }, 20_000)
 })
-afterAll(() => members.stop())
+afterAll(() => arbiterNodes.stop())
 
 /** Refused requests that the API of C1B has reported. */
 const refusals: RefusedRequest[] = []
@@ -30,9 +30,9 @@ async function ask(
   path: string,
   token: string,
   body?: unknown,
-  desk: NodeService['operators'] = members.of(C1B).bridge.desk,
+  operators: NodeService['operators'] = arbiterNodes.of(C1B).bridge.operators,
 ) {
-  const service = { ...createMemoryService(), operators: desk }
+  const service = { ...createMemoryService(), operators: operators }
   const status = () => ({ ...service.status(), network: NETWORK, cluster: C1 })
   const reported: unknown[] = []
   const api = await startApi(
@@ -76,7 +76,7 @@ test('[MJ1, EL8] an arbiter node refuses a switchover at a time in the past, as 
   const late = await ask(`${PATH}/acts/switchover`, await tokenOf('operator'), asked)
   expect(late).toMatchObject({ status: 400, answer: { error: 'BAD_REQUEST' } })
   expect(late.answer.message).toContain('has passed: the clock of the arbiter says ')
-  expect(members.view(C1C)).toMatchObject({ master: C1A, switchover: null })
+  expect(arbiterNodes.view(C1C)).toMatchObject({ master: C1A, switchover: null })
 })
 
 test('[MJ1, ID7, RG10] the arbiter nodes decide a pause, with its author and reason, and a dry run changes nothing', async () => {
@@ -87,25 +87,25 @@ test('[MJ1, ID7, RG10] the arbiter nodes decide a pause, with its author and rea
     status: 200,
     answer: { ok: true, dryRun: true, events: [{ event: 'paused' }], state: { pause: null } },
   })
-  expect(members.view(C1C)!.pause).toBeNull()
+  expect(arbiterNodes.view(C1C)!.pause).toBeNull()
   const done = await ask(`${PATH}/acts/pause`, token, pause)
   const by = { by: 'Ann at night', why: 'works on the power' }
   expect(done).toMatchObject({
     status: 200,
     answer: { ok: true, dryRun: false, state: { pause: by }, events: [{ who: 'Ann at night' }] },
   })
-  await untilTrue(() => members.view(C1C)?.pause?.by === 'Ann at night', 20_000)
+  await untilTrue(() => arbiterNodes.view(C1C)?.pause?.by === 'Ann at night', 20_000)
   expect(await ask(`${PATH}/acts/resume`, token, { why: 'done' })).toMatchObject({ status: 200 })
-  await untilTrue(() => NAMES.every((node) => members.view(node)?.pause === null), 20_000)
+  await untilTrue(() => NAMES.every((node) => arbiterNodes.view(node)?.pause === null), 20_000)
 })
 
-test('[MJ1, API2] an act is also accepted from a chunked body without a length', async () => {
+test('[MJ1, API2] an operation is also accepted from a chunked body without a length', async () => {
   const text = JSON.stringify({ why: 'works on the power', forMs: 60_000, dryRun: true })
   const dry = await ask(`${PATH}/acts/pause`, await tokenOf('operator'), new Blob([text]).stream())
   expect(dry).toMatchObject({ status: 200, answer: { ok: true, dryRun: true, events: [{ event: 'paused' }] } })
 })
 
-test('[MJ1, RG1] an act based on another version than the recorded one is refused with the recorded state', async () => {
+test('[MJ1, RG1] an operation based on another version than the recorded one is refused with the recorded state', async () => {
   const body = { why: 'late', forMs: 60_000, against: 0 }
   const refused = await ask(`${PATH}/acts/pause`, await tokenOf('operator'), body)
   expect(refused).toMatchObject({ status: 409, answer: { error: 'STALE_VERSION', state: { master: C1A } } })
@@ -128,7 +128,7 @@ test('[MJ1, ID7] without a token, or with a foreign, expired or revoked one, or 
   const told = { event: 'operator-refused', kind: 'UNAUTHENTICATED', source: '127.0.0.1', code: 'UNAUTHENTICATED' }
   expect(refusals.splice(0)).toMatchObject([told, told, told, told])
   expect(await ask(PATH, await tokenOf('owner', { cluster: C2 }, OWNER_C2))).toMatchObject({ status: 403 })
-  members.revocations.add({
+  arbiterNodes.revocations.add({
     network: NETWORK,
     cluster: C1,
     id: 'r1',
@@ -138,7 +138,7 @@ test('[MJ1, ID7] without a token, or with a foreign, expired or revoked one, or 
   })
   const lost = await ask(`${PATH}/acts/pause`, await tokenOf('owner'), pause)
   expect(lost).toMatchObject({ ...unauthenticated, answer: { message: expect.stringContaining('lost laptop') } })
-  expect(members.view(C1B)!.pause).toBeNull()
+  expect(arbiterNodes.view(C1B)!.pause).toBeNull()
 })
 
 test('[MJ1, RG8] a register of arbiter nodes is never frozen or restored', async () => {
@@ -152,7 +152,7 @@ test('[MJ1, RG8] a register of arbiter nodes is never frozen or restored', async
   }
 })
 
-test('[MJ1, API2] an unknown act, an invalid body, or one that is too large is refused with a code', async () => {
+test('[MJ1, API2] an unknown operation, an invalid body, or one that is too large is refused with a code', async () => {
   const token = await tokenOf('operator')
   expect(await ask(`${PATH}/acts/explode`, token, {})).toMatchObject({ status: 404 })
   for (const body of ['{', {}, { why: 'x' }, { why: 'x', forMs: -1 }]) {

@@ -1,14 +1,14 @@
 /** Handles connections in the name of one node one after the other: once a process is accepted, it counts as the earlier one for the next. */
 import type { NodeId } from '@baton/shared/ids'
 
-export class Turns {
+export class NodeQueues {
   readonly #last = new Map<NodeId, Promise<void>>()
 
   /** `work` must not reject. */
   take(node: NodeId, work: () => Promise<void>): void {
-    const turn = (this.#last.get(node) ?? Promise.resolve()).then(work).then(() => {
-      if (this.#last.get(node) === turn) this.#last.delete(node)
+    const done = (this.#last.get(node) ?? Promise.resolve()).then(work).then(() => {
+      if (this.#last.get(node) === done) this.#last.delete(node)
     })
-    this.#last.set(node, turn)
+    this.#last.set(node, done)
   }
 }

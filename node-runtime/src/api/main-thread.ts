@@ -1,6 +1,6 @@
 /**
- * API16: what the desk, the thread that serves clients, asks the office, the thread that runs the node. Arguments and results are copied between the
- * threads, so they are plain data. Each question waits for the turn of its `source` (`client-turns.ts`).
+ * API16: what the API thread, which serves clients, asks the main thread, which runs the node. Arguments and results are copied between the
+ * threads, so they are plain data. Each question waits for a time slice of its `source` (`time-slices.ts`).
  */
 
 import { type LongWork, withoutYield } from '@baton/shared/core/long-work'
@@ -9,45 +9,45 @@ import type { OperatorRole, OperatorToken } from '@baton/shared/crypto/statement
 import { BatonError } from '@baton/shared/errors'
 import type { Hash, Jws } from '@baton/shared/ids'
 import { type Answer, answerJson, masterHeaders, type ReportError, toBatonError } from './answer.ts'
-import type { ClientTurns } from './client-turns.ts'
 import type { NodeService, TransactionService } from './node-service.ts'
-import type { OperatorDesk } from './operator-desk.ts'
+import type { OperatorService } from './operator-service.ts'
+import type { TimeSlices } from './time-slices.ts'
 
-export type Office = ReturnType<typeof officeOf>
+export type MainThread = ReturnType<typeof mainThreadOf>
 export type StatePath = keyof typeof STATE_ANSWERS
 
-export function officeOf(
+export function mainThreadOf(
   service: NodeService,
   transactions: TransactionService,
-  turns: ClientTurns,
+  slices: TimeSlices,
   report: ReportError,
 ) {
-  const inTurn = async <Result>(source: string, work: () => Result): Promise<Awaited<Result>> =>
-    await turns.run(source, withoutYield(work))
+  const inSlice = async <Result>(source: string, work: () => Result): Promise<Awaited<Result>> =>
+    await slices.run(source, withoutYield(work))
   return {
     master: async () => service.master(),
     readableTip: async () => service.readableTip(),
-    state: (source: string, path: StatePath) => inTurn(source, () => STATE_ANSWERS[path](service)),
-    waits: (source: string, id: Hash) => inTurn(source, () => transactions.waits(id)),
-    query: async (source: string, path: string) => answerJson(200, await turns.run(source, service.query(path))),
+    state: (source: string, path: StatePath) => inSlice(source, () => STATE_ANSWERS[path](service)),
+    waits: (source: string, id: Hash) => inSlice(source, () => transactions.waits(id)),
+    query: async (source: string, path: string) => answerJson(200, await slices.run(source, service.query(path))),
     async submit(source: string, transaction: ArrayBuffer) {
-      const submitted = await inTurn(source, () => transactions.submit(new Uint8Array(transaction)))
+      const submitted = await inSlice(source, () => transactions.submit(new Uint8Array(transaction)))
       return { submitted, master: service.master() }
     },
     /** @param ends where each transaction ends in `joined` */
     async submitAll(source: string, joined: ArrayBuffer, ends: readonly number[]) {
-      const outcomes = await turns.run(source, submitAll(transactions, report, joined, ends))
+      const outcomes = await slices.run(source, submitAll(transactions, report, joined, ends))
       return { results: await Promise.all(outcomes), master: service.master() }
     },
     checkArbiter: (source: string, network: string, cluster: string) =>
-      inTurn(source, () => checkArbiter(service, network, cluster)),
+      inSlice(source, () => checkArbiter(service, network, cluster)),
     admit: (source: string, token: Jws, needed: OperatorRole) =>
-      inTurn(source, () => operatorsOf(service).admit(token, needed)),
-    registry: (source: string) => inTurn(source, () => operatorsOf(service).status()),
-    explain: (source: string) => inTurn(source, () => operatorsOf(service).explain()),
+      inSlice(source, () => operatorsOf(service).admit(token, needed)),
+    registry: (source: string) => inSlice(source, () => operatorsOf(service).status()),
+    explain: (source: string) => inSlice(source, () => operatorsOf(service).explain()),
     /** @param body still as text: a deeply nested value cannot be copied */
-    act: async (operator: OperatorToken, name: OperatorAction['act'], body: string) =>
-      operatorsOf(service).act(operator, name, parsed(body)),
+    operate: async (operator: OperatorToken, name: OperatorAction['act'], body: string) =>
+      operatorsOf(service).operate(operator, name, parsed(body)),
   }
 }
 
@@ -106,7 +106,7 @@ function checkArbiter(service: NodeService, network: string, cluster: string): v
   operatorsOf(service)
 }
 
-function operatorsOf({ operators, status }: NodeService): OperatorDesk {
+function operatorsOf({ operators, status }: NodeService): OperatorService {
   if (operators !== null) return operators
   throw new BatonError('NOT_FOUND', `the control plane keeps the registry of ${status().cluster}, not its nodes`, {
     remedy: 'send the request to the control plane: --authority-url',

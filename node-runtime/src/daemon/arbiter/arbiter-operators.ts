@@ -17,28 +17,33 @@ import { BatonError } from '@baton/shared/errors'
 import type { ClusterId, Jws, NodeId } from '@baton/shared/ids'
 import type { Clock } from '@baton/shared/ports/clock'
 import { OPERATIONS, restoreRefusal } from '@baton/shared/protocol/operations'
-import type { ActAnswer, DeskExplanation, DeskStatus, OperatorDesk } from '../../api/operator-desk.ts'
+import type {
+  ClusterExplanation,
+  OperationAnswer,
+  OperatorService,
+  RegistryStatus,
+} from '../../api/operator-service.ts'
 import { viewOfDecided } from './decided-view.ts'
 
-export interface MemberDeskPorts {
+export interface ArbiterOperatorsPorts {
   readonly cluster: ClusterId
   readonly trust: Trust
   readonly revocations: Pick<Revocations, 'ofOperator'>
   readonly clock: Clock
   readonly state: () => ArbiterState
   /** Lets the arbiter nodes decide. The events are those of the step that answered. */
-  readonly ask: (input: Omit<OperatorInput, 'from'>) => Promise<DeskAnswer>
+  readonly ask: (input: Omit<OperatorInput, 'from'>) => Promise<OperatorAnswer>
 }
 
-export interface DeskAnswer {
+export interface OperatorAnswer {
   readonly outcome: Outcome
   readonly events: readonly RegistryEvent[]
 }
 
-export class MemberDesk implements OperatorDesk {
-  readonly #ports: MemberDeskPorts
+export class ArbiterOperators implements OperatorService {
+  readonly #ports: ArbiterOperatorsPorts
 
-  constructor(ports: MemberDeskPorts) {
+  constructor(ports: ArbiterOperatorsPorts) {
     this.#ports = ports
   }
 
@@ -56,11 +61,11 @@ export class MemberDesk implements OperatorDesk {
     return operator.value
   }
 
-  status(): DeskStatus {
+  status(): RegistryStatus {
     const { cluster, clock, state } = this.#ports
     const { hearing, config, decided } = state()
-    const members = decided === null ? [] : [...decided.value.registry.members.values()].sort(byName)
-    const heard = members.map(({ node, site }) => {
+    const nodes = decided === null ? [] : [...decided.value.registry.members.values()].sort(byName)
+    const heard = nodes.map(({ node, site }) => {
       const report = hearing.reports.get(node)
       const session = node === config.member.node ? 'open' : (hearing.links.get(node)?.state ?? 'none')
       const reportAgeMs = report === undefined ? null : Math.round(clock.now() - report.at)
@@ -69,14 +74,14 @@ export class MemberDesk implements OperatorDesk {
     return { cluster, state: decided === null ? null : viewOfDecided(decided), heard }
   }
 
-  explain(): DeskExplanation {
+  explain(): ClusterExplanation {
     const context = this.#context()
     const known = this.#known(context)
     const explanation = explain(known, context)
     return { cluster: this.#ports.cluster, ...explanation, alerts: standingAlerts(known, explanation, context) }
   }
 
-  async act(operator: OperatorToken, name: keyof typeof OPERATIONS, body: unknown): Promise<ActAnswer> {
+  async operate(operator: OperatorToken, name: keyof typeof OPERATIONS, body: unknown): Promise<OperationAnswer> {
     const { cluster, clock, ask } = this.#ports
     const refusal = restoreRefusal(name, cluster)
     if (refusal !== null) throw new BatonError('BAD_REQUEST', refusal)
@@ -98,7 +103,7 @@ export class MemberDesk implements OperatorDesk {
   }
 
   /** A dry run, based on what this node knows and hears. Changes nothing. */
-  #consider(input: Omit<OperatorInput, 'from'>): DeskAnswer {
+  #consider(input: Omit<OperatorInput, 'from'>): OperatorAnswer {
     const context = this.#context()
     const from = { channel: 'nobody', request: 0 }
     const { send, events } = registryStep(this.#known(context), { ...input, from }, context)

@@ -2,7 +2,7 @@ import type { LongWork } from '@baton/shared/core/long-work'
 import { withoutYield } from '@baton/shared/core/long-work'
 import { LIMITS } from '@baton/shared/limits'
 import { expect, test } from 'vitest'
-import { ClientTurns } from '../../../node-runtime/src/api/client-turns.ts'
+import { TimeSlices } from '../../../node-runtime/src/api/time-slices.ts'
 
 /** Takes steps until `isOver` returns true. */
 function* endless(isOver: () => boolean): LongWork<void> {
@@ -10,9 +10,9 @@ function* endless(isOver: () => boolean): LongWork<void> {
 }
 
 /** Occupies the turns, so that new work has to wait. */
-function occupied(turns: ClientTurns): { end: () => Promise<void> } {
+function occupied(slices: TimeSlices): { end: () => Promise<void> } {
   let over = false
-  const done = turns.run(
+  const done = slices.run(
     'busy',
     endless(() => over),
   )
@@ -25,9 +25,9 @@ function occupied(turns: ClientTurns): { end: () => Promise<void> } {
 }
 
 test('[API10] work is done at once when no other work is waiting', () => {
-  const turns = new ClientTurns()
+  const slices = new TimeSlices()
   let done = false
-  void turns.run(
+  void slices.run(
     'a',
     withoutYield(() => (done = true)),
   )
@@ -35,14 +35,14 @@ test('[API10] work is done at once when no other work is waiting', () => {
 })
 
 test('[API10] long work of clients lets other tasks of the node run in between', async () => {
-  const turns = new ClientTurns()
+  const slices = new TimeSlices()
   let others = 0
   const count = () => {
     others++
     if (others < 5) setImmediate(count)
   }
   setImmediate(count)
-  await turns.run(
+  await slices.run(
     'a',
     endless(() => others === 5),
   )
@@ -50,11 +50,11 @@ test('[API10] long work of clients lets other tasks of the node run in between',
 })
 
 test('[API10] clients with few and with many requests are served in turn', async () => {
-  const turns = new ClientTurns()
-  const busy = occupied(turns)
+  const slices = new TimeSlices()
+  const busy = occupied(slices)
   const order: string[] = []
   const ask = (source: string) =>
-    turns.run(
+    slices.run(
       source,
       withoutYield(() => void order.push(source)),
     )
@@ -65,11 +65,11 @@ test('[API10] clients with few and with many requests are served in turn', async
 })
 
 test('[API10] when there are too many requests, the newest of the client with the most is refused with BUSY before any of it is done', async () => {
-  const turns = new ClientTurns()
-  const busy = occupied(turns)
+  const slices = new TimeSlices()
+  const busy = occupied(slices)
   const outcomes: Record<string, number> = {}
   const ask = (source: string) =>
-    turns
+    slices
       .run(
         source,
         withoutYield(() => `${source} done`),
@@ -80,16 +80,16 @@ test('[API10] when there are too many requests, the newest of the client with th
       })
   const all = Array.from({ length: LIMITS.clientRequests + 7 }, () => ask('flood'))
   all.push(ask('little'), ask('little'))
-  expect(turns.waiting).toBe(LIMITS.clientRequests)
+  expect(slices.waiting).toBe(LIMITS.clientRequests)
   await busy.end()
   await Promise.all(all)
   expect(outcomes).toEqual({ 'flood done': LIMITS.clientRequests - 2, 'flood BUSY': 9, 'little done': 2 })
-  expect(turns.waiting).toBe(0)
+  expect(slices.waiting).toBe(0)
 })
 
 test('[API10] work in progress continues before new requests, and its failure affects no other work', async () => {
-  const turns = new ClientTurns()
-  const busy = occupied(turns)
+  const slices = new TimeSlices()
+  const busy = occupied(slices)
   const order: string[] = []
   function* answers(): LongWork<void> {
     for (let n = 0; n < 3; n++) {
@@ -98,11 +98,11 @@ test('[API10] work in progress continues before new requests, and its failure af
     }
     throw new Error('the last one')
   }
-  const request = turns.run(
+  const request = slices.run(
     'a',
     withoutYield(() => void order.push('request')),
   )
-  const answered = turns.goOn(answers())
+  const answered = slices.goOn(answers())
   await busy.end()
   await expect(answered).rejects.toThrow('the last one')
   await request
@@ -110,16 +110,16 @@ test('[API10] work in progress continues before new requests, and its failure af
 })
 
 test('[API8, API10] after the end, nothing waits and nothing new is accepted', async () => {
-  const turns = new ClientTurns()
-  const busy = occupied(turns)
-  const waiting = turns.run(
+  const slices = new TimeSlices()
+  const busy = occupied(slices)
+  const waiting = slices.run(
     'a',
     withoutYield(() => 'done'),
   )
-  turns.stop()
+  slices.stop()
   await expect(waiting).rejects.toMatchObject({ code: 'BUSY' })
   await expect(
-    turns.run(
+    slices.run(
       'a',
       withoutYield(() => 'done'),
     ),

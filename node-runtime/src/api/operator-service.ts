@@ -6,7 +6,7 @@ import type { OperatorRole, OperatorToken } from '@baton/shared/crypto/statement
 import type { ClusterId, Jws, NodeId, SiteId } from '@baton/shared/ids'
 import type { RegistryView } from '@baton/shared/protocol/registry-view'
 
-export interface DeskStatus {
+export interface RegistryStatus {
   readonly cluster: ClusterId
   /** Null until this node knows a decided first grant of the cluster. */
   readonly state: RegistryView | null
@@ -19,27 +19,27 @@ export interface DeskStatus {
   }[]
 }
 
-export interface DeskExplanation extends Explanation {
+export interface ClusterExplanation extends Explanation {
   readonly cluster: ClusterId
   readonly alerts: readonly StandingAlert[]
 }
 
 /** `events`: the recorded events; in a dry run, those that would be recorded. */
-export type ActAnswer = { readonly state: RegistryView | null; readonly events: readonly RegistryEvent[] } & (
+export type OperationAnswer = { readonly state: RegistryView | null; readonly events: readonly RegistryEvent[] } & (
   | { readonly ok: true; readonly dryRun: boolean }
   | ({ readonly ok: false } & Extract<Outcome, { readonly ok: false }>)
 )
 
-export interface OperatorDesk {
+export interface OperatorService {
   /**
    * Accepts a token of this cluster with the role `needed` or a higher one.
    * @param authorization the token itself
    * @throws BatonError UNAUTHENTICATED, FORBIDDEN
    */
   admit(authorization: Jws, needed: OperatorRole): Promise<OperatorToken>
-  status(): DeskStatus
+  status(): RegistryStatus
   /** Based on what this node alone hears of its cluster, so only a hint. @throws BatonError UNREACHABLE until it knows the registry */
-  explain(): DeskExplanation
-  /** @throws BatonError BAD_REQUEST for an act of a restore, or a body that does not fit the act */
-  act(operator: OperatorToken, name: OperatorAction['act'], body: unknown): Promise<ActAnswer>
+  explain(): ClusterExplanation
+  /** @throws BatonError BAD_REQUEST for an operation of a restore, or a body that does not fit the operation */
+  operate(operator: OperatorToken, name: OperatorAction['act'], body: unknown): Promise<OperationAnswer>
 }

@@ -5,7 +5,7 @@ import { BatonError } from '@baton/shared/errors'
 import type { Jws, NodeId } from '@baton/shared/ids'
 import { expect, test } from 'vitest'
 import { systemClock } from '../../../../node-runtime/src/adapters/clock.ts'
-import { MemberDriver } from '../../../../node-runtime/src/daemon/arbiter/member-driver.ts'
+import { ArbiterDriver } from '../../../../node-runtime/src/daemon/arbiter/arbiter-driver.ts'
 import { A, B, C, CLUSTER, member, NETWORK, POLICY } from '../../registry/fixture.ts'
 
 /** An arbiter machine with its driver. Records what it writes, sends and schedules, in order. */
@@ -21,7 +21,7 @@ function driven(fault: { readonly store?: unknown } = {}) {
     },
     close: () => {},
   }
-  const driver = new MemberDriver(
+  const driver = new ArbiterDriver(
     { member: member(B), network: NETWORK, cluster: CLUSTER, founder: A, policy: POLICY, members: [A, B, C] },
     'c1-b/1',
     {

@@ -23,18 +23,18 @@ import { OPERATIONS } from '@baton/shared/protocol/operations'
 import type { PeerMessage } from '@baton/shared/protocol/peer'
 import type { RegistryView } from '@baton/shared/protocol/registry-view'
 import type { Arbiter } from '../authority/arbiter.ts'
-import type { EdgeOfMembers } from '../authority/authority-bridge.ts'
+import type { ArbiterNodeHandler } from '../authority/authority-bridge.ts'
 import type { RegistryViews } from '../authority/registry-views.ts'
 import type { Credentials } from '../verification/credentials.ts'
+import { ArbiterDriver, type ArbiterDriverPorts } from './arbiter-driver.ts'
+import { ArbiterLinks } from './arbiter-links.ts'
+import { ArbiterOperators, type OperatorAnswer } from './arbiter-operators.ts'
+import { checkVote, proveGrant, signVote, type VoteParts } from './arbiter-votes.ts'
 import { viewOfDecided } from './decided-view.ts'
 import type { EdgeMirror } from './edge-mirror.ts'
-import { type DeskAnswer, MemberDesk } from './member-desk.ts'
-import { MemberDriver, type MemberDriverPorts } from './member-driver.ts'
-import { MemberLinks } from './member-links.ts'
-import { checkVote, proveGrant, signVote, type VoteParts } from './member-votes.ts'
 import { whyNotUp } from './why-not-up.ts'
 
-export interface MemberBridgePorts extends VoteParts, Pick<MemberDriverPorts, 'clock' | 'store' | 'fail'> {
+export interface ArbiterNodePorts extends VoteParts, Pick<ArbiterDriverPorts, 'clock' | 'store' | 'fail'> {
   readonly config: ArbiterConfig
   /** Identifies this process, and no other before or after it. */
   readonly life: string
@@ -60,23 +60,23 @@ type OperatorAsk = Extract<EdgeAsk, { readonly kind: 'operator' }>
 const CLAIM = 'claim'
 /** Channels of requests that came through the control plane, and to this node directly. */
 const EDGE = 'edge'
-const DESK = 'desk'
+const API = 'api'
 
-export class MemberBridge implements Arbiter, EdgeOfMembers {
-  readonly #ports: MemberBridgePorts
-  readonly #driver: MemberDriver
-  readonly #links: MemberLinks
+export class ArbiterNode implements Arbiter, ArbiterNodeHandler {
+  readonly #ports: ArbiterNodePorts
+  readonly #driver: ArbiterDriver
+  readonly #links: ArbiterLinks
   /** Operators that wait for their answer from this node, by number. */
-  readonly #waiting = new Map<number, (answer: DeskAnswer) => void>()
+  readonly #waiting = new Map<number, (answer: OperatorAnswer) => void>()
   #asked = 0
-  readonly desk: MemberDesk
+  readonly operators: ArbiterOperators
   /** Decisions are passed on in the order in which they were made. */
   #order: Promise<void> = Promise.resolve()
 
   /** @throws BatonError STORAGE_DAMAGED */
-  constructor(ports: MemberBridgePorts) {
+  constructor(ports: ArbiterNodePorts) {
     this.#ports = ports
-    this.#links = new MemberLinks({
+    this.#links = new ArbiterLinks({
       ...ports,
       cluster: ports.config.cluster,
       own: ports.config.member,
@@ -85,7 +85,7 @@ export class MemberBridge implements Arbiter, EdgeOfMembers {
         if (!up) ports.enqueue({ kind: 'sessionClosed', node: peer })
       },
     })
-    this.#driver = new MemberDriver(ports.config, ports.life, {
+    this.#driver = new ArbiterDriver(ports.config, ports.life, {
       ...ports,
       prove: proveGrant,
       perform: (send) => this.#perform(send),
@@ -97,7 +97,7 @@ export class MemberBridge implements Arbiter, EdgeOfMembers {
         if (input.kind === 'message') ports.refused(input.from, code, why)
       },
     })
-    this.desk = new MemberDesk({
+    this.operators = new ArbiterOperators({
       ...ports,
       cluster: ports.config.cluster,
       state: () => this.#driver.state,
@@ -108,7 +108,7 @@ export class MemberBridge implements Arbiter, EdgeOfMembers {
   /** ID7: the operator token is checked here, because the control plane passes it on unchecked. */
   async #operateFor(request: number, { authorization, why, action, against }: OperatorAsk): Promise<void> {
     try {
-      const operator = await this.desk.admit(authorization, OPERATIONS[action.act].role)
+      const operator = await this.operators.admit(authorization, OPERATIONS[action.act].role)
       const said = { by: operator.name, why, action, role: operator.role, token: operator.id }
       const made = against === undefined ? {} : { against }
       this.#ask({ kind: 'operator', from: { channel: EDGE, request }, ...said, ...made })
@@ -122,9 +122,9 @@ export class MemberBridge implements Arbiter, EdgeOfMembers {
     }
   }
 
-  #operate(input: Omit<OperatorInput, 'from'>): Promise<DeskAnswer> {
+  #operate(input: Omit<OperatorInput, 'from'>): Promise<OperatorAnswer> {
     this.#asked += 1
-    const from = { channel: DESK, request: this.#asked }
+    const from = { channel: API, request: this.#asked }
     return new Promise((resolve) => {
       this.#waiting.set(from.request, resolve)
       this.#ask({ ...input, from })
@@ -366,7 +366,7 @@ export class MemberBridge implements Arbiter, EdgeOfMembers {
       const view = decided === null ? null : viewOfDecided(decided)
       this.#next(() => this.#claimReply(to.request, outcome, view))
     } else if (to.channel === EDGE) this.#ports.mirror.answer(to.request, outcome)
-    else if (to.channel === DESK) {
+    else if (to.channel === API) {
       const answer = this.#waiting.get(to.request)
       this.#waiting.delete(to.request)
       this.#ports.mirror.afterStep((events) => answer?.({ outcome, events }))

@@ -17,7 +17,7 @@ import type { Timers } from '@baton/shared/ports/timers'
 import type { SeatStore } from '../../adapters/seat-store.ts'
 import { namedTimers } from '../../adapters/timers.ts'
 
-export interface MemberDriverPorts {
+export interface ArbiterDriverPorts {
   readonly clock: Clock
   readonly store: SeatStore
   readonly prove: ArbiterContext['prove']
@@ -28,16 +28,16 @@ export interface MemberDriverPorts {
   readonly fail: (error: unknown) => void
 }
 
-export class MemberDriver {
+export class ArbiterDriver {
   #state: ArbiterState
-  readonly #ports: MemberDriverPorts
+  readonly #ports: ArbiterDriverPorts
   readonly #queue: ArbiterInput[] = []
   readonly #timers: Timers<ArbiterTimer>
   #running = false
   #stopped = false
 
   /** `life` identifies this process. @throws BatonError STORAGE_DAMAGED */
-  constructor(config: ArbiterConfig, life: string, ports: MemberDriverPorts) {
+  constructor(config: ArbiterConfig, life: string, ports: ArbiterDriverPorts) {
     this.#ports = ports
     this.#timers = namedTimers(ports.clock, (name) => this.feed({ kind: 'timer', name }))
     this.#state = startArbiter(config, ports.store.load(), life, ports.clock.now())

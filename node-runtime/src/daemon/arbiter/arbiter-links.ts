@@ -5,7 +5,7 @@ import type { ClusterId, NodeId, PublicKey } from '@baton/shared/ids'
 import type { Log } from '@baton/shared/ports/log'
 import type { LinkedPeer } from '@baton/shared/ports/peer-links'
 
-export interface MemberLinksPorts {
+export interface ArbiterLinksPorts {
   readonly cluster: ClusterId
   readonly own: { readonly node: NodeId; readonly key: PublicKey }
   readonly trust: Trust
@@ -14,13 +14,13 @@ export interface MemberLinksPorts {
   readonly log: Log
 }
 
-export class MemberLinks {
-  readonly #ports: MemberLinksPorts
+export class ArbiterLinks {
+  readonly #ports: ArbiterLinksPorts
   /** Links with nodes of this cluster, and which of these nodes count as arbiter nodes. */
   readonly #open = new Map<NodeId, LinkedPeer>()
   readonly #linked = new Set<NodeId>()
 
-  constructor(ports: MemberLinksPorts) {
+  constructor(ports: ArbiterLinksPorts) {
     this.#ports = ports
   }
 

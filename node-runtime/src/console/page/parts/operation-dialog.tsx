@@ -1,17 +1,17 @@
-/** One act, as on the command line (CLI9): a reason, a dry run, then the act against the version that the dry run has shown (RG1). */
+/** One operation, as on the command line (CLI9): a reason, a dry run, then the operation against the version that the dry run has shown (RG1). */
 import type { RegistryEvent } from '@baton/shared/core/registry/messages'
 import { toHex } from '@baton/shared/crypto/bytes'
 import type { ClusterFacts } from '@baton/shared/insight/overview'
 import { LIMITS } from '@baton/shared/limits'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
-import type { ConsoleAct } from '../../protocol.ts'
+import type { ConsoleOperation } from '../../protocol.ts'
 import { refresh } from '../state/live.ts'
 import { ask, type Refusal } from '../state/session.ts'
 import { t } from '../text/language.ts'
 import { Form, Mark, Refused, Said } from './elements.tsx'
 
 export interface Intent {
-  readonly act: ConsoleAct
+  readonly operation: ConsoleOperation
   readonly node?: string | undefined
 }
 
@@ -22,7 +22,7 @@ interface Plan {
   readonly done: boolean
 }
 
-export function ActDialog({
+export function OperationDialog({
   network,
   facts,
   intent,
@@ -33,8 +33,8 @@ export function ActDialog({
   intent: Intent
   closed: () => void
 }) {
-  const { act: texts, acts, effects } = t()
-  const { act, node } = intent
+  const { operation: texts, operations, effects } = t()
+  const { operation, node } = intent
   const { cluster } = facts
   const dialog = useRef<HTMLDialogElement>(null)
   const outcome = useRef<HTMLDivElement>(null)
@@ -45,7 +45,7 @@ export function ActDialog({
   // The focus leaves the button, so that a second Enter does not confirm what nobody has read.
   useLayoutEffect(() => outcome.current?.focus(), [plan])
   const send = (body: object) =>
-    ask<Pick<Plan, 'events'>>(`networks/${network}/clusters/${cluster}/acts/${act}`, { cluster, body })
+    ask<Pick<Plan, 'events'>>(`networks/${network}/clusters/${cluster}/acts/${operation}`, { cluster, body })
 
   async function dryRun(fields: Record<string, string>) {
     const { version, master } = (await refresh())?.value?.clusters.find((one) => one.cluster === cluster) ?? facts
@@ -72,16 +72,16 @@ export function ActDialog({
   }
 
   const name = node ?? cluster
-  const isDangerous = act === 'order' || act === 'evict'
+  const isDangerous = operation === 'order' || operation === 'evict'
   return (
-    <dialog ref={dialog} onClose={closed} aria-labelledby="act">
-      <h2 id="act">
-        {acts[act]}: {name}
+    <dialog ref={dialog} onClose={closed} aria-labelledby="operation">
+      <h2 id="operation">
+        {operations[operation]}: {name}
       </h2>
-      <p class="soft">{effects[act]}</p>
+      <p class="soft">{effects[operation]}</p>
       <Form submit={submit}>
         <fieldset class="controls" disabled={busy || plan !== null}>
-          <Fields act={act} facts={facts} />
+          <Fields operation={operation} facts={facts} />
         </fieldset>
         {plan && (
           <div class="outcome" ref={outcome} tabIndex={-1}>
@@ -117,21 +117,21 @@ export function ActDialog({
   )
 }
 
-function Fields({ act, facts }: { act: ConsoleAct; facts: ClusterFacts }) {
-  const { act: texts, words } = t()
+function Fields({ operation, facts }: { operation: ConsoleOperation; facts: ClusterFacts }) {
+  const { operation: texts, words } = t()
   return (
     <>
       <label class="grow">
         {words.reason}
         <input name="why" required pattern=".*\S.*" maxLength={LIMITS.operatorTextCharacters} autocomplete="off" />
       </label>
-      {act === 'pause' && (
+      {operation === 'pause' && (
         <label>
           {texts.minutes}
           <input name="minutes" type="number" required min={1} max={LIMITS.pauseMs / 60_000} defaultValue="15" />
         </label>
       )}
-      {act === 'switchover' && (
+      {operation === 'switchover' && (
         <>
           <label>
             {texts.to}
@@ -155,13 +155,13 @@ function Fields({ act, facts }: { act: ConsoleAct; facts: ClusterFacts }) {
 }
 
 function parametersOf(
-  { act, node }: Intent,
+  { operation, node }: Intent,
   { minutes, to, at }: Record<string, string>,
   master: string | undefined,
 ): object {
   // `randomUUID` is withheld on plain http.
   const id = toHex(crypto.getRandomValues(new Uint8Array(16)))
-  if (act === 'pause') return { forMs: Number(minutes) * 60_000 }
-  if (act === 'switchover') return { id, to: to || null, at: at ? Date.parse(at) : 0, clock: Date.now() }
-  return act === 'order' || act === 'evict' ? { id, node: node ?? master } : { node }
+  if (operation === 'pause') return { forMs: Number(minutes) * 60_000 }
+  if (operation === 'switchover') return { id, to: to || null, at: at ? Date.parse(at) : 0, clock: Date.now() }
+  return operation === 'order' || operation === 'evict' ? { id, node: node ?? master } : { node }
 }

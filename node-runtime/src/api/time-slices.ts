@@ -1,6 +1,6 @@
 /**
- * Schedules client requests on a thread. In each turn of the event loop they get only a short slice: in the office, heartbeats, votes and the log
- * come first, and the desk must go on reading its connections. Client addresses take turns. Jobs run one after the other, so that few are in progress at once.
+ * Schedules client requests on a thread. In each iteration of the event loop they get only a short slice: on the main thread, heartbeats, votes and the log
+ * come first, and the API thread must go on reading its connections. Client addresses are served round robin. Jobs run one after the other, so that few are in progress at once.
  */
 import type { IncomingMessage } from 'node:http'
 import type { LongWork } from '@baton/shared/core/long-work'
@@ -14,7 +14,7 @@ interface Job {
   readonly failed: (error: unknown) => void
 }
 
-export class ClientTurns {
+export class TimeSlices {
   /** Waiting jobs by source. The first source is next. */
   readonly #queues = new Map<string, Job[]>()
   /** Remaining work of started requests: it runs before new requests and is never refused. */
@@ -22,9 +22,9 @@ export class ClientTurns {
   #waiting = 0
   #running = false
   #stopped = false
-  /** End of the slice in this turn of the event loop; null when the slice has not started. */
+  /** End of the slice in this iteration of the event loop; null when the slice has not started. */
   #until: number | null = null
-  #nextTurn: (() => void) | null = null
+  #nextIteration: (() => void) | null = null
 
   /** Number of jobs that have not started. */
   get waiting(): number {
@@ -32,7 +32,7 @@ export class ClientTurns {
   }
 
   /**
-   * Runs the job in the turn of `source`, or at once when no job waits.
+   * Runs the job in a slice of `source`, or at once when no job waits.
    * @throws BatonError BUSY when too many jobs wait, or when this one has waited too long; errors of `steps`
    */
   run<Result>(source: string, steps: Pick<LongWork<Result>, 'next'>): Promise<Result> {
@@ -75,7 +75,7 @@ export class ClientTurns {
   async #runAll(): Promise<void> {
     this.#running = true
     for (let job = this.#next(); job !== null; job = this.#next()) {
-      // A job that ends in one step is not awaited, so that its answer is built in the same turn as its request.
+      // A job that ends in one step is not awaited, so that its answer is built in the same iteration as its request.
       const rest = this.#runOne(job)
       if (rest !== null) await rest
       else if (this.waiting > 0) await undefined
@@ -92,7 +92,7 @@ export class ClientTurns {
     do {
       // Callbacks of the last step run first: their time belongs to this slice.
       await undefined
-      if (this.#isSpent()) await new Promise<void>((resolve) => (this.#nextTurn = resolve))
+      if (this.#isSpent()) await new Promise<void>((resolve) => (this.#nextIteration = resolve))
     } while (!this.#step(job))
   }
 
@@ -111,14 +111,14 @@ export class ClientTurns {
   #isSpent(): boolean {
     if (this.#until !== null) return performance.now() >= this.#until
     this.#until = performance.now() + LIMITS.clientSliceMs
-    setImmediate(this.#turnEnds)
+    setImmediate(this.#iterationEnds)
     return false
   }
 
-  readonly #turnEnds = (): void => {
+  readonly #iterationEnds = (): void => {
     this.#until = null
-    const goOn = this.#nextTurn
-    this.#nextTurn = null
+    const goOn = this.#nextIteration
+    this.#nextIteration = null
     goOn?.()
   }
 
