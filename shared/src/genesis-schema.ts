@@ -91,12 +91,12 @@ function contradiction(genesis: Genesis): string | null {
   if (founder !== null) return `node ${founder} is the founder of two clusters`
   // An owner of two clusters would have two votes, an authority that owns a cluster could admit nodes (ID1, ID4), and an
   // arbiter node with two places would have two votes (MJ1).
-  const members = clusters.flatMap(({ arbiter }) => arbiter?.members ?? [])
-  const keys = [...authorityKeys, ...clusters.flatMap(({ ownerKeys }) => ownerKeys), ...members.map(({ key }) => key)]
+  const nodes = clusters.flatMap(({ arbiter }) => arbiter?.members ?? [])
+  const keys = [...authorityKeys, ...clusters.flatMap(({ ownerKeys }) => ownerKeys), ...nodes.map(({ key }) => key)]
   const key = firstRepeated(keys)
   if (key !== null) return `key ${key} occurs twice among the keys of the authority, the owners and the arbiter nodes`
-  const member = firstRepeated(members.map(({ node }) => node))
-  if (member !== null) return `node ${member} is listed twice as an arbiter node`
+  const repeated = firstRepeated(nodes.map(({ node }) => node))
+  if (repeated !== null) return `node ${repeated} is listed twice as an arbiter node`
   for (const candidate of clusters) {
     const problem = timingProblem(candidate.policy)
     if (problem !== null) return `cluster ${candidate.cluster}: ${problem}`

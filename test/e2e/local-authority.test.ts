@@ -5,7 +5,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { exportPrivateJwk } from '@baton/shared/crypto/keys'
-import type { MemberView } from '@baton/shared/protocol/registry-view'
+import type { NodeView } from '@baton/shared/protocol/registry-view'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import nodeManifest from '../../node-runtime/package.json' with { type: 'json' }
 import {
@@ -55,7 +55,7 @@ test('[RG8] a killed control plane that is started again has its registry, on th
   const second = await start(options)
   expect(workerds.slice(before).map(({ pid }) => pid)).toEqual([first.pid, second.pid])
   const answer = await fetch(`${second.url}/v1/networks/${NETWORK}/clusters/${C1}`)
-  const { state } = (await answer.json()) as { state: { epoch: number; members: MemberView[] } }
+  const { state } = (await answer.json()) as { state: { epoch: number; members: NodeView[] } }
   expect(state).toMatchObject({ epoch: 1, master: 'c1-a', syncSet: ['c1-a'] })
   expect(state.members).toHaveLength(1)
 

@@ -3,11 +3,11 @@ import { join } from 'node:path'
 import { NO_SEAT } from '@baton/shared/core/arbiter/machine'
 import { describe, expect, test } from 'vitest'
 import { NODES } from './cluster/types.ts'
-import { startMember } from './majority/actions.ts'
+import { startNode } from './majority/actions.ts'
 import { readRegisterTrace, replayRegister } from './majority/replay.ts'
 import { REGISTER_BOUNDS, type RegisterMove, searchRegister } from './majority/search.ts'
 import { REGISTER_STARTS } from './majority/starts.ts'
-import { type Members, stateOf } from './majority/types.ts'
+import { type ArbiterNodes, stateOf } from './majority/types.ts'
 import { simulate } from './spec/quint.ts'
 import { REGISTER_INVARIANTS, REGISTER_MUTANTS, REGISTER_RUNS, REGISTER_WITNESSES } from './spec/register-runs.ts'
 
@@ -39,7 +39,7 @@ describe('a trace of the register', () => {
       expect(traces).toHaveLength(samples)
       for (const trace of traces) {
         expect(replayRegister(trace)).toEqual({ steps: trace.states.length, difference: null })
-        const { difference } = replayRegister(trace, (members, { node }) => emptied(members, node))
+        const { difference } = replayRegister(trace, (nodes, { node }) => emptied(nodes, node))
         expect(difference).toMatch(/promised: spec \d+, real 0/)
       }
     },
@@ -76,32 +76,32 @@ function nodeOf({ name }: RegisterMove): (typeof NODES)[number] {
   return NODES.find((node) => name.startsWith(`${node} `)) ?? NODES.find((node) => name.endsWith(`>${node}`))!
 }
 
-function emptied(members: Members, name: string): Members {
+function emptied(nodes: ArbiterNodes, name: string): ArbiterNodes {
   const node = NODES.find((one) => one === name)!
-  return { ...members, disks: new Map(members.disks).set(node, NO_SEAT) }
+  return { ...nodes, disks: new Map(nodes.disks).set(node, NO_SEAT) }
 }
 
 /** The node keeps its promises and has no other memory. */
-function beginsFresh(members: Members, move: RegisterMove): Members {
-  if (!move.name.endsWith('loses its disk')) return members
+function beginsFresh(nodes: ArbiterNodes, move: RegisterMove): ArbiterNodes {
+  if (!move.name.endsWith('loses its disk')) return nodes
   const node = nodeOf(move)
   const seat = { promised: { counter: 1, node: NODES[0] }, accepted: null }
-  const states = new Map(members.states).set(node, { ...stateOf(members, node), seat, standing: { kind: 'fresh' } })
-  return { ...members, states, disks: new Map(members.disks).set(node, seat), lost: [] }
+  const states = new Map(nodes.states).set(node, { ...stateOf(nodes, node), seat, standing: { kind: 'fresh' } })
+  return { ...nodes, states, disks: new Map(nodes.disks).set(node, seat), lost: [] }
 }
 
-function decidesAlone(members: Members, move: RegisterMove): Members {
+function decidesAlone(nodes: ArbiterNodes, move: RegisterMove): ArbiterNodes {
   const node = nodeOf(move)
-  const state = stateOf(members, node)
-  return { ...members, states: new Map(members.states).set(node, { ...state, decided: state.seat.accepted }) }
+  const state = stateOf(nodes, node)
+  return { ...nodes, states: new Map(nodes.states).set(node, { ...state, decided: state.seat.accepted }) }
 }
 
 /** The process starts with a disk that has only its vote. */
-function forgetsPromise(members: Members, move: RegisterMove): Members {
-  if (!move.name.endsWith('restarts')) return members
+function forgetsPromise(nodes: ArbiterNodes, move: RegisterMove): ArbiterNodes {
+  if (!move.name.endsWith('restarts')) return nodes
   const node = nodeOf(move)
-  const { accepted } = members.disks.get(node)!
+  const { accepted } = nodes.disks.get(node)!
   const seat = { promised: accepted?.ballot ?? null, accepted }
-  const state = startMember(node, seat, members.lives.get(node)!)
-  return { ...members, states: new Map(members.states).set(node, state), disks: new Map(members.disks).set(node, seat) }
+  const state = startNode(node, seat, nodes.lives.get(node)!)
+  return { ...nodes, states: new Map(nodes.states).set(node, state), disks: new Map(nodes.disks).set(node, seat) }
 }

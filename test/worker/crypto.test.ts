@@ -7,10 +7,10 @@ import { describe, expect, test } from 'vitest'
 import genesis from '../golden/genesis.json' with { type: 'json' }
 import majority from '../golden/majority-grant.json' with { type: 'json' }
 import stored from '../golden/statements.json' with { type: 'json' }
+import { OF_FIVE, signedBy } from '../support/samples/arbiter-nodes.ts'
 import { registerChainCases } from '../support/samples/chain-cases.ts'
 import { bytesOf, registerStrictnessCases, SIGNATURE_VECTORS } from '../support/samples/ed25519-cases.ts'
 import { C1, C1A, GENESIS, NODE, PAYLOADS } from '../support/samples/fixed-network.ts'
-import { OF_FIVE, signedBy } from '../support/samples/majority-members.ts'
 import { KINDS, SIGNERS, signedSamples } from '../support/samples/statement-samples.ts'
 
 describe('strict Ed25519 in workerd', registerStrictnessCases)

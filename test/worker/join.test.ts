@@ -17,7 +17,7 @@ test('[ID3] a node joins with a token, opens a session, and the cluster learns o
   const answer = await join(fresh)
   expect([answer.status, await answer.json()]).toEqual([200, { cluster: C1, node: fresh.node, usesLeft: 1 }])
   await fresh.connect()
-  await founder.seeState(({ members }) => members.some(({ node }) => node === fresh.node))
+  await founder.seeState(({ members: arbiters }) => arbiters.some(({ node }) => node === fresh.node))
   expect(await eventsOf(C1)).toContainEqual(expect.objectContaining({ event: 'joined', who: fresh.node, code: null }))
 })
 

@@ -8,15 +8,15 @@ import { assembleGrant } from '@baton/shared/crypto/majority-grant'
 import { signStatement } from '@baton/shared/crypto/statements'
 import type { Epoch, Instant, Jws, NodeId, Token, UnixMs } from '@baton/shared/ids'
 import { writeValue } from '@baton/shared/protocol/arbiter/messages'
-import { founderOf, keyOf, MEMBERS, NETWORK, OWN_ARBITER, POLICY } from './network.ts'
+import { ARBITER_NODES, founderOf, keyOf, NETWORK, OWN_ARBITER, POLICY } from './network.ts'
 import { TestNode } from './test-node.ts'
 
-const [A, , C] = MEMBERS as [NodeId, NodeId, NodeId]
+const [A, , C] = ARBITER_NODES as [NodeId, NodeId, NodeId]
 /** A majority of the three. */
 export const TWO = [A, C] as const
 
 /** The registry as its arbiter nodes have it, decided without the control plane. */
-export class Members {
+export class ArbiterNodes {
   state: RegistryState = startAuthority({ status: 'absent' }, 0 as Instant)
   nodes: readonly TestNode[] = []
 
@@ -31,14 +31,14 @@ export class Members {
     })
     for (const { node, keys, certificate } of this.nodes) {
       const said = { peerAddress: `${node}:7000`, apiAddress: `${node}:8000`, priority: 0, noFailover: false }
-      const member = {
+      const registered = {
         node,
         site: 'x' as never,
         certificate,
         key: keys.publicKey,
         expiresAt: 4_102_444_800_000 as UnixMs,
       }
-      this.decide({ kind: 'memberSeen', member: { ...member, ...said }, nonce: `${node}/1` })
+      this.decide({ kind: 'memberSeen', member: { ...registered, ...said }, nonce: `${node}/1` })
     }
   }
 

@@ -11,19 +11,19 @@ import { afterEach, beforeAll, expect, test } from 'vitest'
 import { directory } from './audited.ts'
 import { eventually } from './eventually.ts'
 import { sendNotice } from './identity-fixture.ts'
-import { Members, TWO } from './majority-fixture.ts'
-import { keyOf, MEMBERS, NETWORK, OWN_ARBITER, testGenesis } from './network.ts'
+import { ArbiterNodes, TWO } from './majority-fixture.ts'
+import { ARBITER_NODES, keyOf, NETWORK, OWN_ARBITER, testGenesis } from './network.ts'
 import { act, eventsOf, operatorToken, view } from './operator-client.ts'
 import { clusterUrl, get, TestNode } from './test-node.ts'
 
-const [A, B, C] = MEMBERS as [NodeId, NodeId, NodeId]
+const [A, B, C] = ARBITER_NODES as [NodeId, NodeId, NodeId]
 const GENESIS = await testGenesis()
 
-let members: Members
+let nodes: ArbiterNodes
 let online: TestNode[] = []
 beforeAll(async () => {
-  members = new Members()
-  await members.found()
+  nodes = new ArbiterNodes()
+  await nodes.found()
 })
 afterEach(() => {
   for (const node of online) node.disconnect()
@@ -71,18 +71,18 @@ test('[MJ1, RG2] the control plane grants nothing, neither to the founder that c
 
 test('[MJ1] an invalid value is not mirrored: too few signers, another grant, the authority’s own, another master, no arbiter node', async () => {
   const [a] = [await connected('a')]
-  const { registry } = members
+  const { registry } = nodes
   const authority = await keyOf('authority')
   const forged = [
-    await members.value(await members.proof([A])),
-    await members.value(await members.proof(TWO, { node: B })),
-    await members.value(await signStatement('grant', grantOf(registry, registry.lastGrant), authority.privateKey)),
-    writeValue({ registry: { ...registry, master: B }, proof: await members.proof() }),
+    await nodes.value(await nodes.proof([A])),
+    await nodes.value(await nodes.proof(TWO, { node: B })),
+    await nodes.value(await signStatement('grant', grantOf(registry, registry.lastGrant), authority.privateKey)),
+    writeValue({ registry: { ...registry, master: B }, proof: await nodes.proof() }),
     writeValue({
       registry: { ...registry, lastGrant: { ...registry.lastGrant, syncSet: [A, B] } },
-      proof: await members.proof(),
+      proof: await nodes.proof(),
     }),
-    writeValue({ registry: { ...registry, cluster: 'c1' as never }, proof: await members.proof() }),
+    writeValue({ registry: { ...registry, cluster: 'c1' as never }, proof: await nodes.proof() }),
     writeValue({ registry, proof: null }),
     'no value at all',
   ]
@@ -95,22 +95,22 @@ test('[MJ1] an invalid value is not mirrored: too few signers, another grant, th
   expect(refusals.length).toBeGreaterThanOrEqual(forged.length)
   const other = await TestNode.online('c12' as never, 'a')
   online.push(other)
-  other.send({ t: 'mirror', value: await members.value(), events: [] })
+  other.send({ t: 'mirror', value: await nodes.value(), events: [] })
   expect(await other.take('refused')).toMatchObject({ code: 'PEER_UNEXPECTED' })
 })
 
 test('[MJ1, NW2] a value signed by a majority is mirrored with its events, and the master table shows it with the signatures', async () => {
   const b = await connected('b')
-  const events = members.decide({
+  const events = nodes.decide({
     kind: 'order',
     id: 'o1',
     node: C,
     cause: 'threshold',
     why: 'wrong results',
   })
-  b.send({ t: 'mirror', value: await members.value(), events })
+  b.send({ t: 'mirror', value: await nodes.value(), events })
   const state = await is(1)
-  expect(state).toMatchObject({ master: A, version: members.registry.version })
+  expect(state).toMatchObject({ master: A, version: nodes.registry.version })
   expect(await verifyCredential(GENESIS, state.credential as never)).toMatchObject({ ok: true, value: { node: A } })
   expect((await eventsOf(OWN_ARBITER)).at(-1)).toMatchObject({ event: 'ordered', who: C, why: 'wrong results' })
   await eventually(async () => {
@@ -125,9 +125,9 @@ test('[MJ1, NW2] a value signed by a majority is mirrored with its events, and t
 
 test('[MJ1] only a newer value replaces the mirrored one, which survives a restart', async () => {
   const a = await connected('a')
-  const old = await members.value()
-  members.switchTo(B)
-  a.send({ t: 'mirror', value: await members.value(), events: [] })
+  const old = await nodes.value()
+  nodes.switchTo(B)
+  a.send({ t: 'mirror', value: await nodes.value(), events: [] })
   await is(2)
   a.send({ t: 'mirror', value: old, events: [] })
   await a.report()
@@ -214,8 +214,8 @@ test('[MJ1, RG9, NW5] an order of the directory is forwarded, and accepted when 
   const answer = stub.order(OWN_ARBITER, order, true)
   const { request, ask } = await b.take('ask')
   expect(ask).toEqual({ kind: 'order', order, bars: true })
-  const events = members.decide({ kind: 'order', ...order })
-  b.send({ t: 'mirror', value: await members.value(), events })
+  const events = nodes.decide({ kind: 'order', ...order })
+  b.send({ t: 'mirror', value: await nodes.value(), events })
   b.send({ t: 'asked', request, outcome: { ok: true }, events: [] })
   expect(await answer).toMatchObject({ ok: true, value: { taken: true, stands: true } })
 })
@@ -229,9 +229,9 @@ test('[MJ1, RG6] what the directory hears about votes in other clusters goes to 
     clusters: 13,
     silentForMs: 900,
   } as never)
-  for (const member of [a, b]) {
+  for (const registered of [a, b]) {
     const told = { t: 'foreignSilence', reporters: 3, clusters: 13, silentForMs: 900 }
-    expect(await member.take('foreignSilence')).toEqual(told)
+    expect(await registered.take('foreignSilence')).toEqual(told)
   }
 })
 
@@ -255,9 +255,9 @@ test('[MJ1] an arbiter node is accepted with a new key from its owner, and grant
   }
   expect(await comes(after, next)).toEqual(['UNKNOWN_NODE', expect.stringContaining('baton node replace-key')])
   const a = await connected('a')
-  members.switchTo(A)
-  const signed = await members.proof([A, B], {}, new Map([[B, next]]))
-  a.send({ t: 'mirror', value: await members.value(signed), events: [] })
+  nodes.switchTo(A)
+  const signed = await nodes.proof([A, B], {}, new Map([[B, next]]))
+  a.send({ t: 'mirror', value: await nodes.value(signed), events: [] })
   expect(await a.take('refused')).toMatchObject({ code: 'STATEMENT_INVALID', why: expect.stringContaining(B) })
   const statement = await signStatement('memberKey', change, (await keyOf(`owner ${OWN_ARBITER}`)).privateKey)
   expect((await sendNotice(statement)).status).toBe(200)
@@ -271,8 +271,8 @@ test('[MJ1] an arbiter node is accepted with a new key from its owner, and grant
   )
   expect(await comes(before)).toEqual(['UNKNOWN_NODE', expect.stringContaining('baton node replace-key')])
   expect(await comes(after, next)).toEqual(['welcome'])
-  a.send({ t: 'mirror', value: await members.value(signed), events: [] })
-  await is(members.registry.epoch)
+  a.send({ t: 'mirror', value: await nodes.value(signed), events: [] })
+  await is(nodes.registry.epoch)
   // Asked again after the object has restarted: the key is on its disk.
   await abortAllDurableObjects()
   expect(await comes(after, next)).toEqual(['welcome'])

@@ -25,7 +25,7 @@ export const CLUSTERS = Array.from({ length: 12 }, (_, i) => `c${i + 1}`) as unk
 
 /** A cluster with arbiter nodes (MJ1), shared by the tests of the mirror. */
 export const OWN_ARBITER = 'm1' as ClusterId
-export const MEMBERS = ['a', 'b', 'c'].map((letter) => `${OWN_ARBITER}-${letter}` as NodeId)
+export const ARBITER_NODES = ['a', 'b', 'c'].map((letter) => `${OWN_ARBITER}-${letter}` as NodeId)
 
 /** `owner c1`, `node c1-a`: the same name always gives the same key, in the tests and in their configuration. */
 export async function keyOf(name: string): Promise<KeyPair> {
@@ -43,13 +43,13 @@ export async function testGenesis(): Promise<Genesis> {
     const owner = await keyOf(`owner ${cluster}`)
     return { cluster, ownerKeys: [owner.publicKey], founder: founderOf(cluster), policy: POLICY }
   })
-  const members = MEMBERS.map(async (node) => ({ node, key: (await keyOf(`node ${node}`)).publicKey }))
+  const nodes = ARBITER_NODES.map(async (node) => ({ node, key: (await keyOf(`node ${node}`)).publicKey }))
   const ownArbiter = {
     cluster: OWN_ARBITER,
     ownerKeys: [(await keyOf(`owner ${OWN_ARBITER}`)).publicKey],
     founder: founderOf(OWN_ARBITER),
     policy: POLICY,
-    arbiter: { kind: 'majority' as const, members: await Promise.all(members) },
+    arbiter: { kind: 'majority' as const, members: await Promise.all(nodes) },
   }
   return {
     format: 'baton-genesis/1',

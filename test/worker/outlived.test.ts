@@ -85,18 +85,18 @@ test('[RG3] a session that was closed here, but never by its host, does not coun
 })
 
 test('[MJ1] a late answer to a request from before an eviction does not answer a request made after it', async () => {
-  const member = await TestNode.make(OWN_ARBITER, 'a')
-  await member.connect()
+  const registered = await TestNode.make(OWN_ARBITER, 'a')
+  await registered.connect()
   const before = act(OWN_ARBITER, 'resume')
-  const { request } = await member.take('ask')
-  member.send({ t: 'asked', request, outcome: { ok: true }, events: [] })
+  const { request } = await registered.take('ask')
+  registered.send({ t: 'asked', request, outcome: { ok: true }, events: [] })
   expect((await before).status).toBe(200)
   await evictDurableObject(authorityOf(OWN_ARBITER))
   const after = act(OWN_ARBITER, 'resume')
-  const next = await member.take('ask')
+  const next = await registered.take('ask')
   const refusal = { ok: false, code: 'PAUSED', why: 'late', retryAfterMs: null } as const
-  member.send({ t: 'asked', request, outcome: refusal, events: [] })
-  member.send({ t: 'asked', request: next.request, outcome: { ok: true }, events: [] })
+  registered.send({ t: 'asked', request, outcome: refusal, events: [] })
+  registered.send({ t: 'asked', request: next.request, outcome: { ok: true }, events: [] })
   expect((await after).status).toBe(200)
 })
 

@@ -7,7 +7,7 @@ import type { ClusterId } from '@baton/shared/ids'
 import { beforeAll, expect, test } from 'vitest'
 import clusterAuthority from '../released/6bc14a0/control-plane/cluster-authority.sql?raw'
 import genesis from '../released/6bc14a0/control-plane/genesis.json?raw'
-import membersArbiter from '../released/6bc14a0/control-plane/members-arbiter.sql?raw'
+import ownArbiter from '../released/6bc14a0/control-plane/members-arbiter.sql?raw'
 import networkDirectory from '../released/6bc14a0/control-plane/network-directory.sql?raw'
 import { eventually } from './eventually.ts'
 import { NETWORK } from './network.ts'
@@ -42,7 +42,7 @@ beforeAll(async () => {
   Object.assign(env, { GENESIS: genesis })
   await put(directory(), networkDirectory)
   await put(authorityOf(C1), clusterAuthority)
-  await put(authorityOf(M1), membersArbiter)
+  await put(authorityOf(M1), ownArbiter)
   stored = await rowsIn(authorityOf(C1), FINAL)
   await abortAllDurableObjects()
 })

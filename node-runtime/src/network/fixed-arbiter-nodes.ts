@@ -2,8 +2,9 @@
  * MJ1: genesis names the arbiter nodes of a cluster. These checks reject a new arbiter node, or a new key that the owner has not announced, before
  * anything is signed.
  */
+
+import { presentKey } from '@baton/shared/crypto/arbiter-keys'
 import type { Trust } from '@baton/shared/crypto/authority-keys'
-import { presentKey } from '@baton/shared/crypto/member-keys'
 import { BatonError } from '@baton/shared/errors'
 import type { Genesis } from '@baton/shared/genesis'
 import { clusterOf } from '@baton/shared/genesis-schema'

@@ -20,7 +20,7 @@ export interface Trust extends Pick<Genesis, 'network' | 'authorityKeys'> {
   /** Until when replaced owner keys are valid. Default: none was replaced. */
   readonly ownerKeyEnds?: readonly OwnerKeyEnd[]
   /** Replaced keys of arbiter nodes (MJ1), in the order of replacement. Default: none. */
-  readonly formerMemberKeys?: readonly FormerMemberKey[]
+  readonly formerArbiterKeys?: readonly FormerArbiterKey[]
 }
 
 /**
@@ -67,7 +67,7 @@ function contentOf({ sequence, keys, retired }: AuthorityKeys): string {
 }
 
 /** A replaced key of an arbiter node. */
-export interface FormerMemberKey {
+export interface FormerArbiterKey {
   readonly cluster: ClusterId
   readonly node: NodeId
   readonly key: PublicKey

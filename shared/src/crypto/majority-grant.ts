@@ -9,9 +9,9 @@ import type { MajorityArbiter } from '../genesis.ts'
 import { clusterOf } from '../genesis-schema.ts'
 import { type Jws, NAME_PATTERN, type NodeId } from '../ids.ts'
 import { failure, type Result, success } from '../result.ts'
+import { keysOfArbiterNode } from './arbiter-keys.ts'
 import type { Trust } from './authority-keys.ts'
 import { fromBase64Url, fromUtf8, toBase64Url, toUtf8 } from './bytes.ts'
-import { keysOfMember } from './member-keys.ts'
 import { type Grant, type GrantVote, STATEMENT_TYPES } from './statement-types.ts'
 import { peekStatement, typeOf, verifyStatement } from './statements.ts'
 
@@ -39,9 +39,9 @@ export function assembleGrant(votes: ReadonlyMap<NodeId, Jws>): Jws {
 export async function verifyVote(trust: Trust, node: NodeId, vote: string): Promise<Result<GrantVote>> {
   const read = peekStatement('grantVote', vote)
   if (!read.ok) return read
-  const members = membersOf(trust, read.payload)
-  if (!members.ok) return members
-  const key = members.value.find((member) => member.node === node)?.key
+  const nodes = arbiterNodesOf(trust, read.payload)
+  if (!nodes.ok) return nodes
+  const key = nodes.value.find((each) => each.node === node)?.key
   if (key === undefined)
     return failure('STATEMENT_INVALID', `${node} is not an arbiter node of ${read.payload.cluster}`)
   const verified = await verifyStatement('grantVote', vote, [key])
@@ -55,18 +55,18 @@ export async function verifyVote(trust: Trust, node: NodeId, vote: string): Prom
 export async function verifyMajorityGrant(trust: Trust, text: string): Promise<Result<Grant>> {
   const read = peekStatement('grantVote', text)
   if (!read.ok) return read
-  const members = membersOf(trust, read.payload)
-  if (!members.ok) return members
+  const nodes = arbiterNodesOf(trust, read.payload)
+  if (!nodes.ok) return nodes
   const end = text.lastIndexOf('.')
-  const signatures = readSignatures(text.slice(end + 1), members.value.length)
+  const signatures = readSignatures(text.slice(end + 1), nodes.value.length)
   if (signatures === null) return failure('STATEMENT_INVALID', 'the signatures of the arbiter nodes cannot be read')
   const problem = signersProblem(
-    members.value.map(({ node }) => node),
+    nodes.value.map(({ node }) => node),
     signatures.map(([node]) => node),
   )
   if (problem !== null) return failure('STATEMENT_INVALID', problem)
   for (const [node, signature] of signatures) {
-    const keys = keysOfMember(trust, read.payload.cluster, node)
+    const keys = keysOfArbiterNode(trust, read.payload.cluster, node)
     const vote = await verifyStatement('grantVote', `${text.slice(0, end)}.${signature}`, keys)
     if (!vote.ok) return failure('STATEMENT_INVALID', `the signature of ${node}: ${vote.why}`)
   }
@@ -74,32 +74,32 @@ export async function verifyMajorityGrant(trust: Trust, text: string): Promise<R
 }
 
 /** Why these signers are not a majority, or null. */
-export function signersProblem(members: readonly NodeId[], signers: readonly NodeId[]): string | null {
-  const outside = signers.find((node) => !members.includes(node))
+export function signersProblem(nodes: readonly NodeId[], signers: readonly NodeId[]): string | null {
+  const outside = signers.find((node) => !nodes.includes(node))
   if (outside !== undefined) return `${outside} is not an arbiter node`
   if (new Set(signers).size !== signers.length) return 'an arbiter node has signed twice'
-  if (2 * signers.length > members.length) return null
-  return `only ${signers.length} of ${members.length} arbiter nodes have signed, which is not a majority`
+  if (2 * signers.length > nodes.length) return null
+  return `only ${signers.length} of ${nodes.length} arbiter nodes have signed, which is not a majority`
 }
 
 export function grantOfVote({ ballot: _, ...grant }: GrantVote): Grant {
   return grant
 }
 
-type Members = MajorityArbiter['members']
+type ArbiterNodes = MajorityArbiter['members']
 
 /** The arbiter nodes. There must be at least three, with different names and keys: otherwise one host could count as two. */
-function membersOf(trust: Trust, { network, cluster }: GrantVote): Result<Members> {
+function arbiterNodesOf(trust: Trust, { network, cluster }: GrantVote): Result<ArbiterNodes> {
   if (network !== trust.network) return failure('STATEMENT_INVALID', `the grant is for another network: ${network}`)
   const arbiter = clusterOf(trust, cluster)?.arbiter
   if (arbiter === undefined)
     return failure('STATEMENT_INVALID', `cluster ${cluster} has no arbiter nodes: the authority is its arbiter`)
-  const { members } = arbiter
-  const distinct = Math.min(new Set(members.map(({ node }) => node)).size, new Set(members.map(({ key }) => key)).size)
-  if (distinct < 3 || distinct < members.length) {
+  const { members: nodes } = arbiter
+  const distinct = Math.min(new Set(nodes.map(({ node }) => node)).size, new Set(nodes.map(({ key }) => key)).size)
+  if (distinct < 3 || distinct < nodes.length) {
     return failure('STATEMENT_INVALID', `genesis names fewer than three different arbiter nodes of ${cluster}`)
   }
-  return success(members)
+  return success(nodes)
 }
 
 /** Null for anything that `assembleGrant` would not write, so that each set of signatures has one text. */

@@ -2,11 +2,11 @@
 import { unreachable } from '../assert.ts'
 import type { Jws, UnixMs } from '../ids.ts'
 import type { Failure } from '../result.ts'
+import { withArbiterKeys } from './arbiter-keys.ts'
 import { type Trust, trustAfter } from './authority-keys.ts'
-import { withMemberKeys } from './member-keys.ts'
 import { type Notice, Revocations, verifyNotice } from './notices.ts'
 import { withOwnerKeys } from './owner-keys.ts'
-import type { AuthorityKeys, MemberKey, OwnerRotation } from './statement-types.ts'
+import type { ArbiterKey, AuthorityKeys, OwnerRotation } from './statement-types.ts'
 
 export interface VerifiedNotice {
   readonly statement: Jws
@@ -29,7 +29,7 @@ export class NoticeBook {
   readonly #genesis: Trust
   readonly #changes: AuthorityKeys[] = []
   readonly #rotations: OwnerRotation[] = []
-  readonly #memberKeys: MemberKey[] = []
+  readonly #arbiterKeys: ArbiterKey[] = []
   #trust: Trust
 
   constructor(genesis: Trust, notices: readonly Notice[] = []) {
@@ -55,8 +55,8 @@ export class NoticeBook {
       get ownerKeyEnds() {
         return now().ownerKeyEnds ?? []
       },
-      get formerMemberKeys() {
-        return now().formerMemberKeys ?? []
+      get formerArbiterKeys() {
+        return now().formerArbiterKeys ?? []
       },
     }
   }
@@ -77,13 +77,13 @@ export class NoticeBook {
         this.#rotations.push(notice.payload)
         break
       case 'memberKey':
-        this.#memberKeys.push(notice.payload)
+        this.#arbiterKeys.push(notice.payload)
         break
       default:
         unreachable(notice)
     }
     const owned = withOwnerKeys(this.#genesis, this.#rotations)
-    this.#trust = trustAfter(withMemberKeys(owned, this.#memberKeys), this.#changes)
+    this.#trust = trustAfter(withArbiterKeys(owned, this.#arbiterKeys), this.#changes)
   }
 
   /**
@@ -116,7 +116,7 @@ export class NoticeBook {
     const copy = new NoticeBook(this.#genesis)
     copy.#changes.push(...this.#changes)
     copy.#rotations.push(...this.#rotations)
-    copy.#memberKeys.push(...this.#memberKeys)
+    copy.#arbiterKeys.push(...this.#arbiterKeys)
     copy.#trust = this.#trust
     return copy
   }

@@ -8,13 +8,13 @@ import { clusterOf } from '../genesis-schema.ts'
 import type { ClusterId, UnixMs } from '../ids.ts'
 import { LIMITS } from '../limits.ts'
 import { type Failure, failure, type Result, success } from '../result.ts'
+import { arbiterKeyProblem } from './arbiter-keys.ts'
 import { knownKeys, type Trust } from './authority-keys.ts'
-import { memberKeyProblem } from './member-keys.ts'
 import { endOfOwnerKey, rotationProblem } from './owner-keys.ts'
 import {
+  type ArbiterKey,
   type AuthorityKeys,
   type JoinToken,
-  type MemberKey,
   type NodeCertificate,
   type OwnerRotation,
   type Revocation,
@@ -25,7 +25,7 @@ import { peekStatement, typeOf, verifySigned, verifyStatement } from './statemen
 export type Notice =
   | { readonly kind: 'revocation'; readonly payload: Revocation }
   | { readonly kind: 'authorityKeys'; readonly payload: AuthorityKeys }
-  | { readonly kind: 'memberKey'; readonly payload: MemberKey }
+  | { readonly kind: 'memberKey'; readonly payload: ArbiterKey }
   /** Countersigned by the authority. */
   | { readonly kind: 'ownerRotation'; readonly payload: OwnerRotation }
 
@@ -74,7 +74,7 @@ export async function verifyNotice(trust: Trust, jws: string, now: UnixMs | null
   if (read.value.kind === 'ownerRotation') return verifyRotation(trust, jws, read.value)
   const verified = await verifySigned(read.value.kind, jws, cluster.ownerKeys)
   if (!verified.ok) return verified
-  const problem = read.value.kind === 'memberKey' ? memberKeyProblem(trust, read.value.payload) : null
+  const problem = read.value.kind === 'memberKey' ? arbiterKeyProblem(trust, read.value.payload) : null
   if (problem !== null) return invalid(problem)
   const end = endOfOwnerKey(trust, payload.cluster, verified.signer)
   if (now === null || end === null || now < end) return read

@@ -384,7 +384,7 @@ export interface StatementPayloads {
   readonly ownerRotation: OwnerRotation
   readonly recordedRotation: RecordedRotation
   readonly grantVote: GrantVote
-  readonly memberKey: MemberKey
+  readonly memberKey: ArbiterKey
 }
 
 /** What an arbiter node signs when it has accepted the value with this grant. The ballot keeps votes of different ballots apart (MJ1). */
@@ -393,7 +393,7 @@ export interface GrantVote extends Grant {
 }
 
 /** The owner of the cluster replaces the key `from` of an arbiter node by `to` (MJ1). Signed by the owner; cannot be undone. */
-export interface MemberKey {
+export interface ArbiterKey {
   readonly network: NetworkId
   readonly cluster: ClusterId
   readonly node: NodeId

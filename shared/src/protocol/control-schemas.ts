@@ -30,7 +30,7 @@ const chainReportSchema = z.object({
 
 export const engineReportSchema = z.object({ problem: id.why.nullable(), chain: chainReportSchema.nullable() })
 
-export const memberViewSchema = z.object({
+export const nodeViewSchema = z.object({
   node: id.nodeId,
   site: id.siteId,
   certificate: id.jws,
@@ -77,7 +77,7 @@ export const registryViewSchema = z.object({
   syncSet: id.nodeIds,
   coming: id.nodeId.nullable(),
   recovering: z.boolean(),
-  members: z.array(memberViewSchema).max(LIMITS.nodesPerCluster),
+  members: z.array(nodeViewSchema).max(LIMITS.nodesPerCluster),
   lastClean: z.object({ token: id.token, syncSet: id.nodeIds }).nullable(),
   bars: id.nodeIds,
   quarantine: z.array(quarantineViewSchema).max(LIMITS.nodesPerCluster).optional(),

@@ -4,7 +4,7 @@ import type { Credential } from '../crypto/statement-types.ts'
 import type { ClusterId, Epoch, Generation, Jws, NetworkId, NodeId, SiteId, Token, UnixMs, Version } from '../ids.ts'
 
 /** A node as the authority knows it. */
-export interface MemberView {
+export interface NodeView {
   readonly node: NodeId
   readonly site: SiteId
   readonly certificate: Jws
@@ -73,7 +73,7 @@ export interface RegistryView {
   readonly syncSet: readonly NodeId[]
   readonly coming: NodeId | null
   readonly recovering: boolean
-  readonly members: readonly MemberView[]
+  readonly members: readonly NodeView[]
   /** Set while the cluster is recovering: the log of a node of this sync set ends recovery early (RC3). */
   readonly lastClean: LastClean | null
   /** Nodes that cannot be elected (RG9). */

@@ -4,7 +4,7 @@ import { registryStep } from '@baton/shared/core/registry/machine'
 import type { RegistryInput } from '@baton/shared/core/registry/messages'
 import {
   type FoundedRegistry,
-  type Member,
+  type RegisteredNode,
   type RegistryState,
   startAuthority,
   tokenOf,
@@ -33,7 +33,7 @@ export function founded(registry: RegistryState): FoundedRegistry {
   return registry.registry
 }
 
-/** Three members, then the founder's grant: version 4. Every node has reported once, long ago. */
+/** Three nodes, then the founder's grant: version 4. Every node has reported once, long ago. */
 export function foundRegistry(): RegistryState {
   let state = startAuthority({ status: 'absent' }, 0 as Instant)
   const send = (input: RegistryInput): void => {
@@ -41,7 +41,7 @@ export function foundRegistry(): RegistryState {
   }
   send({ kind: 'create', ...NAMES, founder: NODES[0], policy: POLICY })
   for (const node of [...NODES].reverse()) {
-    send({ kind: 'memberSeen', member: memberOf(node), nonce: `${node}/1` })
+    send({ kind: 'memberSeen', member: registrationOf(node), nonce: `${node}/1` })
     send({ kind: 'sessionOpened', node, session: node })
   }
   for (const node of NODES) send(reportOf(state, node))
@@ -111,7 +111,7 @@ function reportOf(state: RegistryState, node: NodeId): RegistryInput {
   return { kind: 'report', node, session: node, report }
 }
 
-export function memberOf(node: NodeId): Member {
+export function registrationOf(node: NodeId): RegisteredNode {
   const texts = { site: 'x', certificate: `certificate.of.${node}`, key: `key-of-${node}`, expiresAt: 9e12 }
   return { node, ...texts, peerAddress: `${node}:1`, apiAddress: `${node}:2`, priority: 0, noFailover: false } as never
 }

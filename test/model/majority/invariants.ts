@@ -2,7 +2,7 @@
 import type { Accepted } from '@baton/shared/core/arbiter/types'
 import { NODES } from '../cluster/types.ts'
 import { MAJORITY } from './actions.ts'
-import { type Members, stateOf } from './types.ts'
+import { type ArbiterNodes, stateOf } from './types.ts'
 import { ballotOf, grantsOf } from './words.ts'
 
 interface Value {
@@ -11,19 +11,19 @@ interface Value {
 }
 
 /** Every broken invariant of the step to `members`, as `RULE: what is wrong`. */
-export function brokenOfMembers(before: Members, members: Members): readonly string[] {
-  const decided = decidedOf(members)
+export function brokenOfNodes(before: ArbiterNodes, nodes: ArbiterNodes): readonly string[] {
+  const decided = decidedOf(nodes)
   return [
-    ...members.broken,
-    ...promisesStand(before, members),
+    ...nodes.broken,
+    ...promisesStand(before, nodes),
     ...oneValue(decided),
-    ...known(members, decided),
-    ...takenUp(members, decided),
+    ...known(nodes, decided),
+    ...takenUp(nodes, decided),
   ]
 }
 
 /** Promises survive restarts. A node with a lost disk asks for its promises. */
-function promisesStand(before: Members, { disks, lost }: Members): readonly string[] {
+function promisesStand(before: ArbiterNodes, { disks, lost }: ArbiterNodes): readonly string[] {
   return NODES.flatMap((node) => {
     const [was, is] = [before.disks.get(node)!.promised, disks.get(node)!.promised]
     return lost.includes(node) || ballotOf(is) >= ballotOf(was) ? [] : [`MJ1: the promise of ${node} fell`]
@@ -31,7 +31,7 @@ function promisesStand(before: Members, { disks, lost }: Members): readonly stri
 }
 
 /** Values that a majority had on disk at the same time. */
-function decidedOf({ votes }: Members): readonly Value[] {
+function decidedOf({ votes }: ArbiterNodes): readonly Value[] {
   return [...votes].flatMap(([ballot, { grants, by }]) => (by.length >= MAJORITY ? [{ ballot, grants }] : []))
 }
 
@@ -45,9 +45,9 @@ function oneValue(decided: readonly Value[]): readonly string[] {
   })
 }
 
-function known(members: Members, decided: readonly Value[]): readonly string[] {
+function known(nodes: ArbiterNodes, decided: readonly Value[]): readonly string[] {
   return NODES.flatMap((node) => {
-    const value = valueAt(stateOf(members, node).decided)
+    const value = valueAt(stateOf(nodes, node).decided)
     const sure = value === null || decided.some((one) => one.ballot === value.ballot && one.grants === value.grants)
     return sure
       ? []
@@ -56,11 +56,11 @@ function known(members: Members, decided: readonly Value[]): readonly string[] {
 }
 
 /** Whichever nodes promise, the next proposal builds on everything decided: a lost disk has not removed a decision. */
-function takenUp(members: Members, decided: readonly Value[]): readonly string[] {
-  const able = NODES.filter((node) => stateOf(members, node).standing.kind !== 'asking')
+function takenUp(nodes: ArbiterNodes, decided: readonly Value[]): readonly string[] {
+  const able = NODES.filter((node) => stateOf(nodes, node).standing.kind !== 'asking')
   const groups = [able, ...NODES.map((left) => able.filter((node) => node !== left))]
   return groups.flatMap((group) => {
-    const held = group.flatMap((node) => valueAt(members.disks.get(node)!.accepted) ?? [])
+    const held = group.flatMap((node) => valueAt(nodes.disks.get(node)!.accepted) ?? [])
     if (held.length < MAJORITY && group.length < NODES.length) return []
     const base = held.reduce<Value | null>(
       (best, one) => (best === null || one.ballot > best.ballot ? one : best),

@@ -4,7 +4,7 @@ import { difference, type Replayed } from '../replay/compare.ts'
 import { key, plainStates } from '../replay/itf.ts'
 import { again, arrive, ask, giveUp, putBack, recall, restart, wipe } from './actions.ts'
 import { REGISTER_STARTS } from './starts.ts'
-import type { Members } from './types.ts'
+import type { ArbiterNodes } from './types.ts'
 import { comparedOf, registerOf, type SpecAsk, type SpecMessage, type SpecRegister } from './words.ts'
 
 export interface RegisterStep {
@@ -25,43 +25,43 @@ export function readRegisterTrace(text: string): RegisterTrace {
 /** `alter` plants a defect: it changes the result of a step. */
 export function replayRegister(
   { states }: RegisterTrace,
-  alter: (members: Members, step: RegisterStep) => Members = (members) => members,
+  alter: (nodes: ArbiterNodes, step: RegisterStep) => ArbiterNodes = (nodes) => nodes,
 ): Replayed {
-  let members = REGISTER_STARTS[states[0]!.last.name]!()
+  let nodes = REGISTER_STARTS[states[0]!.last.name]!()
   for (const [at, { s, last }] of states.entries()) {
     const where = `step ${at}, ${last.name} ${last.node} ${last.message.kind}`
     try {
-      if (at > 0) members = alter(perform(members, last), last)
+      if (at > 0) nodes = alter(perform(nodes, last), last)
     } catch (error) {
       return { steps: at, difference: `${where}: ${(error as Error).message}` }
     }
-    const found = difference(comparedOf(s), registerOf(members))
+    const found = difference(comparedOf(s), registerOf(nodes))
     if (found !== null) return { steps: at, difference: `${where}: ${found}` }
   }
   return { steps: states.length, difference: null }
 }
 
-function perform(members: Members, step: RegisterStep): Members {
+function perform(nodes: ArbiterNodes, step: RegisterStep): ArbiterNodes {
   const node = step.node as NodeId
   switch (step.name) {
     case 'arrive':
-      return arrive(members, key(step.message))
+      return arrive(nodes, key(step.message))
     case 'repeat':
-      return arrive(members, key(step.message), true)
+      return arrive(nodes, key(step.message), true)
     case 'ask':
-      return ask(members, node, step.ask.kind)
+      return ask(nodes, node, step.ask.kind)
     case 'again':
-      return again(members, node)
+      return again(nodes, node)
     case 'giveUp':
-      return giveUp(members, node)
+      return giveUp(nodes, node)
     case 'restart':
-      return restart(members, node)
+      return restart(nodes, node)
     case 'wipe':
-      return wipe(members, node)
+      return wipe(nodes, node)
     case 'putBack':
-      return putBack(members, node)
+      return putBack(nodes, node)
     case 'recall':
-      return recall(members, node)
+      return recall(nodes, node)
     default:
       throw new Error(`no real machine knows the step ${step.name}`)
   }

@@ -5,9 +5,9 @@ import { NODES } from '../cluster/types.ts'
 import { key } from '../replay/itf.ts'
 import { explore, type Found } from '../search/breadth-first.ts'
 import { again, arrive, ask, putBack, recall, restart, wipe } from './actions.ts'
-import { brokenOfMembers } from './invariants.ts'
+import { brokenOfNodes } from './invariants.ts'
 import { REGISTER_SEARCH_STARTS } from './starts.ts'
-import { type Members, stateOf } from './types.ts'
+import { type ArbiterNodes, stateOf } from './types.ts'
 import { registerOf } from './words.ts'
 
 /** Limits of the search. Every count is per history. */
@@ -31,65 +31,65 @@ export const REGISTER_BOUNDS: RegisterBounds = {
 type Spent = Readonly<Record<'proposals' | 'faults', number>>
 
 interface Visited {
-  readonly members: Members
+  readonly nodes: ArbiterNodes
   readonly spent: Spent
 }
 
 export interface RegisterMove {
   readonly name: string
   readonly spends: keyof Spent | null
-  readonly make: (members: Members) => Members
+  readonly make: (nodes: ArbiterNodes) => ArbiterNodes
 }
 
 /** Plants a defect: it changes the result of a move. */
-type Alter = (members: Members, move: RegisterMove) => Members
+type Alter = (nodes: ArbiterNodes, move: RegisterMove) => ArbiterNodes
 
-export function searchRegister(bounds: RegisterBounds, alter: Alter = (members) => members): Found {
+export function searchRegister(bounds: RegisterBounds, alter: Alter = (nodes) => nodes): Found {
   return explore<Visited>({
     starts: bounds.starts.map((name) => ({
       name,
-      state: { members: REGISTER_SEARCH_STARTS[name]!(), spent: { proposals: 0, faults: 0 } },
+      state: { nodes: REGISTER_SEARCH_STARTS[name]!(), spent: { proposals: 0, faults: 0 } },
     })),
     depth: bounds.depth,
     fingerprint,
-    stepsOf: ({ members, spent }) =>
-      movesOf(members)
+    stepsOf: ({ nodes, spent }) =>
+      movesOf(nodes)
         .filter(({ spends }) => spends === null || spent[spends] < bounds[spends])
-        .map((move) => ({ name: move.name, make: () => take({ members, spent }, move, alter) })),
-    broken: (before, { members }) => brokenOfMembers(before.members, members),
+        .map((move) => ({ name: move.name, make: () => take({ nodes, spent }, move, alter) })),
+    broken: (before, { nodes }) => brokenOfNodes(before.nodes, nodes),
   })
 }
 
-function take({ members, spent }: Visited, move: RegisterMove, alter: Alter): Visited {
+function take({ nodes, spent }: Visited, move: RegisterMove, alter: Alter): Visited {
   const { spends } = move
   const left = spends === null ? spent : { ...spent, [spends]: spent[spends] + 1 }
-  return { members: alter(move.make(members), move), spent: left }
+  return { nodes: alter(move.make(nodes), move), spent: left }
 }
 
-function movesOf(members: Members): readonly RegisterMove[] {
-  const arrivals = [...members.wire].map(([which, { from, to, message }]): RegisterMove => {
+function movesOf(nodes: ArbiterNodes): readonly RegisterMove[] {
+  const arrivals = [...nodes.wire].map(([which, { from, to, message }]): RegisterMove => {
     return { name: `${message.m} ${from}>${to}`, spends: null, make: (now) => heard(now, which, to) }
   })
-  return [...arrivals, ...NODES.flatMap((node) => movesOfMember(members, node))]
+  return [...arrivals, ...NODES.flatMap((node) => movesOfNode(nodes, node))]
 }
 
 /** If a message changes nothing, the state before its arrival is returned, because it is already known. */
-function heard(members: Members, which: string, to: NodeId): Members {
-  const after = arrive(members, which)
-  const silent = stateOf(after, to) === stateOf(members, to) && after.wire.size < members.wire.size
-  return silent ? members : after
+function heard(nodes: ArbiterNodes, which: string, to: NodeId): ArbiterNodes {
+  const after = arrive(nodes, which)
+  const silent = stateOf(after, to) === stateOf(nodes, to) && after.wire.size < nodes.wire.size
+  return silent ? nodes : after
 }
 
-function movesOfMember(members: Members, node: NodeId): readonly RegisterMove[] {
-  const { standing, proposal, decided, seat } = stateOf(members, node)
+function movesOfNode(nodes: ArbiterNodes, node: NodeId): readonly RegisterMove[] {
+  const { standing, proposal, decided, seat } = stateOf(nodes, node)
   const moves: RegisterMove[] = [{ name: `${node} restarts`, spends: 'faults', make: (now) => restart(now, node) }]
   // A majority may not know what an old copy lacks. The guarantee that nothing is lost applies when all others have answered.
   const couldVote = standing.kind === 'asking' && standing.told.size > 0 && seat.accepted !== null
-  if (standing.kind === 'asking' && !(couldVote && members.lost.includes(node)))
+  if (standing.kind === 'asking' && !(couldVote && nodes.lost.includes(node)))
     moves.push({ name: `${node} asks all`, spends: null, make: (now) => recall(now, node) })
-  if (members.lost.every((one) => one === node)) {
+  if (nodes.lost.every((one) => one === node)) {
     moves.push({ name: `${node} loses its disk`, spends: 'faults', make: (now) => wipe(now, node) })
-    if (members.copies.get(node)!.accepted !== null) {
+    if (nodes.copies.get(node)!.accepted !== null) {
       moves.push({ name: `${node} is put back`, spends: 'faults', make: (now) => putBack(now, node) })
     }
   }
@@ -109,8 +109,8 @@ function movesOfMember(members: Members, node: NodeId): readonly RegisterMove[] 
 }
 
 /** 96 bits of a hash. Among ten million states, the chance of a collision is below one in 10^14. */
-function fingerprint({ members, spent }: Visited): string {
-  const votes = [...members.votes].map(([ballot, { grants, by }]) => [ballot, grants, by]).sort()
-  const text = key([registerOf(members), votes, members.lost, spent])
+function fingerprint({ nodes, spent }: Visited): string {
+  const votes = [...nodes.votes].map(([ballot, { grants, by }]) => [ballot, grants, by]).sort()
+  const text = key([registerOf(nodes), votes, nodes.lost, spent])
   return hash('sha1', text, 'base64').slice(0, 16)
 }

@@ -3,25 +3,25 @@ import { registryStep } from '@baton/shared/core/registry/machine'
 import type { RegistryInput } from '@baton/shared/core/registry/messages'
 import { type Created, startAuthority, tokenOf } from '@baton/shared/core/registry/types'
 import type { Instant, Jws, UnixMs } from '@baton/shared/ids'
-import { FROM, founded, memberOf, NAMES, POLICY } from '../cluster/registry.ts'
+import { FROM, founded, NAMES, POLICY, registrationOf } from '../cluster/registry.ts'
 import { NODES } from '../cluster/types.ts'
-import { arrive, ask, run, startMember } from './actions.ts'
-import type { Letter, Members } from './types.ts'
+import { arrive, ask, run, startNode } from './actions.ts'
+import type { ArbiterNodes, Letter } from './types.ts'
 
 const [A, B, C] = NODES
 
-export const REGISTER_STARTS: Readonly<Record<string, () => Members>> = {
-  founded: foundedMembers,
+export const REGISTER_STARTS: Readonly<Record<string, () => ArbiterNodes>> = {
+  founded: foundedNodes,
   unfounded,
   halfFounded,
 }
 
 /** The search also begins with a value that only one disk has accepted. */
-export const REGISTER_SEARCH_STARTS: Readonly<Record<string, () => Members>> = { ...REGISTER_STARTS, minority }
+export const REGISTER_SEARCH_STARTS: Readonly<Record<string, () => ArbiterNodes>> = { ...REGISTER_STARTS, minority }
 
-function threeMembers(seat: Parameters<typeof startMember>[1]): Members {
+function threeNodes(seat: Parameters<typeof startNode>[1]): ArbiterNodes {
   return {
-    states: new Map(NODES.map((node) => [node, startMember(node, seat, 1)])),
+    states: new Map(NODES.map((node) => [node, startNode(node, seat, 1)])),
     disks: new Map(NODES.map((node) => [node, seat])),
     copies: new Map(NODES.map((node) => [node, seat])),
     lives: new Map(NODES.map((node) => [node, 1])),
@@ -33,15 +33,15 @@ function threeMembers(seat: Parameters<typeof startMember>[1]): Members {
 }
 
 /** All nodes have the first grant, know that it is decided, and may be elected. */
-function foundedMembers(): Members {
+function foundedNodes(): ArbiterNodes {
   const ballot = { counter: 1, node: A }
   const first = { ballot, value: { registry: firstRegistry(), proof: 'proven' as Jws } }
-  let members = toldByAll(threeMembers({ promised: ballot, accepted: first }))
+  let nodes = toldByAll(threeNodes({ promised: ballot, accepted: first }))
   for (const node of NODES) {
     const from = node === A ? B : A
-    members = run(members, node, { kind: 'message', from, message: { m: 'decided', decided: first } })
+    nodes = run(nodes, node, { kind: 'message', from, message: { m: 'decided', decided: first } })
   }
-  return members
+  return nodes
 }
 
 function firstRegistry(): Created {
@@ -50,7 +50,7 @@ function firstRegistry(): Created {
     state = registryStep(state, input, { now: 0 as Instant, wallClock: 0 as UnixMs }).state
   }
   send({ kind: 'create', ...NAMES, founder: A, policy: POLICY })
-  for (const node of [C, B, A]) send({ kind: 'memberSeen', member: memberOf(node), nonce: `1${node}` })
+  for (const node of [C, B, A]) send({ kind: 'memberSeen', member: registrationOf(node), nonce: `1${node}` })
   const { version, ...registry } = founded(state)
   const reshape = { ...NAMES, ...tokenOf({ version, ...registry }), version, node: A, syncSet: NODES }
   send({ kind: 'reshape', from: FROM, reshape, statement: 'signed.by.a' as Jws })
@@ -60,40 +60,40 @@ function firstRegistry(): Created {
 }
 
 /** Empty disks, and all nodes know it. */
-function unfounded(): Members {
-  return toldByAll(threeMembers({ promised: null, accepted: null }))
+function unfounded(): ArbiterNodes {
+  return toldByAll(threeNodes({ promised: null, accepted: null }))
 }
 
 /** Each node has started and heard what the others have on disk. */
-function toldByAll(started: Members): Members {
-  let members = started
+function toldByAll(started: ArbiterNodes): ArbiterNodes {
+  let nodes = started
   for (const node of NODES) {
     for (const from of NODES) {
       if (from === node) continue
-      const message = { m: 'memory', life: `${node}/1`, ...members.disks.get(from)! } as const
-      members = run(members, node, { kind: 'message', from, message })
+      const message = { m: 'memory', life: `${node}/1`, ...nodes.disks.get(from)! } as const
+      nodes = run(nodes, node, { kind: 'message', from, message })
     }
   }
-  return members
+  return nodes
 }
 
 /** The first value is on the founder's disk and one other, and no node knows yet that it is decided. */
-function halfFounded(): Members {
-  let members = ask(unfounded(), A, 'found')
-  for (const m of ['prepare', 'promise'] as const) members = arriveAll(members, (letter) => letter.message.m === m)
-  members = arriveAll(members, ({ message, to }) => message.m === 'accept' && to === B)
-  return { ...members, wire: new Map() }
+function halfFounded(): ArbiterNodes {
+  let nodes = ask(unfounded(), A, 'found')
+  for (const m of ['prepare', 'promise'] as const) nodes = arriveAll(nodes, (letter) => letter.message.m === m)
+  nodes = arriveAll(nodes, ({ message, to }) => message.m === 'accept' && to === B)
+  return { ...nodes, wire: new Map() }
 }
 
 /** The founder has accepted its own second grant, and no other node knows of it. */
-function minority(): Members {
-  let members = ask(foundedMembers(), A, 'claim')
-  members = arriveAll(members, ({ message, to }) => message.m === 'prepare' && to === B)
-  members = arriveAll(members, ({ message }) => message.m === 'promise')
-  return { ...members, wire: new Map() }
+function minority(): ArbiterNodes {
+  let nodes = ask(foundedNodes(), A, 'claim')
+  nodes = arriveAll(nodes, ({ message, to }) => message.m === 'prepare' && to === B)
+  nodes = arriveAll(nodes, ({ message }) => message.m === 'promise')
+  return { ...nodes, wire: new Map() }
 }
 
-function arriveAll(members: Members, fits: (letter: Letter) => boolean): Members {
-  const which = [...members.wire].filter(([, letter]) => fits(letter))
-  return which.reduce((rest, [name]) => arrive(rest, name), members)
+function arriveAll(nodes: ArbiterNodes, fits: (letter: Letter) => boolean): ArbiterNodes {
+  const which = [...nodes.wire].filter(([, letter]) => fits(letter))
+  return which.reduce((rest, [name]) => arrive(rest, name), nodes)
 }

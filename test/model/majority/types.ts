@@ -15,7 +15,7 @@ export interface Vote {
   readonly by: readonly NodeId[]
 }
 
-export interface Members {
+export interface ArbiterNodes {
   readonly states: ReadonlyMap<NodeId, ArbiterState>
   readonly disks: ReadonlyMap<NodeId, Seat>
   /** The disks at the beginning. One of them may replace the current disk. */
@@ -32,8 +32,8 @@ export interface Members {
   readonly broken: readonly string[]
 }
 
-export function stateOf({ states }: Members, node: NodeId): ArbiterState {
+export function stateOf({ states }: ArbiterNodes, node: NodeId): ArbiterState {
   const found = states.get(node)
-  if (found === undefined) throw new Error(`no member ${node}`)
+  if (found === undefined) throw new Error(`no arbiter node ${node}`)
   return found
 }

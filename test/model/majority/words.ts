@@ -3,7 +3,7 @@ import type { Ballot } from '@baton/shared/core/arbiter/ballot'
 import type { Accepted, ArbiterState, Ask, Proposal, RegisterValue, Seat } from '@baton/shared/core/arbiter/types'
 import { NODES } from '../cluster/types.ts'
 import { key, sorted } from '../replay/itf.ts'
-import { type Letter, type Members, stateOf } from './types.ts'
+import { type ArbiterNodes, type Letter, stateOf } from './types.ts'
 
 export interface SpecGrant {
   readonly epoch: number
@@ -43,7 +43,7 @@ export interface SpecProposal {
   readonly votes: readonly string[]
 }
 
-export interface SpecMember {
+export interface SpecNode {
   readonly promised: number
   readonly accepted: SpecAccepted
   readonly standing: string
@@ -57,7 +57,7 @@ export interface SpecMember {
 
 /** The part of `State` that is compared. The other fields only observe. */
 export interface SpecRegister {
-  readonly members: Readonly<Record<string, SpecMember>>
+  readonly nodes: Readonly<Record<string, SpecNode>>
   readonly wire: readonly SpecMessage[]
 }
 
@@ -73,14 +73,14 @@ const IDLE = {
   votes: [],
 }
 
-export function registerOf(members: Members): SpecRegister {
-  const each = NODES.map((node) => [node, memberOf(stateOf(members, node), members.disks.get(node)!)] as const)
-  return { members: Object.fromEntries(each), wire: sorted([...members.wire.values()].map(messageOf)) }
+export function registerOf(nodes: ArbiterNodes): SpecRegister {
+  const each = NODES.map((node) => [node, specNodeOf(stateOf(nodes, node), nodes.disks.get(node)!)] as const)
+  return { nodes: Object.fromEntries(each), wire: sorted([...nodes.wire.values()].map(messageOf)) }
 }
 
 /** The compared part of a state of the spec. */
-export function comparedOf({ members, wire }: SpecRegister): SpecRegister {
-  return { members, wire }
+export function comparedOf({ nodes, wire }: SpecRegister): SpecRegister {
+  return { nodes, wire }
 }
 
 export function letterKey(letter: Letter): string {
@@ -109,7 +109,7 @@ export function acceptedOf(accepted: Accepted | null): SpecAccepted {
   return { ballot: ballotOf(ballot), grants: grantsOf(value), proven: value.proof !== null }
 }
 
-function memberOf(state: ArbiterState, disk: Seat): SpecMember {
+function specNodeOf(state: ArbiterState, disk: Seat): SpecNode {
   const { standing, toldBy, life, counter, decided, proposal } = state
   const told = standing.kind === 'asking' ? [...standing.told] : []
   const memories = told.map(([node, one]) => [node, seatOf(one)] as const)

@@ -24,7 +24,7 @@ module baton {
     handed: Set(), handedAt: 0
   }
 
-  /// Version 4: three members, then the founder's grant. The founder leads alone. The others know of the grant and are not attached.
+  /// Version 4: three nodes, then the founder's grant. The founder leads alone. The others know of the grant and are not attached.
   pure def founded(mutant: str): State = {
     val blank = {
       mutant: mutant,

@@ -19,9 +19,9 @@ module majority {
 
   // ---- Initial states ----
 
-  pure def three(mutant: str, syncSet: Set[Node], member: Member): State = {
-    mutant: mutant, syncSet: syncSet, members: NODES.mapBy(n => { ...member, toldBy: NODES.exclude(Set(n)) }), wire: Set(), crashes: 0, wipes: 0,
-    copies: NODES.mapBy(_ => { promised: member.promised, accepted: member.accepted }),
+  pure def three(mutant: str, syncSet: Set[Node], first: ArbiterNode): State = {
+    mutant: mutant, syncSet: syncSet, nodes: NODES.mapBy(n => { ...first, toldBy: NODES.exclude(Set(n)) }), wire: Set(), crashes: 0, wipes: 0,
+    copies: NODES.mapBy(_ => { promised: first.promised, accepted: first.accepted }),
     votes: Set(), owed: NODES.mapBy(_ => 0), lost: Set(), met: Set(), ended: Set()
   }
 
@@ -54,12 +54,12 @@ module majority {
 
   /// True when the message still matters to its receiver.
   pure def isFresh(now: State, r: Message): bool = {
-    val m = now.members.get(r.to)
+    val m = now.nodes.get(r.to)
     if (r.kind == "prepare") r.ballot > m.promised
     else if (r.kind == "accept") r.ballot >= m.promised
     else if (r.kind == "decided") r.accepted.ballot > m.decided.ballot
     else if (r.kind == "memory") m.standing == "asking"
-    else if (r.kind == "recall") now.members.get(r.from).standing == "asking"
+    else if (r.kind == "recall") now.nodes.get(r.from).standing == "asking"
     else m.proposal.ballot == r.ballot
   }
 
@@ -75,34 +75,34 @@ module majority {
   }
 
   pure def mayPropose(now: State, n: Node): bool =
-    now.members.get(n).standing != "asking" and now.members.get(n).counter < COUNTERS
+    now.nodes.get(n).standing != "asking" and now.nodes.get(n).counter < COUNTERS
   action proposing(n: Node, ask: Ask): bool = all {
-    mayPropose(s, n), s.members.get(n).proposal.phase == "idle",
+    mayPropose(s, n), s.nodes.get(n).proposal.phase == "idle",
     does(prepare(s, n, ask), { ...named("ask", n), ask: ask })
   }
   action claiming = {
-    nondet n = NODES.filter(n => s.members.get(n).decided.ballot > 0
-      and s.members.get(n).decided.grants.length() < GRANTS).oneOf()
-    proposing(n, { kind: "claim", after: s.members.get(n).decided.grants.length() })
+    nondet n = NODES.filter(n => s.nodes.get(n).decided.ballot > 0
+      and s.nodes.get(n).decided.grants.length() < GRANTS).oneOf()
+    proposing(n, { kind: "claim", after: s.nodes.get(n).decided.grants.length() })
   }
   action reading = {
     nondet n = NODES.oneOf()
     proposing(n, READ)
   }
   action founding = all {
-    s.members.get("a").decided.ballot == 0, s.members.get("a").accepted.ballot == 0,
+    s.nodes.get("a").decided.ballot == 0, s.nodes.get("a").accepted.ballot == 0,
     proposing("a", { kind: "found", after: 0 })
   }
 
-  pure def proposes(now: State, n: Node): bool = now.members.get(n).proposal.phase != "idle"
+  pure def proposes(now: State, n: Node): bool = now.nodes.get(n).proposal.phase != "idle"
   /// The timeout of a round, or of the wait between rounds, has ended.
   action again = {
     nondet n = NODES.filter(n => proposes(s, n) and mayPropose(s, n)).oneOf()
-    does(prepare(s, n, s.members.get(n).proposal.ask), named("again", n))
+    does(prepare(s, n, s.nodes.get(n).proposal.ask), named("again", n))
   }
   action givingUp = {
     nondet n = NODES.filter(n => proposes(s, n)).oneOf()
-    does(ends(becomes(s, n, { ...s.members.get(n), proposal: IDLE }, Set()), n), named("giveUp", n))
+    does(ends(becomes(s, n, { ...s.nodes.get(n), proposal: IDLE }, Set()), n), named("giveUp", n))
   }
 
   action restarting = {
@@ -121,8 +121,8 @@ module majority {
   }
   /// A majority may not know what an old copy lacks. The guarantee that nothing is lost applies when all others have answered.
   action recalling = {
-    nondet n = NODES.filter(n => s.members.get(n).standing == "asking"
-      and not(s.lost.contains(n) and mayVote(n, s.members.get(n)))).oneOf()
+    nondet n = NODES.filter(n => s.nodes.get(n).standing == "asking"
+      and not(s.lost.contains(n) and mayVote(n, s.nodes.get(n)))).oneOf()
     does(recall(s, n), named("recall", n))
   }
 
@@ -146,7 +146,7 @@ module majority {
   // ---- What must hold ----
 
   val decided = s.votes.filter(v => isDecided(s, v.ballot))
-  val known = NODES.map(n => s.members.get(n).decided).filter(d => d.ballot > 0)
+  val known = NODES.map(n => s.nodes.get(n).decided).filter(d => d.ballot > 0)
 
   /// Two different values of one version are never decided.
   val oneValuePerVersion =
@@ -158,19 +158,19 @@ module majority {
   }
   /// Whichever nodes promise, a proposal builds on everything decided: a lost disk has not removed a decision.
   val decidedIsTakenUp = NODES.powerset().forall(some => {
-    val held = some.map(n => s.members.get(n).accepted).filter(one => one.ballot > 0)
-    val holders = some.filter(n => s.members.get(n).accepted.ballot > 0)
-    val able = some.forall(n => s.members.get(n).standing != "asking")
+    val held = some.map(n => s.nodes.get(n).accepted).filter(one => one.ballot > 0)
+    val holders = some.filter(n => s.nodes.get(n).accepted.ballot > 0)
+    val able = some.forall(n => s.nodes.get(n).standing != "asking")
     val enough = holders.size() >= MAJORITY or some.size() == NODES.size()
     able and enough implies decided.forall(v => isPrefix(v.grants, highest(held).grants))
   })
   /// A value that a node considers decided was on the disks of a majority under that ballot.
   val knownIsDecided = known.forall(d => decided.exists(v => v.ballot == d.ballot and v.grants == d.grants))
   /// A promise to another node stays valid through crashes, and after a disk loss as soon as the node has its seat again.
-  val promisesStand = NODES.forall(n => s.members.get(n).standing == "seated" implies s.members.get(n).promised >= s.owed.get(n))
+  val promisesStand = NODES.forall(n => s.nodes.get(n).standing == "seated" implies s.nodes.get(n).promised >= s.owed.get(n))
   /// No accepted ballot is above the promised one, and one ballot has one value.
   val votesKeepPromises = and {
-    NODES.forall(n => s.members.get(n).accepted.ballot <= s.members.get(n).promised),
+    NODES.forall(n => s.nodes.get(n).accepted.ballot <= s.nodes.get(n).promised),
     s.votes.forall(v => s.votes.forall(w => v.ballot == w.ballot implies v.grants == w.grants))
   }
 
@@ -181,20 +181,20 @@ module majority {
     w.ballot < v.ballot and not(isDecided(s, w.ballot)) and w.grants == v.grants and w.node != "" and w.ballot % 10 != v.ballot % 10))
   /// A node that lost its disk has a value again.
   val wipedIsReseated = s.wipes > 0 and last.message.kind == "memory" and last.name == "arrive"
-    and s.members.get(last.node).standing == "seated"
+    and s.nodes.get(last.node).standing == "seated"
   /// A disk that was put back to a state before a grant has that grant again.
   val putBackCatchesUp = s.wipes > 0 and last.message.kind == "memory" and last.name == "arrive"
-    and s.members.get(last.node).accepted.grants.length() > 1 and not(s.lost.contains(last.node))
+    and s.nodes.get(last.node).accepted.grants.length() > 1 and not(s.lost.contains(last.node))
   /// A proposal that met a higher ballot finishes, and so does the other one.
   val rivalsBothEnd = s.met.exists(n => s.ended.contains(n)) and s.ended.size() >= 2
   /// Three grants, of three different nodes.
   val threeMasters = decided.exists(v => v.grants.indices().map(i => v.grants[i].node).size() == 3)
   /// Two disks are lost, one after the other, and the register still works.
   val twoDisksInTurn = s.wipes == 2 and s.lost == Set() and s.ended.size() > 0
-    and NODES.forall(n => s.members.get(n).standing == "seated")
+    and NODES.forall(n => s.nodes.get(n).standing == "seated")
   /// A vote for a finished ballot is still in transit.
-  val lateVote = s.wire.exists(r => r.kind == "accepted" and s.members.get(r.to).proposal.phase == "accepting"
-    and r.ballot < s.members.get(r.to).proposal.ballot)
+  val lateVote = s.wire.exists(r => r.kind == "accepted" and s.nodes.get(r.to).proposal.phase == "accepting"
+    and r.ballot < s.nodes.get(r.to).proposal.ballot)
   /// The cluster is founded after a node has lost its disk.
   val foundedAfterALoss = s.wipes > 0 and last.name == "arrive" and last.message.kind == "accepted"
     and decided.exists(v => v.grants.length() == 1 and v.ballot > 11)

@@ -23,7 +23,7 @@ module register {
     phase: str, ask: Ask, ballot: int, promises: Node -> Accepted, grants: List[Grant], proven: bool, needed: int, votes: Set[Node]
   }
 
-  type Member = {
+  type ArbiterNode = {
     // On disk.
     promised: int, accepted: Accepted,
     // In memory.
@@ -36,7 +36,7 @@ module register {
     mutant: str,
     // The sync set of the first grant. Together with the grants, it determines which nodes may claim.
     syncSet: Set[Node],
-    members: Node -> Member,
+    nodes: Node -> ArbiterNode,
     wire: Set[Message],
     crashes: int, wipes: int,
     // The disks at the beginning: one of them may replace the current disk.
@@ -76,11 +76,11 @@ module register {
   pure def toOthers(n: Node, message: Message): Set[Message] = NODES.exclude(Set(n)).map(peer => { ...message, to: peer })
 
   /// Replaces the state of a node after a step, and sends its messages.
-  pure def becomes(s: State, n: Node, m: Member, said: Set[Message]): State = {
+  pure def becomes(s: State, n: Node, m: ArbiterNode, said: Set[Message]): State = {
     val vote = { ballot: m.accepted.ballot, node: n, grants: m.accepted.grants }
     val other = if (m.promised % 10 != PLACES.get(n)) m.promised else 0
     {
-      ...s, members: s.members.set(n, m), wire: s.wire.union(said),
+      ...s, nodes: s.nodes.set(n, m), wire: s.wire.union(said),
       votes: if (vote.ballot == 0) s.votes else s.votes.union(Set(vote)),
       owed: s.owed.set(n, max(s.owed.get(n), other))
     }
@@ -103,14 +103,14 @@ module register {
   // ---- Promises ----
 
   pure def prepare(s: State, n: Node, ask: Ask): State = {
-    val m = s.members.get(n)
+    val m = s.nodes.get(n)
     val ballot = 10 * (m.counter + 1) + PLACES.get(n)
     val proposal = { ...IDLE, phase: "preparing", ask: ask, ballot: ballot, promises: Map(n -> m.accepted) }
     becomes(s, n, { ...m, promised: ballot, counter: m.counter + 1, proposal: proposal }, toOthers(n, blank("prepare", n, n, ballot)))
   }
 
   pure def onPrepare(s: State, r: Message): State = {
-    val m = s.members.get(r.to)
+    val m = s.nodes.get(r.to)
     val back = blank("promise", r.to, r.from, r.ballot)
     if (m.standing == "asking") s
     else if (r.ballot <= m.promised) becomes(s, r.to, m, Set({ ...back, kind: "refused", promised: m.promised }))
@@ -119,7 +119,7 @@ module register {
   }
 
   pure def onPromise(s: State, r: Message): State = {
-    val m = s.members.get(r.to)
+    val m = s.nodes.get(r.to)
     if (m.proposal.phase != "preparing" or m.proposal.ballot != r.ballot) s
     else {
       val promises = m.proposal.promises.put(r.from, r.accepted)
@@ -131,7 +131,7 @@ module register {
     }
   }
 
-  pure def decide(s: State, n: Node, m: Member, founded: bool): State = {
+  pure def decide(s: State, n: Node, m: ArbiterNode, founded: bool): State = {
     val p = m.proposal
     val held = p.promises.keys().map(peer => p.promises.get(peer)).filter(one => one.ballot > 0)
     val base = if (s.mutant == "lowestTakenUp") lowest(held) else highest(held)
@@ -160,7 +160,7 @@ module register {
   // ---- Votes ----
 
   pure def onAccept(s: State, r: Message): State = {
-    val m = s.members.get(r.to)
+    val m = s.nodes.get(r.to)
     val back = blank("accepted", r.to, r.from, r.ballot)
     val voteless = m.standing == "fresh" and not(r.founding) and s.mutant != "lostDiskVotes"
     if (m.standing == "asking" or voteless) s
@@ -171,7 +171,7 @@ module register {
   }
 
   pure def onAccepted(s: State, r: Message): State = {
-    val m = s.members.get(r.to)
+    val m = s.nodes.get(r.to)
     val p = m.proposal
     if (p.phase != "accepting" or (p.ballot != r.ballot and s.mutant != "votesAddUp")) s
     else {
@@ -188,7 +188,7 @@ module register {
 
   /// A higher ballot was promised. If the refusal answers a repeated message, this may not be the case.
   pure def onRefused(s: State, r: Message): State = {
-    val m = s.members.get(r.to)
+    val m = s.nodes.get(r.to)
     val p = m.proposal
     val seen = { ...m, counter: max(m.counter, counterOf(r.promised)) }
     val under = (p.phase == "preparing" or p.phase == "accepting") and p.ballot == r.ballot
@@ -200,37 +200,37 @@ module register {
 
   // ---- Decisions ----
 
-  pure def learn(s: State, n: Node, m: Member, d: Accepted, said: Set[Message]): State =
+  pure def learn(s: State, n: Node, m: ArbiterNode, d: Accepted, said: Set[Message]): State =
     if (m.decided.ballot >= d.ballot) becomes(s, n, m, said)
     else {
       val kept = if (m.standing == "asking") m else hold(m, d)
       becomes(s, n, { ...kept, decided: d, counter: max(m.counter, counterOf(d.ballot)) }, said)
     }
-  pure def hold(m: Member, d: Accepted): Member =
+  pure def hold(m: ArbiterNode, d: Accepted): ArbiterNode =
     if (d.ballot == 0 or d.ballot < m.accepted.ballot) m
     else { ...m, promised: max(m.promised, d.ballot), accepted: d, standing: "seated" }
 
   // ---- A node that has just started ----
 
   /// The disk is empty, or another node reports a ballot of this node that the disk does not have.
-  pure def hasLostVotes(n: Node, m: Member): bool = or {
+  pure def hasLostVotes(n: Node, m: ArbiterNode): bool = or {
     m.accepted.ballot == 0,
     m.told.keys().exists(peer => Set(m.told.get(peer).promised, m.told.get(peer).accepted.ballot).exists(ballot =>
       ballot % 10 == PLACES.get(n) and ballot > m.promised))
   }
   /// Nodes that have not answered do not count.
-  pure def mayVote(n: Node, m: Member): bool =
+  pure def mayVote(n: Node, m: ArbiterNode): bool =
     m.standing == "asking" and not(hasLostVotes(n, m)) and m.told.keys().size() + 1 >= MAJORITY
 
   /// On its timer, the node stops waiting for the nodes that have not answered, or asks them again.
   pure def recall(s: State, n: Node): State = {
-    val m = s.members.get(n)
+    val m = s.nodes.get(n)
     val untold = toOthers(n, { ...blank("recall", n, n, 0), life: m.life }).filter(r => not(m.told.keys().contains(r.to)))
     if (mayVote(n, m)) takeSeat(s, n, m) else { ...s, wire: s.wire.union(untold) }
   }
 
   pure def onRecall(s: State, r: Message): State = {
-    val m = s.members.get(r.to)
+    val m = s.nodes.get(r.to)
     val p = m.proposal
     val again = if (p.phase == "idle" or p.phase == "waiting") p else waiting(p)
     val memory = { ...blank("memory", r.to, r.from, 0), life: r.life, promised: m.promised, accepted: m.accepted }
@@ -238,7 +238,7 @@ module register {
   }
 
   pure def onMemory(s: State, r: Message): State = {
-    val before = s.members.get(r.to)
+    val before = s.nodes.get(r.to)
     val m = { ...before, toldBy: before.toldBy.union(Set(r.from)) }
     val memory = { promised: r.promised, accepted: r.accepted }
     if (m.life != r.life) s
@@ -250,7 +250,7 @@ module register {
     }
   }
 
-  pure def takeSeat(s: State, n: Node, m: Member): State = {
+  pure def takeSeat(s: State, n: Node, m: ArbiterNode): State = {
     val memories = m.told.keys().map(peer => m.told.get(peer))
     val holders = memories.filter(one => one.accepted.ballot > 0).size()
     val now = takeOver(s, n, m, memories)
@@ -261,7 +261,7 @@ module register {
 
   /// Takes over values newer than its own, unless it has promised a higher ballot. If its disk has lost something, its
   /// promise does not limit this.
-  pure def takeOver(s: State, n: Node, m: Member, memories: Set[Memory]): Member = {
+  pure def takeOver(s: State, n: Node, m: ArbiterNode, memories: Set[Memory]): ArbiterNode = {
     val promised = memories.fold(m.promised, (most, one) => max(most, one.promised))
     val floor = if (hasLostVotes(n, m)) 0 else m.promised
     val told = memories.map(one => one.accepted).filter(one => one.ballot > 0 and one.ballot >= floor)
@@ -278,18 +278,18 @@ module register {
     else if (r.kind == "accept") onAccept(s, r)
     else if (r.kind == "accepted") onAccepted(s, r)
     else if (r.kind == "refused") onRefused(s, r)
-    else if (r.kind == "decided") learn(s, r.to, s.members.get(r.to), r.accepted, Set())
+    else if (r.kind == "decided") learn(s, r.to, s.nodes.get(r.to), r.accepted, Set())
     else if (r.kind == "recall") onRecall(s, r)
     else onMemory(s, r)
 
   /// A new process over this disk.
-  pure def started(promised: int, accepted: Accepted, life: int): Member = {
+  pure def started(promised: int, accepted: Accepted, life: int): ArbiterNode = {
     promised: promised, accepted: accepted, standing: "asking", told: Map(), toldBy: Set(),
     life: life, counter: counterOf(promised), decided: NONE, proposal: IDLE
   }
 
   pure def restart(s: State, n: Node): State = {
-    val m = s.members.get(n)
+    val m = s.nodes.get(n)
     val promised = if (s.mutant == "promiseNotWritten") m.accepted.ballot else m.promised
     becomes(s, n, started(promised, m.accepted, m.life + 1), Set())
   }
@@ -298,7 +298,7 @@ module register {
   pure def wipe(s: State, n: Node): State = replaceDisk(s, n, { promised: 0, accepted: NONE })
   pure def putBack(s: State, n: Node): State = replaceDisk(s, n, s.copies.get(n))
   pure def replaceDisk(s: State, n: Node, disk: Memory): State = {
-    val m = started(disk.promised, disk.accepted, s.members.get(n).life + 1)
+    val m = started(disk.promised, disk.accepted, s.nodes.get(n).life + 1)
     val votes = s.votes.filter(v => v.node != n or v.ballot <= disk.accepted.ballot or isDecided(s, v.ballot))
     val votesAtOnce = s.mutant == "lostDiskVotes" or s.mutant == "votesAtOnce"
     val begun = if (votesAtOnce) { ...m, standing: if (disk.accepted.ballot == 0) "fresh" else "seated" } else m

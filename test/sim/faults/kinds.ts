@@ -7,7 +7,7 @@ import { firstStartFaults } from './first-starts.ts'
 import { lateCopyFaults } from './late-copies.ts'
 import { linkFaults } from './links.ts'
 import { lostDiskFaults } from './lost-disks.ts'
-import { oldDiskFaults, oldMemberFaults, oldStandbyFaults } from './old-disks.ts'
+import { oldArbiterNodeFaults, oldDiskFaults, oldStandbyFaults } from './old-disks.ts'
 import { oldLogFaults } from './old-logs.ts'
 import { oldMasterFaults } from './old-masters.ts'
 import { operatorFaults } from './operators.ts'
@@ -45,7 +45,7 @@ const LATER = {
   ...putBackSeatFaults,
   ...theftFaults,
   ...oldDiskFaults,
-  ...oldMemberFaults,
+  ...oldArbiterNodeFaults,
   ...firstStartFaults,
   ...oldStandbyFaults,
   ...oldLogFaults,
@@ -58,6 +58,6 @@ export const DRAWN_APART: ReadonlySet<string> = new Set(Object.keys(LATER))
 /** No seed draws these kinds: they leave a state that only an operator can end, or they must be the only fault. They run only when named. */
 export const NEVER_DRAWN: ReadonlySet<FaultKind> = new Set([
   ...(Object.keys(theftFaults) as (keyof typeof theftFaults)[]),
-  ...(Object.keys(oldMemberFaults) as (keyof typeof oldMemberFaults)[]),
+  ...(Object.keys(oldArbiterNodeFaults) as (keyof typeof oldArbiterNodeFaults)[]),
   ...(Object.keys(oldLogFaults) as (keyof typeof oldLogFaults)[]),
 ])

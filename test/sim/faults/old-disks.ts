@@ -133,7 +133,7 @@ function putBackOrdered(
 }
 
 /** Data loss is expected when other clusters fail at the same time (docs/architecture.md, non-guarantees), so this must be the only fault. */
-export const oldMemberFaults = {
+export const oldArbiterNodeFaults = {
   putBackMember: {
     weight: 0.3,
     strike: (stage, random) => {

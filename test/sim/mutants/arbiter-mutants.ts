@@ -13,8 +13,8 @@ const DEFECTS: readonly Mutant[] = [
     'minority-decides',
     'half of the arbiter nodes, rounded down, count as a majority',
     'arbiter/ballot.ts',
-    'return Math.floor(members.length / 2) + 1',
-    'return Math.floor(members.length / 2)',
+    'return Math.floor(nodes.length / 2) + 1',
+    'return Math.floor(nodes.length / 2)',
   ),
   mutant(
     'lower-ballot-taken-up',
@@ -70,4 +70,4 @@ const DEFECTS: readonly Mutant[] = [
   ),
 ]
 
-export const ARBITER_MUTANTS: readonly Mutant[] = DEFECTS.map((defect) => ({ ...defect, ofMembers: true }))
+export const ARBITER_MUTANTS: readonly Mutant[] = DEFECTS.map((defect) => ({ ...defect, ofArbiterNodes: true }))

@@ -39,9 +39,9 @@ export const FIRST_START_MUTANTS: readonly Mutant[] = [
     'first-epoch-granted-anew',
     'the registry grants epoch 1 again when the founder returns with another nonce, although it may have lost its disk',
     'registry/machine.ts',
-    'memberSeen: (state, input) => seeMember(state, input.member),',
+    'memberSeen: (state, input) => registerNode(state, input.member),',
     `memberSeen: (state, input, context) => {
-      const seen = seeMember(state, input.member)
+      const seen = registerNode(state, input.member)
       if (state.registry.epoch !== 1 || input.member.node !== state.registry.founder) return seen
       return found(seen.state as never, input.member, input.nonce, context)
     },`,

@@ -12,7 +12,7 @@ export interface Mutant {
   /** The defect violates no invariant, but stops the network, so it is looked for in liveness mode. */
   readonly standsStill?: boolean
   /** A defect of arbiter nodes (MJ1): tried only on networks in which every cluster has them. */
-  readonly ofMembers?: boolean
+  readonly ofArbiterNodes?: boolean
 }
 
 export interface Wanted {

@@ -5,7 +5,7 @@ import { type Mutant, mutant } from './mutant.ts'
 const ONE: readonly FaultKind[] = ['putBackAlone']
 const ALL: readonly FaultKind[] = ['putBackMember']
 const wants = { focus: ONE, network: [4, 2], safetyMs: 8_000, loadEveryMs: 20 } as const
-const ofMember = { ...wants, focus: ALL } as const
+const ofArbiterNode = { ...wants, focus: ALL } as const
 const ORDERED: readonly FaultKind[] = ['putBackOrdered']
 const ofStandby = { ...wants, focus: ORDERED, network: [4, 3] } as const
 /** The chain of three clusters waits for the recovering one, so only a log ends its recovery. */
@@ -66,7 +66,7 @@ export const OLD_DISK_MUTANTS: readonly Mutant[] = [
     'node/mastership/pursue-return.ts',
     'return returning?.seen.find((act) => binds(act) && !isLogged(acts, act)) ?? null',
     'return returning?.seen.find((act) => binds(act) && !isLogged(acts, act) && act.height < 0) ?? null',
-    ofMember,
+    ofArbiterNode,
   ),
   mutant(
     'whole-from-the-first-chunk',

@@ -45,13 +45,13 @@ const barred: Mutant = {
     },
     {
       file: SWITCHOVER,
-      find: 'const wrong = electionRefusal(registry, member, wallClock)',
-      replace: 'const wrong = electionRefusal(registry, member, wallClock, [])',
+      find: 'const wrong = electionRefusal(registry, registered, wallClock)',
+      replace: 'const wrong = electionRefusal(registry, registered, wallClock, [])',
     },
     {
       file: CLAIM,
-      find: 'barsAgainst(registry, hearing, claim, context))',
-      replace: "claim.evidence.kind === 'planned' ? [] : barsAgainst(registry, hearing, claim, context))",
+      find: 'barsAgainst(registry, hearing, claim, context),',
+      replace: "claim.evidence.kind === 'planned' ? [] : barsAgainst(registry, hearing, claim, context),",
     },
   ],
 }
@@ -82,7 +82,7 @@ const ALL: readonly Mutant[] = [
         find: "return (kind === 'resigned' || kind === 'planned') && orders.length === 0",
         replace: "return kind === 'resigned' && orders.length === 0",
       },
-      { file: SWITCHOVER, find: 'return settlingFor(registry, member, wallClock)', replace: 'return null' },
+      { file: SWITCHOVER, find: 'return settlingFor(registry, registered, wallClock)', replace: 'return null' },
     ],
   },
 ]

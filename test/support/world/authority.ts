@@ -184,11 +184,11 @@ export class EdgeAuthority implements WorldAuthority {
   #enforce(): void {
     for (const node of this.revoked) {
       const { registry } = this.state
-      const member = registry.status === 'absent' ? undefined : registry.members.get(node)
-      if (member === undefined) continue
+      const registered = registry.status === 'absent' ? undefined : registry.members.get(node)
+      if (registered === undefined) continue
       const id = `revocation-${this.#revocations}:${node}`
-      if (member.revoked !== true) {
-        this.input({ kind: 'revoked', id, node, key: member.key, by: 'the owner', why: 'simulated' })
+      if (registered.revoked !== true) {
+        this.input({ kind: 'revoked', id, node, key: registered.key, by: 'the owner', why: 'simulated' })
       }
       if (registry.status === 'founded' && registry.master === node) continue
       for (const [session, held] of this.sessions) {

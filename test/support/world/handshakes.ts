@@ -6,7 +6,7 @@ import type { ClusterId } from '@baton/shared/ids'
 import type { WorldAuthority } from './authority.ts'
 import type { Host } from './host.ts'
 import type { Schedule } from './schedule.ts'
-import { memberOf } from './statements.ts'
+import { registrationOf } from './statements.ts'
 
 /** `challenge` and `welcome` go to the host, `hello` to the authority. */
 export type SessionStep = 'challenge' | 'hello' | 'welcome'
@@ -69,7 +69,7 @@ export class Handshakes {
       if (greeted || !hearsFrom(host) || authority.revoked.has(host.node)) return
       greeted = true
       authority.sessions.set(session, host.node)
-      authority.input({ kind: 'memberSeen', nonce: challenge, member: memberOf(host) })
+      authority.input({ kind: 'memberSeen', nonce: challenge, member: registrationOf(host) })
       authority.input({ kind: 'sessionOpened', node: host.node, session })
       const view = authority.view()
       this.#say(host, session, 'welcome', toHost, () => {

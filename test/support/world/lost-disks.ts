@@ -32,7 +32,7 @@ export function loseDisks(world: World, cluster: string): void {
 }
 
 /** Waits until a host of the cluster has a recovering grant. */
-export function memberRecovers(world: World, cluster: string, withinMs = 4 * RECOVER_AFTER): Host {
+export function clusterRecovers(world: World, cluster: string, withinMs = 4 * RECOVER_AFTER): Host {
   const recovering = () => {
     const master = world.masterOf(cluster)
     return master !== null && isLeading(master.state) && master.state.recovery !== null

@@ -25,16 +25,16 @@ import {
   type UnixMs,
 } from '@baton/shared/ids'
 import type { RegistryView } from '@baton/shared/protocol/registry-view'
+import { ArbiterNode, type ArbiterNodePorts } from './arbiter-node.ts'
 import type { AuthorityPorts, WorldAuthority } from './authority.ts'
 import { Clock } from './clock.ts'
 import type { Host } from './host.ts'
 import { Decisions, type Proposed } from './invariants/decisions.ts'
-import { Member, type MemberPorts } from './member.ts'
-import { certificateOf, memberOf, openCredential, signVote } from './statements.ts'
+import { certificateOf, openCredential, registrationOf, signVote } from './statements.ts'
 
 export interface MajorityPorts
   extends Pick<AuthorityPorts, 'now' | 'granted' | 'stepped'>,
-    Pick<MemberPorts, 'schedule' | 'commitMs' | 'failed' | 'stopped'> {
+    Pick<ArbiterNodePorts, 'schedule' | 'commitMs' | 'failed' | 'stopped'> {
   readonly breach: (sentence: string) => void
   /** Carries a message over the link between the two hosts, under the faults of that link. */
   readonly carry: (from: Host, to: NodeId, arrive: () => void) => void
@@ -62,7 +62,7 @@ export class WorldMajority implements WorldAuthority {
   readonly #names: readonly NodeId[]
   readonly #ports: MajorityPorts
   readonly #decisions: Decisions
-  readonly #members = new Map<NodeId, Member>()
+  readonly #arbiterNodes = new Map<NodeId, ArbiterNode>()
   readonly #told = new Set<string>()
   /** The view with the highest token that was reported. */
   #newest: RegistryView | null = null
@@ -88,25 +88,25 @@ export class WorldMajority implements WorldAuthority {
 
   /** The host's process starts. Its links are open by now, or open later. */
   start(host: Host): void {
-    const member = this.#member(host)
-    if (member.state !== null) return
-    if (member.seat !== member.written) this.#wasPutBack()
-    member.start()
+    const arbiterNode = this.#arbiterNode(host)
+    if (arbiterNode.state !== null) return
+    if (arbiterNode.seat !== arbiterNode.written) this.#wasPutBack()
+    arbiterNode.start()
     for (const peer of this.#names) {
       if (peer !== host.node && this.#ports.linked(host.node, peer)) this.link(host, peer, true)
     }
   }
 
   end(host: Host): void {
-    this.#members.get(host.node)?.end()
+    this.#arbiterNodes.get(host.node)?.end()
   }
 
   thaw(host: Host): void {
-    this.#members.get(host.node)?.thaw()
+    this.#arbiterNodes.get(host.node)?.thaw()
   }
 
   link(host: Host, peer: NodeId, up: boolean): void {
-    this.#members.get(host.node)?.feed({ kind: 'link', peer, up })
+    this.#arbiterNodes.get(host.node)?.feed({ kind: 'link', peer, up })
     if (!up) host.feed({ kind: 'sessionClosed', node: peer })
   }
 
@@ -115,21 +115,21 @@ export class WorldMajority implements WorldAuthority {
    * stored on another disk and stays.
    */
   wipe(host: Host): void {
-    const member = this.#members.get(host.node)
-    if (member === undefined) return
-    if (!this.#mayForget(member)) return
-    member.seat = NO_SEAT
-    member.written = NO_SEAT
+    const arbiterNode = this.#arbiterNodes.get(host.node)
+    if (arbiterNode === undefined) return
+    if (!this.#mayForget(arbiterNode)) return
+    arbiterNode.seat = NO_SEAT
+    arbiterNode.written = NO_SEAT
     this.#decisions.emptied(host.node)
   }
 
   seatOf(host: Host): Seat {
-    return this.#member(host).seat
+    return this.#arbiterNode(host).seat
   }
 
   /** Puts the seat of a dead host back to an earlier copy, whatever the cluster forgets by that. */
   putBack(host: Host, copy: Seat): void {
-    this.#member(host).seat = copy
+    this.#arbiterNode(host).seat = copy
   }
 
   /**
@@ -138,64 +138,66 @@ export class WorldMajority implements WorldAuthority {
    * @returns whether the seat is as the copy
    */
   putBackOne(host: Host, copy: Seat): boolean {
-    const member = this.#member(host)
-    if (copy === member.seat) return true
-    if (!this.#mayForget(member)) return false
-    member.replaced = member.seat
-    member.seat = copy
+    const arbiterNode = this.#arbiterNode(host)
+    if (copy === arbiterNode.seat) return true
+    if (!this.#mayForget(arbiterNode)) return false
+    arbiterNode.replaced = arbiterNode.seat
+    arbiterNode.seat = copy
     return true
   }
 
-  #mayForget(member: Member): boolean {
-    const lost = [...this.#members.values()].filter(({ seat, replaced }) => seat.accepted === null || replaced !== null)
-    return 2 * (lost.length + 1) < this.#names.length && !lost.includes(member)
+  #mayForget(arbiterNode: ArbiterNode): boolean {
+    const lost = [...this.#arbiterNodes.values()].filter(
+      ({ seat, replaced }) => seat.accepted === null || replaced !== null,
+    )
+    return 2 * (lost.length + 1) < this.#names.length && !lost.includes(arbiterNode)
   }
 
-  #giveBack(member: Member): void {
-    const { host, replaced } = member
-    member.end()
-    if (replaced !== null) Object.assign(member, { seat: replaced, written: replaced, replaced: null })
-    for (const proposed of this.#acceptedBy(member)) this.#decided(proposed)
+  #giveBack(arbiterNode: ArbiterNode): void {
+    const { host, replaced } = arbiterNode
+    arbiterNode.end()
+    if (replaced !== null) Object.assign(arbiterNode, { seat: replaced, written: replaced, replaced: null })
+    for (const proposed of this.#acceptedBy(arbiterNode)) this.#decided(proposed)
     this.start(host)
   }
 
-  #acceptedBy({ host, seat: { accepted } }: Member): readonly Proposed[] {
+  #acceptedBy({ host, seat: { accepted } }: ArbiterNode): readonly Proposed[] {
     return accepted === null ? [] : this.#decisions.accepts(host.node, accepted.ballot)
   }
 
   /** The arbiter nodes have forgotten what is on no disk any more. The invariants continue from what is left. */
   #wasPutBack(): void {
-    const disks = [...this.#members.values()].map(
+    const disks = [...this.#arbiterNodes.values()].map(
       ({ host, seat }) => [host.node, seat.accepted?.ballot ?? null] as const,
     )
-    for (const member of this.#members.values()) member.written = member.seat
+    for (const arbiterNode of this.#arbiterNodes.values()) arbiterNode.written = arbiterNode.seat
     const left = this.#decisions.putBack(new Map(disks))
     if (left !== null) this.state = { registry: left.value.registry, hearing: left.hearing }
   }
 
   /** A request or report of this host's node. */
   feed(host: Host, input: ArbiterInput): void {
-    const member = this.#members.get(host.node)
+    const arbiterNode = this.#arbiterNodes.get(host.node)
     const known = input.kind === 'report' ? host.state.masterships.get(this.cluster) : undefined
     const proven = known === undefined ? null : openCredential(known.credential)
     if (known !== undefined && proven !== null) {
-      member?.feed({ kind: 'granted', grant: proven.grant, credential: known.credential })
+      arbiterNode?.feed({ kind: 'granted', grant: proven.grant, credential: known.credential })
     }
-    member?.feed(input)
+    arbiterNode?.feed(input)
   }
 
   view(): RegistryView | null {
     const { registry } = this.state
-    const known = [...this.#members.values()].find(({ state }) => state?.decided?.value.registry === registry)
+    const known = [...this.#arbiterNodes.values()].find(({ state }) => state?.decided?.value.registry === registry)
     return known?.state?.decided == null ? null : viewOfDecided(known.state.decided)
   }
 
   /** Input from the control plane: orders, an operator's request, and which votes other clusters receive (RG6). */
   input(input: RegistryInput): void {
     if (input.kind === 'foreignSilence') {
-      for (const member of this.#members.values()) member.feed(input)
+      for (const arbiterNode of this.#arbiterNodes.values()) arbiterNode.feed(input)
     } else if (input.kind === 'order' || input.kind === 'operator') {
-      const asked = [...this.#members.values()].find(({ state, host }) => state?.up === true && !host.frozen)
+      const asked = [...this.#arbiterNodes.values()].find(({ state, host }) => state?.up === true && !host.frozen)
       asked?.feed({ kind: 'ask', ask: input })
     }
   }
@@ -216,7 +218,7 @@ export class WorldMajority implements WorldAuthority {
   }
 
   revoke(node: NodeId): void {
-    throw new Error(`the members of ${this.cluster} are fixed: ${node} stays one`)
+    throw new Error(`the arbiter nodes of ${this.cluster} are fixed: ${node} stays one`)
   }
 
   /** The control plane is back. It is told the newest grant that was made without it. */
@@ -229,19 +231,19 @@ export class WorldMajority implements WorldAuthority {
   double(): void {}
   undouble(): void {}
 
-  #member(host: Host): Member {
-    const known = this.#members.get(host.node)
+  #arbiterNode(host: Host): ArbiterNode {
+    const known = this.#arbiterNodes.get(host.node)
     if (known !== undefined) return known
     const { schedule, commitMs, failed, stopped } = this.#ports
     const config = {
-      member: memberOf(host),
+      self: registrationOf(host),
       network: this.#network,
       cluster: this.cluster,
       founder: this.#founder,
       policy: this.#policy,
-      members: this.#names,
+      nodes: this.#names,
     }
-    const member = new Member(host, config, {
+    const arbiterNode = new ArbiterNode(host, config, {
       schedule,
       commitMs,
       failed,
@@ -253,12 +255,12 @@ export class WorldMajority implements WorldAuthority {
       unsure: (unsure) => this.#giveBack(unsure),
       perform: (...send) => this.#perform(...send),
     })
-    this.#members.set(host.node, member)
-    return member
+    this.#arbiterNodes.set(host.node, arbiterNode)
+    return arbiterNode
   }
 
   /** When a proposal has enough promises and gets its value, records what the value is based on. */
-  #stepped({ host }: Member, before: ArbiterState, input: ArbiterInput, { state }: ArbiterStep): void {
+  #stepped({ host }: ArbiterNode, before: ArbiterState, input: ArbiterInput, { state }: ArbiterStep): void {
     const { proposal } = state
     if (proposal?.kind !== 'accepting' || before.proposal?.kind !== 'preparing') return
     if (input.kind !== 'message' || input.message.m !== 'promise') return
@@ -299,10 +301,10 @@ export class WorldMajority implements WorldAuthority {
     this.#ports.stepped(this, before, input, { state: this.state, write, send: [], timers: [], events })
   }
 
-  #perform(member: Member, send: ArbiterSend): void {
-    const { host } = member
+  #perform(arbiterNode: ArbiterNode, send: ArbiterSend): void {
+    const { host } = arbiterNode
     switch (send.kind) {
-      case 'member':
+      case 'peer':
         this.#say(host, send.to, send.message)
         return
       case 'accepted': {
@@ -312,16 +314,16 @@ export class WorldMajority implements WorldAuthority {
         return
       }
       case 'registry':
-        this.#reply(member, send.send)
+        this.#reply(arbiterNode, send.send)
         return
       case 'decided':
-        this.#tell(member, send.decided)
+        this.#tell(arbiterNode, send.decided)
         return
       case 'heard':
         host.feed({ kind: 'heardByAuthority', report: send.report, version: send.version })
         return
       case 'session':
-        if (send.up && member.state !== null) host.feed({ kind: 'challenged', challenge: member.state.life })
+        if (send.up && arbiterNode.state !== null) host.feed({ kind: 'challenged', challenge: arbiterNode.state.life })
         host.feed({ kind: 'authority', up: send.up })
         return
     }
@@ -330,16 +332,16 @@ export class WorldMajority implements WorldAuthority {
   #say(from: Host, to: NodeId, message: ArbiterMessage): void {
     if (this.loses?.(from, to, message)) return
     const arrive = () => {
-      const member = this.#members.get(to)
-      if (member === undefined || !this.#isSigned(member, from.node, message)) return
-      member.feed({ kind: 'message', from: from.node, message })
+      const arbiterNode = this.#arbiterNodes.get(to)
+      if (arbiterNode === undefined || !this.#isSigned(arbiterNode, from.node, message)) return
+      arbiterNode.feed({ kind: 'message', from: from.node, message })
     }
     if (from.node === to) this.#ports.schedule.after(0, arrive)
     else this.#ports.carry(from, to, arrive)
   }
 
   /** Verifies the signature of a vote for a grant, as the proposer's driver does. */
-  #isSigned({ state }: Member, from: NodeId, message: ArbiterMessage): boolean {
+  #isSigned({ state }: ArbiterNode, from: NodeId, message: ArbiterMessage): boolean {
     if (message.m !== 'accepted' || message.signature === null) return true
     const { proposal } = state ?? {}
     if (proposal?.kind !== 'accepting') return true
@@ -347,7 +349,7 @@ export class WorldMajority implements WorldAuthority {
     return sign !== null && signVote(from, sign) === message.signature
   }
 
-  #tell({ host }: Member, decided: Accepted): void {
+  #tell({ host }: ArbiterNode, decided: Accepted): void {
     for (const proposed of this.#decisions.tells(host.node, decided.ballot)) this.#decided(proposed)
     const view = viewOfDecided(decided)
     if (view === null) return
@@ -368,7 +370,7 @@ export class WorldMajority implements WorldAuthority {
     return reshaped.statement === view.reshape ? reshaped : undefined
   }
 
-  #reply({ host, state }: Member, send: RegistrySend): void {
+  #reply({ host, state }: ArbiterNode, send: RegistrySend): void {
     if (send.kind !== 'reply' || send.to.request === NO_REQUEST) return
     const decided = state?.decided ?? null
     const view = decided === null ? null : viewOfDecided(decided)

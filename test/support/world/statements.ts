@@ -2,7 +2,7 @@
 
 import type { GrantAtBallot } from '@baton/shared/core/arbiter/types'
 import type { VerifiedGrant } from '@baton/shared/core/node/io'
-import type { Member } from '@baton/shared/core/registry/types'
+import type { RegisteredNode } from '@baton/shared/core/registry/types'
 import { toBase64Url, toUtf8 } from '@baton/shared/crypto/bytes'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import { signersProblem } from '@baton/shared/crypto/majority-grant'
@@ -66,32 +66,32 @@ export function signVote(node: NodeId, { grant, ballot }: GrantAtBallot): string
 }
 
 /** Stands for genesis: says which nodes are the arbiter of their cluster. */
-function charterOf(cluster: ClusterId, members: readonly NodeId[]): string {
-  return sha256(toUtf8(`genesis names for ${cluster}: ${members.join(' ')}`))
+function charterOf(cluster: ClusterId, nodes: readonly NodeId[]): string {
+  return sha256(toUtf8(`genesis names for ${cluster}: ${nodes.join(' ')}`))
 }
 
 interface Proof extends GrantAtBallot {
   readonly signatures: readonly (readonly [NodeId, string])[]
-  readonly members: readonly NodeId[]
+  readonly nodes: readonly NodeId[]
   readonly charter: string
 }
 
 /** Combines the signatures of arbiter nodes under one ballot into one text that anyone can verify. */
 export function proveGrant(
   cluster: ClusterId,
-  members: readonly NodeId[],
+  nodes: readonly NodeId[],
   signed: GrantAtBallot,
   signatures: ReadonlyMap<NodeId, string>,
 ): Jws {
-  const charter = charterOf(cluster, members)
-  return jws('majority', { ...signed, signatures: [...signatures], members, charter } satisfies Proof, 'nobody')
+  const charter = charterOf(cluster, nodes)
+  return jws('majority', { ...signed, signatures: [...signatures], nodes, charter } satisfies Proof, 'nobody')
 }
 
-function isProven({ grant, ballot, signatures, members, charter }: Proof): boolean {
+function isProven({ grant, ballot, signatures, nodes, charter }: Proof): boolean {
   const signers = signatures.map(([node]) => node)
   return (
-    charterOf(grant.cluster, members) === charter &&
-    signersProblem(members, signers) === null &&
+    charterOf(grant.cluster, nodes) === charter &&
+    signersProblem(nodes, signers) === null &&
     signatures.every(([node, signature]) => signVote(node, { grant, ballot }) === signature)
   )
 }
@@ -152,8 +152,8 @@ export function openResignation(jws: Jws): Resignation | null {
   }
 }
 
-/** The member registration of a node: what its owner has certified and what the node says itself. */
-export function memberOf(host: Pick<Host, 'node' | 'cluster' | 'site'>): Member {
+/** The registration of a node: what its owner has certified and what the node says itself. */
+export function registrationOf(host: Pick<Host, 'node' | 'cluster' | 'site'>): RegisteredNode {
   return {
     node: host.node,
     site: host.site,

@@ -74,7 +74,7 @@ function arbiterState(): ArbiterState {
   if (registry.status !== 'founded') throw new Error('not founded')
   const { network, cluster, founder, policy, members } = registry
   const names = [...members.keys()].sort()
-  const config = { member: members.get(host.node)!, network, cluster, founder, policy, members: names }
+  const config = { self: members.get(host.node)!, network, cluster, founder, policy, nodes: names }
   const started = startArbiter(config, NO_SEAT, 'a-life', world.now)
   return { ...started, decided: { ballot: { counter: 1, node: founder }, value: { registry, proof: null } } }
 }

@@ -15,7 +15,7 @@ import type { FoundedRegistry } from '@baton/shared/core/registry/types'
 import type { Claim, ClaimEvidence, Reshape } from '@baton/shared/crypto/statement-types'
 import type { Epoch, Instant, Jws, LogIndex, NodeId, Token, UnixMs } from '@baton/shared/ids'
 import { expect } from 'vitest'
-import { A, B, C, CLUSTER, member, NETWORK, POLICY } from '../registry/fixture.ts'
+import { A, B, C, CLUSTER, NETWORK, POLICY, registeredNode } from '../registry/fixture.ts'
 
 export { A, B, C, POLICY } from '../registry/fixture.ts'
 
@@ -40,7 +40,7 @@ export function readProof(text: Jws): WrittenProof {
   return JSON.parse(Buffer.from(text.split('.')[1] ?? '', 'base64url').toString()) as WrittenProof
 }
 
-export class Members {
+export class ArbiterNodes {
   readonly names: readonly NodeId[]
   readonly states = new Map<NodeId, ArbiterState>()
   readonly disks = new Map<NodeId, Seat>()
@@ -75,12 +75,12 @@ export class Members {
   start(name: NodeId): void {
     this.#lives += 1
     const config = {
-      member: member(name),
+      self: registeredNode(name),
       network: NETWORK,
       cluster: CLUSTER,
       founder: this.names[0]!,
       policy: POLICY,
-      members: [...this.names].sort(),
+      nodes: [...this.names].sort(),
     }
     this.states.set(name, startArbiter(config, this.disks.get(name)!, `life-${this.#lives}`, this.now as Instant))
     if (this.remembers) this.feed(name, { kind: 'remembered' })
@@ -293,7 +293,7 @@ export class Members {
 
   #perform(from: NodeId, send: ArbiterSend): void {
     switch (send.kind) {
-      case 'member':
+      case 'peer':
         this.#post({ from, to: send.to, message: send.message })
         return
       case 'accepted': {
@@ -338,11 +338,11 @@ function signatureOf(node: NodeId, { grant, ballot }: GrantAtBallot): string {
 }
 
 /** Delivers the matching messages in transit once. The others wait. */
-export function pass(members: Members, fits: (letter: Letter) => boolean): number {
-  const passing = members.letters.filter(fits)
-  const rest = members.letters.filter((letter) => !fits(letter))
-  members.letters.splice(0, members.letters.length, ...rest)
-  for (const letter of passing) members.arrive(letter)
+export function pass(nodes: ArbiterNodes, fits: (letter: Letter) => boolean): number {
+  const passing = nodes.letters.filter(fits)
+  const rest = nodes.letters.filter((letter) => !fits(letter))
+  nodes.letters.splice(0, nodes.letters.length, ...rest)
+  for (const letter of passing) nodes.arrive(letter)
   return passing.length
 }
 
@@ -355,18 +355,18 @@ export const is =
  * A founded cluster: A is master of epoch 1 with B in its sync set, all nodes have introduced themselves, and the grace
  * time after the start is over.
  */
-export function foundedMembers(names?: readonly NodeId[]): Members {
-  const members = new Members(names)
+export function foundedNodes(names?: readonly NodeId[]): ArbiterNodes {
+  const nodes = new ArbiterNodes(names)
   for (let round = 0; round < 3; round++) {
-    members.advance(500)
-    for (const name of members.names) members.report(name)
+    nodes.advance(500)
+    for (const name of nodes.names) nodes.report(name)
   }
-  members.advance(500)
-  const request = members.reshape(A, [A, B])
-  members.deliver()
-  expect(members.outcomes.get(request)).toEqual({ ok: true })
-  members.advance(POLICY.startupGraceMs)
-  for (const name of members.names) members.report(name)
-  members.deliver()
-  return members
+  nodes.advance(500)
+  const request = nodes.reshape(A, [A, B])
+  nodes.deliver()
+  expect(nodes.outcomes.get(request)).toEqual({ ok: true })
+  nodes.advance(POLICY.startupGraceMs)
+  for (const name of nodes.names) nodes.report(name)
+  nodes.deliver()
+  return nodes
 }

@@ -4,7 +4,7 @@ import { formatToken, type NodeId } from '@baton/shared/ids'
 import fc from 'fast-check'
 import { expect } from 'vitest'
 import { D } from '../registry/fixture.ts'
-import { A, B, C, foundedMembers, is, type Members, pass, readProof } from './fixture.ts'
+import { A, type ArbiterNodes, B, C, foundedNodes, is, pass, readProof } from './fixture.ts'
 
 const E = 'c1-e' as NodeId
 export const THREE = [A, B, C]
@@ -41,12 +41,12 @@ class Agreement {
   readonly #byToken = new Map<string, string>()
   #seen = 0
 
-  check(members: Members): void {
-    for (const { decided } of members.told.slice(this.#seen)) this.#decided(decided, members.names.length)
-    this.#seen = members.told.length
+  check(nodes: ArbiterNodes): void {
+    for (const { decided } of nodes.told.slice(this.#seen)) this.#decided(decided, nodes.names.length)
+    this.#seen = nodes.told.length
   }
 
-  #decided({ value: { registry, proof } }: Accepted, members: number): void {
+  #decided({ value: { registry, proof } }: Accepted, nodes: number): void {
     if (registry.status !== 'founded') return
     const { syncSet, master, orders, pause, frozen, lastGrant, members: known } = registry
     const content = JSON.stringify([syncSet, master, orders, pause, frozen, lastGrant, [...known.keys()].sort()])
@@ -54,7 +54,7 @@ class Agreement {
     this.#one(this.#byToken, `token ${formatToken(lastGrant)}`, formatToken(lastGrant), JSON.stringify(lastGrant))
     const { signed, signers } = readProof(proof!)
     expect(signed.grant.nonce).toBe(lastGrant.nonce)
-    expect(2 * new Set(signers).size).toBeGreaterThan(members)
+    expect(2 * new Set(signers).size).toBeGreaterThan(nodes)
   }
 
   #one<Key>(known: Map<Key, string>, what: string, key: Key, content: string): void {
@@ -65,53 +65,53 @@ class Agreement {
 }
 
 export class History {
-  readonly members: Members
+  readonly nodes: ArbiterNodes
   readonly agreement = new Agreement()
   readonly #away = new Set<NodeId>()
   /** A copy of each disk from when it was last put back. */
   readonly #copies = new Map<NodeId, Seat>()
 
   constructor(names: readonly NodeId[]) {
-    this.members = foundedMembers(names)
-    this.agreement.check(this.members)
+    this.nodes = foundedNodes(names)
+    this.agreement.check(this.nodes)
   }
 
   run(actions: readonly Action[]): void {
     for (const each of actions) {
       this.act(each)
-      this.agreement.check(this.members)
+      this.agreement.check(this.nodes)
     }
   }
 
   /** Opens all links and stops losing messages. Then one node must become master, and all must know the same. */
   settle(): void {
-    const { members } = this
-    members.mend(...this.#away)
+    const { nodes } = this
+    nodes.mend(...this.#away)
     for (let second = 0; second < 12; second++) {
-      for (const name of members.names) members.report(name)
-      members.advance(1_000)
+      for (const name of nodes.names) nodes.report(name)
+      nodes.advance(1_000)
     }
-    const [first] = members.names
-    const request = members.confirm(first!, members.known(first!))
-    members.advance(3_000)
-    for (const name of members.names) members.report(name)
-    members.advance(1_000)
-    this.agreement.check(members)
-    const outcome = members.outcomes.get(request)
+    const [first] = nodes.names
+    const request = nodes.confirm(first!, nodes.known(first!))
+    nodes.advance(3_000)
+    for (const name of nodes.names) nodes.report(name)
+    nodes.advance(1_000)
+    this.agreement.check(nodes)
+    const outcome = nodes.outcomes.get(request)
     if (outcome?.ok === false) expect(['NOT_CURRENT_MASTER', 'CLUSTER_FROZEN']).toContain(outcome.code)
     else expect(outcome).toEqual({ ok: true })
-    const versions = members.names.map((name) => members.known(name).version)
+    const versions = nodes.names.map((name) => nodes.known(name).version)
     expect(new Set(versions).size).toBe(1)
   }
 
   /** Performs an action without checking the decisions. */
   act(each: Action): void {
-    const { members } = this
-    const { letters, names } = members
+    const { nodes } = this
+    const { letters, names } = nodes
     const at = (which: number) => which % Math.max(1, letters.length)
     switch (each.do) {
       case 'arrive':
-        for (const letter of letters.splice(at(each.which), 1)) members.arrive(letter)
+        for (const letter of letters.splice(at(each.which), 1)) nodes.arrive(letter)
         return
       case 'repeat':
         if (letters.length > 0 && letters.length < 200) letters.push(letters[at(each.which)]!)
@@ -120,13 +120,13 @@ export class History {
         letters.splice(at(each.which), 1)
         return
       case 'ring': {
-        const set = members.timersSet
+        const set = nodes.timersSet
         const timer = set[each.which % Math.max(1, set.length)]
-        if (timer !== undefined) members.ring(timer)
+        if (timer !== undefined) nodes.ring(timer)
         return
       }
       case 'wait':
-        members.now += each.ms
+        nodes.now += each.ms
         return
       default:
         this.#doAs(each, names[each.who % names.length]!)
@@ -134,54 +134,54 @@ export class History {
   }
 
   #doAs(each: Extract<Action, { readonly who: number }>, node: NodeId): void {
-    const { members } = this
-    const knows = members.states.get(node)!.decided?.value.registry.status === 'founded'
+    const { nodes } = this
+    const knows = nodes.states.get(node)!.decided?.value.registry.status === 'founded'
     switch (each.do) {
       case 'claim':
-        if (knows) members.claim(node, each.refused ? { kind: 'refused' } : { kind: 'silence', forMs: 1_000 })
+        if (knows) nodes.claim(node, each.refused ? { kind: 'refused' } : { kind: 'silence', forMs: 1_000 })
         return
       case 'reshape':
-        if (knows) members.reshape(node, [...new Set([node, ...members.names.slice(0, each.size)])])
+        if (knows) nodes.reshape(node, [...new Set([node, ...nodes.names.slice(0, each.size)])])
         return
       case 'pause':
-        members.pause(node, each.ms)
+        nodes.pause(node, each.ms)
         return
       case 'confirm':
-        if (knows) members.confirm(node, members.known(node))
+        if (knows) nodes.confirm(node, nodes.known(node))
         return
       case 'report':
-        members.report(node)
+        nodes.report(node)
         return
       case 'restart':
-        members.restart(node)
+        nodes.restart(node)
         return
       case 'wipe': {
         // Only fewer than half of the disks may be lost. Otherwise the memory of the cluster is gone.
-        const lost = members.names.filter((name) => members.disks.get(name)!.accepted === null)
-        const mayLose = lost.includes(node) || 2 * (lost.length + 1) < members.names.length
-        if (mayLose) members.wipe(node)
+        const lost = nodes.names.filter((name) => nodes.disks.get(name)!.accepted === null)
+        const mayLose = lost.includes(node) || 2 * (lost.length + 1) < nodes.names.length
+        if (mayLose) nodes.wipe(node)
         return
       }
       case 'putBack': {
         // All other nodes must be available, because a majority alone may not know what the copy lacks.
-        const others = members.names.filter((name) => name !== node)
-        const isWhole = others.every((name) => members.states.get(name)!.standing.kind === 'seated')
+        const others = nodes.names.filter((name) => name !== node)
+        const isWhole = others.every((name) => nodes.states.get(name)!.standing.kind === 'seated')
         if (this.#away.size > 0 || !isWhole) return
         const copy = this.#copies.get(node)
-        this.#copies.set(node, members.disks.get(node)!)
+        this.#copies.set(node, nodes.disks.get(node)!)
         if (copy === undefined) return
-        members.putBack(node, copy)
-        for (const m of ['recall', 'memory'] as const) pass(members, is(m))
+        nodes.putBack(node, copy)
+        for (const m of ['recall', 'memory'] as const) pass(nodes, is(m))
         return
       }
       case 'cut':
-        if (2 * (this.#away.size + 1) < members.names.length) {
+        if (2 * (this.#away.size + 1) < nodes.names.length) {
           this.#away.add(node)
-          members.cut(node)
+          nodes.cut(node)
         }
         return
       case 'mend':
-        if (this.#away.delete(node)) members.mend(node)
+        if (this.#away.delete(node)) nodes.mend(node)
         return
     }
   }

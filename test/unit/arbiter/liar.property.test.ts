@@ -11,7 +11,7 @@ import { expect, test } from 'vitest'
 import { times } from '../../checks/long.ts'
 import { seedOr } from '../../checks/seed.ts'
 import { placesIn, replacedAt, valueAt } from '../../support/spoiling/mutations.ts'
-import { A, B, C, foundedMembers, type Members } from './fixture.ts'
+import { A, type ArbiterNodes, B, C, foundedNodes } from './fixture.ts'
 import { action, FIVE, History, THREE } from './history.ts'
 
 const LIAR = C
@@ -45,10 +45,10 @@ const lie = fc.record({
 type Lie = typeof lie extends fc.Arbitrary<infer Value> ? Value : never
 
 /** A message built from everything that the liar knows. */
-function messageOf(members: Members, { kind, above, proven, which }: Lie): ArbiterMessage | null {
-  const { decided, seat, counter, proposal, life } = members.states.get(LIAR)!
+function messageOf(nodes: ArbiterNodes, { kind, above, proven, which }: Lie): ArbiterMessage | null {
+  const { decided, seat, counter, proposal, life } = nodes.states.get(LIAR)!
   const held: Accepted | null = seat.accepted ?? decided
-  if (kind === 'letter') return members.letters[which % Math.max(1, members.letters.length)]?.message ?? null
+  if (kind === 'letter') return nodes.letters[which % Math.max(1, nodes.letters.length)]?.message ?? null
   if (held === null) return null
   const ballot = { counter: counter + above, node: LIAR }
   const value = proven ? held.value : { ...held.value, proof: null }
@@ -64,7 +64,7 @@ function messageOf(members: Members, { kind, above, proven, which }: Lie): Arbit
       return { m: 'decided', decided: accepted }
     case 'promise': {
       // Sent to a node that waits for it.
-      const asked = [...members.states.values()].flatMap(({ proposal: theirs }) =>
+      const asked = [...nodes.states.values()].flatMap(({ proposal: theirs }) =>
         theirs?.kind === 'preparing' ? [theirs] : [],
       )
       const [waiting] = asked
@@ -77,22 +77,22 @@ function messageOf(members: Members, { kind, above, proven, which }: Lie): Arbit
   }
 }
 
-function tell(members: Members, each: Lie): void {
-  const said = messageOf(members, each)
-  const others = members.names.filter((name) => name !== LIAR)
+function tell(nodes: ArbiterNodes, each: Lie): void {
+  const said = messageOf(nodes, each)
+  const others = nodes.names.filter((name) => name !== LIAR)
   const to = others[each.to % others.length]!
   if (said === null) return
   let tree = JSON.parse(writeArbiterMessage(said)) as Tree
   for (const { place, pick } of each.changes) {
     const places = placesIn(tree)
     const path = places[place % places.length]!
-    tree = replacedAt(tree, { path }, otherwise(valueAt(tree, path) as Tree, pick, members.names)) as Tree
+    tree = replacedAt(tree, { path }, otherwise(valueAt(tree, path) as Tree, pick, nodes.names)) as Tree
   }
-  if (said.m === 'memory') tree = { ...(tree as object), life: members.states.get(to)!.life } as Tree
+  if (said.m === 'memory') tree = { ...(tree as object), life: nodes.states.get(to)!.life } as Tree
   const read = readArbiterMessage(JSON.stringify(tree))
   // A signature is verified before the machine gets the message.
   if (!read.ok || (read.value.m === 'accepted' && read.value.signature !== null)) return
-  members.arrive({ from: LIAR, to, message: read.value })
+  nodes.arrive({ from: LIAR, to, message: read.value })
 }
 
 test.each([
@@ -105,76 +105,76 @@ test.each([
     size: 'max',
   })
   const property = fc.property(steps, (all) => {
-    const { members, act } = historyOf(names)
+    const { nodes, act } = historyOf(names)
     for (const each of all) {
-      if (each.do === 'lie') tell(members, each)
+      if (each.do === 'lie') tell(nodes, each)
       else act(each)
-      for (const seat of members.disks.values()) {
+      for (const seat of nodes.disks.values()) {
         const read = readSeat(writeSeat(seat))
         expect(read.ok || read.why).toBe(true)
       }
     }
-    for (const name of names) members.restart(name)
-    members.advance(1_000)
+    for (const name of names) nodes.restart(name)
+    nodes.advance(1_000)
   })
   fc.assert(property, { seed: seedOr(1), numRuns: times(250, 30) })
 })
 
 function historyOf(names: readonly (typeof A)[]) {
   const history = new History(names)
-  history.members.checksVotes = true
-  return { members: history.members, act: (each: Parameters<History['act']>[0]) => history.act(each) }
+  history.nodes.checksVotes = true
+  return { nodes: history.nodes, act: (each: Parameters<History['act']>[0]) => history.act(each) }
 }
 
-function lied(to: typeof A, message: (members: Members) => ArbiterMessage) {
-  const members = foundedMembers()
-  const before = members.states.get(to)!
-  members.arrive({ from: LIAR, to, message: message(members) })
-  return { members, before, after: members.states.get(to)! }
+function lied(to: typeof A, message: (nodes: ArbiterNodes) => ArbiterMessage) {
+  const nodes = foundedNodes()
+  const before = nodes.states.get(to)!
+  nodes.arrive({ from: LIAR, to, message: message(nodes) })
+  return { nodes, before, after: nodes.states.get(to)! }
 }
 
 /** The value that A has decided, with a change to its registry, under the next ballot. */
-function laterDecision(members: Members, change: object, proof: string | null = 'a.b.c'): Accepted {
-  const { ballot, value } = members.states.get(A)!.decided!
+function laterDecision(nodes: ArbiterNodes, change: object, proof: string | null = 'a.b.c'): Accepted {
+  const { ballot, value } = nodes.states.get(A)!.decided!
   return {
     ballot: { counter: ballot.counter + 1, node: LIAR },
     value: { proof: proof as never, registry: { ...value.registry, ...change } as never },
   }
 }
 
-test.each<[string, (members: Members) => ArbiterMessage]>([
-  ['an older version', (members) => ({ m: 'decided', decided: laterDecision(members, { version: 1 }) })],
+test.each<[string, (nodes: ArbiterNodes) => ArbiterMessage]>([
+  ['an older version', (nodes) => ({ m: 'decided', decided: laterDecision(nodes, { version: 1 }) })],
   [
     'a different master for the same token',
-    (members) => {
-      const { lastGrant } = members.known(A)
-      return { m: 'decided', decided: laterDecision(members, { master: B, lastGrant: { ...lastGrant, node: B } }) }
+    (nodes) => {
+      const { lastGrant } = nodes.known(A)
+      return { m: 'decided', decided: laterDecision(nodes, { master: B, lastGrant: { ...lastGrant, node: B } }) }
     },
   ],
-  ['no proof', (members) => ({ m: 'decided', decided: laterDecision(members, {}, null) })],
+  ['no proof', (nodes) => ({ m: 'decided', decided: laterDecision(nodes, {}, null) })],
   [
     'a cluster that is not founded',
-    (members) => ({ m: 'decided', decided: laterDecision(members, { status: 'unfounded' }) }),
+    (nodes) => ({ m: 'decided', decided: laterDecision(nodes, { status: 'unfounded' }) }),
   ],
-  ['a master outside the sync set', (members) => ({ m: 'decided', decided: laterDecision(members, { syncSet: [B] }) })],
-  ['another cluster', (members) => ({ m: 'decided', decided: laterDecision(members, { cluster: 'c9' }) })],
+  ['a master outside the sync set', (nodes) => ({ m: 'decided', decided: laterDecision(nodes, { syncSet: [B] }) })],
+  ['another cluster', (nodes) => ({ m: 'decided', decided: laterDecision(nodes, { cluster: 'c9' }) })],
   ['the highest possible ballot', () => ({ m: 'prepare', ballot: { counter: LIMITS.raisedNumber, node: LIAR } })],
   [
     'a version that cannot be followed by another',
-    (members) => ({ m: 'decided', decided: laterDecision(members, { version: 2 ** 53 - 1 }) }),
+    (nodes) => ({ m: 'decided', decided: laterDecision(nodes, { version: 2 ** 53 - 1 }) }),
   ],
   [
     'a refusal with a ballot far above all known ones',
-    (members) => {
-      const { counter } = members.states.get(A)!
+    (nodes) => {
+      const { counter } = nodes.states.get(A)!
       const ballot = { counter: counter + LIMITS.ballotLead + 1, node: LIAR }
       return { m: 'refused', ballot: { counter: 1, node: A }, promised: ballot }
     },
   ],
 ])('[MJ1] a decision, vote or refusal with %s is ignored', (_, message) => {
-  const { members, before, after } = lied(A, message)
+  const { nodes, before, after } = lied(A, message)
   expect(after).toEqual(before)
-  const request = members.confirm(A, members.known(A))
-  members.advance(1_000)
-  expect(members.outcomes.get(request)).toEqual({ ok: true })
+  const request = nodes.confirm(A, nodes.known(A))
+  nodes.advance(1_000)
+  expect(nodes.outcomes.get(request)).toEqual({ ok: true })
 })

@@ -8,6 +8,16 @@ import type { Jws, NodeId } from '@baton/shared/ids'
 import { describe, expect, test } from 'vitest'
 import { expectGolden } from '../../support/golden.ts'
 import {
+  ARBITER_KEYS,
+  C1C,
+  C1D,
+  C1E,
+  OF_FIVE,
+  signedBy,
+  trustWith,
+  voteOf,
+} from '../../support/samples/arbiter-nodes.ts'
+import {
   AUTHORITY,
   C1,
   C1A,
@@ -20,16 +30,6 @@ import {
   OWNER_C1,
   PAYLOADS,
 } from '../../support/samples/fixed-network.ts'
-import {
-  C1C,
-  C1D,
-  C1E,
-  MEMBER_KEYS,
-  OF_FIVE,
-  signedBy,
-  trustWith,
-  voteOf,
-} from '../../support/samples/majority-members.ts'
 
 const INVALID = { ok: false, code: 'STATEMENT_INVALID' }
 const THREE = [C1A, C1C, C1E]
@@ -118,8 +118,8 @@ describe('a grant of a majority', () => {
     const ofAuthority = await signStatement('grant', PAYLOADS.grant, AUTHORITY.privateKey)
     expect(await verifyGrant(GENESIS, ofAuthority)).toMatchObject({ ok: true })
     expect(await verifyGrant(OF_FIVE, ofAuthority)).toMatchObject(INVALID)
-    const ofMembers = await signedBy(THREE)
-    expect(await verifyGrant(GENESIS, ofMembers)).toMatchObject(INVALID)
+    const ofArbiterNodes = await signedBy(THREE)
+    expect(await verifyGrant(GENESIS, ofArbiterNodes)).toMatchObject(INVALID)
     // This also holds for a retired key of the authority.
     const retired = [{ key: AUTHORITY.publicKey, upTo: [{ cluster: C1, generation: 0 as never, epoch: 9 as never }] }]
     expect(await verifyGrant({ ...OF_FIVE, authorityKeys: [], retired }, ofAuthority)).toMatchObject(INVALID)
@@ -130,7 +130,7 @@ describe('a grant of a majority', () => {
     expect(await of(trustWith([C1A, C1B]), [C1A, C1B])).toMatchObject(INVALID)
     expect(await of(trustWith([C1A, C1B, C1B]), [C1A, C1B])).toMatchObject(INVALID)
     expect(await of(trustWith([C1A, C1B, C1C, C1C]), [C1A, C1B, C1C])).toMatchObject(INVALID)
-    const oneKey = trustWith([C1A, C1B, C1C], (node) => MEMBER_KEYS.get(node === C1C ? C1B : node)!)
+    const oneKey = trustWith([C1A, C1B, C1C], (node) => ARBITER_KEYS.get(node === C1C ? C1B : node)!)
     expect(await of(oneKey, [C1A, C1B])).toMatchObject(INVALID)
     expect(await of(trustWith([C1A, C1B, C1C]), [C1A, C1B])).toMatchObject({ ok: true })
   })
@@ -191,9 +191,9 @@ describe('a grant of a majority', () => {
       why: expect.stringContaining('its founder c1-a'),
     })
     expect(read(trustWith([C1A, C1B, C1B]))).toMatchObject({ ok: false })
-    const oneKey = trustWith([C1A, C1B, C1C], () => MEMBER_KEYS.get(C1A)!)
+    const oneKey = trustWith([C1A, C1B, C1C], () => ARBITER_KEYS.get(C1A)!)
     expect(read(oneKey)).toMatchObject({ ok: false, why: expect.stringContaining('occurs twice') })
-    const ofOwner = trustWith([C1A, C1B, C1C], (node) => (node === C1C ? OWNER_C1 : MEMBER_KEYS.get(node)!))
+    const ofOwner = trustWith([C1A, C1B, C1C], (node) => (node === C1C ? OWNER_C1 : ARBITER_KEYS.get(node)!))
     expect(read(ofOwner)).toMatchObject({ ok: false, why: expect.stringContaining('occurs twice') })
   })
 })

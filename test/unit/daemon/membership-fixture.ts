@@ -10,7 +10,7 @@ import { signStatement } from '@baton/shared/crypto/statements'
 import type { Jws, NodeId, PublicKey } from '@baton/shared/ids'
 import type { LinkedPeer } from '@baton/shared/ports/peer-links'
 import type { PeerMessage } from '@baton/shared/protocol/peer'
-import type { MemberView } from '@baton/shared/protocol/registry-view'
+import type { NodeView } from '@baton/shared/protocol/registry-view'
 import { onTestFinished } from 'vitest'
 import { Membership, type MembershipPorts } from '../../../node-runtime/src/daemon/membership/membership.ts'
 import type { LoggedRefusal } from '../../../node-runtime/src/daemon/peers/refusal-log.ts'
@@ -32,7 +32,7 @@ export async function underToken(key: PublicKey) {
   return certificateOf({ node: C1B, key, token }, DELEGATE)
 }
 
-export function memberOf(node: NodeId, certificate: Jws, peerAddress = 'host:1'): MemberView {
+export function memberOf(node: NodeId, certificate: Jws, peerAddress = 'host:1'): NodeView {
   return {
     ...{ node, certificate, peerAddress },
     apiAddress: 'host:2',

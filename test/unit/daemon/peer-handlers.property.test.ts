@@ -25,6 +25,7 @@ import { Submissions } from '../../../node-runtime/src/daemon/transactions/submi
 import { NodeNotices } from '../../../node-runtime/src/identity/node-notices.ts'
 import { times } from '../../checks/long.ts'
 import { seedOr } from '../../checks/seed.ts'
+import { C1C } from '../../support/samples/arbiter-nodes.ts'
 import {
   AUTHORITY,
   C1,
@@ -41,7 +42,6 @@ import {
   OWNER_C2,
   PAYLOADS,
 } from '../../support/samples/fixed-network.ts'
-import { C1C } from '../../support/samples/majority-members.ts'
 import { forge, payloadIn } from '../../support/spoiling/forge.ts'
 import {
   exchangeLeaves,

@@ -9,8 +9,8 @@ import { encodePeer } from '@baton/shared/protocol/peer-codec'
 import { expect, test } from 'vitest'
 import { PeerInbox, type PeerInboxPorts } from '../../../node-runtime/src/daemon/peers/peer-inbox.ts'
 import { verifySyncSet } from '../../../node-runtime/src/daemon/verification/verify-recorded.ts'
+import { OF_FIVE } from '../../support/samples/arbiter-nodes.ts'
 import { AUTHORITY, C1, C1A, C1B, C2, GENESIS, NETWORK, NODE, OUTSIDER } from '../../support/samples/fixed-network.ts'
-import { OF_FIVE } from '../../support/samples/majority-members.ts'
 
 const token = { generation: 0 as Generation, epoch: 3 as Epoch }
 const master = { cluster: C1, ...token, node: C1A, key: NODE.publicKey } as unknown as Mastership

@@ -98,7 +98,7 @@ export class Edge {
     this.#sessions += 1
     const session = `s${this.#sessions}`
     process.session = session
-    const member = {
+    const registered = {
       node,
       site,
       priority,
@@ -111,7 +111,7 @@ export class Edge {
     }
     this.#clients.deliver(node, EDGE_MS, { kind: 'challenged', challenge: session })
     this.#clients.deliver(node, EDGE_MS, { kind: 'authorityUp' })
-    this.#step({ kind: 'memberSeen', member, nonce: session })
+    this.#step({ kind: 'memberSeen', member: registered, nonce: session })
     this.#step({ kind: 'sessionOpened', node, session })
     this.#tell(node)
   }

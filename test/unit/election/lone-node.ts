@@ -56,10 +56,10 @@ export function viewOf(grant: KnownGrant, more: Partial<RegistryView> = {}): Reg
   const { mastership, syncSet, version, coming } = grant
   const { generation, epoch, node, recovering, credential } = mastership
   const network = 'testnet' as NetworkId
-  const members = [A, B, C].map((member) => ({
-    node: member,
-    site: (member === B ? 'y' : 'x') as SiteId,
-    certificate: `certificate:${member}` as Jws,
+  const nodes = [A, B, C].map((each) => ({
+    node: each,
+    site: (each === B ? 'y' : 'x') as SiteId,
+    certificate: `certificate:${each}` as Jws,
     peerAddress: '',
     apiAddress: '',
     priority: 1,
@@ -71,7 +71,7 @@ export function viewOf(grant: KnownGrant, more: Partial<RegistryView> = {}): Reg
     network,
     cluster,
     ...standing,
-    members,
+    members: nodes,
     lastClean: null,
     bars: [],
     orders: [],

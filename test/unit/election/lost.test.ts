@@ -90,10 +90,10 @@ describe('a node outside the sync set', () => {
     node.pass(RECOVER_AFTER, stillThere(node))
     expect(answersTo(node, C, true, 101)).toBe(true)
     // Itself in the sync set: node `b`, standby of `a`.
-    const member = new LoneNode().following()
-    member.killMaster()
-    member.pass(2 * RECOVER_AFTER, () => member.hear(C))
-    expect(answersTo(member, C, true)).toBe(false)
+    const inSyncSet = new LoneNode().following()
+    inSyncSet.killMaster()
+    inSyncSet.pass(2 * RECOVER_AFTER, () => inSyncSet.hear(C))
+    expect(answersTo(inSyncSet, C, true)).toBe(false)
   })
 
   test('[RG6 EL4] the node with the longer log claims first, for a limited time', () => {

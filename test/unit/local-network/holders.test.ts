@@ -6,6 +6,7 @@ import type { Height, Jws, NodeId, Round } from '@baton/shared/ids'
 import { expect, test } from 'vitest'
 import { nodeSigner } from '../../../node-runtime/src/adapters/signer.ts'
 import { voteVerifier } from '../../../node-runtime/src/local-network/checker/holders.ts'
+import { C1C, C1D, C1E, OF_FIVE, signedBy } from '../../support/samples/arbiter-nodes.ts'
 import {
   AUTHORITY,
   C1,
@@ -17,7 +18,6 @@ import {
   OWNER_C1,
   PAYLOADS,
 } from '../../support/samples/fixed-network.ts'
-import { C1C, C1D, C1E, OF_FIVE, signedBy } from '../../support/samples/majority-members.ts'
 
 const GENESIS = OF_FIVE as unknown as Genesis
 const { grantVote, certificate, grant } = PAYLOADS

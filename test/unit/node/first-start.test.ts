@@ -97,7 +97,7 @@ describe('a cluster with arbiter nodes', () => {
         for (const clusters of [1, 2, CLUSTERS].slice(times(0, 2))) {
           const world = new World({ clusters: CLUSTERS, nodes: 3, majorities: clusters, seed: clusters, codec: false })
           for (const { cluster, founder } of world.genesis.clusters.slice(0, clusters)) {
-            breakMembers(world, cluster, step, accident === 'lost' ? null : world.host(founder))
+            breakArbiterNodes(world, cluster, step, accident === 'lost' ? null : world.host(founder))
           }
           comesUp(world)
         }
@@ -130,7 +130,7 @@ describe('nodes and control plane', () => {
   })
 })
 
-function breakMembers(world: World, cluster: string, step: ArbiterMessage['m'], restarts: Host | null): void {
+function breakArbiterNodes(world: World, cluster: string, step: ArbiterMessage['m'], restarts: Host | null): void {
   const majority = [...world.authorities.values()].find((authority) => authority.cluster === cluster)
   if (!(majority instanceof WorldMajority)) throw new Error(`${cluster} has no arbiter nodes`)
   majority.loses = (from, to, message) => {

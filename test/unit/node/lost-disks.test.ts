@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest'
 import { times } from '../../checks/long.ts'
 import { describeWorld, violations } from '../../support/world/checks.ts'
 import type { Host } from '../../support/world/host.ts'
-import { loseDisks, memberRecovers, smallWorld } from '../../support/world/lost-disks.ts'
+import { clusterRecovers, loseDisks, smallWorld } from '../../support/world/lost-disks.ts'
 import {
   actsUnder,
   allIsWell,
@@ -42,7 +42,7 @@ describe('a cluster whose disks are all empty', () => {
       if (dead > 0) killCluster(world, 'c2')
       const before = world.host('c3-n1').state.chain.tip.height
       loseDisks(world, 'c1')
-      const host = memberRecovers(world, 'c1')
+      const host = clusterRecovers(world, 'c1')
       expect(host.state.chain.tip.height).toBeGreaterThanOrEqual(before)
       recoveryEnds(world, host)
       votesAboveItsHorizon(world, host)
@@ -57,7 +57,7 @@ describe('a cluster whose disks are all empty', () => {
   ])('[RC4 RG6] with f = 0, waits until an operator ends the recovery: %i clusters of %i hosts', (clusters, nodes) => {
     const world = smallWorld({ clusters, nodes })
     loseDisks(world, 'c1')
-    const host = memberRecovers(world, 'c1')
+    const host = clusterRecovers(world, 'c1')
     world.run(3 * RECOVER_AFTER)
     expect(eventsOf(host, 'recovery-stuck').length).toBeGreaterThan(0)
     expect(actsUnder(host, epochOf(world, 'c1'))).toEqual([])
@@ -70,7 +70,7 @@ describe('a cluster whose disks are all empty', () => {
   test('[RC4 RG6] when more than f clusters recover at once, operators end it', () => {
     const world = smallWorld({ clusters: 4, nodes: 2 })
     for (const cluster of ['c1', 'c2']) loseDisks(world, cluster)
-    const masters = ['c1', 'c2'].map((cluster) => memberRecovers(world, cluster))
+    const masters = ['c1', 'c2'].map((cluster) => clusterRecovers(world, cluster))
     world.run(2 * RECOVER_AFTER)
     expect(masters.every(({ state }) => state.recovery !== null)).toBe(true)
     operate(world, 'c1', { act: 'end-recovery' })
@@ -86,7 +86,7 @@ describe('a cluster whose disks are all empty', () => {
     world.run(5 * RECOVER_AFTER)
     expect(world.masterOf('c1')).toBeNull()
     operate(world, 'c1', { act: 'allow-data-loss', node: 'c1-n2' as never })
-    expect(memberRecovers(world, 'c1').node).toBe('c1-n2')
+    expect(clusterRecovers(world, 'c1').node).toBe('c1-n2')
     for (const cluster of ['c2', 'c3', 'c4']) startCluster(world, cluster)
     recoveryEnds(world, world.host('c1-n2'))
     allIsWell(world)
@@ -106,7 +106,7 @@ describe('when the old disks are found later', () => {
       world.wipe('c1-n1')
       world.host('c1-n2').putBack(copy)
       world.start('c1-n1')
-      const host = memberRecovers(world, 'c1')
+      const host = clusterRecovers(world, 'c1')
       world.start('c1-n2')
       for (let n = 0; n < 20; n++) world.after(n * 25, () => world.submit('c3-n1', `later-${n}`))
       world.run(1_000)
@@ -129,7 +129,7 @@ describe('when the old disks are found later', () => {
       const hosts = world.nodesOf('c1')
       const old = hosts.map((host) => [host, host.disk.copy()] as const)
       loseDisks(world, 'c1')
-      recoveryEnds(world, memberRecovers(world, 'c1'))
+      recoveryEnds(world, clusterRecovers(world, 'c1'))
       submitsUntilAcknowledged(world, 5)
       for (const { node } of hosts) world.kill(node)
       for (const [host, disk] of old) host.putBack(disk)
@@ -151,7 +151,7 @@ describe('when no other cluster can help', () => {
     world.run(5 * RECOVER_AFTER)
     expect(world.masterOf('c1')).toBeNull()
     operate(world, 'c1', { act: 'allow-data-loss', node: 'c1-n1' as never })
-    const host = memberRecovers(world, 'c1')
+    const host = clusterRecovers(world, 'c1')
     operate(world, 'c1', { act: 'end-recovery' })
     recoveryEnds(world, host)
     submitsUntilAcknowledged(world, 3)
@@ -165,7 +165,7 @@ describe('when no other cluster can help', () => {
     operate(world, 'c1', { act: 'raise-generation', generation: 1 as never, bars: [], orders: [] })
     world.run(1_000)
     operate(world, 'c1', { act: 'accept-incomplete-restore' })
-    recoveryEnds(world, memberRecovers(world, 'c1', 6 * RECOVER_AFTER))
+    recoveryEnds(world, clusterRecovers(world, 'c1', 6 * RECOVER_AFTER))
     allIsWell(world)
   })
 })
@@ -180,7 +180,7 @@ describe('a cluster whose nodes must all re-sync', () => {
       host.disk.resync = { needed: true, why: 'its log lacks an act that others have seen' }
       world.start(host.node)
     }
-    const host = memberRecovers(world, 'c1')
+    const host = clusterRecovers(world, 'c1')
     expect(host.state.resync).toBeNull()
     recoveryEnds(world, host)
     // The rest of those logs does not end the recovery early.
@@ -203,7 +203,7 @@ describe('a cluster whose nodes must all re-sync', () => {
       for (const { node } of hosts) world.kill(node)
       for (const [host, disk] of copies) host.putBack(disk)
       for (const { node } of hosts) world.start(node)
-      recoveryEnds(world, memberRecovers(world, 'c1', 6 * RECOVER_AFTER))
+      recoveryEnds(world, clusterRecovers(world, 'c1', 6 * RECOVER_AFTER))
       expect(world.authorities.get(heir.cluster)!.grants.slice(1)).toMatchObject([
         { epoch: 2, node: heir.node, recovering: false },
         { epoch: 3, recovering: true },
@@ -215,7 +215,7 @@ describe('a cluster whose nodes must all re-sync', () => {
   test('[RG6 RG5] with required durability, needs its second disk to continue', () => {
     const world = smallWorld({ clusters: 4, nodes: 2, durability: 'required' })
     loseDisks(world, 'c1')
-    recoveryEnds(world, memberRecovers(world, 'c1'))
+    recoveryEnds(world, clusterRecovers(world, 'c1'))
     allIsWell(world)
   })
 
@@ -227,7 +227,7 @@ describe('a cluster whose nodes must all re-sync', () => {
       host.disk.resync = { needed: true, why: 'its log lacks an act that others have seen' }
       world.start(host.node)
     }
-    recoveryEnds(world, memberRecovers(world, 'c1'))
+    recoveryEnds(world, clusterRecovers(world, 'c1'))
     allIsWell(world)
   })
 })
@@ -257,7 +257,7 @@ describe('a node with a complete log comes first', () => {
     world.kill('c1-n1')
     world.wipe('c1-n1')
     world.start('c1-n1')
-    const host = memberRecovers(world, 'c1')
+    const host = clusterRecovers(world, 'c1')
     world.run(RECOVER_AFTER)
     expect(host.state.recovery).not.toBeNull()
     world.start('c1-n2')
@@ -294,7 +294,7 @@ describe('a founder', () => {
       world.kill(founder.node)
       world.wipe(founder.node)
       world.start(founder.node)
-      const host = memberRecovers(world, 'c1')
+      const host = clusterRecovers(world, 'c1')
       recoveryEnds(world, host)
       allIsWell(world)
     },

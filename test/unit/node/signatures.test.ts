@@ -6,7 +6,7 @@ import { LIMITS } from '@baton/shared/limits'
 import { expect, test } from 'vitest'
 import { violations } from '../../support/world/checks.ts'
 import type { Host } from '../../support/world/host.ts'
-import { loseDisks, memberRecovers, smallWorld } from '../../support/world/lost-disks.ts'
+import { clusterRecovers, loseDisks, smallWorld } from '../../support/world/lost-disks.ts'
 import { epochOf, settledWorld, submitsUntilAcknowledged } from '../../support/world/settled.ts'
 import type { World } from '../../support/world/world.ts'
 
@@ -97,7 +97,7 @@ test('[SG3, RG6] a cluster that has lost its disks signs nothing until an operat
   const engine = new TestEngine(world)
   expect(engine.asks(world.masterOf('c1')!, 7, 'prevote', A)).toBe(true)
   loseDisks(world, 'c1')
-  const host = memberRecovers(world, 'c1')
+  const host = clusterRecovers(world, 'c1')
   expect(engine.asks(host, 9, 'prevote', A)).toBe(false)
   expect(engine.tells(host, { height: 8, round: 5, step: 'precommit' })).toBe(true)
   expect(engine.asks(host, 8, 'prevote', A)).toBe(false)

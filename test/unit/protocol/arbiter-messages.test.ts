@@ -15,11 +15,11 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { seedOr } from '../../checks/seed.ts'
 import { expectGolden } from '../../support/golden.ts'
+import { ARBITER_KEYS } from '../../support/samples/arbiter-nodes.ts'
 import { OPAQUE_JWS } from '../../support/samples/fixed-network.ts'
-import { MEMBER_KEYS } from '../../support/samples/majority-members.ts'
 import { A, B, C, RegistryUnderTest } from '../registry/fixture.ts'
 
-const KEYS = [...MEMBER_KEYS.values()].map(({ publicKey }) => publicKey)
+const KEYS = [...ARBITER_KEYS.values()].map(({ publicKey }) => publicKey)
 
 /** A registry with an entry in every list. */
 function busyRegistry(): Created {

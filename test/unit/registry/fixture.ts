@@ -13,7 +13,7 @@ import type {
 } from '@baton/shared/core/registry/messages'
 import {
   type FoundedRegistry,
-  type Member,
+  type RegisteredNode,
   type Registry,
   type RegistryState,
   type StoredGrant,
@@ -39,7 +39,7 @@ import type {
 } from '@baton/shared/ids'
 import type { OrderView } from '@baton/shared/protocol/registry-view'
 import { expect } from 'vitest'
-import { MEMBER_KEYS } from '../../support/samples/majority-members.ts'
+import { ARBITER_KEYS } from '../../support/samples/arbiter-nodes.ts'
 
 export const NETWORK = 'testnet' as NetworkId
 export const CLUSTER = 'c1' as ClusterId
@@ -56,12 +56,12 @@ export const POLICY: ClusterPolicy = {
   syncReplicas: 1,
 }
 
-export function member(node: NodeId, overrides: Partial<Member> = {}): Member {
+export function registeredNode(node: NodeId, overrides: Partial<RegisteredNode> = {}): RegisteredNode {
   return {
     node,
     site: 'x' as SiteId,
     certificate: `certificate.of.${node}` as Jws,
-    key: MEMBER_KEYS.get(node)?.publicKey ?? (`key-of-${node}` as PublicKey),
+    key: ARBITER_KEYS.get(node)?.publicKey ?? (`key-of-${node}` as PublicKey),
     expiresAt: 9_999_999_999_999 as UnixMs,
     peerAddress: `${node}:1`,
     apiAddress: `${node}:2`,
@@ -106,10 +106,14 @@ export class RegistryUnderTest {
   }
 
   /** Registers a node with a new session. */
-  register(node: NodeId, overrides: Partial<Member> = {}): RegistryStep {
+  register(node: NodeId, overrides: Partial<RegisteredNode> = {}): RegistryStep {
     this.sessions += 1
     const session = `session-${this.sessions}`
-    const seen = this.send({ kind: 'memberSeen', member: member(node, overrides), nonce: `challenge-${session}` })
+    const seen = this.send({
+      kind: 'memberSeen',
+      member: registeredNode(node, overrides),
+      nonce: `challenge-${session}`,
+    })
     this.send({ kind: 'sessionOpened', node, session })
     return seen
   }

@@ -1,8 +1,8 @@
 import type { NodeId, PublicKey } from '@baton/shared/ids'
 import { expect, test } from 'vitest'
-import { A, B, C, foundedCluster, member, POLICY, type RegistryUnderTest } from './fixture.ts'
+import { A, B, C, foundedCluster, POLICY, type RegistryUnderTest, registeredNode } from './fixture.ts'
 
-const revoke = (cluster: RegistryUnderTest, node: NodeId, key = member(node).key) =>
+const revoke = (cluster: RegistryUnderTest, node: NodeId, key = registeredNode(node).key) =>
   cluster.send({ kind: 'revoked', id: `revoked-${node}`, node, key, by: 'the owner of c1', why: 'its host was stolen' })
 
 test('[ID8] a revoked node of the sync set gets no grant, whatever its evidence', () => {

@@ -8,20 +8,20 @@ import {
   CLUSTER,
   D,
   foundedCluster,
-  member,
   NETWORK,
   outcomeOf,
   POLICY,
   REQUEST,
   RegistryUnderTest,
+  registeredNode,
   token,
 } from './fixture.ts'
 
 const reference = foundedCluster()
 const INPUTS: { readonly [Name in RegistryInput['kind']]: Extract<RegistryInput, { kind: Name }> } = {
   create: { kind: 'create', network: NETWORK, cluster: CLUSTER, founder: A, policy: POLICY },
-  memberSeen: { kind: 'memberSeen', member: member(B), nonce: 'n' },
-  revoked: { kind: 'revoked', id: 'r-1', node: B, key: member(B).key, by: 'the owner', why: 'a test' },
+  memberSeen: { kind: 'memberSeen', member: registeredNode(B), nonce: 'n' },
+  revoked: { kind: 'revoked', id: 'r-1', node: B, key: registeredNode(B).key, by: 'the owner', why: 'a test' },
   sessionOpened: { kind: 'sessionOpened', node: B, session: 's' },
   sessionClosed: { kind: 'sessionClosed', node: B, session: 's' },
   report: {

@@ -48,7 +48,7 @@ async function mastersListed(): Promise<readonly string[]> {
   return table.value.masters.map(({ node }) => node)
 }
 
-async function membersOf(cluster: ClusterId): Promise<readonly string[]> {
+async function nodesOf(cluster: ClusterId): Promise<readonly string[]> {
   const { state } = await (await get(clusterUrl(cluster))).json<{ state: { members: { node: string }[] } }>()
   return state.members.map(({ node }) => node)
 }
@@ -95,13 +95,13 @@ test('[RG11, ID5] a corrupted answer to a new challenge is refused with a code, 
   const sound = await challenged()
   sound.node.send({ t: 'hello', certificate: sound.certificate.statement, proof: sound.proof.statement })
   expect(await ended(sound.node)).toBeNull()
-  expect(await membersOf(GREETED)).toContain(sound.node.node)
+  expect(await nodesOf(GREETED)).toContain(sound.node.node)
   sound.node.disconnect()
   let before: Awaited<ReturnType<typeof durable>> | null = null
   const half = fc.constantFrom('certificate', 'proof')
   const property = fc.asyncProperty(half, way, mutations, async (what, how, changes) => {
     before ??= await settled(GREETED)
-    const members = await membersOf(GREETED)
+    const nodes = await nodesOf(GREETED)
     const { node, challenge, certificate, proof } = await challenged()
     const said = { t: 'hello', certificate: certificate.statement, proof: proof.statement }
     const frame = (statement: Jws) => ({ ...said, [what]: statement })
@@ -115,7 +115,7 @@ test('[RG11, ID5] a corrupted answer to a new challenge is refused with a code, 
       return
     }
     expectCode(code, text)
-    expect(await membersOf(GREETED), text).toEqual(members)
+    expect(await nodesOf(GREETED), text).toEqual(nodes)
     expect(await durable(GREETED), text).toEqual(before)
   })
   await fc.assert(property, { seed: seedOr(1), numRuns: RUNS })

@@ -4,10 +4,10 @@ import { assembleGrant } from '@baton/shared/crypto/majority-grant'
 import type { Jws, NodeId, Token } from '@baton/shared/ids'
 import { forge } from '../../support/spoiling/forge.ts'
 import { exchangeLeaves, type Mutation, mutateText, mutateTree } from '../../support/spoiling/mutations.ts'
-import { type Members, TWO } from '../majority-fixture.ts'
-import { keyOf, MEMBERS, NETWORK, OWN_ARBITER } from '../network.ts'
+import { type ArbiterNodes, TWO } from '../majority-fixture.ts'
+import { ARBITER_NODES, keyOf, NETWORK, OWN_ARBITER } from '../network.ts'
 
-const [A, B] = MEMBERS as [NodeId, NodeId, NodeId]
+const [A, B] = ARBITER_NODES as [NodeId, NodeId, NodeId]
 
 /** Registry fields outside the grant. They are not signed. */
 const STANDING = {
@@ -52,15 +52,15 @@ interface Told {
 
 /** The next epoch that the arbiter nodes decide after the one that the control plane shows. @param before how many epochs earlier it was decided */
 export async function nextValue(
-  members: Members,
+  nodes: ArbiterNodes,
   { generation, epoch }: Token,
   before = 0,
 ): Promise<{ registry: Told; proof: Jws }> {
   // A majority may have signed the highest possible epoch.
   const isLast = epoch === Number.MAX_SAFE_INTEGER
   const after = isLast ? { generation: generation + 1, epoch: 0 } : { generation, epoch: Math.max(0, epoch - before) }
-  members.switchTo(members.registry.master === A ? B : A, after as Token)
-  const { registry, proof } = JSON.parse(await members.value())
+  nodes.switchTo(nodes.registry.master === A ? B : A, after as Token)
+  const { registry, proof } = JSON.parse(await nodes.value())
   return { registry: { ...registry, ...STANDING }, proof }
 }
 
@@ -92,12 +92,12 @@ export const TELLS = [
 ] as const
 
 export async function spoiltMirror(
-  members: Members,
+  nodes: ArbiterNodes,
   known: Token,
   how: (typeof TELLS)[number],
   changes: readonly Mutation[],
 ): Promise<string> {
-  const { registry, proof } = await nextValue(members, known, how === 'older' ? 2 : 0)
+  const { registry, proof } = await nextValue(nodes, known, how === 'older' ? 2 : 0)
   const { members: listed, syncSet } = registry
   const unsigned = { ...STANDING, members: listed, syncSet }
   const sound = { t: 'mirror', value: JSON.stringify({ registry, proof }), events: EVENTS }
@@ -129,7 +129,7 @@ export async function spoiltMirror(
     case 'older':
       return JSON.stringify(sound)
     case 'stranger':
-      return withValue(JSON.stringify({ registry, proof: await members.proof(TWO, {}, await strangers()) }))
+      return withValue(JSON.stringify({ registry, proof: await nodes.proof(TWO, {}, await strangers()) }))
     case 'events':
       return JSON.stringify({ ...sound, events: exchangeLeaves(EVENTS, changes) })
   }

@@ -15,8 +15,8 @@ import { seedOr } from '../../checks/seed.ts'
 import { forge, payloadIn } from '../../support/spoiling/forge.ts'
 import { exchangeLeaves, type Mutation, mutateText, mutateTree, mutations } from '../../support/spoiling/mutations.ts'
 import { eventually } from '../eventually.ts'
-import { Members } from '../majority-fixture.ts'
-import { keyOf, MEMBERS, OWN_ARBITER, testGenesis } from '../network.ts'
+import { ArbiterNodes } from '../majority-fixture.ts'
+import { ARBITER_NODES, keyOf, OWN_ARBITER, testGenesis } from '../network.ts'
 import { act, bearer, OPERATION_BODIES, operatorToken } from '../operator-client.ts'
 import { clusterUrl, get, TestNode } from '../test-node.ts'
 import { EVENTS, nested, nextValue, OUTCOMES, spoiltMirror, TELLS } from './mirror-samples.ts'
@@ -25,31 +25,32 @@ import { expectCode, expectNoErrors, refusalsOf } from './spoilt.ts'
 
 const RUNS = 30
 const GENESIS = await testGenesis()
-const [A, B] = MEMBERS as [NodeId, NodeId, NodeId]
+const [A, B] = ARBITER_NODES as [NodeId, NodeId, NodeId]
 
 expectNoErrors()
-const members = new Members()
-let member: TestNode
+const nodes = new ArbiterNodes()
+let registered: TestNode
 
-beforeAll(() => members.found())
+beforeAll(() => nodes.found())
 beforeEach(async () => {
-  member = await TestNode.online(OWN_ARBITER, 'a')
+  registered = await TestNode.online(OWN_ARBITER, 'a')
   await mirrored()
 })
-afterEach(() => member.disconnect())
+afterEach(() => registered.disconnect())
 
 /** Sends a valid value, which the control plane accepts. */
 async function mirrored(events: readonly RegistryEvent[] = []): Promise<void> {
-  const value = member.state === null ? await members.value() : JSON.stringify(await nextValue(members, member.known))
-  const { generation, epoch, master } = members.registry
-  member.send({ t: 'mirror', value, events })
+  const value =
+    registered.state === null ? await nodes.value() : JSON.stringify(await nextValue(nodes, registered.known))
+  const { generation, epoch, master } = nodes.registry
+  registered.send({ t: 'mirror', value, events })
   expect(await shown()).toMatchObject({ generation, epoch, master })
-  expect(refusalsOf(member)).toEqual([])
+  expect(refusalsOf(registered)).toEqual([])
 }
 
 /** The mirrored state after everything sent before has been handled: a request always gets an answer, here a refusal. */
 async function shown(): Promise<RegistryView> {
-  const { state } = await member.ask({ t: 'confirm', token: { generation: 0, epoch: 1 } as never })
+  const { state } = await registered.ask({ t: 'confirm', token: { generation: 0, epoch: 1 } as never })
   if (state === null) throw new Error('nothing is mirrored')
   return state
 }
@@ -82,7 +83,7 @@ function bodyOf(name: OperatorAction['act']): object {
 /** An operation that waits for the answer of an arbiter node, and the request that the node has received. */
 async function asked() {
   const answer = act(OWN_ARBITER, 'resume')
-  const { request } = await member.take('ask')
+  const { request } = await registered.take('ask')
   return { answer, request }
 }
 
@@ -105,12 +106,16 @@ test('[RG11, MJ1] evidence that could not be read back is refused with its frame
   ]) {
     const { answer, request } = await asked()
     const known = await shown()
-    member.inbox = []
-    member.send({ t: 'mirror', value: JSON.stringify(await nextValue(members, member.known)), events: told(evidence) })
-    member.send({ t: 'asked', request, outcome: { ok: true }, events: told(evidence) })
+    registered.inbox = []
+    registered.send({
+      t: 'mirror',
+      value: JSON.stringify(await nextValue(nodes, registered.known)),
+      events: told(evidence),
+    })
+    registered.send({ t: 'asked', request, outcome: { ok: true }, events: told(evidence) })
     expect(await shown()).toEqual(known)
-    expect(refusalsOf(member)).toEqual(['BAD_REQUEST', 'BAD_REQUEST'])
-    member.send({ t: 'asked', request, outcome: { ok: true }, events: [] })
+    expect(refusalsOf(registered)).toEqual(['BAD_REQUEST', 'BAD_REQUEST'])
+    registered.send({ t: 'asked', request, outcome: { ok: true }, events: [] })
     expect((await answer).status).toBe(200)
   }
   expect((await get(clusterUrl(OWN_ARBITER, '/events?after=0&limit=200'), await viewer())).status).toBe(200)
@@ -121,12 +126,12 @@ test('[RG11, MJ1] a corrupted value is either refused with a code or covered by 
   const [how, acts] = [fc.constantFrom(...TELLS), fc.constantFrom(...OPERATION_NAMES)]
   const property = fc.asyncProperty(how, mutations, acts, async (way, changes, name) => {
     before ??= await settled(OWN_ARBITER)
-    const known = member.known
-    const text = await spoiltMirror(members, known, way, changes)
-    member.inbox = []
-    member.sendRaw(text)
+    const known = registered.known
+    const text = await spoiltMirror(nodes, known, way, changes)
+    registered.inbox = []
+    registered.sendRaw(text)
     const now = await shown()
-    const refused = refusalsOf(member)
+    const refused = refusalsOf(registered)
     const parsed = parseToAuthority(text)
     if (!parsed.ok) expect(refused).toEqual([parsed.code])
     if (way === 'stranger') expect(refused).toEqual(['STATEMENT_INVALID'])
@@ -159,7 +164,7 @@ test('[RG11, MJ1, ID7] a corrupted answer of an arbiter node is passed on if it 
   }
   for (const outcome of OUTCOMES) {
     const { answer, request } = await asked()
-    member.send({ t: 'asked', request, outcome, events: EVENTS })
+    registered.send({ t: 'asked', request, outcome, events: EVENTS })
     await expectAnswer(answer, outcome, 'sound')
   }
   const before = await settled(OWN_ARBITER)
@@ -171,17 +176,17 @@ test('[RG11, MJ1, ID7] a corrupted answer of an arbiter node is passed on if it 
     const elsewhere = { ...sound, request: way === 'another' ? request + 1 : request }
     const spoilt = way === 'tree' ? mutateTree(sound, changes) : { ...elsewhere, ...Object(said) }
     const text = way === 'text' ? mutateText(JSON.stringify(sound), changes) : (JSON.stringify(spoilt) ?? '')
-    member.inbox = []
-    member.sendRaw(text)
+    registered.inbox = []
+    registered.sendRaw(text)
     await shown()
     const parsed = parseToAuthority(text)
-    const refused = refusalsOf(member)
+    const refused = refusalsOf(registered)
     if (!parsed.ok) expect(refused).toEqual([parsed.code])
     for (const code of refused) expectCode(code, text)
     const fits = parsed.ok && parsed.value.t === 'asked' && parsed.value.request === request && refused.length === 0
     const heard = fits ? parsed.value : null
     const other = OUTCOMES[outcome.ok ? 1 : 0]
-    if (heard === null) member.send({ ...sound, outcome: other, events: [] })
+    if (heard === null) registered.send({ ...sound, outcome: other, events: [] })
     await expectAnswer(answer, heard?.outcome ?? other, text)
     expect(await durable(OWN_ARBITER), text).toEqual(before)
   })
@@ -190,7 +195,7 @@ test('[RG11, MJ1, ID7] a corrupted answer of an arbiter node is passed on if it 
 
 /** No arbiter node is connected that could be asked. */
 async function leave(): Promise<void> {
-  member.disconnect()
+  registered.disconnect()
   await eventually(async () => {
     const { heard } = await (await get(clusterUrl(OWN_ARBITER))).json<{ heard: { node: string; session: string }[] }>()
     if (heard.some(({ session }) => session === 'open')) throw new Error(JSON.stringify(heard))

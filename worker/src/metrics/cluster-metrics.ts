@@ -22,7 +22,7 @@ export const CLUSTER_METRICS: Readonly<Record<string, { readonly help: string; r
     help: 'Number of nodes by the state of their session',
     read: ({ heard }) =>
       (['open', 'closed', 'none'] as const).map((session) => {
-        return { value: heard.filter((member) => member.session === session).length, labels: { session } }
+        return { value: heard.filter((registered) => registered.session === session).length, labels: { session } }
       }),
   },
   baton_cluster_master_heard_seconds: {

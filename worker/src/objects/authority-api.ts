@@ -30,7 +30,7 @@ export type RequestAnswer =
     }
 
 /** A node as the authority currently hears it. A hint, kept in memory. */
-export interface HeardMember {
+export interface HeardNode {
   readonly node: NodeId
   readonly site: SiteId
   readonly session: 'open' | 'closed' | 'none'
@@ -42,7 +42,7 @@ export interface ClusterStatus {
   readonly cluster: ClusterId
   /** Null until the founder has registered. */
   readonly state: RegistryView | null
-  readonly heard: readonly HeardMember[]
+  readonly heard: readonly HeardNode[]
 }
 
 /** A call that needs an operator role, with the result of the Worker's check (ID7). */
@@ -106,7 +106,7 @@ export interface RenewalAnswer {
 }
 
 /** A node with the contents of its certificate and its connection to the authority. */
-export interface KnownNode extends HeardMember {
+export interface KnownNode extends HeardNode {
   readonly cluster: ClusterId
   readonly key: PublicKey
   readonly peerAddress: string

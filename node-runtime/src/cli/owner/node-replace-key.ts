@@ -1,8 +1,8 @@
 /** `baton node replace-key` (MJ1): the owner gives an arbiter node a new key. */
 
+import { arbiterKeyProblem, keysOfArbiterNode } from '@baton/shared/crypto/arbiter-keys'
 import { knownKeys, type Trust } from '@baton/shared/crypto/authority-keys'
-import { keysOfMember, memberKeyProblem } from '@baton/shared/crypto/member-keys'
-import type { MemberKey } from '@baton/shared/crypto/statement-types'
+import type { ArbiterKey } from '@baton/shared/crypto/statement-types'
 import { BatonError } from '@baton/shared/errors'
 import type { Genesis } from '@baton/shared/genesis'
 import { clusterOf } from '@baton/shared/genesis-schema'
@@ -30,8 +30,8 @@ export async function nodeReplaceKey(name: string, options: ReplaceKeyOptions): 
   const trust = await trustOf(genesis, authorityUrl, ownerChanges)
   checkIsArbiter(trust, cluster, node)
   checkFree(trust, key)
-  const keys = keysOfMember(trust, cluster, node)
-  const payload: MemberKey = {
+  const keys = keysOfArbiterNode(trust, cluster, node)
+  const payload: ArbiterKey = {
     network: genesis.network,
     cluster,
     node,
@@ -41,7 +41,7 @@ export async function nodeReplaceKey(name: string, options: ReplaceKeyOptions): 
     reason: options.reason,
     issuedAt: Date.now() as UnixMs,
   }
-  const problem = memberKeyProblem(trust, payload)
+  const problem = arbiterKeyProblem(trust, payload)
   if (problem !== null) throw new BatonError('BAD_REQUEST', problem)
   const notice = { kind: 'memberKey', payload } as const
   const may = await mayEnd(options, async () => {
@@ -76,7 +76,7 @@ function checkIsArbiter(trust: Trust, cluster: ClusterId, node: NodeId): void {
       },
     )
   }
-  if (keysOfMember(trust, cluster, node).length > 0) return
+  if (keysOfArbiterNode(trust, cluster, node).length > 0) return
   const names = owned.arbiter.members.map((each) => each.node).join(', ')
   throw new BatonError('BAD_REQUEST', `${node} is not an arbiter node of ${cluster}: ${names}`, {
     remedy:

@@ -1,6 +1,7 @@
 /** `baton node send`: sends notices that an owner has signed on an offline machine to the control plane (ID1, ID8). */
+
+import { withArbiterKeys } from '@baton/shared/crypto/arbiter-keys'
 import type { Trust } from '@baton/shared/crypto/authority-keys'
-import { withMemberKeys } from '@baton/shared/crypto/member-keys'
 import { type Notice, verifyNotice } from '@baton/shared/crypto/notices'
 import { withOwnerKeys } from '@baton/shared/crypto/owner-keys'
 import { type OwnerRotation, STATEMENT_TYPES } from '@baton/shared/crypto/statement-types'
@@ -70,7 +71,7 @@ async function endings(
     const final = await verifiedIn(file, trust, statement)
     // The next line may be signed by a key that this one introduces.
     if (final.kind === 'ownerRotation') trust = withOwnerKeys(trust, [final.payload])
-    if (final.kind === 'memberKey') trust = withMemberKeys(trust, [final.payload])
+    if (final.kind === 'memberKey') trust = withArbiterKeys(trust, [final.payload])
     const { cluster } = final.payload
     clusters.push(cluster)
     if (known.statements.includes(statement)) ends.push(`already sent: ${final.kind} of the owner of ${cluster}`)

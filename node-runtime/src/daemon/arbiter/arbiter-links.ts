@@ -1,6 +1,7 @@
 /** Decides which links are with other arbiter nodes (MJ1), by the names in genesis and the newest keys that the owner has announced. */
+
+import { presentKey } from '@baton/shared/crypto/arbiter-keys'
 import type { Trust } from '@baton/shared/crypto/authority-keys'
-import { presentKey } from '@baton/shared/crypto/member-keys'
 import type { ClusterId, NodeId, PublicKey } from '@baton/shared/ids'
 import type { Log } from '@baton/shared/ports/log'
 import type { LinkedPeer } from '@baton/shared/ports/peer-links'

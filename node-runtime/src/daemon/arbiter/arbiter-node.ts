@@ -6,11 +6,11 @@ import type { ArbiterEvent, ArbiterMessage, ArbiterSend } from '@baton/shared/co
 import type { Accepted, ArbiterConfig, RegisterValue } from '@baton/shared/core/arbiter/types'
 import type { NodeInput } from '@baton/shared/core/node/io'
 import type { OperatorInput, Outcome, RegistryInput, RequestRef } from '@baton/shared/core/registry/messages'
-import type { Member } from '@baton/shared/core/registry/types'
+import type { RegisteredNode } from '@baton/shared/core/registry/types'
 import { peekGrant } from '@baton/shared/crypto/credential'
 import type { Revocations } from '@baton/shared/crypto/notices'
 import { verifyRegisterValue } from '@baton/shared/crypto/register-value'
-import { revokedInputs } from '@baton/shared/crypto/revoked-members'
+import { revokedInputs } from '@baton/shared/crypto/revoked-nodes'
 import type { Claim, Mastership, Resignation } from '@baton/shared/crypto/statement-types'
 import { peekStatement, signStatement, verifyStatement } from '@baton/shared/crypto/statements'
 import { BatonError, type ErrorCode } from '@baton/shared/errors'
@@ -39,7 +39,7 @@ export interface ArbiterNodePorts extends VoteParts, Pick<ArbiterDriverPorts, 'c
   /** Identifies this process, and no other before or after it. */
   readonly life: string
   /** This node as it is now: its certificate is renewed while it runs. */
-  readonly self: () => Member
+  readonly self: () => RegisteredNode
   /** ID8: the revocations that this node knows. */
   readonly revocations: Pick<Revocations, 'of' | 'ofOperator'>
   /** The mastership of this cluster, by the highest grant that this node has verified. */
@@ -79,7 +79,7 @@ export class ArbiterNode implements Arbiter, ArbiterNodeHandler {
     this.#links = new ArbiterLinks({
       ...ports,
       cluster: ports.config.cluster,
-      own: ports.config.member,
+      own: ports.config.self,
       changed: (peer, up) => {
         this.#driver.feed({ kind: 'link', peer, up })
         if (!up) ports.enqueue({ kind: 'sessionClosed', node: peer })
@@ -164,7 +164,7 @@ export class ArbiterNode implements Arbiter, ArbiterNodeHandler {
     const { refused, config } = this.#ports
     if (!this.#links.has(from)) {
       // A message of an arbiter node whose link has closed since is dropped without a report.
-      if (!config.members.includes(from))
+      if (!config.nodes.includes(from))
         refused(from, 'PEER_UNEXPECTED', `it is not an arbiter node of ${config.cluster}`)
       return undefined
     }
@@ -195,8 +195,8 @@ export class ArbiterNode implements Arbiter, ArbiterNodeHandler {
   report: Arbiter['report'] = (message) => {
     const { t: _, ...report } = message
     const member = this.#ports.self()
-    if (member.certificate !== this.#driver.state.config.member.certificate)
-      this.#driver.feed({ kind: 'member', member })
+    if (member.certificate !== this.#driver.state.config.self.certificate)
+      this.#driver.feed({ kind: 'self', self: member })
     this.#enforce()
     this.#showProven()
     this.#driver.feed({ kind: 'report', report })
@@ -273,7 +273,7 @@ export class ArbiterNode implements Arbiter, ArbiterNodeHandler {
   }
 
   get #node(): NodeId {
-    return this.#driver.state.config.member.node
+    return this.#driver.state.config.self.node
   }
 
   #ask(ask: RegistryInput): void {
@@ -283,7 +283,7 @@ export class ArbiterNode implements Arbiter, ArbiterNodeHandler {
   #perform(send: ArbiterSend): void {
     const { send: tell, enqueue, privateKey } = this.#ports
     switch (send.kind) {
-      case 'member':
+      case 'peer':
         tell(send.to, { t: 'arbiter', message: writeArbiterMessage(send.message) })
         return
       case 'accepted':

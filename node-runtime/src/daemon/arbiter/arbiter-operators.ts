@@ -67,7 +67,7 @@ export class ArbiterOperators implements OperatorService {
     const nodes = decided === null ? [] : [...decided.value.registry.members.values()].sort(byName)
     const heard = nodes.map(({ node, site }) => {
       const report = hearing.reports.get(node)
-      const session = node === config.member.node ? 'open' : (hearing.links.get(node)?.state ?? 'none')
+      const session = node === config.self.node ? 'open' : (hearing.links.get(node)?.state ?? 'none')
       const reportAgeMs = report === undefined ? null : Math.round(clock.now() - report.at)
       return { node, site, session, reportAgeMs } as const
     })
@@ -120,8 +120,8 @@ export class ArbiterOperators implements OperatorService {
         'UNREACHABLE',
         `this node does not know the registry of ${cluster} yet: it is created once all arbiter nodes reach each other`,
       )
-    const told = new Map([[config.member.node, toldHearing(hearing, context.now)]])
-    return hearTogether(decided.value.registry, told, config.members, context).state
+    const told = new Map([[config.self.node, toldHearing(hearing, context.now)]])
+    return hearTogether(decided.value.registry, told, config.nodes, context).state
   }
 
   #context(): RegistryContext {

@@ -3,9 +3,9 @@ import { randomBytes } from 'node:crypto'
 import type { ArbiterEvent } from '@baton/shared/core/arbiter/messages'
 import type { NodeInput } from '@baton/shared/core/node/io'
 import type { NodeState } from '@baton/shared/core/node/state'
-import type { Member } from '@baton/shared/core/registry/types'
+import type { RegisteredNode } from '@baton/shared/core/registry/types'
+import { keysOfArbiterNode } from '@baton/shared/crypto/arbiter-keys'
 import type { Trust } from '@baton/shared/crypto/authority-keys'
-import { keysOfMember } from '@baton/shared/crypto/member-keys'
 import { BatonError, type ErrorCode } from '@baton/shared/errors'
 import { clusterOf } from '@baton/shared/genesis-schema'
 import type { ClusterId, NodeId, PublicKey } from '@baton/shared/ids'
@@ -61,7 +61,7 @@ export function openArbiterNode(parts: ArbiterNodeParts): ArbiterNode | null {
     onCommit: (ms) => metrics.observe('baton_commit_seconds', ms / 1_000),
   })
   bindSeat(store, config)
-  const self = (): Member => {
+  const self = (): RegisteredNode => {
     const { certificate, expiresAt } = membership
     const { node, site, priority, noFailover, advertise } = config
     const said = { peerAddress: advertise.peer, apiAddress: advertise.api, priority, noFailover }
@@ -75,7 +75,7 @@ export function openArbiterNode(parts: ArbiterNodeParts): ArbiterNode | null {
     ...parts,
     trust,
     revocations,
-    config: { member: self(), network, cluster: config.cluster, founder, policy, members: names },
+    config: { self: self(), network, cluster: config.cluster, founder, policy, nodes: names },
     life: `${config.node}/${randomBytes(12).toString('base64url')}`,
     self,
     mastership: () => parts.state().masterships.get(config.cluster),
@@ -95,7 +95,7 @@ export function openArbiterNode(parts: ArbiterNodeParts): ArbiterNode | null {
 }
 
 function checkArbiterNode(trust: Trust, cluster: ClusterId, node: NodeId, key: PublicKey): void {
-  const keys = keysOfMember(trust, cluster, node)
+  const keys = keysOfArbiterNode(trust, cluster, node)
   if (keys.at(-1) === key) return
   const said = `this node cannot be an arbiter node of ${cluster}`
   if (keys.length === 0) {

@@ -5,8 +5,8 @@ import type { NodeId } from '@baton/shared/ids'
 
 export function whyNotUp(state: ArbiterState, isReplaced: boolean, isLinked: (node: NodeId) => boolean): string {
   const { standing, seat, config } = state
-  const { cluster, member } = config
-  const others = config.members.filter((node) => node !== member.node)
+  const { cluster, self: member } = config
+  const others = config.nodes.filter((node) => node !== member.node)
   if (isReplaced) {
     return `the owner of ${cluster} has replaced the key of ${member.node}, so this process cannot vote: install the new key here, or stop this node`
   }

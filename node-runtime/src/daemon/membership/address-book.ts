@@ -7,7 +7,7 @@ import type { ClusterId, NodeId } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import type { PeerAddress } from '@baton/shared/ports/peer-links'
 import type { Roster } from '@baton/shared/protocol/peer'
-import type { MemberView } from '@baton/shared/protocol/registry-view'
+import type { NodeView } from '@baton/shared/protocol/registry-view'
 
 export interface AddressBookPorts {
   readonly self: NodeId
@@ -49,7 +49,7 @@ export class AddressBook {
     return changed
   }
 
-  learnClusterNodes(nodes: readonly MemberView[]): boolean {
+  learnClusterNodes(nodes: readonly NodeView[]): boolean {
     const { cluster } = this.#ports
     return this.learn(
       cluster,

@@ -10,7 +10,7 @@ import type { ClusterId, Jws, NodeId, UnixMs } from '@baton/shared/ids'
 import type { Log } from '@baton/shared/ports/log'
 import type { LinkedPeer, RefusedLink } from '@baton/shared/ports/peer-links'
 import type { Roster } from '@baton/shared/protocol/peer'
-import type { MemberView } from '@baton/shared/protocol/registry-view'
+import type { NodeView } from '@baton/shared/protocol/registry-view'
 import type { Result } from '@baton/shared/result'
 import type { Objection } from '../../adapters/peer-links/admission.ts'
 import type { TlsLinks } from '../../adapters/peer-links.ts'
@@ -212,7 +212,7 @@ export class Membership {
   }
 
   /** Takes the nodes of this cluster from the registry, which has those that joined after the configuration was written. */
-  async onClusterNodes(nodes: readonly MemberView[]): Promise<void> {
+  async onClusterNodes(nodes: readonly NodeView[]): Promise<void> {
     const { cluster } = this.#ports.config
     let proven = false
     for (const { node, certificate } of nodes) {

@@ -25,7 +25,7 @@ export function highestBallot(ballots: Iterable<Ballot | null>): Ballot | null {
   return highest
 }
 
-/** The number of nodes that is more than half of `members`. */
-export function majorityOf(members: readonly NodeId[]): number {
-  return Math.floor(members.length / 2) + 1
+/** The number of nodes that is more than half of `nodes`. */
+export function majorityOf(nodes: readonly NodeId[]): number {
+  return Math.floor(nodes.length / 2) + 1
 }

@@ -24,12 +24,12 @@ export function keepSeat(step: CurrentStep, seat: Seat): void {
 }
 
 export function tell(step: CurrentStep, to: NodeId, message: ArbiterMessage): void {
-  step.send.push({ kind: 'member', to, message })
+  step.send.push({ kind: 'peer', to, message })
 }
 
 export function tellOthers(step: CurrentStep, message: ArbiterMessage): void {
-  const { member: me, members } = step.state.config
-  for (const member of members) if (member !== me.node) tell(step, member, message)
+  const { self: me, nodes } = step.state.config
+  for (const node of nodes) if (node !== me.node) tell(step, node, message)
 }
 
 /** Passes on the replies and events of the registry machine. Its other messages are for the sessions of an authority, and are dropped. */

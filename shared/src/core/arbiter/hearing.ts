@@ -8,9 +8,9 @@ import { registryStep } from '../registry/machine.ts'
 import type { RegistryContext, RegistryEvent, RegistryInput } from '../registry/messages.ts'
 import { type Acknowledged, type Created, type RegistryState, startAuthority } from '../registry/types.ts'
 import { majorityOf } from './ballot.ts'
-import type { MemberHearing, ToldHearing } from './types.ts'
+import type { ArbiterHearing, ToldHearing } from './types.ts'
 
-export function toldHearing(hearing: MemberHearing, now: Instant): ToldHearing {
+export function toldHearing(hearing: ArbiterHearing, now: Instant): ToldHearing {
   const ageMs = (at: Instant) => Math.max(0, Math.floor(now - at))
   const { foreignSilence: foreign } = hearing
   return {
@@ -37,11 +37,11 @@ type Reports = RegistryState['hearing']['reports']
 export function hearTogether(
   registry: Created,
   told: Told,
-  members: readonly NodeId[],
+  nodes: readonly NodeId[],
   context: RegistryContext,
 ): { readonly state: RegistryState; readonly events: readonly RegistryEvent[] } {
   const at = (ageMs: number) => (context.now - ageMs) as Instant
-  let state = startAuthority(registry, at(listeningMs(told, members)))
+  let state = startAuthority(registry, at(listeningMs(told, nodes)))
   const events: RegistryEvent[] = []
   for (const node of registry.members.keys()) {
     for (const { ageMs, input } of heardOf(node, told)) {
@@ -73,9 +73,9 @@ export function standsStill({ registry }: RegistryState): boolean {
 }
 
 /** How long a majority has been listening. An arbiter node that has just started has heard nothing yet, so its silence must not count. */
-function listeningMs(told: Told, members: readonly NodeId[]): number {
+function listeningMs(told: Told, nodes: readonly NodeId[]): number {
   const longest = [...told.values()].map((hearing) => hearing.listeningMs).sort((a, b) => b - a)
-  return longest[Math.min(majorityOf(members), longest.length) - 1] ?? 0
+  return longest[Math.min(majorityOf(nodes), longest.length) - 1] ?? 0
 }
 
 /** All reports of a node, oldest first. */
@@ -92,7 +92,7 @@ interface Heard {
 /** The registry inputs for one node: its session, the reports of its newest process, and the closing of its links. */
 function heardOf(node: NodeId, told: Told): readonly Heard[] {
   const reports = reportsOf(node, told)
-  const links = [...told].filter(([member]) => member !== node).flatMap(([, { links }]) => links)
+  const links = [...told].filter(([other]) => other !== node).flatMap(([, { links }]) => links)
   const ofNode = links.filter((link) => link.node === node)
   // A node that has sent a promise is running.
   const open = told.has(node) || ofNode.some(({ state }) => state === 'open')

@@ -43,7 +43,7 @@ export function brokenInStep(before: ArbiterState, step: ArbiterStep): readonly 
   }
   const { proposal } = after
   if (proposal?.kind === 'accepting') {
-    must(proposal.needed >= majorityOf(after.config.members), 'a minority could decide')
+    must(proposal.needed >= majorityOf(after.config.nodes), 'a minority could decide')
   }
   return broken
 }

@@ -22,11 +22,8 @@ export const NO_SEAT: Seat = { promised: null, accepted: null }
 
 /** The state of a process that starts at `startedAt` with the stored `seat`. `life` identifies the process. */
 export function startArbiter(config: ArbiterConfig, seat: Seat, life: string, startedAt: Instant): ArbiterState {
-  assert(config.members.includes(config.member.node), `MJ1: ${config.member.node} is not an arbiter node`)
-  assert(
-    config.members.length >= 3,
-    `MJ1: ${config.members.length} arbiter nodes cannot lose one, at least 3 are needed`,
-  )
+  assert(config.nodes.includes(config.self.node), `MJ1: ${config.self.node} is not an arbiter node`)
+  assert(config.nodes.length >= 3, `MJ1: ${config.nodes.length} arbiter nodes cannot lose one, at least 3 are needed`)
   return {
     config,
     life,
@@ -90,7 +87,7 @@ function handle(step: CurrentStep, input: ArbiterInput): void {
   switch (input.kind) {
     case 'message': {
       const { from, message } = input
-      if (!step.state.config.members.includes(from)) {
+      if (!step.state.config.nodes.includes(from)) {
         reject(step, { code: 'UNKNOWN_NODE', why: `${from} is not an arbiter node` })
         return
       }
@@ -127,10 +124,10 @@ function handle(step: CurrentStep, input: ArbiterInput): void {
       setState(step, { remembered: true })
       attend(step)
       return
-    case 'member': {
+    case 'self': {
       const { config } = step.state
-      assert(input.member.node === config.member.node, 'MJ1: the identity of this node must not change')
-      setState(step, { config: { ...config, member: input.member } })
+      assert(input.self.node === config.self.node, 'MJ1: the identity of this node must not change')
+      setState(step, { config: { ...config, self: input.self } })
       return
     }
     case 'timer':

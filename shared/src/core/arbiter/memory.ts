@@ -43,7 +43,7 @@ export function onMemory(step: CurrentStep, from: NodeId, { life, promised, acce
   const before = mayVote(step.state)
   const told = new Map(standing.told).set(from, memory)
   setState(step, { standing: { kind: 'asking', told } })
-  if (told.size >= config.members.length - 1) takeSeat(step, told)
+  if (told.size >= config.nodes.length - 1) takeSeat(step, told)
   // A majority has answered. Wait a little longer for the others: one of them may know what this disk and the first ones have lost.
   else if (!before && mayVote(step.state)) setTimer(step, 'recall', roundMs(config.policy))
 }
@@ -58,8 +58,8 @@ export function onRecallTimer(step: CurrentStep): void {
 /** Asks all nodes that have not answered this process yet. Continues when this node already has its vote. */
 export function askForMemory(step: CurrentStep): void {
   const { standing, config, toldBy, life } = step.state
-  for (const member of config.members) {
-    if (member !== config.member.node && !toldBy.has(member)) tell(step, member, { m: 'recall', life })
+  for (const node of config.nodes) {
+    if (node !== config.self.node && !toldBy.has(node)) tell(step, node, { m: 'recall', life })
   }
   if (standing.kind === 'asking' && !mayVote(step.state)) setTimer(step, 'recall', LIMITS.arbiterRecallMs)
 }
@@ -69,14 +69,14 @@ export function hasLostVotes({ seat, config, standing }: ArbiterState): boolean 
   if (seat.accepted === null) return true
   if (standing.kind !== 'asking') return false
   const known = [...standing.told.values()].flatMap(({ promised, accepted }) => [promised, accepted?.ballot ?? null])
-  return known.some((ballot) => ballot?.node === config.member.node && isAbove(ballot, seat.promised))
+  return known.some((ballot) => ballot?.node === config.self.node && isAbove(ballot, seat.promised))
 }
 
 /** Whether enough nodes have answered for this node to vote, unless its disk has lost something. */
 function mayVote(state: ArbiterState): boolean {
   const { standing, config } = state
   if (standing.kind !== 'asking' || hasLostVotes(state)) return false
-  return standing.told.size + 1 >= majorityOf(config.members)
+  return standing.told.size + 1 >= majorityOf(config.nodes)
 }
 
 function takeSeat(step: CurrentStep, told: ReadonlyMap<NodeId, Memory>): void {

@@ -1,7 +1,7 @@
 /** Inputs and outputs of the arbiter machine. */
 import type { Instant, Jws, NodeId, Version } from '../../ids.ts'
 import type { RegistryContext, RegistryEvent, RegistryInput, RegistrySend, Report } from '../registry/messages.ts'
-import type { ForeignSilence, Member } from '../registry/types.ts'
+import type { ForeignSilence, RegisteredNode } from '../registry/types.ts'
 import type { Step } from '../step.ts'
 import type { Ballot } from './ballot.ts'
 import type {
@@ -47,7 +47,7 @@ export type ArbiterInput =
   /** The node has stored `life`, the name of this process. So the first grant of the cluster may repeat it (EL5). */
   | { readonly kind: 'remembered' }
   /** This node's certificate or configuration has changed. */
-  | { readonly kind: 'member'; readonly member: Member }
+  | { readonly kind: 'self'; readonly self: RegisteredNode }
   | { readonly kind: 'timer'; readonly name: ArbiterTimer }
 
 /** Replaces the single stored row. */
@@ -57,7 +57,7 @@ export interface ArbiterWrite {
 }
 
 export type ArbiterSend =
-  | { readonly kind: 'member'; readonly to: NodeId; readonly message: ArbiterMessage }
+  | { readonly kind: 'peer'; readonly to: NodeId; readonly message: ArbiterMessage }
   /** The driver signs `sign`, unless it is null, and then sends `accepted` to `to`, which may be this node itself. */
   | { readonly kind: 'accepted'; readonly to: NodeId; readonly ballot: Ballot; readonly sign: GrantAtBallot | null }
   /** The registry's reply to a request of this node. Sent only after the resulting value is decided. */

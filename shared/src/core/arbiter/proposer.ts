@@ -52,7 +52,7 @@ function prepare(
   step: CurrentStep,
   about: { readonly ask: Ask; readonly attempt: number; readonly until: Instant },
 ): void {
-  const me = step.state.config.member.node
+  const me = step.state.config.self.node
   if (step.state.counter >= LIMITS.raisedNumber) {
     refuseAsk(step, about.ask, 'no higher ballot is possible: a faulty arbiter node has used up the numbers')
     done(step)
@@ -72,7 +72,7 @@ export function onPromise(step: CurrentStep, from: NodeId, message: Message<'pro
   const promises = new Map(proposal.promises).set(from, { accepted, hearing })
   const preparing = { ...proposal, promises }
   setState(step, { proposal: preparing })
-  const basis = basisOf(config.members, promises)
+  const basis = basisOf(config.nodes, promises)
   if (basis !== null) decide(step, preparing, basis)
 }
 
@@ -141,7 +141,7 @@ function propose(
   value: RegisterValue,
   { send, events }: Pick<RegistryStep, 'send' | 'events'>,
 ): void {
-  const founding = basis.needed > majorityOf(step.state.config.members)
+  const founding = basis.needed > majorityOf(step.state.config.nodes)
   const { ask, attempt, until, ballot } = proposal
   const accepting = { ask, attempt, until, ballot, value, needed: basis.needed, send, events }
   setState(step, { proposal: { ...accepting, kind: 'accepting', signatures: new Map() } })
@@ -151,14 +151,14 @@ function propose(
   const { promised } = step.state.seat
   if (promised !== null && compareBallots(ballot, promised) < 0) return
   accept(step, { ballot, value })
-  step.send.push({ kind: 'accepted', to: step.state.config.member.node, ballot, sign: whatToSign({ ballot, value }) })
+  step.send.push({ kind: 'accepted', to: step.state.config.self.node, ballot, sign: whatToSign({ ballot, value }) })
 }
 
 /** Runs the registry machine on the majority's value and on what the majority has heard. */
 function runRegistry(step: CurrentStep, { ask, promises }: In<'preparing'>, { value }: Accepted): RegistryStep {
   const { context } = step
   const told = new Map([...promises].map(([node, { hearing }]) => [node, hearing]))
-  const heard = hearTogether(value.registry, told, step.state.config.members, context)
+  const heard = hearTogether(value.registry, told, step.state.config.nodes, context)
   const taken: RegistryStep = ask === null ? unchanged(heard.state) : registryStep(heard.state, ask, context)
   return { ...taken, events: [...heard.events, ...taken.events] }
 }
@@ -167,8 +167,7 @@ function runRegistry(step: CurrentStep, { ask, promises }: In<'preparing'>, { va
 function foundingStep(step: CurrentStep, ask: Ask): RegistryStep | null {
   const { context } = step
   const { network, cluster, founder, policy } = step.state.config
-  if (step.state.config.member.node !== founder || ask?.kind !== 'memberSeen' || ask.member.node !== founder)
-    return null
+  if (step.state.config.self.node !== founder || ask?.kind !== 'memberSeen' || ask.member.node !== founder) return null
   const absent = startAuthority({ status: 'absent' }, context.now)
   const { proven } = step.state
   const first = registryStep(absent, { kind: 'create', network, cluster, founder, policy }, context)
@@ -228,7 +227,7 @@ export function onRefused(step: CurrentStep, from: NodeId, { ballot, promised }:
   if (answered && compareBallots(promised, ballot) <= 0) return
   const { ask, attempt, until } = proposal
   setState(step, { proposal: { kind: 'waiting', ask, attempt, until } })
-  const rank = config.members.indexOf(config.member.node) + 1
+  const rank = config.nodes.indexOf(config.self.node) + 1
   setTimer(step, 'proposal', (LIMITS.arbiterBackOffMs * rank * attempt) as Ms)
 }
 

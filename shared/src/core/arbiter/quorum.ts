@@ -16,13 +16,13 @@ export interface Basis {
  * Null while there are not enough promises. Once a majority has a value, promises without one do not count: such a node may have lost its disk, and
  * with it earlier promises. Until then the cluster is being founded, and *all* arbiter nodes must promise and accept.
  */
-export function basisOf(members: readonly NodeId[], promises: ReadonlyMap<NodeId, Promised>): Basis | null {
+export function basisOf(nodes: readonly NodeId[], promises: ReadonlyMap<NodeId, Promised>): Basis | null {
   const held = [...promises.values()].flatMap(({ accepted }) => (accepted === null ? [] : [accepted]))
-  const majority = majorityOf(members)
+  const majority = majorityOf(nodes)
   const founded = held.length >= majority
-  if (!founded && promises.size < members.length) return null
+  if (!founded && promises.size < nodes.length) return null
   let base: Accepted | null = null
   for (const accepted of held) if (isAbove(accepted.ballot, base?.ballot ?? null)) base = accepted
   const holders = held.filter(({ ballot }) => base !== null && compareBallots(ballot, base.ballot) === 0)
-  return { base, decided: holders.length >= majority, needed: founded ? majority : members.length }
+  return { base, decided: holders.length >= majority, needed: founded ? majority : nodes.length }
 }

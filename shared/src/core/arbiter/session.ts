@@ -3,9 +3,9 @@
 import type { NodeId, Version } from '../../ids.ts'
 import { LIMITS } from '../../limits.ts'
 import { acknowledge } from '../registry/eligibility/acknowledged.ts'
-import { sameMember } from '../registry/members/membership.ts'
 import type { Report } from '../registry/messages.ts'
-import type { Created, FoundedRegistry, Member } from '../registry/types.ts'
+import { sameRegistration } from '../registry/nodes/registration.ts'
+import type { Created, FoundedRegistry, RegisteredNode } from '../registry/types.ts'
 import { setState } from '../step.ts'
 import { majorityOf } from './ballot.ts'
 import type { CurrentStep } from './current-step.ts'
@@ -47,24 +47,25 @@ export function attend(step: CurrentStep): void {
   if (!up || proposal !== null || asks.length > 0) return
   const registry = decided?.value.registry
   const { founder } = config
-  const member = asRecorded(config.member, registry)
+  const self = asRecorded(config.self, registry)
   if (registry === undefined) {
     if (standing.kind === 'seated') onAsk(step, null)
-    else if (member.node === founder && remembered) onAsk(step, { kind: 'memberSeen', member, nonce: life })
+    else if (self.node === founder && remembered) onAsk(step, { kind: 'memberSeen', member: self, nonce: life })
     return
   }
-  const known = registry.members.get(member.node)
-  if (known === undefined || !sameMember(known, member)) onAsk(step, { kind: 'memberSeen', member, nonce: life })
+  const known = registry.members.get(self.node)
+  if (known === undefined || !sameRegistration(known, self))
+    onAsk(step, { kind: 'memberSeen', member: self, nonce: life })
   else if (isBehind(registry, proven)) onAsk(step, null)
-  else if (registry.status === 'founded' && registry.master === member.node && isAwaited(registry)) {
+  else if (registry.status === 'founded' && registry.master === self.node && isAwaited(registry)) {
     onAsk(step, { kind: 'tick' })
   }
 }
 
 /** ID8: keeps the mark of a revoked key, so that the node cannot remove it by registering again. */
-function asRecorded(member: Member, registry: Created | undefined): Member {
-  const known = registry?.members.get(member.node)
-  return known?.revoked === true && known.key === member.key ? { ...member, revoked: true } : member
+function asRecorded(self: RegisteredNode, registry: Created | undefined): RegisteredNode {
+  const known = registry?.members.get(self.node)
+  return known?.revoked === true && known.key === self.key ? { ...self, revoked: true } : self
 }
 
 /** Whether a tick may be needed, to end a pause or to start a planned switchover (RG10, EL8). */
@@ -73,14 +74,14 @@ function isAwaited({ pause, switchover }: FoundedRegistry): boolean {
 }
 
 function withinReach({ config, hearing, standing }: ArbiterState): boolean {
-  const linked = config.members.filter((member) => hearing.links.get(member)?.state === 'open')
-  return standing.kind !== 'asking' && linked.length + 1 >= majorityOf(config.members)
+  const linked = config.nodes.filter((node) => hearing.links.get(node)?.state === 'open')
+  return standing.kind !== 'asking' && linked.length + 1 >= majorityOf(config.nodes)
 }
 
 export function onOwnReport(step: CurrentStep, report: Report): void {
   const { config, life, decided, unheard } = step.state
-  hear(step, config.member.node, life, report)
-  const waiting = [...unheard, { report: report.report, by: [config.member.node] }]
+  hear(step, config.self.node, life, report)
+  const waiting = [...unheard, { report: report.report, by: [config.self.node] }]
   setState(step, { unheard: waiting.slice(-LIMITS.arbiterAsks) })
   tellOthers(step, { m: 'report', life, report, knows: decided?.ballot ?? null })
   attend(step)
@@ -111,7 +112,7 @@ export function onHeard(step: CurrentStep, from: NodeId, { life, report, knows }
   const waiting = state.unheard.find((each) => each.report === report)
   if (life !== state.life || waiting === undefined || waiting.by.includes(from)) return
   const by = [...waiting.by, from]
-  if (by.length < majorityOf(state.config.members)) {
+  if (by.length < majorityOf(state.config.nodes)) {
     setState(step, { unheard: state.unheard.map((each) => (each === waiting ? { report, by } : each)) })
     return
   }

@@ -1,10 +1,10 @@
-/** State of an arbiter node: its vote, what it has heard, and its proposal (MJ1). `member` in a name means such a node. */
+/** State of an arbiter node: its vote, what it has heard, and its proposal (MJ1). */
 
 import type { Credential, Grant } from '../../crypto/statement-types.ts'
 import type { ClusterPolicy } from '../../genesis.ts'
 import type { ClusterId, Instant, Jws, NetworkId, NodeId } from '../../ids.ts'
 import type { RegistryEvent, RegistryInput, RegistrySend, Report } from '../registry/messages.ts'
-import type { Acknowledged, Created, ForeignSilence, Member } from '../registry/types.ts'
+import type { Acknowledged, Created, ForeignSilence, RegisteredNode } from '../registry/types.ts'
 import type { Ballot } from './ballot.ts'
 
 /** The value on which the arbiter nodes agree: the complete registry of their cluster. */
@@ -51,7 +51,7 @@ export interface HeardOfNode {
 }
 
 /** What this process has heard. Kept in memory only, like the hearing of an authority (RG7). */
-export interface MemberHearing {
+export interface ArbiterHearing {
   readonly since: Instant
   readonly reports: ReadonlyMap<NodeId, HeardOfNode & { readonly at: Instant }>
   readonly links: ReadonlyMap<NodeId, { readonly state: 'open' | 'closed'; readonly at: Instant }>
@@ -108,13 +108,13 @@ export type Proposal =
 /** Fixed when the cluster is created. */
 export interface ArbiterConfig {
   /** This node, as described by its certificate and configuration. */
-  readonly member: Member
+  readonly self: RegisteredNode
   readonly network: NetworkId
   readonly cluster: ClusterId
   readonly founder: NodeId
   readonly policy: ClusterPolicy
   /** The arbiter nodes, this one included: at least three, sorted by name. */
-  readonly members: readonly NodeId[]
+  readonly nodes: readonly NodeId[]
 }
 
 export interface ArbiterState {
@@ -131,7 +131,7 @@ export interface ArbiterState {
   readonly decided: Accepted | null
   /** The highest proven grant of this cluster that this process has received. The disks of all arbiter nodes may have lost it. */
   readonly proven: ProvenGrant | null
-  readonly hearing: MemberHearing
+  readonly hearing: ArbiterHearing
   readonly proposal: Proposal | null
   readonly asks: readonly Ask[]
   /** Whether the session with the arbiter is up: this node may vote, and is linked to a majority including itself. */

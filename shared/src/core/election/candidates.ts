@@ -135,5 +135,5 @@ function mastersSite(state: ElectionState): SiteId | null {
 
 function siteOf(state: ElectionState, node: NodeId): SiteId | null {
   if (node === state.config.node) return state.config.site
-  return state.view?.members.find((member) => member.node === node)?.site ?? null
+  return state.view?.members.find((each) => each.node === node)?.site ?? null
 }

@@ -11,11 +11,11 @@ import { found } from './grants/granted.ts'
 import { claim } from './grants/granting.ts'
 import { tendSwitchover } from './grants/switchover.ts'
 import { switchover } from './grants/switchover-by-master.ts'
-import { create, seeMember } from './members/membership.ts'
-import { flushReports, hearForeignSilence, hearReport } from './members/reports.ts'
-import { revoke } from './members/revoke.ts'
-import { closeSession, openSession } from './members/sessions.ts'
 import type { RegistryContext, RegistryInput, RegistryStep } from './messages.ts'
+import { create, registerNode } from './nodes/registration.ts'
+import { flushReports, hearForeignSilence, hearReport } from './nodes/reports.ts'
+import { revoke } from './nodes/revoke.ts'
+import { closeSession, openSession } from './nodes/sessions.ts'
 import { operator } from './operators/operator.ts'
 import { directoryKnows, shown } from './operators/restore.ts'
 import { type Request, refuse, refuseRequest } from './refused-request.ts'
@@ -80,7 +80,7 @@ export const TRANSITIONS: {
   },
   founded: {
     create: nothing,
-    memberSeen: (state, input) => seeMember(state, input.member),
+    memberSeen: (state, input) => registerNode(state, input.member),
     revoked: revoke,
     sessionOpened: openSession,
     sessionClosed: closeSession,
@@ -153,7 +153,7 @@ function registerBeforeFounding(
   input: Input<'memberSeen'>,
   context: RegistryContext,
 ): RegistryStep {
-  const added = seeMember(state, input.member)
+  const added = registerNode(state, input.member)
   if (input.member.node !== state.registry.founder || added.rejected !== undefined) return added
   // RG8: the cluster may have had masters that a restored registry does not know.
   if (standstill(state.registry) !== null) return added

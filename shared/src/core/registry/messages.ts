@@ -19,7 +19,7 @@ import type {
 import type { EngineReport } from '../../protocol/engine-report.ts'
 import type { OrderView, SwitchoverView } from '../../protocol/registry-view.ts'
 import type { Moment, Step } from '../step.ts'
-import type { Acknowledged, Created, ForeignSilence, Member, RegistryState, StoredGrant } from './types.ts'
+import type { Acknowledged, Created, ForeignSilence, RegisteredNode, RegistryState, StoredGrant } from './types.ts'
 
 /** Where a reply goes: the session or HTTP request that asked, and the number it gave the request. */
 export interface RequestRef {
@@ -95,7 +95,7 @@ export type RegistryInput =
       readonly policy: ClusterPolicy
     }
   /** A node has opened a session. `nonce` is the challenge it answered, which the founder's grant repeats (EL5). */
-  | { readonly kind: 'memberSeen'; readonly member: Member; readonly nonce: string }
+  | { readonly kind: 'memberSeen'; readonly member: RegisteredNode; readonly nonce: string }
   /** The owner has revoked this key of this node. If the node is master, an order with this `id` is recorded against it (ID8, RG9). */
   | {
       readonly kind: 'revoked'
@@ -179,7 +179,7 @@ export type OperatorInput = Extract<RegistryInput, { readonly kind: 'operator' }
 
 export type RegistryWrite =
   | { readonly kind: 'cluster'; readonly registry: Created }
-  | { readonly kind: 'member'; readonly member: Member }
+  | { readonly kind: 'node'; readonly registered: RegisteredNode }
   /** Inserted, never replaced: a second row for one token breaks an invariant (RG8). */
   | { readonly kind: 'grant'; readonly grant: StoredGrant }
   | { readonly kind: 'reshape'; readonly token: Token; readonly version: Version; readonly statement: Jws }
@@ -293,7 +293,7 @@ export type RegistryEvidence =
     }
   | { readonly kind: 'switchover'; readonly switchover: SwitchoverView }
   | { readonly kind: 'asked'; readonly token: Token; readonly id: string; readonly to: NodeId }
-  | { readonly kind: 'session'; readonly member: Omit<Member, 'certificate'> }
+  | { readonly kind: 'session'; readonly member: Omit<RegisteredNode, 'certificate'> }
   | { readonly kind: 'revoked'; readonly id: string; readonly node: NodeId; readonly key: PublicKey }
 
 export interface RegistrySummary {

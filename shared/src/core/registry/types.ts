@@ -16,7 +16,7 @@ import type {
 } from '../../ids.ts'
 import type {
   LastClean,
-  MemberView,
+  NodeView,
   OrderView,
   PauseView,
   QuarantineView,
@@ -24,7 +24,7 @@ import type {
 } from '../../protocol/registry-view.ts'
 
 /** A registered node. Its certificate was verified up to the cluster's owner key when the node opened a session. */
-export interface Member extends MemberView, Pick<NodeCertificate, 'key' | 'expiresAt'> {
+export interface RegisteredNode extends NodeView, Pick<NodeCertificate, 'key' | 'expiresAt'> {
   /** The node's key is revoked: the node is never granted the mastership (ID8). */
   readonly revoked?: true
 }
@@ -87,7 +87,7 @@ interface Registered {
   readonly policy: ClusterPolicy
   readonly generation: Generation
   readonly version: Version
-  readonly members: ReadonlyMap<NodeId, Member>
+  readonly members: ReadonlyMap<NodeId, RegisteredNode>
   /** Nodes that may not be elected (RG9). */
   readonly bars: readonly NodeId[]
   /** The reasons for the bars. Bars that an operator entered again in a restore have none. */

@@ -1,16 +1,16 @@
 /** The registry as the authority sends it to nodes and operators, and the statements that the authority signs. */
 
 import type { Credential, Grant, RecordedSyncSet } from '../../crypto/statement-types.ts'
-import type { MemberView, RegistryView } from '../../protocol/registry-view.ts'
+import type { NodeView, RegistryView } from '../../protocol/registry-view.ts'
 import { standstill } from './eligibility/freeze.ts'
-import type { FoundedRegistry, Member, StoredGrant } from './types.ts'
+import type { FoundedRegistry, RegisteredNode, StoredGrant } from './types.ts'
 
 /** `credential` is the signed form of `registry.lastGrant`. */
 export function viewOf(registry: FoundedRegistry, credential: Credential): RegistryView {
   const { network, cluster, generation, epoch, version, master, syncSet, coming, recovery, bars, orders, pause } =
     registry
   const { quarantine, switchover } = registry
-  const members = [...registry.members.values()].sort((a, b) => (a.node < b.node ? -1 : 1)).map(memberView)
+  const nodes = [...registry.members.values()].sort((a, b) => (a.node < b.node ? -1 : 1)).map(nodeView)
   return {
     network,
     cluster,
@@ -21,7 +21,7 @@ export function viewOf(registry: FoundedRegistry, credential: Credential): Regis
     syncSet,
     coming,
     recovering: recovery !== null,
-    members,
+    members: nodes,
     lastClean: recovery?.lastClean ?? null,
     bars,
     quarantine,
@@ -47,7 +47,7 @@ export function recordedSyncSet(registry: FoundedRegistry): RecordedSyncSet | nu
   return { network, cluster, generation, epoch, version, syncSet, reshape }
 }
 
-function memberView(member: Member): MemberView {
-  const { node, site, certificate, peerAddress, apiAddress, priority, noFailover } = member
+function nodeView(registered: RegisteredNode): NodeView {
+  const { node, site, certificate, peerAddress, apiAddress, priority, noFailover } = registered
   return { node, site, certificate, peerAddress, apiAddress, priority, noFailover }
 }

@@ -8,11 +8,11 @@ import { grant } from '../../crypto/statement-schemas.ts'
 import { clusterPolicySchema } from '../../genesis-schema.ts'
 import * as id from '../../id-schemas.ts'
 import { LIMITS } from '../../limits.ts'
-import { memberViewSchema, orderViewSchema, quarantineViewSchema, switchoverViewSchema } from '../control-schemas.ts'
+import { nodeViewSchema, orderViewSchema, quarantineViewSchema, switchoverViewSchema } from '../control-schemas.ts'
 
 const nodes = LIMITS.nodesPerCluster
 
-const memberSchema = memberViewSchema.extend({
+const registeredNodeSchema = nodeViewSchema.extend({
   key: id.publicKey,
   expiresAt: id.unixMs,
   revoked: z.literal(true).optional(),
@@ -27,7 +27,7 @@ const registered = {
   policy: clusterPolicySchema,
   generation: id.generation,
   version: id.version,
-  members: z.array(memberSchema).max(nodes),
+  members: z.array(registeredNodeSchema).max(nodes),
   bars: id.nodeIds,
   quarantine: z.array(quarantineViewSchema).max(nodes),
   acknowledged: z.array(z.tuple([id.nodeId, acknowledgedSchema])).max(nodes),
@@ -66,8 +66,8 @@ const registrySchema = z.discriminatedUnion('status', [
 
 /** Reads a registry. Of repeated list items the last one counts. */
 export const createdSchema = registrySchema.transform((json): Created => {
-  const members = new Map(json.members.map((member) => [member.node, member] as const))
-  return { ...json, members, acknowledged: new Map(json.acknowledged) } as Created
+  const arbiterNodes = new Map(json.members.map((each) => [each.node, each] as const))
+  return { ...json, members: arbiterNodes, acknowledged: new Map(json.acknowledged) } as Created
 })
 
 /** Writes what `createdSchema` reads. */

@@ -23,7 +23,7 @@ export interface Proposed {
 }
 
 export class Decisions {
-  readonly #members: readonly NodeId[]
+  readonly #nodes: readonly NodeId[]
   readonly #breach: (sentence: string) => void
   readonly #proposed = new Map<string, Proposed>()
   /** Which disks have accepted each ballot now, and which ever have. */
@@ -32,8 +32,8 @@ export class Decisions {
   /** Ballots that are decided, or that a decided value builds on, oldest first. */
   readonly #line: string[] = []
 
-  constructor(members: readonly NodeId[], breach: (sentence: string) => void) {
-    this.#members = members
+  constructor(nodes: readonly NodeId[], breach: (sentence: string) => void) {
+    this.#nodes = nodes
     this.#breach = breach
   }
 
@@ -50,16 +50,16 @@ export class Decisions {
     const by = this.#accepted.get(key) ?? new Set()
     this.#accepted.set(key, by.add(node))
     this.#ever.set(key, (this.#ever.get(key) ?? new Set()).add(node))
-    return by.size < majorityOf(this.#members) ? [] : this.#decided(key)
+    return by.size < majorityOf(this.#nodes) ? [] : this.#decided(key)
   }
 
   /** An arbiter node reports a decision: a majority must have had it on disk. Returns what is newly decided by it, oldest first. */
   tells(node: NodeId, ballot: Ballot): readonly Proposed[] {
     const key = keyOf(ballot)
     const by = this.#ever.get(key)?.size ?? 0
-    if (2 * by > this.#members.length) return this.#decided(key)
+    if (2 * by > this.#nodes.length) return this.#decided(key)
     this.#breach(
-      `${node} reports ${key} as decided, but only ${by} of ${this.#members.length} arbiter nodes have accepted it`,
+      `${node} reports ${key} as decided, but only ${by} of ${this.#nodes.length} arbiter nodes have accepted it`,
     )
     return []
   }

@@ -59,8 +59,8 @@ export class RevokedKeys {
     { state: { registry: is } }: RegistryStep,
   ): void {
     if (was.status !== 'founded' || is.status !== 'founded' || was.master !== node) return
-    const member = was.members.get(node)
-    if (member?.key !== key || member.revoked === true || is.orders.some((order) => order.node === node)) return
+    const registered = was.members.get(node)
+    if (registered?.key !== key || registered.revoked === true || is.orders.some((order) => order.node === node)) return
     this.#scene.breach('ID8 a revoked master is ordered to be replaced', `${cluster}: no order stands against ${node}`)
   }
 

@@ -121,10 +121,10 @@ export class Rulings {
   }
 
   /** RG6: no electable node of the sync set has reported for `recoverAfter`. */
-  #silence({ syncSet, policy, bars, members }: FoundedRegistry, granted: NodeId, now: number): void {
+  #silence({ syncSet, policy, bars, members: nodes }: FoundedRegistry, granted: NodeId, now: number): void {
     for (const node of syncSet) {
       const at = this.#reported.get(node)
-      const barred = bars.includes(node) || members.get(node)?.revoked === true
+      const barred = bars.includes(node) || nodes.get(node)?.revoked === true
       const lost = barred || this.#scene.hosts.get(node)!.wiped
       if (at === undefined || lost || now - at >= policy.recoverAfterMs - CLOCK_SLACK_MS) continue
       const what = `${granted} recovers although ${node} reported ${Math.round(now - at)} ms ago`

@@ -6,7 +6,7 @@ import type { Jws, NodeId } from '@baton/shared/ids'
 import { expect, test } from 'vitest'
 import { systemClock } from '../../../../node-runtime/src/adapters/clock.ts'
 import { ArbiterDriver } from '../../../../node-runtime/src/daemon/arbiter/arbiter-driver.ts'
-import { A, B, C, CLUSTER, member, NETWORK, POLICY } from '../../registry/fixture.ts'
+import { A, B, C, CLUSTER, NETWORK, POLICY, registeredNode } from '../../registry/fixture.ts'
 
 /** An arbiter machine with its driver. Records what it writes, sends and schedules, in order. */
 function driven(fault: { readonly store?: unknown } = {}) {
@@ -22,7 +22,7 @@ function driven(fault: { readonly store?: unknown } = {}) {
     close: () => {},
   }
   const driver = new ArbiterDriver(
-    { member: member(B), network: NETWORK, cluster: CLUSTER, founder: A, policy: POLICY, members: [A, B, C] },
+    { self: registeredNode(B), network: NETWORK, cluster: CLUSTER, founder: A, policy: POLICY, nodes: [A, B, C] },
     'c1-b/1',
     {
       clock: systemClock,
@@ -30,7 +30,7 @@ function driven(fault: { readonly store?: unknown } = {}) {
       prove: () => 'a.b.c' as Jws,
       perform: (send) => {
         sent.push(send)
-        happened.push(`send ${send.kind === 'member' ? send.message.m : send.kind}`)
+        happened.push(`send ${send.kind === 'peer' ? send.message.m : send.kind}`)
       },
       observe: ({ kind }) => happened.push(`event ${kind}`),
       rejected: ({ code }) => happened.push(`rejected ${code}`),
@@ -73,7 +73,7 @@ test('[MJ1] a node without a vote answers no proposal, and repeats its questions
   driver.feed(prepare)
   expect(happened).toEqual([])
   driver.feed({ kind: 'link', peer: A, up: true })
-  const asked = () => sent.filter((send) => send.kind === 'member' && send.message.m === 'recall' && send.to === A)
+  const asked = () => sent.filter((send) => send.kind === 'peer' && send.message.m === 'recall' && send.to === A)
   expect(asked()).toHaveLength(1)
   await expect.poll(asked, { timeout: 10_000 }).toHaveLength(2)
   driver.stop()

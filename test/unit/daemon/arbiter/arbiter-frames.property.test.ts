@@ -13,8 +13,8 @@ import fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { times } from '../../../checks/long.ts'
 import { seedOr } from '../../../checks/seed.ts'
+import { ARBITER_KEYS, C1C } from '../../../support/samples/arbiter-nodes.ts'
 import { C1A, C1B } from '../../../support/samples/fixed-network.ts'
-import { C1C, MEMBER_KEYS } from '../../../support/samples/majority-members.ts'
 import { forge, payloadIn } from '../../../support/spoiling/forge.ts'
 import {
   exchangeLeaves,
@@ -218,7 +218,7 @@ async function signedAnew(from: NodeId, vote: Vote, changes: readonly Mutation[]
   if (signature === null) return null
   if (changes[0]!.op === 'nudge') return { ...vote, signature: mutateText(signature, changes) }
   const payload = exchangeLeaves(payloadIn(signature), changes)
-  return { ...vote, signature: await forge('grantVote', payload, MEMBER_KEYS.get(from)!) }
+  return { ...vote, signature: await forge('grantVote', payload, ARBITER_KEYS.get(from)!) }
 }
 
 test.each(ANSWERS)(

@@ -1,12 +1,13 @@
 import type { ArbiterMessage } from '@baton/shared/core/arbiter/messages'
+import { withArbiterKeys } from '@baton/shared/crypto/arbiter-keys'
 import { verifyCredential } from '@baton/shared/crypto/credential'
-import { withMemberKeys } from '@baton/shared/crypto/member-keys'
-import type { MemberKey } from '@baton/shared/crypto/statement-types'
+import type { ArbiterKey } from '@baton/shared/crypto/statement-types'
 import { signStatement } from '@baton/shared/crypto/statements'
 import type { NodeId, Version } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import { readArbiterMessage, writeArbiterMessage } from '@baton/shared/protocol/arbiter/messages'
 import { afterEach, expect, test } from 'vitest'
+import { ARBITER_KEYS, C1C, voteOf } from '../../../support/samples/arbiter-nodes.ts'
 import {
   AUTHORITY,
   C1,
@@ -18,7 +19,6 @@ import {
   OUTSIDER,
   PAYLOADS,
 } from '../../../support/samples/fixed-network.ts'
-import { C1C, MEMBER_KEYS, voteOf } from '../../../support/samples/majority-members.ts'
 import { untilTrue as untilTrueWithin } from '../../../support/until-true.ts'
 import { asked, NAMES, RealArbiterNodes, TRUST, tokenOf } from './real-arbiter-nodes.ts'
 
@@ -277,10 +277,10 @@ test('[MJ1, ID8, RG9] the arbiter nodes mark a revoked master and order a switch
 const SILENT_HEARING = { listeningMs: 0, reports: [], links: [], grantedMs: null, foreignSilence: null }
 
 const NEW_KEY = await fixedKeyPair(81)
-const NEW_KEY_OF_C: MemberKey = {
+const NEW_KEY_OF_C: ArbiterKey = {
   ...PAYLOADS.memberKey,
   node: C1C,
-  from: MEMBER_KEYS.get(C1C)!.publicKey,
+  from: ARBITER_KEYS.get(C1C)!.publicKey,
   to: NEW_KEY.publicKey,
 }
 
@@ -303,7 +303,7 @@ test('[MJ1] a lost host returns with another key, and votes when all others know
   await untilTrue(() => replies(C1B).length > 0)
   expect(replies(C1B)).toMatchObject([{ outcome: { ok: true, state: { master: C1B, epoch: 2 } } }])
   const { credential } = arbiterNodes.view(C1B)!
-  const told = withMemberKeys(TRUST, [NEW_KEY_OF_C])
+  const told = withArbiterKeys(TRUST, [NEW_KEY_OF_C])
   expect(await verifyCredential(told, credential)).toMatchObject({ ok: true, value: { node: C1B, epoch: 2 } })
   // A node that does not know the new key accepts no grant that depends on it.
   expect(await verifyCredential(TRUST, credential)).toMatchObject({ ok: false, code: 'STATEMENT_INVALID' })

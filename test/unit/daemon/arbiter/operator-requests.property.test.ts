@@ -13,8 +13,8 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { ApiServer } from '../../../../node-runtime/src/api/server.ts'
 import { times } from '../../../checks/long.ts'
 import { seedOr } from '../../../checks/seed.ts'
+import { C1C } from '../../../support/samples/arbiter-nodes.ts'
 import { C1, C1B, NETWORK, OUTSIDER, OWNER_C1, OWNER_C2 } from '../../../support/samples/fixed-network.ts'
-import { C1C } from '../../../support/samples/majority-members.ts'
 import { forge, payloadIn } from '../../../support/spoiling/forge.ts'
 import {
   everyExchange,

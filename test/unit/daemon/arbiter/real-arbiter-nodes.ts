@@ -4,14 +4,14 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { ArbiterEvent } from '@baton/shared/core/arbiter/messages'
 import type { NodeInput } from '@baton/shared/core/node/io'
-import type { Member } from '@baton/shared/core/registry/types'
+import type { RegisteredNode } from '@baton/shared/core/registry/types'
 import type { KeyPair } from '@baton/shared/crypto/keys'
 import { NoticeBook } from '@baton/shared/crypto/notice-book'
 import { Revocations } from '@baton/shared/crypto/notices'
 import type {
+  ArbiterKey,
   Claim,
   Mastership,
-  MemberKey,
   NodeCertificate,
   OperatorRole,
   Reshape,
@@ -38,8 +38,8 @@ import { ArbiterNode } from '../../../../node-runtime/src/daemon/arbiter/arbiter
 import { EdgeMirror } from '../../../../node-runtime/src/daemon/arbiter/edge-mirror.ts'
 import { RegistryViews } from '../../../../node-runtime/src/daemon/authority/registry-views.ts'
 import { Credentials } from '../../../../node-runtime/src/daemon/verification/credentials.ts'
+import { ARBITER_KEYS, C1C, trustWith } from '../../../support/samples/arbiter-nodes.ts'
 import { C1, C1A, C1B, LAN, NETWORK, OWNER_C1 } from '../../../support/samples/fixed-network.ts'
-import { C1C, MEMBER_KEYS, trustWith } from '../../../support/samples/majority-members.ts'
 import { untilTrue } from '../../../support/until-true.ts'
 
 export const NAMES = [C1A, C1B, C1C] as const
@@ -137,8 +137,8 @@ export class RealArbiterNodes {
   async begin(
     node: NodeId,
     folder = this.#emptyDisk(),
-    keys: KeyPair = MEMBER_KEYS.get(node)!,
-    said: readonly MemberKey[] = [],
+    keys: KeyPair = ARBITER_KEYS.get(node)!,
+    said: readonly ArbiterKey[] = [],
   ): Promise<void> {
     const book = new NoticeBook(
       TRUST,
@@ -165,7 +165,7 @@ export class RealArbiterNodes {
         setImmediate(() => this.#arbiterNodes.get(node)?.bridge.answerChallenge(input.challenge))
     }
     const credentials = new Credentials(book.trust)
-    const self: Member = {
+    const self: RegisteredNode = {
       node,
       site: certificate.site,
       certificate: jws,
@@ -178,7 +178,7 @@ export class RealArbiterNodes {
     }
     const shown = { genesis: book.trust, credentials, enqueue, onClusterNodes: async () => {}, log: SILENT }
     const bridge = new ArbiterNode({
-      config: { member: self, network: NETWORK, cluster: C1, founder: C1A, policy: POLICY, members: NAMES },
+      config: { self, network: NETWORK, cluster: C1, founder: C1A, policy: POLICY, nodes: NAMES },
       life: `${node}/${crypto.randomUUID()}`,
       trust: book.trust,
       privateKey: keys.privateKey,
@@ -212,7 +212,7 @@ export class RealArbiterNodes {
   }
 
   /** A node learns of a notice from its owner. */
-  tell(node: NodeId, payload: MemberKey): void {
+  tell(node: NodeId, payload: ArbiterKey): void {
     const { book, bridge } = this.of(node)
     book.add({ kind: 'memberKey', payload })
     bridge.keysChanged()

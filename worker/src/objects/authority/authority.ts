@@ -25,8 +25,8 @@ import type {
   UnreadRequest,
 } from '../authority-api.ts'
 import type { DirectoryApi } from '../directory-api.ts'
-import { MembersArbiter } from './members/members-arbiter.ts'
-import { Mirror } from './members/mirror.ts'
+import { Mirror } from './arbiter-nodes/mirror.ts'
+import { RemoteArbiter } from './arbiter-nodes/remote-arbiter.ts'
 import { DirectoryLink } from './network/directory-link.ts'
 import { Notices } from './network/notices.ts'
 import { Revoker } from './network/revoker.ts'
@@ -43,7 +43,7 @@ import { orderAnswer } from './registry/order-answer.ts'
 import { Outbox, replyOf } from './registry/outbox.ts'
 import type { Registrar } from './registry/registrar.ts'
 import { RegistryLog } from './registry/registry-log.ts'
-import { claimInput, memberKeys, reshapeInput } from './registry/statements.ts'
+import { claimInput, nodeKeys, reshapeInput } from './registry/statements.ts'
 import { type AdmissionParts, acceptCertificate } from './sessions/admission.ts'
 import { Attempts } from './sessions/attempts.ts'
 import { EngineReports } from './sessions/engine-reports.ts'
@@ -69,7 +69,7 @@ export class Authority {
   readonly #parts: AuthorityParts
   readonly #decider: Registrar
   /** MJ1: null when the authority itself keeps the registry. */
-  readonly #members: MembersArbiter | null
+  readonly #remote: RemoteArbiter | null
   readonly #credentials: Credentials
   readonly #outbox: Outbox
   readonly #directory: DirectoryLink
@@ -168,8 +168,8 @@ export class Authority {
       registry: () => this.#decider.state.registry,
       decide: (input) => this.#decide(input),
     })
-    const members = { ...parts, trust: notices.trust, refusals: this.#refusals, view: () => this.insight.view() }
-    this.#members = mirror && new MembersArbiter({ ...members, mirror, onGrant: () => this.#settleDirectory() })
+    const nodes = { ...parts, trust: notices.trust, refusals: this.#refusals, view: () => this.insight.view() }
+    this.#remote = mirror && new RemoteArbiter({ ...nodes, mirror, onGrant: () => this.#settleDirectory() })
     const { cluster, founder, policy } = parts.cluster
     const network = parts.config.genesis.network
     this.#decider.take({ kind: 'create', network, cluster, founder, policy })
@@ -202,7 +202,7 @@ export class Authority {
     this.#parts.sockets.closeSocket(socket, code, reason)
     if (attachment.phase !== 'open') return
     const { node, id } = attachment
-    this.#members?.asks.closed(id)
+    this.#remote?.asks.closed(id)
     const closed = { kind: 'sessionClosed', node, session: id } as const
     // The close may have woken this object. Then the socket was not among the resumed ones.
     const unseen = !this.#decider.state.hearing.sessions.has(node)
@@ -234,11 +234,11 @@ export class Authority {
     if (!this.#enrolment.has(certified.value)) {
       return this.#refusals.request(failure('UNKNOWN_NODE', `${node} has not joined the cluster yet`), source)
     }
-    const members = memberKeys(this.#decider.state.registry)
+    const nodes = nodeKeys(this.#decider.state.registry)
     this.#requests += 1
     const from = { channel: `http-${this.#requests}`, request: this.#requests }
     const verify = kind === 'claim' ? claimInput : reshapeInput
-    const input = await verify(statement as Jws, from, (of) => (of === node ? key : members(of)))
+    const input = await verify(statement as Jws, from, (of) => (of === node ? key : nodes(of)))
     if (!input.ok) return this.#refusals.request(input, source, node)
     const taken = this.#decider.take(input.value)
     const answer = this.#outbox.answerTo(from.channel)
@@ -277,7 +277,7 @@ export class Authority {
     // ID7: the Worker has checked the token, but it may have been revoked since.
     const admitted = this.admit({ call: `act ${action.act}`, operator, refusal: null })
     if (!admitted.ok) return { ...admitted, retryAfterMs: null, state: null, events: [] }
-    const answered = (await this.#members?.operate(request)) ?? null
+    const answered = (await this.#remote?.operate(request)) ?? null
     if (answered !== null) return answered
     this.#requests += 1
     const from = { channel: `http-${this.#requests}`, request: this.#requests }
@@ -290,12 +290,12 @@ export class Authority {
   }
 
   foreignSilence({ reporters, clusters, silentForMs }: ForeignSilenceOf): void {
-    this.#members?.asks.silence({ reporters, clusters, silentForMs })
+    this.#remote?.asks.silence({ reporters, clusters, silentForMs })
     this.#decide({ kind: 'foreignSilence', reporters, clusters, silentForMs })
   }
 
   async order(order: OrderView, bars: boolean): Promise<OrderAnswer> {
-    if (this.#members !== null) return this.#members.order(order, bars)
+    if (this.#remote !== null) return this.#remote.order(order, bars)
     const { id, node, cause, why } = order
     const taken = this.#decider.take({ kind: 'order', id, node, cause, why, bars })
     this.#settle(taken)
@@ -368,8 +368,8 @@ export class Authority {
         return void this.#directory.findings(message.findings, node)
       case 'mirror':
       case 'asked':
-        if (this.#members === null) return this.#refusals.frame(open, failure('PEER_UNEXPECTED', ARBITER_HERE))
-        return message.t === 'mirror' ? this.#members.mirrored(open, message) : this.#members.asked(open, message)
+        if (this.#remote === null) return this.#refusals.frame(open, failure('PEER_UNEXPECTED', ARBITER_HERE))
+        return message.t === 'mirror' ? this.#remote.mirrored(open, message) : this.#remote.asked(open, message)
       case 'here':
         return this.#entrance.here(message.question)
       case 'getMasters':
@@ -381,7 +381,7 @@ export class Authority {
 
   async #statement(open: Open, request: number, verify: typeof claimInput, jws: Jws): Promise<void> {
     const { registry } = this.#decider.state
-    const input = await verify(jws, { channel: open.id, request }, memberKeys(registry))
+    const input = await verify(jws, { channel: open.id, request }, nodeKeys(registry))
     if (input.ok) return this.#decide(input.value)
     this.#refusals.statement(open, input)
     const view = registry.status === 'founded' ? await this.#credentials.view(registry) : null
@@ -400,9 +400,9 @@ export class Authority {
   /** The session stays open. The registry needs the new expiry, which elections are checked against. */
   #renewed(node: NodeId, certificate: Jws, expiresAt: UnixMs): void {
     const { registry } = this.#decider.state
-    const member = registry.status === 'founded' ? registry.members.get(node) : undefined
-    if (member === undefined) return
-    this.#decide({ kind: 'memberSeen', member: { ...member, certificate, expiresAt }, nonce: '' })
+    const registered = registry.status === 'founded' ? registry.members.get(node) : undefined
+    if (registered === undefined) return
+    this.#decide({ kind: 'memberSeen', member: { ...registered, certificate, expiresAt }, nonce: '' })
   }
 
   #decide(input: RegistryInput): void {

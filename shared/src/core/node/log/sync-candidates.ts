@@ -27,23 +27,23 @@ function additionCandidates(state: NodeState, now: Instant): readonly NodeId[] {
   const { election } = state
   const view = election.view
   if (view === null || !election.authority.linkUp) return []
-  const members = new Map(view.members.map((member) => [member.node, member]))
+  const arbiterNodes = new Map(view.members.map((registered) => [registered.node, registered]))
   const home = homeSite(state.config.home ?? null, view.members)
   const coming = election.grant?.coming ?? null
   const rank = (node: NodeId): readonly number[] => {
-    const member = members.get(node)
-    const away = home !== null && member?.site !== home
+    const registered = arbiterNodes.get(node)
+    const away = home !== null && registered?.site !== home
     return [
-      member?.site === election.config.site ? 1 : 0,
+      registered?.site === election.config.site ? 1 : 0,
       away ? 1 : 0,
       node === coming ? 0 : 1,
-      -(member?.priority ?? 0),
+      -(registered?.priority ?? 0),
     ]
   }
   return [...election.peers]
     .filter(([node, peer]) => {
-      const member = members.get(node)
-      if (member === undefined || member.noFailover || view.bars.includes(node)) return false
+      const registered = arbiterNodes.get(node)
+      if (registered === undefined || registered.noFailover || view.bars.includes(node)) return false
       if (election.revoked.has(node)) return false
       if (!stallsAlone(state) && waits(state.backOffs, node, now)) return false
       return peer.linkUp && peer.heartbeat?.electable === true

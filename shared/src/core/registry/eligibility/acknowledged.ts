@@ -36,13 +36,13 @@ export function newestOf(written: Acknowledged | undefined, heard: Acknowledged 
  * beyond the master's log. So a node that had lost part of its log before the grant still lacks it afterwards.
  */
 export function acknowledgedAfterGrant(
-  { acknowledged, members }: FoundedRegistry,
+  { acknowledged, members: nodes }: FoundedRegistry,
   { reports }: Hearing,
   token: Token,
   logOfMaster: LogIndex,
 ): ReadonlyMap<NodeId, Acknowledged> {
   const after = new Map<NodeId, Acknowledged>()
-  for (const node of members.keys()) {
+  for (const node of nodes.keys()) {
     const known = newestOf(acknowledged.get(node), reports.get(node)?.acknowledged)
     if (known === undefined) continue
     after.set(node, { token, durableIndex: Math.min(known.durableIndex, logOfMaster) as LogIndex })

@@ -2,21 +2,21 @@
 import type { Claim } from '../../../crypto/statement-types.ts'
 import { type NodeId, sameToken, type UnixMs } from '../../../ids.ts'
 import type { Refusal } from '../messages.ts'
-import type { FoundedRegistry, Hearing, Member } from '../types.ts'
+import type { FoundedRegistry, Hearing, RegisteredNode } from '../types.ts'
 import { newestOf } from './acknowledged.ts'
 
 /** Why this node may not become master; null when it may. Does not check the sync set or the log. `bars` replaces the recorded bars. */
 export function electionRefusal(
   registry: FoundedRegistry,
-  member: Member,
+  registered: RegisteredNode,
   wallClock: UnixMs,
   bars = registry.bars,
 ): Refusal | null {
-  const { node } = member
-  if (member.revoked === true) return refusal('CERTIFICATE_REVOKED', `the key of ${node} is revoked`)
-  if (wallClock >= member.expiresAt) return refusal('CERTIFICATE_EXPIRED', `the certificate of ${node} has expired`)
+  const { node } = registered
+  if (registered.revoked === true) return refusal('CERTIFICATE_REVOKED', `the key of ${node} is revoked`)
+  if (wallClock >= registered.expiresAt) return refusal('CERTIFICATE_EXPIRED', `the certificate of ${node} has expired`)
   if (bars.includes(node)) return refusal('NOT_ELECTABLE', `${node} is barred`)
-  if (member.noFailover && node !== registry.master) {
+  if (registered.noFailover && node !== registry.master) {
     return refusal('NOT_ELECTABLE', `${node} has noFailover set`)
   }
   return null
@@ -25,9 +25,9 @@ export function electionRefusal(
 /** Nodes of the sync set, without the master, that may become master and whose logs are not known to be incomplete. */
 export function electableStandbys(registry: FoundedRegistry, hearing: Hearing, wallClock: UnixMs): readonly NodeId[] {
   return registry.syncSet.filter((node) => {
-    const member = registry.members.get(node)
-    if (node === registry.master || member === undefined) return false
-    return electionRefusal(registry, member, wallClock) === null && !logIsShort(hearing, node)
+    const registered = registry.members.get(node)
+    if (node === registry.master || registered === undefined) return false
+    return electionRefusal(registry, registered, wallClock) === null && !logIsShort(hearing, node)
   })
 }
 

@@ -23,7 +23,7 @@ export function rescuers(registry: FoundedRegistry, hearing: Hearing, context: R
   const { wallClock } = context
   if (pauseAt(registry, wallClock) !== null) return []
   const others = [...registry.members.values()].filter(({ node }) => node !== registry.master)
-  const able = others.filter((member) => electionRefusal(registry, member, wallClock) === null)
+  const able = others.filter((registered) => electionRefusal(registry, registered, wallClock) === null)
   return able.map(({ node }) => node).filter((node) => isThere(hearing, node, context))
 }
 

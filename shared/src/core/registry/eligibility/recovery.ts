@@ -65,7 +65,7 @@ function lifeRefusal(
   const others = claimant?.whole === false ? wholeOutside(registry, hearing, context) : []
   // The claimant itself says that it has lost its log, so its own reports do not hold up its claim.
   const able = [...master, ...standbys, ...others].filter((node) => node !== claimant?.node)
-  const signs = [...able.flatMap((node) => heardHere(node, hearing)), ...heardByMembers(registry, hearing)]
+  const signs = [...able.flatMap((node) => heardHere(node, hearing)), ...heardByNodes(registry, hearing)]
   if (hearing.masterActedAt !== null) signs.push({ at: hearing.masterActedAt, what: `${registry.master} acted` })
   const last = signs.reduce<SignOfLife | null>(
     (best, sign) => (best !== null && best.at >= sign.at ? best : sign),
@@ -79,19 +79,19 @@ function lifeRefusal(
 
 /** Electable nodes outside the sync set whose logs are complete. They may recover the cluster before a node with an incomplete log does. */
 function wholeOutside(registry: FoundedRegistry, hearing: Hearing, context: RegistryContext): readonly NodeId[] {
-  return [...registry.members.values()].flatMap((member) => {
-    const { node } = member
+  return [...registry.members.values()].flatMap((registered) => {
+    const { node } = registered
     const report = hearing.reports.get(node)
     if (registry.syncSet.includes(node) || report?.complete !== true) return []
     if (!sameToken(report.token, registry.lastGrant)) return []
-    return electionRefusal(registry, member, context.wallClock) === null ? [node] : []
+    return electionRefusal(registry, registered, context.wallClock) === null ? [node] : []
   })
 }
 
 /** ID8: a master with a revoked key may continue. Once it has given up the mastership, it is never granted one again. */
-function gaveUpRevoked({ master, members }: FoundedRegistry, hearing: Hearing): boolean {
+function gaveUpRevoked({ master, members: nodes }: FoundedRegistry, hearing: Hearing): boolean {
   const report = hearing.reports.get(master)
-  return members.get(master)?.revoked === true && report !== undefined && report.role !== 'master'
+  return nodes.get(master)?.revoked === true && report !== undefined && report.role !== 'master'
 }
 
 /** Only the opening or closing of a session counts, not that it is open: the socket of a host that lost power may never close. */
@@ -105,7 +105,7 @@ function heardHere(node: NodeId, hearing: Hearing): readonly SignOfLife[] {
   return signs
 }
 
-function heardByMembers(registry: FoundedRegistry, hearing: Hearing): readonly SignOfLife[] {
+function heardByNodes(registry: FoundedRegistry, hearing: Hearing): readonly SignOfLife[] {
   return [...hearing.reports].flatMap(([node, report]) => {
     // The master reports when it last heard its standbys. That it hears itself means nothing.
     const ages = node === registry.master ? [report.heardSyncSetMs] : [report.heardMasterMs, report.heardSyncSetMs]

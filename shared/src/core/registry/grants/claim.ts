@@ -9,11 +9,11 @@ import { pauseRefusal } from '../eligibility/pause.ts'
 import { recoveryRefusal } from '../eligibility/recovery.ts'
 import { settlingRefusal } from '../eligibility/switches.ts'
 import type { Refusal, RegistryContext } from '../messages.ts'
-import type { FoundedRegistry, Hearing, Member } from '../types.ts'
+import type { FoundedRegistry, Hearing, RegisteredNode } from '../types.ts'
 
 export type ClaimVerdict =
   /** `recovering`: the claimant lacks the logged votes of the previous master, and is alone in the new sync set (RG6). */
-  | { readonly kind: 'grant'; readonly member: Member; readonly recovering: boolean; readonly why: string }
+  | { readonly kind: 'grant'; readonly claimant: RegisteredNode; readonly recovering: boolean; readonly why: string }
   /** The claim was granted before: a retry after a lost answer (RG1). */
   | { readonly kind: 'repeat' }
   | { readonly kind: 'refuse'; readonly refusal: Refusal }
@@ -25,22 +25,27 @@ export function judgeClaim(
   resignation: Resignation | null,
   context: RegistryContext,
 ): ClaimVerdict {
-  const member = registry.members.get(claim.node)
+  const registered = registry.members.get(claim.node)
   if (claim.network !== registry.network || claim.cluster !== registry.cluster) {
     return refuse(refusal('STATEMENT_INVALID', `the claim is for ${claim.network}/${claim.cluster}`))
   }
-  if (member === undefined) return refuse(refusal('UNKNOWN_NODE', `${claim.node} has never registered`))
+  if (registered === undefined) return refuse(refusal('UNKNOWN_NODE', `${claim.node} has never registered`))
   if (isRepeat(registry, claim)) return { kind: 'repeat' }
   const wrong = tokenRefusal(registry, claim) ?? placeRefusal(registry, claim)
   if (wrong !== null) return refuse(wrong)
-  const barred = electionRefusal(registry, member, context.wallClock, barsAgainst(registry, hearing, claim, context))
+  const barred = electionRefusal(
+    registry,
+    registered,
+    context.wallClock,
+    barsAgainst(registry, hearing, claim, context),
+  )
   // A barred master may continue when no standby takes over (RG9). After this time, a dead standby no longer blocks it.
   if (barred !== null)
     return refuse(isClaimOfMaster(registry, claim) ? { ...barred, retryAfterMs: LIMITS.standbySilentMs } : barred)
   const judged = override(registry, claim, judgeCase(registry, hearing, claim, resignation, context))
   if ('code' in judged) return refuse(judged)
   const paused = pauseRefusal(registry, claim.node, judged.why, context.wallClock)
-  return paused === null ? { kind: 'grant', member, ...judged } : refuse(paused)
+  return paused === null ? { kind: 'grant', claimant: registered, ...judged } : refuse(paused)
 }
 
 type Grounds = Pick<Extract<ClaimVerdict, { kind: 'grant' }>, 'recovering' | 'why'>

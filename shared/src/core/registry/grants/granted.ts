@@ -4,12 +4,19 @@ import { stepOf } from '../../step.ts'
 import { NO_SWITCHES } from '../eligibility/switches.ts'
 import type { RegistryContext, RegistryStep } from '../messages.ts'
 import { changed, eventOf, masterActed } from '../outcome.ts'
-import type { FoundedRegistry, Member, Recovery, RegistryState, StoredGrant, UnfoundedRegistry } from '../types.ts'
+import type {
+  FoundedRegistry,
+  Recovery,
+  RegisteredNode,
+  RegistryState,
+  StoredGrant,
+  UnfoundedRegistry,
+} from '../types.ts'
 
 /** Changes the registry from `unfounded` to `founded`: the founder becomes master of epoch 1, alone in the sync set (RG2). */
 export function found(
   state: RegistryState & { readonly registry: UnfoundedRegistry },
-  member: Member,
+  registered: RegisteredNode,
   nonce: string,
   context: RegistryContext,
 ): RegistryStep {
@@ -21,13 +28,13 @@ export function found(
     generation,
     epoch: 1 as Epoch,
     version,
-    node: member.node,
-    syncSet: [member.node],
+    node: registered.node,
+    syncSet: [registered.node],
     recovering: recovery !== null,
     coming: null,
     nonce,
     issuedAt: context.wallClock,
-    certificate: member.certificate,
+    certificate: registered.certificate,
   }
   const registry: FoundedRegistry = {
     ...state.registry,

@@ -8,8 +8,8 @@ import { ordersAfter } from '../eligibility/orders.ts'
 import { pauseAt } from '../eligibility/pause.ts'
 import { recoveryAfter } from '../eligibility/recovery.ts'
 import { switchesAfter } from '../eligibility/switches.ts'
-import { flushReports } from '../members/reports.ts'
 import type { RegistryContext, RegistryInput, RegistryStep, RegistryWrite } from '../messages.ts'
+import { flushReports } from '../nodes/reports.ts'
 import { accepted, eventOf } from '../outcome.ts'
 import { evidenceOf, refuse } from '../refused-request.ts'
 import { type FoundedRegistry, type RegistryState, type StoredGrant, tokenOf } from '../types.ts'
@@ -52,7 +52,7 @@ export function claim(state: Founded, input: Input<'claim'>, context: RegistryCo
     coming: comingAfter(registry, input.claim.coming, syncSet),
     nonce: input.claim.nonce,
     issuedAt: context.wallClock,
-    certificate: verdict.member.certificate,
+    certificate: verdict.claimant.certificate,
   }
   const next: FoundedRegistry = {
     ...registry,
@@ -86,7 +86,8 @@ function withLogsAfter(step: RegistryStep, { durableIndex }: Claim): RegistrySte
 
 /** EL7: the standby that the claimant wants to add. One that cannot be added is left out, because it is no reason to refuse a failover. */
 function comingAfter(registry: FoundedRegistry, named: NodeId | null, syncSet: readonly NodeId[]): NodeId | null {
-  const member = named === null ? undefined : registry.members.get(named)
-  if (named === null || member === undefined || member.revoked === true || registry.bars.includes(named)) return null
+  const registered = named === null ? undefined : registry.members.get(named)
+  if (named === null || registered === undefined || registered.revoked === true || registry.bars.includes(named))
+    return null
   return syncSet.includes(named) ? null : named
 }

@@ -76,16 +76,16 @@ export function heirOf(
 
 /** Why this node cannot take over from the living master now; null when it can. */
 function heirRefusal(registry: FoundedRegistry, hearing: Hearing, node: NodeId, wallClock: UnixMs): Refusal | null {
-  const member = registry.members.get(node)
-  if (member === undefined) return refusal('UNKNOWN_NODE', `${node} has never registered`)
+  const registered = registry.members.get(node)
+  if (registered === undefined) return refusal('UNKNOWN_NODE', `${node} has never registered`)
   if (!registry.syncSet.includes(node)) return refusal('NOT_ELECTABLE', `${node} is not in the sync set`)
-  const wrong = electionRefusal(registry, member, wallClock)
+  const wrong = electionRefusal(registry, registered, wallClock)
   if (wrong !== null) return wrong
   if (logIsShort(hearing, node)) return refusal('NOT_ELECTABLE', `the log of ${node} is not complete`)
   if (hearing.sessions.get(node)?.state !== 'open') {
     return refusal('NOT_ELECTABLE', `${node} has no session with the authority`)
   }
-  return settlingFor(registry, member, wallClock)
+  return settlingFor(registry, registered, wallClock)
 }
 
 /** On each tick: marks a switchover as due when its time has come, and drops one that is not possible or was not done in time. */

@@ -34,10 +34,10 @@ export function brokenRegistry(registry: Created): readonly string[] {
 
 function brokenState(registry: FoundedRegistry): readonly string[] {
   const broken: string[] = []
-  const { master, syncSet, members, lastGrant, coming, recovery } = registry
+  const { master, syncSet, members: nodes, lastGrant, coming, recovery } = registry
   if (!syncSet.includes(master)) broken.push('RG4: the master is not in the sync set')
   if (new Set(syncSet).size !== syncSet.length) broken.push('RG4: the sync set names a node twice')
-  if (syncSet.some((node) => !members.has(node))) broken.push('RG4: the sync set names a node that is not registered')
+  if (syncSet.some((node) => !nodes.has(node))) broken.push('RG4: the sync set names a node that is not registered')
   if (lastGrant.node !== master) broken.push('RG2: the last grant is for another node than the recorded master')
   const order = compareTokens(lastGrant, tokenOf(registry))
   // After a restore the last grant is of an earlier generation.

@@ -6,12 +6,12 @@ import type { FoundedRegistry, Hearing } from '../types.ts'
 
 /** Empty while the master has a complete log, or a connected standby can take over. */
 export function lostLogLines(registry: FoundedRegistry, hearing: Hearing, context: RegistryContext): readonly string[] {
-  const { cluster, master, members, policy } = registry
+  const { cluster, master, members: nodes, policy } = registry
   if (!logIsShort(hearing, master)) return []
   const here = (node: string) => [...hearing.sessions].some(([open, { state }]) => open === node && state === 'open')
   const standbys = electableStandbys(registry, hearing, context.wallClock)
   if (standbys.some(here)) return []
-  const lost = [...members.keys()].filter((node) => logIsShort(hearing, node))
+  const lost = [...nodes.keys()].filter((node) => logIsShort(hearing, node))
   const missing = recoveryRefusal(registry, hearing, context, { node: master, whole: false })
   const after = `${Math.round(policy.recoverAfterMs / 1_000)} s`
   return [

@@ -90,12 +90,12 @@ function candidatesOf(
   { wallClock }: RegistryContext,
 ): readonly CandidateView[] {
   const others = [...registry.members.values()].filter(({ node }) => node !== registry.master)
-  const views = others.map((member): CandidateView => {
-    const { node } = member
+  const views = others.map((registered): CandidateView => {
+    const { node } = registered
     const missing: string[] = []
     const inSyncSet = registry.syncSet.includes(node)
     if (!inSyncSet) missing.push('it is not in the sync set, so its log may lack entries')
-    const refusal = electionRefusal(registry, member, wallClock)
+    const refusal = electionRefusal(registry, registered, wallClock)
     if (refusal !== null) missing.push(refusal.why)
     if (logIsShort(hearing, node)) missing.push('its log is incomplete until it has re-synced')
     if (hearing.sessions.get(node)?.state !== 'open')

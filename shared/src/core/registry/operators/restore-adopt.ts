@@ -13,15 +13,15 @@ import type { Created, FoundedRegistry, KnownGrant, Recovery, StoredGrant } from
 export function acceptIncomplete(registry: Created): Created {
   const version = (registry.version + 1) as Version
   const best = bestOf(registry)
-  const member = best === null ? undefined : registry.members.get(best.grant.node)
-  if (best === null || (member === undefined && registry.status === 'unfounded')) {
+  const registered = best === null ? undefined : registry.members.get(best.grant.node)
+  if (best === null || (registered === undefined && registry.status === 'unfounded')) {
     return { ...registry, version, restore: null }
   }
   // A later sync set may have left out all nodes that have shown their grants, so no log is known to be complete (RC3).
   const { token } = recoveryOf(registry, best)?.lastClean ?? { token: tokenIn(best.grant) }
   const recovery: Recovery = { lastClean: { token, syncSet: [] } }
   // The registry has no certificate of a node that never registered. So the recorded master stays, and the cluster is marked as recovering.
-  if (member === undefined && registry.status === 'founded') {
+  if (registered === undefined && registry.status === 'founded') {
     return { ...registry, version, restore: null, recovery, orders: ordersAfter(registry, registry.master) }
   }
   // The sync set can name only registered nodes.
@@ -60,10 +60,10 @@ function recoveryOf(registry: Created, { grant }: Best): Recovery | null {
 
 function storedGrantOf(registry: Created, grant: KnownGrant): StoredGrant {
   if (registry.status === 'founded' && registry.lastGrant === grant) return registry.lastGrant
-  const member = registry.members.get(grant.node)
-  assert(member !== undefined, `RG8: ${grant.node} has shown its grant, but is not registered`)
+  const registered = registry.members.get(grant.node)
+  assert(registered !== undefined, `RG8: ${grant.node} has shown its grant, but is not registered`)
   const { generation, epoch, version, node, syncSet, recovering, coming, nonce, issuedAt } = grant
-  const { certificate } = member
+  const { certificate } = registered
   return { generation, epoch, version, node, syncSet, recovering, coming, nonce, issuedAt, certificate }
 }
 

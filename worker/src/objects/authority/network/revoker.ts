@@ -1,5 +1,5 @@
 /** Applies owners' notices at their cluster's authority: a revoked node is not elected and loses its session (ID8). */
-import type { Member } from '@baton/shared/core/registry/types'
+import type { RegisteredNode } from '@baton/shared/core/registry/types'
 import { verifyChain } from '@baton/shared/crypto/certificate-chain'
 import { STATEMENT_TYPES } from '@baton/shared/crypto/statement-types'
 import { typeOf } from '@baton/shared/crypto/statements'
@@ -63,16 +63,16 @@ export class Revoker {
     const { notices, decider, settle } = this.#parts
     // The usual case, kept cheap because it occurs at every start.
     if (notices.trust.ownerKeyEnds?.length === 0) return
-    const membersOf = (): ReadonlyMap<NodeId, Member> =>
+    const nodesOf = (): ReadonlyMap<NodeId, RegisteredNode> =>
       decider.state.registry.status === 'founded' ? decider.state.registry.members : new Map()
-    for (const { node, certificate } of [...membersOf().values()]) {
+    for (const { node, certificate } of [...nodesOf().values()]) {
       const chain = await verifyChain(notices.trust, certificate)
       // The node may have shown another certificate in the meantime.
-      const member = membersOf().get(node)
-      if (!chain.ok || member === undefined || member.certificate !== certificate) continue
+      const registered = nodesOf().get(node)
+      if (!chain.ok || registered === undefined || registered.certificate !== certificate) continue
       const { expiresAt } = chain.value.certificate
-      if (member.expiresAt === expiresAt) continue
-      settle(decider.take({ kind: 'memberSeen', member: { ...member, expiresAt }, nonce: '' }))
+      if (registered.expiresAt === expiresAt) continue
+      settle(decider.take({ kind: 'memberSeen', member: { ...registered, expiresAt }, nonce: '' }))
     }
   }
 

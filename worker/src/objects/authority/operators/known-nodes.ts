@@ -1,5 +1,5 @@
 /** `baton node list`: the nodes of a cluster with the contents of their certificates and their connections, and admitted ones that never started. */
-import type { Member, RegistryState } from '@baton/shared/core/registry/types'
+import type { RegisteredNode, RegistryState } from '@baton/shared/core/registry/types'
 import type { Trust } from '@baton/shared/crypto/authority-keys'
 import { peekCertificate } from '@baton/shared/crypto/certificate-chain'
 import type { Revocations } from '@baton/shared/crypto/notices'
@@ -9,25 +9,25 @@ import type { ClusterId, Instant, Jws, NodeId } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import type { AdmittedNode, KnownNode } from '../../authority-api.ts'
 import type { TokenUse } from '../sessions/enrolment.ts'
-import { heardMember } from './status.ts'
+import { heardNode } from './status.ts'
 
 export function knownNodes(cluster: ClusterId, state: RegistryState, now: Instant): readonly KnownNode[] {
   const { registry } = state
   if (registry.status === 'absent') return []
-  const roleOf = ({ node }: Member): KnownNode['role'] => {
+  const roleOf = ({ node }: RegisteredNode): KnownNode['role'] => {
     if (registry.status !== 'founded') return 'ordinary'
     if (node === registry.master) return 'master'
     return registry.syncSet.includes(node) ? 'standby' : 'ordinary'
   }
   const sorted = [...registry.members.values()].sort((a, b) => (a.node < b.node ? -1 : 1))
-  return sorted.map((member) => {
-    const { key, peerAddress, apiAddress, expiresAt, revoked = false, node, certificate } = member
+  return sorted.map((registered) => {
+    const { key, peerAddress, apiAddress, expiresAt, revoked = false, node, certificate } = registered
     const said = { key, peerAddress, apiAddress, expiresAt, revoked, barred: registry.bars.includes(node) }
     return {
       cluster,
-      ...heardMember(state, member, now),
+      ...heardNode(state, registered, now),
       ...said,
-      role: roleOf(member),
+      role: roleOf(registered),
       joinToken: joinTokenOf(certificate),
     }
   })

@@ -43,7 +43,7 @@ export class Sightings {
   see(registry: FoundedRegistry, node: NodeId): SeenNode {
     const { hearing } = this.#state()
     const session = hearing.sessions.get(node)
-    const member = registry.members.get(node)
+    const registered = registry.members.get(node)
     const itself =
       session?.state === 'open' ? Math.max(session.at, hearing.reports.get(node)?.at ?? -Infinity) : -Infinity
     // A master that only its standby hears still votes.
@@ -51,8 +51,8 @@ export class Sightings {
     const up = this.#clock.now() - Math.max(itself, byOthers) < silentAfterMs(registry)
     const { height = null, lag = null, engineProblem = null } = this.#heights.get(node) ?? {}
     const obstacles = namesOf({
-      revoked: member?.revoked === true,
-      expired: member !== undefined && this.#clock.wallNow() >= member.expiresAt,
+      revoked: registered?.revoked === true,
+      expired: registered !== undefined && this.#clock.wallNow() >= registered.expiresAt,
       'log-incomplete': logIsShort(hearing, node),
       'no-session': session?.state !== 'open',
       unelectable: engineProblem !== null,

@@ -6,7 +6,7 @@ import type { Credential } from '@baton/shared/crypto/statement-types'
 import { signStatement } from '@baton/shared/crypto/statements'
 import type { Jws } from '@baton/shared/ids'
 import type { RegistryView } from '@baton/shared/protocol/registry-view'
-import type { Mirror } from '../members/mirror.ts'
+import type { Mirror } from '../arbiter-nodes/mirror.ts'
 
 export class Credentials {
   readonly #authority: KeyPair

@@ -4,7 +4,7 @@ import type { RegistryWrite } from '@baton/shared/core/registry/messages'
 import type {
   Acknowledged,
   FoundedRegistry,
-  Member,
+  RegisteredNode,
   Registry,
   Shown,
   UnfoundedRegistry,
@@ -26,11 +26,11 @@ type Writers = { readonly [W in RegistryWrite['kind']]: (sql: Sql, write: Extrac
 
 const WRITERS: Writers = {
   cluster: (sql, { registry }) => writeCluster(sql, registry),
-  member: (sql, { member }) =>
+  node: (sql, { registered }) =>
     sql.run(
       'INSERT INTO members (node, member) VALUES (?, ?) ON CONFLICT (node) DO UPDATE SET member = excluded.member',
-      member.node,
-      JSON.stringify(member),
+      registered.node,
+      JSON.stringify(registered),
     ),
   // The primary key refuses a second grant for one token (RG8).
   grant: (sql, { grant }) =>
@@ -92,7 +92,7 @@ export function loadRegistry(sql: Sql): Registry {
     restore: registered.restore === null ? null : { ...registered.restore, shown: new Map(registered.restore.shown) },
     generation: row.generation as Generation,
     version: row.version as Version,
-    members: loadMembers(sql),
+    members: loadNodes(sql),
     acknowledged: loadAcknowledged(sql),
   }
   if (row.founded === null) return unfounded
@@ -121,9 +121,13 @@ function foundedPart(registry: FoundedRegistry): Founded {
   return { ...mastership, orders, ordersSeen, pause, switchover, switches, fenced, dataLoss }
 }
 
-function loadMembers(sql: Sql): ReadonlyMap<NodeId, Member> {
+function loadNodes(sql: Sql): ReadonlyMap<NodeId, RegisteredNode> {
   const rows = sql.all<{ member: string }>('SELECT member FROM members')
-  return new Map(rows.map(({ member }) => JSON.parse(member) as Member).map((member) => [member.node, member]))
+  return new Map(
+    rows
+      .map(({ member: registration }) => JSON.parse(registration) as RegisteredNode)
+      .map((registration) => [registration.node, registration]),
+  )
 }
 
 function loadAcknowledged(sql: Sql): ReadonlyMap<NodeId, Acknowledged> {

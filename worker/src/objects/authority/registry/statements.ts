@@ -12,7 +12,7 @@ import { failure, type Result, success } from '@baton/shared/result'
 /** The key of a node: from the certificate in the request, or from the registry for a relayed statement. */
 export type KeyOf = (node: NodeId) => PublicKey | undefined
 
-export function memberKeys(registry: Registry): KeyOf {
+export function nodeKeys(registry: Registry): KeyOf {
   return (node) => (registry.status === 'absent' ? undefined : registry.members.get(node)?.key)
 }
 

@@ -1,5 +1,6 @@
 /** Checks that a node must pass before the authority processes its messages (ID2, ID3, ID5, ID8). */
 import type { Registry } from '@baton/shared/core/registry/types'
+import { presentKey } from '@baton/shared/crypto/arbiter-keys'
 import type { Trust } from '@baton/shared/crypto/authority-keys'
 import {
   type CertificateChain,
@@ -8,7 +9,6 @@ import {
   replacedBy,
   verifyChain,
 } from '@baton/shared/crypto/certificate-chain'
-import { presentKey } from '@baton/shared/crypto/member-keys'
 import type { Revocations } from '@baton/shared/crypto/notices'
 import type { NodeCertificate } from '@baton/shared/crypto/statement-types'
 import { clusterOf } from '@baton/shared/genesis-schema'
@@ -54,7 +54,7 @@ export function objectionTo(
   if (certificateExpired(certificate, now)) {
     return failure('CERTIFICATE_EXPIRED', `the certificate of ${node} expired at ${new Date(expiresAt).toISOString()}`)
   }
-  const stranger = strangerAmongMembers(genesis, certificate)
+  const stranger = strangerAmongArbiterNodes(genesis, certificate)
   if (stranger !== null) return failure('UNKNOWN_NODE', stranger)
   const revoked = revocations.of(certificate)
   if (revoked !== null) return failure('CERTIFICATE_REVOKED', `the key of ${node} is revoked: ${revoked.reason}`)
@@ -65,7 +65,7 @@ export function objectionTo(
 }
 
 /** MJ1: a cluster with arbiter nodes consists of the nodes in genesis, each with the last key that its owner gave it. No other node can join. */
-function strangerAmongMembers(genesis: Trust, { cluster, node, key }: NodeCertificate): string | null {
+function strangerAmongArbiterNodes(genesis: Trust, { cluster, node, key }: NodeCertificate): string | null {
   if (clusterOf(genesis, cluster)?.arbiter === undefined) return null
   const present = presentKey(genesis, cluster, node)
   if (present === undefined) return `genesis fixes the nodes of ${cluster}, and ${node} is not one of them (MJ1)`
@@ -75,7 +75,7 @@ function strangerAmongMembers(genesis: Trust, { cluster, node, key }: NodeCertif
 
 /** ID2: an old key or certificate cannot displace the recorded, newer one. */
 function replaced({ certificate }: CertificateChain, registry: Registry): boolean {
-  const member = registry.status === 'absent' ? undefined : registry.members.get(certificate.node)
-  const recorded = member === undefined ? null : peekCertificate(member.certificate)
+  const registered = registry.status === 'absent' ? undefined : registry.members.get(certificate.node)
+  const recorded = registered === undefined ? null : peekCertificate(registered.certificate)
   return recorded?.ok === true && replacedBy(recorded.value, certificate)
 }

@@ -94,8 +94,8 @@ export class Enrolment {
 
   /** A join token cannot replace a node: only the owner gives a node another key. */
   #otherKeyOf(node: NodeId, key: PublicKey, registry: Registry): boolean {
-    const member = registry.status === 'absent' ? undefined : registry.members.get(node)
-    if (member !== undefined) return member.key !== key
+    const registered = registry.status === 'absent' ? undefined : registry.members.get(node)
+    if (registered !== undefined) return registered.key !== key
     return this.#sql.all('SELECT key FROM token_uses WHERE node = ? AND key <> ?', node, key).length > 0
   }
 }

@@ -81,15 +81,15 @@ export class Entrance {
     if (!greeted.ok) return this.refuse(socket, greeted.code, greeted.why, who)
     const masters = await directory.table(config.genesis.network, config.authority)
     const enter = () => this.#enter(socket, attachment, greeted.value, masters)
-    await this.#arrivals.run(greeted.value.member.node, enter)
+    await this.#arrivals.run(greeted.value.registered.node, enter)
   }
 
   /** The proof is valid. Opens a session unless another process of the node has one and answers. */
   async #enter(socket: WebSocket, challenged: Challenged, greeted: Greeted, masters: Jws): Promise<void> {
     const { id, source, challenge } = challenged
-    const { member, chain, protocol, instance } = greeted
+    const { registered, chain, protocol, instance } = greeted
     const { cluster, clock, decider, admission, enrolment } = this.#parts
-    const { node } = member
+    const { node } = registered
     const objection = await this.#twins.objection({ node, instance, source })
     if (!this.#parts.sockets.has(socket)) return
     if (objection !== null) return this.refuse(socket, 'IDENTITY_IN_USE', objection, node)
@@ -98,7 +98,7 @@ export class Entrance {
     const enrolled = enrolment.enrol(chain, decider.state.registry)
     if (!enrolled.ok) return this.refuse(socket, enrolled.code, enrolled.why, node)
     const taken = decider.take(
-      { kind: 'memberSeen', member, nonce: challenge },
+      { kind: 'memberSeen', member: registered, nonce: challenge },
       { kind: 'sessionOpened', node, session: id },
     )
     if (taken.rejected !== undefined) return this.refuse(socket, taken.rejected.code, taken.rejected.why, node)

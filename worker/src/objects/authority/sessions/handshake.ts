@@ -1,5 +1,5 @@
 /** ID5: verifies a node's answer to its challenge. The node signs it with the key in its certificate. */
-import type { Member } from '@baton/shared/core/registry/types'
+import type { RegisteredNode } from '@baton/shared/core/registry/types'
 import type { CertificateChain } from '@baton/shared/crypto/certificate-chain'
 import type { ProcessInstance } from '@baton/shared/crypto/session-proof'
 import { verifyStatement } from '@baton/shared/crypto/statements'
@@ -12,7 +12,7 @@ import { type AdmissionParts, acceptCertificate } from './admission.ts'
 type Hello = Extract<ToAuthority, { t: 'hello' }>
 
 export interface Greeted {
-  readonly member: Member
+  readonly registered: RegisteredNode
   readonly chain: CertificateChain
   /** The agreed version of the control protocol. */
   readonly protocol: number
@@ -49,7 +49,7 @@ export async function acceptHello(
   const { peerAddress, apiAddress, priority, noFailover } = said
   const certified = { node, key, site, expiresAt, certificate: hello.certificate }
   return success({
-    member: { ...certified, peerAddress, apiAddress, priority, noFailover },
+    registered: { ...certified, peerAddress, apiAddress, priority, noFailover },
     chain: certificate.value,
     protocol,
     instance: said.instance,

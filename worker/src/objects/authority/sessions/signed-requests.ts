@@ -114,7 +114,7 @@ export class SignedRequests {
   #recordedCertificate(node: string): Jws | null {
     const registry = this.#parts.admission.registry()
     if (registry.status === 'absent') return null
-    return [...registry.members.values()].find((member) => member.node === node)?.certificate ?? null
+    return [...registry.members.values()].find((registered) => registered.node === node)?.certificate ?? null
   }
 
   #refused(event: IdentityEvent['event'], request: Jws, source: string, { code, why }: Failure): Failure {

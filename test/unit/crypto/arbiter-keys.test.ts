@@ -1,14 +1,15 @@
+import { keysOfArbiterNode, presentKey, withArbiterKeys } from '@baton/shared/crypto/arbiter-keys'
 import type { Trust } from '@baton/shared/crypto/authority-keys'
 import type { KeyPair } from '@baton/shared/crypto/keys'
 import { assembleGrant, verifyMajorityGrant, verifyVote } from '@baton/shared/crypto/majority-grant'
-import { keysOfMember, presentKey, withMemberKeys } from '@baton/shared/crypto/member-keys'
 import { NoticeBook } from '@baton/shared/crypto/notice-book'
 import { verifyNotice } from '@baton/shared/crypto/notices'
 import { withOwnerKeys } from '@baton/shared/crypto/owner-keys'
-import type { MemberKey } from '@baton/shared/crypto/statement-types'
+import type { ArbiterKey } from '@baton/shared/crypto/statement-types'
 import { signStatement } from '@baton/shared/crypto/statements'
 import type { Jws, NodeId, UnixMs } from '@baton/shared/ids'
 import { expect, test } from 'vitest'
+import { ARBITER_KEYS, C1C, trustWith, voteOf } from '../../support/samples/arbiter-nodes.ts'
 import {
   C1,
   C1A,
@@ -20,14 +21,13 @@ import {
   OWNER_C2,
   PAYLOADS,
 } from '../../support/samples/fixed-network.ts'
-import { C1C, MEMBER_KEYS, trustWith, voteOf } from '../../support/samples/majority-members.ts'
 
 const [SECOND, THIRD, OTHER] = [await fixedKeyPair(81), await fixedKeyPair(82), await fixedKeyPair(83)]
 const OF_THREE = trustWith([C1A, C1B, C1C])
-const FIRST_CHANGE: MemberKey = { ...PAYLOADS.memberKey, from: NODE.publicKey, to: SECOND.publicKey }
-const SECOND_CHANGE: MemberKey = { ...FIRST_CHANGE, sequence: 2, from: SECOND.publicKey, to: THIRD.publicKey }
+const FIRST_CHANGE: ArbiterKey = { ...PAYLOADS.memberKey, from: NODE.publicKey, to: SECOND.publicKey }
+const SECOND_CHANGE: ArbiterKey = { ...FIRST_CHANGE, sequence: 2, from: SECOND.publicKey, to: THIRD.publicKey }
 
-const saidBy = (by: KeyPair, change: MemberKey) => signStatement('memberKey', change, by.privateKey)
+const saidBy = (by: KeyPair, change: ArbiterKey) => signStatement('memberKey', change, by.privateKey)
 
 function counts(trust: Trust, pair: KeyPair, node: NodeId = C1A): boolean {
   return presentKey(trust, C1, node) === pair.publicKey
@@ -50,16 +50,16 @@ test('[MJ1] the owner gives an arbiter node a new key, and the old key is no lon
     true,
     false,
   ])
-  expect(keysOfMember(book.trust, C1, C1A)).toEqual([NODE.publicKey, SECOND.publicKey])
-  expect(keysOfMember(book.trust, C1, C1B)).toEqual([MEMBER_KEYS.get(C1B)!.publicKey])
-  expect(keysOfMember(book.trust, C2, C1A)).toEqual([])
+  expect(keysOfArbiterNode(book.trust, C1, C1A)).toEqual([NODE.publicKey, SECOND.publicKey])
+  expect(keysOfArbiterNode(book.trust, C1, C1B)).toEqual([ARBITER_KEYS.get(C1B)!.publicKey])
+  expect(keysOfArbiterNode(book.trust, C2, C1A)).toEqual([])
 })
 
 test('[MJ1] a vote needs the current key, and a grant signed with the old key stays proven', async () => {
-  const trust = withMemberKeys(OF_THREE, [FIRST_CHANGE])
+  const trust = withArbiterKeys(OF_THREE, [FIRST_CHANGE])
   expect(await verifyVote(trust, C1A, await voteOf(C1A, {}, NODE))).toMatchObject({ ok: false })
   expect(await verifyVote(trust, C1A, await voteOf(C1A, {}, SECOND))).toMatchObject({ ok: true })
-  const keyB = MEMBER_KEYS.get(C1B)!
+  const keyB = ARBITER_KEYS.get(C1B)!
   for (const by of [NODE, SECOND]) {
     const grant = await grantBy([
       [C1A, by],
@@ -85,12 +85,12 @@ test('[MJ1] a vote needs the current key, and a grant signed with the old key st
   expect(await verifyMajorityGrant(OF_THREE, before)).toMatchObject({ ok: false, code: 'STATEMENT_INVALID' })
 })
 
-test.each<[string, Partial<MemberKey>, RegExp]>([
+test.each<[string, Partial<ArbiterKey>, RegExp]>([
   ['of a node that is not in genesis', { node: 'c1-x' as NodeId }, /c1-x is not an arbiter node of c1/],
   ['of a cluster with an authority', { cluster: C2 }, /not an arbiter node of c2/],
   ['with the wrong number', { sequence: 2 }, /change 2 of the key of c1-a, but the next one must be 1/],
   ['from a key that is not the current one', { from: OTHER.publicKey }, /the present key of c1-a is/],
-  ['to the key of another node', { to: MEMBER_KEYS.get(C1B)!.publicKey }, /is or was the key of an arbiter node/],
+  ['to the key of another node', { to: ARBITER_KEYS.get(C1B)!.publicKey }, /is or was the key of an arbiter node/],
   ['to the same key', { to: NODE.publicKey }, /is or was the key of an arbiter node/],
 ])('[MJ1] a change is refused: %s', async (_, change, why) => {
   const owner = change.cluster === C2 ? OWNER_C2 : OWNER_C1
@@ -116,10 +116,10 @@ test('[MJ1] changes apply by their numbers, in whatever order they arrive; an ol
   const { verified } = await book.verifyAll(statements, null)
   expect(verified).toHaveLength(2)
   for (const { notice } of verified.toReversed()) book.add(notice)
-  expect(keysOfMember(book.trust, C1, C1A)).toEqual([NODE, SECOND, THIRD].map(({ publicKey }) => publicKey))
-  const back: MemberKey = { ...FIRST_CHANGE, sequence: 3, from: THIRD.publicKey, to: NODE.publicKey }
+  expect(keysOfArbiterNode(book.trust, C1, C1A)).toEqual([NODE, SECOND, THIRD].map(({ publicKey }) => publicKey))
+  const back: ArbiterKey = { ...FIRST_CHANGE, sequence: 3, from: THIRD.publicKey, to: NODE.publicKey }
   expect(await verifyNotice(book.trust, await saidBy(OWNER_C1, back))).toMatchObject({ ok: false })
-  const again = { ...back, node: C1B, sequence: 1, from: MEMBER_KEYS.get(C1B)!.publicKey, to: SECOND.publicKey }
+  const again = { ...back, node: C1B, sequence: 1, from: ARBITER_KEYS.get(C1B)!.publicKey, to: SECOND.publicKey }
   expect(await verifyNotice(book.trust, await saidBy(OWNER_C1, again))).toMatchObject({ ok: false })
 })
 
@@ -140,5 +140,5 @@ test('[MJ1] of two keys with the same number, the first one received stays, and 
   const anew = { ...FIRST_CHANGE, reason: 'said again' }
   expect(await verifyNotice(book.trust, await saidBy(OWNER_C1, anew))).toMatchObject({ ok: true })
   book.add({ kind: 'memberKey', payload: anew })
-  expect(keysOfMember(book.trust, C1, C1A)).toHaveLength(2)
+  expect(keysOfArbiterNode(book.trust, C1, C1A)).toHaveLength(2)
 })

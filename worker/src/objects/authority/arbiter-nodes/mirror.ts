@@ -15,7 +15,7 @@ import type {
 } from '@baton/shared/core/registry/messages'
 import {
   type FoundedRegistry,
-  type Member,
+  type RegisteredNode,
   type RegistryState,
   startAuthority,
 } from '@baton/shared/core/registry/types'
@@ -138,11 +138,11 @@ export class Mirror implements Registrar {
   }
 
   /** Until a registry is mirrored, node lists show the nodes that have connected. The founder gets no grant here (RG2). */
-  #see(member: Member): void {
+  #see(registered: RegisteredNode): void {
     const { registry } = this.#state
     if (registry.status !== 'unfounded') return
-    const members = new Map(registry.members).set(member.node, member)
-    this.#state = { ...this.#state, registry: { ...registry, members } }
+    const nodes = new Map(registry.members).set(registered.node, registered)
+    this.#state = { ...this.#state, registry: { ...registry, members: nodes } }
   }
 
   #isNews(registry: FoundedRegistry): boolean {

@@ -17,8 +17,8 @@ export interface Asked {
   readonly events: readonly RegistryEvent[]
 }
 
-export interface MemberAsksParts {
-  readonly members: MajorityArbiter['members']
+export interface AsksParts {
+  readonly nodes: MajorityArbiter['members']
   readonly policy: ClusterPolicy
   readonly clock: Clock
   readonly sockets: Pick<Sockets, 'open' | 'send'>
@@ -30,12 +30,12 @@ const ON_THE_WAY_MS = 1_000
 /** How many arbiter nodes are tried for one request. */
 const TRIED = 2
 
-export class MemberAsks {
-  readonly #parts: MemberAsksParts
+export class Asks {
+  readonly #parts: AsksParts
   readonly #waiting = new Map<number, { readonly session: string; readonly answer: (asked: Asked | null) => void }>()
   #request: number
 
-  constructor(parts: MemberAsksParts) {
+  constructor(parts: AsksParts) {
     this.#parts = parts
     // Sessions outlive this object's memory. Numbers start at the clock, so that a late answer to an old request cannot match a new one.
     this.#request = parts.clock.wallNow()
@@ -70,8 +70,8 @@ export class MemberAsks {
     }
   }
 
-  isMember(node: string): boolean {
-    return this.#parts.members.some((member) => member.node === node)
+  isArbiterNode(node: string): boolean {
+    return this.#parts.nodes.some((registered) => registered.node === node)
   }
 
   #askOne(session: string, ask: EdgeAsk): Promise<Asked | null> {
@@ -93,7 +93,7 @@ export class MemberAsks {
   #sessions(): readonly Open[] {
     const registry = this.#parts.registry()
     const master = registry.status === 'founded' ? registry.master : null
-    const open = this.#parts.sockets.open().filter(({ node }) => this.isMember(node))
+    const open = this.#parts.sockets.open().filter(({ node }) => this.isArbiterNode(node))
     return [...open.filter(({ node }) => node === master), ...open.filter(({ node }) => node !== master)]
   }
 }

@@ -4,7 +4,7 @@ import { LIMITS } from '../../../limits.ts'
 import { stepOf } from '../../step.ts'
 import type { RegistryInput, RegistryStep } from '../messages.ts'
 import { changed, eventOf } from '../outcome.ts'
-import type { Created, Member, RegistryState, UnfoundedRegistry } from '../types.ts'
+import type { Created, RegisteredNode, RegistryState, UnfoundedRegistry } from '../types.ts'
 
 type Input<Name extends RegistryInput['kind']> = Extract<RegistryInput, { readonly kind: Name }>
 
@@ -35,12 +35,12 @@ export function create(state: RegistryState, input: Input<'create'>): RegistrySt
 }
 
 /** Registers a node, or updates what is recorded about it. Each change raises the version (RG1). */
-export function seeMember<Known extends Created>(
+export function registerNode<Known extends Created>(
   state: RegistryState & { readonly registry: Known },
-  member: Member,
+  registered: RegisteredNode,
 ): RegistryStep & { readonly state: RegistryState & { readonly registry: Known } } {
-  const known = state.registry.members.get(member.node)
-  if (known !== undefined && sameMember(known, member)) return stepOf(state)
+  const known = state.registry.members.get(registered.node)
+  if (known !== undefined && sameRegistration(known, registered)) return stepOf(state)
   if (known === undefined && state.registry.members.size >= LIMITS.nodesPerCluster) {
     const why = `the cluster already has ${LIMITS.nodesPerCluster} nodes, the most that are allowed`
     return stepOf(state, { rejected: { code: 'UNKNOWN_NODE', why } })
@@ -48,25 +48,25 @@ export function seeMember<Known extends Created>(
   const registry: Known = {
     ...state.registry,
     version: (state.registry.version + 1) as Version,
-    members: new Map(state.registry.members).set(member.node, member),
+    members: new Map(state.registry.members).set(registered.node, registered),
   }
   const { write, send } = changed(registry)
-  const { certificate: _, ...shown } = member
+  const { certificate: _, ...shown } = registered
   const kind = known === undefined ? 'member-added' : 'member-changed'
   const about = {
-    who: member.node,
+    who: registered.node,
     why: 'its certificate was verified up to the owner key',
     evidence: { kind: 'session', member: shown },
   } as const
   const next = { ...state, registry }
   return stepOf(next, {
-    write: [{ kind: 'member', member }, write],
+    write: [{ kind: 'node', registered }, write],
     send: [send],
     events: [eventOf(kind, registry, about)],
   })
 }
 
-const SHOWN: readonly (keyof Member)[] = [
+const SHOWN: readonly (keyof RegisteredNode)[] = [
   'node',
   'site',
   'certificate',
@@ -79,6 +79,6 @@ const SHOWN: readonly (keyof Member)[] = [
   'revoked',
 ]
 
-export function sameMember(a: Member, b: Member): boolean {
+export function sameRegistration(a: RegisteredNode, b: RegisteredNode): boolean {
   return SHOWN.every((field) => a[field] === b[field])
 }

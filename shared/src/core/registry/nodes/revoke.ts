@@ -5,7 +5,7 @@ import { stepOf } from '../../step.ts'
 import { order } from '../eligibility/orders.ts'
 import type { RegistryContext, RegistryInput, RegistryStep } from '../messages.ts'
 import { changed, eventOf } from '../outcome.ts'
-import type { Created, Member, RegistryState } from '../types.ts'
+import type { Created, RegisteredNode, RegistryState } from '../types.ts'
 
 type Input = Extract<RegistryInput, { readonly kind: 'revoked' }>
 
@@ -15,9 +15,9 @@ export function revoke(
   input: Input,
   context: RegistryContext,
 ): RegistryStep {
-  const member = state.registry.members.get(input.node)
-  if (member === undefined || member.key !== input.key || member.revoked === true) return stepOf(state)
-  const revoked: Member = { ...member, revoked: true }
+  const registered = state.registry.members.get(input.node)
+  if (registered === undefined || registered.key !== input.key || registered.revoked === true) return stepOf(state)
+  const revoked: RegisteredNode = { ...registered, revoked: true }
   const registry: Created = {
     ...state.registry,
     version: (state.registry.version + 1) as Version,
@@ -28,7 +28,7 @@ export function revoke(
   const about = { who: input.by, why, evidence: { kind: 'revoked', id, node, key: input.key } } as const
   const { write, send } = changed(registry)
   const marked: RegistryStep = stepOf(next, {
-    write: [{ kind: 'member', member: revoked }, write],
+    write: [{ kind: 'node', registered: revoked }, write],
     send: [send],
     events: [eventOf('revoked', registry, about)],
   })

@@ -7,7 +7,7 @@
 import { clusterOf } from '../genesis-schema.ts'
 import type { ClusterId, NodeId, PublicKey } from '../ids.ts'
 import type { Trust } from './authority-keys.ts'
-import type { MemberKey } from './statement-types.ts'
+import type { ArbiterKey } from './statement-types.ts'
 
 /**
  * Applies verified changes, given in any order. The changes of a node apply by number, without gaps. Of two with the same
@@ -15,15 +15,15 @@ import type { MemberKey } from './statement-types.ts'
  * arbiter node has no vote before all others have told it their state, so of two hosts with one name at most one ever
  * votes.
  */
-export function withMemberKeys(trust: Trust, changes: readonly MemberKey[]): Trust {
+export function withArbiterKeys(trust: Trust, changes: readonly ArbiterKey[]): Trust {
   const inOrder = [...changes].sort((a, b) => a.sequence - b.sequence)
   return inOrder.reduce((known, change) => (isNext(known, change) ? changed(known, change) : known), trust)
 }
 
 /** Why this change is neither applied already nor the next one to apply: one line, or null. */
-export function memberKeyProblem(trust: Trust, change: MemberKey): string | null {
+export function arbiterKeyProblem(trust: Trust, change: ArbiterKey): string | null {
   const { cluster, node, sequence, from, to } = change
-  const keys = keysOfMember(trust, cluster, node)
+  const keys = keysOfArbiterNode(trust, cluster, node)
   const present = keys.at(-1)
   if (present === undefined) return `${node} is not an arbiter node of ${cluster}`
   // A repeated change is accepted.
@@ -32,42 +32,45 @@ export function memberKeyProblem(trust: Trust, change: MemberKey): string | null
     return `it is change ${sequence} of the key of ${node}, but the next one must be ${keys.length}`
   if (from !== present) return `it replaces ${from}, but the present key of ${node} is ${present}`
   // With the key of another arbiter node a host would have two votes, and with a former key it would be two nodes at once.
-  const taken = membersOf(trust, cluster).flatMap((member) => keysOfMember(trust, cluster, member.node))
+  const taken = arbiterNodesOf(trust, cluster).flatMap((one) => keysOfArbiterNode(trust, cluster, one.node))
   return taken.includes(to) ? `${to} is or was the key of an arbiter node of ${cluster}` : null
 }
 
 /** The present key of an arbiter node; undefined when the node is not one. */
 export function presentKey(trust: Trust, cluster: ClusterId, node: NodeId): PublicKey | undefined {
-  return membersOf(trust, cluster).find((member) => member.node === node)?.key
+  return arbiterNodesOf(trust, cluster).find((one) => one.node === node)?.key
 }
 
 /** Every key that this arbiter node has had, the present one last. Empty when the node is not one. */
-export function keysOfMember(trust: Trust, cluster: ClusterId, node: NodeId): readonly PublicKey[] {
+export function keysOfArbiterNode(trust: Trust, cluster: ClusterId, node: NodeId): readonly PublicKey[] {
   const present = presentKey(trust, cluster, node)
   if (present === undefined) return []
-  const former = (trust.formerMemberKeys ?? []).filter((key) => key.cluster === cluster && key.node === node)
+  const former = (trust.formerArbiterKeys ?? []).filter((key) => key.cluster === cluster && key.node === node)
   return [...former.map(({ key }) => key), present]
 }
 
-function membersOf(trust: Trust, cluster: ClusterId): readonly { readonly node: NodeId; readonly key: PublicKey }[] {
+function arbiterNodesOf(
+  trust: Trust,
+  cluster: ClusterId,
+): readonly { readonly node: NodeId; readonly key: PublicKey }[] {
   return clusterOf(trust, cluster)?.arbiter?.members ?? []
 }
 
-function isNext(trust: Trust, change: MemberKey): boolean {
+function isNext(trust: Trust, change: ArbiterKey): boolean {
   return (
-    change.sequence === keysOfMember(trust, change.cluster, change.node).length &&
-    memberKeyProblem(trust, change) === null
+    change.sequence === keysOfArbiterNode(trust, change.cluster, change.node).length &&
+    arbiterKeyProblem(trust, change) === null
   )
 }
 
-function changed(trust: Trust, { cluster, node, from, to }: MemberKey): Trust {
+function changed(trust: Trust, { cluster, node, from, to }: ArbiterKey): Trust {
   return {
     ...trust,
     clusters: trust.clusters.map((each) => {
       if (each.cluster !== cluster || each.arbiter === undefined) return each
-      const members = each.arbiter.members.map((member) => (member.node === node ? { node, key: to } : member))
-      return { ...each, arbiter: { ...each.arbiter, members } }
+      const nodes = each.arbiter.members.map((one) => (one.node === node ? { node, key: to } : one))
+      return { ...each, arbiter: { ...each.arbiter, members: nodes } }
     }),
-    formerMemberKeys: [...(trust.formerMemberKeys ?? []), { cluster, node, key: from }],
+    formerArbiterKeys: [...(trust.formerArbiterKeys ?? []), { cluster, node, key: from }],
   }
 }

@@ -16,7 +16,7 @@ const [KEY_B, KEY_C, KEY_D, KEY_E] = (await Promise.all([14, 15, 16, 17].map(fix
   KeyPair,
 ]
 
-export const MEMBER_KEYS: ReadonlyMap<NodeId, KeyPair> = new Map([
+export const ARBITER_KEYS: ReadonlyMap<NodeId, KeyPair> = new Map([
   [C1A, NODE],
   [C1B, KEY_B],
   [C1C, KEY_C],
@@ -25,10 +25,10 @@ export const MEMBER_KEYS: ReadonlyMap<NodeId, KeyPair> = new Map([
 ])
 
 /** The trust of a network in which these nodes, with these keys, are the arbiter of c1. */
-export function trustWith(members: readonly NodeId[], keyOf = (node: NodeId) => MEMBER_KEYS.get(node)!): Trust {
+export function trustWith(arbiters: readonly NodeId[], keyOf = (node: NodeId) => ARBITER_KEYS.get(node)!): Trust {
   const arbiter = {
     kind: 'majority' as const,
-    members: members.map((node) => ({ node, key: keyOf(node).publicKey })),
+    members: arbiters.map((node) => ({ node, key: keyOf(node).publicKey })),
   }
   const clusters = GENESIS.clusters.map((cluster) => (cluster.cluster === C1 ? { ...cluster, arbiter } : cluster))
   return { ...GENESIS, clusters }
@@ -36,7 +36,7 @@ export function trustWith(members: readonly NodeId[], keyOf = (node: NodeId) => 
 
 export const OF_FIVE = trustWith([C1A, C1B, C1C, C1D, C1E])
 
-export function voteOf(node: NodeId, change: Partial<GrantVote> = {}, by = MEMBER_KEYS.get(node)!): Promise<Jws> {
+export function voteOf(node: NodeId, change: Partial<GrantVote> = {}, by = ARBITER_KEYS.get(node)!): Promise<Jws> {
   return signStatement('grantVote', { ...PAYLOADS.grantVote, ...change }, by.privateKey)
 }
 

@@ -11,20 +11,20 @@ import type { Host } from './host.ts'
 import type { Schedule } from './schedule.ts'
 import { proveGrant } from './statements.ts'
 
-export interface MemberPorts {
+export interface ArbiterNodePorts {
   readonly schedule: Schedule
   readonly commitMs: () => number
-  readonly stepped: (member: Member, before: ArbiterState, input: ArbiterInput, step: ArbiterStep) => void
+  readonly stepped: (arbiterNode: ArbiterNode, before: ArbiterState, input: ArbiterInput, step: ArbiterStep) => void
   /** The seat is on disk. */
-  readonly kept: (member: Member) => void
-  readonly perform: (member: Member, send: ArbiterSend) => void
+  readonly kept: (arbiterNode: ArbiterNode) => void
+  readonly perform: (arbiterNode: ArbiterNode, send: ArbiterSend) => void
   /** The node would vote again after a majority answered, although that majority may know no more than its old copy of the seat. */
-  readonly unsure: (member: Member) => void
+  readonly unsure: (arbiterNode: ArbiterNode) => void
   readonly failed: (host: Host, error: unknown) => void
   readonly stopped: (host: Host, why: string) => void
 }
 
-export class Member {
+export class ArbiterNode {
   readonly host: Host
   readonly config: ArbiterConfig
   /** Null while the process is dead. */
@@ -35,7 +35,7 @@ export class Member {
   written: Seat = NO_SEAT
   /** The seat that an older copy has replaced. Kept until all other nodes have reported what they hold, because they may lack it too. */
   replaced: Seat | null = null
-  readonly #ports: MemberPorts
+  readonly #ports: ArbiterNodePorts
   #life = 0
   #leavesAt = 0
   /** While the process is frozen: steps whose output waits, and inputs that have arrived. */
@@ -44,7 +44,7 @@ export class Member {
   readonly #timers = new Map<string, number>()
   #timerId = 0
 
-  constructor(host: Host, config: ArbiterConfig, ports: MemberPorts) {
+  constructor(host: Host, config: ArbiterConfig, ports: ArbiterNodePorts) {
     this.host = host
     this.config = config
     this.#ports = ports
@@ -82,7 +82,7 @@ export class Member {
     const { clock } = this.host
     let step: ArbiterStep
     try {
-      const prove = proveGrant.bind(null, this.config.cluster, this.config.members)
+      const prove = proveGrant.bind(null, this.config.cluster, this.config.nodes)
       step = arbiterStep(before, input, { now: clock.now(), wallClock: clock.wall() as UnixMs, prove })
     } catch (error) {
       this.#ports.failed(this.host, error)
@@ -144,7 +144,7 @@ export class Member {
 
   #hasHeardMajority(): boolean {
     const { standing, config } = this.state ?? {}
-    return standing?.kind === 'asking' && standing.told.size + 1 >= majorityOf(config!.members)
+    return standing?.kind === 'asking' && standing.told.size + 1 >= majorityOf(config!.nodes)
   }
 
   #inLife(ms: number, run: () => void): void {

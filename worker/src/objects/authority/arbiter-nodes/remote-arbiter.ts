@@ -13,14 +13,14 @@ import type { OperatorAnswer, OperatorRequest, OrderAnswer } from '../../authori
 import { orderState } from '../registry/order-answer.ts'
 import type { Refusals } from '../sessions/refusals.ts'
 import type { Attachment, Sockets } from '../sessions/sockets.ts'
-import { MemberAsks } from './member-asks.ts'
+import { Asks } from './asks.ts'
 import type { Mirror } from './mirror.ts'
 import { checkTold } from './told-events.ts'
 
 type Open = Extract<Attachment, { phase: 'open' }>
 type Frame<T extends ToAuthority['t']> = Extract<ToAuthority, { readonly t: T }>
 
-export interface MembersArbiterParts {
+export interface RemoteArbiterParts {
   readonly cluster: GenesisCluster
   readonly clock: Clock
   readonly trust: Trust
@@ -33,22 +33,22 @@ export interface MembersArbiterParts {
   readonly onGrant: () => void
 }
 
-export class MembersArbiter {
-  readonly #parts: MembersArbiterParts
-  readonly asks: MemberAsks
+export class RemoteArbiter {
+  readonly #parts: RemoteArbiterParts
+  readonly asks: Asks
 
-  constructor(parts: MembersArbiterParts) {
+  constructor(parts: RemoteArbiterParts) {
     this.#parts = parts
     const { cluster, clock, sockets, mirror } = parts
-    const members = cluster.arbiter?.members ?? []
+    const nodes = cluster.arbiter?.members ?? []
     const registry = () => mirror.state.registry
-    this.asks = new MemberAsks({ members, policy: cluster.policy, clock, sockets, registry })
+    this.asks = new Asks({ nodes: nodes, policy: cluster.policy, clock, sockets, registry })
   }
 
   /** An arbiter node reports a decided registry. Nothing unverified is stored. */
   async mirrored(open: Open, { value, events }: Frame<'mirror'>): Promise<void> {
     const { mirror, refusals, onGrant } = this.#parts
-    if (!this.asks.isMember(open.node)) {
+    if (!this.asks.isArbiterNode(open.node)) {
       return refusals.frame(open, failure('PEER_UNEXPECTED', `${open.node} is not an arbiter node of its cluster`))
     }
     const told = checkTold(events)
@@ -62,7 +62,7 @@ export class MembersArbiter {
     const { refusals } = this.#parts
     const told = checkTold(events)
     if (!told.ok) refusals.frame(open, told)
-    else if (!this.asks.answered(open, request, { outcome, events }) && !this.asks.isMember(open.node)) {
+    else if (!this.asks.answered(open, request, { outcome, events }) && !this.asks.isArbiterNode(open.node)) {
       // A late answer of an arbiter node is ignored: the request has already gone to the next one. Any other answer is an error.
       refusals.frame(open, failure('PEER_UNEXPECTED', 'the answer matches no request to this session'))
     }
