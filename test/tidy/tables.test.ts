@@ -132,6 +132,7 @@ test('the code map of docs/architecture.md names every folder of the machines, t
   const named = new Set(map.flatMap((code) => code.split('/').at(-1)!))
   const parents = [
     'shared/src/core',
+    'shared/src/core/ledger',
     'shared/src/core/node',
     'shared/src/core/registry',
     'worker/src/objects/authority',
@@ -142,4 +143,10 @@ test('the code map of docs/architecture.md names every folder of the machines, t
       .map(({ name }) => `${parent}/${name}`),
   )
   expect(missing).toEqual([])
+})
+
+test('the code map of docs/architecture.md has the folders of the runtime in the order of their imports', () => {
+  const order = /const RUNTIME_FOLDERS = \[([^\]]*)\]/.exec(source('test/tidy/layers.test.ts'))![1]!.match(/[\w-]+/g)
+  const [, table] = /in order: .*\n\n((?:\|.*\n)+)/.exec(sectionOf(page('docs/architecture.md').text, 'Code map'))!
+  expect(firstColumnOf(table!)).toEqual(order)
 })
