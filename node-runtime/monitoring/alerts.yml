@@ -121,7 +121,7 @@ groups:
         for: 2m
         labels: { severity: page }
         annotations:
-          summary: "{{ $labels.cluster }} has lost its vote records and does not vote until it has recovered"
+          summary: "{{ $labels.cluster }} has lost its log and does not vote until it has recovered"
           remedy: "baton explain {{ $labels.cluster }} shows what the recovery waits for"
       - alert: BatonOrderWaits
         expr: baton_cluster_orders > 0

@@ -34,8 +34,8 @@ export const LIMITS = {
   /** An encoded block, in bytes. */
   blockBytes: 4 * 1024 * 1024,
   /**
-   * What a proposer puts into one block. Every node executes a block in one turn of its event loop, and heartbeats wait
-   * for that turn. A proposer takes fewer transactions when execution would take longer than `executionMs`, but never
+   * What a proposer puts into one block. Every node executes a block in one iteration of its event loop, and heartbeats wait
+   * for that iteration. A proposer takes fewer transactions when execution would take longer than `executionMs`, but never
    * fewer than `proposedLeast`.
    */
   proposedTransactions: 1_000,
@@ -59,12 +59,12 @@ export const LIMITS = {
   /** Transactions in one page of a search, and the parts of the index that are searched for it. */
   transactionsPerPage: 100,
   searchedParts: 4_096,
-  /** Transactions in one part of the index, which a search reads in one turn of the event loop. */
+  /** Transactions in one part of the index, which a search reads in one iteration of the event loop. */
   indexPart: 4_096,
   /** The index gets this much time, then it pauses. A node that is busy with blocks and clients hardly notices. */
   indexSliceMs: 2 as Ms,
   indexPauseMs: 10 as Ms,
-  /** It pauses longer while the office is busy for more than this part of the time. */
+  /** It pauses longer while the main thread is busy for more than this part of the time. */
   indexBusyMs: 250 as Ms,
   indexBusyPart: 0.6,
   /** It looks for new blocks this often, and writes what it has to disk after this time at most. After a failure it waits longer. */
@@ -151,8 +151,8 @@ export const LIMITS = {
   controlQueueFrames: 64,
   /** A standby that was silent for this long cannot take over at the moment. Standbys report every second (RG9). */
   standbySilentMs: 3_000 as Ms,
-  /** Orders that stand against one master at once, and order ids that are remembered (RG9). */
-  ordersStanding: 32,
+  /** Orders that are active against one master at once, and order ids that are remembered (RG9). */
+  activeOrders: 32,
   ordersRemembered: 256,
   /** Name of an operator, and the reason given, in characters: both appear in texts sent to nodes. */
   operatorTextCharacters: 256,
@@ -172,7 +172,7 @@ export const LIMITS = {
   /** How long ago the time of a planned switchover may be, because the clocks of operator and arbiter differ. An earlier one is refused. */
   switchoverLateMs: 5_000 as Ms,
   switchoverMs: 30_000 as Ms,
-  /** EL9: a master goes home when nothing was amiss for this long, times the changes of master that its cluster has had within `homeForgetMs`. */
+  /** EL9: a master goes home when nothing was wrong for this long, times the changes of master that its cluster has had within `homeForgetMs`. */
   homeAfterMs: 300_000 as Ms,
   homeForgetMs: (6 * 3_600_000) as Ms,
   /** Events in one page of a cluster's event log. */
@@ -222,13 +222,13 @@ export const LIMITS = {
   apiConnections: 2_048,
   /** Configured names of a node's HTTP API, and unknown ones that its log names. */
   apiNames: 64,
-  /** Time for clients' requests in one turn of the event loop: the office also sends the master's heartbeats and votes. */
+  /** Time for clients' requests in one iteration of the event loop: the main thread also sends the master's heartbeats and votes. */
   clientSliceMs: 5 as Ms,
-  /** Client requests that wait for their turn, and how long they wait: less than a client waits for an answer. */
+  /** Client requests that wait for a time slice, and how long they wait: less than a client waits for an answer. */
   clientRequests: 2_048,
   clientWaitMs: 3_000 as Ms,
-  /** Questions of the desk that the office has not answered, also those of clients that have left. More are refused. */
-  officeCalls: 48_000,
+  /** Questions of the API thread that the main thread has not answered, also those of clients that have left. More are refused. */
+  mainThreadCalls: 48_000,
   /** Unanswered requests of one connection. Baton's clients do not pipeline more. */
   apiPipelined: 64,
   /** Bytes of request bodies being processed, bytes of answers that clients have not read yet, and the time they have to read one. */
@@ -325,9 +325,9 @@ export const LIMITS = {
   eventsPerFrame: 8,
   /** An arbiter node that has just started asks the others for their state, and repeats the question to silent ones after this time. */
   arbiterRecallMs: 500 as Ms,
-  /** Longest turn of the event loop with cryptography in it. */
-  turnMs: 10 as Ms,
-  /** For so long after a turn of `turnMs` or more, a master sends up to `busyHeartbeats` heartbeats in each interval. */
+  /** Longest iteration of the event loop with cryptography in it. */
+  iterationMs: 10 as Ms,
+  /** For so long after an iteration of `iterationMs` or more, a master sends up to `busyHeartbeats` heartbeats in each interval. */
   busyMs: 1_000 as Ms,
   busyHeartbeats: 4,
   /** The event loop runs for this long while the disk syncs. Then it waits too. */

@@ -86,7 +86,7 @@ function beginsFresh(nodes: ArbiterNodes, move: RegisterMove): ArbiterNodes {
   if (!move.name.endsWith('loses its disk')) return nodes
   const node = nodeOf(move)
   const seat = { promised: { counter: 1, node: NODES[0] }, accepted: null }
-  const states = new Map(nodes.states).set(node, { ...stateOf(nodes, node), seat, standing: { kind: 'fresh' } })
+  const states = new Map(nodes.states).set(node, { ...stateOf(nodes, node), seat, votingStatus: { kind: 'fresh' } })
   return { ...nodes, states, disks: new Map(nodes.disks).set(node, seat), lost: [] }
 }
 

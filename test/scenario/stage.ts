@@ -1,6 +1,6 @@
 /** Carries out the commands of scenarios on a world. Each command is a line of plain words. */
 import { isLeading } from '@baton/shared/core/node/state'
-import { standstill } from '@baton/shared/core/registry/eligibility/freeze'
+import { whyFrozen } from '@baton/shared/core/registry/eligibility/freeze'
 import type { OperatorAction } from '@baton/shared/core/registry/messages'
 import { explain } from '@baton/shared/core/registry/operators/explain'
 import type { Registry } from '@baton/shared/core/registry/types'
@@ -120,7 +120,7 @@ export class Stage {
 
   show(cluster: string): readonly string[] {
     const recorded = [`registry: ${recordedIn(this.world.authorities.get(cluster as never)!.state.registry)}`]
-    return [...this.world.nodesOf(cluster).map(standing), ...recorded]
+    return [...this.world.nodesOf(cluster).map(stateLine), ...recorded]
   }
 
   /** The output of `baton explain`. */
@@ -148,12 +148,12 @@ function recordedIn(registry: Registry): string {
   const more = [
     ...(bars.length === 0 ? [] : [`barred ${bars.join(', ')}`]),
     ...(recovery === null ? [] : ['recovering']),
-    ...[standstill(registry)].filter((why) => why !== null),
+    ...[whyFrozen(registry)].filter((why) => why !== null),
   ]
   return [`epoch ${formatToken(registry)}, master ${master}, sync set ${syncSet.join(', ')}`, ...more].join('; ')
 }
 
-function standing({ node, alive, frozen, state }: Host): string {
+function stateLine({ node, alive, frozen, state }: Host): string {
   const { guard, resync, election } = state
   const what = !alive
     ? 'is down'

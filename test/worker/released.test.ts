@@ -93,7 +93,7 @@ test('[MJ1] the mirror of arbiter nodes that version 6bc14a0 stored is shown', a
   expect(await (await view(M1, '')).json()).toMatchObject({ state: { epoch: 1, master: 'm1-a', syncSet: ['m1-a'] } })
 })
 
-test('[RG2, RG9, ID8] both can be used further: the standing order is carried out, and a revoked node stays out', async () => {
+test('[RG2, RG9, ID8] both can be used further: the active order is carried out, and a revoked node stays out', async () => {
   const revoked = await TestNode.make(C1, 'd')
   await revoked.open()
   await revoked.hello()

@@ -23,7 +23,7 @@ test('[NW5] with more than f clusters over the threshold, no further order is gi
     expect(await bring('findings', found, bringer)).toEqual({ ok: true, value: null })
   }
   for (const suspect of suspects) for (const height of [1, 2, 3]) await prove(suspect, height)
-  // The first cluster was alone when it reached the threshold. No node can take over, so its order stands while the others reach it.
+  // The first cluster was alone when it reached the threshold. No node can take over, so its order is active while the others reach it.
   const [first, ...rest] = suspects
   await eventually(async () => expect(await ordersOf(first!)).toHaveLength(1))
   expect(await eventsOf('threshold-passed')).toHaveLength(SUSPECTS)

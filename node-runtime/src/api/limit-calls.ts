@@ -4,7 +4,7 @@ import type { MainThread } from './main-thread.ts'
 import { noRoom } from './open-requests.ts'
 
 /** Beyond `most` open calls, each function rejects with BUSY. */
-export function limitCalls(mainThread: MainThread, most: number = LIMITS.officeCalls): MainThread {
+export function limitCalls(mainThread: MainThread, most: number = LIMITS.mainThreadCalls): MainThread {
   let open = 0
   async function call(name: keyof MainThread, ...values: readonly unknown[]): Promise<unknown> {
     if (open >= most) throw noRoom('requests: it has not answered earlier ones yet')

@@ -1,5 +1,5 @@
 /** Port of the API to an arbiter node, for operators (MJ1, ID7). The answers have the same form as those of the control plane. */
-import type { StandingAlert } from '@baton/shared/core/registry/alerts'
+import type { ActiveAlert } from '@baton/shared/core/registry/alerts'
 import type { OperatorAction, Outcome, RegistryEvent } from '@baton/shared/core/registry/messages'
 import type { Explanation } from '@baton/shared/core/registry/operators/explain'
 import type { OperatorRole, OperatorToken } from '@baton/shared/crypto/statement-types'
@@ -21,7 +21,7 @@ export interface RegistryStatus {
 
 export interface ClusterExplanation extends Explanation {
   readonly cluster: ClusterId
-  readonly alerts: readonly StandingAlert[]
+  readonly alerts: readonly ActiveAlert[]
 }
 
 /** `events`: the recorded events; in a dry run, those that would be recorded. */

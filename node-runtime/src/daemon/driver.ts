@@ -147,7 +147,7 @@ export class Driver {
   /** Returns the steps whose outputs wait for a commit: the first one that has promised something, and all after it. */
   #batch(): readonly NodeStep[] {
     const { now } = this.#ports
-    const until = now() + LIMITS.turnMs
+    const until = now() + LIMITS.iterationMs
     const waiting: NodeStep[] = []
     if (this.#pace.isDue(this.#state.election, now())) this.#tickFirst()
     for (let stepped = 0; stepped < BATCH_MAX && this.#queue.length > 0 && !this.#stopped; stepped++) {

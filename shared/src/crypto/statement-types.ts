@@ -105,7 +105,7 @@ export type ClaimEvidence =
   | { readonly kind: 'resigned'; readonly resignation: Jws }
   /** The claimant is the registered master, which cannot go on under its token (RG3). */
   | { readonly kind: 'own' }
-  /** An order stands against the master, so RG3 does not apply (RG9). */
+  /** An order is active against the master, so RG3 does not apply (RG9). */
   | { readonly kind: 'ordered'; readonly order: string }
   /** A planned switchover to the claimant is due, so RG3 does not apply (EL8). */
   | { readonly kind: 'planned'; readonly switchover: string }

@@ -72,7 +72,7 @@ export interface Overview {
 /** What genesis alone says about a cluster. */
 export function unknownCluster({ cluster, policy, arbiter }: GenesisCluster): ClusterFacts {
   const arbiters = arbiter?.members.map(({ node }) => node) ?? null
-  const standing = { recovering: false, frozen: null, pause: null, switchover: null, orders: [], graceMs: 0 }
+  const defaults = { recovering: false, frozen: null, pause: null, switchover: null, orders: [], graceMs: 0 }
   return {
     cluster,
     source: 'nobody',
@@ -81,7 +81,7 @@ export function unknownCluster({ cluster, policy, arbiter }: GenesisCluster): Cl
     master: null,
     version: null,
     nodes: [],
-    ...standing,
+    ...defaults,
     lastEvent: null,
   }
 }

@@ -98,11 +98,11 @@ export interface PeerLinks {
   port(): number
   /**
    * Queues a frame, which the caller must not change afterwards. Returns false when there is no open link. A link with
-   * more than `LIMITS.peerQueueBytes` queued is closed. Frames of one turn of the event loop are sent together at its
+   * more than `LIMITS.peerQueueBytes` queued is closed. Frames of one iteration of the event loop are sent together at its
    * end.
    */
   send(to: NodeId, frame: Uint8Array): boolean
-  /** Sends at once what `send` has gathered in this turn. Call it before long synchronous work such as an fsync. */
+  /** Sends at once what `send` has gathered in this iteration of the event loop. Call it before long synchronous work such as an fsync. */
   flush(): void
   /** Bytes queued that the operating system has not accepted yet. */
   bufferedBytes(to: NodeId): number

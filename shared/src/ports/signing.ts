@@ -16,7 +16,7 @@ export interface SignedMessage {
 export interface BulkOptions {
   /** Goes before all others. */
   readonly isUrgent?: boolean
-  /** Asked when it is the turn of the signature at this place. One that is no longer wanted is not verified, and counts as invalid. */
+  /** Asked just before the signature at this place is verified. One that is no longer wanted is not verified, and counts as invalid. */
   readonly isWanted?: (at: number) => boolean
 }
 

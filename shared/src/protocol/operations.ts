@@ -145,7 +145,7 @@ export const OPERATIONS: { readonly [Name in OperatorAction['act']]: OperationRo
     {
       generation: id.generation,
       bars: id.nodeIds.default([]),
-      orders: z.array(orderViewSchema).max(LIMITS.ordersStanding).default([]),
+      orders: z.array(orderViewSchema).max(LIMITS.activeOrders).default([]),
     },
     ({ generation, bars, orders }) => ({ act: 'raise-generation', generation, bars, orders }),
   ),

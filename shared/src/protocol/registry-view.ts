@@ -14,7 +14,7 @@ export interface NodeView {
   readonly noFailover: boolean
 }
 
-/** A standing order against a master. It ends with the next grant (RG9). */
+/** An active order against a master. It ends with the next grant (RG9). */
 export interface OrderView {
   readonly id: string
   readonly node: NodeId

@@ -34,7 +34,7 @@ export function run(nodes: ArbiterNodes, node: NodeId, input: ArbiterInput, now 
   for (const { seat } of taken.write) disks.set(node, seat)
   const wire = new Map(nodes.wire)
   for (const letter of taken.send.flatMap((send) => lettersOf(node, send))) wire.set(letterKey(letter), letter)
-  const asks = taken.state.standing.kind === 'asking'
+  const asks = taken.state.votingStatus.kind === 'asking'
   const lost = asks ? nodes.lost : nodes.lost.filter((one) => one !== node)
   return watch({ ...nodes, states, disks, wire, lost }, node)
 }
@@ -130,8 +130,8 @@ export function putBack(nodes: ArbiterNodes, node: NodeId): ArbiterNodes {
 function replaceDisk(nodes: ArbiterNodes, node: NodeId, seat: Seat): ArbiterNodes {
   const votes = new Map<number, Vote>()
   for (const [ballot, vote] of nodes.votes) {
-    const stands = vote.by.length >= MAJORITY || ballot <= ballotOf(seat.accepted?.ballot ?? null)
-    const by = stands ? vote.by : vote.by.filter((one) => one !== node)
+    const counts = vote.by.length >= MAJORITY || ballot <= ballotOf(seat.accepted?.ballot ?? null)
+    const by = counts ? vote.by : vote.by.filter((one) => one !== node)
     if (by.length > 0) votes.set(ballot, { ...vote, by })
   }
   const disks = new Map(nodes.disks).set(node, seat)

@@ -15,7 +15,7 @@ export function brokenOfNodes(before: ArbiterNodes, nodes: ArbiterNodes): readon
   const decided = decidedOf(nodes)
   return [
     ...nodes.broken,
-    ...promisesStand(before, nodes),
+    ...promisesHold(before, nodes),
     ...oneValue(decided),
     ...known(nodes, decided),
     ...takenUp(nodes, decided),
@@ -23,7 +23,7 @@ export function brokenOfNodes(before: ArbiterNodes, nodes: ArbiterNodes): readon
 }
 
 /** Promises survive restarts. A node with a lost disk asks for its promises. */
-function promisesStand(before: ArbiterNodes, { disks, lost }: ArbiterNodes): readonly string[] {
+function promisesHold(before: ArbiterNodes, { disks, lost }: ArbiterNodes): readonly string[] {
   return NODES.flatMap((node) => {
     const [was, is] = [before.disks.get(node)!.promised, disks.get(node)!.promised]
     return lost.includes(node) || ballotOf(is) >= ballotOf(was) ? [] : [`MJ1: the promise of ${node} fell`]
@@ -57,7 +57,7 @@ function known(nodes: ArbiterNodes, decided: readonly Value[]): readonly string[
 
 /** Whichever nodes promise, the next proposal builds on everything decided: a lost disk has not removed a decision. */
 function takenUp(nodes: ArbiterNodes, decided: readonly Value[]): readonly string[] {
-  const able = NODES.filter((node) => stateOf(nodes, node).standing.kind !== 'asking')
+  const able = NODES.filter((node) => stateOf(nodes, node).votingStatus.kind !== 'asking')
   const groups = [able, ...NODES.map((left) => able.filter((node) => node !== left))]
   return groups.flatMap((group) => {
     const held = group.flatMap((node) => valueAt(nodes.disks.get(node)!.accepted) ?? [])

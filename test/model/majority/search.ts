@@ -81,11 +81,11 @@ function heard(nodes: ArbiterNodes, which: string, to: NodeId): ArbiterNodes {
 }
 
 function movesOfNode(nodes: ArbiterNodes, node: NodeId): readonly RegisterMove[] {
-  const { standing, proposal, decided, seat } = stateOf(nodes, node)
+  const { votingStatus, proposal, decided, seat } = stateOf(nodes, node)
   const moves: RegisterMove[] = [{ name: `${node} restarts`, spends: 'faults', make: (now) => restart(now, node) }]
   // A majority may not know what an old copy lacks. The guarantee that nothing is lost applies when all others have answered.
-  const couldVote = standing.kind === 'asking' && standing.told.size > 0 && seat.accepted !== null
-  if (standing.kind === 'asking' && !(couldVote && nodes.lost.includes(node)))
+  const couldVote = votingStatus.kind === 'asking' && votingStatus.told.size > 0 && seat.accepted !== null
+  if (votingStatus.kind === 'asking' && !(couldVote && nodes.lost.includes(node)))
     moves.push({ name: `${node} asks all`, spends: null, make: (now) => recall(now, node) })
   if (nodes.lost.every((one) => one === node)) {
     moves.push({ name: `${node} loses its disk`, spends: 'faults', make: (now) => wipe(now, node) })
@@ -93,7 +93,7 @@ function movesOfNode(nodes: ArbiterNodes, node: NodeId): readonly RegisterMove[]
       moves.push({ name: `${node} is put back`, spends: 'faults', make: (now) => putBack(now, node) })
     }
   }
-  if (standing.kind === 'asking') return moves
+  if (votingStatus.kind === 'asking') return moves
   if (proposal !== null) {
     return [
       ...moves,

@@ -46,7 +46,7 @@ export interface SpecProposal {
 export interface SpecNode {
   readonly promised: number
   readonly accepted: SpecAccepted
-  readonly standing: string
+  readonly votingStatus: string
   readonly told: Readonly<Record<string, { readonly promised: number; readonly accepted: SpecAccepted }>>
   readonly toldBy: readonly string[]
   readonly life: number
@@ -110,12 +110,12 @@ export function acceptedOf(accepted: Accepted | null): SpecAccepted {
 }
 
 function specNodeOf(state: ArbiterState, disk: Seat): SpecNode {
-  const { standing, toldBy, life, counter, decided, proposal } = state
-  const told = standing.kind === 'asking' ? [...standing.told] : []
+  const { votingStatus, toldBy, life, counter, decided, proposal } = state
+  const told = votingStatus.kind === 'asking' ? [...votingStatus.told] : []
   const memories = told.map(([node, one]) => [node, seatOf(one)] as const)
   return {
     ...seatOf(disk),
-    standing: standing.kind,
+    votingStatus: votingStatus.kind,
     told: Object.fromEntries(memories),
     toldBy: sorted([...toldBy]),
     life: lifeOf(life),

@@ -52,9 +52,9 @@ function nodeMoves(cluster: Cluster, node: NodeId, bounds: Bounds, spent: Spent,
   if (isLeading(at)) leadingMoves(cluster, node, spent, may)
   else if (owesItsLog(cluster, node)) may(`${node} has shown its log`, (now) => cross(now, node))
   if (isLeading(at) || at.guard.token.epoch >= bounds.epochs) return
-  const standing = cluster.requests.some((one) => one.kind === 'claim' && one.claim.node === node)
+  const claiming = cluster.requests.some((one) => one.kind === 'claim' && one.claim.node === node)
   const known = cluster.views.findLast((view) => view.token.epoch === at.guard.token.epoch)
-  if (standing || known === undefined) return
+  if (claiming || known === undefined) return
   may(`${node} claims`, (now) => claimed(now, node, known), 'claims')
 }
 

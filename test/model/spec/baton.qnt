@@ -100,7 +100,7 @@ module baton {
   pure def kindOf(n: Node, v: View): str =
     if (v.master == n) "own" else if (v.syncSet.contains(n)) "silence" else "lost"
   /// A node that does not lead asks for the next epoch, based on what it knows of the registry, which may be outdated.
-  action standing(kinds: Set[str]): bool = {
+  action claiming(kinds: Set[str]): bool = {
     nondet n = NODES.filter(n => s.hosts.get(n).role == "following" and s.hosts.get(n).promised < EPOCHS).oneOf()
     nondet v = viewsOf(s).filter(v => v.epoch == s.hosts.get(n).promised and kinds.contains(kindOf(n, v))).oneOf()
     val r = { kind: kindOf(n, v), epoch: v.epoch + 1, version: v.version, node: n, life: s.hosts.get(n).life, syncSet: Set() }
@@ -108,10 +108,10 @@ module baton {
       s.requests.size() < REQUESTS,
       not(s.requests.contains(r)),
       s' = { ...s, requests: s.requests.union(Set(r)) },
-      last' = { ...named("stand", n, "", 0), request: r }
+      last' = { ...named("runForElection", n, "", 0), request: r }
     }
   }
-  action stand = standing(Set("own", "silence", "lost"))
+  action runForElection = claiming(Set("own", "silence", "lost"))
 
   action arrive = {
     nondet r = s.requests.oneOf()
@@ -239,7 +239,7 @@ module baton {
   }
 
   action step = any {
-    stand, arrive, hear, attaching, replicating, acknowledging, voting, committing, speaking, adding, removing, breaking,
+    runForElection, arrive, hear, attaching, replicating, acknowledging, voting, committing, speaking, adding, removing, breaking,
     crashing, restarting, cutting, connecting, acknowledgingEpoch, agreeing, certifying, advancing, handingOver, endingRecovery
   }
 
@@ -252,12 +252,12 @@ module baton {
       does(if (v.epoch > s.hosts.get(n).promised) learn(s, n, v) else shown(s, n, v), named("hear", n, "", v.version))
     },
     replicating, acknowledging, voting, voting, committing, speaking, speaking, acknowledgingEpoch, agreeing, certifying, advancing, advancing,
-    endingRecovery, all { not(now(s).recovering), any { stand, arrive } }
+    endingRecovery, all { not(now(s).recovering), any { runForElection, arrive } }
   }
 
   /// The part of `step` in which the sync set is never lost: switches, crashes, and changes of the sync set.
   action switching = any {
-    standing(Set("own", "silence")), arrive, hear, attaching, replicating, acknowledging, voting, committing, speaking, adding, removing,
+    claiming(Set("own", "silence")), arrive, hear, attaching, replicating, acknowledging, voting, committing, speaking, adding, removing,
     breaking, crashing, restarting
   }
 

@@ -28,12 +28,12 @@ module majority {
   /// All nodes have the first grant, know that it is decided, and may be elected.
   pure def founded(mutant: str): State = {
     val grant = { ballot: 11, grants: [{ epoch: 1, node: "a" }], proven: true }
-    val seated = three(mutant, NODES, { ...started(11, grant, 1), standing: "seated", decided: grant })
+    val seated = three(mutant, NODES, { ...started(11, grant, 1), votingStatus: "seated", decided: grant })
     { ...seated, votes: NODES.map(n => { ballot: 11, node: n, grants: grant.grants }) }
   }
 
   /// Empty disks, and all nodes know it. `a` is the founder, and no other node joins.
-  pure def unfounded(mutant: str): State = three(mutant, Set("a"), { ...started(0, NONE, 1), standing: "fresh" })
+  pure def unfounded(mutant: str): State = three(mutant, Set("a"), { ...started(0, NONE, 1), votingStatus: "fresh" })
 
   /// The first value is on the founder's disk and one other, and no node knows yet that it is decided.
   pure def halfFounded(mutant: str): State = {
@@ -58,8 +58,8 @@ module majority {
     if (r.kind == "prepare") r.ballot > m.promised
     else if (r.kind == "accept") r.ballot >= m.promised
     else if (r.kind == "decided") r.accepted.ballot > m.decided.ballot
-    else if (r.kind == "memory") m.standing == "asking"
-    else if (r.kind == "recall") now.nodes.get(r.from).standing == "asking"
+    else if (r.kind == "memory") m.votingStatus == "asking"
+    else if (r.kind == "recall") now.nodes.get(r.from).votingStatus == "asking"
     else m.proposal.ballot == r.ballot
   }
 
@@ -75,7 +75,7 @@ module majority {
   }
 
   pure def mayPropose(now: State, n: Node): bool =
-    now.nodes.get(n).standing != "asking" and now.nodes.get(n).counter < COUNTERS
+    now.nodes.get(n).votingStatus != "asking" and now.nodes.get(n).counter < COUNTERS
   action proposing(n: Node, ask: Ask): bool = all {
     mayPropose(s, n), s.nodes.get(n).proposal.phase == "idle",
     does(prepare(s, n, ask), { ...named("ask", n), ask: ask })
@@ -121,7 +121,7 @@ module majority {
   }
   /// A majority may not know what an old copy lacks. The guarantee that nothing is lost applies when all others have answered.
   action recalling = {
-    nondet n = NODES.filter(n => s.nodes.get(n).standing == "asking"
+    nondet n = NODES.filter(n => s.nodes.get(n).votingStatus == "asking"
       and not(s.lost.contains(n) and mayVote(n, s.nodes.get(n)))).oneOf()
     does(recall(s, n), named("recall", n))
   }
@@ -160,14 +160,14 @@ module majority {
   val decidedIsTakenUp = NODES.powerset().forall(some => {
     val held = some.map(n => s.nodes.get(n).accepted).filter(one => one.ballot > 0)
     val holders = some.filter(n => s.nodes.get(n).accepted.ballot > 0)
-    val able = some.forall(n => s.nodes.get(n).standing != "asking")
+    val able = some.forall(n => s.nodes.get(n).votingStatus != "asking")
     val enough = holders.size() >= MAJORITY or some.size() == NODES.size()
     able and enough implies decided.forall(v => isPrefix(v.grants, highest(held).grants))
   })
   /// A value that a node considers decided was on the disks of a majority under that ballot.
   val knownIsDecided = known.forall(d => decided.exists(v => v.ballot == d.ballot and v.grants == d.grants))
   /// A promise to another node stays valid through crashes, and after a disk loss as soon as the node has its seat again.
-  val promisesStand = NODES.forall(n => s.nodes.get(n).standing == "seated" implies s.nodes.get(n).promised >= s.owed.get(n))
+  val promisesHold = NODES.forall(n => s.nodes.get(n).votingStatus == "seated" implies s.nodes.get(n).promised >= s.owed.get(n))
   /// No accepted ballot is above the promised one, and one ballot has one value.
   val votesKeepPromises = and {
     NODES.forall(n => s.nodes.get(n).accepted.ballot <= s.nodes.get(n).promised),
@@ -181,7 +181,7 @@ module majority {
     w.ballot < v.ballot and not(isDecided(s, w.ballot)) and w.grants == v.grants and w.node != "" and w.ballot % 10 != v.ballot % 10))
   /// A node that lost its disk has a value again.
   val wipedIsReseated = s.wipes > 0 and last.message.kind == "memory" and last.name == "arrive"
-    and s.nodes.get(last.node).standing == "seated"
+    and s.nodes.get(last.node).votingStatus == "seated"
   /// A disk that was put back to a state before a grant has that grant again.
   val putBackCatchesUp = s.wipes > 0 and last.message.kind == "memory" and last.name == "arrive"
     and s.nodes.get(last.node).accepted.grants.length() > 1 and not(s.lost.contains(last.node))
@@ -191,7 +191,7 @@ module majority {
   val threeMasters = decided.exists(v => v.grants.indices().map(i => v.grants[i].node).size() == 3)
   /// Two disks are lost, one after the other, and the register still works.
   val twoDisksInTurn = s.wipes == 2 and s.lost == Set() and s.ended.size() > 0
-    and NODES.forall(n => s.nodes.get(n).standing == "seated")
+    and NODES.forall(n => s.nodes.get(n).votingStatus == "seated")
   /// A vote for a finished ballot is still in transit.
   val lateVote = s.wire.exists(r => r.kind == "accepted" and s.nodes.get(r.to).proposal.phase == "accepting"
     and r.ballot < s.nodes.get(r.to).proposal.ballot)

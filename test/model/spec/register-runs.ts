@@ -6,7 +6,7 @@ export const REGISTER_INVARIANTS = [
   'oneTokenOneNode',
   'decidedIsTakenUp',
   'knownIsDecided',
-  'promisesStand',
+  'promisesHold',
   'votesKeepPromises',
 ] as const
 export type RegisterInvariant = (typeof REGISTER_INVARIANTS)[number]
@@ -35,7 +35,7 @@ export const REGISTER_MUTANTS: readonly Mutant<RegisterInvariant>[] = [
     start: 'founded',
     step: 'step',
     steps: 60,
-    breaks: ['promisesStand'],
+    breaks: ['promisesHold'],
   },
   {
     name: 'lostDiskVotes',
@@ -43,7 +43,7 @@ export const REGISTER_MUTANTS: readonly Mutant<RegisterInvariant>[] = [
     start: 'founded',
     step: 'step',
     steps: 60,
-    breaks: ['decidedIsTakenUp', 'promisesStand'],
+    breaks: ['decidedIsTakenUp', 'promisesHold'],
   },
   {
     name: 'votesAtOnce',
@@ -51,7 +51,7 @@ export const REGISTER_MUTANTS: readonly Mutant<RegisterInvariant>[] = [
     start: 'founded',
     step: 'step',
     steps: 60,
-    breaks: ['decidedIsTakenUp', 'promisesStand'],
+    breaks: ['decidedIsTakenUp', 'promisesHold'],
   },
   {
     name: 'olderIsTaken',
@@ -91,7 +91,7 @@ export const REGISTER_MUTANTS: readonly Mutant<RegisterInvariant>[] = [
     start: 'founded',
     step: 'contending',
     steps: 60,
-    breaks: ['promisesStand'],
+    breaks: ['promisesHold'],
   },
   {
     name: 'oneHolderIsNoSeat',

@@ -27,7 +27,7 @@ module register {
     // On disk.
     promised: int, accepted: Accepted,
     // In memory.
-    standing: str, told: Node -> Memory, toldBy: Set[Node], life: int, counter: int, decided: Accepted, proposal: Proposal
+    votingStatus: str, told: Node -> Memory, toldBy: Set[Node], life: int, counter: int, decided: Accepted, proposal: Proposal
   }
 
   type Vote = { ballot: int, node: Node, grants: List[Grant] }
@@ -112,7 +112,7 @@ module register {
   pure def onPrepare(s: State, r: Message): State = {
     val m = s.nodes.get(r.to)
     val back = blank("promise", r.to, r.from, r.ballot)
-    if (m.standing == "asking") s
+    if (m.votingStatus == "asking") s
     else if (r.ballot <= m.promised) becomes(s, r.to, m, Set({ ...back, kind: "refused", promised: m.promised }))
     else becomes(s, r.to, { ...m, promised: r.ballot, counter: max(m.counter, counterOf(r.ballot)) },
       Set({ ...back, accepted: m.accepted }))
@@ -151,7 +151,7 @@ module register {
         val said = toOthers(n, { ...blank("accept", n, n, p.ballot), accepted: value, founding: not(founded) })
         val now = { ...m, proposal: proposal }
         if (p.ballot < m.promised) becomes(s, n, now, said)
-        else becomes(s, n, { ...now, promised: p.ballot, accepted: value, standing: "seated" },
+        else becomes(s, n, { ...now, promised: p.ballot, accepted: value, votingStatus: "seated" },
           said.union(Set(blank("accepted", n, n, p.ballot))))
       }
     }
@@ -162,11 +162,11 @@ module register {
   pure def onAccept(s: State, r: Message): State = {
     val m = s.nodes.get(r.to)
     val back = blank("accepted", r.to, r.from, r.ballot)
-    val voteless = m.standing == "fresh" and not(r.founding) and s.mutant != "lostDiskVotes"
-    if (m.standing == "asking" or voteless) s
+    val voteless = m.votingStatus == "fresh" and not(r.founding) and s.mutant != "lostDiskVotes"
+    if (m.votingStatus == "asking" or voteless) s
     else if (r.ballot < m.promised and s.mutant != "acceptsBelowPromise")
       becomes(s, r.to, m, Set({ ...back, kind: "refused", promised: m.promised }))
-    else becomes(s, r.to, { ...m, promised: r.ballot, accepted: r.accepted, standing: "seated",
+    else becomes(s, r.to, { ...m, promised: r.ballot, accepted: r.accepted, votingStatus: "seated",
       counter: max(m.counter, counterOf(r.ballot)) }, Set(back))
   }
 
@@ -203,12 +203,12 @@ module register {
   pure def learn(s: State, n: Node, m: ArbiterNode, d: Accepted, said: Set[Message]): State =
     if (m.decided.ballot >= d.ballot) becomes(s, n, m, said)
     else {
-      val kept = if (m.standing == "asking") m else hold(m, d)
+      val kept = if (m.votingStatus == "asking") m else hold(m, d)
       becomes(s, n, { ...kept, decided: d, counter: max(m.counter, counterOf(d.ballot)) }, said)
     }
   pure def hold(m: ArbiterNode, d: Accepted): ArbiterNode =
     if (d.ballot == 0 or d.ballot < m.accepted.ballot) m
-    else { ...m, promised: max(m.promised, d.ballot), accepted: d, standing: "seated" }
+    else { ...m, promised: max(m.promised, d.ballot), accepted: d, votingStatus: "seated" }
 
   // ---- A node that has just started ----
 
@@ -220,7 +220,7 @@ module register {
   }
   /// Nodes that have not answered do not count.
   pure def mayVote(n: Node, m: ArbiterNode): bool =
-    m.standing == "asking" and not(hasLostVotes(n, m)) and m.told.keys().size() + 1 >= MAJORITY
+    m.votingStatus == "asking" and not(hasLostVotes(n, m)) and m.told.keys().size() + 1 >= MAJORITY
 
   /// On its timer, the node stops waiting for the nodes that have not answered, or asks them again.
   pure def recall(s: State, n: Node): State = {
@@ -242,8 +242,8 @@ module register {
     val m = { ...before, toldBy: before.toldBy.union(Set(r.from)) }
     val memory = { promised: r.promised, accepted: r.accepted }
     if (m.life != r.life) s
-    else if (m.standing == "fresh" or (m.standing == "seated" and before.toldBy.contains(r.from))) becomes(s, r.to, m, Set())
-    else if (m.standing == "seated") becomes(s, r.to, takeOver(s, r.to, m, Set(memory)), Set())
+    else if (m.votingStatus == "fresh" or (m.votingStatus == "seated" and before.toldBy.contains(r.from))) becomes(s, r.to, m, Set())
+    else if (m.votingStatus == "seated") becomes(s, r.to, takeOver(s, r.to, m, Set(memory)), Set())
     else {
       val now = { ...m, told: m.told.put(r.from, memory) }
       if (now.told.keys().size() < NODES.size() - 1) becomes(s, r.to, now, Set()) else takeSeat(s, r.to, now)
@@ -255,7 +255,7 @@ module register {
     val holders = memories.filter(one => one.accepted.ballot > 0).size()
     val now = takeOver(s, n, m, memories)
     val isFresh = now.accepted.ballot == 0 or (s.mutant == "oneHolderIsNoSeat" and m.accepted.ballot == 0 and holders < MAJORITY)
-    val seated = if (isFresh) { ...now, standing: "fresh", accepted: NONE } else { ...now, standing: "seated" }
+    val seated = if (isFresh) { ...now, votingStatus: "fresh", accepted: NONE } else { ...now, votingStatus: "seated" }
     becomes({ ...s, lost: s.lost.exclude(Set(n)) }, n, { ...seated, told: Map() }, Set())
   }
 
@@ -284,7 +284,7 @@ module register {
 
   /// A new process over this disk.
   pure def started(promised: int, accepted: Accepted, life: int): ArbiterNode = {
-    promised: promised, accepted: accepted, standing: "asking", told: Map(), toldBy: Set(),
+    promised: promised, accepted: accepted, votingStatus: "asking", told: Map(), toldBy: Set(),
     life: life, counter: counterOf(promised), decided: NONE, proposal: IDLE
   }
 
@@ -301,7 +301,7 @@ module register {
     val m = started(disk.promised, disk.accepted, s.nodes.get(n).life + 1)
     val votes = s.votes.filter(v => v.node != n or v.ballot <= disk.accepted.ballot or isDecided(s, v.ballot))
     val votesAtOnce = s.mutant == "lostDiskVotes" or s.mutant == "votesAtOnce"
-    val begun = if (votesAtOnce) { ...m, standing: if (disk.accepted.ballot == 0) "fresh" else "seated" } else m
+    val begun = if (votesAtOnce) { ...m, votingStatus: if (disk.accepted.ballot == 0) "fresh" else "seated" } else m
     { ...becomes({ ...s, votes: votes }, n, begun, Set()), lost: s.lost.union(Set(n)) }
   }
 

@@ -23,16 +23,16 @@ export const oldMasterFaults = {
       const left = world.nodesOf(cluster).filter((host) => !hidden.includes(host))
       if (left.length === 0) return null
       const receiver = random.pick(elsewhere).cluster
-      const [standsStill, flowAfter] = [random.chance(0.5), random.between(5, 300)]
+      const [stalls, flowAfter] = [random.chance(0.5), random.between(5, 300)]
       const apart = hidden.flatMap((a) => left.map((b) => [a.node, b.node] as const))
       const near = [...world.nodesOf(cluster), ...world.nodesOf(receiver)]
-      const far = standsStill ? stage.hosts.filter((host) => !near.includes(host)) : []
+      const far = stalls ? stage.hosts.filter((host) => !near.includes(host)) : []
       const around = near.flatMap((a) => far.map((b) => [a.node, b.node] as const))
 
       for (const [a, b] of [...apart, ...around]) world.cut(a, b)
       for (const { node } of hidden) world.cutEdge(node)
       // Later masters of the cluster repeat these votes under their own tokens. The repeats must arrive after the old votes.
-      const silenced = standsStill ? world.nodesOf(cluster) : [master]
+      const silenced = stalls ? world.nodesOf(cluster) : [master]
       for (const from of silenced) for (const { node } of elsewhere) world.clogOneWay(from.node, node)
       const shows = () => {
         for (const [a, b] of apart) world.mend(a, b)
@@ -59,7 +59,7 @@ export const oldMasterFaults = {
         return registry.status === 'founded' && registry.recovery === null && registry.syncSet.length > 1
       }
       stage.once(knows(true), 2, RECOVERS_WITHIN_MS, () => {
-        if (!standsStill) {
+        if (!stalls) {
           stage.soon(flowAfter, flows)
           return
         }
@@ -74,7 +74,7 @@ export const oldMasterFaults = {
           stage.once(knows(false), 1, RECOVERS_WITHIN_MS, flows)
         })
       })
-      return `those of ${master.node} to ${receiver}${standsStill ? ', while no block is decided' : ''}`
+      return `those of ${master.node} to ${receiver}${stalls ? ', while no block is decided' : ''}`
     },
   },
 } satisfies Record<string, Fault>

@@ -5,7 +5,7 @@ import type { WorldAuthority } from '../../support/world/authority.ts'
 import type { Random } from '../../support/world/random.ts'
 import type { Fault, Stage } from './stage.ts'
 
-/** Returns the master against which the order stands, or null if the cluster has none. */
+/** Returns the master against which the order is active, or null if the cluster has none. */
 export function orderAgainstMaster(stage: Stage, cluster: ClusterId): NodeId | null {
   const authority = stage.world.authorities.get(cluster)!
   const { registry } = authority.state

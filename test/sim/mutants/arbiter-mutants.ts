@@ -36,13 +36,13 @@ const DEFECTS: readonly Mutant[] = [
     patches: [
       {
         file: 'shared/src/core/arbiter/machine.ts',
-        find: "standing: { kind: 'asking', told: new Map() },",
-        replace: "standing: seat.accepted === null ? { kind: 'fresh' } : { kind: 'asking', told: new Map() },",
+        find: "votingStatus: { kind: 'asking', told: new Map() },",
+        replace: "votingStatus: seat.accepted === null ? { kind: 'fresh' } : { kind: 'asking', told: new Map() },",
       },
       {
         file: 'shared/src/core/arbiter/acceptor.ts',
-        find: "if (standing.kind === 'asking' || (standing.kind === 'fresh' && !founding)) {",
-        replace: "if (standing.kind === 'asking') {",
+        find: "if (votingStatus.kind === 'asking' || (votingStatus.kind === 'fresh' && !founding)) {",
+        replace: "if (votingStatus.kind === 'asking') {",
       },
       {
         file: 'shared/src/core/arbiter/quorum.ts',
@@ -56,8 +56,8 @@ const DEFECTS: readonly Mutant[] = [
     'votes-at-its-start',
     'an arbiter node votes right after its start, whatever its disk holds',
     'arbiter/machine.ts',
-    "standing: { kind: 'asking', told: new Map() },",
-    "standing: seat.accepted === null ? { kind: 'asking', told: new Map() } : { kind: 'seated' },",
+    "votingStatus: { kind: 'asking', told: new Map() },",
+    "votingStatus: seat.accepted === null ? { kind: 'asking', told: new Map() } : { kind: 'seated' },",
     { focus: ['seatPutBack', 'rivals', 'cut'], network: [1, 3] },
   ),
   mutant(

@@ -55,7 +55,7 @@ export const AUDIT_MUTANTS: readonly Mutant[] = [
     'order-outlives-the-switch',
     'an automatic order stays after its cluster has switched, and blocks every other one',
     'audit/counters.ts',
-    'const ended = state.standing !== null && isAfter(by, state.standing.by)',
+    'const ended = state.activeOrder !== null && isAfter(by, state.activeOrder.by)',
     'const ended = false',
   ),
   mutant(

@@ -14,7 +14,7 @@ export const FIRST_START_MUTANTS: readonly Mutant[] = [
       'challenges: []',
       ALONE,
     ),
-    standsStill: true,
+    stalls: true,
   },
   {
     ...mutant(
@@ -25,7 +25,7 @@ export const FIRST_START_MUTANTS: readonly Mutant[] = [
       '.slice(-1)',
       ALONE,
     ),
-    standsStill: true,
+    stalls: true,
   },
   mutant(
     'first-grant-taken-with-a-log',

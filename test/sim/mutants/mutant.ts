@@ -10,7 +10,7 @@ export interface Mutant {
   /** For a defect that shows only in a rare situation: every second seed has only these faults, on this network. */
   readonly wants?: Wanted
   /** The defect violates no invariant, but stops the network, so it is looked for in liveness mode. */
-  readonly standsStill?: boolean
+  readonly stalls?: boolean
   /** A defect of arbiter nodes (MJ1): tried only on networks in which every cluster has them. */
   readonly ofArbiterNodes?: boolean
 }

@@ -26,8 +26,8 @@ export function diagnose(world: World, clusters: readonly ClusterId[], before: R
     const { consensus } = world.masterOf(cluster)!.state
     return consensus.kind === 'running' ? `${consensus.round} ${consensus.progress.step}` : consensus.kind
   })
-  const stands = clusters.every((cluster) => (before.get(cluster) ?? 0) >= heights[0]!)
-  return `${stands ? 'no block is decided' : 'blocks are decided slowly'}: rounds ${rounds.join(', ')}`
+  const stalled = clusters.every((cluster) => (before.get(cluster) ?? 0) >= heights[0]!)
+  return `${stalled ? 'no block is decided' : 'blocks are decided slowly'}: rounds ${rounds.join(', ')}`
 }
 
 function whyNoMaster(world: World, cluster: ClusterId): string {

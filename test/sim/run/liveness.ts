@@ -115,8 +115,8 @@ function waitsForAnOperator(world: World, spec: RunSpec, since: number, late = f
 function isRecovering(world: World): boolean {
   return [...world.authorities.values()].some(({ state: { registry } }) => {
     if (registry.status !== 'founded') return true
-    const stands = registry.recovery !== null || registry.frozen !== null || registry.restore !== null
-    return stands || !hasHeir(world, registry)
+    const blocked = registry.recovery !== null || registry.frozen !== null || registry.restore !== null
+    return blocked || !hasHeir(world, registry)
   })
 }
 

@@ -89,7 +89,7 @@ export class ArbiterNode {
       return
     }
     this.state = step.state
-    if (step.state.standing.kind !== 'asking') this.replaced = null
+    if (step.state.votingStatus.kind !== 'asking') this.replaced = null
     this.#ports.stepped(this, before, input, step)
     const { schedule, commitMs } = this.#ports
     const ms = step.write.length > 0 ? commitMs() * this.host.diskSlowness : 0
@@ -143,8 +143,8 @@ export class ArbiterNode {
   }
 
   #hasHeardMajority(): boolean {
-    const { standing, config } = this.state ?? {}
-    return standing?.kind === 'asking' && standing.told.size + 1 >= majorityOf(config!.nodes)
+    const { votingStatus, config } = this.state ?? {}
+    return votingStatus?.kind === 'asking' && votingStatus.told.size + 1 >= majorityOf(config!.nodes)
   }
 
   #inLife(ms: number, run: () => void): void {

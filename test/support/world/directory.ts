@@ -6,6 +6,7 @@
 import { createAudit, step } from '@baton/shared/core/audit/machine'
 import type { AuditPolicy } from '@baton/shared/core/audit/policy'
 import type {
+  ActiveOrder,
   AuditInput,
   AuditSend,
   AuditState,
@@ -13,7 +14,6 @@ import type {
   MissedRun,
   Reporter,
   ResultEntry,
-  StandingOrder,
 } from '@baton/shared/core/audit/types'
 import type { NodeEvent, NodeSend } from '@baton/shared/core/node/io'
 import { findingOf } from '@baton/shared/core/node/results/findings'
@@ -56,7 +56,7 @@ export interface DirectoryPorts {
   readonly slander: Slander | null
   readonly reports: (host: Host, report: ResultReport) => void
   readonly stepped: (before: AuditState, input: AuditInput, step: AuditStep) => void
-  readonly restarted: (standing: StandingOrder | null) => void
+  readonly restarted: (activeOrder: ActiveOrder | null) => void
 }
 
 export class WorldDirectory {
@@ -64,7 +64,7 @@ export class WorldDirectory {
   readonly #ports: DirectoryPorts
   readonly #masters = new Map<ClusterId, Master>()
   readonly #gathered = new Map<Host, { readonly life: number; readonly gathered: Gathered }>()
-  #standingOnDisk: StandingOrder | null = null
+  #orderOnDisk: ActiveOrder | null = null
 
   constructor(ports: DirectoryPorts) {
     this.#ports = ports
@@ -81,7 +81,7 @@ export class WorldDirectory {
   /** Loses its memory. */
   restart(): void {
     this.state = this.#create()
-    this.#ports.restarted(this.#standingOnDisk)
+    this.#ports.restarted(this.#orderOnDisk)
     for (const master of this.#masters.values()) this.#step(master)
   }
 
@@ -153,7 +153,7 @@ export class WorldDirectory {
     const before = this.state
     const done = step(before, input, { now: this.#ports.schedule.now })
     this.state = done.state
-    for (const { order } of done.write) this.#standingOnDisk = order
+    for (const { order } of done.write) this.#orderOnDisk = order
     this.#ports.stepped(before, input, done)
     for (const send of done.send) this.#tell(send)
   }
@@ -211,7 +211,7 @@ export class WorldDirectory {
 
   #create(): AuditState {
     const { authorities, policy } = this.#ports
-    return createAudit([...authorities.keys()], policy, this.#standingOnDisk)
+    return createAudit([...authorities.keys()], policy, this.#orderOnDisk)
   }
 }
 

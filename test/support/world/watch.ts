@@ -4,7 +4,7 @@
  */
 
 import { brokenInvariants as brokenAudit } from '@baton/shared/core/audit/invariants'
-import type { AuditInput, AuditState, AuditStep, StandingOrder } from '@baton/shared/core/audit/types'
+import type { ActiveOrder, AuditInput, AuditState, AuditStep } from '@baton/shared/core/audit/types'
 import { stateViolations } from '@baton/shared/core/consensus/invariants'
 import type { NodeStep } from '@baton/shared/core/node/current-step'
 import type { NodeInput, NodeSend, UnsignedAct } from '@baton/shared/core/node/io'
@@ -148,8 +148,8 @@ export class Watch {
     this.#audits.stepped(input, step)
   }
 
-  auditRestarted(standing: StandingOrder | null): void {
-    this.#audits.restarted(standing)
+  auditRestarted(activeOrder: ActiveOrder | null): void {
+    this.#audits.restarted(activeOrder)
   }
 
   began(host: Host, remembered: Token | null): void {

@@ -165,7 +165,7 @@ export class History {
       case 'putBack': {
         // All other nodes must be available, because a majority alone may not know what the copy lacks.
         const others = nodes.names.filter((name) => name !== node)
-        const isWhole = others.every((name) => nodes.states.get(name)!.standing.kind === 'seated')
+        const isWhole = others.every((name) => nodes.states.get(name)!.votingStatus.kind === 'seated')
         if (this.#away.size > 0 || !isWhole) return
         const copy = this.#copies.get(node)
         this.#copies.set(node, nodes.disks.get(node)!)

@@ -8,8 +8,8 @@ import { A, type ArbiterNodes, B, C, foundedNodes, is, pass } from './fixture.ts
 const REFUSED = { kind: 'refused' } as const
 const E = 'c1-e' as NodeId
 
-function standing(nodes: ArbiterNodes, node: NodeId): string {
-  return nodes.states.get(node)!.standing.kind
+function votingStatus(nodes: ArbiterNodes, node: NodeId): string {
+  return nodes.states.get(node)!.votingStatus.kind
 }
 
 /** B has taken over from A. `copies` are the disks from before that. */
@@ -36,7 +36,7 @@ describe('an arbiter node that starts', () => {
     const nodes = foundedNodes()
     nodes.restart(C)
     nodes.letters.splice(0)
-    expect(standing(nodes, C)).toBe('asking')
+    expect(votingStatus(nodes, C)).toBe('asking')
     const before = nodes.disks.get(C)
     const ballot = { counter: 900, node: B }
     nodes.feed(C, { kind: 'message', from: B, message: { m: 'prepare', ballot } })
@@ -45,7 +45,7 @@ describe('an arbiter node that starts', () => {
     expect(nodes.letters.filter(is('promise'))).toEqual([])
     expect(nodes.disks.get(C)).toBe(before)
     nodes.advance(1_000)
-    expect(standing(nodes, C)).toBe('seated')
+    expect(votingStatus(nodes, C)).toBe('seated')
   })
 
   test('[MJ1] with a seat that was put back takes the newest value that others report, and promises as much as they do', () => {
@@ -84,7 +84,7 @@ describe('an arbiter node that starts', () => {
     nodes.restartTogether(A, B)
     // They hear each other first.
     while (pass(nodes, ({ from, to }) => from !== C && to !== C) > 0);
-    for (const node of [A, B]) expect(standing(nodes, node)).toBe('asking')
+    for (const node of [A, B]) expect(votingStatus(nodes, node)).toBe('asking')
     nodes.deliver()
     agreeOn(nodes, [A, B, C], { epoch: 2, master: B })
   })
@@ -114,7 +114,7 @@ describe('an arbiter node that starts', () => {
     nodes.advance(1_000)
     // With the promise, B learned that C had not accepted under the lower ballot. So C must never accept it.
     expect(nodes.disks.get(C)!.accepted!.ballot).not.toEqual(lower)
-    expect(standing(nodes, C)).toBe('seated')
+    expect(votingStatus(nodes, C)).toBe('seated')
   })
 
   test("[MJ1] reads another node's values once: later messages of that node change nothing that was decided", () => {
@@ -122,7 +122,7 @@ describe('an arbiter node that starts', () => {
     nodes.mend(A)
     nodes.restart(C)
     nodes.advance(1_000)
-    expect(standing(nodes, C)).toBe('seated')
+    expect(votingStatus(nodes, C)).toBe('seated')
     const before = nodes.disks.get(C)!
     const { life } = nodes.states.get(C)!
     const ballot = { counter: before.promised!.counter + 50, node: B }
@@ -137,10 +137,10 @@ describe('an arbiter node that starts', () => {
     // B made the last ballots. C has them on its disk, and B's copy does not.
     nodes.putBack(B, copies.get(B)!)
     nodes.advance(5_000)
-    expect(standing(nodes, B)).toBe('asking')
+    expect(votingStatus(nodes, B)).toBe('asking')
     nodes.mend(A)
     nodes.advance(1_000)
-    expect(standing(nodes, B)).toBe('seated')
+    expect(votingStatus(nodes, B)).toBe('seated')
     agreeOn(nodes, [A, B, C], { epoch: 2, master: B })
   })
 
@@ -175,14 +175,14 @@ describe('an arbiter node that starts', () => {
     const nodes = foundedNodes()
     const asOf6bc14a0 = (node: NodeId) => {
       nodes.restart(node)
-      nodes.states.set(node, { ...nodes.states.get(node)!, standing: { kind: 'seated' } })
+      nodes.states.set(node, { ...nodes.states.get(node)!, votingStatus: { kind: 'seated' } })
     }
     for (const node of nodes.names) asOf6bc14a0(node)
     nodes.advance(1_000)
     for (const upgraded of [C, B, A]) {
       nodes.restart(upgraded)
       nodes.deliver()
-      expect(standing(nodes, upgraded)).toBe('seated')
+      expect(votingStatus(nodes, upgraded)).toBe('seated')
       for (const node of nodes.names) nodes.report(node)
       const request = nodes.confirm(A, nodes.known(A))
       nodes.advance(1_000)

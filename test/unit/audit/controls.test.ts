@@ -65,21 +65,21 @@ test('[NW5] control: a missing order at the threshold is detected', () => {
   expect(found).toContain('NW5 reaching the threshold gives an order at once')
 })
 
-test('[NW5] control: a second order while one stands is detected', () => {
+test('[NW5] control: a second order while one is active is detected', () => {
   const { found, errors } = watched((done, input) => {
     const isLast = input.kind === 'evidence' && input.first.by.cluster === 'c3' && input.act.height === 3
     return isLast ? { ...done, send: [order('c3')] } : done
   })
   errors('c2', 3)
   errors('c3', 3)
-  expect(found).toEqual(['NW5 only one order stands'])
+  expect(found).toEqual(['NW5 only one order is active'])
 })
 
-test('[NW5] control: an order that stands after the switch is detected', () => {
-  let standing: AuditStep['state']['standing'] = null
+test('[NW5] control: an order that is active after the switch is detected', () => {
+  let activeOrder: AuditStep['state']['activeOrder'] = null
   const { found, errors, master } = watched((done) => {
-    standing = done.state.standing ?? standing
-    return { ...done, state: { ...done.state, standing } }
+    activeOrder = done.state.activeOrder ?? activeOrder
+    return { ...done, state: { ...done.state, activeOrder } }
   })
   errors('c2', 3)
   master('c2', 2)

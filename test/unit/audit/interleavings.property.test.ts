@@ -25,7 +25,7 @@ const action = fc.oneof(
   fc.record({ do: fc.constant('wait' as const), ms: fc.nat(200_000) }),
 )
 
-test('[NW4, NW5] in any order of reports, only one order stands, for a cluster at the threshold, and none when there are too many suspects', () => {
+test('[NW4, NW5] in any order of reports, only one order is active, for a cluster at the threshold, and none when there are too many suspects', () => {
   let orders = 0
   let alerts = 0
   fc.assert(
@@ -44,9 +44,9 @@ test('[NW4, NW5] in any order of reports, only one order stands, for a cluster a
         }
         for (const { order } of audit.orders.slice(seen)) {
           seen += 1
-          // No authority has recorded it yet. Only the standing order is sent again.
+          // No authority has recorded it yet. Only the active order is sent again.
           const again = given.has(order.id)
-          if (again) expect(audit.state.standing?.order, `${order.id} was given twice`).toEqual(order)
+          if (again) expect(audit.state.activeOrder?.order, `${order.id} was given twice`).toEqual(order)
           given.add(order.id)
         }
       }

@@ -100,8 +100,8 @@ describe('an automatic order', () => {
     const step = audit.master('c2', 2)
     expect(audit.orders.map(({ cluster }) => cluster)).toEqual(['c2', 'c5'])
     expect(step.write).toMatchObject([
-      { kind: 'standing', order: null },
-      { kind: 'standing', order: { order: { id: 'c5-1-threshold' } } },
+      { kind: 'activeOrder', order: null },
+      { kind: 'activeOrder', order: { order: { id: 'c5-1-threshold' } } },
     ])
   })
 
@@ -132,7 +132,7 @@ describe('an automatic order', () => {
     for (const cluster of SEVEN.slice(0, 6)) audit.master(cluster)
     errors(audit, 'c2', 3)
     audit.master('c7', 4)
-    // The standing order may never have arrived, so it is sent again.
+    // The active order may never have arrived, so it is sent again.
     expect(audit.orders).toEqual([{ kind: 'order', cluster: 'c7', order, bars: true }])
     audit.master('c7', 5)
     expect(audit.orders.map(({ cluster }) => cluster)).toEqual(['c7', 'c2'])

@@ -155,7 +155,7 @@ test('[EL1] after a long iteration a master sends its heartbeats earlier, for a 
   }
   const early = heartbeatMs / LIMITS.busyHeartbeats + 1
   expect([await beatsAfter(heartbeatMs), await beatsAfter(early)]).toEqual([true, false])
-  time.stepMs = LIMITS.turnMs
+  time.stepMs = LIMITS.iterationMs
   await beatsAfter(0)
   time.stepMs = 0
   expect([await beatsAfter(early), await beatsAfter(1), await beatsAfter(early)]).toEqual([true, false, true])

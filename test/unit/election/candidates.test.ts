@@ -101,9 +101,9 @@ describe('a candidate', () => {
     node.hear(C, { durableIndex: index(200) })
     node.killMaster()
     expect(node.role()).toBe('suspecting')
-    expect(node.last?.timers).toContainEqual({ name: 'stand', after: HEARTBEAT })
+    expect(node.last?.timers).toContainEqual({ name: 'candidacy', after: HEARTBEAT })
     node.now += HEARTBEAT
-    node.feed({ kind: 'timer', name: 'stand' })
+    node.feed({ kind: 'timer', name: 'candidacy' })
     expect(node.role()).toBe('preVoting')
   })
 

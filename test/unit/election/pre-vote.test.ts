@@ -111,7 +111,7 @@ describe('answering a pre-vote', () => {
     expect(node.messages('preVoteAnswer')).toEqual([])
   })
 
-  it('[EL3] a host that still accepts connections counts as heard, so a refusal stands while the reconnect is open', () => {
+  it('[EL3] a host that still accepts connections counts as heard, so a refusal holds while the reconnect is open', () => {
     const node = new LoneNode().following({ syncSet: [A, C] })
     node.feed({ kind: 'linkDown', peer: A })
     node.feed({ kind: 'probeResult', peer: A, result: 'open' })

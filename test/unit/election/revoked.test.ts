@@ -36,14 +36,14 @@ describe('a revoked peer', () => {
   })
 
   test('[ID8, EL4] does not delay another candidate', () => {
-    const standsAtOnce = (...revoked: NodeId[]) => {
+    const runsAtOnce = (...revoked: NodeId[]) => {
       const node = new LoneNode().following({ syncSet: [A, B, C] })
       node.hear(C, { durableIndex: 200 as LogIndex })
       revoke(node, ...revoked)
       node.killMaster()
       return node.messages('preVote').length > 0
     }
-    expect([standsAtOnce(), standsAtOnce(C)]).toEqual([false, true])
+    expect([runsAtOnce(), runsAtOnce(C)]).toEqual([false, true])
   })
 
   test('[ID8, EL7] is not chosen as successor or next standby', () => {

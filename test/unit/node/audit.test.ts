@@ -84,16 +84,16 @@ test('[RG9, NW5] the bar is lifted when the node has executed every block again 
   allIsWell(world)
 })
 
-test('[NW5] a standing order reaches an authority despite lost messages and a restart of the directory', () => {
+test('[NW5] an active order reaches an authority despite lost messages and a restart of the directory', () => {
   const { world, about } = auditedWorld()
   bad(world)
   decides(world, 12, () => {
     // The order does not arrive before the directory has lost everything else.
-    if (world.directory.state.standing === null) return false
+    if (world.directory.state.activeOrder === null) return false
     world.setEdgeAdversity({ loss: 1, duplication: 0, slowness: 1 })
     return true
   })
-  expect(world.directory.state.standing).not.toBe(null)
+  expect(world.directory.state.activeOrder).not.toBe(null)
   world.run(3_000)
   world.directory.restart()
   world.setEdgeAdversity({ loss: 0.5, duplication: 0.3, slowness: 1 })
@@ -103,7 +103,7 @@ test('[NW5] a standing order reaches an authority despite lost messages and a re
   ).toBe(true)
   expect(about().filter((name) => name === 'order').length).toBeGreaterThan(2)
   world.setEdgeAdversity({ loss: 0, duplication: 0, slowness: 1 })
-  expect(world.run(5_000, () => world.directory.state.standing === null)).toBe(true)
+  expect(world.run(5_000, () => world.directory.state.activeOrder === null)).toBe(true)
   expect(violations(world)).toEqual([])
 })
 

@@ -1,4 +1,4 @@
-import { standingAlerts } from '@baton/shared/core/registry/alerts'
+import { activeAlerts } from '@baton/shared/core/registry/alerts'
 import { explain } from '@baton/shared/core/registry/operators/explain'
 import type { Generation, Instant, LogIndex, UnixMs } from '@baton/shared/ids'
 import { describe, expect, test } from 'vitest'
@@ -9,7 +9,7 @@ const LOST = { kind: 'lost', forMs: POLICY.recoverAfterMs } as const
 function told(cluster: RegistryUnderTest) {
   const context = { now: cluster.now as Instant, wallClock: cluster.now as UnixMs }
   const explanation = explain(cluster.state, context)
-  const alerts = standingAlerts(cluster.state, explanation, context).map(({ code }) => code)
+  const alerts = activeAlerts(cluster.state, explanation, context).map(({ code }) => code)
   return { ...explanation, alerts, text: explanation.lines.join('\n') }
 }
 
@@ -113,7 +113,7 @@ describe('the explanation', () => {
     expect(told(cluster).text).toContain('A switchover to c1-b starts in 90 s (ann: maintenance).')
     cluster.reshape([A])
     cluster.order('o-1', A)
-    expect(told(cluster).text).toContain('Order o-1 (threshold: too many errors) stands against c1-a')
+    expect(told(cluster).text).toContain('Order o-1 (threshold: too many errors) is active against c1-a')
     expect(told(cluster).alerts).toEqual(['order-waits', 'no-failover'])
   })
 

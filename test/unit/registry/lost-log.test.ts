@@ -78,7 +78,7 @@ describe('a node of the sync set that has lost its log', () => {
     expect(cluster.registry).toMatchObject({ epoch: 2, master: A, bars: [A], orders: [{ id: 'o-1' }] })
   })
 
-  test('[RG6, RG9] leaves the recovery to another node while an order stands against it', () => {
+  test('[RG6, RG9] leaves the recovery to another node while an order is active against it', () => {
     const cluster = emptied(A, B)
     cluster.order('o-1', A)
     expect(cluster.claim(A, LOST, EMPTY_CLAIM)).toMatchObject({

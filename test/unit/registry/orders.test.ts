@@ -130,10 +130,10 @@ describe('an order', () => {
     expect(cluster.last?.events).toMatchObject([{ event: 'order-refused' }])
   })
 
-  test('[RG9] the number of standing orders is limited, and the ids of old ones are forgotten eventually', () => {
+  test('[RG9] the number of active orders is limited, and the ids of old ones are forgotten eventually', () => {
     const cluster = foundedCluster()
     cluster.reshape([A])
-    for (let i = 0; i < LIMITS.ordersStanding; i++) cluster.order(`o-${i}`, A)
+    for (let i = 0; i < LIMITS.activeOrders; i++) cluster.order(`o-${i}`, A)
     expect(cluster.order('o-x', A).rejected?.code).toBe('BAD_REQUEST')
     cluster.register(D)
     const other = foundedCluster()
@@ -181,7 +181,7 @@ describe('a bar', () => {
     expect(cluster.verified(B)).toMatchObject({ ok: false, code: 'NOT_ELECTABLE' })
   })
 
-  test('[RG9] cannot be lifted while an order against the node stands', () => {
+  test('[RG9] cannot be lifted while an order against the node is active', () => {
     const cluster = foundedCluster()
     cluster.order('o-1', A)
     expect(cluster.verified(A)).toMatchObject({ ok: false, code: 'NOT_ELECTABLE' })

@@ -124,7 +124,7 @@ describe('a planned switchover', () => {
       { code: 'PAUSED' },
     ],
     [
-      'any node while an order stands',
+      'any node while an order is active',
       (cluster) => cluster.order('o-1', A),
       B,
       { why: expect.stringContaining('an order against the master') },

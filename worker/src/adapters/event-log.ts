@@ -21,7 +21,7 @@ export class EventLog {
   readonly #grown: () => void
   #telling = false
 
-  /** @param grown called once for all events that one turn appends, after their transaction */
+  /** @param grown called once for all events that one iteration of the event loop appends, after their transaction */
   constructor(sql: Sql, grown: () => void) {
     this.#sql = sql
     this.#grown = grown

@@ -39,10 +39,10 @@ export const CLUSTER_METRICS: Readonly<Record<string, { readonly help: string; r
     read: ({ state }) => flag(state?.frozen),
   },
   baton_cluster_recovering: {
-    help: '1 while the cluster is recovering without its logged votes',
+    help: '1 while the cluster is recovering without the log of its previous master',
     read: ({ state }) => one(Number(state?.recovering ?? false)),
   },
-  baton_cluster_orders: { help: 'Number of standing orders', read: ({ state }) => one(state?.orders.length) },
+  baton_cluster_orders: { help: 'Number of active orders', read: ({ state }) => one(state?.orders.length) },
   baton_cluster_barred_nodes: {
     help: 'Number of nodes barred from election',
     read: ({ state }) => one(state?.bars.length),
@@ -88,6 +88,6 @@ function one(value: number | undefined): readonly Sample[] {
   return value === undefined ? [] : [{ value }]
 }
 
-function flag(standing: unknown): readonly Sample[] {
-  return one(Number(standing !== null && standing !== undefined))
+function flag(present: unknown): readonly Sample[] {
+  return one(Number(present !== null && present !== undefined))
 }

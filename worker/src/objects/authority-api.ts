@@ -1,7 +1,7 @@
 /** The methods of a cluster's authority for the Worker and the directory. They return results and never throw. */
 
 import type { ForeignSilenceOf } from '@baton/shared/core/audit/types'
-import type { StandingAlert } from '@baton/shared/core/registry/alerts'
+import type { ActiveAlert } from '@baton/shared/core/registry/alerts'
 import type { ChainedEvent } from '@baton/shared/core/registry/event-chain'
 import type { OperatorAction, RegistryEvent } from '@baton/shared/core/registry/messages'
 import type { Explanation } from '@baton/shared/core/registry/operators/explain'
@@ -82,7 +82,7 @@ export type OperatorAnswer = RequestAnswer & { readonly events: readonly Registr
 
 export interface ClusterExplanation extends Explanation {
   readonly cluster: ClusterId
-  readonly alerts: readonly StandingAlert[]
+  readonly alerts: readonly ActiveAlert[]
   /** Of the connected nodes that have a foreign engine; absent when there is none. */
   readonly engines?: readonly (EngineReport & { readonly node: NodeId })[]
 }

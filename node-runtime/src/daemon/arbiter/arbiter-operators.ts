@@ -4,7 +4,7 @@
  */
 import { hearTogether, toldHearing } from '@baton/shared/core/arbiter/hearing'
 import type { ArbiterState } from '@baton/shared/core/arbiter/types'
-import { standingAlerts } from '@baton/shared/core/registry/alerts'
+import { activeAlerts } from '@baton/shared/core/registry/alerts'
 import { registryStep } from '@baton/shared/core/registry/machine'
 import type { OperatorInput, Outcome, RegistryContext, RegistryEvent } from '@baton/shared/core/registry/messages'
 import { explain } from '@baton/shared/core/registry/operators/explain'
@@ -78,7 +78,7 @@ export class ArbiterOperators implements OperatorService {
     const context = this.#context()
     const known = this.#known(context)
     const explanation = explain(known, context)
-    return { cluster: this.#ports.cluster, ...explanation, alerts: standingAlerts(known, explanation, context) }
+    return { cluster: this.#ports.cluster, ...explanation, alerts: activeAlerts(known, explanation, context) }
   }
 
   async operate(operator: OperatorToken, name: keyof typeof OPERATIONS, body: unknown): Promise<OperationAnswer> {

@@ -76,7 +76,7 @@ export class EdgeMirror {
   awaitOrder(request: number, id: string): void {
     this.#orders.set(id, request)
     // The oldest is dropped: the control plane asks again for an order without an answer.
-    if (this.#orders.size > LIMITS.ordersStanding) this.#orders.delete(this.#orders.keys().next().value as string)
+    if (this.#orders.size > LIMITS.activeOrders) this.#orders.delete(this.#orders.keys().next().value as string)
   }
 
   answer(request: number, outcome: Outcome): void {

@@ -4,14 +4,14 @@ import type { ArbiterState } from '@baton/shared/core/arbiter/types'
 import type { NodeId } from '@baton/shared/ids'
 
 export function whyNotUp(state: ArbiterState, isReplaced: boolean, isLinked: (node: NodeId) => boolean): string {
-  const { standing, seat, config } = state
+  const { votingStatus, seat, config } = state
   const { cluster, self: member } = config
   const others = config.nodes.filter((node) => node !== member.node)
   if (isReplaced) {
     return `the owner of ${cluster} has replaced the key of ${member.node}, so this process cannot vote: install the new key here, or stop this node`
   }
-  if (standing.kind === 'asking') {
-    const silent = others.filter((node) => !standing.told.has(node)).join(', ')
+  if (votingStatus.kind === 'asking') {
+    const silent = others.filter((node) => !votingStatus.told.has(node)).join(', ')
     if (seat.accepted === null) {
       return `this arbiter node has no stored votes, and may not vote until all other arbiter nodes have sent it their state: it waits for ${silent}`
     }

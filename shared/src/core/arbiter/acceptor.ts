@@ -40,8 +40,8 @@ export function onAccept(step: CurrentStep, from: NodeId, message: Message<'acce
     reject(step, { code: 'PEER_UNEXPECTED', why: `${from} sent a ballot of ${ballot.node}` })
     return
   }
-  const { standing, seat } = step.state
-  if (standing.kind === 'asking' || (standing.kind === 'fresh' && !founding)) {
+  const { votingStatus, seat } = step.state
+  if (votingStatus.kind === 'asking' || (votingStatus.kind === 'fresh' && !founding)) {
     reject(step, { code: 'PEER_UNEXPECTED', why: 'this node has no vote yet' })
     return
   }
@@ -58,7 +58,7 @@ export function accept(step: CurrentStep, accepted: Accepted): void {
   const before = step.state.seat.accepted
   noticeGrant(step, before?.value ?? null, accepted.value)
   keepSeat(step, { promised: accepted.ballot, accepted })
-  setState(step, { standing: { kind: 'seated' } })
+  setState(step, { votingStatus: { kind: 'seated' } })
   see(step, accepted.ballot)
 }
 

@@ -3,7 +3,7 @@
  * machine then decides with what a majority has heard. It gets all reports in the order of their age, as an authority would have received them.
  */
 import { compareTokens, type Instant, type NodeId } from '../../ids.ts'
-import { standstill } from '../registry/eligibility/freeze.ts'
+import { whyFrozen } from '../registry/eligibility/freeze.ts'
 import { registryStep } from '../registry/machine.ts'
 import type { RegistryContext, RegistryEvent, RegistryInput } from '../registry/messages.ts'
 import { type Acknowledged, type Created, type RegistryState, startAuthority } from '../registry/types.ts'
@@ -48,7 +48,7 @@ export function hearTogether(
       const taken = registryStep(state, input, { ...context, now: at(ageMs) })
       // A report that would freeze the registry is ignored. Freezing (RG8) is for a registry that may be an old copy, but a majority has the newest
       // state.
-      if (standsStill(taken.state)) continue
+      if (isFrozen(taken.state)) continue
       state = taken.state
       events.push(...taken.events)
     }
@@ -68,8 +68,8 @@ export function hearTogether(
 }
 
 /** Whether the registry machine is frozen or being restored. Here no such state is ever accepted. */
-export function standsStill({ registry }: RegistryState): boolean {
-  return registry.status !== 'absent' && standstill(registry) !== null
+export function isFrozen({ registry }: RegistryState): boolean {
+  return registry.status !== 'absent' && whyFrozen(registry) !== null
 }
 
 /** How long a majority has been listening. An arbiter node that has just started has heard nothing yet, so its silence must not count. */

@@ -25,9 +25,9 @@ export function brokenInStep(before: ArbiterState, step: ArbiterStep): readonly 
     )
   }
   must(is === was || step.write.some(({ seat }) => seat === is), 'a changed promise or vote was not written')
-  if (after.standing.kind !== 'asking') {
+  if (after.votingStatus.kind !== 'asking') {
     must(
-      (after.standing.kind === 'seated') === (is.accepted !== null),
+      (after.votingStatus.kind === 'seated') === (is.accepted !== null),
       'the node is seated without a value, or has a value and is not seated',
     )
   }

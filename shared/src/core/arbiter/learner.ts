@@ -18,7 +18,7 @@ type Message<Name extends ArbiterMessage['m']> = Extract<ArbiterMessage, { reado
 export function learn(step: CurrentStep, decided: Accepted): void {
   const known = step.state.decided
   if (known !== null && !isAbove(decided.ballot, known.ballot)) return
-  if (step.state.standing.kind !== 'asking') hold(step, decided)
+  if (step.state.votingStatus.kind !== 'asking') hold(step, decided)
   setState(step, { decided, counter: Math.max(step.state.counter, decided.ballot.counter) })
   step.send.push({ kind: 'decided', decided })
 }
@@ -28,7 +28,7 @@ export function hold(step: CurrentStep, decided: Accepted): void {
   if (accepted !== null && compareBallots(decided.ballot, accepted.ballot) < 0) return
   const higher = promised !== null && isAbove(promised, decided.ballot) ? promised : decided.ballot
   keepSeat(step, { promised: higher, accepted: decided })
-  setState(step, { standing: { kind: 'seated' } })
+  setState(step, { votingStatus: { kind: 'seated' } })
 }
 
 /**

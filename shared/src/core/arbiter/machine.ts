@@ -16,7 +16,7 @@ import { objectionTo } from './objection.ts'
 import { higherGrant } from './overtaken.ts'
 import { next, onAccepted, onAsk, onPromise, onProposalTimer, onRefused } from './proposer.ts'
 import { attend, considerSession, onHeard, onLink, onOwnReport, onReport } from './session.ts'
-import type { ArbiterConfig, ArbiterState, Seat, Standing } from './types.ts'
+import type { ArbiterConfig, ArbiterState, Seat, VotingStatus } from './types.ts'
 
 export const NO_SEAT: Seat = { promised: null, accepted: null }
 
@@ -29,7 +29,7 @@ export function startArbiter(config: ArbiterConfig, seat: Seat, life: string, st
     life,
     remembered: false,
     seat,
-    standing: { kind: 'asking', told: new Map() },
+    votingStatus: { kind: 'asking', told: new Map() },
     toldBy: new Set(),
     decided: null,
     proven: null,
@@ -61,8 +61,8 @@ const HEARD_BY_ALL = {
   memory: onMemory,
 } satisfies Partial<Row>
 
-/** The function that handles each message in each standing. The compiler reports a missing one. */
-export const TRANSITIONS: { readonly [S in Standing['kind']]: Row } = {
+/** The function that handles each message in each voting status. The compiler reports a missing one. */
+export const TRANSITIONS: { readonly [S in VotingStatus['kind']]: Row } = {
   asking: { ...HEARD_BY_ALL, prepare: unanswered, accept: unanswered },
   fresh: { ...HEARD_BY_ALL, prepare: onPrepare, accept: onAccept },
   seated: { ...HEARD_BY_ALL, prepare: onPrepare, accept: onAccept },
@@ -96,7 +96,7 @@ function handle(step: CurrentStep, input: ArbiterInput): void {
         reject(step, { code: objection.code, why: objection.why })
         return
       }
-      const cell = TRANSITIONS[step.state.standing.kind][message.m] as Cell<MessageName>
+      const cell = TRANSITIONS[step.state.votingStatus.kind][message.m] as Cell<MessageName>
       cell(step, from, message)
       return
     }

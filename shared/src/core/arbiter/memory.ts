@@ -24,7 +24,7 @@ import type { Accepted, ArbiterState, Memory, Seat } from './types.ts'
 
 type Message<Name extends ArbiterMessage['m']> = Extract<ArbiterMessage, { readonly m: Name }>
 
-/** Answers in every standing, also while this node is starting itself. So nodes that start at the same time do not wait for each other. */
+/** Answers in every voting status, also while this node is starting itself. So nodes that start at the same time do not wait for each other. */
 export function onRecall(step: CurrentStep, from: NodeId, { life }: Message<'recall'>): void {
   startAgain(step)
   const { promised, accepted } = step.state.seat
@@ -32,17 +32,17 @@ export function onRecall(step: CurrentStep, from: NodeId, { life }: Message<'rec
 }
 
 export function onMemory(step: CurrentStep, from: NodeId, { life, promised, accepted }: Message<'memory'>): void {
-  const { standing, config, toldBy } = step.state
+  const { votingStatus, config, toldBy } = step.state
   if (life !== step.state.life) return
   const memory = { promised, accepted }
   const proven = accepted === null ? null : provenIn(accepted.value)
   setState(step, { toldBy: new Set(toldBy).add(from), proven: higherGrant(step.state.proven, proven) })
   // This peer was away at the start, and may be the only one that knows what the others have lost. Each peer is heard only once, because it may lie.
-  if (standing.kind === 'seated' && !toldBy.has(from)) takeOver(step, [memory])
-  if (standing.kind !== 'asking') return
+  if (votingStatus.kind === 'seated' && !toldBy.has(from)) takeOver(step, [memory])
+  if (votingStatus.kind !== 'asking') return
   const before = mayVote(step.state)
-  const told = new Map(standing.told).set(from, memory)
-  setState(step, { standing: { kind: 'asking', told } })
+  const told = new Map(votingStatus.told).set(from, memory)
+  setState(step, { votingStatus: { kind: 'asking', told } })
   if (told.size >= config.nodes.length - 1) takeSeat(step, told)
   // A majority has answered. Wait a little longer for the others: one of them may know what this disk and the first ones have lost.
   else if (!before && mayVote(step.state)) setTimer(step, 'recall', roundMs(config.policy))
@@ -50,33 +50,36 @@ export function onMemory(step: CurrentStep, from: NodeId, { life, promised, acce
 
 /** Takes the seat if enough nodes have answered; otherwise asks the others again. */
 export function onRecallTimer(step: CurrentStep): void {
-  const { standing } = step.state
-  if (standing.kind === 'asking' && mayVote(step.state)) takeSeat(step, standing.told)
+  const { votingStatus } = step.state
+  if (votingStatus.kind === 'asking' && mayVote(step.state)) takeSeat(step, votingStatus.told)
   else askForMemory(step)
 }
 
 /** Asks all nodes that have not answered this process yet. Continues when this node already has its vote. */
 export function askForMemory(step: CurrentStep): void {
-  const { standing, config, toldBy, life } = step.state
+  const { votingStatus, config, toldBy, life } = step.state
   for (const node of config.nodes) {
     if (node !== config.self.node && !toldBy.has(node)) tell(step, node, { m: 'recall', life })
   }
-  if (standing.kind === 'asking' && !mayVote(step.state)) setTimer(step, 'recall', LIMITS.arbiterRecallMs)
+  if (votingStatus.kind === 'asking' && !mayVote(step.state)) setTimer(step, 'recall', LIMITS.arbiterRecallMs)
 }
 
 /** Whether this disk is known to have lost votes: it is empty, or another node has a higher ballot of this node than the disk has. */
-export function hasLostVotes({ seat, config, standing }: ArbiterState): boolean {
+export function hasLostVotes({ seat, config, votingStatus }: ArbiterState): boolean {
   if (seat.accepted === null) return true
-  if (standing.kind !== 'asking') return false
-  const known = [...standing.told.values()].flatMap(({ promised, accepted }) => [promised, accepted?.ballot ?? null])
+  if (votingStatus.kind !== 'asking') return false
+  const known = [...votingStatus.told.values()].flatMap(({ promised, accepted }) => [
+    promised,
+    accepted?.ballot ?? null,
+  ])
   return known.some((ballot) => ballot?.node === config.self.node && isAbove(ballot, seat.promised))
 }
 
 /** Whether enough nodes have answered for this node to vote, unless its disk has lost something. */
 function mayVote(state: ArbiterState): boolean {
-  const { standing, config } = state
-  if (standing.kind !== 'asking' || hasLostVotes(state)) return false
-  return standing.told.size + 1 >= majorityOf(config.nodes)
+  const { votingStatus, config } = state
+  if (votingStatus.kind !== 'asking' || hasLostVotes(state)) return false
+  return votingStatus.told.size + 1 >= majorityOf(config.nodes)
 }
 
 function takeSeat(step: CurrentStep, told: ReadonlyMap<NodeId, Memory>): void {
@@ -86,7 +89,7 @@ function takeSeat(step: CurrentStep, told: ReadonlyMap<NodeId, Memory>): void {
   takeOver(step, [...told.values()])
   const { accepted, promised } = step.state.seat
   // A value of a single node is enough to be seated: the first value may have been decided before all nodes had it.
-  setState(step, { standing: { kind: accepted === null ? 'fresh' : 'seated' } })
+  setState(step, { votingStatus: { kind: accepted === null ? 'fresh' : 'seated' } })
   if (accepted === null) step.events.push({ kind: 'fresh' })
   else if (lost) step.events.push({ kind: 'reseated', promised, emptied })
 }

@@ -35,10 +35,10 @@ export function contradiction(known: RegisterValue, later: RegisterValue): Rejec
  * Rejects ballots that are too high. No proposal could follow the highest possible ballot, and a correct node only ever adds one to the highest
  * ballot that it has seen. A starting node with an empty disk has seen none yet, so it accepts any ballot but the very highest.
  */
-function objectionToBallots({ standing, seat, counter }: ArbiterState, message: ArbiterMessage): Rejection | null {
+function objectionToBallots({ votingStatus, seat, counter }: ArbiterState, message: ArbiterMessage): Rejection | null {
   const named = highestBallot(ballotsIn(message))
   if (named === null) return null
-  const hasSeenNone = standing.kind === 'asking' && seat.promised === null
+  const hasSeenNone = votingStatus.kind === 'asking' && seat.promised === null
   const limit = hasSeenNone ? LIMITS.raisedNumber : Math.min(LIMITS.raisedNumber, counter + LIMITS.ballotLead)
   return named.counter <= limit
     ? null

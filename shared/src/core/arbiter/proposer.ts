@@ -13,7 +13,7 @@ import { accept, promise, whatToSign } from './acceptor.ts'
 import { compareBallots, majorityOf } from './ballot.ts'
 import type { CurrentStep } from './current-step.ts'
 import { passOn, tellOthers } from './current-step.ts'
-import { hearTogether, standsStill } from './hearing.ts'
+import { hearTogether, isFrozen } from './hearing.ts'
 import { isContradicted, learn } from './learner.ts'
 import type { ArbiterMessage } from './messages.ts'
 import { beginAnew, goOnFrom, isBehind } from './overtaken.ts'
@@ -36,11 +36,11 @@ export function onAsk(step: CurrentStep, ask: Ask): void {
 
 /** Starts the next request, unless a proposal is in progress. Runs at the end of every step. */
 export function next(step: CurrentStep): void {
-  const { proposal, asks, standing } = step.state
+  const { proposal, asks, votingStatus } = step.state
   const [ask, ...rest] = asks
   if (proposal !== null || ask === undefined) return
   setState(step, { asks: rest })
-  if (standing.kind === 'asking') {
+  if (votingStatus.kind === 'asking') {
     refuseAsk(step, ask, 'this node has just started, and waits for the other arbiter nodes before it votes')
     next(step)
     return
@@ -87,7 +87,7 @@ function decide(step: CurrentStep, proposal: In<'preparing'>, basis: Basis): voi
     if (goOnAbove(step, proposal, basis, base.value.registry, step.state.proven)) return
   }
   const taken = base === null ? foundingStep(step, proposal.ask) : runRegistry(step, proposal, base)
-  if (taken === null || standsStill(taken.state)) {
+  if (taken === null || isFrozen(taken.state)) {
     const why =
       taken === null ? 'the cluster is not founded' : 'the request conflicts with the registry of the majority'
     refuseAsk(step, proposal.ask, why)

@@ -43,13 +43,13 @@ export function considerSession(step: CurrentStep): void {
  * done. Also replaces the timer of an authority.
  */
 export function attend(step: CurrentStep): void {
-  const { up, proposal, asks, standing, decided, proven, config, life, remembered } = step.state
+  const { up, proposal, asks, votingStatus, decided, proven, config, life, remembered } = step.state
   if (!up || proposal !== null || asks.length > 0) return
   const registry = decided?.value.registry
   const { founder } = config
   const self = asRecorded(config.self, registry)
   if (registry === undefined) {
-    if (standing.kind === 'seated') onAsk(step, null)
+    if (votingStatus.kind === 'seated') onAsk(step, null)
     else if (self.node === founder && remembered) onAsk(step, { kind: 'memberSeen', member: self, nonce: life })
     return
   }
@@ -73,9 +73,9 @@ function isAwaited({ pause, switchover }: FoundedRegistry): boolean {
   return pause !== null || (switchover !== null && !switchover.due)
 }
 
-function withinReach({ config, hearing, standing }: ArbiterState): boolean {
+function withinReach({ config, hearing, votingStatus }: ArbiterState): boolean {
   const linked = config.nodes.filter((node) => hearing.links.get(node)?.state === 'open')
-  return standing.kind !== 'asking' && linked.length + 1 >= majorityOf(config.nodes)
+  return votingStatus.kind !== 'asking' && linked.length + 1 >= majorityOf(config.nodes)
 }
 
 export function onOwnReport(step: CurrentStep, report: Report): void {

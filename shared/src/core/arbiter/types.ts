@@ -35,7 +35,7 @@ export interface Memory {
 }
 
 /** Whether an arbiter node may vote. */
-export type Standing =
+export type VotingStatus =
   /** Has just started. Does not vote until a majority, itself included, has answered, or all nodes if its disk has lost something. */
   | { readonly kind: 'asking'; readonly told: ReadonlyMap<NodeId, Memory> }
   /** No other node had a value, so the cluster is about to be founded. */
@@ -124,7 +124,7 @@ export interface ArbiterState {
   /** Whether the node has stored `life`. Only then may it found the cluster (EL5). */
   readonly remembered: boolean
   readonly seat: Seat
-  readonly standing: Standing
+  readonly votingStatus: VotingStatus
   /** The nodes that have answered this process since its start. The others are asked when they become reachable, even if this node already votes. */
   readonly toldBy: ReadonlySet<NodeId>
   /** The newest decided value that this process knows. */

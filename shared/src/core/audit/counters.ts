@@ -24,9 +24,9 @@ export function beginCounter(state: AuditState, input: Extract<AuditInput, { kin
     counted: [],
     accused: new Map(),
   }
-  const ended = state.standing !== null && isAfter(by, state.standing.by)
-  const next = withCounter({ ...state, standing: ended ? null : state.standing }, fresh)
-  return { ...unchanged(next), write: ended ? [{ kind: 'standing', order: null }] : [] }
+  const ended = state.activeOrder !== null && isAfter(by, state.activeOrder.by)
+  const next = withCounter({ ...state, activeOrder: ended ? null : state.activeOrder }, fresh)
+  return { ...unchanged(next), write: ended ? [{ kind: 'activeOrder', order: null }] : [] }
 }
 
 /** The counter of this master, or null if it is not the current one: errors of earlier masters are discarded. */

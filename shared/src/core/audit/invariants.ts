@@ -27,21 +27,21 @@ function brokenState(state: AuditState): readonly string[] {
 
 function brokenOrders(before: AuditState, step: AuditStep): readonly string[] {
   const { state, send } = step
-  // A standing order is sent again until the authority has recorded it.
+  // An active order is sent again until the authority has recorded it.
   const orders = send.flatMap((each) =>
-    each.kind === 'order' && each.order.id !== before.standing?.order.id ? [each] : [],
+    each.kind === 'order' && each.order.id !== before.activeOrder?.order.id ? [each] : [],
   )
   if (orders.length === 0) return []
   const broken: string[] = []
-  const ended = before.standing !== null && step.write.some(({ order }) => order === null)
-  if (orders.length > 1 || (before.standing !== null && !ended))
-    broken.push('NW5: a second order was given while one stands')
+  const ended = before.activeOrder !== null && step.write.some(({ order }) => order === null)
+  if (orders.length > 1 || (before.activeOrder !== null && !ended))
+    broken.push('NW5: a second order was given while one is active')
   if (state.passes.size > faultsTolerated(state.clusters.length))
     broken.push('NW5: an order was given although there are too many suspects')
   for (const { cluster, order } of orders) {
     const counter = state.counters.get(cluster)
     if (counter?.by.node !== order.node || !counter.passed) broken.push('NW5: an order was given below the threshold')
-    if (state.standing?.order.id !== order.id) broken.push('NW5: an order was sent that is not the standing one')
+    if (state.activeOrder?.order.id !== order.id) broken.push('NW5: an order was sent that is not the active one')
   }
   return broken
 }

@@ -11,7 +11,7 @@ import { endOrder, order, orderTaken, sayAgain } from './orders.ts'
 import { AUDIT_DEFAULTS, type AuditPolicy } from './policy.ts'
 import { takeReport } from './results.ts'
 import { tellSilence } from './silence.ts'
-import type { AuditInput, AuditState, AuditStep, StandingOrder } from './types.ts'
+import type { ActiveOrder, AuditInput, AuditState, AuditStep } from './types.ts'
 
 type InputName = AuditInput['kind']
 type Cell<Name extends InputName> = (
@@ -31,11 +31,11 @@ export const TRANSITIONS: { readonly [Name in InputName]: Cell<Name> } = {
   tick: (state) => unchanged(state),
 }
 
-/** The state of an audit that starts. `standing` is the stored order, if one was given and is not known to have ended. */
+/** The state of an audit that starts. `activeOrder` is the stored order, if one was given and is not known to have ended. */
 export function createAudit(
   clusters: readonly ClusterId[],
   policy: Partial<AuditPolicy> = {},
-  standing: StandingOrder | null = null,
+  activeOrder: ActiveOrder | null = null,
 ): AuditState {
   return {
     clusters: [...clusters].sort(),
@@ -44,7 +44,7 @@ export function createAudit(
     counters: new Map(),
     passes: new Map(),
     alerted: false,
-    standing,
+    activeOrder,
     // Sends the stored order at once, because the authority may never have received it.
     sentAt: Number.NEGATIVE_INFINITY as Instant,
     hearsay: new Map(),

@@ -11,7 +11,7 @@ export function order(state: AuditState, now: Instant): AuditStep {
   if (state.passes.size > faultsTolerated(state.clusters.length)) return alert(state)
   const calm = state.alerted ? { ...state, alerted: false } : state
   const suspect = nextSuspect(calm)
-  return suspect === null || calm.standing !== null ? unchanged(calm) : orderAgainst(calm, suspect, now)
+  return suspect === null || calm.activeOrder !== null ? unchanged(calm) : orderAgainst(calm, suspect, now)
 }
 
 function orderAgainst(state: AuditState, counter: Counter, now: Instant): AuditStep {
@@ -24,10 +24,10 @@ function orderAgainst(state: AuditState, counter: Counter, now: Instant): AuditS
       state,
       errors.filter(({ kind }) => kind !== 'missed-votes'),
     ) >= state.policy.threshold
-  const standing = { by, order: view, bars }
+  const activeOrder = { by, order: view, bars }
   return {
-    ...unchanged(withCounter({ ...state, standing, sentAt: now }, { ...counter, ordered: true })),
-    write: [{ kind: 'standing', order: standing }],
+    ...unchanged(withCounter({ ...state, activeOrder, sentAt: now }, { ...counter, ordered: true })),
+    write: [{ kind: 'activeOrder', order: activeOrder }],
     send: [{ kind: 'order', cluster: by.cluster, order: view, bars }],
   }
 }
@@ -38,21 +38,21 @@ function untilThreshold(state: AuditState, errors: readonly CountedError[]): rea
   return errors.slice(0, needed + 1)
 }
 
-/** Sends the standing order again until the authority has recorded it, because a message can be lost. */
+/** Sends the active order again until the authority has recorded it, because a message can be lost. */
 export function sayAgain(state: AuditState, now: Instant): AuditStep {
-  const { standing, sentAt } = state
-  if (standing === null || sentAt === null || now - sentAt < LIMITS.orderAgainMs) return unchanged(state)
-  const { by, order, bars } = standing
+  const { activeOrder, sentAt } = state
+  if (activeOrder === null || sentAt === null || now - sentAt < LIMITS.orderAgainMs) return unchanged(state)
+  const { by, order, bars } = activeOrder
   return { ...unchanged({ ...state, sentAt: now }), send: [{ kind: 'order', cluster: by.cluster, order, bars }] }
 }
 
 export function orderTaken(state: AuditState, { id }: Extract<AuditInput, { kind: 'orderTaken' }>): AuditStep {
-  return unchanged(state.standing?.order.id === id ? { ...state, sentAt: null } : state)
+  return unchanged(state.activeOrder?.order.id === id ? { ...state, sentAt: null } : state)
 }
 
 export function endOrder(state: AuditState, { id }: Extract<AuditInput, { kind: 'orderEnded' }>): AuditStep {
-  if (state.standing?.order.id !== id) return unchanged(state)
-  return { ...unchanged({ ...state, standing: null }), write: [{ kind: 'standing', order: null }] }
+  if (state.activeOrder?.order.id !== id) return unchanged(state)
+  return { ...unchanged({ ...state, activeOrder: null }), write: [{ kind: 'activeOrder', order: null }] }
 }
 
 /** The master that reached the threshold first, is still at it, and was not ordered to be replaced yet. */

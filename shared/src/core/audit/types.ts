@@ -111,7 +111,7 @@ export interface Counter {
 }
 
 /** An order for an authority (RG9). Stored completely, so that the directory can send it again after a restart. */
-export interface StandingOrder {
+export interface ActiveOrder {
   readonly by: Reporter
   readonly order: OrderView
   readonly bars: boolean
@@ -137,8 +137,8 @@ export interface AuditState {
   readonly passes: ReadonlyMap<ClusterId, Instant>
   /** Whether the alert about too many suspects was raised. */
   readonly alerted: boolean
-  readonly standing: StandingOrder | null
-  /** When the standing order was last sent; null: the authority has recorded it. */
+  readonly activeOrder: ActiveOrder | null
+  /** When the active order was last sent; null: the authority has recorded it. */
   readonly sentAt: Instant | null
   readonly hearsay: ReadonlyMap<ClusterId, Hearsay>
   /** What each authority was last told about the silence of its cluster. */
@@ -151,8 +151,8 @@ export interface ForeignSilenceOf {
   readonly silentForMs: number
 }
 
-/** The only stored part of the state: no second order may be given while one stands. Everything else is reported again. */
-export type AuditWrite = { readonly kind: 'standing'; readonly order: StandingOrder | null }
+/** The only stored part of the state: no second order may be given while one is active. Everything else is reported again. */
+export type AuditWrite = { readonly kind: 'activeOrder'; readonly order: ActiveOrder | null }
 
 export type AuditSend =
   /** For the authority of the cluster. Sent again until the authority has recorded it; repeats are idempotent. */

@@ -2,7 +2,7 @@
 
 import type { Instant, Ms } from '../../ids.ts'
 import { setState, setTimer } from '../step.ts'
-import { barToStanding, rank } from './candidates.ts'
+import { barToCandidacy, rank } from './candidates.ts'
 import { claimDue, sendClaim } from './claim.ts'
 import type { CurrentStep } from './current-step.ts'
 import { become } from './current-step.ts'
@@ -28,7 +28,7 @@ export function consider(step: CurrentStep): void {
     return
   const why = suspicion(step.state, step.now)
   if (why === null) {
-    standDown(step)
+    withdraw(step)
     return
   }
   if (role.kind === 'follower') {
@@ -36,21 +36,21 @@ export function consider(step: CurrentStep): void {
     return
   }
 
-  // RG6: from now on the nodes outside the sync set stand too, in the order of EL4.
+  // RG6: from now on the nodes outside the sync set run for election too, in the order of EL4.
   if (why.kind === 'lost' && role.why.kind !== 'lost') {
     suspect(step, why)
     return
   }
   const stronger = STRENGTH[why.kind] > STRENGTH[role.why.kind]
   setState(step, { role: { ...role, why } })
-  const bar = barToStanding(step.state, why.kind)
+  const bar = barToCandidacy(step.state, why.kind)
   if (bar !== null) {
-    if (role.kind !== 'suspecting') become(step, { kind: 'suspecting', why, standAt: step.now }, bar)
+    if (role.kind !== 'suspecting') become(step, { kind: 'suspecting', why, runAt: step.now }, bar)
     return
   }
   switch (role.kind) {
     case 'suspecting':
-      stand(step, why, stronger ? step.now : role.standAt)
+      runForElection(step, why, stronger ? step.now : role.runAt)
       return
     case 'preVoting':
       // The new reason needs no pre-vote.
@@ -65,16 +65,16 @@ export function consider(step: CurrentStep): void {
 function suspect(step: CurrentStep, why: Suspicion): void {
   const master = step.state.own?.node ?? step.state.config.node
   const wait = needsNoPreVote(why) ? 0 : rank(step.state, step.now, why.kind) * step.state.config.heartbeatMs
-  const standAt = (step.now + wait) as Instant
+  const runAt = (step.now + wait) as Instant
   setState(step, { suspectedSince: step.now })
-  become(step, { kind: 'suspecting', why, standAt }, `${master} is suspected: ${why.kind}`)
+  become(step, { kind: 'suspecting', why, runAt }, `${master} is suspected: ${why.kind}`)
   step.events.push({ kind: 'suspected', master, why: why.kind })
-  if (barToStanding(step.state, why.kind) === null) stand(step, why, standAt)
+  if (barToCandidacy(step.state, why.kind) === null) runForElection(step, why, runAt)
 }
 
-function stand(step: CurrentStep, why: Suspicion, standAt: Instant): void {
-  if (step.now < standAt) {
-    setTimer(step, 'stand', (standAt - step.now) as Ms)
+function runForElection(step: CurrentStep, why: Suspicion, runAt: Instant): void {
+  if (step.now < runAt) {
+    setTimer(step, 'candidacy', (runAt - step.now) as Ms)
     return
   }
   if (needsNoPreVote(why)) {
@@ -97,7 +97,7 @@ function claimAgain(step: CurrentStep, why: Suspicion, preVotedAt: Instant): voi
   askPeers(step, why)
 }
 
-function standDown(step: CurrentStep): void {
+function withdraw(step: CurrentStep): void {
   setState(step, { suspectedSince: null })
   if (step.state.role.kind !== 'follower') become(step, { kind: 'follower' }, 'this node hears the master')
 }

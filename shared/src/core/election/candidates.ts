@@ -1,4 +1,4 @@
-/** EL4: which nodes may stand as candidates, and in which order. EL6 and the registry (RG2) exclude some. */
+/** EL4: which nodes may run for election, and in which order. EL6 and the registry (RG2) exclude some. */
 import { type Instant, type LogIndex, type NodeId, type SiteId, sameToken } from '../../ids.ts'
 import { registry } from './known.ts'
 import type { ElectionState, Suspicion } from './types.ts'
@@ -8,11 +8,11 @@ export interface Candidate {
   readonly inSyncSet: boolean
   readonly durableIndex: LogIndex
   readonly priority: number
-  /** At the site of the current master, so that a switch stays at that site. If the site has failed, no node there is left to stand. */
+  /** At the site of the current master, so that a switch stays at that site. If the site has failed, no node there is left to run for election. */
   readonly atMastersSite: boolean
 }
 
-/** Negative when `a` stands before `b`: sync set, durable index, priority, site, node id. */
+/** Negative when `a` ranks before `b`: sync set, durable index, priority, site, node id. */
 export function compareCandidates(a: Candidate, b: Candidate): number {
   return (
     Number(b.inSyncSet) - Number(a.inSyncSet) ||
@@ -50,8 +50,8 @@ function isRefused(state: ElectionState): boolean {
   )
 }
 
-/** Why this node may not stand for the reason `why`; null if it may. `lost` is for nodes without the entries of the sync set (RG6). */
-export function barToStanding(state: ElectionState, why: Suspicion['kind']): string | null {
+/** Why this node may not run for election for the reason `why`; null if it may. `lost` is for nodes without the entries of the sync set (RG6). */
+export function barToCandidacy(state: ElectionState, why: Suspicion['kind']): string | null {
   const { config, log } = state
   const known = registry(state)
   if (known === null) return 'this node has no view of the registry at the highest token'
@@ -92,7 +92,7 @@ export function peerCandidate(state: ElectionState, node: NodeId, durableIndex?:
   }
 }
 
-/** Peers that could stand, best first: link up, heard within `suspectAfter` at this node's token, electable, neither barred nor revoked. */
+/** Peers that could run for election, best first: link up, heard within `suspectAfter` at this node's token, electable, neither barred nor revoked. */
 function electablePeers(state: ElectionState, now: Instant): readonly Candidate[] {
   const bars = registry(state)?.bars ?? []
   const found: Candidate[] = []

@@ -100,7 +100,7 @@ export function onClaimReply(step: CurrentStep, { request, outcome }: Input<'cla
       // The registry has changed: decide again with its new state. If there is nothing new, wait first.
       const after = registry(step.state)
       if (after === null || before === null || after.version > before.version) {
-        become(step, { kind: 'suspecting', why: role.why, standAt: step.now }, 'the registry has changed')
+        become(step, { kind: 'suspecting', why: role.why, runAt: step.now }, 'the registry has changed')
         return
       }
       retry(step, config.heartbeatMs)
@@ -124,7 +124,7 @@ export function onClaimReply(step: CurrentStep, { request, outcome }: Input<'cla
         return
       }
       setState(step, { unelectable: { version, ...role.log } })
-      become(step, { kind: 'suspecting', why: role.why, standAt: step.now }, outcome.why)
+      become(step, { kind: 'suspecting', why: role.why, runAt: step.now }, outcome.why)
       return
     }
     case 'STATEMENT_INVALID':

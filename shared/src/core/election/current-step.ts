@@ -8,7 +8,7 @@ import type { ElectionState, PeerState, Role } from './types.ts'
 const ROLE_TIMERS = {
   starting: [],
   follower: [],
-  suspecting: ['stand'],
+  suspecting: ['candidacy'],
   preVoting: ['preVote'],
   claiming: ['claim'],
   master: [],

@@ -8,7 +8,7 @@ import type { CurrentStep } from './current-step.ts'
 import { setPeer } from './current-step.ts'
 import type { Input } from './inputs.ts'
 import { latest, registry } from './known.ts'
-import { plannedFor, standingOrder } from './registry-orders.ts'
+import { activeOrder, plannedFor } from './registry-orders.ts'
 import type { ElectionState, PeerState, Suspicion } from './types.ts'
 
 const UNKNOWN_PEER: PeerState = { linkUp: false, heartbeat: null, heardAt: null, asMaster: null, probe: 'none' }
@@ -51,7 +51,7 @@ function calledOn(state: ElectionState, { token }: OwnToken): Suspicion | null {
   if (handedOver !== null && sameToken(handedOver.token, token)) {
     return { kind: 'resigned', resignation: handedOver.resignation }
   }
-  const order = standingOrder(state)
+  const order = activeOrder(state)
   if (order !== null) return { kind: 'ordered', order }
   const switchover = plannedFor(state)
   return switchover === null ? null : { kind: 'planned', switchover }
@@ -119,7 +119,7 @@ export function watchMaster(step: CurrentStep, onTick: boolean): void {
   if (master === undefined || peer === undefined || peer.linkUp) return
   const again = onTick && (peer.probe === 'open' || peer.probe === 'timeout')
   if (peer.probe !== 'none' && !again) return
-  // During a repeated probe the last result stands.
+  // During a repeated probe the last result applies.
   if (!again) setPeer(step, master, { probe: 'pending' })
   step.send.push({ kind: 'probe', peer: master })
 }

@@ -194,7 +194,7 @@ function onTimer(step: CurrentStep, name: ElectionTimer): void {
     case 'handover':
       onHandoverOverdue(step)
       return
-    case 'stand':
+    case 'candidacy':
     case 'claim':
       // `consider` checks the time.
       return

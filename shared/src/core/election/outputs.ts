@@ -44,10 +44,10 @@ export type ElectionSend =
 export type ElectionWrite = Extract<PromiseWrite, { readonly kind: 'ownToken' | 'challenges' }>
 
 /**
- * `tick` heartbeat, silence, probes · `report` · `stand` better candidates have had their time · `preVote` the round is over · `claim` send
+ * `tick` heartbeat, silence, probes · `report` · `candidacy` better candidates have had their time · `preVote` the round is over · `claim` send
  * again · `handover` no node has taken over
  */
-export type ElectionTimer = 'tick' | 'report' | 'stand' | 'preVote' | 'claim' | 'handover'
+export type ElectionTimer = 'tick' | 'report' | 'candidacy' | 'preVote' | 'claim' | 'handover'
 
 export type ElectionEvent =
   | { readonly kind: 'role'; readonly from: RoleName; readonly to: RoleName; readonly why: string }

@@ -12,7 +12,7 @@ import {
 } from '../../ids.ts'
 import type { Inform, PreVote } from '../../protocol/peer.ts'
 import { reject, setState, setTimer } from '../step.ts'
-import { barToStanding, compareCandidates, hasWholeLog, ownCandidate, peerCandidate } from './candidates.ts'
+import { barToCandidacy, compareCandidates, hasWholeLog, ownCandidate, peerCandidate } from './candidates.ts'
 import { sendClaim } from './claim.ts'
 import type { CurrentStep } from './current-step.ts'
 import { become } from './current-step.ts'
@@ -129,13 +129,13 @@ function objection(
   if (state.role.kind === 'master') return isStalled(state, now) ? null : 'this node is the master'
   if (state.role.kind === 'resigning') return null
   if (hearsMaster(state, now)) return 'this node hears the master'
-  if (lost && registry(state)?.syncSet.includes(state.config.node) && barToStanding(state, 'silence') === null) {
+  if (lost && registry(state)?.syncSet.includes(state.config.node) && barToCandidacy(state, 'silence') === null) {
     return `${state.config.node} is in the sync set`
   }
   const heard = heardSyncSetAt(state)
   if (lost && heard !== null && now - heard < state.config.recoverAfterMs)
     return 'this node hears a node of the sync set (RG6)'
-  if (standsBefore(state, now, asker, durableIndex, lost ? 'lost' : 'silence'))
+  if (ranksBefore(state, now, asker, durableIndex, lost ? 'lost' : 'silence'))
     return `${state.config.node} is the better candidate (EL4)`
   return null
 }
@@ -144,7 +144,7 @@ function objection(
  * EL4: whether this node is the better candidate. It says so for `suspectAfter` only: if its own claims fail, it must not hold up the next
  * candidate.
  */
-function standsBefore(
+function ranksBefore(
   state: ElectionState,
   now: Instant,
   asker: NodeId,
@@ -152,12 +152,12 @@ function standsBefore(
   why: Suspicion['kind'],
 ): boolean {
   const { suspectedSince, config, role } = state
-  // Outside the sync set, a node objects only while it stands itself, since each node finds the sync set lost at a different time.
+  // Outside the sync set, a node objects only while it runs for election itself, since each node finds the sync set lost at a different time.
   if (why === 'lost' && !('why' in role && role.why.kind === 'lost')) return false
   // RG6: a node with a complete log comes first, in the sync set or not.
   if (!hasWholeLog(state) && state.peers.get(asker)?.heartbeat?.electable === true) return false
   if (suspectedSince === null || now - suspectedSince > config.suspectAfterMs) return false
-  if (!state.authority.linkUp || barToStanding(state, why) !== null) return false
+  if (!state.authority.linkUp || barToCandidacy(state, why) !== null) return false
   return compareCandidates(ownCandidate(state), peerCandidate(state, asker, durableIndex)) < 0
 }
 

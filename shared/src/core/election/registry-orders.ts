@@ -12,8 +12,8 @@ import { isRestored, registry, viewToken } from './known.ts'
 import { startResigning } from './resignation.ts'
 import type { ElectionState } from './types.ts'
 
-/** RG9: the standing order against the current master, as far as this node knows; the oldest of several. */
-export function standingOrder(state: ElectionState): string | null {
+/** RG9: the active order against the current master, as far as this node knows; the oldest of several. */
+export function activeOrder(state: ElectionState): string | null {
   const known = registry(state)
   return known?.orders.find(({ node }) => node === known.master)?.id ?? null
 }
@@ -26,7 +26,7 @@ export function obeyOrder(step: CurrentStep): void {
   const { role, authority, view, log } = step.state
   if (role.kind !== 'master' || !authority.linkUp || log.barrierHeld !== true || (view !== null && view.pause !== null))
     return
-  const order = standingOrder(step.state)
+  const order = activeOrder(step.state)
   if (order === null) return
   const heir = successor(step.state, step.now, null)
   if (heir !== null) startResigning(step, heir, false, `by order ${order}`)

@@ -75,7 +75,7 @@ export type Suspicion =
   | { readonly kind: 'silence'; readonly since: Instant }
   | { readonly kind: 'resigned'; readonly resignation: Jws }
   | { readonly kind: 'own' }
-  /** RG9: a standing order against the master. */
+  /** RG9: an active order against the master. */
   | { readonly kind: 'ordered'; readonly order: string }
   /** EL8: a planned switch to this node is due. */
   | { readonly kind: 'planned'; readonly switchover: string }
@@ -87,8 +87,8 @@ export type Role =
   /** Before `started`. */
   | { readonly kind: 'starting' }
   | { readonly kind: 'follower' }
-  /** The master is suspected; this node waits for a better candidate, for a retry, or may not stand at all. */
-  | { readonly kind: 'suspecting'; readonly why: Suspicion; readonly standAt: Instant }
+  /** The master is suspected; this node waits for a better candidate, for a retry, or may not run for election at all. */
+  | { readonly kind: 'suspecting'; readonly why: Suspicion; readonly runAt: Instant }
   /** EL3: one round of questions; it lasts at most one heartbeat. */
   | {
       readonly kind: 'preVoting'
@@ -164,7 +164,7 @@ export interface ElectionState {
   readonly asked: { readonly token: Token; readonly nonce: string } | null
   /** Challenges that this node answered while it knew no token, as on its disk. The founder's first grant repeats one of them. */
   readonly challenges: readonly string[]
-  /** The arbiter refused this node as NOT_ELECTABLE. It does not stand again until the registry or its log differs from this. */
+  /** The arbiter refused this node as NOT_ELECTABLE. It does not run for election again until the registry or its log differs from this. */
   readonly unelectable: {
     readonly version: Version
     readonly durableIndex: LogIndex

@@ -52,7 +52,7 @@ export interface BarrierContent {
 }
 
 /**
- * RC3: begin and end of a transferred log. Between them stand the acts that the log of `from`, a node of the last clean sync set, had above
+ * RC3: begin and end of a transferred log. Between them are the acts that the log of `from`, a node of the last clean sync set, had above
  * its tip `height`. They replace every act before `begin`, since this log may have had some that were never held.
  */
 export interface TransferContent {

@@ -1,4 +1,4 @@
-/** The site at which the master of a cluster belongs. After a failover to another site it returns when nothing is amiss (EL9). */
+/** The site at which the master of a cluster belongs. After a failover to another site it returns when nothing is wrong (EL9). */
 import type { NodeId, SiteId } from '../../ids.ts'
 import type { NodeView } from '../../protocol/registry-view.ts'
 

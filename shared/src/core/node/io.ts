@@ -178,7 +178,7 @@ export type NodeInput =
     }
   /** Self-input: execute the next decided block. */
   | { readonly kind: 'execute' }
-  /** EL2: the event loop or the disk stood still for this long. */
+  /** EL2: the event loop or the disk stalled for this long. */
   | { readonly kind: 'stalled'; readonly ms: number }
   /** `why` is for people; default: as requested. */
   | { readonly kind: 'resign'; readonly to: NodeId | null; readonly leaving: boolean; readonly why?: string }

@@ -1,6 +1,6 @@
 /** Alerts: the events and states of a registry that need an operator. */
 
-import { standstill } from './eligibility/freeze.ts'
+import { whyFrozen } from './eligibility/freeze.ts'
 import { heirs } from './eligibility/heirs.ts'
 import type { RegistryContext, RegistryEvent } from './messages.ts'
 import type { Explanation } from './operators/explain.ts'
@@ -43,30 +43,30 @@ export function alertOf({ event, evidence }: RegistryEvent): AuthorityAlert | nu
   }
 }
 
-export interface StandingAlert {
+export interface ActiveAlert {
   readonly code: AuthorityAlert
   readonly why: string
 }
 
 /** The alerts that apply now, for the gauge `baton_alert`. */
-export function standingAlerts(
+export function activeAlerts(
   { registry, hearing }: RegistryState,
   { couldFailOver, lines }: Explanation,
   context: RegistryContext,
-): readonly StandingAlert[] {
+): readonly ActiveAlert[] {
   if (registry.status === 'absent') return []
-  const standing: StandingAlert[] = []
-  const still = standstill(registry)
-  if (still !== null) standing.push({ code: 'cluster-frozen', why: still })
-  if (registry.status !== 'founded') return standing
+  const active: ActiveAlert[] = []
+  const still = whyFrozen(registry)
+  if (still !== null) active.push({ code: 'cluster-frozen', why: still })
+  if (registry.status !== 'founded') return active
   if (registry.orders.length > 0 && heirs(registry, hearing, context).length === 0) {
     const why = `${registry.master} must be replaced, but stays master until a standby can take over. See: baton explain ${registry.cluster}`
-    standing.push({ code: 'order-waits', why })
+    active.push({ code: 'order-waits', why })
   }
   if (registry.recovery !== null) {
-    const why = `${registry.master} lacks the logged votes of the previous master and does not vote yet. See: baton explain ${registry.cluster}`
-    standing.push({ code: 'recovering', why })
+    const why = `${registry.master} lacks the log of the previous master and does not vote yet. See: baton explain ${registry.cluster}`
+    active.push({ code: 'recovering', why })
   }
-  if (!couldFailOver) standing.push({ code: 'no-failover', why: lines[0] ?? '' })
-  return standing
+  if (!couldFailOver) active.push({ code: 'no-failover', why: lines[0] ?? '' })
+  return active
 }

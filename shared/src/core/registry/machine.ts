@@ -4,7 +4,7 @@
  */
 import { stepOf } from '../step.ts'
 import { verified } from './eligibility/bars.ts'
-import { standstill, standstillRefusal } from './eligibility/freeze.ts'
+import { frozenRefusal, whyFrozen } from './eligibility/freeze.ts'
 import { order } from './eligibility/orders.ts'
 import { endExpiredPause } from './eligibility/pause.ts'
 import { found } from './grants/granted.ts'
@@ -113,7 +113,7 @@ export function registryStep(state: RegistryState, input: RegistryInput, context
 /** RG8: refuses requests about the mastership while the registry is frozen or being restored. */
 function unlessStill<Name extends Request['kind']>(decide: Cell<'founded', Name>): Cell<'founded', Name> {
   return (state, input, context) => {
-    const still = standstillRefusal(state.registry)
+    const still = frozenRefusal(state.registry)
     return still === null ? decide(state, input, context) : refuse(state, input as Request, still)
   }
 }
@@ -156,7 +156,7 @@ function registerBeforeFounding(
   const added = registerNode(state, input.member)
   if (input.member.node !== state.registry.founder || added.rejected !== undefined) return added
   // RG8: the cluster may have had masters that a restored registry does not know.
-  if (standstill(state.registry) !== null) return added
+  if (whyFrozen(state.registry) !== null) return added
   const founded = found(added.state, input.member, input.nonce, context)
   return {
     ...founded,

@@ -120,7 +120,7 @@ export interface FoundedRegistry extends Registered {
   readonly coming: NodeId | null
   /** Null: the cluster is not recovering. */
   readonly recovery: Recovery | null
-  /** Standing orders, oldest first. All are against the recorded master, except while the registry is frozen or being restored (RG9). */
+  /** Active orders, oldest first. All are against the recorded master, except while the registry is frozen or being restored (RG9). */
   readonly orders: readonly OrderView[]
   /** Ids of the orders that were recorded, newest last, so that a repeat changes nothing. */
   readonly ordersSeen: readonly string[]

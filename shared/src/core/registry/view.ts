@@ -2,7 +2,7 @@
 
 import type { Credential, Grant, RecordedSyncSet } from '../../crypto/statement-types.ts'
 import type { NodeView, RegistryView } from '../../protocol/registry-view.ts'
-import { standstill } from './eligibility/freeze.ts'
+import { whyFrozen } from './eligibility/freeze.ts'
 import type { FoundedRegistry, RegisteredNode, StoredGrant } from './types.ts'
 
 /** `credential` is the signed form of `registry.lastGrant`. */
@@ -28,7 +28,7 @@ export function viewOf(registry: FoundedRegistry, credential: Credential): Regis
     orders,
     pause,
     switchover,
-    frozen: standstill(registry),
+    frozen: whyFrozen(registry),
     reshape: registry.reshape,
     credential,
   }
@@ -42,7 +42,7 @@ export function grantOf(registry: FoundedRegistry, stored: StoredGrant): Grant {
 
 /** What the authority signs about the sync set (RG4). Null while the registry is frozen or being restored: the set may then be void (RG8). */
 export function recordedSyncSet(registry: FoundedRegistry): RecordedSyncSet | null {
-  if (standstill(registry) !== null) return null
+  if (whyFrozen(registry) !== null) return null
   const { network, cluster, generation, epoch, version, syncSet, reshape } = registry
   return { network, cluster, generation, epoch, version, syncSet, reshape }
 }

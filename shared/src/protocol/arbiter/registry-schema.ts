@@ -49,7 +49,7 @@ const registrySchema = z.discriminatedUnion('status', [
     syncSetVersion: id.version,
     coming: id.nodeId.nullable(),
     recovery: z.object({ lastClean: z.object({ token: id.token, syncSet: id.nodeIds }) }).nullable(),
-    orders: z.array(orderViewSchema).max(LIMITS.ordersStanding),
+    orders: z.array(orderViewSchema).max(LIMITS.activeOrders),
     ordersSeen: z.array(id.nonce).max(LIMITS.ordersRemembered),
     pause: z.object({ ...operatorWord, until: id.unixMs }).nullable(),
     switchover: switchoverViewSchema.nullable(),

@@ -1,6 +1,6 @@
 /** NW4, NW5: checks who is charged with errors and ordered out, against what was reported to the directory and what the nodes really did. */
 import { AUDIT_DEFAULTS } from '@baton/shared/core/audit/policy'
-import type { AuditEvent, AuditInput, AuditStep, Reporter, StandingOrder } from '@baton/shared/core/audit/types'
+import type { ActiveOrder, AuditEvent, AuditInput, AuditStep, Reporter } from '@baton/shared/core/audit/types'
 import { faultsTolerated } from '@baton/shared/core/ledger/types'
 import type { ResultReport } from '@baton/shared/crypto/statement-types'
 import { type ClusterId, compareTokens, formatToken, type Token } from '@baton/shared/ids'
@@ -11,7 +11,7 @@ import type { Scene } from './scene.ts'
 export class Audits {
   readonly #scene: Scene
   #errors: ErrorCount | null = null
-  #standing: { readonly id: string; readonly by: Reporter } | null = null
+  #activeOrder: { readonly id: string; readonly by: Reporter } | null = null
   /** When each cluster last reached the threshold. */
   readonly #passed = new Map<ClusterId, number>()
   /** Masterships with an order to be replaced. If an operator or the registry has ended that order, it is not given again. */
@@ -28,12 +28,12 @@ export class Audits {
     if (miscounts) this.#mistaken.add(nameOf(report))
   }
 
-  /** The audit has lost everything but the standing order. */
-  restarted(standing: StandingOrder | null): void {
+  /** The audit has lost everything but the active order. */
+  restarted(activeOrder: ActiveOrder | null): void {
     this.#errors = null
     this.#passed.clear()
     this.#orderedOut.clear()
-    this.#standing = standing === null ? null : { id: standing.order.id, by: standing.by }
+    this.#activeOrder = activeOrder === null ? null : { id: activeOrder.order.id, by: activeOrder.by }
   }
 
   stepped(input: AuditInput, step: AuditStep): void {
@@ -45,7 +45,7 @@ export class Audits {
     errors.take(input, now)
     for (const cluster of below) if (errors.score(cluster, now) >= policy.threshold) this.#passed.set(cluster, now)
     for (const [cluster, at] of this.#passed) if (now - at >= policy.windowMs) this.#passed.delete(cluster)
-    this.#endStanding(input, step)
+    this.#endActiveOrder(input, step)
     for (const event of step.events) this.#found(event)
     this.#ordered(step)
     this.#orderedAtOnce(step)
@@ -65,7 +65,7 @@ export class Audits {
     const errors = this.#errors!
     const now = this.#scene.now()
     for (const each of send) {
-      if (each.kind !== 'order' || each.order.id === this.#standing?.id) continue
+      if (each.kind !== 'order' || each.order.id === this.#activeOrder?.id) continue
       const { cluster, order, bars } = each
       const by = errors.master(cluster)
       const score = errors.score(cluster, now)
@@ -75,11 +75,14 @@ export class Audits {
         const what = `${order.node} is ordered out${bars ? ' and barred' : ''} for "${order.why}" at ${score} of ${state.policy.threshold}`
         this.#scene.breach('NW5 an order needs the threshold', what)
       }
-      if (this.#standing !== null) {
-        this.#scene.breach('NW5 only one order stands', `${order.id} is given while ${this.#standing.id} stands`)
+      if (this.#activeOrder !== null) {
+        this.#scene.breach(
+          'NW5 only one order is active',
+          `${order.id} is given while ${this.#activeOrder.id} is active`,
+        )
       }
       if (by === undefined) continue
-      this.#standing = { id: order.id, by }
+      this.#activeOrder = { id: order.id, by }
       this.#orderedOut.add(nameOf(by))
     }
   }
@@ -88,7 +91,7 @@ export class Audits {
   #orderedAtOnce({ state }: AuditStep): void {
     const errors = this.#errors!
     const now = this.#scene.now()
-    if (this.#standing !== null || this.#passed.size > faultsTolerated(state.clusters.length)) return
+    if (this.#activeOrder !== null || this.#passed.size > faultsTolerated(state.clusters.length)) return
     for (const cluster of this.#passed.keys()) {
       const score = errors.score(cluster, now)
       const by = errors.master(cluster)
@@ -98,14 +101,14 @@ export class Audits {
     }
   }
 
-  #endStanding(input: AuditInput, { state }: AuditStep): void {
-    const standing = this.#standing
-    if (standing === null) return
-    if (input.kind === 'orderEnded' && input.id === standing.id) this.#standing = null
-    if (input.kind !== 'master' || !isAfter(input.by, standing.by)) return
-    this.#standing = null
-    if (state.standing?.order.id !== standing.id) return
-    const what = `${standing.id} still stands although ${input.by.node} has epoch ${formatToken(input.by)}`
+  #endActiveOrder(input: AuditInput, { state }: AuditStep): void {
+    const activeOrder = this.#activeOrder
+    if (activeOrder === null) return
+    if (input.kind === 'orderEnded' && input.id === activeOrder.id) this.#activeOrder = null
+    if (input.kind !== 'master' || !isAfter(input.by, activeOrder.by)) return
+    this.#activeOrder = null
+    if (state.activeOrder?.order.id !== activeOrder.id) return
+    const what = `${activeOrder.id} is still active although ${input.by.node} has epoch ${formatToken(input.by)}`
     this.#scene.breach('NW5 an order ends with the switch', what)
   }
 }

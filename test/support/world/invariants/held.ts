@@ -1,7 +1,7 @@
 /** GU1, RG4: a held entry is on the disk of every node that could get the next epoch, and stays there. */
 import { type ClusterId, sameToken } from '@baton/shared/ids'
 import type { HeldClaim, Host } from '../host.ts'
-import { electableWith, isVoid, type Scene, standsStill } from './scene.ts'
+import { electableWith, isFrozen, isVoid, type Scene } from './scene.ts'
 
 export class Held {
   readonly #scene: Scene
@@ -42,7 +42,7 @@ export class Held {
     const claim = this.#held.get(cluster)
     if (claim === undefined) return
     const { registry } = this.#scene.authorities.get(cluster)!.state
-    if (registry.status !== 'founded' || standsStill(registry)) return
+    if (registry.status !== 'founded' || isFrozen(registry)) return
     for (const node of registry.syncSet) {
       const host = this.#scene.hosts.get(node)!
       if (host.hasDurably(claim.index, claim.hash)) host.recovered()

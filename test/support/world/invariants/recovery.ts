@@ -9,7 +9,7 @@ import type { EpochAck } from '@baton/shared/protocol/peer'
 import { contentOf } from '../decoded.ts'
 import type { Host } from '../host.ts'
 import { openCredential } from '../statements.ts'
-import { electableWith, isVoid, type Scene, standsStill } from './scene.ts'
+import { electableWith, isFrozen, isVoid, type Scene } from './scene.ts'
 
 export class Recoveries {
   readonly #scene: Scene
@@ -72,7 +72,7 @@ export class Recoveries {
     const { role, token: own } = host.state.guard
     const isRecorded = registry.status === 'founded' && registry.recovery !== null && compareTokens(own, registry) === 0
     // RG8: a registry from a backup may have forgotten the end of the recovery.
-    const recovers = isRecorded && (!standsStill(registry) || host.state.recovery !== null)
+    const recovers = isRecorded && (!isFrozen(registry) || host.state.recovery !== null)
     // A master that has stepped down meanwhile sent this under its earlier token.
     if (recovers && role.kind === 'leading') {
       const what = `${host.node} acknowledges ${formatToken(token)} of ${cluster} while it is recovering itself`

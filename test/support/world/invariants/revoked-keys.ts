@@ -61,7 +61,10 @@ export class RevokedKeys {
     if (was.status !== 'founded' || is.status !== 'founded' || was.master !== node) return
     const registered = was.members.get(node)
     if (registered?.key !== key || registered.revoked === true || is.orders.some((order) => order.node === node)) return
-    this.#scene.breach('ID8 a revoked master is ordered to be replaced', `${cluster}: no order stands against ${node}`)
+    this.#scene.breach(
+      'ID8 a revoked master is ordered to be replaced',
+      `${cluster}: no order is active against ${node}`,
+    )
   }
 
   #says(host: Host, to: NodeId, message: PeerMessage, told: ReadonlySet<NodeId>): void {

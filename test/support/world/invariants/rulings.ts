@@ -5,7 +5,7 @@ import type { RegistryInput, RegistryStep } from '@baton/shared/core/registry/me
 import type { FoundedRegistry, RegistryState } from '@baton/shared/core/registry/types'
 import type { Grant } from '@baton/shared/crypto/statement-types'
 import type { ClusterId, NodeId } from '@baton/shared/ids'
-import { type Scene, standsStill } from './scene.ts'
+import { isFrozen, type Scene } from './scene.ts'
 
 type Claiming = Extract<RegistryInput, { kind: 'claim' }>
 type Acting = Extract<RegistryInput, { kind: 'operator' }>
@@ -67,7 +67,7 @@ export class Rulings {
     const wall = this.#scene.authorities.get(registry.cluster)!.clock.wall()
     const { node } = grant
     const other = node !== registry.master
-    if (standsStill(registry)) this.#scene.breach('RG8 a frozen registry makes no grant', `${node} is granted`)
+    if (isFrozen(registry)) this.#scene.breach('RG8 a frozen registry makes no grant', `${node} is granted`)
     if (other && registry.bars.includes(node)) {
       this.#scene.breach('RG9 a barred node is not elected', `${node} is granted although it is barred`)
     }

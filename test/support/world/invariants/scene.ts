@@ -60,7 +60,7 @@ export type InvariantName =
   | 'NW4 a healthy master is not charged'
   | 'NW5 an order needs the threshold'
   | 'NW5 reaching the threshold gives an order at once'
-  | 'NW5 only one order stands'
+  | 'NW5 only one order is active'
   | 'NW5 an order ends with the switch'
   | 'EL8 no switch back within the settle time'
   | 'EL8 a planned switch matches its request'
@@ -85,7 +85,7 @@ export interface Scene {
 }
 
 /** RG8: a frozen registry, or one that is being restored, makes no grant, whatever its sync set. */
-export function standsStill(registry: Registry): boolean {
+export function isFrozen(registry: Registry): boolean {
   return registry.status !== 'founded' || registry.frozen !== null || registry.restore !== null
 }
 
@@ -93,7 +93,7 @@ export function standsStill(registry: Registry): boolean {
 export function electableWith({ hosts, authorities }: Scene, host: Host): readonly Host[] {
   const { registry } = authorities.get(host.cluster)!.state
   const electable: Host[] = host.wiped ? [] : [host]
-  if (registry.status !== 'founded' || standsStill(registry)) return electable
+  if (registry.status !== 'founded' || isFrozen(registry)) return electable
   for (const node of registry.syncSet) {
     const other = hosts.get(node)!
     if (other !== host && !other.wiped) electable.push(other)

@@ -1,11 +1,11 @@
 /**
  * Runs the audit machine over the directory's database. Reports are kept only in memory, because written rows are the
- * largest cost of the platform. The standing order is written, and every finding becomes an event (RG11).
+ * largest cost of the platform. The active order is written, and every finding becomes an event (RG11).
  */
 import { assert } from '@baton/shared/assert'
 import { brokenInvariants } from '@baton/shared/core/audit/invariants'
 import { createAudit, step } from '@baton/shared/core/audit/machine'
-import type { AuditEvent, AuditState, AuditStep, AuditWrite, StandingOrder } from '@baton/shared/core/audit/types'
+import type { ActiveOrder, AuditEvent, AuditState, AuditStep, AuditWrite } from '@baton/shared/core/audit/types'
 import type { EventBudget } from '@baton/shared/event-budget'
 import type { Genesis } from '@baton/shared/genesis'
 import { auditPolicyOf } from '@baton/shared/genesis-audit'
@@ -19,7 +19,7 @@ import type { MasterList } from './master-list.ts'
 import type { Verified } from './reports.ts'
 import { SaidResults } from './said-results.ts'
 
-const STANDING = 'standing-order'
+const ACTIVE_ORDER = 'standing-order'
 
 export interface AuditParts {
   readonly sql: Sql
@@ -41,18 +41,18 @@ export class Audit {
   constructor(parts: AuditParts) {
     this.#parts = parts
     const { sql, genesis } = parts
-    const stored = readMeta(sql, STANDING)
-    const standing = stored === null ? null : (JSON.parse(stored) as StandingOrder)
+    const stored = readMeta(sql, ACTIVE_ORDER)
+    const activeOrder = stored === null ? null : (JSON.parse(stored) as ActiveOrder)
     const clusters = genesis.clusters.map(({ cluster }) => cluster)
-    this.#state = createAudit(clusters, auditPolicyOf(genesis), standing)
+    this.#state = createAudit(clusters, auditPolicyOf(genesis), activeOrder)
   }
 
-  /** The standing order, if there is one. */
-  get standing(): StandingOrder | null {
-    return this.#state.standing
+  /** The active order, if there is one. */
+  get activeOrder(): ActiveOrder | null {
+    return this.#state.activeOrder
   }
 
-  /** Whether the authority has recorded the standing order. False after a restart of the directory, until the authority has answered again. */
+  /** Whether the authority has recorded the active order. False after a restart of the directory, until the authority has answered again. */
   get isTaken(): boolean {
     return this.#state.sentAt === null
   }
@@ -89,7 +89,7 @@ export class Audit {
     const told = done.events.filter((event) => !isFinding(event) || budget.spend(event.by.cluster, now))
     const events = [
       ...this.#withEvidence(done.state, told, evidence),
-      ...done.write.map(({ order }) => eventOf(order, this.#state.standing)),
+      ...done.write.map(({ order }) => eventOf(order, this.#state.activeOrder)),
       ...notes,
     ]
     if (events.length > 0 || done.write.length > 0) {
@@ -121,8 +121,8 @@ export class Audit {
   }
 
   #write({ order }: AuditWrite): void {
-    if (order === null) deleteMeta(this.#parts.sql, STANDING)
-    else writeMeta(this.#parts.sql, STANDING, JSON.stringify(order))
+    if (order === null) deleteMeta(this.#parts.sql, ACTIVE_ORDER)
+    else writeMeta(this.#parts.sql, ACTIVE_ORDER, JSON.stringify(order))
   }
 }
 
@@ -145,6 +145,6 @@ function isAlert(event: object): boolean {
   return 'event' in event && event.event === 'too-many-suspects'
 }
 
-function eventOf(order: StandingOrder | null, before: StandingOrder | null): object {
+function eventOf(order: ActiveOrder | null, before: ActiveOrder | null): object {
   return order === null ? { event: 'order-ended', ...before } : { event: 'order-given', ...order }
 }

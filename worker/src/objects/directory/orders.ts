@@ -1,8 +1,8 @@
 /**
- * Sends the standing order to its cluster's authority until it is recorded, because calls can be lost. Then checks from
- * time to time whether the order still stands, because an operator may have settled it.
+ * Sends the active order to its cluster's authority until it is recorded, because calls can be lost. Then checks from
+ * time to time whether the order is still active, because an operator may have settled it.
  */
-import type { AuditInput, AuditSend, StandingOrder } from '@baton/shared/core/audit/types'
+import type { ActiveOrder, AuditInput, AuditSend } from '@baton/shared/core/audit/types'
 import type { ClusterId } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import type { Clock } from '@baton/shared/ports/clock'
@@ -12,7 +12,7 @@ import type { Audit } from './audit.ts'
 type Order = Extract<AuditSend, { readonly kind: 'order' }>
 
 export interface OrdersParts {
-  readonly audit: Pick<Audit, 'standing' | 'isTaken'>
+  readonly audit: Pick<Audit, 'activeOrder' | 'isTaken'>
   readonly clock: Clock
   readonly authorityOf: (cluster: ClusterId) => Pick<AuthorityApi, 'order'>
   /** Passes the authority's answer to the audit. @param notes events to record with it */
@@ -27,19 +27,19 @@ export class Orders {
     this.#parts = parts
   }
 
-  /** When to check again; null when no order stands. */
+  /** When to check again; null when no order is active. */
   get againAfterMs(): number | null {
-    const { standing, isTaken } = this.#parts.audit
-    if (standing === null) return null
+    const { activeOrder, isTaken } = this.#parts.audit
+    if (activeOrder === null) return null
     return isTaken ? LIMITS.orderAskMs : LIMITS.orderAgainMs
   }
 
   /** Checks the deadline. Called after every message and by the alarm. */
   async ask(): Promise<void> {
     const { audit, clock } = this.#parts
-    const { standing, isTaken } = audit
-    if (standing === null || !isTaken || clock.now() - this.#askedAt < LIMITS.orderAskMs) return
-    await this.deliver(sendOf(standing))
+    const { activeOrder, isTaken } = audit
+    if (activeOrder === null || !isTaken || clock.now() - this.#askedAt < LIMITS.orderAskMs) return
+    await this.deliver(sendOf(activeOrder))
   }
 
   /** Never rejects. An unanswered order is sent again later. */
@@ -52,7 +52,7 @@ export class Orders {
       const { taken, stands, why } = answer.value
       const { id } = order
       // Ignores the answer if the order has ended in the meantime.
-      if (audit.standing?.order.id !== id) return
+      if (audit.activeOrder?.order.id !== id) return
       if (!taken) return take({ kind: 'orderEnded', id }, [{ event: 'order-refused', cluster, order, why }])
       take({ kind: 'orderTaken', id }, audit.isTaken ? [] : [{ event: 'order-taken', cluster, order }])
       if (!stands) take({ kind: 'orderEnded', id }, [])
@@ -62,6 +62,6 @@ export class Orders {
   }
 }
 
-function sendOf({ by, order, bars }: StandingOrder): Order {
+function sendOf({ by, order, bars }: ActiveOrder): Order {
   return { kind: 'order', cluster: by.cluster, order, bars }
 }

@@ -25,7 +25,7 @@ export function repairHeight(step: CurrentStep): void {
   if (step.context.now - heightSince >= patience) wantCurrentHeight(step)
 }
 
-/** Does what becomes due by time alone, whether the chain stands still or decides a block every 50 ms. */
+/** Does what becomes due by time alone, whether the chain has stalled or decides a block every 50 ms. */
 export function tend(step: CurrentStep): void {
   if (!isLeading(step.state)) return
   setTimer(step, 'tend', TEND_MS)

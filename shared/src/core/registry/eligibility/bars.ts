@@ -49,10 +49,10 @@ function verifiedRefusal(registry: FoundedRegistry, hearing: Hearing, input: Inp
 
 /** Why the bar on this node may not be lifted; null when it may. */
 export function barRefusal(registry: FoundedRegistry, node: NodeId): Refusal | null {
-  const standing = registry.orders.find((order) => order.node === node)
-  return standing === undefined
+  const active = registry.orders.find((order) => order.node === node)
+  return active === undefined
     ? null
-    : refusal('NOT_ELECTABLE', `order ${standing.id} against ${node} stands until another node is granted`)
+    : refusal('NOT_ELECTABLE', `order ${active.id} against ${node} is active until another node is granted`)
 }
 
 export function withoutBar(registry: FoundedRegistry, node: NodeId): FoundedRegistry {

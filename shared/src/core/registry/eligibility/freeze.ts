@@ -8,12 +8,12 @@ import { refusal } from './electable.ts'
 import { restoreWaits } from './restore-best.ts'
 
 /** Why the registry decides nothing about the mastership: it is frozen or being restored. Null: it decides. */
-export function standstill(registry: Created): string | null {
+export function whyFrozen(registry: Created): string | null {
   return registry.frozen ?? restoreWaits(registry)
 }
 
-export function standstillRefusal(registry: Created): Refusal | null {
-  const why = standstill(registry)
+export function frozenRefusal(registry: Created): Refusal | null {
+  const why = whyFrozen(registry)
   return why === null ? null : refusal('CLUSTER_FROZEN', why)
 }
 

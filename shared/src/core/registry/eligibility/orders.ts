@@ -27,8 +27,8 @@ export type OrderVerdict =
   | { readonly kind: 'refuse'; readonly refusal: Refusal }
 
 /**
- * Bars the node at once, unless its errors are only missed votes (NW5). The order stands only against the master, because another node need not be
- * replaced. During a restore it stands against any node, because the registry does not know yet which node is master (RG8).
+ * Bars the node at once, unless its errors are only missed votes (NW5). The order is active only against the master, because another node need not be
+ * replaced. During a restore it is active against any node, because the registry does not know yet which node is master (RG8).
  */
 export function judgeOrder(
   registry: FoundedRegistry,
@@ -41,7 +41,7 @@ export function judgeOrder(
   if (!registry.members.has(node)) {
     return { kind: 'refuse', refusal: refusal('UNKNOWN_NODE', `${node} has never registered`) }
   }
-  if (registry.orders.length >= LIMITS.ordersStanding) {
+  if (registry.orders.length >= LIMITS.activeOrders) {
     const why = `there are already ${registry.orders.length} orders against ${registry.master}`
     return { kind: 'refuse', refusal: refusal('BAD_REQUEST', why) }
   }

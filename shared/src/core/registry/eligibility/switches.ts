@@ -66,7 +66,7 @@ export function switchesAfterRestore(before: FoundedRegistry | null, { epoch, no
   return from === node ? switches : { ...switches, last: { at: issuedAt, from } }
 }
 
-/** The switch is planned or follows a resignation, and no order stands against the master. */
+/** The switch is planned or follows a resignation, and no order is active against the master. */
 function isUnforced({ evidence: { kind } }: Claim, { orders }: FoundedRegistry): boolean {
   return (kind === 'resigned' || kind === 'planned') && orders.length === 0
 }

@@ -108,7 +108,7 @@ function free(
   if (claim.evidence.kind === 'resigned') {
     return `${registry.master} resigned${resignation?.why === undefined ? '' : `: ${resignation.why}`}`
   }
-  if (claim.evidence.kind === 'ordered') return `order ${claim.evidence.order} stands against ${registry.master}`
+  if (claim.evidence.kind === 'ordered') return `order ${claim.evidence.order} is active against ${registry.master}`
   if (claim.evidence.kind === 'planned') {
     return `planned by ${registry.switchover?.by}: ${registry.switchover?.why}`
   }
@@ -170,7 +170,7 @@ function evidenceRefusal(registry: FoundedRegistry, claim: Claim, resignation: R
       const { order } = claim.evidence
       return claim.node !== registry.master && registry.orders.some(({ id }) => id === order)
         ? null
-        : refusal('STATEMENT_INVALID', `no order ${order} stands against ${registry.master}`)
+        : refusal('STATEMENT_INVALID', `no order ${order} is active against ${registry.master}`)
     }
     case 'planned': {
       const { switchover } = registry

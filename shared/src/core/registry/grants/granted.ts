@@ -39,7 +39,7 @@ export function found(
   const registry: FoundedRegistry = {
     ...state.registry,
     status: 'founded',
-    ...standingAfter(grant),
+    ...replacedByGrant(grant),
     recovery,
     orders: [],
     ordersSeen: [],
@@ -54,7 +54,7 @@ const NOTHING_CLEAN: Recovery = {
   lastClean: { token: { generation: 0 as Generation, epoch: 0 as Epoch }, syncSet: [] },
 }
 
-type Standing =
+type ReplacedByGrant =
   | 'epoch'
   | 'version'
   | 'master'
@@ -68,7 +68,7 @@ type Standing =
   | 'switchover'
 
 /** The parts of the registry that every grant replaces. The words of operators about the previous token end with it. */
-export function standingAfter(grant: StoredGrant): Pick<FoundedRegistry, Standing> {
+export function replacedByGrant(grant: StoredGrant): Pick<FoundedRegistry, ReplacedByGrant> {
   const { epoch, version, node, syncSet, coming } = grant
   const unsaid = { fenced: null, dataLoss: null, switchover: null }
   return {

@@ -14,7 +14,7 @@ import { accepted, eventOf } from '../outcome.ts'
 import { evidenceOf, refuse } from '../refused-request.ts'
 import { type FoundedRegistry, type RegistryState, type StoredGrant, tokenOf } from '../types.ts'
 import { judgeClaim } from './claim.ts'
-import { granted, standingAfter } from './granted.ts'
+import { granted, replacedByGrant } from './granted.ts'
 import { switchoverEvents } from './switchover.ts'
 
 type Input<Name extends RegistryInput['kind']> = Extract<RegistryInput, { readonly kind: Name }>
@@ -56,7 +56,7 @@ export function claim(state: Founded, input: Input<'claim'>, context: RegistryCo
   }
   const next: FoundedRegistry = {
     ...registry,
-    ...standingAfter(grant),
+    ...replacedByGrant(grant),
     recovery,
     orders: ordersAfter(registry, who),
     pause: pauseAt(registry, context.wallClock),

@@ -7,7 +7,7 @@ import { LIMITS } from '../../../limits.ts'
 import type { SwitchoverView } from '../../../protocol/registry-view.ts'
 import { stepOf } from '../../step.ts'
 import { electableStandbys, electionRefusal, logIsShort, refusal } from '../eligibility/electable.ts'
-import { standstillRefusal } from '../eligibility/freeze.ts'
+import { frozenRefusal } from '../eligibility/freeze.ts'
 import { pauseAt } from '../eligibility/pause.ts'
 import { settlingFor } from '../eligibility/switches.ts'
 import type { OperatorAction, Refusal, RegistryContext, RegistryEvent, RegistryStep } from '../messages.ts'
@@ -97,10 +97,10 @@ export function tendSwitchover(state: Founded, context: RegistryContext): Regist
   const dueIn = (switchover.due ? switchover.until : switchover.at) - wallClock
   if (dueIn > 0) return stepOf(state, { timers: [{ name: 'switchover', after: dueIn as never }] })
   if (switchover.due) {
-    const standing = electableStandbys(registry, hearing, wallClock).length > 0
-    return drop(state, switchover, `no standby took over in time${standing ? '' : ', because there is none now'}`)
+    const hasStandby = electableStandbys(registry, hearing, wallClock).length > 0
+    return drop(state, switchover, `no standby took over in time${hasStandby ? '' : ', because there is none now'}`)
   }
-  const heir = standstillRefusal(registry) ?? heirOf(registry, hearing, switchover.to, wallClock)
+  const heir = frozenRefusal(registry) ?? heirOf(registry, hearing, switchover.to, wallClock)
   if ('code' in heir) return drop(state, switchover, heir.why, heir.code)
   const due = { ...switchover, to: heir.node, due: true }
   const next = { ...registry, version: (registry.version + 1) as Version, switchover: due }

@@ -2,8 +2,8 @@
 import { compareTokens } from '../../../ids.ts'
 import type { RegistryStep } from '../messages.ts'
 import { type Created, type FoundedRegistry, type RegistryState, tokenOf } from '../types.ts'
-import { brokenOrders, brokenStandingOrders } from './order-invariants.ts'
-import { brokenStandstill, brokenSuccession } from './succession-invariants.ts'
+import { brokenActiveOrders, brokenOrders } from './order-invariants.ts'
+import { brokenFreeze, brokenSuccession } from './succession-invariants.ts'
 
 /** The broken invariants of one step, as `RULE: what is wrong`. Cheap, because it compares only the states before and after. */
 export function brokenInvariants(before: RegistryState, step: RegistryStep): readonly string[] {
@@ -17,7 +17,7 @@ export function brokenInvariants(before: RegistryState, step: RegistryStep): rea
   if (was.status !== 'absent' && is.status !== 'absent') {
     if (registryDiffers(was, is) && is.version <= was.version) broken.push('RG1: a change did not raise the version')
     if (!registryDiffers(was, is) && is.version !== was.version) broken.push('RG1: the version rose without a change')
-    broken.push(...brokenStandstill(was, is, grants))
+    broken.push(...brokenFreeze(was, is, grants))
   }
   if (was.status === 'founded' && is.status === 'founded') {
     broken.push(...brokenSuccession(was, is, grants), ...brokenOrders(was, is, grants))
@@ -29,7 +29,7 @@ export function brokenInvariants(before: RegistryState, step: RegistryStep): rea
 
 /** The broken invariants of a registry by itself; also used for registries received from other nodes. */
 export function brokenRegistry(registry: Created): readonly string[] {
-  return registry.status === 'founded' ? [...brokenState(registry), ...brokenStandingOrders(registry)] : []
+  return registry.status === 'founded' ? [...brokenState(registry), ...brokenActiveOrders(registry)] : []
 }
 
 function brokenState(registry: FoundedRegistry): readonly string[] {

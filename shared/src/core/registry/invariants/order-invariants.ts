@@ -3,15 +3,15 @@
 import type { FoundedRegistry, StoredGrant } from '../types.ts'
 import { restored } from './succession-invariants.ts'
 
-export function brokenStandingOrders(registry: FoundedRegistry): readonly string[] {
+export function brokenActiveOrders(registry: FoundedRegistry): readonly string[] {
   const broken: string[] = []
   const { orders, ordersSeen, bars, quarantine, master, switches, policy } = registry
   for (const { id, node, cause } of orders) {
     // A restored registry does not know who the master is, so it keeps orders against any node until the restore ends, also through a freeze (RG8).
     if (node !== master && registry.restore === null && registry.frozen === null)
-      broken.push('RG9: an order stands against a node that is not the master')
+      broken.push('RG9: an order is active against a node that is not the master')
     if (cause === 'operator' && !bars.includes(node))
-      broken.push('RG9: an operator’s order stands against a node that is not barred')
+      broken.push('RG9: an operator’s order is active against a node that is not barred')
     if (!ordersSeen.includes(id)) broken.push('RG9: the id of a recorded order was not remembered')
   }
   if (quarantine.some(({ node }) => !bars.includes(node))) broken.push('RG9: a reason without its bar')
@@ -33,7 +33,7 @@ export function brokenOrders(
     broken.push('RG9: an order ended without a switch')
   }
   if (was.orders.some(({ node }) => was.bars.includes(node) && !is.bars.includes(node))) {
-    broken.push('RG9: a bar was lifted while an order stands against its node')
+    broken.push('RG9: a bar was lifted while an order is active against its node')
   }
   for (const grant of grants) {
     if (grant.node !== was.master && was.bars.includes(grant.node)) broken.push('RG9: a grant to a barred node')

@@ -5,7 +5,7 @@ import { type Created, type FoundedRegistry, type Recovery, type StoredGrant, to
 type Grants = readonly StoredGrant[]
 
 /** RG8: a registry that is frozen or being restored decides nothing about the mastership. */
-export function brokenStandstill(was: Created, is: Created, grants: Grants): readonly string[] {
+export function brokenFreeze(was: Created, is: Created, grants: Grants): readonly string[] {
   const broken: string[] = []
   if (is.frozen !== null && is.restore !== null) broken.push('RG8: the registry is frozen and being restored at once')
   if (is.generation < was.generation) broken.push('RG8: the generation fell')

@@ -31,9 +31,9 @@ export function recoveringLines({ cluster, master, recovery }: FoundedRegistry):
   const others = syncSet.filter((node) => node !== master)
   const disks = others.length === 0 ? '' : `, or ${others.join(' or ')} with the old disk`
   return [
-    `The cluster is recovering: ${master} lacks the logged votes of the previous master, and does not vote until the other clusters have passed ` +
+    `The cluster is recovering: ${master} lacks the log of the previous master, and does not vote until the other clusters have passed ` +
       'every height at which that master may have voted. While the chain advances, this ends by itself.',
-    `If the chain stands still, too few other clusters vote. Start the clusters that are down${disks}. If that is impossible, switch off ` +
+    `If the chain has stalled, too few other clusters vote. Start the clusters that are down${disks}. If that is impossible, switch off ` +
       `every old host and disk of ${cluster} that could still vote, then run: baton recovery end ${cluster}`,
   ]
 }

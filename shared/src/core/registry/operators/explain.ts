@@ -1,7 +1,7 @@
 /** Explains to operators whether the cluster could fail over now, to which node, and what is missing. Decides nothing. */
 import { formatToken, type NodeId } from '../../../ids.ts'
 import { electionRefusal, logIsShort } from '../eligibility/electable.ts'
-import { standstill } from '../eligibility/freeze.ts'
+import { whyFrozen } from '../eligibility/freeze.ts'
 import { masterLastHeard } from '../eligibility/hearing.ts'
 import { pauseAt } from '../eligibility/pause.ts'
 import { recoveryRefusal } from '../eligibility/recovery.ts'
@@ -54,10 +54,10 @@ export function explain({ registry, hearing }: RegistryState, context: RegistryC
       ...restoreLines(registry),
       masterLine(registry, hearing, masterHeardMs),
       ...candidates.map(candidateLine),
-      ...standing(registry, hearing, context),
+      ...activeOperations(registry, hearing, context),
     ],
     candidates,
-    switchover: switchoverNow(standstill(registry), heir),
+    switchover: switchoverNow(whyFrozen(registry), heir),
     masterHeardMs,
   }
 }
@@ -108,7 +108,7 @@ function candidatesOf(
 /** Why no node could be granted the mastership now. */
 function blockers(registry: FoundedRegistry, hearing: Hearing, { now, wallClock }: RegistryContext): readonly string[] {
   const found: string[] = []
-  const still = standstill(registry)
+  const still = whyFrozen(registry)
   if (still !== null) found.push(`the registry is frozen or being restored (${still})`)
   const pause = pauseAt(registry, wallClock)
   if (pause !== null) {
@@ -154,10 +154,11 @@ function candidateLine({ node, missing }: CandidateView): string {
 }
 
 /** Orders, bars, planned switchovers and other operations that still have an effect, and what ends each. */
-function standing(registry: FoundedRegistry, hearing: Hearing, context: RegistryContext): readonly string[] {
+function activeOperations(registry: FoundedRegistry, hearing: Hearing, context: RegistryContext): readonly string[] {
   const { orders, quarantine, switchover, master, syncSet, dataLoss, fenced } = registry
   const lines = orders.map(
-    ({ id, node, cause, why }) => `Order ${id} (${cause}: ${why}) stands against ${node} until another node is master.`,
+    ({ id, node, cause, why }) =>
+      `Order ${id} (${cause}: ${why}) is active against ${node} until another node is master.`,
   )
   for (const { node, why, evicted, verified, cause } of quarantine) {
     const end =

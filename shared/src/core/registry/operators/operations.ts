@@ -34,8 +34,8 @@ export const RESTORING: { readonly [Name in RestoringOperation]: Cell<Created, N
       return refuse('BAD_REQUEST', `the generation must be above ${registry.generation}`)
     }
     const raised = raise(registry, to)
-    const standing = raised.status === 'founded' ? raised.orders.length : orders.length
-    if (raised.bars.length > LIMITS.nodesPerCluster || standing > LIMITS.ordersStanding) {
+    const activeOrders = raised.status === 'founded' ? raised.orders.length : orders.length
+    if (raised.bars.length > LIMITS.nodesPerCluster || activeOrders > LIMITS.activeOrders) {
       return refuse('BAD_REQUEST', 'there are more bars or orders than a cluster can have')
     }
     const open = [...hearing.sessions.values()].filter(({ state }) => state === 'open')

@@ -3,7 +3,7 @@ import { unreachable } from '../../../assert.ts'
 import { LIMITS } from '../../../limits.ts'
 import { stepOf } from '../../step.ts'
 import { refusal } from '../eligibility/electable.ts'
-import { standstillRefusal } from '../eligibility/freeze.ts'
+import { frozenRefusal } from '../eligibility/freeze.ts'
 import type { OperatorAction, RegistryContext, RegistryEventKind, RegistryInput, RegistryStep } from '../messages.ts'
 import { accepted, changed, eventOf } from '../outcome.ts'
 import { evidenceOf, type Request, refuse, refuseRequest } from '../refused-request.ts'
@@ -31,7 +31,7 @@ export function operator(state: State, input: Input, context: RegistryContext): 
     const why = `based on version ${input.against}, but the recorded one is ${state.registry.version}`
     return refuse(state, input, refusal('STALE_VERSION', why))
   }
-  const still = ABOUT_THE_TOKEN.has(action.act) ? standstillRefusal(state.registry) : null
+  const still = ABOUT_THE_TOKEN.has(action.act) ? frozenRefusal(state.registry) : null
   if (still !== null) return refuse(state, input, still)
   return carryOut(state, input, act(state, action, input, context), { by, why, repeated: 'operator-repeated' })
 }

@@ -1,7 +1,7 @@
 /** Read-only views of a cluster for people, whichever arbiter keeps the registry. */
 
 import { assert } from '@baton/shared/assert'
-import { standingAlerts } from '@baton/shared/core/registry/alerts'
+import { activeAlerts } from '@baton/shared/core/registry/alerts'
 import type { RegistryInput } from '@baton/shared/core/registry/messages'
 import { explain } from '@baton/shared/core/registry/operators/explain'
 import type { GenesisCluster } from '@baton/shared/genesis'
@@ -51,7 +51,7 @@ export class Insight {
     const { state } = decider
     const context = decider.context()
     const explanation = explain(state, context)
-    return { cluster: cluster.cluster, ...explanation, alerts: standingAlerts(state, explanation, context) }
+    return { cluster: cluster.cluster, ...explanation, alerts: activeAlerts(state, explanation, context) }
   }
 
   async facts(): Promise<SeenCluster> {
