@@ -156,7 +156,7 @@ describe('the invariants', () => {
     const state = { ...node.state, log: { ...node.state.log, complete: false } }
     const found = broken(node.state, quiet, { state, send: [{ kind: 'claim', request, claim }] })
     expect(found).toContain(
-      'RG6: a claim has the evidence `lost` exactly if its node lacks the entries of the sync set',
+      'RG6: a claim has the evidence `lost` exactly if its node lacks the log entries of the sync set',
     )
   })
 })
