@@ -89,23 +89,18 @@ async function bundlePackage(dist: string = join(PACKAGE, 'dist')): Promise<stri
   return dist
 }
 
-export function bundleCommand(outfile: string, plugins: readonly Plugin[] = []): ReturnType<typeof build> {
+export function bundleCommand(outfile: string): ReturnType<typeof build> {
   // They contain native code. Only `baton demo` needs the first two, which are large.
   const external = ['miniflare', 'esbuild', 'sodium-native']
-  return bundleThread('node-runtime/src/cli/main.ts', outfile, external, plugins)
+  return bundleThread('node-runtime/src/cli/main.ts', outfile, external)
 }
 
 /** The second thread of a node, into the folder of the bundled command. */
 export function bundleApiThread(folder: string): ReturnType<typeof build> {
-  return bundleThread('node-runtime/src/daemon/api-thread/main.ts', join(folder, 'api-thread.js'), [], [])
+  return bundleThread('node-runtime/src/daemon/api-thread/main.ts', join(folder, 'api-thread.js'), [])
 }
 
-async function bundleThread(
-  entry: string,
-  outfile: string,
-  external: string[],
-  plugins: readonly Plugin[],
-): ReturnType<typeof build> {
+async function bundleThread(entry: string, outfile: string, external: string[]): ReturnType<typeof build> {
   const built = await build({
     ...COMMON,
     platform: 'node',
@@ -113,7 +108,7 @@ async function bundleThread(
     outfile,
     external,
     banner: { js: REQUIRE },
-    plugins: [httpOnDemand, ...plugins],
+    plugins: [httpOnDemand],
   })
   // V8 keeps the source in memory, with two bytes for each character if a single one needs them. esbuild escapes none in comments and regular expressions.
   const escaped = (character: string) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`

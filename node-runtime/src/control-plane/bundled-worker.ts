@@ -1,7 +1,6 @@
 /** The Worker as one JavaScript file: part of the published package, and made on demand in a checkout. */
 
 import { readFileSync } from 'node:fs'
-import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { Plugin } from 'esbuild'
@@ -22,15 +21,10 @@ export const withConsole: Plugin = {
 
 /** Text of the bundled Worker. */
 export async function bundledWorker(): Promise<string> {
-  return IS_CHECKOUT ? await bundle([]) : readFileSync(join(import.meta.dirname, 'authentication-node.js'), 'utf8')
+  return IS_CHECKOUT ? await bundle() : readFileSync(join(import.meta.dirname, 'authentication-node.js'), 'utf8')
 }
 
-/** Writes the bundled Worker. Works only in a checkout. */
-export async function bundleWorker(outfile: string, plugins: readonly Plugin[] = []): Promise<void> {
-  await writeFile(outfile, await bundle(plugins))
-}
-
-async function bundle(plugins: readonly Plugin[]): Promise<string> {
+async function bundle(): Promise<string> {
   const { build } = await import('esbuild')
   const { outputFiles } = await build({
     entryPoints: [fileURLToPath(new URL('../../../worker/src/packaged.ts', import.meta.url))],
@@ -43,7 +37,7 @@ async function bundle(plugins: readonly Plugin[]): Promise<string> {
     conditions: ['workerd', 'worker', 'import'],
     external: ['cloudflare:*', 'node:*'],
     logLevel: 'error',
-    plugins: [withConsole, ...plugins],
+    plugins: [withConsole],
   })
   return outputFiles[0]!.text
 }

@@ -13,7 +13,7 @@ export interface Finding {
   readonly detail: string
 }
 
-/** The first release names only the first two. */
+/** Version 0.1.0 names only the first two. */
 const healthSchema = z.object({
   network: z.string(),
   genesis: z.string(),

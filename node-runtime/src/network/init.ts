@@ -35,7 +35,7 @@ export interface NetworkOptions {
   /** Single values of the policy over the preset. */
   readonly policy?: Partial<ClusterPolicy>
   readonly heartbeatBlockMs?: number
-  /** LE19: the ledger rules with which the network begins. 1: programs of the first release can join. Default: 2. */
+  /** LE19: the ledger rules with which the network begins. 1: programs of 0.1.0 can join. Default: 2. */
   readonly rules?: 1 | 2
   /** NW5: how errors of masters count. Values that are not given have their defaults. */
   readonly audit?: GenesisAudit

@@ -12,7 +12,7 @@ import { LIMITS } from '../limits.ts'
 import type { OrderView, RegistryView } from './registry-view.ts'
 
 /**
- * 3: the first release.
+ * 3: Baton 0.1.0.
  * 4: adds `switchover`.
  */
 export const CONTROL_PROTOCOL = { min: 3, max: 4 } as const

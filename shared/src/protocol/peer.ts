@@ -8,7 +8,7 @@ import type { Credential } from '../crypto/statement-types.ts'
 import type { ClusterId, Hash, Height, Jws, LogIndex, NodeId, Token } from '../ids.ts'
 
 /**
- * 5: the first release.
+ * 5: Baton 0.1.0.
  * 6: adds `showLog`, `logShown`, `wantActs`, `acts`, `wantState`, `statePage`, `wantEngineKey` and `engineKey`.
  */
 export const PEER_PROTOCOL = { min: 5, max: 6 } as const

@@ -1,12 +1,12 @@
 /** Creates networks with real keys and certificates before anything is measured. Each has its own control plane. */
-import { readdirSync, statSync } from 'node:fs'
+import { readdirSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { exportPrivateJwk, generateKeyPair, type KeyPair } from '@baton/shared/crypto/keys'
 import { signStatement } from '@baton/shared/crypto/statements'
 import { type Genesis, type GenesisCluster, POLICY_DEFAULTS, TIMING_PRESETS } from '@baton/shared/genesis'
 import type { ClusterId, Jws, NetworkId, NodeId, SiteId, UnixMs } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
-import { bundleWorker } from '../../../node-runtime/src/control-plane/bundled-worker.ts'
+import { bundledWorker } from '../../../node-runtime/src/control-plane/bundled-worker.ts'
 import { type LocalAuthority, startLocalAuthority } from '../../../node-runtime/src/control-plane/local-authority.ts'
 import { freePorts } from '../../../node-runtime/src/local-network/free-ports.ts'
 
@@ -44,7 +44,7 @@ const HOUR_MS = 3_600_000
 export async function startNetworks(clusters: number, folder: string): Promise<readonly MeasuredNetwork[]> {
   const count = Math.ceil(clusters / LIMITS.clusters)
   const workerScript = join(folder, 'worker.js')
-  await bundleWorker(workerScript)
+  writeFileSync(workerScript, await bundledWorker())
   const ports = await freePorts(count)
   const networks: MeasuredNetwork[] = []
   for (const [at, port] of ports.entries()) {

@@ -43,7 +43,7 @@ describe('creating a network', { timeout: TIMEOUT_MS }, () => {
     }
   })
 
-  it('[LE19] begins with version 2 of the ledger rules, or on request with version 1, which programs of the first release know', async () => {
+  it('[LE19] begins with version 2 of the ledger rules, or on request with version 1, which programs of 0.1.0 know', async () => {
     const clusters = planLayout({ layout: 'two-company', nodesPerCluster: 1 })
     const addressOf = addressesFrom('127.0.0.1', 7100, clusters)
     const plan = { network: 'trade', clusters, addressOf, authorityUrl: 'http://a:1' }
