@@ -1,3 +1,4 @@
+import { stat } from 'node:fs/promises'
 import { BatonError } from '@baton/shared/errors'
 import type { PublicKey } from '@baton/shared/ids'
 import { BatonClient } from '../../client/baton-client.ts'
@@ -96,7 +97,7 @@ interface Run extends Sending {
   readonly options: SubmitOptions
 }
 
-/** How long to wait for more lines before those that have come are sent. */
+/** How long to wait for more lines of a pipe before those that have come are sent. */
 const PAUSE_MS = 20
 
 async function submitAll(file: string, run: Run): Promise<void> {
@@ -116,7 +117,8 @@ async function submitAll(file: string, run: Run): Promise<void> {
   }
   /** A wrong line that ends the input. The lines before it are still submitted. */
   let wrong: BatonError | undefined
-  for await (const line of withPauses(readLines(file, { ...input, signal: stopped }), PAUSE_MS)) {
+  const lines = readLines(file, { ...input, signal: stopped })
+  for await (const line of (await isStream(file)) ? withPauses(lines, PAUSE_MS) : lines) {
     if (sending.isOver()) break
     if (line === null) {
       await send(groups.takeOpen())
@@ -147,6 +149,11 @@ async function submitAll(file: string, run: Run): Promise<void> {
   if (fatal !== undefined || wrong !== undefined) throw fatal ?? wrong
   if (groups.incomplete !== null && !stopped.aborted)
     throw progress.hasChanged(`a line that was submitted with ${nameOf(groups.incomplete)}`)
+}
+
+/** The rest of a regular file is certain to come, so a slow disk must not change which lines share a transaction. */
+async function isStream(file: string): Promise<boolean> {
+  return file === '-' || (await stat(file).catch(() => null))?.isFile() !== true
 }
 
 function endedBy(line: InputLine, file: string): BatonError {
