@@ -1,6 +1,7 @@
 /**
  * Schedules client requests on a thread. In each iteration of the event loop they get only a short slice: on the main thread, heartbeats, votes and the log
- * come first, and the API thread must go on reading its connections. Client addresses are served round robin. Jobs run one after the other, so that few are in progress at once.
+ * come first, and the API thread must go on reading its connections. Client addresses are served round robin.
+ * Jobs run one after the other, so that few are in progress at once.
  */
 import type { IncomingMessage } from 'node:http'
 import type { LongWork } from '@baton/shared/core/long-work'

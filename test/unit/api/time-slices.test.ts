@@ -9,7 +9,7 @@ function* endless(isOver: () => boolean): LongWork<void> {
   while (!isOver()) yield
 }
 
-/** Occupies the turns, so that new work has to wait. */
+/** Occupies the slices, so that new work has to wait. */
 function occupied(slices: TimeSlices): { end: () => Promise<void> } {
   let over = false
   const done = slices.run(

@@ -68,7 +68,7 @@ test("[RG9] the same applies to a barred node's verification; a refusal is logge
   const refused = {
     ok: false,
     code: 'NOT_ELECTABLE',
-    why: 'an order stands',
+    why: 'an order is active',
     retryAfterMs: null,
     state: STATE,
   } as const

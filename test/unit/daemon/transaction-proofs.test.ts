@@ -36,8 +36,8 @@ function counted(): { readonly reader: ChainReader; reads: () => number } {
 test('[LE3] proofs equal those of the ledger, whatever blocks were requested before', () => {
   const proofs = new TransactionProofs(sha256, ledger.store, genesisResult)
   const order = [0, 5, 1, 0, 3, 5, 2, 4, 0, 1]
-  for (const [turn, block] of order.entries()) {
-    const { id } = blocks[block]![turn]!
+  for (const [place, block] of order.entries()) {
+    const { id } = blocks[block]![place]!
     expect(finish(proofs.prove(id))).toEqual(proveTransaction(sha256, ledger.store, genesisResult, id))
   }
   expect(finish(proofs.prove(sha256() as Hash))).toBeNull()

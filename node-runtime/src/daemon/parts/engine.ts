@@ -19,7 +19,7 @@ export interface EnginePart extends Pick<ChainEngine, 'start' | 'stop' | 'behind
 
 export type EngineNeeds = Pick<CometbftPorts, 'state' | 'enqueue' | 'committed' | 'linked' | 'send' | 'alert' | 'fail'>
 
-const HAND_OVER_MS = 1_000
+const RESIGN_EVERY_MS = 1_000
 
 /** @throws BatonError CONFIG_INVALID */
 export function enginePart(base: Base, needs: EngineNeeds): EnginePart | null {
@@ -28,7 +28,7 @@ export function enginePart(base: Base, needs: EngineNeeds): EnginePart | null {
   const { engine: settings } = config
   if (settings === null) return null
   let wasReady = false
-  let handsOver: NodeJS.Timeout | null = null
+  let resigning: NodeJS.Timeout | null = null
 
   const changed = () => {
     const behind = engine.behind()
@@ -37,18 +37,18 @@ export function enginePart(base: Base, needs: EngineNeeds): EnginePart | null {
     if (ready) log.info({ event: 'engine-ready' }, 'the engine is in step with its chain')
     else if (wasReady) log.warn({ event: 'engine-behind', why: behind }, `the engine cannot take part: ${behind}`)
     if (ready) wasReady = true
-    else if (wasReady) handOver()
+    else if (wasReady) resign()
   }
   /** SG4: a master whose engine cannot take part gives way to a node whose engine can. */
-  const handOver = () => {
+  const resign = () => {
     const behind = engine.behind()
-    if (handsOver !== null || behind === null) return
+    if (resigning !== null || behind === null) return
     const why = `the engine cannot take part: ${behind}`
     if (isLeading(state())) enqueue({ kind: 'resign', to: null, leaving: false, why })
-    handsOver = setTimeout(() => {
-      handsOver = null
-      handOver()
-    }, HAND_OVER_MS)
+    resigning = setTimeout(() => {
+      resigning = null
+      resign()
+    }, RESIGN_EVERY_MS)
   }
   const { dataFolder, cluster } = config
   const ports = { ...needs, dataFolder, cluster, log, metrics, now: clock.now, changed }
@@ -57,7 +57,7 @@ export function enginePart(base: Base, needs: EngineNeeds): EnginePart | null {
   return {
     start: () => engine.start(),
     async stop() {
-      if (handsOver !== null) clearTimeout(handsOver)
+      if (resigning !== null) clearTimeout(resigning)
       await engine.stop()
     },
     behind: () => engine.behind(),
