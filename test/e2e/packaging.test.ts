@@ -40,12 +40,12 @@ describe('the package', () => {
     expect(readdirSync(join(installed, 'monitoring')).sort()).toEqual(['alerts.yml', 'grafana.json'])
     expect(readdirSync(join(installed, 'dist')).sort()).toEqual([
       'THIRD-PARTY-LICENSES.txt',
+      'api-thread.js',
       'application.js',
       'authentication-node.js',
       'baton.js',
       'client.js',
       'console.json',
-      'api-thread.js',
       'faulty-application.mjs',
       'main.js',
       'receivables.jsonl',
