@@ -1,5 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { times } from '../../checks/long.ts'
 import { seedOr } from '../../checks/seed.ts'
 import { AuditUnderTest, by, entry, heard, SEVEN } from './fixture.ts'
 
@@ -53,7 +54,7 @@ test('[NW4, NW5] in any order of reports, only one order is active, for a cluste
       orders += given.size
       if (audit.kinds().includes('too-many-suspects')) alerts += 1
     }),
-    { numRuns: 300, seed: seedOr(20261026) },
+    { numRuns: times(1_500, 300), seed: seedOr(20261026) },
   )
   expect(orders).toBeGreaterThan(50)
   expect(alerts).toBeGreaterThan(10)

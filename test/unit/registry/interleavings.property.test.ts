@@ -12,6 +12,7 @@ import {
 } from '@baton/shared/ids'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { times } from '../../checks/long.ts'
 import { seedOr } from '../../checks/seed.ts'
 import { A, B, C, CLUSTER, D, NETWORK, outcomeOf, POLICY, REQUEST, RegistryUnderTest, token } from './fixture.ts'
 
@@ -128,10 +129,10 @@ test('[RG1, RG2, RG4, RG6, RG8, RG9, RG10] in any order, each token has one hold
       }
     }
   }
-  fc.assert(fc.property(fc.nat(NODES.length), histories, holds), { numRuns: 400, seed: seedOr(20261023) })
+  fc.assert(fc.property(fc.nat(NODES.length), histories, holds), { numRuns: times(2_000, 400), seed: seedOr(20261023) })
   // The random histories must reach the rare situations.
-  for (const [what, times] of Object.entries(seen)) expect(times, what).toBeGreaterThan(5)
-}, 60_000)
+  for (const [what, count] of Object.entries(seen)) expect(count, what).toBeGreaterThan(5)
+})
 
 /** Counts rare situations that the histories should reach. */
 function note(
@@ -251,6 +252,9 @@ function perform(cluster: RegistryUnderTest, each: Action): void {
       const now = cluster.state.registry
       if (outcome.ok) expect(now).toMatchObject({ master: claimant, lastGrant: { nonce: claim.nonce } })
       else if (!outcome.ok && outcome.code === 'TOKEN_CONFLICT') thaw(cluster)
+      // EL6: this refusal writes the log length that the claimant has acknowledged.
+      else if (outcome.code === 'NOT_ELECTABLE')
+        expect({ ...now, acknowledged: null }).toEqual({ ...registry, acknowledged: null })
       else expect(now).toBe(registry)
       return
     }

@@ -3,6 +3,7 @@ import type { Reshape } from '@baton/shared/crypto/statement-types'
 import type { NodeId, Version } from '@baton/shared/ids'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { times } from '../../checks/long.ts'
 import { seedOr } from '../../checks/seed.ts'
 import { A, B, C, D, foundedCluster, grantOf, type RegistryUnderTest, reshapeOf } from './fixture.ts'
 
@@ -108,7 +109,7 @@ test('[RG8] whatever was lost, a completed restore has the last master and its l
       expect(cluster.registry.epoch).toBe(truth.epoch + 1)
       expect(cluster.registry.lastGrant.recovering).toBe(false)
     }),
-    { numRuns: 300, seed: seedOr(20261024) },
+    { numRuns: times(1_500, 300), seed: seedOr(20261024) },
   )
   expect(complete).toBeGreaterThan(100)
 })
@@ -128,7 +129,7 @@ test('[RG8] after an operator accepts an incomplete restore, no clean grant is m
       expect(cluster.claim(cluster.registry.master, { kind: 'own' })).toEqual({ ok: true })
       expect(cluster.registry.lastGrant).toMatchObject({ generation: 1, recovering: true })
     }),
-    { numRuns: 200, seed: seedOr(20261025) },
+    { numRuns: times(1_000, 200), seed: seedOr(20261025) },
   )
   expect(accepted).toBeGreaterThan(50)
 })
