@@ -25,6 +25,7 @@ const SLOW = files(
   'worker/adversary/**/*',
   'worker/owner-rotation',
 )
+const SLOW_E2E = files('e2e/{bundles,reading}')
 
 /** With another seed or more repetitions, these prove something new. */
 const RANDOM = SOURCES.filter(({ text }) => /\b(seedOr|times|expectOnlyWholeSignatures)\(/.test(text)).map(
@@ -36,7 +37,7 @@ export const NPM_TEST: readonly Section[] = [
   { name: 'tidy', minutesMax: 5, files: files('tidy/**/*') },
   { name: 'unit', minutesMax: 15, files: without(files('{unit,scenario,contract}/**/*'), SLOW) },
   { name: 'worker', minutesMax: 10, files: without(files('worker/**/*'), SLOW) },
-  { name: 'e2e', minutesMax: 15, files: files('e2e/*') },
+  { name: 'e2e', minutesMax: 15, files: without(files('e2e/*'), SLOW_E2E) },
 ]
 
 export const LANDING: readonly Section[] = [
@@ -68,6 +69,7 @@ export function fullParts(seed: number): readonly Section[] {
       needs: ['cometbft-0.38', 'cometbft-1.0', 'etcd'],
       files: without(long('*cometbft*', 'engines', 'exec-engine'), landing),
     },
+    { name: 'ledger', files: [...SLOW_E2E, ...long('activation', 'unknown-rules', 'snapshot')] },
     { name: 'demo', files: without(long('demo-*'), long('*cometbft*')) },
     {
       name: 'manual',
@@ -77,7 +79,7 @@ export function fullParts(seed: number): readonly Section[] {
     },
     {
       name: 'operations',
-      files: long('*-keys', '*operators', 'join', 'restore', 'home', 'activation', 'unknown-rules'),
+      files: long('*-keys', '*operators', 'join', 'restore', 'home'),
     },
   ]
   const faults = { name: 'faults', files: without(long('*'), [...landing, ...filesOf(named)]) }
