@@ -34,7 +34,7 @@ const RUNTIME_FOLDERS = [
 const WORKSPACE_OF_PACKAGE: Record<string, string> = {
   '@baton/shared': 'shared',
   '@baton/node': 'node-runtime',
-  '@baton/authentication-node': 'worker',
+  '@baton/control-plane': 'worker',
 }
 
 test('shared imports neither side, and worker and node-runtime never import each other', () => {
