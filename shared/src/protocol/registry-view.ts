@@ -56,7 +56,7 @@ export interface PauseView {
   readonly until: UnixMs
 }
 
-/** The last epoch whose master had complete logged votes, and its last sync set (RG6, RC3). */
+/** The last epoch whose master had a complete log, and its last sync set (RG6, RC3). */
 export interface LastClean {
   readonly token: Token
   readonly syncSet: readonly NodeId[]
