@@ -72,7 +72,8 @@ function charterOf(cluster: ClusterId, nodes: readonly NodeId[]): string {
 
 interface Proof extends GrantAtBallot {
   readonly signatures: readonly (readonly [NodeId, string])[]
-  readonly nodes: readonly NodeId[]
+  /** Named as in genesis. The name is in the text of the grant, and so in the event hashes of the corpus. */
+  readonly members: readonly NodeId[]
   readonly charter: string
 }
 
@@ -84,10 +85,10 @@ export function proveGrant(
   signatures: ReadonlyMap<NodeId, string>,
 ): Jws {
   const charter = charterOf(cluster, nodes)
-  return jws('majority', { ...signed, signatures: [...signatures], nodes, charter } satisfies Proof, 'nobody')
+  return jws('majority', { ...signed, signatures: [...signatures], members: nodes, charter } satisfies Proof, 'nobody')
 }
 
-function isProven({ grant, ballot, signatures, nodes, charter }: Proof): boolean {
+function isProven({ grant, ballot, signatures, members: nodes, charter }: Proof): boolean {
   const signers = signatures.map(([node]) => node)
   return (
     charterOf(grant.cluster, nodes) === charter &&
