@@ -13,6 +13,7 @@ import { type ChainFacts, factsOf, type SignOptions, transactionFor } from './ch
 import { Choice, type Route } from './choice.ts'
 import { Discovery } from './discovery.ts'
 import { type ClientTls, Endpoint, type EndpointRequest } from './endpoint.ts'
+import { type Hedging, hedged } from './hedge.ts'
 import { type KnownMaster, KnownNetwork } from './known-network.ts'
 import { normalizeUrl } from './node-url.ts'
 import { notProven, openHeader, readHeader } from './open-header.ts'
@@ -41,9 +42,9 @@ export interface BatonClientOptions {
   readonly network?: NetworkId
   /** Route `masters`: interval between searches for masters. Default 10,000 ms. A failed master starts a search at once. */
   readonly refreshMs?: number
-  /** Connections per node. Default 64. */
+  /** Connections per node, beside one that asks a late node whether it is silent. Default 64. */
   readonly connections?: number
-  /** Time limit of one attempt. Default 5,000 ms. A frozen node delays a call by this much before the next node is asked. */
+  /** Time limit of one attempt. Default 5,000 ms. If the node is silent, the next one is asked long before that. */
   readonly attemptMs?: number
   /** Time limit of a call with all its attempts. The first attempt always has `attemptMs`. Default 30,000 ms. */
   readonly retryForMs?: number
@@ -426,6 +427,19 @@ export class BatonClient {
   ): Promise<Read> {
     const began = performance.now()
     const deadline = began + Math.max(retryForMs, this.#attemptMs)
+    let mayRetry = true
+    const hedging: Hedging<Read> = {
+      ask: async (endpoint, watch) =>
+        read(await endpoint.request({ ...request, ...watch, withinMs: deadline - performance.now(), signal })),
+      another: () => {
+        this.#discovery?.doubt()
+        return this.#choice.notAvoided()
+      },
+      failed: (endpoint, error) => {
+        mayRetry = signal?.aborted !== true && this.#noteFailure(endpoint, error)
+        return mayRetry
+      },
+    }
     let pause = PAUSE_MS.first
     for (let attempt = 1; ; attempt++) {
       signal?.throwIfAborted()
@@ -435,13 +449,10 @@ export class BatonClient {
       const endpoint = this.#choice.next()
       try {
         if (endpoint === null) throw nobodyKnown()
-        return await read(await endpoint.request({ ...request, withinMs: deadline - performance.now(), signal }))
+        return await hedged(endpoint, this.#choice.count > 1 ? hedging : { ...hedging, another: null })
       } catch (error) {
         signal?.throwIfAborted()
-        // Another member's master may not accept this client: its own nodes do.
-        const isStranger = endpoint !== null && !this.#known.isGiven(endpoint.url) && isUnauthenticated(error)
-        if (!isStranger && !worthRetrying(error)) throw error
-        endpoint?.avoid(isStranger || (error as BatonError).code === 'UNREACHABLE')
+        if (!mayRetry) throw error
         this.#discovery?.doubt()
         const now = performance.now()
         if (now + pause >= began + retryForMs) throw afterAttempts(error as BatonError, attempt, now - began)
@@ -452,6 +463,15 @@ export class BatonClient {
         }
       }
     }
+  }
+
+  /** Avoids the node and returns true, if another node or a later attempt may succeed. */
+  #noteFailure(endpoint: Endpoint, error: unknown): boolean {
+    // Another member's master may not accept this client: its own nodes do.
+    const isStranger = !this.#known.isGiven(endpoint.url) && isUnauthenticated(error)
+    if (!isStranger && !worthRetrying(error)) return false
+    endpoint.avoid(isStranger || (error as BatonError).code === 'UNREACHABLE')
+    return true
   }
 }
 

@@ -34,15 +34,24 @@ export class Choice {
     return [...endpoints.filter(({ avoided }) => !avoided), ...endpoints.filter(({ avoided }) => avoided)]
   }
 
-  /** The masters, then the given nodes: who may know of a transaction that waits. */
+  /** The masters, then the given nodes: who may know of a transaction that waits. Silent nodes are left out, unless all are silent. */
   get wellInformed(): readonly Endpoint[] {
     const { masters, urls } = this.#known
     const given = urls.filter((url) => this.#known.isGiven(url))
-    return [...new Set([...masters.flatMap(({ url }) => url ?? []), ...given])].map((url) => this.#at(url))
+    const all = [...new Set([...masters.flatMap(({ url }) => url ?? []), ...given])].map((url) => this.#at(url))
+    for (const endpoint of all) endpoint.askIfBack()
+    const answering = all.filter(({ isSilent }) => !isSilent)
+    return answering.length > 0 ? answering : all
   }
 
   /** Null when no node is known. */
   next(): Endpoint | null {
+    return this.notAvoided() ?? this.#nextInOrder()
+  }
+
+  /** Null when every node is silent or has failed recently. */
+  notAvoided(): Endpoint | null {
+    for (const endpoint of this.#endpoints.values()) endpoint.askIfBack()
     return (this.#route === 'masters' ? this.#master() : null) ?? this.#node()
   }
 
@@ -61,11 +70,10 @@ export class Choice {
     return null
   }
 
-  /** The preferred node, unless it failed recently. If all failed recently, the next in turn. */
+  /** The preferred node among those that are not avoided. */
   #node(): Endpoint | null {
     const { urls } = this.#known
     const count = urls.length
-    if (count === 0) return null
     for (let step = 0; step < count; step++) {
       const at = (this.#next + step) % count
       const endpoint = this.#at(urls[at]!)
@@ -73,8 +81,17 @@ export class Choice {
       this.#next = this.#route === 'first' ? at : (at + 1) % count
       return endpoint
     }
-    const endpoint = this.#at(urls[this.#next % count]!)
-    this.#next = (this.#next + 1) % count
+    return null
+  }
+
+  /** When all nodes are avoided, each is tried again, but a silent one only if all are silent. */
+  #nextInOrder(): Endpoint | null {
+    const all = this.#known.urls.map((url) => this.#at(url))
+    if (all.length === 0) return null
+    const from = this.#next % all.length
+    const inOrder = [...all.slice(from), ...all.slice(0, from)]
+    const endpoint = inOrder.find(({ isSilent }) => !isSilent) ?? inOrder[0]!
+    this.#next = (all.indexOf(endpoint) + 1) % all.length
     return endpoint
   }
 

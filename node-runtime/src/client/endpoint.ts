@@ -1,8 +1,9 @@
 import { BatonError } from '@baton/shared/errors'
-import { type Agent, type Dispatcher, Pool, ProxyAgent } from 'undici'
+import { type Agent, Client, type Dispatcher, Pool, ProxyAgent } from 'undici'
 import { formatAddress } from '../config/address.ts'
 import { codedErrorIn, describeAnswer } from '../http/coded-answer.ts'
 import { type ForwardProxy, proxyFor } from '../http/forward-proxy/proxy-for.ts'
+import { SilenceWatch } from './silence-watch.ts'
 import { tlsFailure } from './tls-failure.ts'
 
 /** PEM texts. */
@@ -35,9 +36,15 @@ export interface EndpointRequest {
   /** A time limit shorter than `attemptMs`. */
   readonly withinMs?: number
   readonly signal?: AbortSignal | undefined
+  /** Called again and again while the request waits and the node is silent. Without it, the node is not watched. */
+  readonly onSilent?: () => void
+  /** Asked when the request has waited for a connection. If false, it is not sent, and fails. */
+  readonly isWanted?: () => boolean
 }
 
 const CONNECT_MS = 2_000
+/** A node of any version answers it from its main thread, and without a token. */
+const PROBE_PATH = '/master'
 /** After a failure an endpoint is asked last for this long. The time doubles while it does not answer at all. */
 const AVOID_MS = { first: 1_000, most: 4_000 }
 
@@ -45,6 +52,12 @@ const AVOID_MS = { first: 1_000, most: 4_000 }
 export class Endpoint {
   readonly url: string
   readonly #pool: Dispatcher
+  /** A connection beside the pool, whose connections may all be waiting. */
+  readonly #prober: Client
+  readonly #silence = new SilenceWatch(() => this.#probe())
+  /** Requests that wait for a connection, oldest first. */
+  readonly #queue = new Set<() => void>()
+  #freeConnections: number
   readonly #origin: string
   /** Of a proxy that serves the API under a path. */
   readonly #basePath: string
@@ -64,18 +77,29 @@ export class Endpoint {
     this.#headers = token === undefined ? {} : { authorization: `Bearer ${token}` }
     const { ca, certificate: cert, key } = tls
     const options = {
-      connections,
       headersTimeout: attemptMs,
       bodyTimeout: attemptMs,
       connect: { timeout: CONNECT_MS, ...(ca && { ca }), ...(cert && { cert }), ...(key && { key }) },
       keepAliveTimeout: 30_000,
     }
     const proxy = mayUseProxy ? proxyFor(new URL(url), process.env) : null
-    this.#pool = proxy === null ? new Pool(origin, options) : throughProxy(proxy, options)
+    this.#pool =
+      proxy === null ? new Pool(origin, { ...options, connections }) : throughProxy(proxy, { ...options, connections })
+    this.#prober = new Client(origin, options)
+    this.#freeConnections = connections
   }
 
   get avoided(): boolean {
-    return performance.now() < this.#avoidUntil
+    return this.isSilent || performance.now() < this.#avoidUntil
+  }
+
+  get isSilent(): boolean {
+    return this.#silence.isSilent
+  }
+
+  /** Does nothing unless the node is silent. */
+  askIfBack(): void {
+    this.#silence.askIfBack()
   }
 
   /**
@@ -83,8 +107,37 @@ export class Endpoint {
    * @throws BatonError with the code of the node; UNREACHABLE without an answer, or for an answer without a code
    */
   async request(request: EndpointRequest): Promise<unknown> {
-    const { method, path, body, contentType, alsoGood = [] } = request
     const signal = this.#signalOf(request)
+    const unwatch = request.onSilent === undefined ? null : this.#silence.watch(request.onSilent)
+    if (this.#freeConnections > 0) this.#freeConnections -= 1
+    else await new Promise<void>((resolve) => this.#queue.add(resolve))
+    try {
+      if (request.isWanted?.() === false) throw this.#unreachable('another node has answered')
+      return await this.#send(request, signal)
+    } finally {
+      unwatch?.()
+      this.#passConnectionOn()
+    }
+  }
+
+  #passConnectionOn(): void {
+    const [next] = this.#queue
+    if (next === undefined) this.#freeConnections += 1
+    else {
+      this.#queue.delete(next)
+      next()
+    }
+  }
+
+  async #probe(): Promise<void> {
+    const path = `${this.#basePath}${PROBE_PATH}`
+    const { body } = await this.#prober.request({ method: 'GET', path, headers: this.#headers })
+    await body.dump()
+  }
+
+  async #send(request: EndpointRequest, signal: AbortSignal | null): Promise<unknown> {
+    const { method, path, body, contentType, alsoGood = [] } = request
+    const sentAt = performance.now()
     let status: number
     let text: string
     try {
@@ -101,19 +154,20 @@ export class Endpoint {
     } catch (error) {
       throw this.#unreachable(reasonOf(error), error)
     }
+    this.#silence.answered(performance.now() - sentAt)
     if (status !== 200 && !alsoGood.includes(status)) throw this.#codedError(status, text)
     this.#avoidMs = 0
     return this.#parse(text)
   }
 
-  /** @param silent it did not answer at all: the time then doubles, because each attempt may last until its time limit */
-  avoid(silent: boolean): void {
-    this.#avoidMs = silent ? Math.min(Math.max(AVOID_MS.first, this.#avoidMs * 2), AVOID_MS.most) : AVOID_MS.first
+  /** @param unreachable it did not answer at all: the time then doubles, because each attempt may last until its time limit */
+  avoid(unreachable: boolean): void {
+    this.#avoidMs = unreachable ? Math.min(Math.max(AVOID_MS.first, this.#avoidMs * 2), AVOID_MS.most) : AVOID_MS.first
     this.#avoidUntil = performance.now() + this.#avoidMs
   }
 
-  close(): Promise<void> {
-    return this.#pool.destroy()
+  async close(): Promise<void> {
+    await Promise.all([this.#pool.destroy(), this.#prober.destroy()])
   }
 
   /** Null when `attemptMs` applies: the time limits of the pool are accurate to about a second, and cost nothing. */
