@@ -16,11 +16,11 @@ import { PEER_PROTOCOL } from '@baton/shared/protocol/peer'
 import type { ProtocolRange } from '@baton/shared/protocol/versions'
 import type { TlsIdentity } from '../identity/load-identity.ts'
 import type { Admission, Objection } from './peer-links/admission.ts'
-import { ANSWER_MS, HANDSHAKE_MS, PROBE_MS } from './peer-links/constants.ts'
+import { ANSWER_MS, HANDSHAKE_MS, PROBE_MS, SILENT_MS } from './peer-links/constants.ts'
 import { Dialer } from './peer-links/dialer.ts'
 import { type Inbound, inboundLinks, type Newcomer } from './peer-links/inbound.ts'
 import { twinQuestion } from './peer-links/instance.ts'
-import { Link, type OpenedSocket } from './peer-links/link.ts'
+import { Link, type LinkHandler, type OpenedSocket } from './peer-links/link.ts'
 import { type DialResult, dial } from './peer-links/outbound.ts'
 import { probeAddress } from './peer-links/probe.ts'
 import { type TwinAnswer, TwinQuestions } from './peer-links/twin-questions.ts'
@@ -44,6 +44,8 @@ export interface PeerLinksOptions {
   readonly instance?: () => ProcessInstance
   /** ID9: how long an earlier process of a peer has to answer before a newcomer takes its place. */
   readonly answerMs?: number
+  /** EL1: a link on which nothing has arrived for this long is closed. Default 3 s. */
+  readonly silentMs?: number
 }
 
 /** Links that can show a renewed certificate and distinguish the processes of a node. */
@@ -240,11 +242,12 @@ class TlsPeerLinks implements TlsLinks {
       return
     }
     this.#links.get(node)?.close('replaced')
-    const link: Link = new Link(opened, {
+    const handler: LinkHandler = {
       onMessage: (frame) => this.#options.handler.onMessage(node, frame),
       onClose: (reason, said) => this.#closed(link, reason, said),
       onTwin: (place) => this.#options.handler.onTwin?.(node, place),
-    })
+    }
+    const link = new Link(opened, handler, this.#options.silentMs ?? SILENT_MS)
     this.#links.set(node, link)
     this.#options.handler.onOpen(opened.peer)
     link.begin()

@@ -9,6 +9,7 @@ import type { Duplex } from 'node:stream'
 import type { SecureContextOptions } from 'node:tls'
 import { BatonError, ERROR_CODES } from '@baton/shared/errors'
 import { createProxyServer } from 'httpxy'
+import { watchSilence } from '../adapters/silent-socket.ts'
 import { listen } from '../api/listen.ts'
 import { rawAnswer } from '../api/refuse-broken.ts'
 import type { Address } from '../config/types.ts'
@@ -21,11 +22,15 @@ export interface EntranceOptions {
   readonly tls: SecureContextOptions | null
   /** Header in which the proxy in front passes the client's address; null: clients connect directly. */
   readonly clientAddressHeader: string | null
+  /** The session of a node that sends nothing for this long is closed. Default 60 s. */
+  readonly silentMs?: number
 }
 
 /** Headers that miniflare obeys, and those in which the Worker expects what the platform has checked. */
 const RESERVED = /^(mf|cf)-/
 const ANSWER_MS_MAX = 60_000
+/** A node reports or pings every few seconds. */
+const SESSION_SILENT_MS = 60_000
 
 /** Resolves when it listens. @throws BatonError PORT_TAKEN, CONFIG_INVALID */
 export async function openEntrance(options: EntranceOptions): Promise<Server> {
@@ -41,6 +46,9 @@ export async function openEntrance(options: EntranceOptions): Promise<Server> {
   server.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) => {
     socket.on('error', () => socket.destroy())
     const refusal = prepare(request, options)
+    // The proxy closes its connection to workerd only after an error or an orderly end.
+    const onSilent = () => socket.destroy(new Error('the node is silent'))
+    watchSilence(socket as Socket, { silentMs: options.silentMs ?? SESSION_SILENT_MS, onSilent })
     if (refusal === null) void proxy.ws(request, socket as Socket, {}, head)
     else refuse(socket as Socket, refusal)
   })

@@ -24,12 +24,14 @@ export interface LinkedPeer {
 }
 
 /**
- * Why a link was closed: `lost` (the process died or the network failed), `closed` (the peer closed it properly),
- * `replaced` (the peer opened a newer link), `terminated` (by `terminate`), `queue-full` (the peer reads too slowly),
- * `protocol` (the peer sent an invalid frame), `removed` (not a peer any longer), `stopped` (this node stops).
+ * Why a link was closed: `lost` (the process died or the connection was reset), `silent` (nothing has arrived for too long),
+ * `closed` (the peer closed it properly), `replaced` (the peer opened a newer link), `terminated` (by `terminate`),
+ * `queue-full` (the peer reads too slowly), `protocol` (the peer sent an invalid frame), `removed` (not a peer any longer),
+ * `stopped` (this node stops).
  */
 export type LinkCloseReason =
   | 'lost'
+  | 'silent'
   | 'closed'
   | 'replaced'
   | 'terminated'
@@ -113,7 +115,7 @@ export interface PeerLinks {
   open(): readonly LinkedPeer[]
   /** Replaces the set of peers: dials new ones, closes links to removed ones. */
   setPeers(peers: ReadonlyMap<NodeId, PeerAddress>): void
-  /** Closes the link of a silent peer at once, then dials again. */
+  /** Closes the link at once, then dials again. */
   terminate(node: NodeId): void
   /** Opens a plain TCP connection to the peer's address. Unknown peers give `timeout`. */
   probe(node: NodeId, timeoutMs?: number): Promise<ProbeResult>

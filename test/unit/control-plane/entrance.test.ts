@@ -1,6 +1,7 @@
 import { once } from 'node:events'
 import { createServer, type IncomingHttpHeaders, request, type Server } from 'node:http'
-import type { AddressInfo } from 'node:net'
+import type { AddressInfo, Socket } from 'node:net'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { openEntrance } from '../../../node-runtime/src/control-plane/entrance.ts'
 
@@ -86,4 +87,27 @@ test('[CP2] says in time that workerd does not answer', async () => {
   inner.close()
   inner.closeAllConnections()
   expect(await ask('/healthz')).toMatchObject({ status: 503, body: { error: 'UNREACHABLE' } })
+})
+
+test('[CP2] the session of a node is closed when the node falls silent, and not before', async () => {
+  const silentMs = 1_200
+  let isOpen = true
+  inner.removeAllListeners('upgrade').on('upgrade', (_, socket) => {
+    socket.write('HTTP/1.1 101 Switching Protocols\r\nupgrade: websocket\r\nconnection: upgrade\r\n\r\n')
+    socket.resume().on('end', () => {
+      isOpen = false
+      socket.destroy()
+    })
+  })
+  const listen = { host: '127.0.0.1', port: 0 }
+  entrance = await openEntrance({ listen, port: portOf(inner), tls: null, clientAddressHeader: null, silentMs })
+  const asked = request({ port: portOf(entrance), headers: { connection: 'upgrade', upgrade: 'websocket' } }).end()
+  const [, node] = (await once(asked, 'upgrade')) as [unknown, Socket]
+  for (let sent = 0; sent < 12; sent++) {
+    node.write('ping')
+    await sleep(silentMs / 8)
+  }
+  expect(isOpen).toBe(true)
+  await expect.poll(() => isOpen).toBe(false)
+  node.destroy()
 })

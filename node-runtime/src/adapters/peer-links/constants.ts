@@ -20,6 +20,9 @@ export const CONNECTIONS_MAX = LIMITS.clusters * LIMITS.nodesPerCluster + 2 * ST
 /** Handshakes begun in one iteration of the event loop. */
 export const HANDSHAKES_PER_ITERATION = 4
 
+/** EL1: the shortest silence after which a link is given up. TCP needs time to repeat a few lost packets. */
+export const SILENT_MS = 3_000
+
 /** The first redial is immediate. Later pauses double between these limits, each ± half. */
 export const REDIAL_MS = { first: 50, max: 1_000 } as const
 export const PROBE_MS = 300

@@ -1,4 +1,4 @@
-/** One open link: frames out with a bounded queue, frames in, and one reason why it ended. */
+/** One open link: frames out with a bounded queue, frames in, a limit for silence, and one reason why it ended. */
 import type { TLSSocket } from 'node:tls'
 import { assert } from '@baton/shared/assert'
 import type { ProcessInstance } from '@baton/shared/crypto/session-proof'
@@ -6,6 +6,7 @@ import { LIMITS } from '@baton/shared/limits'
 import type { LinkCloseReason, LinkedPeer } from '@baton/shared/ports/peer-links'
 import { placeOf } from '@baton/shared/protocol/twins'
 import type { RawData, WebSocket } from 'ws'
+import { watchSilence } from '../silent-socket.ts'
 import { answers } from './answers.ts'
 import { FAREWELL_MS } from './constants.ts'
 import { twinIn } from './instance.ts'
@@ -45,7 +46,7 @@ export class Link {
   #gathering = false
   #ended = false
 
-  constructor({ peer, instance, webSocket, socket }: OpenedSocket, handler: LinkHandler) {
+  constructor({ peer, instance, webSocket, socket }: OpenedSocket, handler: LinkHandler, silentMs: number) {
     this.peer = peer
     this.instance = instance
     this.#webSocket = webSocket
@@ -63,6 +64,7 @@ export class Link {
     webSocket.on('close', (code, said) => this.#end(code === CLOSE_ABNORMAL ? 'lost' : 'closed', said.toString()))
     // A killed process sends only a FIN. Without this, ws would first try to send its queue.
     socket.once('end', () => webSocket.terminate())
+    watchSilence(socket, { silentMs, ping: () => webSocket.ping(), onSilent: () => this.#end('silent') })
   }
 
   /** Delivers frames from now on; until then the socket of an outbound link is paused. */

@@ -8,6 +8,7 @@ import type { ClaimRelay } from '../authority/claim-relay.ts'
 import { linkHandler } from '../link-handler.ts'
 import type { Membership } from '../membership/membership.ts'
 import { Greetings } from '../peers/greetings.ts'
+import { linkSilenceMs } from '../peers/link-silence.ts'
 import { PeerInbox, type PeerInboxPorts } from '../peers/peer-inbox.ts'
 import { PeerWire } from '../peers/peer-wire.ts'
 import { VoteJournal } from '../peers/vote-journal.ts'
@@ -108,6 +109,7 @@ export function peerPart(base: Base, needs: PeerNeeds): PeerPart {
     tls: identity.tls,
     clock,
     listen: config.listen.peer,
+    silentMs: linkSilenceMs(config.genesis),
     peers: membership.book.peers(),
     handler,
     objection: (certificate) => membership.objection(certificate),

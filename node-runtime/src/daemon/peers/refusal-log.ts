@@ -13,6 +13,7 @@ export interface LoggedRefusal {
     | 'notice-refused'
     | 'peer-message-refused'
     | 'link-refused'
+    | 'link-silent'
     | 'operator-refused'
     | 'other-genesis'
   /** What was wrong, in one word. */

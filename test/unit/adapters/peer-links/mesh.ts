@@ -64,6 +64,7 @@ export interface TestNodeOptions {
   /** ID9: the id of this process; its place is `at ID`. If it is missing, the program does not identify its process. */
   readonly instance?: string
   readonly answerMs?: number
+  readonly silentMs?: number
 }
 
 /** A listening node without peers. It is stopped when the test ends. */
@@ -72,10 +73,11 @@ export async function startNode(id: string, options: TestNodeOptions = {}): Prom
   const events: string[] = []
   const frames: TestNode['frames'] = []
   const refused: RefusedLink[] = []
-  const { instance, answerMs } = options
+  const { instance, answerMs, silentMs } = options
   const links = peerLinks({
     ...(instance === undefined ? {} : { instance: () => ({ id: instance, place: `127.0.0.1 at ${instance}` }) }),
     ...(answerMs === undefined ? {} : { answerMs }),
+    ...(silentMs === undefined ? {} : { silentMs }),
     self: id as NodeId,
     genesis: options.genesis ?? GENESIS,
     tls: identity.tls,

@@ -1,0 +1,35 @@
+/** Notices that the other side of a connection has fallen silent. A lost host or a firewall closes nothing, and TCP waits for many minutes. */
+import type { Socket } from 'node:net'
+
+export interface SilenceOptions {
+  readonly silentMs: number
+  /** Sends something that the other side must answer. Without it, the other side must send by itself. */
+  readonly ping?: () => void
+  /** Called at most once. */
+  readonly onSilent: () => void
+}
+
+/** Silence is counted in looks, not by the clock, so that a stall of this process is not blamed on the other side. */
+const LOOKS = 6
+const LOOKS_BEFORE_PING = 2
+
+/**
+ * Watches the socket until it closes. Every byte that arrives counts, so a long frame on a narrow link is no silence. A side that only reads pings
+ * too: its answers to the other side's pings would come late, because those pings wait behind the long frame.
+ */
+export function watchSilence(socket: Socket, { silentMs, ping, onSilent }: SilenceOptions): void {
+  let { bytesRead, bytesWritten } = socket
+  let withoutReading = 0
+  let withoutWriting = 0
+  const timer = setInterval(() => {
+    withoutReading = socket.bytesRead === bytesRead ? withoutReading + 1 : 0
+    withoutWriting = socket.bytesWritten === bytesWritten ? withoutWriting + 1 : 0
+    bytesRead = socket.bytesRead
+    bytesWritten = socket.bytesWritten
+    if (socket.destroyed) clearInterval(timer)
+    else if (withoutReading >= LOOKS) {
+      clearInterval(timer)
+      onSilent()
+    } else if (Math.max(withoutReading, withoutWriting) >= LOOKS_BEFORE_PING) ping?.()
+  }, silentMs / LOOKS).unref()
+}

@@ -1,0 +1,68 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import { expect, test } from 'vitest'
+import { openWire } from '../../../support/connections/wire.ts'
+import { peerAt, peersOf, startNode, type TestNodeOptions } from './mesh.ts'
+
+const SILENT_MS = 1_200
+const NEVER_MS = 600_000
+
+/** `a` dials `b` over a wire. */
+async function linked(ofA: TestNodeOptions = {}, ofB: TestNodeOptions = {}, bytesPerSecond?: number) {
+  const a = await startNode('c1-a', { silentMs: SILENT_MS, instance: 'a', ...ofA })
+  const b = await startNode('c1-b', { silentMs: SILENT_MS, instance: 'b', ...ofB })
+  const wire = await openWire(b.links.port(), bytesPerSecond)
+  b.links.setPeers(peersOf([a]))
+  a.links.setPeers(peerAt(b.id, wire.address))
+  await expect.poll(() => [a.events, b.events]).toEqual([['+c1-b'], ['+c1-a']])
+  return { a, b, wire }
+}
+
+test('[EL1] an idle link stays open, also with a program that never pings', async () => {
+  const pairs = await Promise.all([linked(), linked({ silentMs: NEVER_MS }), linked({}, { silentMs: NEVER_MS })])
+  await sleep(2 * SILENT_MS)
+  for (const { a, b } of pairs) expect([a.events, b.events]).toEqual([['+c1-b'], ['+c1-a']])
+})
+
+test('[EL1] both sides give up a link that is cut, and link again when it is mended', async () => {
+  const { a, b, wire } = await linked()
+  wire.cut('there', 'back')
+  await expect.poll(() => [a.events.at(-1), b.events.at(-1)]).toEqual(['-c1-b silent', '-c1-a silent'])
+  expect([a.links.open(), b.links.open()]).toEqual([[], []])
+  wire.mend()
+  await expect.poll(() => [a.events.at(-1), b.events.at(-1)]).toEqual(['+c1-b', '+c1-a'])
+})
+
+test.each(['there', 'back'] as const)(
+  '[EL1] a link that is cut in one direction ends on both sides: %s',
+  async (way) => {
+    const { a, b, wire } = await linked()
+    wire.cut(way)
+    await expect.poll(() => [a.links.open(), b.links.open()]).toEqual([[], []])
+    expect((way === 'there' ? b : a).events.at(-1)).toMatch(/ silent$/)
+  },
+)
+
+test('[EL1, ID9] a new link replaces one that a firewall has forgotten, and is not taken for a twin', async () => {
+  const { a, b, wire } = await linked({}, { silentMs: NEVER_MS })
+  wire.forget()
+  await expect.poll(() => b.events).toEqual(['+c1-a', '-c1-a replaced', '+c1-a'])
+  await expect.poll(() => a.events).toEqual(['+c1-b', '-c1-b silent', '+c1-b'])
+  a.links.send(b.id, Uint8Array.of(7))
+  await expect.poll(() => b.frames.map(({ frame }) => [...frame])).toEqual([[7]])
+  expect([a.refused, b.refused]).toEqual([[], []])
+})
+
+test('[EL1] a frame that takes longer than the limit on a narrow link is no silence, for neither side', async () => {
+  const bytesPerSecond = 400_000
+  const { a, b } = await linked({}, {}, bytesPerSecond)
+  a.links.send(b.id, new Uint8Array((2.5 * SILENT_MS * bytesPerSecond) / 1_000))
+  await expect.poll(() => b.frames.length).toBe(1)
+  expect([a.events, b.events]).toEqual([['+c1-b'], ['+c1-a']])
+})
+
+test('[EL1] a process does not take its own stall for the silence of a peer', async () => {
+  const { a, b } = await linked()
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1.5 * SILENT_MS)
+  await sleep(SILENT_MS)
+  expect([a.events, b.events]).toEqual([['+c1-b'], ['+c1-a']])
+})
