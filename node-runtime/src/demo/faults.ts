@@ -13,6 +13,7 @@ import type { NodeFiles } from '../network/init.ts'
 import type { Fault } from './figures.ts'
 
 const BAR_MS_MAX = 30_000
+const LINKS_MS_MAX = 30_000
 
 export type Tell = (line: string) => void
 
@@ -60,12 +61,7 @@ export async function freezeMaster(network: DemoNetwork, cluster: string, tell: 
 
 /** kill -9 of all nodes of a site. */
 export async function loseSite(network: DemoNetwork, site: string, tell: Tell): Promise<Fault> {
-  const lost = network.nodes.filter(({ files }) => files.site === site)
-  const names = new Set<string>(lost.map(({ files }) => files.node))
-  const lostMasters = (await network.clusters())
-    .filter(({ master }) => master !== null && names.has(master))
-    .map(({ cluster, epoch }) => ({ cluster, epoch }))
-  const clusters = lostMasters.map(({ cluster }) => cluster).join(', ')
+  const { lost, lostMasters, clusters } = await atSite(network, site)
   tell(`kill -9 of all ${lost.length} nodes at site ${site}, including the masters of ${clusters}`)
   const atMs = nowMs()
   await Promise.all(lost.map((node) => node.kill()))
@@ -73,6 +69,36 @@ export async function loseSite(network: DemoNetwork, site: string, tell: Tell): 
   tell(`${clusters} have new masters at the other site: restarting site ${site}`)
   await network.restart(lost)
   return healed('site-lost', network, atMs, lostMasters, tell)
+}
+
+/** SIGSTOP of all nodes of a site. As after a power cut, they close no connection. */
+export async function silenceSite(network: DemoNetwork, site: string, tell: Tell): Promise<Fault> {
+  const { lost, lostMasters, clusters } = await atSite(network, site)
+  tell(`SIGSTOP of all ${lost.length} nodes at site ${site}, including the masters of ${clusters}`)
+  const atMs = nowMs()
+  for (const node of lost) node.freeze()
+  const left = network.nodes.filter((node) => !lost.includes(node))
+  await waitFor(`the end of all links with site ${site}`, LINKS_MS_MAX, async () => {
+    const statuses = await Promise.all(left.map(({ files }) => readStatus(files)))
+    return statuses.every((status) => status?.peers.connected === left.length - 1)
+  })
+  await network.switched(lostMasters)
+  tell(
+    `${clusters} have new masters at the other site, which has closed its links with site ${site}: waking site ${site}`,
+  )
+  for (const node of lost) node.thaw()
+  return healed('site-silent', network, atMs, lostMasters, tell)
+}
+
+/** The nodes of a site, the masterships among them, and the names of those clusters as one text. */
+async function atSite(network: DemoNetwork, site: string) {
+  const lost = network.nodes.filter(({ files }) => files.site === site)
+  const names = new Set<string>(lost.map(({ files }) => files.node))
+  const lostMasters = (await network.clusters())
+    .filter(({ master }) => master !== null && names.has(master))
+    .map(({ cluster, epoch }) => ({ cluster, epoch }))
+  const clusters = lostMasters.map(({ cluster }) => cluster).join(', ')
+  return { lost, lostMasters, clusters }
 }
 
 /**

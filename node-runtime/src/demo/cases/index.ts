@@ -10,6 +10,7 @@ import { masterFrozen } from './master-frozen.ts'
 import { masterKilled } from './master-killed.ts'
 import { planned } from './planned.ts'
 import { siteLost } from './site-lost.ts'
+import { siteSilent } from './site-silent.ts'
 import { wrongResults } from './wrong-results.ts'
 
 /** In the order in which they run. */
@@ -17,6 +18,7 @@ export const CASES: readonly DemoCase[] = [
   masterKilled,
   masterFrozen,
   siteLost,
+  siteSilent,
   edgeLost,
   wrongResults,
   masterAndStandbyKilled,
