@@ -127,3 +127,16 @@ test('[EL5] the current token does not make a master a follower, and a lower one
   expect(bench.follow(B, 1, A).rejected?.code).toBe('LOWER_TOKEN')
   expect(bench.state(B)).toMatchObject({ token: token(2), role: { master: C } })
 })
+
+test('[GU5] a follower attaches on every new link, also if entries of the old link were taken after its end', () => {
+  const bench = led()
+  bench.append(A)
+  const late = bench.wire.splice(0).find(({ send }) => send.to === C)!
+  bench.unlink(A, C)
+  bench.step(C, { kind: 'message', from: A, message: late.send.message })
+  bench.pump()
+  bench.link(A, C)
+  bench.append(A)
+  bench.pump()
+  expect(bench.log(C)).toEqual(bench.log(A))
+})

@@ -149,7 +149,8 @@ function seekLinkedMaster(state: GuardState, { peer }: Input<'linkUp'>, context:
   const { role } = state
   if (role.kind !== 'following' || role.master !== peer) return unchanged(state)
   const { contradicted: _, ...anew } = role
-  return seekMaster({ ...state, role: anew }, context)
+  // Entries of the old link may have been taken after its end, while the driver still verified a message before them.
+  return seekMaster({ ...state, role: { ...anew, attached: false } }, context)
 }
 
 /** The node attaches again when the link is back. */
