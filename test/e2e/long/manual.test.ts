@@ -192,7 +192,7 @@ test('operating.md looks at a cluster, switches it, and reads and writes the cha
     { command: 'baton failover', answer: 'c1', shows: /c1-n2/ },
     { command: 'baton evict', answer: 'c1' },
     { command: 'baton clear', answer: 'c1' },
-    { command: 'baton events c1 --last 20', shows: /switchover-done/ },
+    { command: 'baton events c1 --last 20', shows: /bar-lifted +Ann: baton clear/ },
     { command: 'baton events c1 --kind', shows: /granted/ },
     {
       command: 'openssl dgst',
