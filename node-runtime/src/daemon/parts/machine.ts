@@ -75,6 +75,8 @@ export function machinePart(base: Base, needs: MachineNeeds): MachinePart {
       observe(event)
       findings.observe(event)
       if (event.kind === 'mastership-known') filler.hurry()
+      // A silent master never answers what was forwarded to it.
+      if (event.kind === 'tokenSeen') submissions.mastershipChanged()
       if (event.kind === 'executed') endBeforeUnknownRules()
     },
     rejected: (rejection, input) => tellRejected({ metrics, refusals, log }, rejection, input),
