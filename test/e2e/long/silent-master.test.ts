@@ -2,8 +2,8 @@ import { expect, onTestFinished, test } from 'vitest'
 import { BatonClient, generateKeyPair } from '../../../node-runtime/src/client/index.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 
-/** The link with a silent master lasts half as long again, which leaves a busy machine time for the switch. */
-const MASTER_TTL_MS = 10_000
+/** The link with a silent master lasts twice as long, which leaves a busy machine time for the switch. */
+const MASTER_TTL_MS = 6_000
 
 test('[API9, EL1] an ordinary node forwards a transaction to the new master before it has given up the link with the silent one', async () => {
   const policy = { masterTtlMs: MASTER_TTL_MS, startupGraceMs: MASTER_TTL_MS }
