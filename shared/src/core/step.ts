@@ -1,6 +1,6 @@
 /**
- * The output contract of every machine in `core/`. A machine is a pure function of its state, one input and a context (`Moment`). It returns its outputs as data,
- * and a driver executes them in this order:
+ * The output contract of every machine in `core/`. A machine is a pure function of its state, one input and a context.
+ * It returns its outputs as data, and a driver executes them in this order:
  *
  *     stream → write → fsync → send → timers → events
  *
