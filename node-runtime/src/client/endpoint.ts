@@ -86,7 +86,8 @@ export class Endpoint {
     this.#pool =
       proxy === null ? new Pool(origin, { ...options, connections }) : throughProxy(proxy, { ...options, connections })
     this.#prober = new Client(origin, options)
-    this.#freeConnections = connections
+    // For the pool, 0 means no limit.
+    this.#freeConnections = connections || Number.POSITIVE_INFINITY
   }
 
   get avoided(): boolean {

@@ -93,3 +93,9 @@ test('[API9] a silent node gets calls again when it answers', async () => {
   nodes[0].wire.mend()
   await expect.poll(() => submit(1).then(() => counts()[0])).toBeGreaterThan(0)
 })
+
+test('[API9] with `connections: 0`, the number of connections has no limit', async () => {
+  const { submit, counts } = await start({ connections: 0 })
+  await submit(3)
+  expect(counts()).toEqual([3, 0, 0])
+})
