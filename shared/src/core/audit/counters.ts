@@ -1,7 +1,7 @@
 /** NW5: counts the errors of each master. A counter starts at zero with the master's grant, and an error counts for the length of the window. */
 import { type ClusterId, compareTokens, type Instant, sameToken } from '../../ids.ts'
 import { LIMITS } from '../../limits.ts'
-import { unchanged } from '../step.ts'
+import { stepOf, unchanged } from '../step.ts'
 import type { ErrorKind } from './policy.ts'
 import type { AuditEvent, AuditInput, AuditState, AuditStep, CountedError, Counter, Reporter } from './types.ts'
 
@@ -26,7 +26,7 @@ export function beginCounter(state: AuditState, input: Extract<AuditInput, { kin
   }
   const ended = state.activeOrder !== null && isAfter(by, state.activeOrder.by)
   const next = withCounter({ ...state, activeOrder: ended ? null : state.activeOrder }, fresh)
-  return { ...unchanged(next), write: ended ? [{ kind: 'activeOrder', order: null }] : [] }
+  return stepOf(next, { write: ended ? [{ kind: 'activeOrder', order: null }] : [] })
 }
 
 /** The counter of this master, or null if it is not the current one: errors of earlier masters are discarded. */

@@ -2,7 +2,7 @@
 import { compareTokens, type Instant } from '../../ids.ts'
 import { LIMITS } from '../../limits.ts'
 import { faultsTolerated } from '../ledger/types.ts'
-import { unchanged } from '../step.ts'
+import { stepOf, unchanged } from '../step.ts'
 import { count, counterOf, unknown, withCounter } from './counters.ts'
 import type { ErrorKind } from './policy.ts'
 import type { AuditEvent, AuditInput, AuditState, AuditStep, Counter } from './types.ts'
@@ -56,5 +56,5 @@ function countOnce(
   if (counter.counted.includes(key)) return unchanged(state)
   const counted = [...counter.counted, key].slice(-LIMITS.auditErrors)
   const done = count(withCounter(state, { ...counter, counted }), counter.by, kind, now)
-  return { ...unchanged(done.state), events: [event, ...done.events] }
+  return stepOf(done.state, { events: [event, ...done.events] })
 }

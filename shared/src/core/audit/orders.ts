@@ -2,7 +2,7 @@
 import { formatToken, type Instant } from '../../ids.ts'
 import { LIMITS } from '../../limits.ts'
 import { faultsTolerated } from '../ledger/types.ts'
-import { unchanged } from '../step.ts'
+import { stepOf, unchanged } from '../step.ts'
 import { describe, scoreOf, withCounter } from './counters.ts'
 import type { AuditInput, AuditState, AuditStep, CountedError, Counter } from './types.ts'
 
@@ -25,11 +25,10 @@ function orderAgainst(state: AuditState, counter: Counter, now: Instant): AuditS
       errors.filter(({ kind }) => kind !== 'missed-votes'),
     ) >= state.policy.threshold
   const activeOrder = { by, order: view, bars }
-  return {
-    ...unchanged(withCounter({ ...state, activeOrder, sentAt: now }, { ...counter, ordered: true })),
+  return stepOf(withCounter({ ...state, activeOrder, sentAt: now }, { ...counter, ordered: true }), {
     write: [{ kind: 'activeOrder', order: activeOrder }],
     send: [{ kind: 'order', cluster: by.cluster, order: view, bars }],
-  }
+  })
 }
 
 /** The errors up to the threshold. One report may have brought more, which the order does not name. */
@@ -43,7 +42,7 @@ export function sayAgain(state: AuditState, now: Instant): AuditStep {
   const { activeOrder, sentAt } = state
   if (activeOrder === null || sentAt === null || now - sentAt < LIMITS.orderAgainMs) return unchanged(state)
   const { by, order, bars } = activeOrder
-  return { ...unchanged({ ...state, sentAt: now }), send: [{ kind: 'order', cluster: by.cluster, order, bars }] }
+  return stepOf({ ...state, sentAt: now }, { send: [{ kind: 'order', cluster: by.cluster, order, bars }] })
 }
 
 export function orderTaken(state: AuditState, { id }: Extract<AuditInput, { kind: 'orderTaken' }>): AuditStep {
@@ -52,7 +51,7 @@ export function orderTaken(state: AuditState, { id }: Extract<AuditInput, { kind
 
 export function endOrder(state: AuditState, { id }: Extract<AuditInput, { kind: 'orderEnded' }>): AuditStep {
   if (state.activeOrder?.order.id !== id) return unchanged(state)
-  return { ...unchanged({ ...state, activeOrder: null }), write: [{ kind: 'activeOrder', order: null }] }
+  return stepOf({ ...state, activeOrder: null }, { write: [{ kind: 'activeOrder', order: null }] })
 }
 
 /** The master that reached the threshold first, is still at it, and was not ordered to be replaced yet. */
@@ -66,5 +65,5 @@ function nextSuspect(state: AuditState): Counter | null {
 function alert(state: AuditState): AuditStep {
   if (state.alerted) return unchanged(state)
   const clusters = [...state.passes.keys()].sort()
-  return { ...unchanged({ ...state, alerted: true }), events: [{ event: 'too-many-suspects', clusters }] }
+  return stepOf({ ...state, alerted: true }, { events: [{ event: 'too-many-suspects', clusters }] })
 }

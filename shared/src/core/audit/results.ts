@@ -2,7 +2,7 @@
 import { type ClusterId, compareTokens, type Hash, type Height, type Instant } from '../../ids.ts'
 import { LIMITS } from '../../limits.ts'
 import { quorum } from '../ledger/types.ts'
-import { unchanged } from '../step.ts'
+import { stepOf, unchanged } from '../step.ts'
 import { count, unknown } from './counters.ts'
 import { judgeMissed, reportsAt } from './missed-votes.ts'
 import { hear } from './silence.ts'
@@ -48,7 +48,7 @@ export function takeReport(state: AuditState, input: Extract<AuditInput, { kind:
     next = judged.state
     events.push(...judged.events)
   }
-  return { ...unchanged(next), events }
+  return stepOf(next, { events })
 }
 
 /** Stores a result, unless one of the same or a higher token is known for the height. Returns whether the result is new or different. */

@@ -1,7 +1,7 @@
 /** RG6: finds out since when other clusters have received no vote of a cluster, and tells its authority. */
 import { type ClusterId, compareTokens, type Instant } from '../../ids.ts'
 import { faultsTolerated } from '../ledger/types.ts'
-import { unchanged } from '../step.ts'
+import { stepOf, unchanged } from '../step.ts'
 import type { AuditSend, AuditState, AuditStep, ForeignSilenceOf, HeardEntry, Hearsay, Reporter } from './types.ts'
 
 /** Stores when a master last heard each other cluster. Replaces its previous report. */
@@ -52,5 +52,5 @@ export function tellSilence(state: AuditState, now: Instant): AuditStep {
     told.set(cluster, { at: now, silent })
     send.push({ kind: 'foreignSilence', cluster, ...silence })
   }
-  return send.length === 0 ? unchanged(state) : { ...unchanged({ ...state, told }), send }
+  return send.length === 0 ? unchanged(state) : stepOf({ ...state, told }, { send })
 }

@@ -26,7 +26,7 @@ export function seekMaster(state: GuardState, context: GuardContext, tail = stat
     height: context.tip,
   }
   const again = { name: 'guard', after: (policy.suspectAfter / 2) as Ms } as const
-  return { ...unchanged(state), send: [{ kind: 'peer', to: role.master, message: attach }], timers: [again] }
+  return stepOf(state, { send: [{ kind: 'peer', to: role.master, message: attach }], timers: [again] })
 }
 
 /** Attaches again, because this log does not fit the master's entries, or has changed. */
@@ -74,13 +74,14 @@ export function receiveAppend(state: GuardState, from: NodeId, message: Append, 
   const { index, hash } = message.entries.at(-1) ?? message.after
   const ack = { t: 'appendAck', token: state.token, durable: { index, hash } } as const
   const knownHeld = Math.max(state.knownHeld, Math.min(message.held, index)) as LogIndex
-  return {
-    state: { ...state, ...ends, knownHeld, role: { kind: 'following', master: from, attached: true, across: false } },
-    write: merged.writes,
-    send: [...merged.sends, { kind: 'peer', to: from, message: ack }],
-    timers: [],
-    events: merged.events,
-  }
+  return stepOf(
+    { ...state, ...ends, knownHeld, role: { kind: 'following', master: from, attached: true, across: false } },
+    {
+      write: merged.writes,
+      send: [...merged.sends, { kind: 'peer', to: from, message: ack }],
+      events: merged.events,
+    },
+  )
 }
 
 /**
@@ -91,10 +92,13 @@ function refuseCut(state: GuardState, from: NodeId, after: LogIndex): GuardStep 
   const { role, knownHeld } = state
   if (role.kind !== 'following') return unchanged(state)
   const why = `the master would cut this log after index ${after}, but index ${knownHeld} is held`
-  return {
-    ...unchanged({ ...state, role: { ...role, attached: false, contradicted: true } }, { code: 'NOT_HELD', why }),
-    events: role.contradicted ? [] : [{ kind: 'guard-cut-refused', peer: from, after, held: knownHeld }],
-  }
+  return stepOf(
+    { ...state, role: { ...role, attached: false, contradicted: true } },
+    {
+      events: role.contradicted ? [] : [{ kind: 'guard-cut-refused', peer: from, after, held: knownHeld }],
+      rejected: { code: 'NOT_HELD', why },
+    },
+  )
 }
 
 /** GU3: the registry has recorded that the master may go on without this node. So this node may follow it and cut its log. */
@@ -119,7 +123,7 @@ export function showLog(state: GuardState, from: NodeId, { token, after }: ShowL
   const entries = upTo < first ? [] : context.log.entries(first, upTo, LIMITS.appendBytes)
   const last = (entries.at(-1)?.index ?? after.index) === state.last.index
   const message = { t: 'logShown', token, after, entries, last } as const
-  return { ...unchanged(state), send: [{ kind: 'peer', to: from, message }] }
+  return stepOf(state, { send: [{ kind: 'peer', to: from, message }] })
 }
 
 /** GU5: the master found no common position at or above its base. This node fetches the blocks up to there, then continues from that base. */

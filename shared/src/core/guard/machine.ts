@@ -4,7 +4,7 @@
  */
 import { assert, unreachable } from '../../assert.ts'
 import { compareTokens, type LogIndex, sameToken } from '../../ids.ts'
-import { unchanged } from '../step.ts'
+import { stepOf, unchanged } from '../step.ts'
 import { excuse, rebase, receiveAppend, receiveBehind, seekMaster, showLog } from './following.ts'
 import { requiredOthers } from './held.ts'
 import { brokenGuard } from './invariants.ts'
@@ -226,5 +226,5 @@ function compact(state: GuardState, { upTo }: Input<'compact'>, context: GuardCo
   if (limit <= state.base.index) return unchanged(state)
   const base = positionAt(state, context.log, limit as LogIndex)
   assert(base !== null, `cannot compact to ${limit}`)
-  return { ...unchanged({ ...state, ...compactTo(state, base) }), write: [{ kind: 'compact', base }] }
+  return stepOf({ ...state, ...compactTo(state, base) }, { write: [{ kind: 'compact', base }] })
 }

@@ -162,11 +162,11 @@ function noteShown(
 function ask(state: GuardState, from: NodeId, after: LogPosition): GuardStep {
   const { index, hash } = after
   const message = { t: 'showLog', token: state.token, after: { index, hash } } as const
-  return { ...unchanged(state), send: [{ kind: 'peer', to: from, message }] }
+  return stepOf(state, { send: [{ kind: 'peer', to: from, message }] })
 }
 
 function lost(state: GuardState, from: NodeId, why: string): GuardStep {
-  return { ...unchanged(state), send: [{ kind: 'logLost', why: `the log of ${from} cannot be taken over: ${why}` }] }
+  return stepOf(state, { send: [{ kind: 'logLost', why: `the log of ${from} cannot be taken over: ${why}` }] })
 }
 
 /** Asks for a sync set without the nodes that stay away, once that is allowed. */
