@@ -14,8 +14,8 @@ const LOOKS = 6
 const LOOKS_BEFORE_PING = 2
 
 /**
- * Watches the socket until it closes. Every byte that arrives counts, so a long frame on a narrow link is no silence. A side that only reads pings
- * too: its answers to the other side's pings would come late, because those pings wait behind the long frame.
+ * Watches the socket until it closes. Every byte that arrives counts, so a long frame on a narrow link is no silence. The receiver of such a frame
+ * sends pings of its own: the sender's pings wait behind the frame, so the sender would hear nothing.
  */
 export function watchSilence(socket: Socket, { silentMs, ping, onSilent }: SilenceOptions): void {
   let { bytesRead, bytesWritten } = socket

@@ -60,7 +60,7 @@ export function linkHandler(ports: LinkHandlerPorts): PeerLinksHandler {
       metrics.add('baton_peer_links_closed_total', 1, { reason })
       if (reason === 'silent') {
         const why = 'nothing arrives over the link'
-        const sentence = `the link with ${node} was closed, because ${node} is silent: its process hangs, its host is down, or the network drops the packets`
+        const sentence = `the link with ${node} was closed, because ${node} is silent: its process hangs, its host is down, or the network drops the packets. The link returns by itself; if it does not, check that host and the firewalls`
         refusals.refused({ event: 'link-silent', kind: reason, source: node, why, fields: { peer: node }, sentence })
       }
       linkClosed(node, said)

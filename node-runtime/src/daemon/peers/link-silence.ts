@@ -2,8 +2,8 @@ import type { Genesis } from '@baton/shared/genesis'
 import { SILENT_MS } from '../../adapters/peer-links/constants.ts'
 
 /**
- * EL1: how long a link may be silent. After a lost site, the failovers and the removals of standbys end within this time. The end of a link
- * would start a master's wait for its standby again.
+ * EL1: how long a link may be silent. A closed link restarts a master's wait for its standby, so the limit is longer than the takeover after a
+ * lost site.
  */
 export function linkSilenceMs({ clusters }: Pick<Genesis, 'clusters'>): number {
   return Math.max(SILENT_MS, ...clusters.map(({ policy }) => 2 * policy.masterTtlMs))
