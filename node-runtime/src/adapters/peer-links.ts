@@ -164,6 +164,10 @@ class TlsPeerLinks implements TlsLinks {
     return this.#links.get(to)?.bufferedBytes() ?? 0
   }
 
+  roundTripMs(to: NodeId): number | null {
+    return this.#links.get(to)?.roundTripMs() ?? null
+  }
+
   isOpen(to: NodeId): boolean {
     return this.#links.has(to)
   }

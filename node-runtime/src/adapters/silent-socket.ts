@@ -11,25 +11,23 @@ export interface SilenceOptions {
 
 /** Silence is counted in looks, not by the clock, so that a stall of this process is not blamed on the other side. */
 const LOOKS = 6
-const LOOKS_BEFORE_PING = 2
+const LOOKS_PER_PING = 2
 
 /**
- * Watches the socket until it closes. Every byte that arrives counts, so a long frame on a narrow link is no silence. The receiver of such a frame
- * sends pings of its own: the sender's pings wait behind the frame, so the sender would hear nothing.
+ * Watches the socket until it closes. Every byte that arrives counts, so a long frame on a narrow link is no silence. Pings leave also while bytes
+ * arrive: the pings of the sender of such a frame wait behind the frame, so the sender would hear nothing.
  */
 export function watchSilence(socket: Socket, { silentMs, ping, onSilent }: SilenceOptions): void {
-  let { bytesRead, bytesWritten } = socket
+  let { bytesRead } = socket
+  let looks = 0
   let withoutReading = 0
-  let withoutWriting = 0
   const timer = setInterval(() => {
     withoutReading = socket.bytesRead === bytesRead ? withoutReading + 1 : 0
-    withoutWriting = socket.bytesWritten === bytesWritten ? withoutWriting + 1 : 0
     bytesRead = socket.bytesRead
-    bytesWritten = socket.bytesWritten
     if (socket.destroyed) clearInterval(timer)
     else if (withoutReading >= LOOKS) {
       clearInterval(timer)
       onSilent()
-    } else if (Math.max(withoutReading, withoutWriting) >= LOOKS_BEFORE_PING) ping?.()
+    } else if (++looks % LOOKS_PER_PING === 0) ping?.()
   }, silentMs / LOOKS).unref()
 }

@@ -108,6 +108,8 @@ export interface PeerLinks {
   flush(): void
   /** Bytes queued that the operating system has not accepted yet. */
   bufferedBytes(to: NodeId): number
+  /** The round trip of the open link, without the time in queues. Null without a link, and until its first pings are answered. */
+  roundTripMs(to: NodeId): number | null
   isOpen(to: NodeId): boolean
   /** The protocol version of the open link; null when there is none. */
   protocolOf(node: NodeId): number | null

@@ -12,6 +12,8 @@ export interface Wire {
   /** Nothing passes in these directions, also not on new connections. A connection that has lost bytes never passes any again. */
   cut(...directions: readonly Direction[]): void
   mend(): void
+  /** Bytes take this long in each direction from now on. */
+  delay(ms: number): void
   /** As a firewall that loses its table: nothing passes on the present connections, and new ones work. */
   forget(): void
 }
@@ -22,16 +24,21 @@ export async function openWire(port: number, bytesPerSecond = Number.POSITIVE_IN
   /** Sockets whose bytes and whose end are not passed on. */
   const lost = new Set<Socket>()
   let cut: readonly Direction[] = []
+  let delayMs = 0
 
   function carry(from: Socket, to: Socket, direction: Direction): void {
     const passes = () => !(cut.includes(direction) ? lost.add(from) : lost).has(from)
+    let inOrder: Promise<unknown> = Promise.resolve()
+    const deliver = (arrive: () => void) => {
+      inOrder = Promise.all([inOrder, delayMs > 0 && sleep(delayMs)]).then(arrive)
+    }
     sockets.add(from)
     from.on('error', () => undefined)
-    from.on('close', () => passes() && to.end())
-    from.on('end', () => passes() && to.end())
+    from.on('close', () => passes() && deliver(() => to.end()))
+    from.on('end', () => passes() && deliver(() => to.end()))
     from.on('data', (bytes) => {
       if (!passes()) return
-      to.write(bytes)
+      deliver(() => to.write(bytes))
       if (bytesPerSecond === Number.POSITIVE_INFINITY) return
       from.pause()
       void sleep((1_000 * bytes.length) / bytesPerSecond).then(() => from.resume())
@@ -55,6 +62,9 @@ export async function openWire(port: number, bytesPerSecond = Number.POSITIVE_IN
     },
     mend() {
       cut = []
+    },
+    delay(ms) {
+      delayMs = ms
     },
     forget() {
       for (const socket of sockets) lost.add(socket)

@@ -6,6 +6,7 @@ import { LIMITS } from '@baton/shared/limits'
 import type { LinkCloseReason, LinkedPeer } from '@baton/shared/ports/peer-links'
 import { placeOf } from '@baton/shared/protocol/twins'
 import type { RawData, WebSocket } from 'ws'
+import { RoundTrip } from '../round-trip.ts'
 import { watchSilence } from '../silent-socket.ts'
 import { answers } from './answers.ts'
 import { FAREWELL_MS } from './constants.ts'
@@ -33,6 +34,7 @@ const SEND_OPTIONS = { binary: true, compress: false } as const
 const CLOSE_GOING_AWAY = 1_001
 const CLOSE_ABNORMAL = 1_006
 const STILL_OURS = 'baton-still-ours'
+const HOW_FAR = 'baton-how-far'
 
 export class Link {
   readonly peer: LinkedPeer
@@ -40,6 +42,8 @@ export class Link {
   readonly #webSocket: WebSocket
   readonly #socket: TLSSocket
   readonly #handler: LinkHandler
+  readonly #roundTrip = new RoundTrip()
+  #isTiming = false
   /** Frames withheld until the other side has confirmed this link; null: nothing is withheld. */
   #withheld: Uint8Array[] | null = null
   #withheldBytes = 0
@@ -64,12 +68,13 @@ export class Link {
     webSocket.on('close', (code, said) => this.#end(code === CLOSE_ABNORMAL ? 'lost' : 'closed', said.toString()))
     // A killed process sends only a FIN. Without this, ws would first try to send its queue.
     socket.once('end', () => webSocket.terminate())
-    watchSilence(socket, { silentMs, ping: () => webSocket.ping(), onSilent: () => this.#end('silent') })
+    watchSilence(socket, { silentMs, ping: () => void this.#ping(), onSilent: () => this.#end('silent') })
   }
 
   /** Delivers frames from now on; until then the socket of an outbound link is paused. */
   begin(): void {
     this.#webSocket.resume()
+    void this.#ping()
   }
 
   /** False when the link has ended, or ends now because its queue is full. */
@@ -90,6 +95,10 @@ export class Link {
 
   bufferedBytes(): number {
     return this.#ended ? 0 : this.#webSocket.bufferedAmount + this.#withheldBytes
+  }
+
+  roundTripMs(): number | null {
+    return this.#roundTrip.ms
   }
 
   /** ID9: whether the process at the other end answers within `boundMs`. */
@@ -138,6 +147,18 @@ export class Link {
     })
     this.#webSocket.terminate()
     this.#handler.onClose('stopped', '')
+  }
+
+  /** One ping at a time is timed. On a new link the next follows at once, until the round trip is known. */
+  async #ping(): Promise<void> {
+    if (this.#isTiming) return this.#webSocket.ping()
+    this.#isTiming = true
+    do {
+      const sentAt = performance.now()
+      if (!(await answers(this.#webSocket, HOW_FAR, null))) return
+      this.#roundTrip.answered(performance.now() - sentAt)
+    } while (this.#roundTrip.ms === null)
+    this.#isTiming = false
   }
 
   #write(frame: Uint8Array): void {

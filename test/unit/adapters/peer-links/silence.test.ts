@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
+import { RoundTrip } from '../../../../node-runtime/src/adapters/round-trip.ts'
 import { openWire } from '../../../support/connections/wire.ts'
 import { peerAt, peersOf, startNode, type TestNodeOptions } from './mesh.ts'
 
@@ -7,10 +8,11 @@ const SILENT_MS = 1_200
 const NEVER_MS = 600_000
 
 /** `a` dials `b` over a wire. */
-async function linked(ofA: TestNodeOptions = {}, ofB: TestNodeOptions = {}, bytesPerSecond?: number) {
+async function linked(ofA: TestNodeOptions = {}, ofB: TestNodeOptions = {}, bytesPerSecond?: number, delayMs = 0) {
   const a = await startNode('c1-a', { silentMs: SILENT_MS, instance: 'a', ...ofA })
   const b = await startNode('c1-b', { silentMs: SILENT_MS, instance: 'b', ...ofB })
   const wire = await openWire(b.links.port(), bytesPerSecond)
+  wire.delay(delayMs)
   b.links.setPeers(peersOf([a]))
   a.links.setPeers(peerAt(b.id, wire.address))
   await expect.poll(() => [a.events, b.events]).toEqual([['+c1-b'], ['+c1-a']])
@@ -65,4 +67,25 @@ test('[EL1] a process does not take its own stall for the silence of a peer', as
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1.5 * SILENT_MS)
   await sleep(SILENT_MS)
   expect([a.events, b.events]).toEqual([['+c1-b'], ['+c1-a']])
+})
+
+test('[EL1] both sides of a busy link know its round trip, and follow when it changes', async () => {
+  const { a, b, wire } = await linked({}, {}, undefined, 100)
+  const traffic = setInterval(() => [a.links.send(b.id, Uint8Array.of(1)), b.links.send(a.id, Uint8Array.of(1))], 10)
+  onTestFinished(() => clearInterval(traffic))
+  const roundTrips = () => [a.links.roundTripMs(b.id) ?? Number.NaN, b.links.roundTripMs(a.id) ?? Number.NaN]
+  await expect.poll(() => Math.min(...roundTrips())).toBeGreaterThan(190)
+  wire.delay(0)
+  await expect.poll(() => Math.max(...roundTrips())).toBeLessThan(190)
+  wire.cut('there', 'back')
+  await expect.poll(() => a.links.roundTripMs(b.id)).toBeNull()
+})
+
+test('[EL1] a late answer is not taken for the round trip, but a longer path is', () => {
+  const roundTrip = new RoundTrip()
+  const after = (...answersMs: number[]) => {
+    for (const ms of answersMs) roundTrip.answered(ms)
+    return roundTrip.ms
+  }
+  expect([after(900), after(31, 30), after(900), after(...Array(16).fill(80))]).toEqual([null, 30, 30, 80])
 })

@@ -1,0 +1,18 @@
+/** The round trip of a connection: the fastest of its latest answers. A queue or a busy process only ever adds time, so it is not taken for distance. */
+
+/** With fewer answers than `least`, all may have been late. */
+const ANSWERS = { least: 3, kept: 16 }
+
+export class RoundTrip {
+  readonly #answersMs: number[] = []
+
+  /** Null until there are enough answers. */
+  get ms(): number | null {
+    return this.#answersMs.length < ANSWERS.least ? null : Math.min(...this.#answersMs)
+  }
+
+  /** An answer has come `ms` after its question. */
+  answered(ms: number): void {
+    if (this.#answersMs.push(ms) > ANSWERS.kept) this.#answersMs.shift()
+  }
+}
