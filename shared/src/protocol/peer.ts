@@ -10,8 +10,9 @@ import type { ClusterId, Hash, Height, Jws, LogIndex, NodeId, Token } from '../i
 /**
  * 5: Baton 0.1.0.
  * 6: adds `showLog`, `logShown`, `wantActs`, `acts`, `wantState`, `statePage`, `wantEngineKey` and `engineKey`.
+ * 7: Baton 0.3.0.
  */
-export const PEER_PROTOCOL = { min: 5, max: 6 } as const
+export const PEER_PROTOCOL = { min: 5, max: 7 } as const
 /** The first version with `acts` (RG2). */
 export const ACTS_SINCE = 6
 /** The first version with `wantState` (LE20). */
