@@ -9,10 +9,11 @@ import { LIMITS } from '@baton/shared/limits'
 import type { Health, NodeStatus, QueryAnswer, Search, Submitted } from '../api/node-service.ts'
 import type { AnyAction } from './action.ts'
 import { type BlockPage, type BlockRange, rangePath, type ShownBlock } from './block-range.ts'
+import { CallTime } from './call-time.ts'
 import { type ChainFacts, factsOf, type SignOptions, transactionFor } from './chain-facts.ts'
 import { Choice, type Route } from './choice.ts'
 import { Discovery } from './discovery.ts'
-import { type ClientTls, Endpoint, type EndpointRequest } from './endpoint.ts'
+import { type ClientTls, Endpoint, type EndpointRequest, isCutShort } from './endpoint.ts'
 import { type Hedging, hedged } from './hedge.ts'
 import { type KnownMaster, KnownNetwork } from './known-network.ts'
 import { normalizeUrl } from './node-url.ts'
@@ -122,8 +123,8 @@ export class BatonClient {
   /**
    * Resolves when the transaction is in a decided, held block.
    * @param bytes a signed transaction (`sign.ts`)
-   * @throws BatonError of the node. When the time is over, the error of the last attempt: the outcome is then unknown, and the same bytes
-   * may be submitted again
+   * @throws BatonError of the node. When the time is over, the error of the last attempt that had its whole time: the outcome is then unknown, and
+   * the same bytes may be submitted again
    */
   async submit(bytes: Uint8Array, options?: CallOptions): Promise<Submitted> {
     const request: EndpointRequest = {
@@ -132,7 +133,7 @@ export class BatonClient {
       body: bytes,
       contentType: 'application/cbor',
     }
-    return (await this.#call(request, options)) as Submitted
+    return (await this.#call(request, this.#timeOf(options))) as Submitted
   }
 
   /**
@@ -185,35 +186,33 @@ export class BatonClient {
    */
   async submitBatch(transactions: readonly Uint8Array[], options: CallOptions = {}): Promise<readonly BatchResult[]> {
     const results: BatchResult[] = []
-    const deadline = performance.now() + (options.retryForMs ?? this.#retryForMs)
+    const time = this.#timeOf(options)
     let open = transactions.map((_, index) => index)
     for (let pause = PAUSE_MS.first; open.length > 0; pause = Math.min(pause * 2, PAUSE_MS.most)) {
-      const retryForMs = Math.max(0, deadline - performance.now())
       const batch = open.map((index) => transactions[index]!)
-      const answers = await this.#submitBatchOnce(batch, { ...options, retryForMs }).catch((error: unknown) => {
+      const answers = await this.#submitBatchOnce(batch, time).catch((error: unknown) => {
         // Keep the results that other transactions of the batch already have.
         if (results.length === 0 || !(error instanceof BatonError)) throw error
-        return batch.map(() => ({ ok: false, error }) as const)
+        return open.map((index): BatchResult => (isCutShort(error) ? results[index]! : { ok: false, error }))
       })
       for (const [at, index] of open.entries()) results[index] = answers[at]!
       open = open.filter((index) => {
         const result = results[index]!
         return !result.ok && retryableCode(result.error.code)
       })
-      if (open.length === 0 || performance.now() + pause >= deadline) break
-      await sleep(pause, options.signal)
+      if (open.length === 0 || !(await time.pause(pause))) break
     }
     return results
   }
 
-  async #submitBatchOnce(batch: readonly Uint8Array[], options: CallOptions): Promise<readonly BatchResult[]> {
+  async #submitBatchOnce(batch: readonly Uint8Array[], time: CallTime): Promise<readonly BatchResult[]> {
     const request: EndpointRequest = {
       method: 'POST',
       path: '/v1/transactions/batch',
       body: encodeCanonical(batch),
       contentType: 'application/cbor',
     }
-    return ((await this.#call(request, options)) as { results: readonly unknown[] }).results.map(toBatchResult)
+    return ((await this.#call(request, time)) as { results: readonly unknown[] }).results.map(toBatchResult)
   }
 
   /**
@@ -222,13 +221,13 @@ export class BatonClient {
    */
   async provenTransaction(id: Hash, options?: CallOptions): Promise<ProvenTransaction> {
     const request: EndpointRequest = { method: 'GET', path: `/v1/transactions/${id}` }
-    return this.#verified(request, options, (trust, answer) => verifyProof(trust, id, answer))
+    return this.#verified(request, this.#timeOf(options), (trust, answer) => verifyProof(trust, id, answer))
   }
 
   /** Asks one node after the other, until the answer of one can be verified from genesis. */
   async #verified<Proven>(
     request: EndpointRequest,
-    options: CallOptions | undefined,
+    time: CallTime,
     verify: (trust: Trust, answer: unknown) => Promise<Proven>,
   ): Promise<Proven> {
     const { trust } = this.#known
@@ -237,21 +236,21 @@ export class BatonClient {
         remedy: 'give `genesis` to the client',
       })
     }
-    return this.#call(request, options, (answer) => this.#verify(trust, answer, options, verify))
+    return this.#call(request, time, (answer) => this.#verify(trust, answer, time, verify))
   }
 
   async #verify<Proven>(
     trust: Trust,
     answer: unknown,
-    options: CallOptions | undefined,
+    time: CallTime,
     verify: (trust: Trust, answer: unknown) => Promise<Proven>,
   ): Promise<Proven> {
     try {
       return await verify(trust, answer)
     } catch (error) {
       // Keys may have been replaced since genesis by notices that this client does not know yet (ID1).
-      const { notices } = saidByNode(await this.#get('/v1/masters', options))
-      if (!(await this.#known.learnNotices(notices))) throw error
+      const said = await this.#call({ method: 'GET', path: '/v1/masters' }, time.forOneAttempt()).catch(() => null)
+      if (said === null || !(await this.#known.learnNotices(saidByNode(said).notices))) throw error
       return verify(trust, answer)
     }
   }
@@ -276,7 +275,8 @@ export class BatonClient {
     const { trust } = this.#known
     try {
       const answer = await endpoint.request({ method: 'GET', path: `/v1/transactions/${id}`, signal })
-      if (trust !== null) await this.#verify(trust, answer, options, (by, said) => verifyProof(by, id, said))
+      if (trust !== null)
+        await this.#verify(trust, answer, this.#timeOf(options), (by, said) => verifyProof(by, id, said))
       return 'decided'
     } catch (error) {
       signal?.throwIfAborted()
@@ -310,7 +310,9 @@ export class BatonClient {
   /** A block, verified from genesis. @throws BatonError as `provenTransaction` */
   provenBlock(height: number, options?: CallOptions): Promise<ProvenBlock> {
     const request: EndpointRequest = { method: 'GET', path: `/v1/blocks/${height}` }
-    return this.#verified(request, options, (trust, answer) => verifyBlock(trust, height as Height, answer))
+    return this.#verified(request, this.#timeOf(options), (trust, answer) =>
+      verifyBlock(trust, height as Height, answer),
+    )
   }
 
   /**
@@ -320,7 +322,9 @@ export class BatonClient {
    */
   provenBlocks({ from, to }: BlockRange, options?: CallOptions): Promise<BlockPage<ProvenBlock>> {
     const request: EndpointRequest = { method: 'GET', path: rangePath({ from, to }) }
-    return this.#verified(request, options, (trust, answer) => verifyBlocks(trust, from as Height, answer))
+    return this.#verified(request, this.#timeOf(options), (trust, answer) =>
+      verifyBlocks(trust, from as Height, answer),
+    )
   }
 
   /** The same as one node says. Nothing is verified. */
@@ -339,7 +343,7 @@ export class BatonClient {
     while (next !== null && versions.length < LIMITS.historyVersions) {
       const id: Hash = next
       const request: EndpointRequest = { method: 'GET', path: `/v1/transactions/${id}` }
-      const version = await this.#verified(request, options, async (trust, answer) =>
+      const version = await this.#verified(request, this.#timeOf(options), async (trust, answer) =>
         provenVersion(key, await verifyProof(trust, id, answer), (made) => this.provenTransaction(made, options)),
       )
       versions.push(version)
@@ -360,7 +364,7 @@ export class BatonClient {
 
   /** The answer of one node, which names the height of its state. */
   async query(path: string, options?: CallOptions): Promise<QueryAnswer> {
-    return (await this.#get(`/v1/query?path=${encodeURIComponent(path)}`, options)) as QueryAnswer
+    return (await this.#get(queryPath(path), options)) as QueryAnswer
   }
 
   /**
@@ -369,26 +373,24 @@ export class BatonClient {
    * @throws BatonError BAD_REQUEST without `genesis`; NOT_FOUND when there is no next block in time; PROOF_INVALID
    */
   async provenQuery(path: string, options: CallOptions = {}): Promise<ProvenAnswer> {
-    const deadline = performance.now() + (options.retryForMs ?? this.#retryForMs)
-    const answer = await this.query(path, options)
+    const time = this.#timeOf(options)
+    const answer = (await this.#call({ method: 'GET', path: queryPath(path) }, time)) as QueryAnswer
     // Before the wait: an answer without a proof never gets one.
     provableAnswer(answer)
     for (;;) {
-      const retryForMs = Math.max(0, deadline - performance.now())
       try {
-        const { header } = await this.#provenHeader((answer.height + 1) as Height, { ...options, retryForMs })
+        const { header } = await this.#provenHeader((answer.height + 1) as Height, time)
         return provenAnswer(answer, header.result)
       } catch (error) {
         const isEarly = error instanceof BatonError && error.code === 'NOT_FOUND'
-        if (!isEarly || performance.now() + PAUSE_MS.most >= deadline) throw error
-        await sleep(PAUSE_MS.most, options.signal)
+        if (!isEarly || !(await time.pause(PAUSE_MS.most))) throw error
       }
     }
   }
 
-  #provenHeader(height: Height, options: CallOptions): Promise<OpenedHeader> {
+  #provenHeader(height: Height, time: CallTime): Promise<OpenedHeader> {
     const request: EndpointRequest = { method: 'GET', path: `/v1/blocks/${height}/header` }
-    return this.#verified(request, options, async (trust, answer) => {
+    return this.#verified(request, time, async (trust, answer) => {
       const opened = await openHeader(trust, readHeader(answer))
       if (opened.header.height !== height) throw notProven(`it has the header of height ${opened.header.height}`)
       return opened
@@ -406,7 +408,7 @@ export class BatonClient {
   }
 
   async health(options?: CallOptions): Promise<Health> {
-    return (await this.#call({ method: 'GET', path: '/health', alsoGood: [503] }, options)) as Health
+    return (await this.#call({ method: 'GET', path: '/health', alsoGood: [503] }, this.#timeOf(options))) as Health
   }
 
   async close(): Promise<void> {
@@ -416,32 +418,35 @@ export class BatonClient {
   }
 
   #get(path: string, options?: CallOptions): Promise<unknown> {
-    return this.#call({ method: 'GET', path }, options)
+    return this.#call({ method: 'GET', path }, this.#timeOf(options))
+  }
+
+  #timeOf({ retryForMs = this.#retryForMs, signal }: CallOptions = {}): CallTime {
+    return new CallTime(retryForMs, this.#attemptMs, signal)
   }
 
   /** @param read converts the answer. An error that it throws counts as a failure of the node */
   async #call<Read = unknown>(
     request: EndpointRequest,
-    { retryForMs = this.#retryForMs, signal }: CallOptions = {},
+    time: CallTime,
     read: (answer: unknown) => Promise<Read> = async (answer) => answer as Read,
   ): Promise<Read> {
-    const began = performance.now()
-    const deadline = began + Math.max(retryForMs, this.#attemptMs)
+    const { signal } = time
     let mayRetry = true
     const hedging: Hedging<Read> = {
       ask: async (endpoint, watch) =>
-        read(await endpoint.request({ ...request, ...watch, withinMs: deadline - performance.now(), signal })),
+        read(await endpoint.request({ ...request, ...watch, withinMs: time.leftMs, signal })),
       another: () => {
         this.#discovery?.doubt()
         return this.#choice.notAvoided()
       },
       failed: (endpoint, error) => {
-        mayRetry = signal?.aborted !== true && this.#noteFailure(endpoint, error)
+        mayRetry = signal?.aborted !== true && (!time.failed(error) || this.#noteFailure(endpoint, error))
         return mayRetry
       },
     }
     let pause = PAUSE_MS.first
-    for (let attempt = 1; ; attempt++) {
+    for (let attempts = 1; ; attempts++) {
       signal?.throwIfAborted()
       const searched = this.#discovery?.refresh()
       // Wait for the search only if no master is known; otherwise it runs in parallel.
@@ -454,13 +459,13 @@ export class BatonClient {
         signal?.throwIfAborted()
         if (!mayRetry) throw error
         this.#discovery?.doubt()
-        const now = performance.now()
-        if (now + pause >= began + retryForMs) throw afterAttempts(error as BatonError, attempt, now - began)
-        // Every node has failed once. Pause longer each time, with jitter so that clients do not retry together.
-        if (attempt % this.#choice.count === 0) {
-          await sleep(pause * (0.5 + Math.random()), signal)
-          pause = Math.min(pause * 2, PAUSE_MS.most)
+        time.failed(error)
+        // When every node has failed once, pause: longer each time, and with jitter so that clients do not retry together.
+        const pauses = attempts % this.#choice.count === 0
+        if (!(await time.pause(pauses ? pause * (0.5 + Math.random()) : 0))) {
+          throw withDetails(time.failure as BatonError, { attempts, triedMs: Math.round(time.usedMs) })
         }
+        if (pauses) pause = Math.min(pause * 2, PAUSE_MS.most)
       }
     }
   }
@@ -475,6 +480,10 @@ export class BatonClient {
   }
 }
 
+function queryPath(path: string): string {
+  return `/v1/query?path=${encodeURIComponent(path)}`
+}
+
 function isUnauthenticated(error: unknown): boolean {
   return error instanceof BatonError && error.code === 'UNAUTHENTICATED'
 }
@@ -485,28 +494,11 @@ function nobodyKnown(): BatonError {
   })
 }
 
-/** The error of the last attempt, with the number of attempts and their total time. */
-function afterAttempts(error: BatonError, attempts: number, ms: number): BatonError {
-  return withDetails(error, { attempts, triedMs: Math.round(ms) })
-}
-
 function withDetails({ code, message, remedy, details, cause }: BatonError, more: object): BatonError {
   return new BatonError(code, message, {
     ...(remedy === undefined ? {} : { remedy }),
     details: { ...details, ...more },
     cause,
-  })
-}
-
-function sleep(ms: number, signal?: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const done = () => {
-      clearTimeout(timer)
-      signal?.removeEventListener('abort', done)
-      resolve()
-    }
-    const timer = setTimeout(done, ms)
-    signal?.addEventListener('abort', done)
   })
 }
 

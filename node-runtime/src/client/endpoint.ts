@@ -33,7 +33,7 @@ export interface EndpointRequest {
   readonly contentType?: string
   /** HTTP statuses that count as success, besides 200. */
   readonly alsoGood?: readonly number[]
-  /** A time limit shorter than `attemptMs`. */
+  /** The time that the caller has left, also for the wait for a connection. */
   readonly withinMs?: number
   readonly signal?: AbortSignal | undefined
   /** Called again and again while the request waits and the node is silent. Without it, the node is not watched. */
@@ -43,6 +43,8 @@ export interface EndpointRequest {
 }
 
 const CONNECT_MS = 2_000
+/** Node runs a longer timer at once. */
+const TIMER_MAX_MS = 2 ** 31
 /** A node of any version answers it from its main thread, and without a token. */
 const PROBE_PATH = '/master'
 /** After a failure an endpoint is asked last for this long. The time doubles while it does not answer at all. */
@@ -108,17 +110,38 @@ export class Endpoint {
    * @throws BatonError with the code of the node; UNREACHABLE without an answer, or for an answer without a code
    */
   async request(request: EndpointRequest): Promise<unknown> {
-    const signal = this.#signalOf(request)
+    const { withinMs = Number.POSITIVE_INFINITY, signal } = request
+    const endsAt = performance.now() + withinMs
     const unwatch = request.onSilent === undefined ? null : this.#silence.watch(request.onSilent)
-    if (this.#freeConnections > 0) this.#freeConnections -= 1
-    else await new Promise<void>((resolve) => this.#queue.add(resolve))
     try {
-      if (request.isWanted?.() === false) throw this.#unreachable('another node has answered')
-      return await this.#send(request, signal)
+      if (this.#freeConnections > 0) this.#freeConnections -= 1
+      else await this.#awaitConnection(withinMs, signal)
+      try {
+        if (request.isWanted?.() === false) throw this.#unreachable('another node has answered')
+        return await this.#send(request, this.#signalOf(endsAt - performance.now(), signal))
+      } finally {
+        this.#passConnectionOn()
+      }
     } finally {
       unwatch?.()
-      this.#passConnectionOn()
     }
+  }
+
+  #awaitConnection(withinMs: number, signal: AbortSignal | undefined): Promise<void> {
+    const { promise, resolve, reject } = Promise.withResolvers<void>()
+    const leave = (cause: unknown) => {
+      this.#queue.delete(resolve)
+      reject(this.#unreachable(reasonOf(cause), cause))
+    }
+    const onAbort = () => leave(signal?.reason)
+    const timer = withinMs < TIMER_MAX_MS ? setTimeout(() => leave(timeIsOver()), withinMs) : undefined
+    this.#queue.add(resolve)
+    if (signal?.aborted === true) onAbort()
+    else signal?.addEventListener('abort', onAbort)
+    return promise.finally(() => {
+      clearTimeout(timer)
+      signal?.removeEventListener('abort', onAbort)
+    })
   }
 
   #passConnectionOn(): void {
@@ -172,11 +195,8 @@ export class Endpoint {
   }
 
   /** Null when `attemptMs` applies: the time limits of the pool are accurate to about a second, and cost nothing. */
-  #signalOf({ withinMs, signal }: EndpointRequest): AbortSignal | null {
-    const limited =
-      withinMs !== undefined && withinMs < this.#attemptMs
-        ? AbortSignal.timeout(Math.ceil(Math.max(0, withinMs)))
-        : null
+  #signalOf(withinMs: number, signal: AbortSignal | undefined): AbortSignal | null {
+    const limited = withinMs < this.#attemptMs ? AbortSignal.timeout(Math.ceil(Math.max(0, withinMs))) : null
     if (limited === null || signal === undefined) return limited ?? signal ?? null
     return AbortSignal.any([limited, signal])
   }
@@ -207,6 +227,16 @@ export class Endpoint {
       cause,
     })
   }
+}
+
+/** Whether a request has failed because `withinMs` was over. */
+export function isCutShort(error: unknown): boolean {
+  return error instanceof BatonError && error.cause instanceof DOMException && error.cause.name === 'TimeoutError'
+}
+
+/** What `AbortSignal.timeout` gives as its reason. */
+function timeIsOver(): DOMException {
+  return new DOMException('the time is over', 'TimeoutError')
 }
 
 function throughProxy({ secure, host, port, authorization }: ForwardProxy, options: Agent.Options): ProxyAgent {

@@ -3,7 +3,7 @@
  * control plane.
  */
 import { generateKeyPair } from '@baton/shared/crypto/keys'
-import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { BatonClient, type BatonClientOptions } from '../../../node-runtime/src/client/baton-client.ts'
 import { signPut } from '../../../node-runtime/src/client/sign.ts'
 import { checkDeployed } from '../../../node-runtime/src/control-plane/check-deployed.ts'
@@ -64,11 +64,13 @@ describe('the client', () => {
   let network: E2eNetwork
   const clients: BatonClient[] = []
 
-  beforeAll(async () => {
+  beforeEach(async () => {
     network = await E2eNetwork.start({ clusters: [2, 2], preset: 'metro' })
   })
-  afterAll(() => network?.stop())
-  afterEach(() => Promise.all(clients.splice(0).map((client) => client.close())))
+  afterEach(async () => {
+    await Promise.all(clients.splice(0).map((client) => client.close()))
+    await network?.stop()
+  })
 
   function client(options: Partial<BatonClientOptions>): BatonClient {
     const { genesis } = network.files
@@ -127,8 +129,6 @@ describe('the client', () => {
     // The proof needs the next block, which an idle chain decides after ten seconds.
     const query = misled.provenQuery('record/early', { retryForMs: 15_000 })
     await expect(query).rejects.toMatchObject({ code: 'PROOF_INVALID' })
-    network.start(name)
-    await network.whole()
   })
 
   test('[NW2, API10] a client that knows only the control plane finds all nodes; without the control plane, any one node is enough', async () => {

@@ -1,0 +1,68 @@
+/** The time of one call of the client, which all its requests, attempts and pauses share (API9). */
+import { isCutShort } from './endpoint.ts'
+
+/** No attempt begins with less time than this. */
+const ATTEMPT_MIN_MS = 20
+
+export class CallTime {
+  readonly signal: AbortSignal | undefined
+  readonly #began = performance.now()
+  readonly #retryForMs: number
+  readonly #limitMs: number
+  #failure: unknown = null
+
+  /** @param attemptMs the first attempt has this time, also if `retryForMs` is less */
+  constructor(retryForMs: number, attemptMs: number, signal: AbortSignal | undefined) {
+    this.signal = signal
+    this.#retryForMs = retryForMs
+    this.#limitMs = Math.max(retryForMs, attemptMs)
+  }
+
+  get usedMs(): number {
+    return performance.now() - this.#began
+  }
+
+  get leftMs(): number {
+    return this.#limitMs - this.usedMs
+  }
+
+  /** Why the call has not succeeded so far. */
+  get failure(): unknown {
+    return this.#failure
+  }
+
+  /**
+   * Notes the error of an attempt. An attempt that the end of the call cut short says nothing about its node, so an earlier error stays.
+   * @returns false in that case
+   */
+  failed(error: unknown): boolean {
+    if (this.#failure !== null && isCutShort(error)) return false
+    this.#failure = error
+    return true
+  }
+
+  /** For a request beside the call, whose failure is not that of the call. */
+  forOneAttempt(): CallTime {
+    return new CallTime(0, this.leftMs, this.signal)
+  }
+
+  /** Waits before another attempt. False at once if no time would be left for it. @throws the reason of the signal */
+  async pause(ms: number): Promise<boolean> {
+    if (this.usedMs + ms + ATTEMPT_MIN_MS > this.#retryForMs) return false
+    if (ms > 0) await sleep(ms, this.signal)
+    this.signal?.throwIfAborted()
+    return true
+  }
+}
+
+function sleep(ms: number, signal?: AbortSignal): Promise<void> {
+  return new Promise((resolve) => {
+    const done = () => {
+      clearTimeout(timer)
+      signal?.removeEventListener('abort', done)
+      resolve()
+    }
+    const timer = setTimeout(done, ms)
+    signal?.addEventListener('abort', done)
+  })
+}
