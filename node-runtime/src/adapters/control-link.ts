@@ -1,5 +1,5 @@
 /** The link to the authority: one session at a time, and HTTP while there is none. Implements the port in `shared/src/ports/control-link.ts`. */
-import type { Instant, Jws, UnixMs } from '@baton/shared/ids'
+import type { Jws, UnixMs } from '@baton/shared/ids'
 import type { Clock } from '@baton/shared/ports/clock'
 import type {
   ControlLink,
@@ -9,12 +9,13 @@ import type {
   ControlRequest,
 } from '@baton/shared/ports/control-link'
 import { Awaited } from './control-link/awaited.ts'
-import { RECONNECT_MS, REQUEST_MS, SILENT_MS } from './control-link/constants.ts'
+import { RECONNECT_MS, REQUEST_MS, SESSION_UNANSWERED_MS } from './control-link/constants.ts'
 import { refusal, unreachable } from './control-link/http-answer.ts'
 import { postSigned, type SignedRequest } from './control-link/http-fallback.ts'
 import { HttpMasters } from './control-link/http-masters.ts'
 import { Session, type SessionFrame, type SessionIdentity, type Welcome } from './control-link/session.ts'
 import { Silence } from './control-link/silence.ts'
+import { RoundTrip } from './round-trip.ts'
 
 export interface ControlLinkOptions {
   /** `http://` or `https://` address of the control plane, without a slash at its end. */
@@ -35,7 +36,6 @@ export function controlLink(options: ControlLinkOptions): ControlLink {
 class WebSocketControlLink implements ControlLink {
   readonly #options: ControlLinkOptions
   readonly #clusterUrl: string
-  readonly #silentAfterMs: number
   readonly #awaited: Awaited
   readonly #masters: HttpMasters
   readonly #silence: Silence
@@ -45,35 +45,35 @@ class WebSocketControlLink implements ControlLink {
   #stopped = true
   #request = 0
   #pauseMs = 0
-  #heardAt: Instant
+  /** Of the reports in this session. */
+  #roundTrip = new RoundTrip()
   #reconnect: NodeJS.Timeout | undefined
-  #watch: NodeJS.Timeout | undefined
 
   constructor(options: ControlLinkOptions) {
     const { network, cluster } = options.identity.proof
     this.#options = options
     this.#clusterUrl = `${options.authorityUrl}/v1/networks/${network}/clusters/${cluster}`
     this.#masters = new HttpMasters(`${options.authorityUrl}/v1/networks/${network}/masters`)
-    this.#silentAfterMs = options.silentAfterMs ?? SILENT_MS
     this.#awaited = new Awaited(options.clock)
     this.#silence = new Silence(options.clock)
-    this.#heardAt = options.clock.now()
   }
 
   get connected(): boolean {
     return this.#up
   }
 
+  get roundTripMs(): number | null {
+    return this.#up ? this.#roundTrip.ms : null
+  }
+
   start(): void {
     if (!this.#stopped) return
     this.#stopped = false
-    this.#watch = setInterval(() => this.#watchSilence(), this.#silentAfterMs / 4)
     this.#connect()
   }
 
   async stop(): Promise<void> {
     this.#stopped = true
-    clearInterval(this.#watch)
     clearTimeout(this.#reconnect)
     const session = this.#session
     this.#session = null
@@ -128,17 +128,13 @@ class WebSocketControlLink implements ControlLink {
   }
 
   #connect(): void {
-    const { clock, handler, identity } = this.#options
+    const { handler, identity } = this.#options
     let refused = false
-    this.#heardAt = clock.now()
     this.#session = new Session(`${this.#clusterUrl.replace(/^http/, 'ws')}/session`, identity, {
       onChallenge: (challenge) => handler.onChallenge(challenge),
       onWelcome: (...welcomed) => this.#welcomed(...welcomed),
       onFrame: (frame) => this.#take(frame),
       onTime: (theirs) => this.#options.onTime?.(theirs),
-      onHeard: () => {
-        this.#heardAt = clock.now()
-      },
       onRefused: (code, why) => {
         refused = true
         handler.onRefused(code, why)
@@ -152,6 +148,9 @@ class WebSocketControlLink implements ControlLink {
     this.#toldDown = false
     this.#pauseMs = 0
     this.#silence.ends()
+    this.#roundTrip = new RoundTrip()
+    const { silentAfterMs = SESSION_UNANSWERED_MS } = this.#options
+    this.#session?.endWhenSilent(silentAfterMs, () => this.#awaited.oldestReport())
     this.#options.handler.onUp({ state, masters, graceMs, protocol })
   }
 
@@ -187,7 +186,9 @@ class WebSocketControlLink implements ControlLink {
       case 'heard': {
         const { report, version } = frame
         const sentAt = this.#awaited.heard(report)
-        if (sentAt !== null) handler.onHeard({ report, version, sentAt })
+        if (sentAt === null) break
+        this.#roundTrip.answered(this.#options.clock.now() - sentAt)
+        handler.onHeard({ report, version, sentAt })
         break
       }
       case 'reply':
@@ -204,17 +205,6 @@ class WebSocketControlLink implements ControlLink {
         handler.onTwin?.(frame.place)
         break
     }
-  }
-
-  /**
-   * The platform's edge answers pings, so a pong proves only that the path works. `heard` proves that the authority answers. The session needs both.
-   */
-  #watchSilence(): void {
-    if (!this.#up) return
-    const silentMs = this.#options.clock.now() - this.#heardAt
-    if (silentMs > this.#silentAfterMs || this.#awaited.unheardFor() > this.#silentAfterMs) {
-      this.#session?.end(`silent for ${this.#silentAfterMs} ms`)
-    } else if (silentMs > this.#silentAfterMs / 2) this.#session?.ping()
   }
 }
 

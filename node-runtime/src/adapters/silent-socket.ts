@@ -3,8 +3,13 @@ import type { Socket } from 'node:net'
 
 export interface SilenceOptions {
   readonly silentMs: number
-  /** Sends something that the other side must answer. Without it, the other side must send by itself. */
-  readonly ping?: () => void
+  /**
+   * Called at regular times, to send something that the other side must answer. Without it, the other side must send by itself.
+   * @param isQuiet there was no sign of life since the last call
+   */
+  readonly ping?: (isQuiet: boolean) => void
+  /** What the other side must answer next, if anything. While it stays the same, other bytes are no sign of life. */
+  readonly awaited?: () => string | null
   /** Called at most once. */
   readonly onSilent: () => void
 }
@@ -14,20 +19,22 @@ const LOOKS = 6
 const LOOKS_PER_PING = 2
 
 /**
- * Watches the socket until it closes. Every byte that arrives counts, so a long frame on a narrow link is no silence. Pings leave also while bytes
- * arrive: the pings of the sender of such a frame wait behind the frame, so the sender would hear nothing.
+ * Watches the socket until it closes. Every byte that arrives counts, so a long frame on a narrow link is no silence. The receiver of such a frame
+ * must ping although it is not quiet: the pings of the sender of such a frame wait behind the frame, so the sender would hear nothing.
  */
-export function watchSilence(socket: Socket, { silentMs, ping, onSilent }: SilenceOptions): void {
-  let { bytesRead } = socket
+export function watchSilence(socket: Socket, { silentMs, ping, awaited, onSilent }: SilenceOptions): void {
+  const signOfLife = () => awaited?.() ?? socket.bytesRead
+  let lastSign = signOfLife()
   let looks = 0
-  let withoutReading = 0
+  let quietLooks = 0
   const timer = setInterval(() => {
-    withoutReading = socket.bytesRead === bytesRead ? withoutReading + 1 : 0
-    bytesRead = socket.bytesRead
+    const sign = signOfLife()
+    quietLooks = sign === lastSign ? quietLooks + 1 : 0
+    lastSign = sign
     if (socket.destroyed) clearInterval(timer)
-    else if (withoutReading >= LOOKS) {
+    else if (quietLooks >= LOOKS) {
       clearInterval(timer)
       onSilent()
-    } else if (++looks % LOOKS_PER_PING === 0) ping?.()
+    } else if (++looks % LOOKS_PER_PING === 0) ping?.(quietLooks >= LOOKS_PER_PING)
   }, silentMs / LOOKS).unref()
 }

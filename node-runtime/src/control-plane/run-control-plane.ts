@@ -101,7 +101,7 @@ async function openTo(options: ControlPlaneOptions, log: Log, { lock, workerd }:
 
 /** @throws BatonError with the code and remedy of the Worker, for example when the key is not that of genesis */
 async function health(port: number): Promise<{ readonly network: string; readonly genesis: string }> {
-  const answer = await fetch(`http://127.0.0.1:${port}/healthz`)
+  const answer = await fetch(`http://127.0.0.1:${port}/healthz`, { signal: AbortSignal.timeout(START_MS_MAX) })
   const body = (await answer.json()) as Record<string, string>
   if (answer.ok) return body as never
   const code = isErrorCode(body.error) ? body.error : 'INTERNAL'

@@ -65,6 +65,8 @@ export interface ControlLink {
   stop(): Promise<void>
   /** True between `onUp` and `onDown`. */
   readonly connected: boolean
+  /** From a report to its answer, without the time in queues. Null without a session, and until its first reports are answered. */
+  readonly roundTripMs: number | null
   /** False when there is no session: the notice is dropped. */
   send(notice: ControlNotice): boolean
   /** Never rejects. Ends within the timeout, measured from the sending. Never sent twice. */

@@ -49,10 +49,10 @@ export class Awaited {
     return sentAt
   }
 
-  /** How long the oldest report has waited for an answer, in ms; 0 when none is waiting. */
-  unheardFor(): number {
-    const oldest = this.#reports.values().next().value
-    return oldest === undefined ? 0 : this.#clock.now() - oldest
+  /** Names the oldest report that waits for an answer; null when none does. */
+  oldestReport(): string | null {
+    const [oldest] = this.#reports.keys()
+    return oldest === undefined ? null : `report ${oldest}`
   }
 
   /** The session has ended, so no answer will come. */

@@ -6,7 +6,7 @@ export const HANDSHAKE_MS = 5_000
 /** From sending a request to its answer, in a session or over HTTP. */
 export const REQUEST_MS = 2_000
 /** Default: a session that answers nothing for this long is dropped. */
-export const SILENT_MS = 3_000
+export const SESSION_UNANSWERED_MS = 3_000
 /** Pauses between sessions. They double between these limits, each ± half, because a deploy drops the sessions of all nodes at once. */
 export const RECONNECT_MS = { first: 50, max: 2_000 } as const
 /** Pauses between unanswered requests over HTTP. They double between these limits, each ± half. */

@@ -1,5 +1,7 @@
 /** One session with the authority: connect → challenge → hello with proof → welcome, then frames until it ends. */
 import type { IncomingMessage } from 'node:http'
+import type { Socket } from 'node:net'
+import { assert } from '@baton/shared/assert'
 import type { SessionProof } from '@baton/shared/crypto/statement-types'
 import { signStatement } from '@baton/shared/crypto/statements'
 import type { Jws, UnixMs } from '@baton/shared/ids'
@@ -10,6 +12,7 @@ import { agreedVersion, disagreement, type ProtocolRange } from '@baton/shared/p
 import { WebSocket } from 'ws'
 import { tunnelAgent } from '../../http/forward-proxy/tunnel-agent.ts'
 import { jsonOf } from '../../http/http-exchange.ts'
+import { watchSilence } from '../silent-socket.ts'
 import { FAREWELL_MS, HANDSHAKE_MS, QUEUE_BYTES } from './constants.ts'
 import { refusalIn } from './http-answer.ts'
 
@@ -33,8 +36,6 @@ export interface SessionHandler {
   onFrame(frame: SessionFrame): void
   /** The control plane's time, to the second, from its answer to the upgrade. At that point nothing is authenticated. */
   onTime(theirs: UnixMs): void
-  /** Any sign of life, also a pong. */
-  onHeard(): void
   onRefused(code: string, why: string): void
   /** Called once, as the last call. */
   onEnd(why: string): void
@@ -45,6 +46,7 @@ export class Session {
   readonly #handler: SessionHandler
   readonly #webSocket: WebSocket
   readonly #deadline: NodeJS.Timeout
+  #socket: Socket | null = null
   #challenge: string | null = null
   #protocol = 0
   #welcomed = false
@@ -62,8 +64,8 @@ export class Session {
       followRedirects: false,
     })
     this.#webSocket.on('message', (data, isBinary) => this.#receive(isBinary ? null : String(data)))
-    this.#webSocket.on('pong', () => this.#ended || handler.onHeard())
-    this.#webSocket.on('upgrade', ({ headers }) => {
+    this.#webSocket.on('upgrade', ({ headers, socket }) => {
+      this.#socket = socket
       const theirs = Date.parse(headers.date ?? '')
       if (!Number.isNaN(theirs)) handler.onTime(theirs as UnixMs)
     })
@@ -82,8 +84,15 @@ export class Session {
     return true
   }
 
-  ping(): void {
-    if (!this.#ended && this.#webSocket.readyState === WebSocket.OPEN) this.#webSocket.ping()
+  /**
+   * Ends the session when it is silent. The platform's edge answers pings, so a pong proves only that the path works. The answer to a report proves
+   * that the authority works. The session needs both.
+   * @param awaited the oldest report without an answer
+   */
+  endWhenSilent(silentMs: number, awaited: () => string | null): void {
+    assert(this.#socket !== null, 'the session is not open')
+    const ping = (isQuiet: boolean) => isQuiet && this.#webSocket.ping()
+    watchSilence(this.#socket, { silentMs, ping, awaited, onSilent: () => this.end(`silent for ${silentMs} ms`) })
   }
 
   /** Drops the session without waiting for the other side. */
@@ -114,7 +123,6 @@ export class Session {
       this.end(`malformed frame: ${frame === null ? 'binary' : frame.why}`)
       return
     }
-    this.#handler.onHeard()
     this.#take(frame.value)
   }
 

@@ -212,6 +212,19 @@ describe('the link to the authority', () => {
     expect(events[3]).toEqual(['down', 'silent for 200 ms'])
   })
 
+  test('a process does not take its own stall for the silence of the control plane, nor for its distance', async () => {
+    const { link, events } = startLink(await startAuthority(), 600)
+    await untilTrue('up', () => link.connected)
+    for (const number of [1, 2, 3]) {
+      expect(link.roundTripMs).toBeNull()
+      link.send(report(number))
+      if (number === 3) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 900)
+      await untilTrue('heard', () => events.length > number)
+    }
+    expect(events.map(([what]) => what)).toEqual(['up', 'heard', 'heard', 'heard'])
+    expect(link.roundTripMs).toBeLessThan(900)
+  })
+
   test('an invalid frame ends the session, but not the process', async () => {
     const authority = await startAuthority()
     const { link, events } = startLink(authority)

@@ -21,7 +21,6 @@ async function toldTimes(header: string | null): Promise<number[]> {
       onTime: (theirs) => void times.push(theirs),
       onWelcome() {},
       onFrame() {},
-      onHeard() {},
       onRefused() {},
       onEnd: () => resolve(),
     }

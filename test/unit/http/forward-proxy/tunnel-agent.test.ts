@@ -89,7 +89,7 @@ test('[WAY1] a session with the control plane goes through the proxy', async () 
     proof: { network: NETWORK, cluster: C1, node: C1A, ...said },
   }
   const why = await new Promise<string>((resolve) => {
-    const handler: Partial<SessionHandler> = { onTime() {}, onHeard() {}, onEnd: resolve }
+    const handler: Partial<SessionHandler> = { onTime() {}, onEnd: resolve }
     new Session(url, identity, handler as SessionHandler)
   })
   expect(why).toBe('closed by the authority (4000 reached)')

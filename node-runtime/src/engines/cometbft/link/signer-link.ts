@@ -3,6 +3,7 @@
  * closed. A node sends one request at a time and waits for the answer.
  */
 import { createConnection, type Socket } from 'node:net'
+import { watchSilence } from '../../../adapters/silent-socket.ts'
 import type { Address } from '../../../config/types.ts'
 import { Channel, ChannelClosed } from './channel.ts'
 import { secretConnection } from './secret-connection.ts'
@@ -11,7 +12,7 @@ const RETRY_MS = 50
 /** CometBFT ends when no signer has come within 3 s of its start. */
 const CONNECT_MS = 1_000
 /** An idle node pings every 3.3 s. A host that is lost closes no connection. */
-const SILENT_MS = 10_000
+const NODE_SILENT_MS = 10_000
 
 export interface SignerLinkPorts {
   readonly address: { readonly path: string } | Address
@@ -77,8 +78,8 @@ export class SignerLink {
 }
 
 function overTcp(socket: Socket): Promise<Channel> {
-  socket.setNoDelay().setTimeout(CONNECT_MS)
-  socket.once('connect', () => socket.setTimeout(SILENT_MS))
-  socket.once('timeout', () => socket.destroy(new Error('the other side is silent')))
+  const onSilent = () => void socket.destroy(new Error('the other side is silent'))
+  socket.setNoDelay().setTimeout(CONNECT_MS, onSilent)
+  socket.once('connect', () => watchSilence(socket.setTimeout(0), { silentMs: NODE_SILENT_MS, onSilent }))
   return secretConnection(Channel.of(socket))
 }
