@@ -2,9 +2,9 @@
 import { compareTokens, formatToken, type LogIndex, type Ms, type NodeId, sameToken } from '../../ids.ts'
 import { LIMITS } from '../../limits.ts'
 import type { LogBase } from '../../ports/node-store.ts'
-import { stepOf, unchanged } from '../step.ts'
+import { reject, stepOf, unchanged } from '../step.ts'
 import { compactTo, isHere, positionAt } from './log.ts'
-import type { GuardContext, GuardSend, GuardStep } from './machine-types.ts'
+import type { GuardContext, GuardSend, GuardStep, MutableGuardStep } from './machine-types.ts'
 import { mergeEntries } from './merge.ts'
 import type { GuardState } from './state.ts'
 import type { Append, Attach, Behind, ShowLog } from './types.ts'
@@ -13,10 +13,10 @@ import type { Append, Attach, Behind, ShowLog } from './types.ts'
  * Attaches to the master, and repeats this until the master answers: the message may have arrived before the master led, or been lost with
  * a link.
  */
-export function seekMaster(state: GuardState, context: GuardContext, tail = state.spans): GuardStep {
+export function seekMaster(state: GuardState, context: GuardContext, tail = state.spans): MutableGuardStep {
   const { role, policy } = state
   if (role.kind !== 'following' || role.attached || role.master === null || role.master === policy.self) {
-    return unchanged(state)
+    return stepOf(state)
   }
   const attach: Attach = {
     t: 'attach',
@@ -30,8 +30,8 @@ export function seekMaster(state: GuardState, context: GuardContext, tail = stat
 }
 
 /** Attaches again, because this log does not fit the master's entries, or has changed. */
-function attachAnew(state: GuardState, context: GuardContext, tail = state.spans): GuardStep {
-  if (state.role.kind !== 'following') return unchanged(state)
+function attachAnew(state: GuardState, context: GuardContext, tail = state.spans): MutableGuardStep {
+  if (state.role.kind !== 'following') return stepOf(state)
   return seekMaster({ ...state, role: { ...state.role, attached: false } }, context, tail)
 }
 
@@ -58,13 +58,10 @@ export function receiveAppend(state: GuardState, from: NodeId, message: Append, 
     // GU3: across a recovering grant the logs may differ below this log's base. Then this node shows only its base, and continues from the
     // master's.
     const parted = state.role.across && message.after.index < state.base.index
-    return {
-      ...attachAnew(state, context, parted ? [] : state.spans),
-      rejected: {
-        code: 'PEER_UNEXPECTED',
-        why: `entries after ${message.after.index} do not continue a log that ends at ${state.last.index}`,
-      },
-    }
+    const step = attachAnew(state, context, parted ? [] : state.spans)
+    const why = `entries after ${message.after.index} do not continue a log that ends at ${state.last.index}`
+    reject(step, { code: 'PEER_UNEXPECTED', why })
+    return step
   }
 
   const merged = mergeEntries(state, message.entries, context)
@@ -131,10 +128,12 @@ export function receiveBehind(state: GuardState, from: NodeId, message: Behind, 
   if (!sameToken(message.token, state.token) || state.role.kind !== 'following' || state.role.master !== from) {
     return unchanged(state, { code: 'PEER_UNEXPECTED', why: `${from} is not this node's master` })
   }
-  const events = [{ kind: 'guard-behind', peer: from, last: state.last.index }] as const
-  if (isHere(state, context.log, message.base)) return { ...continueFrom(state, message.base, context), events }
   const send: GuardSend = { kind: 'catchUp', base: message.base, height: message.height as never, master: from }
-  return stepOf(state, { send: [send], events })
+  const step: MutableGuardStep = isHere(state, context.log, message.base)
+    ? continueFrom(state, message.base, context)
+    : stepOf(state, { send: [send] })
+  step.events.push({ kind: 'guard-behind', peer: from, last: state.last.index })
+  return step
 }
 
 /**
@@ -150,18 +149,17 @@ export function rebase(state: GuardState, base: LogBase, context: GuardContext):
   const forgets = role.across && state.knownHeld === state.base.index
   if (state.knownHeld >= base.index && !forgets) return refuseCut(state, role.master, 0 as LogIndex)
   const next: GuardState = { ...state, base, last: base, spans: [], knownHeld: base.index }
-  const attach = attachAnew(next, context)
-  return {
-    ...attach,
-    write: [{ kind: 'resetLog', base }],
-    // The whole old log is gone, also below the new base.
-    send: [{ kind: 'truncated', after: 0 as LogIndex }, ...attach.send],
-  }
+  const step = attachAnew(next, context)
+  step.write.push({ kind: 'resetLog', base })
+  // The whole old log is gone, also below the new base.
+  step.send.unshift({ kind: 'truncated', after: 0 as LogIndex })
+  return step
 }
 
 /** This log has the master's base. Drops only the entries below it, and attaches again with that base. */
-function continueFrom(state: GuardState, base: LogBase, context: GuardContext): GuardStep {
+function continueFrom(state: GuardState, base: LogBase, context: GuardContext): MutableGuardStep {
   const knownHeld = Math.max(state.knownHeld, base.index) as LogIndex
-  const attach = attachAnew({ ...state, ...compactTo(state, base), knownHeld }, context)
-  return base.index === state.base.index ? attach : { ...attach, write: [{ kind: 'compact', base }] }
+  const step = attachAnew({ ...state, ...compactTo(state, base), knownHeld }, context)
+  if (base.index !== state.base.index) step.write.push({ kind: 'compact', base })
+  return step
 }

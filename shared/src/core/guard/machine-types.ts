@@ -1,7 +1,7 @@
 /** Inputs and outputs of the guard. */
 import type { Height, LogIndex, NodeId, Token, Version } from '../../ids.ts'
 import type { LogBase, LogReader, PromiseWrite } from '../../ports/node-store.ts'
-import type { HashFunction, Moment, Step } from '../step.ts'
+import type { HashFunction, Moment, MutableStep, Step } from '../step.ts'
 import type { GuardState } from './state.ts'
 import type { EntryKind, GuardMessage, LogEntry, RequiredSet } from './types.ts'
 
@@ -91,3 +91,4 @@ export interface GuardContext extends Moment {
 export type GuardTimer = 'guard'
 export type GuardWrite = PromiseWrite | { readonly kind: 'compact'; readonly base: LogBase }
 export type GuardStep = Step<GuardState, GuardWrite, GuardSend, GuardTimer, GuardEvent>
+export type MutableGuardStep = MutableStep<GuardState, GuardWrite, GuardSend, GuardTimer, GuardEvent>

@@ -7,7 +7,7 @@ import { compareTokens, formatToken, type Instant, type LogIndex, type Ms, type 
 import { stepOf, unchanged } from '../step.ts'
 import { requiredNodes } from './held.ts'
 import { commonPosition, isHere } from './log.ts'
-import type { GuardContext, GuardStep, GuardWrite } from './machine-types.ts'
+import type { GuardContext, GuardStep, GuardWrite, MutableGuardStep } from './machine-types.ts'
 import { mergeEntries } from './merge.ts'
 import type { GuardState, ReturningRole, ShownLog } from './state.ts'
 import { ASK_AGAIN_MS, withRecorded } from './sync-set.ts'
@@ -89,12 +89,10 @@ export function takeLog(state: GuardState, from: NodeId, message: LogShown, cont
   const next: GuardState = { ...state, ...merged.ends, role: { ...role, since: context.now } }
   const step = message.last ? noteShown(next, role, from, end, context) : ask(next, from, end)
   const events = merged.added === 0 ? [] : [{ kind: 'guard-log-taken', peer: from, entries: merged.added } as const]
-  return {
-    ...step,
-    write: [...merged.writes, ...step.write],
-    send: [...merged.sends, ...step.send],
-    events: [...merged.events, ...events, ...step.events],
-  }
+  step.write.unshift(...merged.writes)
+  step.send.unshift(...merged.sends)
+  step.events.unshift(...merged.events, ...events)
+  return step
 }
 
 export function losePeer(state: GuardState, peer: NodeId, dead: boolean, context: GuardContext): GuardStep {
@@ -122,8 +120,8 @@ export function learnRequired(
   if (shown.version <= role.required.version || !shown.syncSet.includes(policy.self)) return unchanged(state)
   const required: RequiredSet = { token: state.token, version: shown.version, syncSet: shown.syncSet, pending: [] }
   const step = goOn(state, { ...role, required, askedAt: null }, context, [{ kind: 'required', required }])
-  const event = { kind: 'guard-sync-set', syncSet: shown.syncSet, version: shown.version } as const
-  return { ...step, events: [event, ...step.events] }
+  step.events.unshift({ kind: 'guard-sync-set', syncSet: shown.syncSet, version: shown.version })
+  return step
 }
 
 /** RG4: a peer has passed on a sync set. The logs of its nodes count too. */
@@ -152,14 +150,14 @@ function noteShown(
   from: NodeId,
   end: LogPosition | null,
   context: GuardContext,
-): GuardStep {
+): MutableGuardStep {
   const log: ShownLog = { end, linked: true }
   const dead = new Set(role.dead)
   dead.delete(from)
   return goOn(state, { ...role, dead, shown: new Map(role.shown).set(from, log) }, context)
 }
 
-function ask(state: GuardState, from: NodeId, after: LogPosition): GuardStep {
+function ask(state: GuardState, from: NodeId, after: LogPosition): MutableGuardStep {
   const { index, hash } = after
   const message = { t: 'showLog', token: state.token, after: { index, hash } } as const
   return stepOf(state, { send: [{ kind: 'peer', to: from, message }] })
@@ -175,7 +173,7 @@ function goOn(
   role: ReturningRole,
   { now }: GuardContext,
   write: readonly GuardWrite[] = [],
-): GuardStep {
+): MutableGuardStep {
   const { self, suspectAfter } = state.policy
   const late = now - role.since >= suspectAfter
   const away = awaited(self, role).filter((node) => late || role.dead.has(node))
@@ -187,13 +185,9 @@ function goOn(
   const { syncSet, pending, version } = role.required
   // A pending addition may be recorded already, and only a higher version shows that. So it is requested again.
   const wanted = pending.length > 0 ? [...syncSet, ...pending] : syncSet.filter((node) => !away.includes(node))
-  return {
-    state: { ...state, role: { ...role, askedAt: now as Instant } },
-    write,
-    send: [{ kind: 'reshape', token: state.token, syncSet: wanted, version }],
-    timers,
-    events: away.map((peer) => ({ kind: 'guard-suspect', peer, why: 'it has not shown its log' }) as const),
-  }
+  const send = [{ kind: 'reshape', token: state.token, syncSet: wanted, version }] as const
+  const events = away.map((peer) => ({ kind: 'guard-suspect', peer, why: 'it has not shown its log' }) as const)
+  return stepOf({ ...state, role: { ...role, askedAt: now as Instant } }, { write, send, timers, events })
 }
 
 function endsUnderLowerToken({ tail }: Attach, { last }: GuardState): boolean {
