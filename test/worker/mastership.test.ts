@@ -40,12 +40,16 @@ test('[RG3, RG2] a master that is heard is not replaced; after masterTtl of sile
   for (const node of [a, c]) await node.seeState((state) => state.master === b.node)
 })
 
-test('[RG3] a recent report of another node keeps the master alive', async () => {
+test('[RG3] a recent report of another node keeps the master alive, and a claim has the nodes asked that name a round trip', async () => {
   const [a, b, c] = await threeNodes(fresh())
   await afterGrace([a, b])
   await new Promise((resolve) => setTimeout(resolve, POLICY.masterTtlMs))
+  await a.report({ stalled: true, roundTripMs: 1 })
   await c.report({ heardMasterMs: 0, heardSyncSetMs: null })
   expect(await b.claim(SILENCE)).toMatchObject({ ok: false, code: 'MASTER_ALIVE' })
+  await a.take('wantReport')
+  await c.report()
+  expect(c.inbox).not.toContainEqual({ t: 'wantReport' })
 })
 
 test('[RG3] a refused reconnect together with a closed session leads to a grant at once', async () => {

@@ -191,6 +191,9 @@ class WebSocketControlLink implements ControlLink {
         handler.onHeard({ report, version, sentAt })
         break
       }
+      case 'wantReport':
+        handler.onWantReport()
+        break
       case 'reply':
         this.#awaited.answered(frame.request, replyIn(frame))
         break

@@ -98,7 +98,8 @@ export class BatonClient {
     this.#retryForMs = options.retryForMs ?? RETRY_FOR_MS
     const { tls, token } = options
     this.#known = new KnownNetwork(genesis, urls, tls !== undefined)
-    this.#choice = new Choice(route, this.#known, { connections, attemptMs, tls, token })
+    const suspectAfterMs = Math.min(...(genesis?.clusters ?? []).map(({ policy }) => policy.suspectAfterMs))
+    this.#choice = new Choice(route, this.#known, { connections, attemptMs, tls, token, suspectAfterMs })
     this.#edge =
       authorityUrl === undefined
         ? null

@@ -24,6 +24,8 @@ export interface EndpointOptions {
   readonly tls?: ClientTls | undefined
   /** Sent with every request. */
   readonly token?: string | undefined
+  /** The shortest of the network, if genesis is known. */
+  readonly suspectAfterMs?: number | undefined
 }
 
 export interface EndpointRequest {
@@ -56,7 +58,7 @@ export class Endpoint {
   readonly #pool: Dispatcher
   /** A connection beside the pool, whose connections may all be waiting. */
   readonly #prober: Client
-  readonly #silence = new SilenceWatch(() => this.#probe())
+  readonly #silence: SilenceWatch
   /** Requests that wait for a connection, oldest first. */
   readonly #queue = new Set<() => void>()
   #freeConnections: number
@@ -70,12 +72,16 @@ export class Endpoint {
   #avoidMs = 0
 
   /** @param url from `normalizeUrl` */
-  constructor(url: string, { connections, attemptMs, mayUseProxy = false, tls = {}, token }: EndpointOptions) {
+  constructor(
+    url: string,
+    { connections, attemptMs, mayUseProxy = false, tls = {}, token, suspectAfterMs }: EndpointOptions,
+  ) {
     const { origin } = new URL(url)
     this.url = url
     this.#origin = origin
     this.#basePath = url.slice(origin.length)
     this.#attemptMs = attemptMs
+    this.#silence = new SilenceWatch(() => this.#probe(), suspectAfterMs)
     this.#headers = token === undefined ? {} : { authorization: `Bearer ${token}` }
     const { ca, certificate: cert, key } = tls
     const options = {

@@ -2,8 +2,9 @@
  * Tells a silent node from a slow one (API9). When a node has answered none of its calls for longer than usual, it gets one small request of its
  * own, the probe. A node that answers the probe is only slow. A node that does not is silent until it answers anything.
  */
+import { TIMING_PRESETS } from '@baton/shared/genesis'
 
-/** An answer is late after twice the usual time. `unknown`: the node has not answered yet. */
+/** An answer is late after twice the usual time. `unknown`: the node has not answered yet. `least` is for the preset `lan` and slower ones. */
 const LATE_MS = { least: 100, unknown: 500, most: 2_000 }
 /** A probe may take four times as long as the fastest answer, which covers the handshakes of a new connection. */
 const PROBE_MS = { least: 250, unknown: 1_000, most: 2_000 }
@@ -16,6 +17,8 @@ const WEIGHT = 1 / 8
 
 export class SilenceWatch {
   readonly #probe: () => Promise<unknown>
+  /** Shortens the least times, so that a client is not slower to leave a master than its standby is. */
+  readonly #haste: number
   /** What each open call does when the node is silent. */
   readonly #calls = new Set<() => void>()
   #isSilent = false
@@ -29,8 +32,12 @@ export class SilenceWatch {
   #probedAt = Number.NEGATIVE_INFINITY
   #timer: NodeJS.Timeout | null = null
 
-  /** @param probe resolves when the node has answered in any way, and settles within a time limit */
-  constructor(probe: () => Promise<unknown>) {
+  /**
+   * @param probe resolves when the node has answered in any way, and settles within a time limit
+   * @param suspectAfterMs the shortest of the network, if it is known
+   */
+  constructor(probe: () => Promise<unknown>, suspectAfterMs = Number.POSITIVE_INFINITY) {
+    this.#haste = Math.min(1, suspectAfterMs / TIMING_PRESETS.lan.suspectAfterMs)
     this.#probe = probe
   }
 
@@ -79,7 +86,9 @@ export class SilenceWatch {
   #awaitProbe(since: number, looksLeft: number): void {
     if (this.#quietSince !== since) this.#look()
     else if (looksLeft > 0) {
-      this.#after(within(PROBE_MS, this.#fastestMs, 4) / PROBE_LOOKS, () => this.#awaitProbe(since, looksLeft - 1))
+      this.#after(this.#within(PROBE_MS, this.#fastestMs, 4) / PROBE_LOOKS, () =>
+        this.#awaitProbe(since, looksLeft - 1),
+      )
     } else {
       this.#isSilent = true
       for (const onSilent of this.#calls) onSilent()
@@ -108,7 +117,11 @@ export class SilenceWatch {
   }
 
   #lateMs(): number {
-    return Math.min(LATE_MS.most, within(LATE_MS, this.#usualMs, 2) * 2 ** this.#answeredProbes)
+    return Math.min(LATE_MS.most, this.#within(LATE_MS, this.#usualMs, 2) * 2 ** this.#answeredProbes)
+  }
+
+  #within({ least, unknown, most }: typeof LATE_MS, measuredMs: number | null, factor: number): number {
+    return measuredMs === null ? unknown : Math.min(most, Math.max(least * this.#haste, factor * measuredMs))
   }
 
   /** Node runs timers before it reads from sockets, so an answer that came while this process was busy is read first. */
@@ -120,8 +133,4 @@ export class SilenceWatch {
     if (this.#timer !== null) clearTimeout(this.#timer)
     this.#timer = setTimeout(() => setImmediate(read), ms).unref()
   }
-}
-
-function within(bounds: typeof LATE_MS, measuredMs: number | null, factor: number): number {
-  return measuredMs === null ? bounds.unknown : Math.min(bounds.most, Math.max(bounds.least, factor * measuredMs))
 }

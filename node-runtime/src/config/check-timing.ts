@@ -36,5 +36,13 @@ export function checkTiming(config: PartialConfig, genesis: Genesis | null): Pro
       })
     }
   }
+  // `fast` and `lan` have the same time to live, but the other nodes send their heartbeats as genesis says.
+  const isOfPreset = from.suspectAfterMs.startsWith('preset')
+  if (problems.length === 0 && isOfPreset && (value.suspectAfterMs ?? 0) < (policy?.suspectAfterMs ?? 0)) {
+    problems.push({
+      path: path('suspectAfterMs'),
+      message: `${name('suspectAfterMs')} must not be below the genesis policy of cluster ${config.cluster}, suspectAfterMs = ${policy?.suspectAfterMs}: a faster preset needs a new network`,
+    })
+  }
   return problems
 }

@@ -1,3 +1,4 @@
+import { TIMING_PRESETS } from '@baton/shared/genesis'
 import type { Ms } from '@baton/shared/ids'
 import type { ConsensusConfig } from './types.ts'
 
@@ -16,7 +17,9 @@ export function consensusDefaults(
   heartbeatMs: number,
   set: { readonly [Key in keyof ConsensusConfig]?: number | undefined },
 ): ConsensusConfig {
+  // A round also executes a block and syncs disks, which takes as long when the sites are nearer.
+  const unitMs = Math.max(heartbeatMs, TIMING_PRESETS.lan.heartbeatMs)
   const names = Object.keys(HEARTBEATS) as (keyof ConsensusConfig)[]
-  const entries = names.map((name) => [name, (set[name] ?? HEARTBEATS[name] * heartbeatMs) as Ms])
+  const entries = names.map((name) => [name, (set[name] ?? HEARTBEATS[name] * unitMs) as Ms])
   return Object.fromEntries(entries) as unknown as ConsensusConfig
 }

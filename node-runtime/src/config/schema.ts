@@ -64,7 +64,7 @@ export const configSchema = z.strictObject({
   authority: z.strictObject({ url }),
   timing: z
     .strictObject({
-      preset: z.enum(['lan', 'metro', 'wan'], 'must be "lan", "metro" or "wan"').optional(),
+      preset: z.enum(['fast', 'lan', 'metro', 'wan'], 'must be "fast", "lan", "metro" or "wan"').optional(),
       heartbeatMs: timing.optional(),
       suspectAfterMs: timing.optional(),
       masterTtlMs: timing.optional(),

@@ -1,6 +1,8 @@
 /** The part of the configuration that the machines need. */
+
 import { assert } from '@baton/shared/assert'
 import type { CoreNodeConfig } from '@baton/shared/core/node/state'
+import { patienceMs } from '@baton/shared/core/waits'
 import type { Ms } from '@baton/shared/ids'
 import type { NodeConfig } from '../config/types.ts'
 
@@ -25,7 +27,7 @@ export function coreConfig(config: NodeConfig): CoreNodeConfig {
       self: config.node,
       durability: config.durability,
       syncReplicas: config.syncReplicas,
-      suspectAfter: timing.suspectAfterMs,
+      suspectAfter: patienceMs(timing),
     },
     timeouts: {
       proposeMs: consensus.proposeMs,

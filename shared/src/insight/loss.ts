@@ -2,7 +2,9 @@
  * What a network does when it loses sites, hosts or the control plane now. The times are those of the policy for hosts that fall silent: a process
  * that dies on a running host is noticed at once.
  */
+
 import { quorum } from '../core/ledger/types.ts'
+import { patienceMs } from '../core/waits.ts'
 import type { ClusterId, NodeId } from '../ids.ts'
 import { type ClusterFacts, knowsRegistry, type NodeFacts, namesOf, type Overview } from './overview.ts'
 
@@ -102,7 +104,7 @@ function clusterOutcome({ controlPlaneUp }: Overview, facts: ClusterFacts, loss:
   if (next === undefined || reasons.length > 0) return stopped(cluster, reasons)
   if (recovers) return goesOn('recovers', next, policy.recoverAfterMs)
   const switchMs = master === undefined ? Math.max(policy.masterTtlMs, facts.graceMs) : 0
-  const silentMs = switchMs + (losesStandby ? policy.suspectAfterMs : 0)
+  const silentMs = switchMs + (losesStandby ? patienceMs(policy) : 0)
   if (facts.recovering) return goesOn('recovers', next, silentMs)
   return goesOn(master === undefined ? 'fails-over' : losesStandby ? 'drops-standby' : 'unaffected', next, silentMs)
 }

@@ -50,6 +50,8 @@ export interface ControlLinkHandler {
   onNotices(notices: readonly Jws[]): void
   /** The authority has received the report that was sent at `sentAt`. Later timeouts are measured from `sentAt`. */
   onHeard(heard: { readonly report: number; readonly version: Version; readonly sentAt: Instant }): void
+  /** RG3: the authority asks for a report now. */
+  onWantReport(): void
   /** MJ1: the control plane submits an order or request to the arbiter nodes. The answer is `asked`. */
   onAsk(ask: Extract<FromAuthority, { readonly t: 'ask' }>): void
   /** MJ1: how long other clusters have seen no vote of this cluster (RG6). */

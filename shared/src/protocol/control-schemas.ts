@@ -161,6 +161,7 @@ export const fromAuthoritySchema = z.discriminatedUnion('t', [
   z.object({ t: z.literal('sessionClosed'), node: id.nodeId }),
   z.object({ t: z.literal('masters'), table: id.masterTableJws }),
   z.object({ t: z.literal('heard'), report: id.count, version: id.version }),
+  z.object({ t: z.literal('wantReport') }),
   z.object({ t: z.literal('refused'), code: errorCode, why: id.why }),
   z.object({ t: z.literal('ask'), request: id.count, ask: edgeAskSchema }),
   z.object({ t: z.literal('foreignSilence'), reporters: id.count, clusters: id.count, silentForMs: id.count }),
@@ -180,6 +181,7 @@ export const reportSchema = z.object({
   heardSyncSetMs: id.count.nullable(),
   complete: z.boolean().optional(),
   longest: id.logIndex.optional(),
+  roundTripMs: id.count.optional(),
 })
 
 const recoveredBySchema = z.discriminatedUnion('kind', [

@@ -53,6 +53,8 @@ export type FromAuthority =
   | { readonly t: 'masters'; readonly table: Jws }
   /** Answer to every `report`: the authority has received it. */
   | { readonly t: 'heard'; readonly report: number; readonly version: Version }
+  /** RG3: asks for a report now. Sent only to nodes whose reports name their round trip. */
+  | { readonly t: 'wantReport' }
   | { readonly t: 'refused'; readonly code: string; readonly why: string }
   /** MJ1: an order or operation that the control plane submits to the arbiter nodes. Answered by `asked`. */
   | { readonly t: 'ask'; readonly request: number; readonly ask: EdgeAsk }

@@ -65,6 +65,7 @@ export class RegistryNode {
         onState: (state) => this.#learn(state),
         onMasters: () => undefined,
         onSessionClosed: () => undefined,
+        onWantReport: () => undefined,
         onNotices: () => undefined,
         onAsk: () => undefined,
         onForeignSilence: () => undefined,

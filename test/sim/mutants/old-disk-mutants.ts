@@ -90,7 +90,7 @@ export const OLD_DISK_MUTANTS: readonly Mutant[] = [
     'other-logs-not-awaited',
     'the first log ends a recovery at once, although it may come from an old disk',
     'node/recovery/longer-logs.ts',
-    '>= 2 * suspectAfterMs',
+    '>= 2 * patienceMs(config.election)',
     '>= 0',
     ofRecovery,
   ),

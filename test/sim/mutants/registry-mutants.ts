@@ -25,6 +25,20 @@ export const REGISTRY_MUTANTS: readonly Mutant[] = [
     'if (lastHeard !== null && now < lastHeard) {',
   ),
   mutant(
+    'answer-not-awaited',
+    'a master that was asked counts as silent before the time for its answer is over',
+    'registry/eligibility/asking.ts',
+    'limitMs: answerMs(policy) + 2 * roundTripMs',
+    'limitMs: 0',
+  ),
+  mutant(
+    'answer-ignored',
+    'a master that was asked counts as silent although it has answered',
+    'registry/eligibility/asking.ts',
+    'return saidAt - heardAt < policy.suspectAfterMs ? NEVER : saidAt',
+    'return saidAt',
+  ),
+  mutant(
     'grant-drops-the-version',
     'a switch does not raise the version',
     'registry/grants/granting.ts',

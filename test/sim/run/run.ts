@@ -2,6 +2,7 @@
  * Runs one seed: a network with clients that submit all the time, first with faults (safety mode), then repaired
  * (liveness mode). The same spec gives the same events.
  */
+import { TIMING_PRESETS } from '@baton/shared/genesis'
 import { describeWorld } from '../../support/world/checks.ts'
 import { Clients } from '../../support/world/clients.ts'
 import { Engines } from '../../support/world/engines.ts'
@@ -66,7 +67,7 @@ function runWorld(spec: RunSpec, { failsQuietly = false }: RunOptions): RunResul
     commitMs,
     jitterMs,
     heartbeatBlockMs,
-    policy: { recoverAfterMs, settleTimeMs, switchesPerHour },
+    policy: { ...TIMING_PRESETS[spec.fast === true ? 'fast' : 'lan'], recoverAfterMs, settleTimeMs, switchesPerHour },
     codec: real,
     ed25519: real,
     failsQuietly,

@@ -48,6 +48,8 @@ export interface RunSpec {
   readonly rules2From?: number
   /** Each node has a foreign engine, which asks for a signature this often; default: none. */
   readonly signsEveryMs?: number
+  /** The timings of the preset `fast`; default: those of `lan`. */
+  readonly fast?: boolean
   /** Continues after the first broken invariant, to show the consequences. */
   readonly goesOn?: boolean
 }
@@ -61,6 +63,7 @@ const STREAM = {
   gathering: 601,
   rules: 701,
   engines: 809,
+  timings: 907,
 } as const
 const CALM = [20, 500, 3_000] as const
 
@@ -85,7 +88,7 @@ export function drawSpec(seed: number): RunSpec {
         random.pick(['silent', 'equivocates', 'wrongResults', 'wrongProposals', 'staleVotes', 'staleVotes']),
       )
   }
-  return {
+  const spec: RunSpec = {
     seed,
     clusters,
     nodes,
@@ -112,6 +115,8 @@ export function drawSpec(seed: number): RunSpec {
     ...drawRules(seed, clusters),
     ...new Random(seed * 1_024 + STREAM.engines).pick([{}, {}, { signsEveryMs: 15 }]),
   }
+  const suitsFast = spec.jitterMs <= 10 && spec.commitMs <= 2
+  return suitsFast && new Random(seed * 1_024 + STREAM.timings).chance(0.2) ? { ...spec, fast: true } : spec
 }
 
 /** With fewer than four clusters, lost disks can undo blocks, and with them the agreement on a height. */

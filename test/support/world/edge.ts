@@ -335,6 +335,9 @@ export class Edge {
         else if (view !== null) host.feed({ kind: 'claimReply', request, outcome: { ok: true, state: view }, reshape })
         return
       }
+      case 'wantReport':
+        host.feed({ kind: 'wantReport' })
+        return
       case 'sessionClosed':
         host.feed({ kind: 'sessionClosed', node: send.node })
         return

@@ -322,6 +322,9 @@ export class WorldMajority implements WorldAuthority {
       case 'heard':
         host.feed({ kind: 'heardByAuthority', report: send.report, version: send.version })
         return
+      case 'wantReport':
+        host.feed(send)
+        return
       case 'session':
         if (send.up && arbiterNode.state !== null) host.feed({ kind: 'challenged', challenge: arbiterNode.state.life })
         host.feed({ kind: 'authority', up: send.up })

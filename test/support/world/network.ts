@@ -4,6 +4,7 @@ import type { AuditPolicy } from '@baton/shared/core/audit/policy'
 import { LAN_TIMEOUTS } from '@baton/shared/core/consensus/timeouts'
 import type { Application } from '@baton/shared/core/ledger/application'
 import type { CoreNodeConfig } from '@baton/shared/core/node/state'
+import { patienceMs } from '@baton/shared/core/waits'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { Claim } from '@baton/shared/crypto/statement-types'
 import type { ClusterPolicy, Genesis } from '@baton/shared/genesis'
@@ -139,7 +140,7 @@ export function coreConfigOf(genesis: Genesis, host: Host, hosts: Iterable<Host>
       self: host.node,
       durability: policy.durability,
       syncReplicas: policy.syncReplicas,
-      suspectAfter: policy.suspectAfterMs as Ms,
+      suspectAfter: patienceMs(policy),
     },
     timeouts: LAN_TIMEOUTS,
     heartbeatBlockMs: genesis.heartbeatBlockMs,

@@ -23,6 +23,7 @@ import { Chain } from './invariants/chain.ts'
 import { CountedVotes } from './invariants/counted-votes.ts'
 import { ForeignTokens } from './invariants/foreign-tokens.ts'
 import { Held } from './invariants/held.ts'
+import { LivingMasters } from './invariants/living-masters.ts'
 import { Masterships } from './invariants/masterships.ts'
 import { Recoveries } from './invariants/recovery.ts'
 import { RevokedKeys } from './invariants/revoked-keys.ts'
@@ -49,6 +50,7 @@ export class Watch {
   readonly #foreign: ForeignTokens
   readonly #masterships: Masterships
   readonly #recoveries: Recoveries
+  readonly #livingMasters: LivingMasters
   readonly #rulings: Rulings
   readonly #audits: Audits
   readonly #wholeness: Wholeness
@@ -76,6 +78,7 @@ export class Watch {
     this.#foreign = new ForeignTokens(scene)
     this.#masterships = new Masterships(scene, this.#held, (cluster) => this.forgets(cluster))
     this.#recoveries = new Recoveries(scene)
+    this.#livingMasters = new LivingMasters(scene)
     this.#rulings = new Rulings(scene)
     this.#audits = new Audits(scene)
     this.#counted = new CountedVotes(scene)
@@ -126,7 +129,7 @@ export class Watch {
     this.#revoked.registryStepped(cluster, before, input, step)
     for (const broken of brokenInvariants(before, step)) this.#breach('RG registry step', `${cluster}: ${broken}`)
     if (this.#lying.has(cluster)) return
-    this.#masterships.registryStepped(cluster, before, input, step)
+    this.#livingMasters.stepped(cluster, before, input, step)
     this.#rulings.stepped(cluster, before, input, step)
     this.#recoveries.registryStepped(cluster, before.registry, input, step.state.registry)
     if (givesUp(step)) this.#givesUp(cluster)

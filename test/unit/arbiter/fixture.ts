@@ -49,6 +49,7 @@ export class ArbiterNodes {
   /** Every decision that an arbiter machine reported to its node, in order. */
   readonly told: { readonly node: NodeId; readonly decided: Accepted }[] = []
   readonly heard: { readonly node: NodeId; readonly report: number }[] = []
+  readonly askedToReport: NodeId[] = []
   readonly #timers = new Map<string, number>()
   readonly #cut = new Set<string>()
   /** When true, a vote for anything but the proposal never reaches the machine, as in the driver. */
@@ -310,6 +311,9 @@ export class ArbiterNodes {
         return
       case 'heard':
         this.heard.push({ node: from, report: send.report })
+        return
+      case 'wantReport':
+        this.askedToReport.push(from)
         return
       case 'session':
         return

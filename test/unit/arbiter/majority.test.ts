@@ -226,3 +226,35 @@ describe('the rules of the registry, applied by arbiter nodes', () => {
     expect(nodes.known(A)).toMatchObject({ epoch: 2, master: B })
   })
 })
+
+describe('asking the master', () => {
+  const NEAR = { roundTripMs: 0 }
+  const LIMIT_MS = POLICY.suspectAfterMs / 2
+
+  /** B is in the sync set, and has just claimed against A, which all have heard. */
+  function claimed(): ArbiterNodes {
+    const nodes = foundedNodes()
+    nodes.reshape(A, [A, B])
+    nodes.advance(POLICY.startupGraceMs)
+    for (const node of [A, B, C]) nodes.report(node, NEAR)
+    nodes.advance(1)
+    const claim = nodes.claim(B, SILENCE)
+    nodes.deliver()
+    expect(nodes.outcomes.get(claim)).toMatchObject({ code: 'MASTER_ALIVE', retryAfterMs: LIMIT_MS })
+    expect(nodes.askedToReport.toSorted()).toEqual([A, B, C])
+    return nodes
+  }
+
+  test.each([
+    ['no node answers', () => {}, B],
+    ['the master answers', (nodes: ArbiterNodes) => nodes.report(A, NEAR), A],
+    ['another node hears it', (nodes: ArbiterNodes) => nodes.report(C, { ...NEAR, heardMasterMs: 10 }), A],
+  ])('[MJ1, RG3] the next claim is decided by the answers: %s', (_, answer, master) => {
+    const nodes = claimed()
+    answer(nodes)
+    nodes.advance(LIMIT_MS)
+    nodes.claim(B, SILENCE)
+    nodes.deliver()
+    expect(nodes.known(B).master).toBe(master)
+  })
+})

@@ -65,7 +65,7 @@ describe('a valid file', () => {
     const parsed = parseConfig(text, join(path, 'baton.toml'))
     if (!parsed.ok) throw parsed.error
     expect(parsed.value.timing).toEqual({ preset: 'lan', heartbeatMs: 20, suspectAfterMs: 200, masterTtlMs: 1_000 })
-    expect(parsed.value.consensus).toMatchObject({ proposeMs: 77, prevoteMs: 40 })
+    expect(parsed.value.consensus).toMatchObject({ proposeMs: 77, prevoteMs: 100 })
   })
 })
 
@@ -137,6 +137,13 @@ const TABLE: readonly [what: string, edit: (text: string) => string, problems: r
     (text) => `${text}[timing]\npreset = "wan"\n`,
     [
       '31: masterTtlMs = 5000 (preset "wan") must equal the genesis policy of cluster c1, masterTtlMs = 1000: the authority uses that value',
+    ],
+  ],
+  [
+    'a preset that suspects a master sooner than genesis does',
+    (text) => `${text}[timing]\npreset = "fast"\n`,
+    [
+      '31: suspectAfterMs = 50 (preset "fast") must not be below the genesis policy of cluster c1, suspectAfterMs = 500: a faster preset needs a new network',
     ],
   ],
   [

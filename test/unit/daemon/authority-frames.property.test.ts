@@ -46,6 +46,7 @@ const FRAMES: Frames = {
   sessionClosed: ({ master }) => ({ t: 'sessionClosed', node: master }),
   masters: () => ({ t: 'masters', table: OPAQUE_JWS }),
   heard: ({ version }) => ({ t: 'heard', report: 1, version }),
+  wantReport: () => ({ t: 'wantReport' }),
   refused: () => ({ t: 'refused', code: 'CERTIFICATE_EXPIRED', why: 'it has expired' }),
   ask: ({ master }) => ({
     t: 'ask',
@@ -110,6 +111,9 @@ async function told(frame: FromAuthority) {
       break
     case 'heard':
       bridge.onHeard({ report: frame.report, version: frame.version, sentAt: world.now })
+      break
+    case 'wantReport':
+      bridge.onWantReport()
       break
     case 'refused':
       bridge.onRefused(frame.code, frame.why)

@@ -11,7 +11,7 @@ const WELL: HealthPorts = {
   state: host!.state,
   now: host!.clock.now() as Instant,
   wallNow: 0 as UnixMs,
-  suspectAfterMs: 500,
+  patienceMs: 500,
   authorityConnected: true,
   authorityRefuses: null,
   revoked: null,

@@ -180,6 +180,11 @@ export class Edge {
         }
         return
       }
+      case 'wantReport':
+        for (const { node, process } of open) {
+          if (process?.session === send.session) this.#clients.deliver(node, EDGE_MS, { kind: 'wantReport' })
+        }
+        return
       case 'sessionClosed':
         for (const host of open) this.#clients.deliver(host.node, EDGE_MS, { kind: 'sessionClosed', node: send.node })
         return

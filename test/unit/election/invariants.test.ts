@@ -64,6 +64,7 @@ function inputs(node: LoneNode): Record<Exclude<InputName, 'started'>, ElectionI
     authorityDown: { kind: 'authorityDown' },
     revoked: { kind: 'revoked', nodes: [A, B] },
     sessionClosed: { kind: 'sessionClosed', node: A },
+    wantReport: { kind: 'wantReport' },
     heardByAuthority: { kind: 'heardByAuthority', report: 1, version: 1 as never },
     logStatus: { kind: 'logStatus', log: { ...node.state.log, complete: false } },
     logLost: { kind: 'logLost' },

@@ -96,7 +96,8 @@ describe('a cluster whose disks are all empty', () => {
 describe('when the old disks are found later', () => {
   test('[RC3 RG2] an old log that was put back does not end the recovery when others have seen acts that it lacks', () => {
     let refused = 0
-    for (let seed = 1; seed <= times(24, 1); seed++) {
+    // Whether the others have seen such an act depends on the seed.
+    for (let seed = 1; seed <= (refused === 0 ? 24 : times(24, 1)); seed++) {
       const world = smallWorld({ clusters: 3, nodes: 2, seed, jitterMs: 3, commitMs: 2 })
       const copy = world.host('c1-n2').disk.copy()
       const ageMs = 20 + ((seed * 7) % 41) * 3

@@ -77,6 +77,7 @@ const SAMPLES: { readonly [M in ArbiterMessage['m']]: Extract<ArbiterMessage, { 
   decided: { m: 'decided', decided: ACCEPTED },
   report: { m: 'report', life: 'c1-b/2', report: REPORT, knows: null },
   heard: { m: 'heard', life: 'c1-b/2', report: 3, knows: BALLOT },
+  wantReport: { m: 'wantReport' },
   recall: { m: 'recall', life: 'c1-b/2' },
   memory: { m: 'memory', life: 'c1-b/2', promised: null, accepted: null },
 }

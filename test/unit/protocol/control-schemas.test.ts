@@ -70,6 +70,7 @@ const FROM: readonly FromAuthority[] = [
   { t: 'sessionClosed', node: C1A },
   { t: 'masters', table: OPAQUE_JWS },
   { t: 'heard', report: 4, version: 7 as Version },
+  { t: 'wantReport' },
   { t: 'refused', code: 'PROTOCOL_VERSION', why: 'speaks 1' },
   {
     t: 'ask',

@@ -17,7 +17,7 @@ describe('the explanation', () => {
   test('[RG2, RG3] of a healthy cluster names the node that would take over, and how soon', () => {
     const { couldFailOver, to, lines, text, switchover, alerts } = told(foundedCluster())
     expect({ couldFailOver, to, alerts }).toEqual({ couldFailOver: true, to: B, alerts: [] })
-    expect(lines[0]).toBe('Yes: if c1-a dies, c1-b takes over at once; if c1-a only stops responding, after 1 s.')
+    expect(lines[0]).toBe('Yes: if c1-a dies, c1-b takes over at once; if c1-a only stops responding, within 1 s.')
     expect(text).toContain('c1-a is master, epoch 1, session open, last heard 0 ms ago; sync set c1-a, c1-b.')
     expect(text).toContain('c1-c could not take over: it is not in the sync set')
     expect(switchover).toEqual({ to: B, why: null })

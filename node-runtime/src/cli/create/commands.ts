@@ -63,7 +63,7 @@ function addNetwork(program: Command): void {
       'clusters, separated by commas, or all: a majority of their own nodes decides which node is master, not the control plane; permanent',
       list,
     )
-    .option('--preset <name>', 'timing between the hosts: lan, metro or wan', 'lan')
+    .option('--preset <name>', 'timing between the hosts: fast, lan, metro or wan', 'lan')
     .option(
       '--durability <kind>',
       'a master without a standby continues alone (preferred) or waits for one (required)',

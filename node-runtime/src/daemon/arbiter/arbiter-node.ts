@@ -298,6 +298,9 @@ export class ArbiterNode implements Arbiter, ArbiterNodeHandler {
       case 'heard':
         enqueue({ kind: 'heardByAuthority', report: send.report, version: send.version })
         return
+      case 'wantReport':
+        enqueue(send)
+        return
       case 'session':
         this.#session(send.up)
         return

@@ -167,6 +167,10 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
     if (this.#ports.arbiterNode === null) this.#ports.enqueue({ kind: 'heardByAuthority', report, version })
   }
 
+  onWantReport = (): void => {
+    if (this.#ports.arbiterNode === null) this.#ports.enqueue({ kind: 'wantReport' })
+  }
+
   onAsk: ControlLinkHandler['onAsk'] = (ask) => this.#ports.arbiterNode?.onAsk(ask)
 
   onForeignSilence: ControlLinkHandler['onForeignSilence'] = (silence) =>

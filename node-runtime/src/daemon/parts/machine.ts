@@ -1,5 +1,7 @@
 /** The node's machine: the driver that runs it, the outbox that carries out its outputs, and the detection of stalls. */
+
 import { openNode } from '@baton/shared/core/node/open'
+import { patienceMs } from '@baton/shared/core/waits'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import { nodeSigner } from '../../adapters/signer.ts'
 import { stallDetector } from '../../adapters/stall-detector.ts'
@@ -28,7 +30,7 @@ export interface MachineNeeds extends Pick<OutboxPorts, 'engine' | 'fetchesBlock
   readonly peers: Pick<PeerPart, 'links' | 'wire' | 'blocks' | 'inbox'>
   /** Called with each event of the machine, after it is counted and logged. */
   readonly observe: DriverPorts['observe']
-  /** Called when this process has not run for a while. */
+  /** Called when this process has not run for longer than others wait for it. */
   readonly onStall: () => void
   readonly fail: (error: unknown) => void
 }
@@ -92,7 +94,7 @@ export function machinePart(base: Base, needs: MachineNeeds): MachinePart {
     onStall: (ms) => {
       metrics.observe('baton_stall_seconds', ms / 1_000)
       driver.enqueueFirst({ kind: 'stalled', ms })
-      onStall()
+      if (ms > patienceMs(config.timing)) onStall()
     },
   })
   return {

@@ -75,7 +75,7 @@ export interface HealthPorts {
   readonly majority: { readonly up: boolean; readonly why: string } | null
   readonly now: Instant
   readonly wallNow: UnixMs
-  readonly suspectAfterMs: number
+  readonly patienceMs: number
   /** ID8: why an operator must renew the certificate of this node, or null. */
   readonly certificateAlert: string | null
   /** ID8: the master of this cluster, if its owner has revoked its key. */
@@ -97,7 +97,7 @@ export function healthOf(said: readonly Reason[]): Health {
 
 /** The problems that the current state shows. */
 export function reasonsOf(ports: HealthPorts): readonly Reason[] {
-  const { state, majority, now, suspectAfterMs, certificateAlert, revokedMaster, chainAlert } = ports
+  const { state, majority, now, patienceMs, certificateAlert, revokedMaster, chainAlert } = ports
   const reasons: Reason[] = []
   const { election, resync, guard, recovery, config } = state
   const { view } = election
@@ -121,7 +121,7 @@ export function reasonsOf(ports: HealthPorts): readonly Reason[] {
     say('authority-down', `${what}: ${then}`)
   }
   if (resync !== null) say('resync', resync)
-  if (unheldFor(guard, now) >= suspectAfterMs)
+  if (unheldFor(guard, now) >= patienceMs)
     say('stalled', 'the sync set does not confirm new log entries, so this master cannot vote')
   if (guard.role.kind === 'following' && !guard.role.attached) {
     say('not-following', 'this node does not receive its master’s log')
@@ -140,7 +140,7 @@ export function reasonsOf(ports: HealthPorts): readonly Reason[] {
   if (guard.role.kind === 'leading' && guard.policy.syncReplicas > 0 && guard.role.required.syncSet.length === 1) {
     say('no-standby', 'this master is alone in its sync set: no node can take over without data loss')
   }
-  if (guard.role.kind === 'returning' && now - guard.role.since >= suspectAfterMs) say('returning', returnWaits(state))
+  if (guard.role.kind === 'returning' && now - guard.role.since >= patienceMs) say('returning', returnWaits(state))
   if (recovery !== null)
     say('recovering', 'this master is recovering: it does not vote yet, because it lacks the log of the last master')
   if (view !== null && view.frozen !== null) say('cluster-frozen', view.frozen)

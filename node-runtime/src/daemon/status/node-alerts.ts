@@ -1,5 +1,7 @@
 /** Raises the alerts of a running node, from its state, its links, its disk and its clock. */
+
 import { isLeading, type NodeState } from '@baton/shared/core/node/state'
+import { patienceMs } from '@baton/shared/core/waits'
 import type { Clock } from '@baton/shared/ports/clock'
 import type { ControlLink } from '@baton/shared/ports/control-link'
 import type { Log } from '@baton/shared/ports/log'
@@ -49,7 +51,7 @@ export function nodeAlerts(parts: NodeAlertsParts): { readonly alerts: Alerts; r
         majority: arbiterNode,
         now: clock.now(),
         wallNow: clock.wallNow(),
-        suspectAfterMs: config.timing.suspectAfterMs,
+        patienceMs: patienceMs(config.timing),
         certificateAlert: membership.alert(),
         revokedMaster: membership.revokedMaster(),
         diskAlert: disk.alert(),

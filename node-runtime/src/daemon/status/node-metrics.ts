@@ -1,8 +1,10 @@
 /** Fills the metrics table: from events as they happen, and from the node's state when metrics are read. */
+
 import { unheldFor } from '@baton/shared/core/guard/held'
 import { durableIndex } from '@baton/shared/core/guard/state'
 import type { NodeEvent } from '@baton/shared/core/node/io'
 import { isLeading, type NodeState, tipHeight } from '@baton/shared/core/node/state'
+import { patienceMs } from '@baton/shared/core/waits'
 import { ERROR_CODES, type ErrorCode, type ErrorOwner } from '@baton/shared/errors'
 import type { ClusterId } from '@baton/shared/ids'
 import type { ControlLink } from '@baton/shared/ports/control-link'
@@ -75,7 +77,7 @@ function refreshGauges(
   metrics.set('baton_generation', token?.generation ?? 0)
   metrics.set('baton_epoch', token?.epoch ?? 0)
   metrics.set('baton_electable', state.resync === null && quarantineOf(state) === null ? 1 : 0)
-  metrics.set('baton_stalled', unheldFor(guard, election.lastTickAt) > election.config.suspectAfterMs ? 1 : 0)
+  metrics.set('baton_stalled', unheldFor(guard, election.lastTickAt) > patienceMs(election.config) ? 1 : 0)
   metrics.set('baton_log_durable_index', durableIndex(guard))
   metrics.set('baton_log_held_index', guard.role.kind === 'leading' ? guard.role.held : guard.knownHeld)
   const syncSet = guard.role.kind === 'leading' ? guard.role.required.syncSet : (election.view?.syncSet ?? [])

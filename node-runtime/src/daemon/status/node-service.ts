@@ -7,6 +7,7 @@ import { KNOWN_RULES, rulesAt } from '@baton/shared/core/ledger/execution/rules-
 import { answerYielding } from '@baton/shared/core/ledger/proofs/queries'
 import { isLeading, type NodeState, tipHeight } from '@baton/shared/core/node/state'
 import type { HashFunction } from '@baton/shared/core/step'
+import { patienceMs } from '@baton/shared/core/waits'
 import { BatonError } from '@baton/shared/errors'
 import type { Height, Instant, NodeId } from '@baton/shared/ids'
 import type { NodeStore } from '@baton/shared/ports/node-store'
@@ -75,7 +76,7 @@ export function nodeService(ports: NodeServicePorts): NodeService {
   }
 
   function isStalled(): boolean {
-    return unheldFor(state().guard, ports.now()) >= config.timing.suspectAfterMs
+    return unheldFor(state().guard, ports.now()) >= patienceMs(config.timing)
   }
 
   function status(): NodeStatus {

@@ -2,8 +2,10 @@
  * ID9: what this process does about a twin, which is another process with its key. The authority and the peers keep the earlier of the two as long as
  * it answers. The one that is refused stores the reason and ends; the other one raises an alert.
  */
+
 import { randomBytes } from 'node:crypto'
 import { hostname } from 'node:os'
+import { patienceMs } from '@baton/shared/core/waits'
 import type { ProcessInstance } from '@baton/shared/crypto/session-proof'
 import { BatonError } from '@baton/shared/errors'
 import type { NodeId } from '@baton/shared/ids'
@@ -61,7 +63,7 @@ export class TwinWatch {
   /** For the links: other members do not see the name of this host. */
   get ofLinks() {
     const { advertise, timing } = this.#ports.config
-    return { instance: () => ({ id: this.#id, place: advertise.peer }), answerMs: timing.suspectAfterMs }
+    return { instance: () => ({ id: this.#id, place: advertise.peer }), answerMs: patienceMs(timing) }
   }
 
   /** For the sessions with the authority. */
@@ -81,7 +83,7 @@ export class TwinWatch {
         `this node had stopped itself, and asks whether it may run now: ${why}`,
       )
     }
-    const patience = before === null ? Math.min(config.timing.suspectAfterMs, WORD_MS_MAX) : CERTAIN_MS
+    const patience = before === null ? Math.min(patienceMs(config.timing), WORD_MS_MAX) : CERTAIN_MS
     const word = await within(patience, this.#word.promise)
     if (word instanceof BatonError) throw this.#remember(word)
     if (before !== null && word !== 'welcome') await this.#askPeers(before.why)

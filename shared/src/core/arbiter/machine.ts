@@ -34,6 +34,7 @@ export function startArbiter(config: ArbiterConfig, seat: Seat, life: string, st
     decided: null,
     proven: null,
     hearing: { since: startedAt, reports: new Map(), links: new Map(), grantedAt: null, foreignSilence: null },
+    askedAt: null,
     proposal: null,
     asks: [],
     up: false,
@@ -57,6 +58,7 @@ const HEARD_BY_ALL = {
   decided: (step, _from, message) => onDecided(step, message),
   report: onReport,
   heard: onHeard,
+  wantReport: (step) => void step.send.push({ kind: 'wantReport' }),
   recall: onRecall,
   memory: onMemory,
 } satisfies Partial<Row>

@@ -29,6 +29,8 @@ export type ArbiterMessage =
   /** `knows`: the ballot of the newest decided value that the sender knows. A receiver that knows a newer one sends it. */
   | { readonly m: 'report'; readonly life: string; readonly report: Report; readonly knows: Ballot | null }
   | { readonly m: 'heard'; readonly life: string; readonly report: number; readonly knows: Ballot | null }
+  /** RG3: asks for a report now. Sent only to nodes whose reports name their round trip. */
+  | { readonly m: 'wantReport' }
   /** Sent by an arbiter node that has just started, to all others. `life` identifies its process. */
   | { readonly m: 'recall'; readonly life: string }
   | ({ readonly m: 'memory'; readonly life: string } & Memory)
@@ -66,6 +68,8 @@ export type ArbiterSend =
   | { readonly kind: 'decided'; readonly decided: Accepted }
   /** A majority has heard this report of the node. */
   | { readonly kind: 'heard'; readonly report: number; readonly version: Version }
+  /** RG3: the node is to report now. */
+  | { readonly kind: 'wantReport' }
   /** The session with the arbiter begins or ends: a majority is reachable, or no longer is. */
   | { readonly kind: 'session'; readonly up: boolean }
 

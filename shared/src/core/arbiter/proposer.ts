@@ -12,7 +12,7 @@ import { reject, setState, setTimer, unchanged } from '../step.ts'
 import { accept, promise, whatToSign } from './acceptor.ts'
 import { compareBallots, majorityOf } from './ballot.ts'
 import type { CurrentStep } from './current-step.ts'
-import { passOn, tellOthers } from './current-step.ts'
+import { passOn, tell, tellOthers } from './current-step.ts'
 import { hearTogether, isFrozen } from './hearing.ts'
 import { isContradicted, learn } from './learner.ts'
 import type { ArbiterMessage } from './messages.ts'
@@ -159,8 +159,20 @@ function runRegistry(step: CurrentStep, { ask, promises }: In<'preparing'>, { va
   const { context } = step
   const told = new Map([...promises].map(([node, { hearing }]) => [node, hearing]))
   const heard = hearTogether(value.registry, told, step.state.config.nodes, context)
-  const taken: RegistryStep = ask === null ? unchanged(heard.state) : registryStep(heard.state, ask, context)
+  const state = { ...heard.state, hearing: { ...heard.state.hearing, askedAt: step.state.askedAt } }
+  const taken: RegistryStep = ask === null ? unchanged(state) : registryStep(state, ask, context)
+  askForReports(step, taken)
   return { ...taken, events: [...heard.events, ...taken.events] }
+}
+
+/** RG3: the registry's questions decide nothing, so they leave at once. The answers come back with the promises for the next claim. */
+function askForReports(step: CurrentStep, { state, send }: RegistryStep): void {
+  setState(step, { askedAt: state.hearing.askedAt })
+  for (const each of send) {
+    if (each.kind !== 'wantReport') continue
+    if (each.node === step.state.config.self.node) step.send.push({ kind: 'wantReport' })
+    else tell(step, each.node, { m: 'wantReport' })
+  }
 }
 
 /** Creates the cluster when the founder registers, and grants it epoch 1 (RG2). Null for all other nodes and requests. */

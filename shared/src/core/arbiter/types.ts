@@ -132,6 +132,8 @@ export interface ArbiterState {
   /** The highest proven grant of this cluster that this process has received. The disks of all arbiter nodes may have lost it. */
   readonly proven: ProvenGrant | null
   readonly hearing: ArbiterHearing
+  /** When a claim of this node last made it ask the nodes for a report (RG3). */
+  readonly askedAt: Instant | null
   readonly proposal: Proposal | null
   readonly asks: readonly Ask[]
   /** Whether the session with the arbiter is up: this node may vote, and is linked to a majority including itself. */

@@ -7,6 +7,9 @@ import type { Input } from './inputs.ts'
 import { sendReport } from './reporting.ts'
 import { hastenClaim } from './view.ts'
 
+/** The weight of one answer in the round trip. */
+const NEWEST_WEIGHT = 1 / 4
+
 /**
  * RG2, EL5: the founder gets epoch 1 without a claim, for the first challenge that it answers: the grant repeats that challenge instead of
  * a nonce. Epoch 1 is granted only once, and the session or process that answered may have ended when the grant arrives. So the challenge
@@ -29,7 +32,7 @@ export function onAuthorityUp(step: CurrentStep): void {
 }
 
 export function onAuthorityDown(step: CurrentStep): void {
-  setState(step, { authority: { ...step.state.authority, linkUp: false, unanswered: [] } })
+  setState(step, { authority: { ...step.state.authority, linkUp: false, roundTripMs: null, unanswered: [] } })
 }
 
 /**
@@ -45,9 +48,11 @@ export function onHeardByAuthority(step: CurrentStep, { report }: Input<'heardBy
   const { authority } = step.state
   const answered = authority.unanswered.find((sent) => sent.report === report)
   if (answered === undefined) return
+  const tookMs = step.now - answered.sentAt
   setState(step, {
     authority: {
       ...authority,
+      roundTripMs: NEWEST_WEIGHT * tookMs + (1 - NEWEST_WEIGHT) * (authority.roundTripMs ?? tookMs),
       answeredAt: answered.sentAt,
       unanswered: authority.unanswered.filter((sent) => sent.report > report),
     },

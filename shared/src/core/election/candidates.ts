@@ -1,5 +1,7 @@
 /** EL4: which nodes may run for election, and in which order. EL6 and the registry (RG2) exclude some. */
+
 import { type Instant, type LogIndex, type NodeId, type SiteId, sameToken } from '../../ids.ts'
+import { patienceMs } from '../waits.ts'
 import { registry } from './known.ts'
 import type { ElectionState, Suspicion } from './types.ts'
 
@@ -92,14 +94,14 @@ export function peerCandidate(state: ElectionState, node: NodeId, durableIndex?:
   }
 }
 
-/** Peers that could run for election, best first: link up, heard within `suspectAfter` at this node's token, electable, neither barred nor revoked. */
+/** Peers that could run for election, best first: link up, heard within `patience` at this node's token, electable, neither barred nor revoked. */
 function electablePeers(state: ElectionState, now: Instant): readonly Candidate[] {
   const bars = registry(state)?.bars ?? []
   const found: Candidate[] = []
   for (const [node, peer] of state.peers) {
     if (!peer.linkUp || peer.heartbeat === null || peer.heardAt === null) continue
     if (!peer.heartbeat.electable || bars.includes(node) || state.revoked.has(node)) continue
-    if (now - Math.max(peer.heardAt, state.awakeSince) > state.config.suspectAfterMs) continue
+    if (now - Math.max(peer.heardAt, state.awakeSince) > patienceMs(state.config)) continue
     if (state.own === null || !sameToken(peer.heartbeat.token, state.own.token)) continue
     found.push(peerCandidate(state, node))
   }

@@ -3,6 +3,7 @@
 import type { Claim, ClaimEvidence } from '../../crypto/statement-types.ts'
 import type { Instant, Ms } from '../../ids.ts'
 import { setState, setTimer } from '../step.ts'
+import { patienceMs } from '../waits.ts'
 import { comingStandby } from './candidates.ts'
 import type { CurrentStep } from './current-step.ts'
 import { become } from './current-step.ts'
@@ -35,7 +36,7 @@ export function sendClaim(step: CurrentStep, why: Suspicion, preVotedAt: Instant
     { kind: 'claiming', why, request, log, sentAt: now, retryAt: null, preVotedAt },
     `claims (reason: ${why.kind})`,
   )
-  setTimer(step, 'claim', state.config.suspectAfterMs)
+  setTimer(step, 'claim', patienceMs(state.config))
   step.send.push({ kind: 'claim', request, claim })
   step.events.push({ kind: 'claimSent', request, token: nextToken(known.token), why: why.kind })
 }
@@ -134,7 +135,7 @@ export function onClaimReply(step: CurrentStep, { request, outcome }: Input<'cla
       return
     case 'UNREACHABLE':
       // `authorityUp` triggers the next attempt earlier.
-      retry(step, config.suspectAfterMs)
+      retry(step, patienceMs(config))
       return
     default:
       retry(step, (outcome.retryAfterMs ?? config.masterTtlMs) as Ms)
@@ -153,5 +154,5 @@ function retry(step: CurrentStep, after: Ms): void {
 export function claimDue(step: CurrentStep): boolean {
   const { role, config } = step.state
   if (role.kind !== 'claiming') return false
-  return role.retryAt === null ? step.now - role.sentAt >= config.suspectAfterMs : step.now >= role.retryAt
+  return role.retryAt === null ? step.now - role.sentAt >= patienceMs(config) : step.now >= role.retryAt
 }

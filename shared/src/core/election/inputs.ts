@@ -70,6 +70,8 @@ export type ElectionInput =
   | { readonly kind: 'revoked'; readonly nodes: readonly NodeId[] }
   /** A hint from the arbiter: its session with `node` has closed. */
   | { readonly kind: 'sessionClosed'; readonly node: NodeId }
+  /** RG3: the arbiter asks for a report now. */
+  | { readonly kind: 'wantReport' }
   /** Answer to a report. */
   | { readonly kind: 'heardByAuthority'; readonly report: number; readonly version: Version }
   | { readonly kind: 'logStatus'; readonly log: LogStatus }

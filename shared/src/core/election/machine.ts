@@ -37,7 +37,7 @@ export function initialElection(config: ElectionConfig): ElectionState {
     grant: null,
     view: null,
     peers: new Map(),
-    authority: { linkUp: false, answeredAt: null, unanswered: [] },
+    authority: { linkUp: false, answeredAt: null, roundTripMs: null, unanswered: [] },
     revoked: new Set(),
     longest: 0 as LogIndex,
     log: { durableIndex: 0 as LogIndex, height: 0, complete: false, cannotHoldSince: null },
@@ -119,6 +119,9 @@ function handle(step: CurrentStep, input: ElectionInput): void {
       return
     case 'sessionClosed':
       onSessionClosed(step, input)
+      return
+    case 'wantReport':
+      sendReport(step)
       return
     case 'heardByAuthority':
       onHeardByAuthority(step, input)

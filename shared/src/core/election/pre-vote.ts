@@ -12,6 +12,7 @@ import {
 } from '../../ids.ts'
 import type { Inform, PreVote } from '../../protocol/peer.ts'
 import { reject, setState, setTimer } from '../step.ts'
+import { patienceMs } from '../waits.ts'
 import { barToCandidacy, compareCandidates, hasWholeLog, ownCandidate, peerCandidate } from './candidates.ts'
 import { sendClaim } from './claim.ts'
 import type { CurrentStep } from './current-step.ts'
@@ -141,7 +142,7 @@ function objection(
 }
 
 /**
- * EL4: whether this node is the better candidate. It says so for `suspectAfter` only: if its own claims fail, it must not hold up the next
+ * EL4: whether this node is the better candidate. It says so for `patience` only: if its own claims fail, it must not hold up the next
  * candidate.
  */
 function ranksBefore(
@@ -156,7 +157,7 @@ function ranksBefore(
   if (why === 'lost' && !('why' in role && role.why.kind === 'lost')) return false
   // RG6: a node with a complete log comes first, in the sync set or not.
   if (!hasWholeLog(state) && state.peers.get(asker)?.heartbeat?.electable === true) return false
-  if (suspectedSince === null || now - suspectedSince > config.suspectAfterMs) return false
+  if (suspectedSince === null || now - suspectedSince > patienceMs(config)) return false
   if (!state.authority.linkUp || barToCandidacy(state, why) !== null) return false
   return compareCandidates(ownCandidate(state), peerCandidate(state, asker, durableIndex)) < 0
 }

@@ -3,6 +3,7 @@
 import type { Instant, Ms } from '../../ids.ts'
 import type { Heartbeat } from '../../protocol/peer.ts'
 import { setState, setTimer } from '../step.ts'
+import { patienceMs } from '../waits.ts'
 import { electable } from './candidates.ts'
 import type { CurrentStep } from './current-step.ts'
 import { heardAsMasterAt, heardSyncSetAt } from './detection.ts'
@@ -18,10 +19,10 @@ const UNANSWERED_MAX = 8
 export function isStalled(state: ElectionState, now: Instant): boolean {
   if (state.role.kind !== 'master') return false
   if (state.unsureSince !== null) return true
-  const { suspectAfterMs } = state.config
+  const limitMs = patienceMs(state.config)
   const { cannotHoldSince } = state.log
-  if (cannotHoldSince === null || now - cannotHoldSince < suspectAfterMs) return false
-  return now - latest(state.authority.answeredAt, state.awakeSince) >= suspectAfterMs
+  if (cannotHoldSince === null || now - cannotHoldSince < limitMs) return false
+  return now - latest(state.authority.answeredAt, state.awakeSince) >= limitMs
 }
 
 /** Time since the master was last heard; null if it never was, or once its host has refused a reconnect. */
@@ -91,6 +92,7 @@ export function sendReport(step: CurrentStep): void {
       heardSyncSetMs: heardSyncSetMs(state, now),
       complete: state.log.complete,
       longest: state.longest,
+      ...(authority.roundTripMs === null ? {} : { roundTripMs: Math.round(authority.roundTripMs) }),
     },
   })
 }

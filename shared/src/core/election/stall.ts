@@ -2,6 +2,7 @@
 
 import { type Ms, sameToken } from '../../ids.ts'
 import { setState } from '../step.ts'
+import { patienceMs } from '../waits.ts'
 import { successor } from './candidates.ts'
 import type { CurrentStep } from './current-step.ts'
 import { NO_TOKEN, registry } from './known.ts'
@@ -19,7 +20,8 @@ export function onStalled(step: CurrentStep, ms: number): void {
   if (ms < config.suspectAfterMs) return
   setState(step, { awakeSince: step.now, lastTickAt: step.now })
   step.events.push({ kind: 'ownStall', ms: Math.floor(ms) as Ms })
-  if (role.kind !== 'master') return
+  // A shorter stall is left to the standby and the arbiter: if they have not replaced this master, a switch would only add to the pause.
+  if (role.kind !== 'master' || ms < patienceMs(config)) return
   // Messages that queued up during the stall may carry a higher token. Until this master has looked for one, it calls itself stalled.
   setState(step, { unsureSince: step.now })
   const heir = successor(step.state, step.now, null)

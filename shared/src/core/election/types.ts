@@ -56,6 +56,8 @@ export interface AuthorityLink {
   readonly linkUp: boolean
   /** When the newest answered report was *sent*; null before the first answer. */
   readonly answeredAt: Instant | null
+  /** How long the answers to reports take in this session; null before the first one. */
+  readonly roundTripMs: number | null
   /** Reports without an answer yet, oldest first; bounded. */
   readonly unanswered: readonly { readonly report: number; readonly sentAt: Instant }[]
 }

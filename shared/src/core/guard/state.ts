@@ -9,7 +9,7 @@ export interface GuardPolicy {
   readonly durability: 'preferred' | 'required'
   /** How many nodes besides the master the sync set should have. */
   readonly syncReplicas: number
-  /** A required node that acknowledges nothing for this long is removed from the sync set. */
+  /** A required node that acknowledges nothing for this long is removed from the sync set: the `patience` of the protocol rules. */
   readonly suspectAfter: Ms
 }
 

@@ -130,6 +130,7 @@ export type NodeInput =
   /** ID8: the nodes of this cluster whose keys are revoked. Fed after `start` and after every change. */
   | { readonly kind: 'revoked'; readonly nodes: readonly NodeId[] }
   | { readonly kind: 'sessionClosed'; readonly node: NodeId }
+  | { readonly kind: 'wantReport' }
   | {
       readonly kind: 'claimReply'
       readonly request: number

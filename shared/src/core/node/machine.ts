@@ -7,6 +7,7 @@ import { assert, unreachable } from '../../assert.ts'
 import { type ClusterId, compareTokens, type NodeId } from '../../ids.ts'
 import type { RegistryView } from '../../protocol/registry-view.ts'
 import { reject, setTimer, stepOf } from '../step.ts'
+import { patienceMs } from '../waits.ts'
 import { beginStep, type CurrentStep, type NodeStep } from './current-step.ts'
 import { executeNext, receiveCertified } from './heights/execute.ts'
 import {
@@ -130,6 +131,9 @@ function handle(step: CurrentStep, input: NodeInput): void {
       runElection(step, { kind: 'revoked', nodes: input.nodes })
       offerCandidates(step)
       return
+    case 'wantReport':
+      runElection(step, input)
+      return
     case 'sessionClosed':
       runElection(step, { kind: 'sessionClosed', node: input.node })
       return
@@ -240,7 +244,7 @@ function linkDown(step: CurrentStep, peer: NodeId, cluster: ClusterId): void {
   }
   if (step.state.masterships.get(cluster)?.node === peer) {
     // A standby usually takes over within this time and then proposes itself. Skipping the cluster earlier would waste a round of votes.
-    setTimer(step, `dead:${cluster}`, step.state.config.election.suspectAfterMs)
+    setTimer(step, `dead:${cluster}`, patienceMs(step.state.config.election))
   }
 }
 

@@ -46,6 +46,8 @@ export interface Report {
    * lost. Older nodes do not send it.
    */
   readonly longest?: LogIndex | undefined
+  /** RG3: how long the arbiter's answers to this node's reports take. A node that names it answers `wantReport`; nodes before 0.3.0 do not. */
+  readonly roundTripMs?: number | undefined
   /** Only from a node with a foreign engine. Older authorities ignore it. */
   readonly engine?: EngineReport | undefined
 }
@@ -203,6 +205,8 @@ export type RegistrySend =
   /** Send the state to this session, whose node reported a lower token. */
   | { readonly kind: 'state'; readonly session: string }
   | { readonly kind: 'heard'; readonly session: string; readonly report: number }
+  /** Ask this node for a report now (RG3). */
+  | { readonly kind: 'wantReport'; readonly node: NodeId; readonly session: string }
   /** Tell every session that this node's session has closed: a hint that the node may be dead. */
   | { readonly kind: 'sessionClosed'; readonly node: NodeId }
   /** The node has opened a newer session, or a restore begins and each node must open a new one to show its grants. */

@@ -155,6 +155,8 @@ export interface HeardReport {
   readonly stalled: boolean
   readonly heardMasterMs: number | null
   readonly heardSyncSetMs: number | null
+  /** Null: the node cannot be asked for a report (RG3). */
+  readonly roundTripMs: number | null
   /** The log length below which this node's claims are refused. */
   readonly acknowledged: Acknowledged
   /** In this session the node has shown a log at least as long as it had acknowledged. A shorter log in a later report is then a truncation (GU3). */
@@ -187,6 +189,8 @@ export interface Hearing {
   readonly masterActedAt: Instant | null
   /** When the current token was granted; null: before the authority started. */
   readonly grantedAt: Instant | null
+  /** When a claim last made the authority ask the nodes for a report (RG3). */
+  readonly askedAt: Instant | null
   readonly foreignSilence: ForeignSilence | null
 }
 
@@ -215,6 +219,7 @@ export function startAuthority(registry: Registry, startedAt: Instant): Registry
       conflicts: new Map(),
       masterActedAt: null,
       grantedAt: null,
+      askedAt: null,
       foreignSilence: null,
     },
   }

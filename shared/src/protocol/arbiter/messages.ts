@@ -54,6 +54,7 @@ const messageSchema = z.discriminatedUnion('m', [
   z.object({ m: z.literal('decided'), decided: acceptedSchema }),
   z.object({ m: z.literal('report'), life: id.nonce, report: reportSchema, knows: ballot.nullable() }),
   z.object({ m: z.literal('heard'), life: id.nonce, report: id.count, knows: ballot.nullable() }),
+  z.object({ m: z.literal('wantReport') }),
   z.object({ m: z.literal('recall'), life: id.nonce }),
   z.object({
     m: z.literal('memory'),

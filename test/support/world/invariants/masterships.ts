@@ -1,8 +1,8 @@
-/** RG2, RG3, RG5, EL2: which node may become master, when, and what ends a mastership. */
+/** RG2, RG5, EL2: which node may become master, when, and what ends a mastership. */
+
 import type { NodeStep } from '@baton/shared/core/node/current-step'
 import type { NodeState } from '@baton/shared/core/node/state'
-import type { RegistryInput, RegistryStep } from '@baton/shared/core/registry/messages'
-import type { RegistryState } from '@baton/shared/core/registry/types'
+import { patienceMs } from '@baton/shared/core/waits'
 import type { Resignation } from '@baton/shared/crypto/statement-types'
 import { type ClusterId, compareTokens, formatToken, type NodeId, sameToken, type Token } from '@baton/shared/ids'
 import type { Host } from '../host.ts'
@@ -10,14 +10,9 @@ import { CutOffs } from './cut-offs.ts'
 import type { Held } from './held.ts'
 import type { Scene } from './scene.ts'
 
-/** Clocks of machines differ by at most 500 ppm. */
-const CLOCK_SLACK_MS = 5
-
 export class Masterships {
   readonly #scene: Scene
   readonly #held: Held
-  /** When each authority last heard its master as master, by the authority's own clock. */
-  readonly #heard = new Map<ClusterId, { readonly token: Token; readonly at: number }>()
   /** By process: a node that restarts before another one is granted may continue under its token (RG2). */
   readonly #resigned = new Map<string, Token>()
   /** The waits of new masters on an old disk, by node and token. A restart does not end one; leading does. */
@@ -53,29 +48,6 @@ export class Masterships {
     }
   }
 
-  registryStepped(cluster: ClusterId, before: RegistryState, input: RegistryInput, step: RegistryStep): void {
-    const { registry } = before
-    if (registry.status !== 'founded') return
-    const now = this.#scene.authorities.get(cluster)!.clock.now()
-    if (input.kind === 'report' && input.node === registry.master && step.rejected === undefined) {
-      const { token, role, stalled } = input.report
-      // If the master later reports that it is stalled or resigns, its earlier reports no longer count.
-      if (role === 'master' && !stalled && sameToken(token, registry)) this.#heard.set(cluster, { token, at: now })
-      else this.#heard.delete(cluster)
-    }
-    const granted = step.write.some((write) => write.kind === 'grant')
-    if (!granted || input.kind !== 'claim') return
-    const { kind } = input.claim.evidence
-    // A refused reconnect counts only after the master's session is closed. While the session is open, the full silence is required.
-    const died = kind === 'refused' && before.hearing.sessions.get(registry.master)?.state === 'closed'
-    if (died || (kind !== 'silence' && kind !== 'refused')) return
-    const heard = this.#heard.get(cluster)
-    if (heard === undefined || !sameToken(heard.token, registry)) return
-    if (now - heard.at >= registry.policy.masterTtlMs - CLOCK_SLACK_MS) return
-    const what = `${input.claim.node} is granted on ${kind}, but ${registry.master} was heard ${now - heard.at} ms ago`
-    this.#scene.breach('RG3 a master that is heard is not replaced', what)
-  }
-
   /** Uses the sync set at the moment of the step: an entry may be released after the second disk was removed. */
   #holdsMore(host: Host, syncSet: readonly NodeId[]): void {
     if (host.state.config.guard.durability !== 'required' || syncSet.length >= 2) return
@@ -106,7 +78,7 @@ export class Masterships {
   #waitsOn(host: Host, state: NodeState, resumed: boolean): void {
     const key = waitOf(host, state)
     if (resumed && !this.#waits.has(key)) return
-    const wait = this.#waits.get(key) ?? new CutOffs(state.config.election.suspectAfterMs)
+    const wait = this.#waits.get(key) ?? new CutOffs(patienceMs(state.config.election))
     wait.look(this.#scene.now(), !this.#canGetHeld(host))
     this.#waits.set(key, wait)
   }

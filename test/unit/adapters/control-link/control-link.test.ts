@@ -58,6 +58,7 @@ function startLink(
       onForeignSilence: ({ silentForMs }) => void events.push(['foreignSilence', silentForMs]),
       onNotices: (notices) => void events.push(['notices', ...notices]),
       onSessionClosed: (node) => void events.push(['sessionClosed', node]),
+      onWantReport: () => void events.push(['wantReport']),
       onHeard: (heard) => void events.push(['heard', heard.report, systemClock.now() - heard.sentAt]),
       onRefused: (code, why) => void events.push(['refused', code, why]),
     },

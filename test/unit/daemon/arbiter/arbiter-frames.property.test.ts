@@ -109,10 +109,16 @@ beforeAll(async () => {
   // A claim of a node that does not know the later one would be based on an old version.
   const newest = () => Math.max(...NAMES.map((node) => arbiterNodes.view(node)!.version))
   await arbiterNodes.known(({ version }) => version === newest())
+  const claim = async (request: number) => {
+    await arbiterNodes.of(C1B).bridge.claim(request, arbiterNodes.claimOf(C1B))
+    await untilTrue(() => arbiterNodes.replies(C1B).length === request, BOUND_MS)
+    return arbiterNodes.replies(C1B).at(-1)
+  }
+  arbiterNodes.report(101)
+  await untilTrue(() => said.get('heard')!.filter((text) => text.includes('"report":101')).length === 6, BOUND_MS)
+  expect(await claim(1)).toMatchObject({ outcome: { code: 'MASTER_ALIVE' } })
   arbiterNodes.end(C1A)
-  await arbiterNodes.of(C1B).bridge.claim(1, arbiterNodes.claimOf(C1B))
-  await untilTrue(() => arbiterNodes.replies(C1B).length > 0, BOUND_MS)
-  expect(arbiterNodes.replies(C1B)).toMatchObject([{ outcome: { ok: true, state: { master: C1B, epoch: 2 } } }])
+  expect(await claim(2)).toMatchObject({ outcome: { ok: true, state: { master: C1B, epoch: 2 } } })
   await reseat(C1A)
   await untilTrue(() => isReseated(C1A), BOUND_MS)
   await arbiterNodes.known((view) => view.epoch === 2)

@@ -44,7 +44,7 @@ import { untilTrue } from '../../../support/until-true.ts'
 
 export const NAMES = [C1A, C1B, C1C] as const
 export const TRUST = trustWith(NAMES)
-const POLICY = { ...LAN, startupGraceMs: 1 }
+const POLICY = { ...LAN, masterTtlMs: 60_000, startupGraceMs: 1 }
 const EXPIRES = 4_000_000_000_000 as UnixMs
 const BOUND_MS = 20_000
 
@@ -268,7 +268,7 @@ export class RealArbiterNodes {
       const token = { generation: view?.generation ?? 0, epoch: view?.epoch ?? 0 } as Token
       const role = view?.master === node ? 'master' : 'follower'
       const log = { durableIndex: 10 as never, height: 1, heardMasterMs: null, heardSyncSetMs: null }
-      bridge.report({ t: 'report', report: number, token, role, stalled: false, ...log })
+      bridge.report({ t: 'report', report: number, token, role, stalled: false, roundTripMs: 0, ...log })
     }
   }
 

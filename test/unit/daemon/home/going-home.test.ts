@@ -97,7 +97,7 @@ function alertsOf({ state }: Host, now: Instant): ReturnType<typeof reasonsOf> {
     majority: null,
     now,
     wallNow: 0 as UnixMs,
-    suspectAfterMs: 500,
+    patienceMs: 500,
     ...connected,
     ...NO_ALERTS,
   })

@@ -3,13 +3,14 @@
  * log be cut. The node has promised the new token by then, so it no longer helps to hold anything under the old one.
  */
 
-import type { LogIndex, Ms, NodeId, Token } from '../../../ids.ts'
+import type { LogIndex, NodeId, Token } from '../../../ids.ts'
 import { compareTokens, sameToken } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
 import type { OwnToken } from '../../../ports/node-store.ts'
 import type { LogTransferAck } from '../../../protocol/peer.ts'
 import { positionAt } from '../../guard/log.ts'
 import { reject, setTimer } from '../../step.ts'
+import { patienceMs } from '../../waits.ts'
 import { type CurrentStep, sendTo } from '../current-step.ts'
 import { type NodeState, tipHeight } from '../state.ts'
 import { runGuard } from './run-guard.ts'
@@ -83,7 +84,7 @@ function sendChunk(step: CurrentStep, after: LogIndex, first: boolean): void {
     entries,
     last: (entries.at(-1)?.index ?? after) === guard.last.index,
   })
-  setTimer(step, 'legacy', config.election.suspectAfterMs as Ms)
+  setTimer(step, 'legacy', patienceMs(config.election))
 }
 
 export function receiveTransferAck(step: CurrentStep, from: NodeId, { token, index, done }: LogTransferAck): void {

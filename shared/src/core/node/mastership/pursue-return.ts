@@ -5,6 +5,7 @@ import type { Proposal, Vote } from '../../consensus/messages.ts'
 import { awaited, hasSeenLogs } from '../../guard/returning.ts'
 import type { ReturningRole } from '../../guard/state.ts'
 import { setTimer } from '../../step.ts'
+import { patienceMs } from '../../waits.ts'
 import type { CurrentStep } from '../current-step.ts'
 import { startCatchUp } from '../log/fetch-blocks.ts'
 import { markResync } from '../log/resync.ts'
@@ -41,7 +42,7 @@ export function pursueReturn(step: CurrentStep): void {
   const { role } = guard
   if (role.kind !== 'returning' || reachedAt === null || !hasAnswers(step.state, now, heard)) return
   // Before the other clusters answered, this node may have been cut off from all. And the guard's wait starts again with each part of a log.
-  const late = now - Math.max(reachedAt, role.since) >= config.election.suspectAfterMs
+  const late = now - Math.max(reachedAt, role.since) >= patienceMs(config.election)
   const missing = missingAct(step.state)
   const complete = hasSeenLogs(guard) && (late || hasSeenPeers(step.state))
   if (missing !== null) {

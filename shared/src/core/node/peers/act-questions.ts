@@ -5,6 +5,7 @@
 
 import type { ClusterId, Instant } from '../../../ids.ts'
 import { quorum } from '../../ledger/types.ts'
+import { patienceMs } from '../../waits.ts'
 import { type CurrentStep, sendTo } from '../current-step.ts'
 import { type NodeState, tipHeight } from '../state.ts'
 import type { ActQuestions } from './types.ts'
@@ -31,7 +32,7 @@ export function askForActs(step: CurrentStep, known: ActQuestions): Pick<ActQues
 }
 
 /**
- * True if all clusters have answered, or more than two thirds have and `suspectAfter` has passed. The others get that time because one of
+ * True if all clusters have answered, or more than two thirds have and `patience` has passed. The others get that time because one of
  * them may be the only one that has seen an act.
  */
 export function hasAnswers(
@@ -40,7 +41,7 @@ export function hasAnswers(
   { since, answered }: Pick<ActQuestions, 'since' | 'answered'>,
 ): boolean {
   const { clusters, election } = state.config
-  return 1 + answered.size === clusters.length || (now - since >= election.suspectAfterMs && isQuorum(state, answered))
+  return 1 + answered.size === clusters.length || (now - since >= patienceMs(election) && isQuorum(state, answered))
 }
 
 /** Whether these clusters and this node's own are more than two thirds. */

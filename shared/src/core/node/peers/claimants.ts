@@ -2,7 +2,9 @@
  * GU7: a node asks the other masters for the running height when it claims, not only when it has the grant. They send it their acts for a moment, and
  * it keeps them. If it has the proposal and is not behind, it votes in the step in which it becomes master.
  */
+
 import type { Instant, NodeId } from '../../../ids.ts'
+import { patienceMs } from '../../waits.ts'
 import type { CurrentStep } from '../current-step.ts'
 import { isLeading, type NodeState } from '../state.ts'
 import { foreignMasters } from './masters.ts'
@@ -17,7 +19,7 @@ export function noteClaimant(step: CurrentStep, node: NodeId): boolean {
   const cluster = links.get(node)
   if (!isLeading(step.state) || cluster === undefined || cluster === config.election.cluster) return false
   if (masterships.get(cluster)?.node === node) return false
-  const until = (step.context.now + config.election.suspectAfterMs) as Instant
+  const until = (step.context.now + patienceMs(config.election)) as Instant
   step.state = { ...step.state, claimants: new Map(claimants).set(cluster, { node, until }) }
   return true
 }

@@ -2,9 +2,11 @@
  * RC3: the first log that arrives may come from an old disk, and lack an act that no other cluster has seen. So the other nodes of the last
  * clean sync set get time to show theirs, and the log with more acts binds.
  */
+
 import type { Instant, NodeId } from '../../../ids.ts'
 import type { ActContent } from '../../consensus/resume.ts'
 import type { EntryContent } from '../../guard/entry-content.ts'
+import { patienceMs } from '../../waits.ts'
 import { type NodeState, tipHeight } from '../state.ts'
 
 /** Whether a node of `syncSet` may still show its log. One that follows this master has shown it, or has none that counts. */
@@ -14,9 +16,9 @@ export function awaitsLogs(
   now: Instant,
 ): boolean {
   if (recovery === null || recovery.witnesses === null || role.kind !== 'leading') return false
-  const { node, suspectAfterMs } = config.election
-  // An offer that came too early is repeated after `suspectAfter`.
-  if (now - Math.max(recovery.witnesses.since, recovery.chunkAt ?? 0) >= 2 * suspectAfterMs) return false
+  const { node } = config.election
+  // An offer that came too early is repeated after `patience`.
+  if (now - Math.max(recovery.witnesses.since, recovery.chunkAt ?? 0) >= 2 * patienceMs(config.election)) return false
   return syncSet.some((other) => other !== node && !role.followers.has(other))
 }
 

@@ -3,21 +3,31 @@ import { type Instant, type NodeId, sameToken } from '../../../ids.ts'
 import type { Refusal } from '../messages.ts'
 import type { FoundedRegistry, Hearing } from '../types.ts'
 
-/**
- * When the authority, or any node that reports to it, last heard the recorded master acting as master, under its token and not stalled. Null when
- * none has heard it since the authority started.
- */
-export function masterLastHeard(registry: FoundedRegistry, hearing: Hearing): Instant | null {
-  // After a restore the master keeps its token of an earlier generation until the next grant (RG8).
-  const token = registry.lastGrant
-  const heard: number[] = []
-  if (hearing.masterActedAt !== null) heard.push(hearing.masterActedAt)
-  for (const [node, report] of hearing.reports) {
-    if (!sameToken(report.token, token)) continue
-    if (node === registry.master) {
-      if (report.role === 'master' && !report.stalled) heard.push(report.at)
-    } else if (report.heardMasterMs !== null) heard.push(report.at - report.heardMasterMs)
+/** A node that has said at `saidAt` that the master acted as master at `heardAt`. For the master itself, both are the same. */
+export interface Witness {
+  readonly node: NodeId
+  readonly saidAt: Instant
+  readonly heardAt: Instant
+}
+
+/** All that the authority has heard since its start of the recorded master acting as master, under its token and not stalled. */
+export function witnesses({ master, lastGrant }: FoundedRegistry, hearing: Hearing): readonly Witness[] {
+  const found: Witness[] = []
+  const { masterActedAt } = hearing
+  if (masterActedAt !== null) found.push({ node: master, saidAt: masterActedAt, heardAt: masterActedAt })
+  for (const [node, { at, token, role, stalled, heardMasterMs }] of hearing.reports) {
+    // After a restore the master keeps its token of an earlier generation until the next grant (RG8).
+    if (!sameToken(token, lastGrant)) continue
+    if (node === master) {
+      if (role === 'master' && !stalled) found.push({ node, saidAt: at, heardAt: at })
+    } else if (heardMasterMs !== null) found.push({ node, saidAt: at, heardAt: (at - heardMasterMs) as Instant })
   }
+  return found
+}
+
+/** When the authority, or any node that reports to it, last heard the master. Null when none has. */
+export function masterLastHeard(registry: FoundedRegistry, hearing: Hearing): Instant | null {
+  const heard = witnesses(registry, hearing).map(({ heardAt }) => heardAt)
   return heard.length === 0 ? null : (Math.max(...heard) as Instant)
 }
 
@@ -37,7 +47,11 @@ export function silenceRefusal(registry: FoundedRegistry, hearing: Hearing, now:
       retryAfterMs: Math.ceil(registry.policy.masterTtlMs - (now - lastHeard)),
     }
   }
-  // A deploy closes all sessions at once, so silence soon after a start says nothing about the master.
+  return graceRefusal(registry, hearing, now)
+}
+
+/** A deploy closes all sessions at once, so silence soon after a start says nothing about the master. */
+export function graceRefusal(registry: FoundedRegistry, hearing: Hearing, now: Instant): Refusal | null {
   const age = now - hearing.startedAt
   const graceLeftMs = registry.policy.startupGraceMs - age
   if (graceLeftMs > 0) {

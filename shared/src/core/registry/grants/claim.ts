@@ -2,8 +2,9 @@
 import type { Claim, Resignation } from '../../../crypto/statement-types.ts'
 import { compareTokens, type Epoch, type NodeId, sameToken } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
+import { isUnanswered } from '../eligibility/asking.ts'
 import { electionRefusal, hasWholeLog, logRefusal, refusal } from '../eligibility/electable.ts'
-import { masterSessionHasClosed, silenceRefusal } from '../eligibility/hearing.ts'
+import { graceRefusal, masterSessionHasClosed, silenceRefusal } from '../eligibility/hearing.ts'
 import { heirs, rescuers } from '../eligibility/heirs.ts'
 import { pauseRefusal } from '../eligibility/pause.ts'
 import { recoveryRefusal } from '../eligibility/recovery.ts'
@@ -114,6 +115,9 @@ function free(
   }
   if (claim.evidence.kind === 'refused' && masterSessionHasClosed(registry, hearing)) {
     return `the session of ${registry.master} has closed, and its host refuses connections`
+  }
+  if (isUnanswered(registry, hearing, context.now)) {
+    return graceRefusal(registry, hearing, context.now) ?? `${registry.master} was asked and did not answer`
   }
   return silenceRefusal(registry, hearing, context.now) ?? `${registry.master} was not heard for masterTtl`
 }

@@ -3,6 +3,7 @@ import type { Claim } from '../../../crypto/statement-types.ts'
 import type { Epoch, NodeId, Version } from '../../../ids.ts'
 import { stepOf } from '../../step.ts'
 import { acknowledgedAfterGrant } from '../eligibility/acknowledged.ts'
+import { refuseAndAsk } from '../eligibility/asking.ts'
 import { contradicted } from '../eligibility/freeze.ts'
 import { ordersAfter } from '../eligibility/orders.ts'
 import { pauseAt } from '../eligibility/pause.ts'
@@ -27,6 +28,7 @@ export function claim(state: Founded, input: Input<'claim'>, context: RegistryCo
   const who = input.claim.node
   const verdict = judgeClaim(registry, state.hearing, input.claim, input.resignation, context)
   if (verdict.kind === 'refuse') {
+    if (verdict.refusal.code === 'MASTER_ALIVE') return refuseAndAsk(state, input, verdict.refusal, context.now)
     const step = refuse(state, input, verdict.refusal)
     if (verdict.refusal.code === 'NOT_ELECTABLE') {
       // EL6: the node does not ask again while its log is the same. So the length that it was refused for must outlive this authority.

@@ -25,7 +25,7 @@ export function hearReport(state: State, input: Input<'report'>, context: Regist
   const behind = registry.status === 'founded' && compareTokens(report.token, tokenOf(registry)) < 0
   const before = hearing.reports.get(node)
   const { acknowledged, complete } = acknowledge(registry.acknowledged.get(node), before, session, report)
-  const { token, role, stalled, heardMasterMs, heardSyncSetMs } = report
+  const { token, role, stalled, heardMasterMs, heardSyncSetMs, roundTripMs = null } = report
   const writtenAt = before?.writtenAt ?? context.now
   const now: HeardReport = {
     at: context.now,
@@ -35,6 +35,7 @@ export function hearReport(state: State, input: Input<'report'>, context: Regist
     stalled,
     heardMasterMs,
     heardSyncSetMs,
+    roundTripMs,
     acknowledged,
     // The node may report an incomplete log itself: the authority may not know how long the log was.
     complete: complete && report.complete !== false,

@@ -131,7 +131,7 @@ function verdict(
 ): readonly string[] {
   if (to !== null) {
     const silent = span(policy.masterTtlMs)
-    return [`Yes: if ${master} dies, ${to} takes over at once; if ${master} only stops responding, after ${silent}.`]
+    return [`Yes: if ${master} dies, ${to} takes over at once; if ${master} only stops responding, within ${silent}.`]
   }
   const reasons = [...blocked, ...(able === null ? ['no standby is ready'] : [])]
   if (heardMs !== null && heardMs > policy.masterTtlMs) {

@@ -18,6 +18,7 @@ const SHOWS_STATE: { readonly [Name in RegistrySend['kind']]: boolean } = {
   broadcast: true,
   state: true,
   heard: false,
+  wantReport: false,
   sessionClosed: false,
   closeSession: false,
   directory: false,
@@ -75,6 +76,9 @@ export class Outbox {
       case 'heard':
         if (registry.status === 'absent') break
         this.#sockets.send(send.session, { t: 'heard', report: send.report, version: registry.version })
+        break
+      case 'wantReport':
+        this.#sockets.send(send.session, { t: 'wantReport' })
         break
       case 'sessionClosed':
         this.#sockets.broadcast({ t: 'sessionClosed', node: send.node })

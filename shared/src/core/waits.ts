@@ -1,0 +1,18 @@
+/** Waits that follow from the `suspectAfter` of a cluster. */
+import type { ClusterPolicy } from '../genesis.ts'
+import type { Ms } from '../ids.ts'
+
+type Timings = Pick<ClusterPolicy, 'suspectAfterMs'>
+
+/** The shortest patience with disks and processes, which do not get faster when the sites are near. */
+const PATIENCE_MIN_MS = 500
+
+/** RG3: how long a master has to answer the arbiter's question, beside the time of the way. */
+export function answerMs({ suspectAfterMs }: Timings): Ms {
+  return (suspectAfterMs / 2) as Ms
+}
+
+/** EL1: how long a node waits for anything but its master's heartbeats: for a standby's disk, a twin, the arbiter, or its own stall to end. */
+export function patienceMs({ suspectAfterMs }: Timings): Ms {
+  return Math.max(PATIENCE_MIN_MS, suspectAfterMs) as Ms
+}

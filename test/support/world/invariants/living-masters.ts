@@ -1,0 +1,58 @@
+/** RG3: an authority replaces a master that was heard within `masterTtl` only after a question that has stayed unanswered. */
+import type { RegistryInput, RegistryStep, Report } from '@baton/shared/core/registry/messages'
+import type { FoundedRegistry, RegistryState } from '@baton/shared/core/registry/types'
+import { type ClusterId, type NodeId, sameToken, type Token } from '@baton/shared/ids'
+import type { Scene } from './scene.ts'
+
+/** Clocks of machines differ by at most 500 ppm. */
+const CLOCK_SLACK_MS = 5
+
+/** A report in which a node says that it is master, or that it hears the master. Times are of the authority's clock. */
+interface Sign {
+  readonly token: Token
+  readonly heardAt: number
+  /** When the node was first asked after this report, and the time that it has for its answer. */
+  askedAt: number | null
+  readonly limitMs: number
+}
+
+export class LivingMasters {
+  readonly #scene: Scene
+  readonly #signs = new Map<NodeId, Sign>()
+
+  constructor(scene: Scene) {
+    this.#scene = scene
+  }
+
+  stepped(cluster: ClusterId, { registry, hearing }: RegistryState, input: RegistryInput, step: RegistryStep): void {
+    if (registry.status !== 'founded') return
+    const now = this.#scene.authorities.get(cluster)!.clock.now()
+    if (input.kind === 'report' && step.rejected === undefined) this.#reported(registry, input.node, input.report, now)
+    for (const send of step.send) {
+      const sign = send.kind === 'wantReport' ? this.#signs.get(send.node) : undefined
+      if (sign !== undefined) sign.askedAt ??= now
+    }
+    if (input.kind !== 'claim' || !step.write.some(({ kind }) => kind === 'grant')) return
+    const { kind } = input.claim.evidence
+    // A refused reconnect counts only after the master's session is closed. While the session is open, the master must be silent.
+    const died = kind === 'refused' && hearing.sessions.get(registry.master)?.state === 'closed'
+    if (died || (kind !== 'silence' && kind !== 'refused')) return
+    for (const node of registry.members.keys()) {
+      const sign = this.#signs.get(node)
+      if (sign === undefined || !sameToken(sign.token, registry)) continue
+      const endsAt = Math.min(sign.heardAt + registry.policy.masterTtlMs, (sign.askedAt ?? Infinity) + sign.limitMs)
+      if (now >= endsAt - CLOCK_SLACK_MS) continue
+      const what = `${input.claim.node} is granted on ${kind}, but by the report of ${node}, ${registry.master} was heard ${now - sign.heardAt} ms ago`
+      this.#scene.breach('RG3 a master that is heard is not replaced', what)
+    }
+  }
+
+  /** Only the last report of a node counts: a master may have stalled or resigned since the one before. */
+  #reported({ master, policy }: FoundedRegistry, node: NodeId, report: Report, now: number): void {
+    const { token, role, stalled, heardMasterMs, roundTripMs = Infinity } = report
+    const ageMs = node !== master ? heardMasterMs : role === 'master' && !stalled ? 0 : null
+    const limitMs = policy.suspectAfterMs / 2 + 2 * roundTripMs
+    if (ageMs === null || ageMs >= policy.suspectAfterMs) this.#signs.delete(node)
+    else this.#signs.set(node, { token, heardAt: now - ageMs, askedAt: null, limitMs })
+  }
+}

@@ -1,0 +1,111 @@
+import { expect, test } from 'vitest'
+import { A, B, C, foundedCluster, POLICY, type RegistryUnderTest } from './fixture.ts'
+
+const SILENCE = { kind: 'silence', forMs: 500 } as const
+const NEAR = { roundTripMs: 5 }
+/** Half of `suspectAfter`, and two round trips. */
+const LIMIT_MS = 260
+const ALIVE = { ok: false, code: 'MASTER_ALIVE' }
+
+/** All nodes can be asked, and have just reported. */
+function askable(): RegistryUnderTest {
+  const cluster = foundedCluster()
+  cluster.report(A, NEAR)
+  cluster.report(B, { ...NEAR, heardMasterMs: 500 })
+  cluster.report(C, { ...NEAR, heardMasterMs: 10 })
+  cluster.now += 1
+  return cluster
+}
+
+function asked({ last }: RegistryUnderTest) {
+  return last!.send.flatMap((send) => (send.kind === 'wantReport' ? [send.node] : []))
+}
+
+test('[RG3] a claim makes the arbiter ask once, and is granted when the time for the answers is over', () => {
+  const cluster = askable()
+  expect(cluster.claim(B, SILENCE)).toMatchObject({ ...ALIVE, retryAfterMs: LIMIT_MS })
+  expect(asked(cluster)).toEqual([A, B, C])
+  cluster.now += LIMIT_MS - 1
+  cluster.report(C, { ...NEAR, heardMasterMs: POLICY.suspectAfterMs })
+  expect(cluster.claim(B, SILENCE)).toMatchObject({ ...ALIVE, retryAfterMs: 1 })
+  expect(asked(cluster)).toEqual([])
+  cluster.now += 1
+  expect(cluster.claim(B, SILENCE)).toEqual({ ok: true })
+  expect(cluster.last!.events[0]!.why).toBe(`${A} was asked and did not answer`)
+})
+
+test('[RG3] a node that fell silent with the master delays the grant no longer than the master does', () => {
+  const cluster = askable()
+  cluster.claim(B, SILENCE)
+  cluster.now += LIMIT_MS
+  expect(cluster.claim(B, SILENCE)).toEqual({ ok: true })
+})
+
+test.each([
+  ['the master answers', (cluster: RegistryUnderTest) => cluster.report(A, NEAR)],
+  ['only another node hears it', (cluster: RegistryUnderTest) => cluster.report(C, { ...NEAR, heardMasterMs: 40 })],
+])('[RG3] a master keeps its place, however often it is claimed, while %s', (_, answer) => {
+  const cluster = askable()
+  for (let claims = 0; claims < 20; claims++) {
+    expect(cluster.claim(B, SILENCE)).toMatchObject(ALIVE)
+    cluster.now += 5
+    if (asked(cluster).length > 0) answer(cluster)
+    cluster.now += LIMIT_MS
+  }
+})
+
+test('[RG3] a master that answers as stalled is replaced', () => {
+  const cluster = askable()
+  cluster.claim(B, SILENCE)
+  cluster.report(A, { ...NEAR, stalled: true })
+  cluster.now += LIMIT_MS
+  expect(cluster.claim(B, SILENCE)).toEqual({ ok: true })
+})
+
+test.each([
+  ['the master is of an older version', (cluster: RegistryUnderTest) => cluster.report(A)],
+  ['an older node hears the master', (cluster: RegistryUnderTest) => cluster.report(C, { heardMasterMs: 0 })],
+  ['the master has no session', (cluster: RegistryUnderTest) => cluster.close(A)],
+  ['the master has not reported in its new session', (cluster: RegistryUnderTest) => cluster.register(A)],
+])('[RG3, PV2] a master gets the whole masterTtl when %s', (_, change) => {
+  const cluster = askable()
+  cluster.report(A, NEAR)
+  change(cluster)
+  const heardAt = cluster.now
+  for (cluster.now += 1; cluster.now < heardAt + POLICY.masterTtlMs; cluster.now += 111) {
+    expect(cluster.claim(B, SILENCE)).toMatchObject(ALIVE)
+  }
+  expect(cluster.claim(B, SILENCE)).toEqual({ ok: true })
+})
+
+test('[RG3] a master that is far from the arbiter has more time for its answer', () => {
+  const cluster = askable()
+  cluster.report(A, { roundTripMs: 150 })
+  cluster.now += 1
+  expect(cluster.claim(B, SILENCE)).toMatchObject({ ...ALIVE, retryAfterMs: 550 })
+  cluster.now += 549
+  expect(cluster.claim(B, SILENCE)).toMatchObject(ALIVE)
+  cluster.now += 1
+  expect(cluster.claim(B, SILENCE)).toEqual({ ok: true })
+})
+
+test('[RG3] an arbiter that may have been stalled since its question asks again', () => {
+  const cluster = askable()
+  cluster.claim(B, SILENCE)
+  cluster.now += 2 * LIMIT_MS + POLICY.heartbeatMs + 1
+  expect(cluster.claim(B, SILENCE)).toMatchObject({ ...ALIVE, retryAfterMs: LIMIT_MS })
+  expect(asked(cluster)).toContain(A)
+})
+
+test('[RG3] an unanswered question does not shorten the grace time after a start of the authority', () => {
+  const cluster = askable()
+  cluster.restart()
+  for (const node of [A, B]) {
+    cluster.register(node)
+    cluster.report(node, NEAR)
+  }
+  cluster.now += 1
+  cluster.claim(B, SILENCE)
+  cluster.now += LIMIT_MS
+  expect(cluster.claim(B, SILENCE)).toMatchObject({ ok: false, code: 'STARTUP_GRACE' })
+})
