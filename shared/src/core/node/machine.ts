@@ -26,7 +26,7 @@ import { catchUpTimeout, receiveBlocks, serveBlocks, serveHeight } from './log/c
 import { excuseRemoved, heardRegistry, learnSyncSet, sessionOpened, showSyncSet } from './log/passed-sync-set.ts'
 import { receiveTransfer } from './log/receive-log-transfer.ts'
 import { keepReshape, mayRemove } from './log/recorded-reshape.ts'
-import { mayAttach, noteWholeLog } from './log/resync.ts'
+import { mayAttach, noteHeartbeat, noteWholeLog } from './log/resync.ts'
 import { runGuard } from './log/run-guard.ts'
 import { offerLog, receiveTransferAck } from './log/send-log-transfer.ts'
 import { signedBefore, signForEngine } from './log/sign-for-engine.ts'
@@ -278,6 +278,7 @@ function receivePlain(step: CurrentStep, from: NodeId, message: PlainPeerMessage
       noteHeight(step, from, message.height)
       runElection(step, { kind: 'heartbeat', from, message })
       if (before !== message.electable) offerCandidates(step)
+      noteHeartbeat(step, from)
       noteWholeLog(step)
       return
     }

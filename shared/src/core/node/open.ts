@@ -109,6 +109,7 @@ export function openNode(
     links: new Map(),
     untold: new Set(),
     current: false,
+    heardInStream: null,
     returning: null,
     heights: new Map(),
     bodies,

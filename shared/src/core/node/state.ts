@@ -117,6 +117,8 @@ export interface NodeState {
   readonly untold: ReadonlySet<NodeId>
   /** This process has led, or has had its master's whole log, so nothing is missing that an old disk forgets (RG2). */
   readonly current: boolean
+  /** The last token under which a heartbeat of the master arrived while this node followed its stream. */
+  readonly heardInStream: Token | null
   /** RG2: set while this node is a returning master: it holds the token of its cluster but does not lead yet. */
   readonly returning: Returning | null
   /** The highest height each peer is known to have decided. */

@@ -1,5 +1,5 @@
 /** EL6: a node whose log is missing, damaged or wrong is not electable until it has re-synced. */
-import { type LogIndex, sameToken } from '../../../ids.ts'
+import { type LogIndex, type NodeId, sameToken } from '../../../ids.ts'
 import type { CurrentStep } from '../current-step.ts'
 import type { NodeState } from '../state.ts'
 
@@ -32,6 +32,16 @@ export function mayAttach({ resync, election, guard }: NodeState): boolean {
 }
 
 /**
+ * RG2: only a heartbeat that arrives after the stream has begun names a length that covers what an old disk forgot. An earlier one may have waited
+ * for the master's disk since before this process started, while the process before it acknowledged further entries.
+ */
+export function noteHeartbeat(step: CurrentStep, from: NodeId): void {
+  const { role, token } = step.state.guard
+  if (role.kind !== 'following' || !role.attached || role.master !== from || step.state.heardInStream === token) return
+  step.state = { ...step.state, heardInStream: token }
+}
+
+/**
  * Notes when this node has its master's whole log: then its disk is current (RG2), and a re-sync ends (EL6) when every decided block is
  * executed. A block that this node cannot execute, or whose certificate it refuses, stays in `decided` (GU4).
  *
@@ -51,8 +61,9 @@ export function noteWholeLog(step: CurrentStep, held: LogIndex = step.state.guar
  * This node follows its master's stream and has as much log as the master's heartbeat names. The held index alone would not prove that, since
  * the master never names more than its followers have acknowledged.
  */
-function hasLogOfMaster({ guard, election }: NodeState, held: LogIndex): boolean {
+function hasLogOfMaster({ guard, election, heardInStream }: NodeState, held: LogIndex): boolean {
   if (guard.role.kind !== 'following' || !guard.role.attached || guard.role.master === null) return false
+  if (heardInStream === null || !sameToken(heardInStream, guard.token)) return false
   const said = election.peers.get(guard.role.master)?.heartbeat
   if (said?.role !== 'master' || !sameToken(said.token, guard.token)) return false
   return guard.last.index >= said.durableIndex && guard.last.index >= held
