@@ -193,6 +193,7 @@ test('[NW3] a vote under the token before a clean one counts, and one before a t
     signature: new Uint8Array(64),
   })
   const signerOf = (epoch: number) => mastershipOfVote(host.state, voteUnder(epoch))?.node
+  const { masterships: beforeTheSwitch } = host.state
   handOver(world, 'c2', 2)
   world.run(100)
   expect([signerOf(1), signerOf(2), signerOf(3)]).toEqual(['c2-n1', 'c2-n2', undefined])
@@ -200,6 +201,8 @@ test('[NW3] a vote under the token before a clean one counts, and one before a t
   // From now on, the chain names token 2.
   submitsUntilAcknowledged(world, 1)
   expect([signerOf(1), signerOf(2)]).toEqual([undefined, 'c2-n2'])
+  // Also for a node that knows of token 2 only from that block. A lock on such a vote could not be shown to any other cluster.
+  expect(mastershipOfVote({ ...host.state, masterships: beforeTheSwitch }, voteUnder(1))).toBe(null)
 
   // RG8: epochs of a restored registry continue in a higher generation.
   const known = host.state.masterships.get(C2)!

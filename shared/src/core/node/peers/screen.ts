@@ -20,10 +20,11 @@ import { supersededOf } from './superseded.ts'
 export function mastershipOfVote(state: NodeState, vote: Vote): Mastership | null {
   const known = state.masterships.get(vote.cluster)
   if (known === undefined) return null
-  const order = compareTokens(vote, known)
-  if (order >= 0) return order === 0 ? known : null
+  // The chain may name a higher token than the known one, whose credential is still being verified.
   const named = state.chain.tokens.entries.find(({ cluster }) => cluster === vote.cluster)
   if (named !== undefined && compareTokens(vote, named) < 0) return null
+  const order = compareTokens(vote, known)
+  if (order >= 0) return order === 0 ? known : null
   const older = knownBefore(state, known)
   if (!leadsTo(state, vote, [known, ...older.filter((one) => compareTokens(one, vote) > 0)])) return null
   return older.find((one) => sameToken(one, vote)) ?? null
