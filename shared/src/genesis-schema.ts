@@ -58,6 +58,7 @@ export const genesisSchema = z.strictObject({
   settings: z.partialRecord(z.enum(SETTINGS), z.int().nonnegative()).optional(),
   heartbeatBlockMs: milliseconds,
   clusters: z.array(genesisClusterSchema).min(1).max(LIMITS.clusters),
+  preferredSite: id.siteId.optional(),
   audit: genesisAuditSchema.optional(),
 })
 

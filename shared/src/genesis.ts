@@ -1,7 +1,7 @@
 /** The genesis document: what all members of a network agree on before it starts (ID1). */
 import type { ErrorKind } from './core/audit/policy.ts'
 import type { SettingName } from './core/ledger/owned/types.ts'
-import type { ClusterId, NetworkId, NodeId, PublicKey } from './ids.ts'
+import type { ClusterId, NetworkId, NodeId, PublicKey, SiteId } from './ids.ts'
 
 export interface Genesis {
   readonly format: 'baton-genesis/1'
@@ -17,6 +17,8 @@ export interface Genesis {
   readonly settings?: { readonly [Name in SettingName]?: number } | undefined
   readonly heartbeatBlockMs: number
   readonly clusters: readonly GenesisCluster[]
+  /** SP2: where the chain continues when both sides of a split could. Programs of 0.1.0 and 0.2.0 refuse the field. */
+  readonly preferredSite?: SiteId | undefined
   /** Errors of masters (NW5). Missing values have defaults. */
   readonly audit?: GenesisAudit | undefined
 }

@@ -42,6 +42,7 @@ describe('docs/configuration.md', () => {
       ...Object.keys(clusterPolicySchema.shape),
       ...Object.keys(genesisAuditSchema.shape).map((key) => `audit.${key}`),
       'heartbeatBlockMs',
+      'preferredSite',
       'rules',
       'settings',
     ]

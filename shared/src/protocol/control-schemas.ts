@@ -65,6 +65,7 @@ export const switchoverViewSchema = z.object({
   at: id.unixMs,
   until: id.unixMs,
   due: z.boolean(),
+  forced: z.literal(true).optional(),
 })
 
 export const registryViewSchema = z.object({
@@ -182,6 +183,11 @@ export const reportSchema = z.object({
   complete: z.boolean().optional(),
   longest: id.logIndex.optional(),
   roundTripMs: id.count.optional(),
+  links: z
+    .array(id.nodeId)
+    .max(LIMITS.clusters * LIMITS.nodesPerCluster)
+    .optional(),
+  stranded: z.boolean().optional(),
 })
 
 const recoveredBySchema = z.discriminatedUnion('kind', [

@@ -47,6 +47,7 @@ const KINDS: { readonly [Kind in RegistryEventKind | IdentityEventKind]: true } 
   'switchover-cancelled': true,
   'switchover-refused': true,
   'switchover-repeated': true,
+  'side-chosen': true,
   paused: true,
   resumed: true,
   'pause-expired': true,

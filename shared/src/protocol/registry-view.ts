@@ -47,6 +47,8 @@ export interface SwitchoverView {
   readonly until: UnixMs
   /** The authority has checked that the switchover is possible: node `to` can claim. */
   readonly due: boolean
+  /** A split demands it (SP2), so the limits of EL8 do not apply. */
+  readonly forced?: true | undefined
 }
 
 /** During a pause no other node is granted the mastership (RG10). */

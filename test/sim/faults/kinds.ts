@@ -5,7 +5,7 @@ import { edgeFaults } from './edges.ts'
 import { errorFaults } from './errors.ts'
 import { firstStartFaults } from './first-starts.ts'
 import { lateCopyFaults } from './late-copies.ts'
-import { linkFaults } from './links.ts'
+import { linkFaults, silentLinkFaults } from './links.ts'
 import { lostDiskFaults } from './lost-disks.ts'
 import { oldArbiterNodeFaults, oldDiskFaults, oldStandbyFaults } from './old-disks.ts'
 import { oldLogFaults } from './old-logs.ts'
@@ -49,6 +49,7 @@ const LATER = {
   ...firstStartFaults,
   ...oldStandbyFaults,
   ...oldLogFaults,
+  ...silentLinkFaults,
 }
 
 export type FaultKind = keyof typeof FIRST | keyof typeof LATER

@@ -115,8 +115,52 @@ export const linkFaults = {
   },
 } satisfies Record<string, Fault>
 
+/** Faults that close no socket, and messages that are taken after the end of their link. */
+export const silentLinkFaults = {
+  swallow: {
+    weight: 0.2,
+    strike: (stage, random) => {
+      const host = stage.victim(random)
+      const peer = stage.peerOf(host, random)
+      if (peer === null) return null
+      swallowAll(stage, [[host.node, peer.node]], random.between(50, 8_000))
+      return `${host.node} and ${peer.node}`
+    },
+  },
+  silentSplit: {
+    weight: 0.1,
+    strike: (stage, random) => {
+      const { site } = stage.victim(random)
+      const isThere = (node: string) => stage.world.host(node).site === site
+      const pairs = allPairs(stage.hosts).filter(([a, b]) => isThere(a) !== isThere(b))
+      swallowAll(stage, pairs, random.between(2_000, 14_000))
+      return `site ${site} from the rest`
+    },
+  },
+  takenLate: {
+    weight: 0.5,
+    strike: (stage, random) => {
+      const host = stage.victim(random)
+      const peer = stage.peerOf(host, random)
+      if (peer === null) return null
+      stage.world.cut(host.node, peer.node, true)
+      stage.during(random.between(5, 1_000), () => stage.world.mend(host.node, peer.node))
+      return `${host.node} and ${peer.node}`
+    },
+  },
+} satisfies Record<string, Fault>
+
+function swallowAll(stage: Stage, pairs: readonly Pair[], forMs: number): void {
+  for (const [a, b] of pairs) stage.world.swallow(a, b)
+  mendAfter(stage, pairs, forMs)
+}
+
 export function cutAll(stage: Stage, pairs: readonly Pair[], forMs: number): void {
   for (const [a, b] of pairs) stage.world.cut(a, b)
+  mendAfter(stage, pairs, forMs)
+}
+
+function mendAfter(stage: Stage, pairs: readonly Pair[], forMs: number): void {
   stage.during(forMs, () => {
     for (const [a, b] of pairs) stage.world.mend(a, b)
   })

@@ -37,6 +37,8 @@ export const SOMETIMES: readonly string[] = [
   'registry switchover-done',
   'registry switchover-dropped',
   'registry switchover-dropped NOT_ELECTABLE',
+  'standby-kept',
+  'registry side-chosen',
   'audit result-mismatch',
   'audit equivocation',
   'audit missed-votes',

@@ -57,6 +57,7 @@ export function makeArbiters(genesis: Genesis, options: WorldOptions, ports: Arb
     stepped: (from: WorldAuthority, before: RegistryState, input: RegistryInput, step: RegistryStep) => {
       watch.registryStepped(from.cluster, before, input, step)
       observer?.registryStepped(from, before, input, step)
+      if (input.kind === 'report' && from.arbiter === 'edge') directory().heardBy(from)
     },
   }
   const found = new Map<ClusterId, WorldMajority>()

@@ -1,5 +1,5 @@
 /**
- * The directory of the network: the real audit machine. Masters' reports and findings reach it as their daemons would
+ * The directory of the network: the real audit machine and the real witness of splits. Masters' reports and findings reach it as their daemons would
  * send them. It sends orders and news of silent clusters to the authorities. Only the master table and the standing
  * order are on its disk.
  */
@@ -19,8 +19,18 @@ import type { NodeEvent, NodeSend } from '@baton/shared/core/node/io'
 import { findingOf } from '@baton/shared/core/node/results/findings'
 import { dueReport, type Gathered, gather, reportEveryMs } from '@baton/shared/core/node/results/reporting'
 import { isLeading } from '@baton/shared/core/node/state'
+import { cutOf } from '@baton/shared/core/registry/nodes/cut'
+import { type Cut, hearCut, NEW_WITNESS } from '@baton/shared/core/split/witness'
 import type { ResultReport } from '@baton/shared/crypto/statement-types'
-import { type ClusterId, compareTokens, type NodeId, sameToken, type Token } from '@baton/shared/ids'
+import {
+  type ClusterId,
+  compareTokens,
+  type NodeId,
+  type SiteId,
+  sameToken,
+  type Token,
+  type UnixMs,
+} from '@baton/shared/ids'
 import type { RegistryView } from '@baton/shared/protocol/registry-view'
 import type { WorldAuthority } from './authority.ts'
 import type { EdgeAdversity } from './edge.ts'
@@ -45,6 +55,7 @@ const DECIDED_MS = 1_000
 export interface DirectoryPorts {
   readonly schedule: Schedule
   readonly policy: Partial<AuditPolicy> & Pick<AuditPolicy, 'recoverAfterMs'>
+  readonly preferredSite: SiteId | null
   readonly hosts: ReadonlyMap<NodeId, Host>
   readonly authorities: ReadonlyMap<ClusterId, WorldAuthority>
   readonly signer: Signer
@@ -65,6 +76,9 @@ export class WorldDirectory {
   readonly #masters = new Map<ClusterId, Master>()
   readonly #gathered = new Map<Host, { readonly life: number; readonly gathered: Gathered }>()
   #orderOnDisk: ActiveOrder | null = null
+  #witness = NEW_WITNESS
+  /** Clusters whose authority has last told of a cut. */
+  readonly #cut = new Set<ClusterId>()
 
   constructor(ports: DirectoryPorts) {
     this.#ports = ports
@@ -81,6 +95,7 @@ export class WorldDirectory {
   /** Loses its memory. */
   restart(): void {
     this.state = this.#create()
+    this.#witness = NEW_WITNESS
     this.#ports.restarted(this.#orderOnDisk)
     for (const master of this.#masters.values()) this.#step(master)
   }
@@ -97,6 +112,24 @@ export class WorldDirectory {
       this.#masters.set(cluster, master)
       this.#step(master)
     })
+  }
+
+  /** An authority has heard a report. It tells of a cut in its cluster, and of its end (SP2). */
+  heardBy(authority: WorldAuthority): void {
+    const { cluster, state, clock } = authority
+    const cut = cutOf(state, { now: clock.now(), wallClock: clock.wall() as UnixMs })
+    if (cut !== null) this.#cut.add(cluster)
+    else if (!this.#cut.delete(cluster)) return
+    this.#carry(() => this.hearCut(cluster, cut))
+  }
+
+  hearCut(cluster: ClusterId, cut: Cut | null): void {
+    const { schedule, authorities, preferredSite } = this.#ports
+    const masters = [...this.#masters.values()].map(({ by, recovering }) => ({ ...by, recovering }))
+    const context = { now: schedule.now, clusters: [...authorities.keys()], masters, preferredSite }
+    const { witness, move } = hearCut(this.#witness, cluster, cut, context)
+    this.#witness = witness
+    if (move !== null) this.#carry(() => authorities.get(cluster)!.input({ kind: 'move', ...move }))
   }
 
   gather(host: Host, { entry, missed }: Extract<NodeSend, { kind: 'result' }>): void {

@@ -1,7 +1,7 @@
 /**
  * Links between hosts: reliable and in order, as `ports/peer-links.ts` promises. A cut link closes at both ends at
  * once. A clogged link stays open, and its messages arrive when it flows again. Closing a link loses the messages in
- * transit. If a node has two copies, each peer is linked with one of them. Cuts and clogs go by node name, so they
+ * transit, unless they are taken late (`cut`). If a node has two copies, each peer is linked with one of them. Cuts and clogs go by node name, so they
  * affect both copies.
  */
 import type { NodeId } from '@baton/shared/ids'
@@ -13,6 +13,8 @@ import type { Schedule } from './schedule.ts'
 interface Link {
   readonly ends: readonly [Host, Host]
   open: boolean
+  /** It has closed, and the ends still take what was in transit, as a daemon does that is busy with an earlier message. */
+  isLate?: true
   /** When the last message of each end arrives. The next one never arrives earlier. */
   readonly arrival: [number, number]
   /** Messages that wait while a direction is clogged, by the end that sent them. */
@@ -54,6 +56,8 @@ export class Links {
   readonly #cut = new Set<string>()
   /** Clogged directions, as `from>to`. */
   readonly #clogged = new Set<string>()
+  /** The last fault that made each link swallow, until it is mended. */
+  readonly #swallowing = new Map<string, object>()
   adversity: Adversity | null = null
   /** Names that two hosts share. */
   readonly #twins = new Map<NodeId, Twins>()
@@ -120,9 +124,25 @@ export class Links {
     for (const [a, b] of ends) this.open(a, b)
   }
 
-  cut(a: Host, b: Host): void {
+  /** @param late the messages in transit arrive after the end of the link */
+  cut(a: Host, b: Host, late = false): void {
+    const [one, other] = [this.#reached(b, a), this.#reached(a, b)]
+    const link = this.#links.get(pair(one.place, other.place))
+    if (late && link !== undefined) link.isLate = true
     this.#cut.add(pair(a.node, b.node))
-    this.close(this.#reached(b, a), this.#reached(a, b))
+    this.close(one, other)
+  }
+
+  /** Nothing arrives, and nothing tells the ends so. They close the link after `silenceMs` (EL1), unless it was mended by then. */
+  swallow(a: Host, b: Host, silenceMs: number): void {
+    const key = pair(a.node, b.node)
+    const fault = {}
+    this.#swallowing.set(key, fault)
+    this.clog(a, b)
+    this.clog(b, a)
+    this.#ports.schedule.after(silenceMs, () => {
+      if (this.#swallowing.get(key) === fault) this.cut(a, b)
+    })
   }
 
   /** Messages from `from` to `to` wait. The other direction still flows. */
@@ -133,6 +153,7 @@ export class Links {
   /** Ends a cut, and clogs in both directions. */
   mend(a: Host, b: Host): void {
     this.#cut.delete(pair(a.node, b.node))
+    this.#swallowing.delete(pair(a.node, b.node))
     this.#clogged.delete(`${a.node}>${b.node}`)
     this.#clogged.delete(`${b.node}>${a.node}`)
     const [one, other] = [this.#reached(b, a), this.#reached(a, b)]
@@ -169,8 +190,10 @@ export class Links {
     const soonest = schedule.now + latencyMs() + (outOfOrder ? 20 * draw() : 0)
     const at = outOfOrder ? soonest : Math.max(soonest, link.arrival[end])
     if (!outOfOrder) link.arrival[end] = at
+    const { life } = receiver
     const arrive = () => {
-      if (!link.open) return
+      const isTakenLate = link.isLate && receiver.life === life && this.#linkOf(from, receiver.node) === undefined
+      if (!link.open && !isTakenLate) return
       if (this.#isClogged(from.node, receiver.node)) link.waiting[end].push(arrive)
       else if (receiver.alive) arrived(receiver)
     }

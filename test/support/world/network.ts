@@ -21,6 +21,9 @@ export interface WorldOptions {
   readonly nodes: number
   /** Default: two companies. */
   readonly layout?: 'two-company' | 'four-company'
+  /** Replaces the layout. */
+  readonly siteOf?: (cluster: number, node: number) => string
+  readonly preferredSite?: string
   readonly seed?: number
   readonly heartbeatBlockMs?: number
   readonly durability?: 'preferred' | 'required'
@@ -80,6 +83,7 @@ export function genesisOf(options: WorldOptions): Genesis {
     authorityKeys: [],
     application: 'records-and-transfers',
     ...(options.rules2From === 1 ? { rules: 2 } : {}),
+    ...(options.preferredSite === undefined ? {} : { preferredSite: options.preferredSite as SiteId }),
     heartbeatBlockMs: options.heartbeatBlockMs ?? 10_000,
     clusters: Array.from({ length: options.clusters }, (_, i) => {
       const cluster = `c${i + 1}` as ClusterId
@@ -92,7 +96,8 @@ export function genesisOf(options: WorldOptions): Genesis {
  * Two companies: the standby is at the other site, all other nodes are at the home site. Four companies, with their
  * sites in a ring: the master is at the home site, the standby at the next one, the ordinary node at the one after.
  */
-export function siteOf({ layout, clusters }: WorldOptions, cluster: number, node: number): SiteId {
+export function siteOf({ layout, clusters, siteOf: given }: WorldOptions, cluster: number, node: number): SiteId {
+  if (given !== undefined) return given(cluster, node) as SiteId
   if (layout === 'four-company') return RING[(Math.floor((4 * cluster) / clusters) + node) % RING.length] as SiteId
   const home = cluster < clusters / 2 ? 0 : 1
   return RING[node === 1 ? 1 - home : home] as SiteId

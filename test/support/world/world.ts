@@ -10,6 +10,7 @@ import { isLeading } from '@baton/shared/core/node/state'
 import { BatonError, type ErrorCode } from '@baton/shared/errors'
 import type { Genesis } from '@baton/shared/genesis'
 import type { ClusterId, Hash, Height, Instant, NodeId } from '@baton/shared/ids'
+import { linkSilenceMs } from '../../../node-runtime/src/daemon/peers/link-silence.ts'
 import type { MemoryStore } from '../memory-store.ts'
 import { type Majorities, makeArbiters } from './arbiters.ts'
 import type { WorldAuthority } from './authority.ts'
@@ -170,6 +171,7 @@ export class World {
     this.directory = new WorldDirectory({
       schedule,
       policy: { ...options.audit, recoverAfterMs },
+      preferredSite: this.genesis.preferredSite ?? null,
       hosts,
       authorities,
       signer: this.signer,
@@ -364,8 +366,14 @@ export class World {
     return host.damage(index)
   }
 
-  cut(a: string, b: string): void {
-    this.#links.cut(this.host(a), this.host(b))
+  /** @param late the messages in transit are taken after the end of the link */
+  cut(a: string, b: string, late = false): void {
+    this.#links.cut(this.host(a), this.host(b), late)
+  }
+
+  /** The link carries nothing, and closes when its ends notice the silence. */
+  swallow(a: string, b: string): void {
+    this.#links.swallow(this.host(a), this.host(b), linkSilenceMs(this.genesis))
   }
 
   /** The link stays open, but carries nothing in either direction. */

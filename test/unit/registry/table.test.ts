@@ -1,6 +1,6 @@
 import { TRANSITIONS } from '@baton/shared/core/registry/machine'
 import type { RegistryInput } from '@baton/shared/core/registry/messages'
-import type { Jws, LogIndex } from '@baton/shared/ids'
+import type { Jws, LogIndex, Ms } from '@baton/shared/ids'
 import { expect, test } from 'vitest'
 import {
   A,
@@ -58,6 +58,7 @@ const INPUTS: { readonly [Name in RegistryInput['kind']]: Extract<RegistryInput,
     grant: { network: NETWORK, cluster: CLUSTER, ...reference.registry.lastGrant },
   },
   foreignSilence: { kind: 'foreignSilence', reporters: 3, clusters: 4, silentForMs: 60_000 },
+  move: { kind: 'move', token: token(1), to: B, withinMs: 3_000 as Ms, why: 'the network is split' },
   tick: { kind: 'tick' },
 }
 

@@ -1,6 +1,7 @@
 /** The methods of the network's directory for authorities and the Worker. They return results and never throw. */
 
 import type { ChainedEvent } from '@baton/shared/core/registry/event-chain'
+import type { Cut, Move } from '@baton/shared/core/split/witness'
 import type { Credential } from '@baton/shared/crypto/statement-types'
 import type { ClusterId, Epoch, Generation, Jws, NodeId } from '@baton/shared/ids'
 import type { Result } from '@baton/shared/result'
@@ -42,6 +43,8 @@ export interface DirectoryApi {
   results(report: Jws, from: SessionOf): Promise<Result<null>>
   /** Errors that a master has found in others, signed (NW4). */
   findings(findings: Jws, from: SessionOf): Promise<Result<null>>
+  /** What an authority knows of the cut that has stranded its master; null: it has ended. The answer is the move that the cluster must make, if any (SP2). */
+  cut(cluster: ClusterId, cut: Cut | null): Promise<Result<Move | null>>
   /** Stores an owner-signed notice from any sender. Repeats are idempotent (ID8). @param source for the event when it is refused */
   notice(statement: Jws, source: string): Promise<Result<{ readonly added: boolean }>>
   notices(): Promise<Result<readonly Jws[]>>

@@ -2,6 +2,7 @@
 
 import { DurableObject } from 'cloudflare:workers'
 import type { ChainedEvent } from '@baton/shared/core/registry/event-chain'
+import { type Cut, hearCut, type Move, NEW_WITNESS } from '@baton/shared/core/split/witness'
 import { verifyCredential } from '@baton/shared/crypto/credential'
 import type { Credential } from '@baton/shared/crypto/statement-types'
 import { signStatement } from '@baton/shared/crypto/statements'
@@ -41,6 +42,8 @@ export class NetworkDirectory extends DurableObject<Env> implements DirectoryApi
   #config: ConfigResult | undefined
   #signed: Pick<DirectoryTable, 'version' | 'table'> | undefined
   #heard: Audience | undefined
+  #witness = NEW_WITNESS
+  readonly #clock = authorityClock()
 
   constructor(context: DurableObjectState, env: Env) {
     super(context, env)
@@ -48,7 +51,7 @@ export class NetworkDirectory extends DurableObject<Env> implements DirectoryApi
     this.#backstop = new Backstop(context.storage, this.#usage)
     this.#masters = new MasterList(this.#sql)
     this.#notices = new NoticeBoard(this.#sql)
-    this.#attempts = new Attempts(this.#sql, authorityClock(), new EventLog(this.#sql, () => {}))
+    this.#attempts = new Attempts(this.#sql, this.#clock, new EventLog(this.#sql, () => {}))
     void context.blockConcurrencyWhile(async () => {
       migrate(this.#sql, DIRECTORY_MIGRATIONS, Date.now())
       await this.#backstop.recall()
@@ -110,6 +113,20 @@ export class NetworkDirectory extends DurableObject<Env> implements DirectoryApi
     return this.#hear('findings', from, (audience) => audience.reports.findings(findings))
   }
 
+  async cut(cluster: ClusterId, cut: Cut | null): Promise<Result<Move | null>> {
+    const config = this.#open()
+    if (!config.ok) return config
+    const { clusters, preferredSite = null } = config.value.genesis
+    const { witness, move } = hearCut(this.#witness, cluster, cut, {
+      now: this.#clock.now(),
+      clusters: clusters.map((one) => one.cluster),
+      masters: this.#masters.all(),
+      preferredSite,
+    })
+    this.#witness = witness
+    return success(move)
+  }
+
   async #hear(
     kind: string,
     from: SessionOf,
@@ -152,7 +169,7 @@ export class NetworkDirectory extends DurableObject<Env> implements DirectoryApi
       genesis,
       trust: this.#notices.trust(config),
       masters: this.#masters,
-      clock: authorityClock(),
+      clock: this.#clock,
       backstop: this.#backstop,
       webhook,
       authorityOf: (cluster) => clusterAuthority(this.env, genesis.network, cluster),

@@ -48,6 +48,12 @@ export function describe(event: NodeEvent): Line {
       const sentence = `this node is master with epoch ${formatToken(token)}, but does not vote yet: it waits for ${waits.join(' and ')}`
       return line('warn', 'return-waits', { ...token, logs, clusters }, sentence)
     }
+    case 'standby-kept': {
+      const { nodes, clusters } = event
+      const silent = `neither ${nodes.join(', ')} nor the masters of ${clusters.join(', ')} answer`
+      const sentence = `${silent}: this master keeps its sync set, so that the cluster can continue on either side of a split`
+      return line('warn', 'standby-kept', { nodes, clusters }, sentence)
+    }
     case 'log-outdated': {
       const sentence = `this node has an old disk: ${event.why}. It does not vote, and a node with a complete log takes over`
       return line('error', 'log-outdated', { ...event.token, why: event.why }, sentence)

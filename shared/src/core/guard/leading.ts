@@ -8,7 +8,7 @@ import { heldIndex, requiredOthers, toldHeld } from './held.ts'
 import { commonPosition, extend, nextEntry, positionAt } from './log.ts'
 import type { GuardContext, GuardEvent, GuardSend, GuardStep, GuardWrite } from './machine-types.ts'
 import type { Follower, GuardState, LeadingRole } from './state.ts'
-import { nextSyncSetChange, pendingRequest, withRecorded } from './sync-set.ts'
+import { isReplaced, nextSyncSetChange, pendingRequest, withRecorded } from './sync-set.ts'
 import type { AppendAck, Attach, EntryKind, LogEntry, RequiredSet } from './types.ts'
 
 /** The step that a leading guard is taking. `finish` then works out what became held and how the sync set should change. */
@@ -36,6 +36,7 @@ export function startLeading(
     reshaping: pendingRequest(required, context.now),
     candidates: [],
     suspects: new Set(),
+    silent: [],
     unheldSince: null,
   }
   const { followers, acknowledged } = returnedTo(state)
@@ -221,17 +222,22 @@ function finish(step: CurrentStep, context: GuardContext, askAgain = false): Gua
 }
 
 /**
- * Suspects required nodes that are absent, or acknowledge nothing, for `suspectAfter`, so that they are removed. Runs in every step,
- * because every step restarts the timer: under load it would never fire.
+ * Suspects required nodes that are absent, or acknowledge nothing, for `suspectAfter`, and absent ones that are replaced. Runs in every
+ * step, because every step restarts the timer: under load it would never fire.
  */
 function suspectSilent(step: CurrentStep, context: GuardContext): void {
   const { suspectAfter } = step.state.policy
+  const silent: NodeId[] = []
   for (const node of requiredOthers(step.state.policy, step.role)) {
     const since = step.role.absent.get(node) ?? step.role.followers.get(node)?.waitingSince ?? null
-    if (since !== null && context.now - since >= suspectAfter) {
-      suspect(step, node, `nothing acknowledged for ${Math.round(context.now - since)} ms`)
-    }
+    if (since === null || step.role.suspects.has(node)) continue
+    const isOverdue = context.now - since >= suspectAfter
+    if (!isOverdue && !isReplaced(step.state.policy, step.role, node)) continue
+    if (context.keepsSilent) silent.push(node)
+    else if (isOverdue) suspect(step, node, `nothing acknowledged for ${Math.round(context.now - since)} ms`)
+    else suspect(step, node, 'it is absent, and another node has taken its place')
   }
+  if (silent.length + step.role.silent.length > 0) step.role = { ...step.role, silent }
 }
 
 /** Called when the required set has changed. */

@@ -82,6 +82,8 @@ export type GuardEvent =
   | { readonly kind: 'guard-cut-refused'; readonly peer: NodeId; readonly after: LogIndex; readonly held: LogIndex }
 
 export interface GuardContext extends Moment {
+  /** SP1: silent nodes are only noted in this step, not removed from the sync set. */
+  readonly keepsSilent?: boolean
   readonly hash: HashFunction
   readonly log: LogReader
   /** Height of the last executed block. */

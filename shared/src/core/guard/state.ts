@@ -83,6 +83,8 @@ export type GuardRole =
       readonly candidates: readonly NodeId[]
       /** Nodes that are to leave the sync set: dead, silent, or with a log shorter than they acknowledged. */
       readonly suspects: ReadonlySet<NodeId>
+      /** Required nodes that should leave because they do not answer, and are kept until the node allows their removal (SP1). */
+      readonly silent: readonly NodeId[]
       /** Since when entries wait to be held; null when everything is. */
       readonly unheldSince: Instant | null
     }

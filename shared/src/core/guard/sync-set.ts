@@ -2,7 +2,7 @@
 import { type Instant, type NodeId, sameToken } from '../../ids.ts'
 import { requiredNodes } from './held.ts'
 import type { GuardEvent, GuardSend, GuardWrite } from './machine-types.ts'
-import type { GuardState, LeadingRole, Reshaping } from './state.ts'
+import type { GuardPolicy, GuardState, LeadingRole, Reshaping } from './state.ts'
 import type { RequiredSet } from './types.ts'
 
 export interface SyncSetChange {
@@ -43,11 +43,20 @@ export function nextSyncSetChange(
   if (joining === undefined) {
     const standbys = required.syncSet.filter((node) => node !== state.policy.self)
     if (standbys.length <= state.policy.syncReplicas || wanted.length < state.policy.syncReplicas) return nothing(role)
+    // SP1: a standby that does not answer leaves only as a suspect, also when another node has taken its place.
+    if (role.absent.size > 0 || role.silent.length > 0) return nothing(role)
     return ask(state, role, [state.policy.self, ...wanted], now)
   }
   const adding = { kind: 'adding', node: joining, from: state.last.index } as const
   const change = goOnAdding(state, { ...role, reshaping: adding }, adding, now)
   return { ...change, events: [{ kind: 'guard-adding', peer: joining }, ...change.events] }
+}
+
+/** Whether this standby is absent, and the sync set has enough others. */
+export function isReplaced({ self, syncReplicas }: GuardPolicy, role: LeadingRole, node: NodeId): boolean {
+  if (!role.absent.has(node)) return false
+  const others = role.required.syncSet.filter((other) => other !== self && role.followers.has(other))
+  return others.length >= syncReplicas && others.every((other) => role.candidates.includes(other))
 }
 
 /** The request that a restarted master must repeat: its pending addition may be recorded already (RG2). */

@@ -281,6 +281,8 @@ export type NodeEvent =
       readonly logs: readonly NodeId[]
       readonly clusters: readonly ClusterId[]
     }
+  /** SP1: this master keeps the silent `nodes` in its sync set, because the masters of `clusters` do not answer either. */
+  | { readonly kind: 'standby-kept'; readonly nodes: readonly NodeId[]; readonly clusters: readonly ClusterId[] }
   /** RG2, EL6: a returning master has found that it runs from an old disk. */
   | { readonly kind: 'log-outdated'; readonly token: Token; readonly why: string }
   | { readonly kind: 'mastership-known'; readonly cluster: ClusterId; readonly token: Token; readonly node: NodeId }

@@ -23,6 +23,7 @@ import { runConsensus } from './heights/run-consensus.ts'
 import { brokenNode } from './invariants.ts'
 import type { NodeContext, NodeInput, PlainPeerMessage } from './io.ts'
 import { catchUpTimeout, receiveBlocks, serveBlocks, serveHeight } from './log/catch-up.ts'
+import { noteAnswer, tendSilent } from './log/keep-standby.ts'
 import { excuseRemoved, heardRegistry, learnSyncSet, sessionOpened, showSyncSet } from './log/passed-sync-set.ts'
 import { receiveTransfer } from './log/receive-log-transfer.ts'
 import { keepReshape, mayRemove } from './log/recorded-reshape.ts'
@@ -49,6 +50,7 @@ export function nodeStep(state: NodeState, input: NodeInput, context: NodeContex
   const step = beginStep(state, context)
   handle(step, input)
   pursueReturn(step)
+  tendSilent(step)
   const taken = stepOf(step.state, step)
   const broken = brokenNode(state, taken)
   assert(broken === null, `node: ${broken} (${input.kind})`)
@@ -82,11 +84,11 @@ function handle(step: CurrentStep, input: NodeInput): void {
       return
     case 'acts':
       noteHeight(step, input.from, input.height)
-      if (step.state.recovery === null) receiveActs(step, input)
-      else {
+      if (step.state.recovery !== null) {
         hearWitness(step, input)
         sayRecovered(step)
-      }
+      } else if (isLeading(step.state)) noteAnswer(step, input.from)
+      else receiveActs(step, input)
       return
     case 'unverifiable':
       for (const credential of input.credentials) step.events.push({ kind: 'credential-refused', credential })

@@ -111,6 +111,7 @@ export function openNode(
     current: false,
     heardInStream: null,
     returning: null,
+    keeping: null,
     heights: new Map(),
     bodies,
     acts,

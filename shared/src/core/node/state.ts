@@ -18,7 +18,7 @@ import type { Dating } from './heights/types.ts'
 import type { Home } from './home.ts'
 import type { NodeInput, UnsignedAct } from './io.ts'
 import type { LoggedAddition, SyncSetRequest } from './log/additions.ts'
-import type { BackOff, LoggedSignature, OutgoingTransfer, TransferMark } from './log/types.ts'
+import type { BackOff, Keeping, LoggedSignature, OutgoingTransfer, TransferMark } from './log/types.ts'
 import type { Returning } from './mastership/types.ts'
 import type { AskedElsewhere, Claimant } from './peers/types.ts'
 import type { Recovery } from './recovery/types.ts'
@@ -121,6 +121,8 @@ export interface NodeState {
   readonly heardInStream: Token | null
   /** RG2: set while this node is a returning master: it holds the token of its cluster but does not lead yet. */
   readonly returning: Returning | null
+  /** SP1: set while this master keeps a silent standby. */
+  readonly keeping: Keeping | null
   /** The highest height each peer is known to have decided. */
   readonly heights: ReadonlyMap<NodeId, number>
   readonly bodies: ReadonlyMap<Hash, KnownBody>

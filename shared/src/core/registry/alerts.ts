@@ -12,6 +12,8 @@ export type AuthorityAlert =
   | 'switch-ordered'
   | 'order-waits'
   | 'switchover-dropped'
+  /** The network is split, and the master of this cluster moves to the chosen side (SP2). */
+  | 'side-chosen'
   | 'recovering'
   | 'data-loss-allowed'
   | 'no-failover'
@@ -34,6 +36,8 @@ export function alertOf({ event, evidence }: RegistryEvent): AuthorityAlert | nu
       return 'order-waits'
     case 'switchover-dropped':
       return 'switchover-dropped'
+    case 'side-chosen':
+      return 'side-chosen'
     case 'data-loss-allowed':
       return 'data-loss-allowed'
     case 'granted':

@@ -9,6 +9,7 @@ import { order } from './eligibility/orders.ts'
 import { endExpiredPause } from './eligibility/pause.ts'
 import { found } from './grants/granted.ts'
 import { claim } from './grants/granting.ts'
+import { move } from './grants/move.ts'
 import { tendSwitchover } from './grants/switchover.ts'
 import { switchover } from './grants/switchover-by-master.ts'
 import type { RegistryContext, RegistryInput, RegistryStep } from './messages.ts'
@@ -56,6 +57,7 @@ export const TRANSITIONS: {
     shown: notCreated,
     directoryKnows: notCreated,
     foreignSilence: notCreated,
+    move: notCreated,
     tick: nothing,
   },
   unfounded: {
@@ -76,6 +78,7 @@ export const TRANSITIONS: {
     shown,
     directoryKnows,
     foreignSilence: hearForeignSilence,
+    move: notFounded,
     tick: flushDue,
   },
   founded: {
@@ -96,6 +99,7 @@ export const TRANSITIONS: {
     shown,
     directoryKnows,
     foreignSilence: hearForeignSilence,
+    move,
     tick,
   },
 }

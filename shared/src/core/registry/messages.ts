@@ -18,6 +18,7 @@ import type {
 } from '../../ids.ts'
 import type { EngineReport } from '../../protocol/engine-report.ts'
 import type { OrderView, SwitchoverView } from '../../protocol/registry-view.ts'
+import type { Move } from '../split/witness.ts'
 import type { Moment, Step } from '../step.ts'
 import type { Acknowledged, Created, ForeignSilence, RegisteredNode, RegistryState, StoredGrant } from './types.ts'
 
@@ -48,6 +49,10 @@ export interface Report {
   readonly longest?: LogIndex | undefined
   /** RG3: how long the arbiter's answers to this node's reports take. A node that names it answers `wantReport`; nodes before 0.3.0 do not. */
   readonly roundTripMs?: number | undefined
+  /** SP2: the nodes with which this one has a link. Sent only while it has none with a master, or with a node of its sync set. */
+  readonly links?: readonly NodeId[] | undefined
+  /** SP2: with `links`, from a master that is linked with the masters of no quorum. */
+  readonly stranded?: boolean | undefined
   /** Only from a node with a foreign engine. Older authorities ignore it. */
   readonly engine?: EngineReport | undefined
 }
@@ -175,6 +180,8 @@ export type RegistryInput =
   | { readonly kind: 'directoryKnows'; readonly grant: Grant }
   /** Sent by the directory at intervals: when other clusters last received a vote of this one (RG6). */
   | ({ readonly kind: 'foreignSilence' } & Omit<ForeignSilence, 'at'>)
+  /** The directory's answer to a cut in this cluster (SP2). */
+  | ({ readonly kind: 'move' } & Move)
   | { readonly kind: 'tick' }
 
 export type OperatorInput = Extract<RegistryInput, { readonly kind: 'operator' }>
@@ -259,6 +266,8 @@ export type RegistryEventKind =
   /** The master asked for a switchover that is not possible now. */
   | 'switchover-refused'
   | 'switchover-repeated'
+  /** Raises an alert: the network is split, and the master of this cluster moves to the chosen side (SP2). */
+  | 'side-chosen'
   | 'paused'
   | 'resumed'
   | 'pause-expired'

@@ -157,6 +157,9 @@ export interface HeardReport {
   readonly heardSyncSetMs: number | null
   /** Null: the node cannot be asked for a report (RG3). */
   readonly roundTripMs: number | null
+  /** As in the report (SP2). */
+  readonly links?: readonly NodeId[] | undefined
+  readonly stranded?: boolean | undefined
   /** The log length below which this node's claims are refused. */
   readonly acknowledged: Acknowledged
   /** In this session the node has shown a log at least as long as it had acknowledged. A shorter log in a later report is then a truncation (GU3). */

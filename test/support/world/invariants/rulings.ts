@@ -10,6 +10,15 @@ import { isFrozen, type Scene } from './scene.ts'
 type Claiming = Extract<RegistryInput, { kind: 'claim' }>
 type Acting = Extract<RegistryInput, { kind: 'operator' }>
 
+interface Plan {
+  readonly id: string
+  /** Null: any node. */
+  readonly to: NodeId | null
+  readonly at: number
+  /** A split demands it (SP2). */
+  readonly bySplit?: true
+}
+
 /** Events that accept an operator's request for a switch. */
 const TAKEN: ReadonlySet<string> = new Set(['switchover-asked', 'switchover-due'])
 
@@ -26,8 +35,8 @@ export class Rulings {
   /** The last switch of each cluster: which node was replaced, and when. */
   readonly #switched = new Map<ClusterId, { readonly from: NodeId; readonly at: number }>()
 
-  /** The planned switch that an operator or the master has requested for each cluster: its target (null: any node) and its earliest time. */
-  readonly #planned = new Map<ClusterId, { readonly id: string; readonly to: NodeId | null; readonly at: number }>()
+  /** The planned switch that an operator, the master or the directory has requested for each cluster. */
+  readonly #planned = new Map<ClusterId, Plan>()
 
   constructor(scene: Scene) {
     this.#scene = scene
@@ -46,6 +55,7 @@ export class Rulings {
     if (input.kind === 'switchover' && step.rejected === undefined) {
       this.#planned.set(cluster, { id: input.id, to: input.to, at: clock.wall() })
     }
+    if (step.events.some(({ event }) => event === 'side-chosen')) this.#moved(before, step)
     if (step.events.some(({ event }) => event === 'switchover-due')) this.#fallsDue(cluster, clock.wall())
     for (const write of step.write) {
       if (write.kind !== 'grant' || input.kind !== 'claim') continue
@@ -88,7 +98,7 @@ export class Rulings {
     const { node, evidence } = claim
     const last = this.#switched.get(registry.cluster)
     const unforced = (evidence.kind === 'resigned' || evidence.kind === 'planned') && registry.orders.length === 0
-    const back = unforced && last?.from === node
+    const back = unforced && last?.from === node && this.#planned.get(registry.cluster)?.bySplit !== true
     if (!back || wall < last.at || wall - last.at >= registry.policy.settleTimeMs) return
     this.#scene.breach(
       'EL8 no switch back within the settle time',
@@ -101,6 +111,16 @@ export class Rulings {
       this.#planned.set(cluster, { id: action.id, to: action.to, at: Math.max(action.at, wall) })
     }
     if (action.act === 'cancel-switchover') this.#planned.delete(cluster)
+  }
+
+  /** The directory moves a master only if that reports that it is stranded, and has no link to the standby. */
+  #moved({ hearing }: RegistryState, { state: { registry } }: RegistryStep): void {
+    if (registry.status !== 'founded' || registry.switchover?.to == null) return
+    const { id, to } = registry.switchover
+    this.#planned.set(registry.cluster, { id, to, at: LONG_AGO, bySplit: true })
+    const report = hearing.reports.get(registry.master)
+    if (report?.stranded === true && report.links?.includes(to) === false) return
+    this.#scene.breach('SP3 a master moves only on its own word', `${registry.master} is to be replaced by ${to}`)
   }
 
   /** After this, no grant is too early. Arbiter nodes (MJ1) have different clocks, and one of them has reached the time. */

@@ -64,6 +64,7 @@ export type InvariantName =
   | 'NW5 an order ends with the switch'
   | 'EL8 no switch back within the settle time'
   | 'EL8 a planned switch matches its request'
+  | 'SP3 a master moves only on its own word'
   | 'RC2 a recovering cluster signs nothing'
   | 'consensus state'
   | 'the recount finds the same'

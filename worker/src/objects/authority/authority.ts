@@ -27,6 +27,7 @@ import type {
 import type { DirectoryApi } from '../directory-api.ts'
 import { Mirror } from './arbiter-nodes/mirror.ts'
 import { RemoteArbiter } from './arbiter-nodes/remote-arbiter.ts'
+import { Cuts } from './network/cuts.ts'
 import { DirectoryLink } from './network/directory-link.ts'
 import { Notices } from './network/notices.ts'
 import { Revoker } from './network/revoker.ts'
@@ -75,6 +76,8 @@ export class Authority {
   readonly #directory: DirectoryLink
   readonly #entrance: Entrance
   readonly #witnesses: Witnesses
+  /** Null for a cluster with arbiter nodes, whose master the control plane does not move (SP2). */
+  readonly #cuts: Cuts | null
   readonly #admission: AdmissionParts
   readonly #enrolment: Enrolment
   readonly #refusals: Refusals
@@ -168,6 +171,8 @@ export class Authority {
       registry: () => this.#decider.state.registry,
       decide: (input) => this.#decide(input),
     })
+    this.#cuts =
+      mirror === null ? new Cuts({ decider, directory: this.#directory, decide: (input) => this.#decide(input) }) : null
     const nodes = { ...parts, trust: notices.trust, refusals: this.#refusals, view: () => this.insight.view() }
     this.#remote = mirror && new RemoteArbiter({ ...nodes, mirror, onGrant: () => this.#settleDirectory() })
     const { cluster, founder, policy } = parts.cluster
@@ -332,7 +337,8 @@ export class Authority {
         const { t: _, engine, ...report } = message
         this.engines.take(node, id, engine)
         this.#sightings.reported(node, report.height, engine?.problem ?? null)
-        return this.#decide({ kind: 'report', node, session: id, report })
+        this.#decide({ kind: 'report', node, session: id, report })
+        return void this.#cuts?.tell()
       }
       case 'claim':
         return this.#statement(open, message.request, claimInput, message.claim)

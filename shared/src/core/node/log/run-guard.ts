@@ -17,11 +17,17 @@ import { catchUpToBase } from './fetch-blocks.ts'
 import { forgetAfter, interpret } from './interpret.ts'
 import { markResync, mayAttach } from './resync.ts'
 
-/** Runs the guard and whatever follows from it in this step. */
-export function runGuard(step: CurrentStep, input: GuardInput): void {
+/** Runs the guard and whatever follows from it in this step. Only `keep-standby.ts` lets it remove silent nodes (SP1). */
+export function runGuard(step: CurrentStep, input: GuardInput, { removesSilent = false } = {}): void {
   const { now, hash, log } = step.context
   const before = step.state.guard
-  const taken = guardStep(before, input, { now, hash, log, tip: step.state.chain.tip.height })
+  const taken = guardStep(before, input, {
+    now,
+    hash,
+    log,
+    tip: step.state.chain.tip.height,
+    keepsSilent: !removesSilent,
+  })
   step.state = { ...step.state, guard: taken.state, current: step.state.current || taken.state.role.kind === 'leading' }
   noteRemovals(step, before)
   reject(step, taken.rejected)

@@ -4,6 +4,7 @@ import type { Height, Instant, LogIndex, NodeId, Token } from '../../../ids.ts'
 import type { EntryContent } from '../../guard/entry-content.ts'
 import type { LogPosition } from '../../guard/types.ts'
 import type { SignState } from '../../signer/sign-rules.ts'
+import type { ActQuestions } from '../peers/types.ts'
 
 /** A `legacy` entry: the beginning or end of a transferred log (RC3). */
 export interface TransferMark {
@@ -34,4 +35,14 @@ export interface LoggedSignature {
 export interface IncomingTransfer {
   readonly end: LogPosition
   readonly contents: readonly EntryContent[]
+}
+
+/** SP1: a master that has a silent standby asks the other masters whether they are in reach. */
+export interface Keeping extends ActQuestions {
+  /** Since when an answer of each master is awaited. A new master has not had as long. */
+  readonly awaited: ReadonlyMap<NodeId, Instant>
+  /** No node is removed before this time because of the answers. */
+  readonly notBefore: Instant
+  /** The event `standby-kept` was raised. */
+  readonly isTold: boolean
 }

@@ -12,7 +12,7 @@ import { type CurrentStep, sendTo } from '../current-step.ts'
 import { followMaster } from '../log/send-log-transfer.ts'
 import { lagsBehind } from '../peers/chain-elsewhere.ts'
 import { isClaiming } from '../peers/claimants.ts'
-import { wantCurrentHeight } from '../peers/masters.ts'
+import { reportedLinks, wantCurrentHeight } from '../peers/masters.ts'
 import { type NodeState, tipHeight } from '../state.ts'
 import { beginLeading, endLeading, resumeLeading } from './leadership.ts'
 
@@ -76,6 +76,8 @@ function route(step: CurrentStep, send: ElectionSend): void {
       sendTo(step, send.peer, send.message)
       return
     case 'report':
+      step.send.push({ ...send, message: { ...send.message, ...reportedLinks(step.state) } })
+      return
     case 'claim':
     case 'confirm':
     case 'answerChallenge':

@@ -1,7 +1,10 @@
 /** The masters of the other clusters, and messages to all of them. */
 import type { NodeId } from '../../../ids.ts'
 import type { WantHeight } from '../../../protocol/peer.ts'
+import { quorum } from '../../ledger/types.ts'
+import type { Report } from '../../registry/messages.ts'
 import { type CurrentStep, sendTo } from '../current-step.ts'
+import type { NodeState } from '../state.ts'
 
 /** The linked masters of the other clusters. */
 export function foreignMasters(step: CurrentStep): readonly NodeId[] {
@@ -11,6 +14,15 @@ export function foreignMasters(step: CurrentStep): readonly NodeId[] {
     if (cluster !== config.election.cluster && links.has(mastership.node)) masters.push(mastership.node)
   }
   return masters
+}
+
+/** SP2: a report names the links of this node only while one with a master, or with a node of its sync set, is missing. */
+export function reportedLinks({ masterships, links, election, config }: NodeState): Pick<Report, 'links' | 'stranded'> {
+  const isReached = (node: NodeId) => node === election.config.node || links.has(node)
+  const masters = [...masterships.values()].map(({ node }) => node)
+  if (masters.every(isReached) && (election.view?.syncSet ?? []).every(isReached)) return {}
+  const stranded = election.role.kind === 'master' && masters.filter(isReached).length < quorum(config.clusters.length)
+  return { links: [...links.keys()], ...(stranded ? { stranded } : {}) }
 }
 
 /** Asks the other masters for what they have of the current height: a claimant, and a new or waiting master, need it. */

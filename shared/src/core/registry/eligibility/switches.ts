@@ -66,9 +66,9 @@ export function switchesAfterRestore(before: FoundedRegistry | null, { epoch, no
   return from === node ? switches : { ...switches, last: { at: issuedAt, from } }
 }
 
-/** The switch is planned or follows a resignation, and no order is active against the master. */
-function isUnforced({ evidence: { kind } }: Claim, { orders }: FoundedRegistry): boolean {
-  return (kind === 'resigned' || kind === 'planned') && orders.length === 0
+/** The switch is planned or follows a resignation, and neither an order against the master nor a split demands it. */
+function isUnforced({ evidence: { kind } }: Claim, { orders, switchover }: FoundedRegistry): boolean {
+  return (kind === 'resigned' || kind === 'planned') && orders.length === 0 && switchover?.forced !== true
 }
 
 /**

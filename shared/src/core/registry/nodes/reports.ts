@@ -25,7 +25,7 @@ export function hearReport(state: State, input: Input<'report'>, context: Regist
   const behind = registry.status === 'founded' && compareTokens(report.token, tokenOf(registry)) < 0
   const before = hearing.reports.get(node)
   const { acknowledged, complete } = acknowledge(registry.acknowledged.get(node), before, session, report)
-  const { token, role, stalled, heardMasterMs, heardSyncSetMs, roundTripMs = null } = report
+  const { token, role, stalled, heardMasterMs, heardSyncSetMs, roundTripMs = null, links, stranded = false } = report
   const writtenAt = before?.writtenAt ?? context.now
   const now: HeardReport = {
     at: context.now,
@@ -36,6 +36,7 @@ export function hearReport(state: State, input: Input<'report'>, context: Regist
     heardMasterMs,
     heardSyncSetMs,
     roundTripMs,
+    ...(links === undefined ? {} : { links, stranded }),
     acknowledged,
     // The node may report an incomplete log itself: the authority may not know how long the log was.
     complete: complete && report.complete !== false,

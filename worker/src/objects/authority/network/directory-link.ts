@@ -2,6 +2,7 @@
 
 import { assert } from '@baton/shared/assert'
 import type { FoundedRegistry, Registry } from '@baton/shared/core/registry/types'
+import type { Cut, Move } from '@baton/shared/core/split/witness'
 import type { Trust } from '@baton/shared/crypto/authority-keys'
 import { peekGrant, verifyCredential } from '@baton/shared/crypto/credential'
 import type { KeyPair } from '@baton/shared/crypto/keys'
@@ -143,6 +144,11 @@ export class DirectoryLink {
 
   async notice(statement: Jws): Promise<void> {
     await attempt(() => this.#directory().notice(statement, this.#cluster))
+  }
+
+  /** Null when there is no move, or the directory is unreachable. */
+  async cut(cut: Cut | null): Promise<Move | null> {
+    return attempt(() => this.#directory().cut(this.#cluster, cut))
   }
 
   async results(report: Jws, node: NodeId): Promise<void> {

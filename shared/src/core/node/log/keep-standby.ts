@@ -1,0 +1,64 @@
+/**
+ * SP1: a master keeps a silent standby in its sync set until the masters of a quorum have answered. Without them it gains nothing by the removal,
+ * and the standby may be the one that can continue.
+ */
+import type { Instant, NodeId } from '../../../ids.ts'
+import { LIMITS } from '../../../limits.ts'
+import { patienceMs } from '../../waits.ts'
+import type { CurrentStep } from '../current-step.ts'
+import { askForActs, isQuorum } from '../peers/act-questions.ts'
+import type { NodeState } from '../state.ts'
+import { runGuard } from './run-guard.ts'
+import type { Keeping } from './types.ts'
+
+/** Called after every input. The timer of the guard makes sure that there are inputs. */
+export function tendSilent(step: CurrentStep): void {
+  const { guard, keeping: before, election, recovery, masterships } = step.state
+  const { now } = step.context
+  const silent = guard.role.kind === 'leading' ? guard.role.silent : []
+  if (silent.length === 0) {
+    if (before !== null) step.state = { ...step.state, keeping: null }
+    return
+  }
+  const known = before ?? begin(now)
+  // A recovering master does not vote, and asks the same question for another purpose (RC3).
+  const heard = recovery === null ? askForActs(step, known) : null
+  // The limit is for the arbiter to choose a side, so time without the arbiter does not count.
+  const since = election.authority.linkUp ? known.since : now
+  const isReached = heard === null || (isQuorum(step.state, heard.answered) && now >= known.notBefore)
+  if (isReached || now - since >= keepMs(step.state)) {
+    step.state = { ...step.state, keeping: null }
+    runGuard(step, { kind: 'timer' }, { removesSilent: true })
+    return
+  }
+  const isTold = known.isTold || now - since >= patienceMs(election.config)
+  const awaited = new Map([...masterships.values()].map(({ node }) => [node, known.awaited.get(node) ?? now]))
+  step.state = { ...step.state, keeping: { ...known, ...heard, since, awaited, isTold } }
+  if (isTold === known.isTold) return
+  const clusters = step.state.config.clusters.filter(
+    (one) => one !== election.config.cluster && !heard.answered.has(one),
+  )
+  step.events.push({ kind: 'standby-kept', nodes: silent, clusters })
+}
+
+/** The master of another cluster has answered. An answer that comes after the wait has ended is ignored. */
+export function noteAnswer(step: CurrentStep, from: NodeId): void {
+  const { keeping, links, masterships, election } = step.state
+  const { now } = step.context
+  const cluster = links.get(from)
+  if (keeping === null || cluster === undefined || masterships.get(cluster)?.node !== from) return
+  if (keeping.answered.has(cluster)) return
+  // A late answer shows that a cut was mended. Links then come back one after the other, so that of the standby gets time too.
+  const isLate = now - (keeping.awaited.get(from) ?? now) >= patienceMs(election.config)
+  const notBefore = isLate ? ((now + LIMITS.splitRelinkMs) as Instant) : keeping.notBefore
+  step.state = { ...step.state, keeping: { ...keeping, answered: new Set(keeping.answered).add(cluster), notBefore } }
+}
+
+function begin(now: Instant): Keeping {
+  return { since: now, asked: new Map(), answered: new Set(), awaited: new Map(), notBefore: now, isTold: false }
+}
+
+/** Reports show a cut only when its silent links have closed (EL1), which takes longer with a longer `masterTtl`. */
+function keepMs({ config }: NodeState): number {
+  return LIMITS.splitKeepMs + 2 * Math.max(...config.genesis.clusters.map(({ policy }) => policy.masterTtlMs))
+}

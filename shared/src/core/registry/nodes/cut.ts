@@ -1,0 +1,44 @@
+/** SP2: what the reports of a cluster's nodes say about the cut that has stranded its master. */
+import { type NodeId, sameToken } from '../../../ids.ts'
+import { LIMITS } from '../../../limits.ts'
+import type { Voter } from '../../split/sides.ts'
+import type { Cut } from '../../split/witness.ts'
+import { electableStandbys } from '../eligibility/electable.ts'
+import { whyFrozen } from '../eligibility/freeze.ts'
+import { pauseAt } from '../eligibility/pause.ts'
+import type { RegistryContext } from '../messages.ts'
+import { type FoundedRegistry, type Hearing, type RegistryState, tokenOf } from '../types.ts'
+
+/** Null unless the master itself reports that it is stranded (SP3). */
+export function cutOf({ registry, hearing }: RegistryState, context: RegistryContext): Cut | null {
+  if (registry.status !== 'founded' || whyFrozen(registry) !== null) return null
+  const { cluster, master, members, syncSet, policy } = registry
+  const links = linksOf(registry, hearing, master, context)
+  if (links === null || hearing.reports.get(master)?.stranded !== true) return null
+  const beyond = syncSet.filter((node) => node !== master && !links.includes(node))
+  const stays = registry.recovery !== null || pauseAt(registry, context.wallClock) !== null
+  const standbys = stays ? [] : electableStandbys(registry, hearing, context.wallClock)
+  const priority = (node: NodeId) => members.get(node)?.priority ?? 0
+  const heirs = standbys.filter((node) => beyond.includes(node))
+  heirs.sort((a, b) => priority(b) - priority(a) || (a < b ? -1 : 1))
+  const voters = [master, ...heirs].flatMap((node): readonly Voter[] => {
+    const its = linksOf(registry, hearing, node, context)
+    // RG5: a master that may not continue alone needs a second node on its side.
+    if (its === null || (policy.durability === 'required' && !its.some((peer) => members.has(peer)))) return []
+    return [{ cluster, node, site: members.get(node)?.site ?? null, isMaster: node === master, links: its }]
+  })
+  return { token: tokenOf(registry), partsSyncSet: beyond.length > 0, voters }
+}
+
+/** The links in a fresh report of an open session under the recorded token; null without such a report, or if the node misses no link. */
+function linksOf(
+  registry: FoundedRegistry,
+  { reports, sessions }: Hearing,
+  node: NodeId,
+  { now }: RegistryContext,
+): readonly NodeId[] | null {
+  const report = reports.get(node)
+  if (report === undefined || sessions.get(node)?.state !== 'open') return null
+  const freshMs = Math.max(LIMITS.splitHeardMs, registry.policy.masterTtlMs / 2)
+  return now - report.at < freshMs && sameToken(report.token, tokenOf(registry)) ? (report.links ?? null) : null
+}
