@@ -59,11 +59,9 @@ test('[NW3 L44-46] nil prevotes of two thirds cause a nil precommit', () => {
   expect(bench.asked()).toEqual(['prevote 0 nil', 'precommit 0 nil'])
 })
 
-test('[NW3 L44] nil prevotes of the others cause no precommit before this cluster has prevoted', () => {
+test('[NW3 L44] nil prevotes of the others cause a precommit only after the prevote of this cluster', () => {
   const bench = new Bench(C4)
   bench.votes([C1, C2, C3], 'prevote', 0, null)
-  expect(bench.asked()).toEqual([])
-  bench.timeout('propose', 0)
   expect(bench.asked()).toEqual(['prevote 0 nil', 'precommit 0 nil'])
 })
 

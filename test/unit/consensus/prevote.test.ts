@@ -63,7 +63,7 @@ test('[NW3 L23] prevotes its locked block when it is proposed as new', () => {
 
 test('[NW3 L28] waits for the prevotes that made the proposed block valid', () => {
   const bench = new Bench(C4)
-  bench.votes([C1, C2], 'prevote', 1, null)
+  bench.votes([C1, C2], 'precommit', 1, null)
   bench.proposal(1, B, { validRound: 0 })
   bench.votes([C1, C2], 'prevote', 0, B)
   expect(bench.asked()).toEqual([])
@@ -125,7 +125,7 @@ test('[NW3 L57] does not wait for a proposer without a master', () => {
 
 test('[NW3 L57] a suspected proposer still counts when its proposal has arrived', () => {
   const bench = new Bench(C4)
-  bench.votes([C1, C2], 'prevote', 1, null)
+  bench.votes([C1, C2], 'precommit', 1, null)
   bench.proposal(1, B, { validRound: 0 })
   bench.give({ kind: 'suspectProposer', cluster: C2 })
   expect(bench.asked()).toEqual([])
@@ -158,4 +158,21 @@ test('[NW3 L28] accepts the polka of a discarded round when the current proposal
   // Only that polka of the round is kept.
   bench.votes([C1, C2], 'precommit', at + 1, null)
   expect([...bench.running.votes.rounds.keys()].filter((round) => round < at - LIMITS.roundsKept)).toEqual([1])
+})
+
+test('[NW3 L57] stops waiting for the proposal when nil prevotes rule out a polka, and not for those of f clusters', () => {
+  const bench = new Bench(C4)
+  bench.vote(C2, 'prevote', 0, null)
+  bench.vote(C2, 'prevote', 0, null, 2)
+  expect(bench.asked()).toEqual([])
+  bench.vote(C3, 'prevote', 0, null)
+  expect(bench.asked()).toEqual(['prevote 0 nil'])
+  expect(bench.timers.has('propose')).toBe(false)
+})
+
+test('[NW3 L57] a proposer whose turn the others have given up proposes nothing', () => {
+  const bench = new Bench(C1)
+  bench.votes([C2, C3], 'prevote', 0, null)
+  expect(bench.asked().at(-1)).toBe('prevote 0 nil')
+  expect(bench.value(0, A).send).toEqual([])
 })

@@ -28,7 +28,7 @@ test('[NW3 L20-21] a cluster that does not propose waits, longer in later rounds
   bench.work()
   expect(bench.asked()).toEqual([])
   expect(bench.timers).toEqual(new Map([['propose', 300]]))
-  bench.votes([C1, C2], 'prevote', 2, null)
+  bench.votes([C1, C2], 'precommit', 2, null)
   expect(bench.timers).toEqual(new Map([['propose', 600]]))
 })
 

@@ -109,9 +109,9 @@ export class Gossip {
   }
 }
 
-/** The master that builds the next block, which may be this node. Null if there is no link to it. */
+/** The master that builds the next block, which may be this node. Null if there is no link to it, or its turn is not awaited. */
 export function nextProposer(state: NodeState): NodeId | null {
-  const { consensus, config, masterships, links } = state
+  const { consensus, config, masterships, links, leaderless } = state
   let [height, round] = [tipHeight(state) + 1, 0]
   if (
     consensus.kind === 'running' &&
@@ -120,6 +120,7 @@ export function nextProposer(state: NodeState): NodeId | null {
   ) {
     round = consensus.round
   } else if (consensus.kind === 'running' || consensus.kind === 'decided') height = consensus.height + 1
-  const node = masterships.get(proposer(config.clusters, height as Height, round as Round))?.node
+  const cluster = proposer(config.clusters, height as Height, round as Round)
+  const node = leaderless.has(cluster) ? undefined : masterships.get(cluster)?.node
   return node !== undefined && (node === config.election.node || links.has(node)) ? node : null
 }

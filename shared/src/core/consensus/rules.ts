@@ -29,7 +29,8 @@ function uponStep(state: RunningState, step: CurrentStep): RunningState | null {
   switch (progress.step) {
     case 'propose': {
       const judged = proposals.get(round)?.first
-      return judged === undefined ? null : uponProposal(state, judged, step)
+      if (judged !== undefined) return uponProposal(state, judged, step)
+      return isTurnLost(state) ? prevote(state, null, step) : null
     }
     case 'prevote': {
       const { quorum, total } = votesOfRound(state.votes, round).prevote
@@ -57,6 +58,12 @@ function uponStep(state: RunningState, step: CurrentStep): RunningState | null {
     default:
       return unreachable(progress)
   }
+}
+
+/** L57 without the timeout: so many have prevoted nil that the rest make no polka. They are more than f, so faulty clusters cannot cause it alone. */
+function isTurnLost({ votes, round, setting: { roster } }: RunningState): boolean {
+  const nil = votesOfRound(votes, round).prevote.counts.find(({ block }) => block === null)
+  return roster.clusters.length - (nil?.count ?? 0) < roster.quorum
 }
 
 function uponProposal(state: RunningState, judged: JudgedProposal, step: CurrentStep): RunningState | null {

@@ -18,6 +18,7 @@ import {
   receiveWantBlock,
   suspectCluster,
 } from './heights/height.ts'
+import { awaitTurnsOf } from './heights/lost-turns.ts'
 import { fetchIfBehind, repairHeight, tend } from './heights/repair.ts'
 import { runConsensus } from './heights/run-consensus.ts'
 import { brokenNode } from './invariants.ts'
@@ -223,9 +224,7 @@ function linkUp(step: CurrentStep, { peer, cluster, untold }: Extract<NodeInput,
   }
   if (untold === true) step.state = { ...step.state, untold: new Set(step.state.untold).add(peer) }
   if (step.state.masterships.get(cluster)?.node === peer) {
-    const leaderless = new Set(step.state.leaderless)
-    leaderless.delete(cluster)
-    step.state = { ...step.state, leaderless }
+    awaitTurnsOf(step, cluster)
     setTimer(step, `dead:${cluster}`, null)
     greetMaster(step, peer)
   }

@@ -146,7 +146,7 @@ export interface NodeState {
   readonly early: ReadonlyMap<number, readonly NodeInput[]>
   /** The height and round for which each consensus timer was set. */
   readonly consensusTimers: ReadonlyMap<TimeoutKind, { readonly height: Height; readonly round: Round }>
-  /** Clusters whose master is gone and not yet replaced. Consensus does not wait for their proposals. */
+  /** Clusters whose master is gone, or silent since it lost a turn. Consensus does not wait for their proposals. */
   readonly leaderless: ReadonlySet<ClusterId>
   /** The last claimant of each other cluster (GU7). */
   readonly claimants: ReadonlyMap<ClusterId, Claimant>

@@ -29,6 +29,7 @@ import { bindingActs } from '../recovery/binding-acts.ts'
 import { noteHeard } from '../results/heard.ts'
 import { isLeading, type NodeState, tipHeight } from '../state.ts'
 import { dateOf, isAhead, noteDated } from './block-date.ts'
+import { noteActing, noteLeaderless } from './lost-turns.ts'
 import { runConsensus } from './run-consensus.ts'
 
 /** If a height takes longer, this master asks the other masters for what they have of it. */
@@ -91,6 +92,7 @@ export function receiveVote(step: CurrentStep, input: Extract<NodeInput, { kind:
   if (isClaiming(step.state)) keepEarly(step, vote.height, input)
   if (!screenVote(step, from, vote, verified)) return
   noteHeight(step, from, vote.height - 1)
+  noteActing(step, vote.cluster, from)
   const place = placeOf(step, vote.height)
   const before = step.state.consensus
   if (place === 'current') runConsensus(step, { kind: 'vote', vote })
@@ -103,6 +105,7 @@ export function receiveProposal(step: CurrentStep, input: Extract<NodeInput, { k
   if (isClaiming(step.state)) keepEarly(step, proposal.height, input)
   if (!screenProposal(step, from, proposal)) return
   noteHeight(step, from, proposal.height - 1)
+  noteActing(step, proposal.cluster, from)
   noteHeard(step, proposal.cluster, from, false)
   const place = placeOf(step, proposal.height)
   if (place === 'early') keepEarly(step, proposal.height, input)
@@ -273,7 +276,7 @@ function showPolka(step: CurrentStep, { height, validRound, block }: Proposal, m
 
 /** The cluster has no master: consensus does not wait for its proposal. */
 export function suspectCluster(step: CurrentStep, cluster: ClusterId): void {
-  step.state = { ...step.state, leaderless: new Set(step.state.leaderless).add(cluster) }
+  noteLeaderless(step, cluster)
   if (step.state.consensus.kind === 'running') runConsensus(step, { kind: 'suspectProposer', cluster })
 }
 

@@ -4,6 +4,7 @@ import { assert, unreachable } from '../../../assert.ts'
 import { compareTokens, type Hash, type Ms } from '../../../ids.ts'
 import { consensusStep } from '../../consensus/machine.ts'
 import type { Vote } from '../../consensus/messages.ts'
+import { proposer } from '../../consensus/proposer.ts'
 import type { TimeoutKind } from '../../consensus/timeouts.ts'
 import type { ConsensusInput, ConsensusRequest, ConsensusState } from '../../consensus/types.ts'
 import { applyMasterships } from '../../ledger/blocks/tokens.ts'
@@ -15,6 +16,7 @@ import { logBody, logDecided, logPolka } from '../log/log-entries.ts'
 import { writeEntry } from '../log/run-guard.ts'
 import { wantCurrentHeight } from '../peers/masters.ts'
 import { isLeading } from '../state.ts'
+import { noteLeaderless } from './lost-turns.ts'
 
 export function runConsensus(step: CurrentStep, input: ConsensusInput): void {
   const taken = consensusStep(step.state.consensus, input, { now: step.context.now })
@@ -27,6 +29,9 @@ export function runConsensus(step: CurrentStep, input: ConsensusInput): void {
   for (const event of taken.events) {
     if (event.kind === 'roundEntered' && step.state.leaderless.has(event.proposer)) {
       runConsensus(step, { kind: 'suspectProposer', cluster: event.proposer })
+    }
+    if (event.kind === 'timedOut' && event.timeout === 'propose') {
+      noteLeaderless(step, proposer(step.state.config.clusters, event.height, event.round))
     }
     if (event.kind === 'commitWithoutBlock') wantCurrentHeight(step)
   }

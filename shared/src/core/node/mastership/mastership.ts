@@ -1,8 +1,10 @@
 /** The masters of all clusters, as far as this node knows them (NW1, NW2). */
+
 import type { Credential, Grant, Mastership } from '../../../crypto/statement-types.ts'
 import { type ClusterId, compareTokens, type Jws, type NodeId, type Token } from '../../../ids.ts'
 import { type CurrentStep, later, sendTo } from '../current-step.ts'
 import { learnTables } from '../heights/height.ts'
+import { awaitTurnsOf } from '../heights/lost-turns.ts'
 import { runConsensus } from '../heights/run-consensus.ts'
 import type { VerifiedGrant } from '../io.ts'
 import { logToken } from '../log/log-entries.ts'
@@ -58,13 +60,8 @@ function adopt(step: CurrentStep, mastership: Mastership): void {
   const { cluster, node } = mastership
   const foreign = cluster !== step.state.config.election.cluster
   const known = step.state.masterships.get(cluster)
-  const leaderless = new Set(step.state.leaderless)
-  leaderless.delete(cluster)
-  step.state = {
-    ...step.state,
-    masterships: new Map(step.state.masterships).set(cluster, mastership),
-    leaderless,
-  }
+  step.state = { ...step.state, masterships: new Map(step.state.masterships).set(cluster, mastership) }
+  awaitTurnsOf(step, cluster)
   if (known !== undefined) keepSuperseded(step, known)
   step.write.push({ kind: 'mastership', mastership })
   step.events.push({ kind: 'mastership-known', cluster, token: tokenOf(mastership), node })
