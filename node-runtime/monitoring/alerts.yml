@@ -4,7 +4,7 @@ groups:
   - name: baton-node
     rules:
       - alert: BatonNodeAlert
-        expr: max by (instance, code) (baton_alert{cluster=""}) == 1
+        expr: max by (instance, code) (baton_alert{cluster="",code!="timing-tight"}) == 1
         labels: { severity: page }
         annotations:
           summary: "{{ $labels.instance }} reports the alert {{ $labels.code }}"
@@ -15,6 +15,13 @@ groups:
         annotations:
           summary: "two processes run with the key of one node, reported by {{ $labels.instance }}: the later one is refused, the chain continues"
           remedy: "the log of {{ $labels.instance }} names both hosts: stop the copy. If nobody made a copy, the key is stolen: baton node revoke"
+      - alert: BatonTimingTight
+        expr: max by (instance) (baton_alert{cluster="",code="timing-tight"}) == 1
+        for: 5m
+        labels: { severity: warn }
+        annotations:
+          summary: "a round trip of {{ $labels.instance }} is too long for its timings: expect repeated rounds and needless switches"
+          remedy: "baton status --url {{ $labels.instance }} shows the round trips, and the preset that fits"
       - alert: BatonNodeStalled
         expr: baton_stalled == 1
         for: 5s

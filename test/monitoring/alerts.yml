@@ -81,3 +81,19 @@ tests:
             exp_annotations:
               summary: "c1-n2:7101 does not answer: its cluster may be unable to fail over"
               remedy: "restart the node; baton explain CLUSTER shows whether the cluster can still fail over"
+
+  - name: timings that are too tight warn, and page nobody
+    interval: 15s
+    input_series:
+      - series: baton_alert{job="baton",instance="c1-n1:7101",code="timing-tight"}
+        values: 1x30
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: BatonNodeAlert
+      - eval_time: 6m
+        alertname: BatonTimingTight
+        exp_alerts:
+          - exp_labels: { severity: warn, instance: "c1-n1:7101" }
+            exp_annotations:
+              summary: "a round trip of c1-n1:7101 is too long for its timings: expect repeated rounds and needless switches"
+              remedy: "baton status --url c1-n1:7101 shows the round trips, and the preset that fits"

@@ -73,7 +73,7 @@ export const STATE_PATHS = Object.keys(STATE_ANSWERS) as readonly StatePath[]
 
 function roleAnswer(service: NodeService, holds: boolean): Answer {
   const { node, role } = service.status()
-  return answerJson(holds ? 200 : 503, { node, role }, masterHeaders(service.master()))
+  return answerJson(holds ? 200 : 503, { node, role, cutOff: service.isCutOff() }, masterHeaders(service.master()))
 }
 
 /** Submits all transactions before any result is awaited. The results keep the order of the batch; none of the promises rejects. */

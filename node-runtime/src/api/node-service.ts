@@ -26,7 +26,7 @@ import type {
   SiteId,
   UnixMs,
 } from '@baton/shared/ids'
-import type { Overview } from '@baton/shared/insight/overview'
+import type { Overview, RoundTrips } from '@baton/shared/insight/overview'
 import type { QuarantineView } from '@baton/shared/protocol/registry-view'
 import type { OperatorService } from './operator-service.ts'
 
@@ -172,7 +172,10 @@ export interface NodeStatus {
     readonly connected: number
     readonly configured: number
     readonly programs: Readonly<Record<string, number>>
+    /** The peers without a link. Missing in answers of older versions, like `roundTrips`. */
+    readonly unreached?: readonly { readonly node: NodeId; readonly site: SiteId | null }[]
   }
+  readonly roundTrips?: RoundTrips
   readonly mempool: number
   readonly uptimeMs: number
   readonly residentBytes: number
@@ -268,6 +271,8 @@ export interface NodeService {
   isMaster(): boolean
   /** True while this node is in the sync set and is not master. */
   isStandby(): boolean
+  /** True while this node reaches no master of its cluster, or too few masters for a block (API9). */
+  isCutOff(): boolean
   /** Prometheus text format. */
   metrics(): Promise<string>
 }

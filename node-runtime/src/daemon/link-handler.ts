@@ -15,8 +15,8 @@ export interface LinkHandlerPorts {
   readonly enqueue: (input: NodeInput) => void
   readonly metrics: Metrics
   readonly refusals: Pick<RefusalLog, 'refused'>
-  /** The greeting on a new link. */
-  readonly hello: () => PeerMessage
+  /** Notes a new link, and returns the greeting for it. */
+  readonly hello: (peer: LinkedPeer) => PeerMessage
   readonly wire: PeerWire
   readonly membership: Membership
   readonly inbox: PeerInbox
@@ -49,7 +49,7 @@ export function linkHandler(ports: LinkHandlerPorts): PeerLinksHandler {
       })
       // Before the greeting, which may contain statements signed with keys that only these notices announce (ID1).
       membership.linkOpened(peer)
-      wire.send(peer.node, hello())
+      wire.send(peer.node, hello(peer))
       arbiterNode?.linkOpened(peer)
     },
     onMessage(node, frame) {

@@ -57,6 +57,17 @@ export interface ChainFacts {
   readonly stands: boolean
 }
 
+/** As one node has measured them, in milliseconds. */
+export interface RoundTrips {
+  /** The sites with which it has a link. */
+  readonly sites: readonly { readonly site: SiteId; readonly ms: number }[]
+  readonly controlPlaneMs: number | null
+}
+
+export interface RoundTripsFrom extends RoundTrips {
+  readonly site: SiteId
+}
+
 export interface Overview {
   readonly network: NetworkId
   /** The clock of whoever answers. */
@@ -67,6 +78,26 @@ export interface Overview {
   /** Null while no node has told its height. */
   readonly chain: ChainFacts | null
   readonly clusters: readonly ClusterFacts[]
+  /** One for each node that was asked. The control plane and older nodes have none. */
+  readonly roundTrips?: readonly RoundTripsFrom[]
+}
+
+export interface Way {
+  readonly from: SiteId
+  /** Null: the control plane. */
+  readonly to: SiteId | null
+  readonly ms: number
+}
+
+/** The slowest round trip for each pair of sites, then from each site to the control plane. */
+export function betweenSites(measured: readonly RoundTripsFrom[]): readonly Way[] {
+  const ways = measured.flatMap(({ site: own, sites, controlPlaneMs }): Way[] => [
+    ...sites.map(({ site, ms }) => (own < site ? { from: own, to: site, ms } : { from: site, to: own, ms })),
+    ...(controlPlaneMs === null ? [] : [{ from: own, to: null, ms: controlPlaneMs }]),
+  ])
+  const keyOf = ({ from, to }: Way) => `${to === null} ${from} ${to}`
+  const slowest = new Map(ways.sort((a, b) => a.ms - b.ms).map((way) => [keyOf(way), way]))
+  return [...slowest].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, way]) => way)
 }
 
 /** What genesis alone says about a cluster. */

@@ -62,6 +62,11 @@ export function lags({ up, lag }: NodeFacts): boolean {
   return up && (lag ?? 0) > LIMITS.lagBlocks
 }
 
+/** By its own word. Its lag then says nothing, because it does not know how far the others are. */
+export function isCutOff({ health }: NodeFacts): boolean {
+  return health.some(({ code }) => code === 'not-following' || code === 'no-quorum')
+}
+
 function ofCluster(overview: Overview, facts: ClusterFacts, stops: boolean): readonly Problem[] {
   const { cluster, nodes, pause, frozen, orders, recovering } = facts
   if (facts.source === 'nobody') return [problem('cluster-unknown', cluster, cluster)]
@@ -85,7 +90,7 @@ function ofCluster(overview: Overview, facts: ClusterFacts, stops: boolean): rea
   }).map((code) => problem(code, cluster, cluster, details[code]))
 }
 
-function ofNode({ controlPlaneUp }: Overview, cluster: ClusterId, facts: NodeFacts): readonly Problem[] {
+function ofNode({ controlPlaneUp, chain }: Overview, cluster: ClusterId, facts: NodeFacts): readonly Problem[] {
   const { node, role, up, bar, obstacles, health } = facts
   // The registry keeps nodes that were taken out of service.
   if (!up && (bar?.evicted === true || obstacles.includes('revoked'))) return []
@@ -94,9 +99,11 @@ function ofNode({ controlPlaneUp }: Overview, cluster: ClusterId, facts: NodeFac
     'node-barred': obstacles.includes('barred'),
     'node-lags': lags(facts),
   })
-  const own = health.filter(
-    ({ code }) => !SAID_ELSEWHERE.includes(code) && (controlPlaneUp || code !== 'authority-down'),
-  )
+  const ofNetwork: readonly string[] = namesOf({
+    'authority-down': !controlPlaneUp,
+    'no-quorum': chain?.stands === true,
+  })
+  const own = health.filter(({ code }) => !SAID_ELSEWHERE.includes(code) && !ofNetwork.includes(code))
   return [
     ...codes.map((code) => problem(code, cluster, node, code === 'node-barred' ? bar?.why : null)),
     ...own.map(({ code, why }) => problem('node-unhealthy', cluster, node, `${code}: ${why}`)),

@@ -5,6 +5,7 @@ export const NO_ALERTS = {
   revokedMaster: null,
   diskAlert: null,
   clockAlert: null,
+  distanceAlert: null,
   engineAlert: null,
   signerAlert: null,
 } as const

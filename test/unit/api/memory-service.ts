@@ -24,6 +24,7 @@ export interface MemoryService extends NodeService, TransactionService, ChainSer
   readonly waiting: Set<Hash>
   role: NodeStatus['role']
   unhealthy: string | null
+  cutOff: boolean
   /** The answer of `/v1/masters`. */
   known: MastersAnswer
 }
@@ -40,6 +41,7 @@ export function createMemoryService(node = 'c1-n1'): MemoryService {
     waiting: new Set(),
     role: 'master',
     unhealthy: null,
+    cutOff: false,
     operators: null,
     known: { network: 'trade' as NetworkId, masters: [], nodes: [] },
     async submit(bytes) {
@@ -103,6 +105,7 @@ export function createMemoryService(node = 'c1-n1'): MemoryService {
     }),
     isMaster: () => service.role === 'master',
     isStandby: () => service.role === 'standby',
+    isCutOff: () => service.cutOff,
     metrics: async () => 'baton_height 3\n',
   }
   return service

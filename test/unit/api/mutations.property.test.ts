@@ -105,9 +105,10 @@ const ofMainThread = nodeService({
   arbiterNode: { up: true, operators },
   metrics: async () => '',
   reasons: () => [],
+  roundTrips: () => ({ sites: [], controlPlaneMs: null }),
   version: '',
   peers: () => new Map(),
-  greetings: { apiAddresses: new Map(), ended: new Map(), programsOf: () => ({}) },
+  greetings: { apiAddresses: new Map(), sites: new Map(), ended: new Map(), programsOf: () => ({}) },
   progress: () => ({ lastBlockMsAgo: null, stands: null }),
   notices: { aboutKeys: () => [] },
 })

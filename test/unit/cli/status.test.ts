@@ -8,7 +8,7 @@ import type { ApiServer } from '../../../node-runtime/src/api/server.ts'
 import type { Answer } from '../../../node-runtime/src/cli/inspect/status/ask-node.ts'
 import { chainLine, chainOf } from '../../../node-runtime/src/cli/inspect/status/chain-line.ts'
 import { masterlessLines } from '../../../node-runtime/src/cli/inspect/status/render.ts'
-import { createMemoryService } from '../api/memory-service.ts'
+import { createMemoryService, type MemoryService } from '../api/memory-service.ts'
 import { startApi } from '../api/start-api.ts'
 import { runBaton } from './run-baton.ts'
 
@@ -41,12 +41,13 @@ let apis: ApiServer[] = []
 let folder: string
 /** What the first node knows of the others. */
 let known: MastersAnswer
+let services: MemoryService[]
 
 /** Two nodes that answer, a silent one, and one that nobody has seen. */
 beforeEach(async () => {
   folder = mkdtempSync(join(tmpdir(), 'baton-status-'))
   const statuses = [statusOf('c1-n1'), statusOf('c1-n2', { role: 'standby', height: 7 as never })]
-  const services = statuses.map((status) => ({ ...createMemoryService(status.node), status: () => status }))
+  services = statuses.map((status) => ({ ...createMemoryService(status.node), status: () => status }))
   apis = await Promise.all(
     services.map((service) =>
       startApi(service, { listen: { host: '127.0.0.1', port: 0 }, report: () => {}, refused: () => {} }),
@@ -131,6 +132,41 @@ c2-n1, c2-n2  runs: nodes that answer are linked with it, but its API does not a
 `)
   })
 
+  it('does not say that a node runs whose links have closed while it was asked', async () => {
+    const withLink = { ...known, nodes: known.nodes.map((node) => ({ ...node, linked: true })) }
+    const answers = [withLink]
+    services[0]!.masters = () => answers.pop() ?? known
+    expect((await runBaton(['status', '--url', url(0)])).stdout).toBe(NETWORK)
+  })
+
+  it('names the sites and nodes without a link, and the round trips', async () => {
+    const lost = ['c2-n1', 'c2-n2'].map((node) => ({ node, site: 'z' }))
+    const tells = (node: string, site: string, unreached: object[], sites: object[]) => () =>
+      statusOf(node, { site, peers: { unreached }, roundTrips: { sites, controlPlaneMs: 42.4 } } as never)
+    services[0]!.status = tells('c1-n1', 'x', [...lost, { node: 'c1-n2', site: 'y' }], [{ site: 'x', ms: 0.2 }])
+    services[1]!.status = tells('c1-n2', 'y', lost, [{ site: 'x', ms: 30.6 }])
+    const { stdout } = await runBaton(['status', '--url', url(0)])
+    expect(stdout).toMatch(/^c2 +c2-n1 +z +silent/m)
+    expect(stdout).toContain(`
+No node that answers has a link with site z (c2-n1, c2-n2): down, or cut off.
+c1-n1  no link with site y (c1-n2): check`)
+    expect(stdout).toContain(
+      'Round trips: within x 0.2 ms, x to y 31 ms, x to the control plane 42 ms, y to the control plane 42 ms.',
+    )
+  })
+
+  it('calls no node ok that is cut off, and does not take its word that the chain moves', async () => {
+    const warnings = [{ code: 'no-quorum', why: 'too few' }]
+    for (const service of services) service.health = () => ({ healthy: true, reasons: [], warnings })
+    const { stdout } = await runBaton(['status', '--url', url(0)])
+    expect(stdout).toMatch(/^It is unknown whether the chain moves.*\n\n/)
+    expect(stdout).toMatch(/c1-n1 +no-quorum$/m)
+    // Each member has a silent node, and these may have the control plane on their side.
+    warnings.push({ code: 'authority-down', why: 'away' })
+    known = { ...known, unseen: [{ cluster: 'c1', node: 'c1-n3' }] as never }
+    expect((await runBaton(['status', '--url', url(0)])).stdout).toContain('Perhaps only they are cut off')
+  })
+
   it('says from every host why a node has ended, if the node could tell the others', async () => {
     const full = { cluster: 'c2', node: 'c2-n1', apiAddress: '127.0.0.1:1', ended: 'STORAGE_FULL' }
     const newer = { ...full, node: 'c2-n2', ended: 'OF_A_NEWER_VERSION' }
@@ -213,7 +249,7 @@ describe('a member without a master', () => {
     const status = statusOf('c1-n2', { role: 'standby', arbiter: { kind: 'edge', inReach } })
     const reasons = codes.map((code) => ({ code, why: '' }))
     const answer = { status, health: { healthy: false, reasons } } as unknown as Answer
-    return masterlessLines([{ cluster: 'c1', node: 'c1-n2', url: null, answer, why: '', linked: null }])
+    return masterlessLines([{ cluster: 'c1', node: 'c1-n2', site: 'x', url: null, answer, why: '', linked: null }])
   }
 
   it('is told what gives it one soonest: the end of a pause, the control plane, or its other nodes', () => {

@@ -68,9 +68,19 @@ describe('the explanation', () => {
     )
   })
 
+  test('does not count on a standby that is silent, although its session is open', () => {
+    const cluster = foundedCluster()
+    cluster.now += 12_000
+    const { couldFailOver, text, switchover } = told(cluster)
+    expect([couldFailOver, switchover.to]).toEqual([false, null])
+    expect(text).toMatch(/c1-b could not take over: the arbiter has not heard it for 1\d s/)
+  })
+
   test('[RG6] says when a claim of a node outside the sync set would be granted', () => {
     const cluster = foundedCluster()
     cluster.reshape([A])
+    expect(told(cluster).text).not.toContain('may not be recovered')
+    cluster.close(A)
     expect(told(cluster).text).toContain('Now the cluster may not be recovered yet: the authority started')
     const lost = lostCluster()
     lost.operator({ act: 'allow-data-loss', node: C })

@@ -92,6 +92,11 @@ export const METRICS = {
 
   // links
   baton_peers_connected: { type: 'gauge', help: 'Open peer links', labels: [] },
+  baton_round_trip_seconds: {
+    type: 'gauge',
+    help: 'Round trip of the slowest link to each site in reach, and to the control plane',
+    labels: ['to'],
+  },
   baton_peer_links_opened_total: { type: 'counter', help: 'Peer links opened', labels: [] },
   baton_peer_links_closed_total: { type: 'counter', help: 'Peer links closed, by reason', labels: ['reason'] },
   baton_peer_links_refused_total: { type: 'counter', help: 'Peer links refused, by reason', labels: ['reason', 'by'] },

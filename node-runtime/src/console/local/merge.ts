@@ -30,7 +30,8 @@ export function mergeOverviews(seen: readonly Overview[]): Overview {
     return { ...best, nodes, lastEvent: all[0]!.facts.lastEvent }
   })
   const controlPlaneUp = seen.some((one) => one.controlPlaneUp)
-  return { network: first.network, at: first.at, node: null, controlPlaneUp, chain, clusters }
+  const roundTrips = seen.flatMap((one) => one.roundTrips ?? [])
+  return { network: first.network, at: first.at, node: null, controlPlaneUp, chain, clusters, roundTrips }
 }
 
 /** The arbiter knows best, even with a lower version after a restore (RG8). Of arbiter nodes, the control plane has only a copy (MJ1). */

@@ -29,9 +29,15 @@ const READ_MS = 5_000
 const anyObject = z.looseObject({})
 /** Enough that the answer of one wrong node cannot break the merge. */
 const nodeSchema = z.looseObject({ node: z.string(), obstacles: z.array(z.string()), health: z.array(anyObject) })
+const roundTripsSchema = z.object({
+  site: z.string(),
+  sites: z.array(z.object({ site: z.string(), ms: z.number() })),
+  controlPlaneMs: z.number().nullable(),
+})
 const overviewSchema = z.looseObject({
   network: z.string(),
   clusters: z.array(z.looseObject({ nodes: z.array(nodeSchema) })).max(LIMITS.clusters),
+  roundTrips: z.array(roundTripsSchema).max(1).default([]),
 }) as unknown as z.ZodType<Overview>
 
 export class Sources {

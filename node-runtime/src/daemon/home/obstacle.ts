@@ -14,7 +14,8 @@ export function obstacleOf(
 ): string | null {
   const { election, heightSince, config } = state
   const { view, peers } = election
-  const [alert] = alerts
+  // Waiting does not shorten a distance.
+  const alert = alerts.find(({ code }) => code !== 'timing-tight')
   if (alert !== undefined) return `alert ${alert.code}`
   if (view === null) return 'the registry is not known'
   if (view.recovering) return 'the cluster is recovering'

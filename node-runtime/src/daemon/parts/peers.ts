@@ -89,7 +89,10 @@ export function peerPart(base: Base, needs: PeerNeeds): PeerPart {
     enqueue,
     metrics,
     refusals,
-    hello: () => greetings.hello(state(), config.advertise.api),
+    hello(peer) {
+      greetings.onOpen(peer)
+      return greetings.hello(state(), config.advertise.api)
+    },
     wire,
     membership,
     inbox,

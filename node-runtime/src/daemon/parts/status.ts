@@ -8,6 +8,7 @@ import { DiskRoomWatch } from '../host/disk-room.ts'
 import type { Membership } from '../membership/membership.ts'
 import type { Alerts } from '../status/alerts.ts'
 import { ChainWatch } from '../status/chain-watch.ts'
+import { DistanceWatch } from '../status/distance-watch.ts'
 import { nodeAlerts } from '../status/node-alerts.ts'
 import { renderMetrics } from '../status/node-metrics.ts'
 import { nodeService } from '../status/node-service.ts'
@@ -45,7 +46,10 @@ export function statusPart(base: Base, needs: StatusNeeds): StatusPart {
   const { links, greetings } = needs.peers
   const disk = new DiskRoomWatch(config.dataFolder)
   const chain = new ChainWatch({ state, ...clock })
-  const watched = { control, arbiterNode, membership, disk, clocks }
+  const { timing } = config
+  const needsControlPlane = config.genesis.clusters.some((one) => one.cluster === config.cluster && !one.arbiter)
+  const distances = new DistanceWatch({ timing, links, control, needsControlPlane, now: clock.now })
+  const watched = { control, arbiterNode, membership, disk, clocks, distances }
   const { alerts, webhook } = nodeAlerts({ config, clock, state, ...watched, engine, chain, bridge, metrics, log })
   const service = nodeService({
     config,
@@ -61,6 +65,7 @@ export function statusPart(base: Base, needs: StatusNeeds): StatusPart {
     arbiterNode,
     metrics: () => renderMetrics(metrics, state(), { links, mempool, ...watched }),
     progress: () => chain.progress(),
+    roundTrips: () => distances.roundTrips(),
     reasons: () => alerts.reasons(),
     version: VERSION,
     peers: () => membership.book.peers(),

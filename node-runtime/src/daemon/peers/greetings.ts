@@ -2,7 +2,8 @@
 import { knownCredentials } from '@baton/shared/core/node/mastership/mastership'
 import type { NodeState } from '@baton/shared/core/node/state'
 import { type ErrorCode, isErrorCode } from '@baton/shared/errors'
-import type { Hash, NodeId } from '@baton/shared/ids'
+import type { Hash, NodeId, SiteId } from '@baton/shared/ids'
+import type { LinkedPeer } from '@baton/shared/ports/peer-links'
 import { type Hello, PEER_PROTOCOL } from '@baton/shared/protocol/peer'
 import { VERSION } from '../../program/version.ts'
 import type { RefusalLog } from './refusal-log.ts'
@@ -16,6 +17,7 @@ export interface GreetingsPorts {
 export class Greetings {
   readonly #ports: GreetingsPorts
   readonly #apiAddresses = new Map<NodeId, string>()
+  readonly #sites = new Map<NodeId, SiteId>()
   readonly #programs = new Map<NodeId, string>()
   readonly #ended = new Map<NodeId, ErrorCode>()
 
@@ -28,6 +30,11 @@ export class Greetings {
     return this.#apiAddresses
   }
 
+  /** The site of each node, from the certificate of its last link. */
+  get sites(): ReadonlyMap<NodeId, SiteId> {
+    return this.#sites
+  }
+
   /** The error with which a node has ended by itself, until it greets again. */
   get ended(): ReadonlyMap<NodeId, ErrorCode> {
     return this.#ended
@@ -38,6 +45,10 @@ export class Greetings {
     const { genesis } = this.#ports
     const credentials = knownCredentials(state.masterships)
     return { t: 'hello', genesis, protocol: PEER_PROTOCOL, credentials, apiAddress, program: VERSION }
+  }
+
+  onOpen({ node, certificate }: LinkedPeer): void {
+    this.#sites.set(node, certificate.site)
   }
 
   onHello(from: NodeId, { apiAddress, genesis, program }: Hello): void {

@@ -7,6 +7,7 @@ import type { ClusterId, Instant, NodeId, UnixMs } from '@baton/shared/ids'
 import type { PauseView, QuarantineView } from '@baton/shared/protocol/registry-view'
 import type { Health } from '../../api/node-service.ts'
 import { rulesAlert } from '../host/known-rules.ts'
+import { isMasterUnheard, whyNoQuorum } from './cut-off.ts'
 
 export interface Reason {
   readonly code: ReasonCode
@@ -31,6 +32,8 @@ export type ReasonCode =
   | 'revoked'
   | 'revoked-master'
   | 'chain-stands'
+  | 'no-quorum'
+  | 'timing-tight'
   | 'disk-fills'
   | 'clock-off'
   | 'program-old'
@@ -54,6 +57,8 @@ const WARNINGS: ReadonlySet<ReasonCode> = new Set([
   'disk-fills',
   'clock-off',
   'chain-stands',
+  'no-quorum',
+  'timing-tight',
   'program-old',
   'paused',
   'signed-twice',
@@ -84,6 +89,8 @@ export interface HealthPorts {
   readonly diskAlert: string | null
   /** The alert about the clock of this host, or null. */
   readonly clockAlert: string | null
+  /** The alert about round trips that are too long for the timings, or null. */
+  readonly distanceAlert: string | null
   /** Why the foreign engine of this node could not vote, or null. */
   readonly engineAlert: string | null
   /** Why this master signs nothing for its engine, or null (SG3). */
@@ -103,10 +110,11 @@ export function reasonsOf(ports: HealthPorts): readonly Reason[] {
   const { view } = election
   const self = config.election.node
   const say = (code: ReasonCode, why: string) => reasons.push({ code, why })
+  const noQuorum = whyNoQuorum(state)
   // A revoked node has no links, and sees no block.
   if (chainAlert !== null && ports.revoked === null) say('chain-stands', chainAlert)
-  const meanwhile =
-    chainAlert === null ? 'the chain continues, but a failover' : 'the chain has stalled, and a failover'
+  if (noQuorum !== null && ports.revoked === null) say('no-quorum', noQuorum)
+  const meanwhile = chainAlert === null && noQuorum === null ? 'the chain continues, but a failover' : 'a failover'
   if (majority?.up === false) say('no-majority', `${majority.why}: ${meanwhile} has to wait`)
   if (election.own === null) say('no-master', 'no master of this cluster is known yet')
   if (ports.revoked !== null) say('revoked', explainRevoked(ports.revoked))
@@ -123,7 +131,7 @@ export function reasonsOf(ports: HealthPorts): readonly Reason[] {
   if (resync !== null) say('resync', resync)
   if (unheldFor(guard, now) >= patienceMs)
     say('stalled', 'the sync set does not confirm new log entries, so this master cannot vote')
-  if (guard.role.kind === 'following' && !guard.role.attached) {
+  if (guard.role.kind === 'following' && (!guard.role.attached || isMasterUnheard(state, now))) {
     say('not-following', 'this node does not receive its master’s log')
   }
   if (election.role.kind === 'frozen') {
@@ -154,6 +162,7 @@ export function reasonsOf(ports: HealthPorts): readonly Reason[] {
   }
   if (ports.diskAlert !== null) say('disk-fills', ports.diskAlert)
   if (ports.clockAlert !== null) say('clock-off', ports.clockAlert)
+  if (ports.distanceAlert !== null) say('timing-tight', ports.distanceAlert)
   if (ports.engineAlert !== null) say('engine-behind', `the engine of this node cannot vote: ${ports.engineAlert}`)
   if (ports.signerAlert !== null) say('signs-nothing', `the member does not vote in its chain: ${ports.signerAlert}`)
   const rules = rulesAlert(state.chain)

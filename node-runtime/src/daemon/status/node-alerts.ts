@@ -15,6 +15,7 @@ import type { Membership } from '../membership/membership.ts'
 import type { EnginePart } from '../parts/engine.ts'
 import { Alerts } from './alerts.ts'
 import type { ChainWatch } from './chain-watch.ts'
+import type { DistanceWatch } from './distance-watch.ts'
 import { type HealthPorts, reasonsOf } from './health.ts'
 
 export interface NodeAlertsParts {
@@ -28,6 +29,7 @@ export interface NodeAlertsParts {
   readonly chain: Pick<ChainWatch, 'alert'>
   readonly disk: DiskRoomWatch
   readonly clocks: ClockWatch
+  readonly distances: Pick<DistanceWatch, 'alert'>
   readonly engine: Pick<EnginePart, 'behind' | 'signsNothing'> | null
   readonly metrics: Metrics
   readonly log: Log
@@ -56,6 +58,7 @@ export function nodeAlerts(parts: NodeAlertsParts): { readonly alerts: Alerts; r
         revokedMaster: membership.revokedMaster(),
         diskAlert: disk.alert(),
         clockAlert: clocks.alert(),
+        distanceAlert: parts.distances.alert(),
         engineAlert: engine?.behind() ?? null,
         signerAlert: engine?.signsNothing() ?? null,
       }),

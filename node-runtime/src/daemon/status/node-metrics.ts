@@ -14,6 +14,7 @@ import type { ClockWatch } from '../host/clock-watch.ts'
 import type { DiskRoomWatch } from '../host/disk-room.ts'
 import type { Membership } from '../membership/membership.ts'
 import type { Mempool } from '../transactions/mempool.ts'
+import type { DistanceWatch } from './distance-watch.ts'
 import { quarantineOf } from './health.ts'
 
 /** Who has to act on an input that the machine rejects, and on a submission that is refused. */
@@ -57,6 +58,7 @@ export interface GaugeSources {
   readonly arbiterNode: { readonly up: boolean } | null
   readonly disk: DiskRoomWatch
   readonly clocks: ClockWatch
+  readonly distances: Pick<DistanceWatch, 'roundTrips'>
 }
 
 /** All metrics, with current gauges. */
@@ -68,7 +70,7 @@ export function renderMetrics(metrics: Metrics, state: NodeState, sources: Gauge
 function refreshGauges(
   metrics: Metrics,
   state: NodeState,
-  { links, mempool, control, membership, arbiterNode, disk, clocks }: GaugeSources,
+  { links, mempool, control, membership, arbiterNode, disk, clocks, distances }: GaugeSources,
 ): void {
   const { election, guard } = state
   const token = election.own?.token
@@ -86,6 +88,10 @@ function refreshGauges(
   metrics.set('baton_mempool_transactions', mempool.size)
   metrics.set('baton_mempool_bytes', mempool.bytes)
   metrics.set('baton_peers_connected', links.open().length)
+  const { sites, controlPlaneMs } = distances.roundTrips()
+  metrics.clear('baton_round_trip_seconds')
+  for (const { site, ms } of sites) metrics.set('baton_round_trip_seconds', ms / 1_000, { to: `site ${site}` })
+  if (controlPlaneMs !== null) metrics.set('baton_round_trip_seconds', controlPlaneMs / 1_000, { to: 'control plane' })
   metrics.set('baton_authority_connected', control.connected ? 1 : 0)
   metrics.set('baton_arbiter_reachable', (arbiterNode?.up ?? control.connected) ? 1 : 0)
   if (disk.room !== null) metrics.set('baton_disk_free_bytes', disk.room.free)

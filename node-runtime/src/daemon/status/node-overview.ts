@@ -3,7 +3,7 @@ import { electable } from '@baton/shared/core/election/candidates'
 import { type NodeState, tipHeight } from '@baton/shared/core/node/state'
 import { peekGrant } from '@baton/shared/crypto/credential'
 import type { Credential } from '@baton/shared/crypto/statement-types'
-import type { ClusterId, NodeId, UnixMs } from '@baton/shared/ids'
+import type { ClusterId, NodeId, SiteId, UnixMs } from '@baton/shared/ids'
 import {
   type ClusterFacts,
   type NodeFacts,
@@ -39,7 +39,14 @@ export function nodeOverview(ports: NodeServicePorts): Overview {
     controlPlaneUp: ports.authorityConnected(),
     chain,
     clusters,
+    roundTrips: [{ site: config.site, ...ports.roundTrips() }],
   }
+}
+
+/** Null for a node of another cluster that has had no link with this process. */
+export function siteOf({ config, greetings, state }: NodeServicePorts, node: NodeId): SiteId | null {
+  if (node === config.node) return config.site
+  return greetings.sites.get(node) ?? state().election.view?.members.find((one) => one.node === node)?.site ?? null
 }
 
 function see({ config, now, reasons }: NodeServicePorts, state: NodeState, node: NodeId): SeenNode {
@@ -56,18 +63,14 @@ function see({ config, now, reasons }: NodeServicePorts, state: NodeState, node:
 
 function linkedNodes(ports: NodeServicePorts, state: NodeState): ReadonlyMap<ClusterId, readonly NodeFacts[]> {
   const { config } = ports
-  const sites = new Map(ports.links.open().map(({ node, certificate }) => [node, certificate.site])).set(
-    config.node,
-    config.site,
-  )
   const all = [config, ...[...ports.peers()].map(([node, { cluster }]) => ({ node, cluster }))]
   const byCluster = new Map<ClusterId, NodeFacts[]>()
   for (const { node, cluster } of all.sort((a, b) => (a.node < b.node ? -1 : 1))) {
     const facts: NodeFacts = {
       node,
-      site: sites.get(node) ?? null,
+      site: siteOf(ports, node),
       role: state.masterships.get(cluster)?.node === node ? 'master' : 'follower',
-      up: sites.has(node),
+      up: node === config.node || ports.links.isOpen(node),
       apiAddress: ports.greetings.apiAddresses.get(node) ?? null,
       height: null,
       lag: null,

@@ -10,6 +10,7 @@ import type { HashFunction } from '@baton/shared/core/step'
 import { patienceMs } from '@baton/shared/core/waits'
 import { BatonError } from '@baton/shared/errors'
 import type { Height, Instant, NodeId } from '@baton/shared/ids'
+import type { RoundTrips } from '@baton/shared/insight/overview'
 import type { NodeStore } from '@baton/shared/ports/node-store'
 import type { PeerAddress, PeerLinks } from '@baton/shared/ports/peer-links'
 import type { ChainProgress, MasterAddress, NodeRole, NodeService, NodeStatus } from '../../api/node-service.ts'
@@ -18,9 +19,10 @@ import type { NodeConfig } from '../../config/types.ts'
 import type { NodeNotices } from '../../identity/node-notices.ts'
 import type { Greetings } from '../peers/greetings.ts'
 import type { Mempool } from '../transactions/mempool.ts'
+import { isCutOff } from './cut-off.ts'
 import { healthOf, quarantineOf, type Reason } from './health.ts'
 import { knownMasters } from './known-masters.ts'
-import { nodeOverview } from './node-overview.ts'
+import { nodeOverview, siteOf } from './node-overview.ts'
 
 export interface NodeServicePorts {
   readonly config: NodeConfig
@@ -37,14 +39,15 @@ export interface NodeServicePorts {
   readonly arbiterNode: { readonly up: boolean; readonly operators: OperatorService } | null
   readonly metrics: () => Promise<string>
   readonly progress: () => ChainProgress
+  readonly roundTrips: () => RoundTrips
   /** The current problems of this node. */
   readonly reasons: () => readonly Reason[]
   readonly version: string
   /** All other nodes: those in the configuration, and those that joined later (ID3). */
   readonly peers: () => ReadonlyMap<NodeId, PeerAddress>
   readonly notices: Pick<NodeNotices, 'aboutKeys'>
-  /** API addresses, program versions and last errors of other nodes, as they have told them. */
-  readonly greetings: Pick<Greetings, 'apiAddresses' | 'ended' | 'programsOf'>
+  /** API addresses, sites, program versions and last errors of other nodes, as they have told them. */
+  readonly greetings: Pick<Greetings, 'apiAddresses' | 'sites' | 'ended' | 'programsOf'>
 }
 
 export function nodeService(ports: NodeServicePorts): NodeService {
@@ -87,6 +90,7 @@ export function nodeService(ports: NodeServicePorts): NodeService {
     const heard = election.authority.answeredAt
     const { tip } = chain
     const linked = ports.links.open().map(({ node }) => node)
+    const unreached = [...ports.peers().keys()].filter((node) => !ports.links.isOpen(node))
     const syncSet = guard.role.kind === 'leading' ? guard.role.required.syncSet : (election.view?.syncSet ?? [])
     return {
       network: config.genesis.network,
@@ -125,7 +129,9 @@ export function nodeService(ports: NodeServicePorts): NodeService {
         connected: linked.length,
         configured: ports.peers().size,
         programs: ports.greetings.programsOf(linked),
+        unreached: unreached.map((node) => ({ node, site: siteOf(ports, node) })),
       },
+      roundTrips: ports.roundTrips(),
       mempool: ports.mempool.size,
       uptimeMs: Math.round(ports.now() - startedAt),
       residentBytes: process.memoryUsage.rss(),
@@ -158,6 +164,7 @@ export function nodeService(ports: NodeServicePorts): NodeService {
     health: () => healthOf(ports.reasons()),
     isMaster: () => isLeading(state()),
     isStandby,
+    isCutOff: () => isCutOff(state(), ports.now()),
     metrics: ports.metrics,
   }
 }

@@ -38,6 +38,7 @@ test.each<[string, NodeState]>([
 
 test('[EL9] an alert of the master keeps it where it is', () => {
   expect(obstacleOf(state, [{ code: 'no-standby', why: 'it is alone' }], time)).toBe('alert no-standby')
+  expect(obstacleOf(state, [{ code: 'timing-tight', why: 'it is far' }], time)).toBeNull()
 })
 
 test('[EL9] only an electable node of the sync set can take over at home', () => {

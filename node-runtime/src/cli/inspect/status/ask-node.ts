@@ -1,5 +1,6 @@
 /** Asks one node how it is, once and without retries. */
 import { BatonError } from '@baton/shared/errors'
+import { probeAddress } from '../../../adapters/peer-links/probe.ts'
 import type { Health, NodeStatus } from '../../../api/node-service.ts'
 import { BatonClient } from '../../../client/baton-client.ts'
 import type { NamedNode } from '../../../client/said-masters.ts'
@@ -42,6 +43,12 @@ export async function askNode(url: string, credentials: ApiCredentials): Promise
   } finally {
     await client.close()
   }
+}
+
+/** Null if the host accepts or refuses a connection in time, which it does however busy its node is. @param address `host:port` */
+export async function silentHost(address: string, withinMs: number): Promise<string | null> {
+  const isSilent = (await probeAddress(address, withinMs)) === 'timeout'
+  return isSilent ? `the host of ${address} is out of reach` : null
 }
 
 function remedyOf(error: unknown): string | undefined {

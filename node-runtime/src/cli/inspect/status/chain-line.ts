@@ -27,7 +27,7 @@ export function chainOf(statuses: readonly NodeStatus[]): Chain | null {
 }
 
 export function chainLine(chain: Chain | null, now: number): string {
-  if (chain === null) return 'It is unknown whether the chain moves: no node says so.'
+  if (chain === null) return 'It is unknown whether the chain moves: no node that answers can tell.'
   const { height, lastBlockMsAgo, stands } = chain
   if (stands !== null) {
     return `THE CHAIN HAS STALLED since ${timeOf(stands.since, now)} (${age(now - stands.since)}) at height ${height}: ${stands.why}.`

@@ -11,19 +11,18 @@ const AFTER_HEIGHT = HEADING.indexOf('HEIGHT') + 1
 
 /** Nodes that were asked one by one. */
 export function nodeTable(told: readonly Told[]): string {
-  const rows = told.map(({ url, answer }) => (answer === null ? silentRow('-', url) : row(answer)))
+  const rows = told.map(({ url, answer }) => (answer === null ? silentRow('-', url, null) : row(answer)))
   return formatTable([HEADING, ...rows])
 }
 
-/** All nodes of a network. LAG is how many blocks a node is behind the highest height. That the chain has stalled is not said of each node again. */
+/** All nodes of a network. LAG is how many blocks a node is behind the highest height. */
 export function networkTable(nodes: readonly Surveyed[], highest: number): string {
-  const rows = nodes.map(({ cluster, node, answer, linked }) => {
+  const rows = nodes.map(({ cluster, node, site, answer, linked }) => {
     if (answer === null) {
-      const known = linked === null ? silentRow(cluster, node) : linkedRow(cluster, node, linked)
+      const known = linked === null ? silentRow(cluster, node, site) : linkedRow(cluster, node, linked)
       return known.toSpliced(AFTER_HEIGHT, 0, '-')
     }
-    const lag = String(highest - answer.status.height)
-    return row({ ...answer, health: ofNode(answer.health) }).toSpliced(AFTER_HEIGHT, 0, lag)
+    return row(answer).toSpliced(AFTER_HEIGHT, 0, String(highest - answer.status.height))
   })
   return formatTable([HEADING.toSpliced(AFTER_HEIGHT, 0, 'LAG'), ...rows])
 }
@@ -57,13 +56,14 @@ function wayOut(cluster: string, answers: readonly Answer[]): string {
   return `Start its silent nodes; baton explain ${cluster} says what is missing`
 }
 
-/** One line for each problem, with all nodes that have it. */
-export function problemLines(nodes: readonly Surveyed[]): readonly string[] {
+/** One line for each problem, with all nodes that have it; those of nodes that answer first. @param saidAbove codes that need no line */
+export function problemLines(nodes: readonly Surveyed[], saidAbove: readonly string[]): readonly string[] {
   const having = new Map<string, string[]>()
-  for (const { node, answer, why, linked } of nodes) {
+  const inOrder = nodes.toSorted((a, b) => Number(a.answer === null) - Number(b.answer === null))
+  for (const { node, answer, why, linked } of inOrder) {
     const silence = linked === null ? { code: 'silent', why } : { code: 'runs', why: CLOSED }
-    const said = answer === null ? [silence] : problemsOf(ofNode(answer.health))
-    for (const { code, why } of said) {
+    const said = answer === null ? [silence] : problemsOf(answer.health)
+    for (const { code, why } of said.filter(({ code }) => !saidAbove.includes(code))) {
       const line = `${code}: ${why}`
       having.set(line, [...(having.get(line) ?? []), node])
     }
@@ -72,7 +72,7 @@ export function problemLines(nodes: readonly Surveyed[]): readonly string[] {
 }
 
 function row({ status, health }: Answer): string[] {
-  const codes = [...(health.healthy ? ['ok'] : []), ...problemsOf(health).map(({ code }) => code)]
+  const codes = problemsOf(health).map(({ code }) => code)
   return [
     status.cluster,
     status.node,
@@ -81,7 +81,7 @@ function row({ status, health }: Answer): string[] {
     formatToken(status),
     String(status.height),
     status.syncSet.join(','),
-    codes.join(','),
+    codes.join(',') || 'ok',
   ]
 }
 
@@ -93,15 +93,10 @@ function linkedRow(cluster: string, node: string, { token, height }: Linked): st
   return [cluster, node, '-', role, token === null ? '-' : formatToken(token), String(height ?? '-'), '-', 'runs']
 }
 
-function silentRow(cluster: string, node: string): string[] {
-  return [cluster, node, '-', 'silent', '-', '-', '-', 'no answer']
+function silentRow(cluster: string, node: string, site: string | null): string[] {
+  return [cluster, node, site ?? '-', 'silent', '-', '-', '-', 'no answer']
 }
 
-/** Without what concerns the whole chain. */
-function ofNode({ warnings = [], ...health }: Health): Health {
-  return { ...health, warnings: warnings.filter(({ code }) => code !== 'chain-stands') }
-}
-
-function problemsOf({ reasons, warnings = [] }: Health): Health['reasons'] {
+export function problemsOf({ reasons, warnings = [] }: Health): Health['reasons'] {
   return [...reasons, ...warnings]
 }

@@ -4,12 +4,14 @@ import { type ClusterId, compareTokens, type Token } from '@baton/shared/ids'
 import type { NamedNode } from '../../../client/said-masters.ts'
 import { EXPLANATIONS } from '../../../program/explain-error.ts'
 import { apiCredentials } from '../../api-credentials.ts'
-import { type Answer, askNode, type Told } from './ask-node.ts'
+import { type Answer, askNode, silentHost, type Told } from './ask-node.ts'
 
 /** A node of the network. */
 export interface Surveyed {
   readonly cluster: string
   readonly node: string
+  /** Null: no node in reach knows it. */
+  readonly site: string | null
   /** Null: no node in reach knows its address. */
   readonly url: string | null
   readonly answer: Answer | null
@@ -32,6 +34,12 @@ export interface Survey {
   readonly nodes: readonly Surveyed[]
 }
 
+/** The time for the host of a node that no other node reaches: most likely it is down. `factor` is of the time that the first answers took. */
+const UNLINKED_MS = { least: 500, factor: 2, most: 2_000 }
+
+/** What a survey knows of a node before it has heard what the others say. */
+type Asked = Omit<Surveyed, 'site' | 'linked'>
+
 export class Surveyor {
   /** From earlier surveys too, so that a lost node does not vanish from the next one. */
   readonly #named = new Map<string, Pick<NamedNode, 'cluster' | 'node' | 'apiAddress'>>()
@@ -44,11 +52,17 @@ export class Surveyor {
 
   async survey(urls: readonly string[]): Promise<Survey> {
     const credentials = apiCredentials()
+    const began = performance.now()
     const asked = await Promise.all(urls.map((url) => askNode(url, credentials)))
+    const { least, factor, most } = UNLINKED_MS
+    const unlinkedMs = Math.min(most, Math.max(least, factor * (performance.now() - began)))
     const members = new Set(asked.map(({ answer }) => answer?.status.cluster))
+    const { token, ...others } = credentials
+    // The token is a secret of the members whose nodes were named.
+    const shownTo = (cluster: ClusterId) => (members.has(cluster) ? credentials : others)
     const told = [...asked]
-    const answered = new Map<string, Surveyed>()
-    const silent = new Map<string, Surveyed>()
+    const answered = new Map<string, Asked>()
+    const silent = new Map<string, Asked>()
     const learn = ({ url, answer, nodes }: Told): void => {
       for (const named of nodes) this.#learn(named)
       if (answer === null) return
@@ -56,7 +70,7 @@ export class Surveyor {
       const key = keyOf(answer.status)
       // A node that does not name itself, or whose list cannot be read.
       if (!this.#named.has(key)) this.#named.set(key, { cluster, node, apiAddress: url.replace(/^https?:\/\//, '') })
-      answered.set(key, { cluster, node, url, answer, why: '', linked: null })
+      answered.set(key, { cluster, node, url, answer, why: '' })
     }
     for (const one of asked) learn(one)
     const tried = new Set<string>()
@@ -65,28 +79,41 @@ export class Surveyor {
         return apiAddress !== null && !answered.has(key) && !tried.has(apiAddress)
       })
       if (next.length === 0) break
+      const links = linkedIn(told.flatMap(({ nodes }) => nodes))
       const ask = async ([key, { cluster, node, apiAddress }]: (typeof next)[number]): Promise<void> => {
         tried.add(apiAddress!)
-        // The token is a secret of the members whose nodes were named.
-        const { token, ...others } = credentials
-        const shown = members.has(cluster as ClusterId) ? credentials : others
-        const one = await askNode(`${this.#scheme}${apiAddress}`, shown)
+        const url = `${this.#scheme}${apiAddress}`
+        const lost = links.has(key) ? null : await silentHost(apiAddress!, unlinkedMs)
+        const one = lost === null ? await askNode(url, shownTo(cluster)) : { url, answer: null, why: lost, nodes: [] }
         told.push(one)
         learn(one)
         const why = one.answer === null ? one.why : `another node answers at ${one.url}: ${one.answer.status.node}`
-        silent.set(key, { cluster, node, url: one.url, answer: null, why, linked: null })
+        silent.set(key, { cluster, node, url: one.url, answer: null, why })
       }
       await Promise.all(next.map(ask))
     }
-    const said = told.flatMap(({ nodes }) => nodes)
+    let said = told.flatMap(({ nodes }) => nodes)
+    // A host that has just been lost keeps its links for some seconds, which may have passed while it did not answer.
+    if ([...linkedIn(said).keys()].some((key) => !answered.has(key))) {
+      const again = told.map(async (one) => {
+        const now = one.answer === null ? one : await askNode(one.url, shownTo(one.answer.status.cluster))
+        learn(now)
+        return now.nodes
+      })
+      said = (await Promise.all(again)).flat()
+    }
     const links = linkedIn(said)
+    const sites = sitesIn([...answered.values()].flatMap(({ answer }) => answer ?? []))
     const nodes = [...this.#named].map(([key, { cluster, node }]): [string, Surveyed] => {
+      const site = sites.get(node) ?? null
+      const answering = answered.get(key)
+      if (answering !== undefined) return [key, { ...answering, site, linked: null }]
       const why = 'no node in reach knows its address: it has not run since they started'
       const unanswered = silent.get(key) ?? { cluster, node, url: null, answer: null, why }
       const linked = links.get(key) ?? null
       const ended = linked === null ? said.find((one) => one.ended !== null && keyOf(one) === key) : undefined
       const reasons = [unanswered.why, ...(ended === undefined ? [] : [lastWords(ended.ended!)])]
-      return [key, answered.get(key) ?? { ...unanswered, why: reasons.join('; '), linked }]
+      return [key, { ...unanswered, site, why: reasons.join('; '), linked }]
     })
     return { asked, nodes: nodes.sort(([a], [b]) => (a < b ? -1 : 1)).map(([, node]) => node) }
   }
@@ -95,6 +122,13 @@ export class Surveyor {
     const key = keyOf({ cluster, node })
     if (apiAddress !== null || !this.#named.has(key)) this.#named.set(key, { cluster, node, apiAddress })
   }
+}
+
+/** A node's own word counts last. */
+function sitesIn(answers: readonly Answer[]): ReadonlyMap<string, string | null> {
+  const statuses = answers.map(({ status }) => status)
+  const unreached = statuses.flatMap(({ peers }) => peers?.unreached ?? []).filter(({ site }) => site !== null)
+  return new Map([...unreached, ...statuses].map(({ node, site }) => [node, site]))
 }
 
 /** What a node has told the others when it ended by itself. A newer one may know more codes. */

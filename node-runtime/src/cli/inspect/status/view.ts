@@ -1,14 +1,19 @@
 /** What `baton status` prints: a few named nodes, or a whole network. */
+import { quorum } from '@baton/shared/core/ledger/types'
 import { apiCredentials } from '../../api-credentials.ts'
 import { askNode, type Told } from './ask-node.ts'
 import { chainLine, chainOf } from './chain-line.ts'
+import { roundTripLines, unreachedLines } from './link-lines.ts'
 import { type OwnNode, whySilent } from './own-node.ts'
-import { masterlessLines, networkTable, nodeTable, problemLines } from './render.ts'
+import { masterlessLines, networkTable, nodeTable, problemLines, problemsOf } from './render.ts'
 import { mastersElsewhere, type Start } from './start.ts'
 import type { Survey, Surveyed, Surveyor } from './survey.ts'
 
 const CUT_OFF =
   'No node of another host answers this one. Perhaps only this host is cut off: run baton status on another one too.'
+
+const CUT_OFF_SITE =
+  'The nodes that answer reach neither the control plane nor enough masters. Perhaps only they are cut off, and the chain moves without them: run baton status at another site too.'
 
 export interface View {
   readonly lines: readonly string[]
@@ -40,12 +45,34 @@ export async function viewNetwork(surveyor: Surveyor, start: Start, json: boolea
   if (json) return { lines: networkJson(survey), silent }
   if (statuses.length === 0) return { lines: [nodeTable(asked)], silent }
   const table = networkTable(nodes, Math.max(...statuses.map(({ height }) => height)))
-  const cutOff = start.own.length > 0 && othersOf(nodes, start.own).length > 0 && isAlone(nodes, start.own)
-  const problems = [...(cutOff ? [CUT_OFF] : masterlessLines(nodes)), ...problemLines(nodes)]
+  const isHostAlone = start.own.length > 0 && othersOf(nodes, start.own).length > 0 && isAlone(nodes, start.own)
+  const doubt = isHostAlone ? CUT_OFF : mayGoOnElsewhere(nodes) ? CUT_OFF_SITE : null
   const chain = chainOf(statuses)
-  // A node that is cut off may not know yet that blocks go on without it.
-  const first = chainLine(cutOff && chain?.stands === null ? null : chain, Date.now())
-  return { lines: [first, '', table, ...(problems.length === 0 ? [] : ['', ...problems])], silent }
+  const stands = (chain?.stands ?? null) !== null
+  // Nodes without a quorum know only what was before.
+  const isKnown = stands || !(isHostAlone || allHave(nodes, 'no-quorum'))
+  const first = [chainLine(isKnown ? chain : null, Date.now()), ...(doubt === null ? [] : [doubt])]
+  const problems = [
+    ...unreachedLines(nodes),
+    ...(isHostAlone ? [] : masterlessLines(nodes)),
+    ...problemLines(nodes, stands ? ['chain-stands', 'no-quorum'] : []),
+  ]
+  const parts = [first, [table], problems, roundTripLines(statuses)].filter((part) => part.length > 0)
+  return { lines: [parts.map((part) => part.join('\n')).join('\n\n')], silent }
+}
+
+/** The silent nodes are enough for a chain of their own, and may have the control plane on their side. */
+function mayGoOnElsewhere(nodes: readonly Surveyed[]): boolean {
+  const clustersOf = (some: readonly Surveyed[]) => new Set(some.map(({ cluster }) => cluster)).size
+  const silent = nodes.filter(({ answer, linked }) => answer === null && linked === null)
+  return (
+    clustersOf(silent) >= quorum(clustersOf(nodes)) && allHave(nodes, 'no-quorum') && allHave(nodes, 'authority-down')
+  )
+}
+
+/** Of the nodes that answer. */
+function allHave(nodes: readonly Surveyed[], code: string): boolean {
+  return nodes.every(({ answer }) => answer === null || problemsOf(answer.health).some((one) => one.code === code))
 }
 
 async function surveyFrom(surveyor: Surveyor, { urls, own }: Start): Promise<Survey> {
@@ -87,9 +114,10 @@ function withReasons({ asked, nodes }: Survey, own: readonly OwnNode[]): Survey 
 function networkJson({ asked, nodes }: Survey): readonly string[] {
   const network = {
     chain: chainOf(nodes.flatMap(({ answer }) => answer?.status ?? [])),
-    nodes: nodes.map(({ cluster, node, url, answer, why, linked }) => ({
+    nodes: nodes.map(({ cluster, node, site, url, answer, why, linked }) => ({
       cluster,
       node,
+      site,
       url,
       ...(answer === null ? { error: why, linked } : answer),
     })),

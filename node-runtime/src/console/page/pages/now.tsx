@@ -1,6 +1,6 @@
 /** Is anything broken, and what is to be done? */
 import { explainLoss, NO_LOSS, withoutMaster } from '@baton/shared/insight/loss'
-import { knowsRegistry, type Overview } from '@baton/shared/insight/overview'
+import { betweenSites, knowsRegistry, type Overview } from '@baton/shared/insight/overview'
 import type { Problem } from '@baton/shared/insight/problems'
 import { ClusterLink, InEffect, NodeState } from '../parts/cluster-parts.tsx'
 import { Demo } from '../parts/demo.tsx'
@@ -30,6 +30,7 @@ export function Now({ seen }: { seen: Overview }) {
       {failure.value === null && <Figures seen={seen} />}
       {overview.value?.demo && <Demo clusters={seen.clusters.map(({ cluster }) => cluster)} />}
       <Grid seen={seen} />
+      {failure.value === null && <RoundTrips seen={seen} />}
       <InEffect clusters={seen.clusters} />
       {others.length > 0 && (
         <Card title={now.more}>
@@ -108,6 +109,26 @@ function Figures({ seen }: { seen: Overview }) {
         <dd>{now.ready(ready)}</dd>
       </div>
     </dl>
+  )
+}
+
+function RoundTrips({ seen }: { seen: Overview }) {
+  const { now, words } = t()
+  const ways = betweenSites(seen.roundTrips ?? [])
+  if (ways.length === 0) return null
+  return (
+    <Card title={now.roundTrips}>
+      <ul class="lines">
+        {ways.map(({ from, to, ms }) => (
+          <li key={`${from} ${to}`}>
+            {words.site} {from} ↔ {to === null ? words.controlPlane : `${words.site} ${to}`}:{' '}
+            <b>
+              {number(ms)} {t().units.ms}
+            </b>
+          </li>
+        ))}
+      </ul>
+    </Card>
   )
 }
 

@@ -1,7 +1,7 @@
 /** What several pages show of a cluster. */
 import type { StopReason } from '@baton/shared/insight/loss'
 import type { ClusterFacts, NodeFacts } from '@baton/shared/insight/overview'
-import { lags } from '@baton/shared/insight/problems'
+import { isCutOff, lags } from '@baton/shared/insight/problems'
 import { operators } from '../state/live.ts'
 import { href } from '../state/route.ts'
 import { t, time } from '../text/language.ts'
@@ -18,6 +18,7 @@ export function ClusterLink({ name }: { name: string }) {
 export function NodeState({ facts }: { facts: NodeFacts }) {
   const { now, obstacles } = t()
   if (!facts.up) return <Mark tone="bad">{now.down}</Mark>
+  if (isCutOff(facts)) return <Mark tone="bad">{now.cutOff}</Mark>
   const state = facts.lag === null ? now.up : facts.lag === 0 ? now.inStep : now.lag(facts.lag)
   if (facts.obstacles.includes('barred'))
     return (

@@ -2,7 +2,7 @@
 export const en = {
   units: {
     ms: 'ms',
-    kind: 's',
+    s: 's',
     min: 'min',
     h: 'h',
     d: 'days',
@@ -101,6 +101,8 @@ export const en = {
     outOfReach: 'out of reach',
     ready: (count: number) => `Clusters known to be ready for a failover: ${count}`,
     grid: 'Clusters and sites',
+    roundTrips: 'Round trips',
+    cutOff: 'cut off',
     since: (at: string) => `since ${at}`,
     down: 'down',
     up: 'running',

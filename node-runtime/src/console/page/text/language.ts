@@ -20,7 +20,7 @@ export function number(value: number): string {
 export function span(ms: number): string {
   const { units } = t()
   if (ms < 1_000) return `${Math.max(0, Math.round(ms))} ${units.ms}`
-  if (ms < 120_000) return `${Number((ms / 1_000).toFixed(ms < 10_000 ? 1 : 0))} ${units.kind}`
+  if (ms < 120_000) return `${Number((ms / 1_000).toFixed(ms < 10_000 ? 1 : 0))} ${units.s}`
   if (ms < 7_200_000) return `${Math.round(ms / 60_000)} ${units.min}`
   return ms < 172_800_000 ? `${Math.round(ms / 3_600_000)} ${units.h}` : `${Math.round(ms / 86_400_000)} ${units.d}`
 }

@@ -4,7 +4,7 @@ import type { Dictionary } from './en.ts'
 export const zh: Dictionary = {
   units: {
     ms: '毫秒',
-    kind: '秒',
+    s: '秒',
     min: '分钟',
     h: '小时',
     d: '天',
@@ -103,6 +103,8 @@ export const zh: Dictionary = {
     outOfReach: '不可达',
     ready: (count) => `已知可故障切换的集群：${count}`,
     grid: '集群与站点',
+    roundTrips: '往返时延',
+    cutOff: '已隔离',
     since: (at) => `自 ${at} 起`,
     down: '离线',
     up: '运行中',

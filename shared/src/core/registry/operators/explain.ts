@@ -1,5 +1,5 @@
 /** Explains to operators whether the cluster could fail over now, to which node, and what is missing. Decides nothing. */
-import { formatToken, type NodeId } from '../../../ids.ts'
+import { formatToken, type Instant, type NodeId } from '../../../ids.ts'
 import { electionRefusal, logIsShort } from '../eligibility/electable.ts'
 import { whyFrozen } from '../eligibility/freeze.ts'
 import { masterLastHeard } from '../eligibility/hearing.ts'
@@ -9,6 +9,7 @@ import { heirOf } from '../grants/switchover.ts'
 import type { RegistryContext } from '../messages.ts'
 import { type Created, type FoundedRegistry, type Hearing, type RegistryState, tokenOf } from '../types.ts'
 import { lostLogLines, recoveringLines } from './explain-recovery.ts'
+import { heardInSessionAt, silentAfterMs } from './presence.ts'
 
 export interface CandidateView {
   readonly node: NodeId
@@ -42,7 +43,6 @@ export function explain({ registry, hearing }: RegistryState, context: RegistryC
   const blocked = blockers(registry, hearing, context)
   const able = candidates.find(({ missing }) => missing.length === 0) ?? null
   const to = blocked.length === 0 ? (able?.node ?? null) : null
-  const heir = heirOf(registry, hearing, null, context.wallClock)
   const heard = masterLastHeard(registry, hearing)
   const masterHeardMs = heard === null ? null : Math.round(context.now - heard)
   return {
@@ -57,14 +57,24 @@ export function explain({ registry, hearing }: RegistryState, context: RegistryC
       ...activeOperations(registry, hearing, context),
     ],
     candidates,
-    switchover: switchoverNow(whyFrozen(registry), heir),
+    switchover: switchoverNow(registry, hearing, context),
     masterHeardMs,
   }
 }
 
-function switchoverNow(still: string | null, heir: ReturnType<typeof heirOf>): Explanation['switchover'] {
+function switchoverNow(
+  registry: FoundedRegistry,
+  hearing: Hearing,
+  { now, wallClock }: RegistryContext,
+): Explanation['switchover'] {
+  const still = whyFrozen(registry)
   if (still !== null) return { to: null, why: `the registry is frozen or being restored (${still})` }
-  return 'code' in heir ? { to: null, why: heir.why } : { to: heir.node, why: null }
+  const heir = heirOf(registry, hearing, null, wallClock)
+  if ('code' in heir) return { to: null, why: heir.why }
+  const absent = absenceOf(registry, hearing, heir.node, now)
+  return absent === null
+    ? { to: heir.node, why: null }
+    : { to: null, why: `it would go to ${heir.node}, but ${absent}` }
 }
 
 /** RG8: how to end a freeze or a restore. */
@@ -87,7 +97,7 @@ function restoreLines({ cluster, frozen, restore }: Created): readonly string[] 
 function candidatesOf(
   registry: FoundedRegistry,
   hearing: Hearing,
-  { wallClock }: RegistryContext,
+  { now, wallClock }: RegistryContext,
 ): readonly CandidateView[] {
   const others = [...registry.members.values()].filter(({ node }) => node !== registry.master)
   const views = others.map((registered): CandidateView => {
@@ -98,11 +108,17 @@ function candidatesOf(
     const refusal = electionRefusal(registry, registered, wallClock)
     if (refusal !== null) missing.push(refusal.why)
     if (logIsShort(hearing, node)) missing.push('its log is incomplete until it has re-synced')
-    if (hearing.sessions.get(node)?.state !== 'open')
-      missing.push('it has no session with the arbiter: start it or check its network')
+    const absent = absenceOf(registry, hearing, node, now)
+    if (absent !== null) missing.push(`${absent}: start it or check its network`)
     return { node, inSyncSet, missing }
   })
   return views.sort((a, b) => Number(b.inSyncSet) - Number(a.inSyncSet) || (a.node < b.node ? -1 : 1))
+}
+
+function absenceOf(registry: FoundedRegistry, hearing: Hearing, node: NodeId, now: Instant): string | null {
+  const at = heardInSessionAt(hearing, node)
+  if (at === null) return 'it has no session with the arbiter'
+  return now - at < silentAfterMs(registry) ? null : `the arbiter has not heard it for ${span(now - at)}`
 }
 
 /** Why no node could be granted the mastership now. */
@@ -178,10 +194,11 @@ function activeOperations(registry: FoundedRegistry, hearing: Hearing, context: 
   if (fenced !== null) lines.push(`${fenced.by} has confirmed that the hosts of ${master} are fenced.`)
   if (syncSet.length === 1 && !logIsShort(hearing, master)) {
     const missing = recoveryRefusal(registry, hearing, context)
-    const now = missing === null ? 'The cluster may be recovered now.' : `Now ${missing.why}.`
+    const now = missing === null ? ' The cluster may be recovered now.' : ` Now ${missing.why}.`
+    const isLost = absenceOf(registry, hearing, master, context.now) !== null
     lines.push(
-      `${master} is alone in the sync set: if it is lost for good, another node can take over only by a recovery. Start another node, so that ` +
-        `the master adds it to the sync set. ${now}`,
+      `${master} is alone in the sync set: if it is lost for good, another node can take over only by a recovery. Start another node or mend ` +
+        `its link, so that the master adds it to the sync set.${isLost ? now : ''}`,
     )
   }
   return lines

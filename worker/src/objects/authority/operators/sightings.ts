@@ -2,11 +2,11 @@
 import { logIsShort } from '@baton/shared/core/registry/eligibility/electable'
 import { masterLastHeard } from '@baton/shared/core/registry/eligibility/hearing'
 import type { RegistryEvent } from '@baton/shared/core/registry/messages'
+import { heardInSessionAt, silentAfterMs } from '@baton/shared/core/registry/operators/presence'
 import type { FoundedRegistry, RegistryState } from '@baton/shared/core/registry/types'
 import type { Instant, NodeId } from '@baton/shared/ids'
 import { namesOf, type SeenNode } from '@baton/shared/insight/overview'
 import type { MeasuredEvent } from '@baton/shared/insight/switches'
-import { LIMITS } from '@baton/shared/limits'
 import type { Clock } from '@baton/shared/ports/clock'
 import type { SeenCluster } from '../../authority-api.ts'
 
@@ -44,8 +44,7 @@ export class Sightings {
     const { hearing } = this.#state()
     const session = hearing.sessions.get(node)
     const registered = registry.members.get(node)
-    const itself =
-      session?.state === 'open' ? Math.max(session.at, hearing.reports.get(node)?.at ?? -Infinity) : -Infinity
+    const itself = heardInSessionAt(hearing, node) ?? -Infinity
     // A master that only its standby hears still votes.
     const byOthers = (node === registry.master ? masterLastHeard(registry, hearing) : null) ?? -Infinity
     const up = this.#clock.now() - Math.max(itself, byOthers) < silentAfterMs(registry)
@@ -80,10 +79,6 @@ export class Sightings {
     const died = session?.state === 'closed' && session.at - heard < policy.masterTtlMs / 2 ? session.at : heard
     return { ...event, outageMs: Math.max(1, Math.round(now - Math.max(heard, died))) }
   }
-}
-
-function silentAfterMs({ policy }: FoundedRegistry): number {
-  return Math.max(LIMITS.standbySilentMs, policy.masterTtlMs)
 }
 
 function epochOf({ registry }: RegistryState): number {

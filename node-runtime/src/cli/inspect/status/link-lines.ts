@@ -1,0 +1,44 @@
+/** What the nodes that answer say about their links: whom they do not reach, and how far the sites are apart. */
+import { betweenSites } from '@baton/shared/insight/overview'
+import type { NodeStatus } from '../../../api/node-service.ts'
+import type { Surveyed } from './survey.ts'
+
+/** First the nodes that nobody reaches, then one line for each group of nodes that lack the same links. */
+export function unreachedLines(nodes: readonly Surveyed[]): readonly string[] {
+  const telling = nodes.flatMap(({ node, answer }) => {
+    const unreached = answer?.status.peers?.unreached
+    return unreached === undefined ? [] : [{ node, unreached: new Set<string>(unreached.map((one) => one.node)) }]
+  })
+  const isUnreached = ({ node }: Surveyed) => telling.some(({ unreached }) => unreached.has(node))
+  const lost = nodes.filter((one) => one.answer === null && one.linked === null && isUnreached(one))
+  const groups = new Map<string, string[]>()
+  for (const { node, unreached } of telling) {
+    const others = nodes.filter((one) => unreached.has(one.node) && !lost.includes(one))
+    if (others.length === 0) continue
+    const line = `no link with ${namesOf(others, nodes)}: check the network between them, and the peer ports`
+    groups.set(line, [...(groups.get(line) ?? []), node])
+  }
+  const ofLost = `No node that answers has a link with ${namesOf(lost, nodes)}: down, or cut off.`
+  return [...(lost.length === 0 ? [] : [ofLost]), ...[...groups].map(([line, names]) => `${names.join(', ')}  ${line}`)]
+}
+
+/** `site x (c1-n1, c2-n1), c3-n2`: a site is named if `some` has all its nodes. */
+function namesOf(some: readonly Surveyed[], all: readonly Surveyed[]): string {
+  const names = (nodes: readonly Surveyed[]) => nodes.map(({ node }) => node).join(', ')
+  return [...Map.groupBy(some, ({ site }) => site)]
+    .map(([site, there]) => {
+      const isWhole = site !== null && all.every((one) => one.site !== site || there.includes(one))
+      return isWhole ? `site ${site} (${names(there)})` : names(there)
+    })
+    .join(', ')
+}
+
+/** None if no node has measured one. */
+export function roundTripLines(statuses: readonly NodeStatus[]): readonly string[] {
+  const ways = betweenSites(statuses.flatMap(({ site, roundTrips }) => (roundTrips ? [{ site, ...roundTrips }] : [])))
+  const said = ways.map(({ from, to, ms }) => {
+    const way = to === from ? `within ${from}` : `${from} to ${to ?? 'the control plane'}`
+    return `${way} ${ms < 10 ? ms.toFixed(1) : Math.round(ms)} ms`
+  })
+  return said.length === 0 ? [] : [`Round trips: ${said.join(', ')}.`]
+}

@@ -1,0 +1,32 @@
+/** Whether a node is cut off from its master or from the chain. Heartbeats and links show that long before a block is missed. */
+import { heardAsMasterAt } from '@baton/shared/core/election/detection'
+import { latest } from '@baton/shared/core/election/known'
+import { isStalled } from '@baton/shared/core/election/reporting'
+import { quorum } from '@baton/shared/core/ledger/types'
+import { isLeading, type NodeState } from '@baton/shared/core/node/state'
+import { patienceMs } from '@baton/shared/core/waits'
+import type { Instant } from '@baton/shared/ids'
+
+/** API9: a transaction that this node takes now would wait, and not because the network is busy. */
+export function isCutOff(state: NodeState, now: Instant): boolean {
+  const ofCluster = isLeading(state) ? isStalled(state.election, now) : isMasterUnheard(state, now)
+  return ofCluster || whyNoQuorum(state) !== null
+}
+
+/** For a node that is not master. A stalled master counts as unheard. */
+export function isMasterUnheard({ election }: NodeState, now: Instant): boolean {
+  return now - latest(heardAsMasterAt(election), election.awakeSince, election.ownSince) >= patienceMs(election.config)
+}
+
+/** Null if this node has links with the masters of enough clusters to decide a block. */
+export function whyNoQuorum(state: NodeState): string | null {
+  const { config, masterships, links } = state
+  const unreached = config.clusters.filter((cluster) => {
+    const master = masterships.get(cluster)?.node
+    return master === config.election.node ? !isLeading(state) : master === undefined || !links.has(master)
+  })
+  const { length: all } = config.clusters
+  if (all - unreached.length >= quorum(all)) return null
+  const needed = `${quorum(all)} of ${all} votes are needed`
+  return `this node reaches no master of ${unreached.join(', ')}, and ${needed}: either the chain has stalled, or this node is cut off from it`
+}
