@@ -103,7 +103,7 @@ export class BatonClient {
     this.#edge =
       authorityUrl === undefined
         ? null
-        : new Endpoint(normalizeUrl(authorityUrl), { connections: 1, attemptMs, mayUseProxy: true })
+        : new Endpoint(normalizeUrl(authorityUrl), { connections: 1, attemptMs, isControlPlane: true })
     if (this.#edge !== null && network === undefined) {
       throw new BatonError('BAD_REQUEST', '`authorityUrl` needs the name of the network', {
         remedy: 'also give `genesis` or `network`',
@@ -476,7 +476,7 @@ export class BatonClient {
     // Another member's master may not accept this client: its own nodes do.
     const isStranger = !this.#known.isGiven(endpoint.url) && isUnauthenticated(error)
     if (!isStranger && !worthRetrying(error)) return false
-    endpoint.avoid(isStranger || (error as BatonError).code === 'UNREACHABLE')
+    endpoint.silence.failed()
     return true
   }
 }

@@ -28,10 +28,13 @@ export class Choice {
     return Math.max(1, this.#known.urls.length)
   }
 
-  /** All known nodes, those that failed recently last. */
+  /** All known nodes, those that are avoided last. */
   get all(): readonly Endpoint[] {
     const endpoints = this.#known.urls.map((url) => this.#at(url))
-    return [...endpoints.filter(({ avoided }) => !avoided), ...endpoints.filter(({ avoided }) => avoided)]
+    return [
+      ...endpoints.filter(({ silence }) => !silence.isAvoided),
+      ...endpoints.filter(({ silence }) => silence.isAvoided),
+    ]
   }
 
   /** The masters, then the given nodes: who may know of a transaction that waits. Silent nodes are left out, unless all are silent. */
@@ -39,8 +42,8 @@ export class Choice {
     const { masters, urls } = this.#known
     const given = urls.filter((url) => this.#known.isGiven(url))
     const all = [...new Set([...masters.flatMap(({ url }) => url ?? []), ...given])].map((url) => this.#at(url))
-    for (const endpoint of all) endpoint.askIfBack()
-    const answering = all.filter(({ isSilent }) => !isSilent)
+    for (const endpoint of all) endpoint.silence.askIfBack()
+    const answering = all.filter(({ silence }) => silence.condition !== 'silent')
     return answering.length > 0 ? answering : all
   }
 
@@ -49,9 +52,9 @@ export class Choice {
     return this.notAvoided() ?? this.#nextInOrder()
   }
 
-  /** Null when every node is silent or has failed recently. */
+  /** Null when every node is avoided. */
   notAvoided(): Endpoint | null {
-    for (const endpoint of this.#endpoints.values()) endpoint.askIfBack()
+    for (const endpoint of this.#endpoints.values()) endpoint.silence.askIfBack()
     return (this.#route === 'masters' ? this.#master() : null) ?? this.#node()
   }
 
@@ -63,7 +66,7 @@ export class Choice {
     const urls = this.#known.masters.flatMap(({ url }) => url ?? [])
     for (let step = 0; step < urls.length; step++) {
       const endpoint = this.#at(urls[(this.#nextMaster + step) % urls.length]!)
-      if (endpoint.avoided) continue
+      if (endpoint.silence.isAvoided) continue
       this.#nextMaster += step + 1
       return endpoint
     }
@@ -77,7 +80,7 @@ export class Choice {
     for (let step = 0; step < count; step++) {
       const at = (this.#next + step) % count
       const endpoint = this.#at(urls[at]!)
-      if (endpoint.avoided) continue
+      if (endpoint.silence.isAvoided) continue
       this.#next = this.#route === 'first' ? at : (at + 1) % count
       return endpoint
     }
@@ -90,7 +93,7 @@ export class Choice {
     if (all.length === 0) return null
     const from = this.#next % all.length
     const inOrder = [...all.slice(from), ...all.slice(0, from)]
-    const endpoint = inOrder.find(({ isSilent }) => !isSilent) ?? inOrder[0]!
+    const endpoint = inOrder.find(({ silence }) => silence.condition !== 'silent') ?? inOrder[0]!
     this.#next = (all.indexOf(endpoint) + 1) % all.length
     return endpoint
   }

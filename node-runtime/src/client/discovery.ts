@@ -1,5 +1,6 @@
 /** Finds the masters: asks nodes, and the control plane if they do not answer quickly. Only one search runs at a time. */
 import type { Endpoint } from './endpoint.ts'
+import { type Hedging, hedged } from './hedge.ts'
 import type { KnownNetwork } from './known-network.ts'
 import { noticesOf, type Said, saidByEdge, saidByNode } from './said-masters.ts'
 
@@ -13,8 +14,6 @@ export interface DiscoveryOptions {
   readonly refreshMs: number
 }
 
-/** When a source has not answered after this time, the next one is asked too. */
-const HEDGE_MS = 250
 /** Maximum number of nodes asked in one search. */
 const NODES_ASKED = 8
 /** Pause after a search without an answer. */
@@ -61,16 +60,9 @@ export class Discovery {
   }
 
   async #search(): Promise<void> {
-    const { known, nodes, edge } = this.#options
+    const { known } = this.#options
     this.#doubted = false
-    const askNode = (node: Endpoint) => async () =>
-      saidByNode(await node.request({ method: 'GET', path: '/v1/masters' }))
-    const sources = nodes().slice(0, NODES_ASKED).map(askNode)
-    if (edge !== null) {
-      // Second in order: nodes are closer and cost nothing, but a client that knows only dead nodes must not wait long.
-      sources.splice(1, 0, () => askEdge(edge, known))
-    }
-    const said = await firstOf(sources)
+    const said = await this.#firstAnswer()
     if (said !== null) {
       await known.learnNotices(said.notices)
       await known.learn(said.masters, said.addresses)
@@ -78,47 +70,38 @@ export class Discovery {
     this.#endedAt = performance.now()
     this.#answeredAt = said === null ? null : this.#endedAt
   }
-}
 
-/** If the master table does not verify, the authority key may be newer than genesis: then the notices of owners are requested first (ID1). */
-async function askEdge({ endpoint, path }: NonNullable<DiscoveryOptions['edge']>, known: KnownNetwork): Promise<Said> {
-  const answer = await endpoint.request({ method: 'GET', path: `${path}/masters` })
-  try {
-    return await saidByEdge(answer, known.trust)
-  } catch (error) {
-    const notices = noticesOf(await endpoint.request({ method: 'GET', path: `${path}/notices` }))
-    if (!(await known.learnNotices(notices))) throw error
-    return saidByEdge(answer, known.trust)
+  /** Null when no source answers. */
+  async #firstAnswer(): Promise<Said | null> {
+    const { known, nodes, edge } = this.#options
+    const sources = nodes().slice(0, NODES_ASKED)
+    // Second in order: nodes are closer and cost nothing, but a client that knows only dead nodes must not wait long.
+    if (edge !== null) sources.splice(1, 0, edge.endpoint)
+    const hedging: Hedging<Said> = {
+      ask: async (source, watch) =>
+        source === edge?.endpoint
+          ? askEdge((path) => source.request({ method: 'GET', path: `${edge.path}${path}`, ...watch }), known)
+          : saidByNode(await source.request({ method: 'GET', path: '/v1/masters', ...watch })),
+      another: () => sources.shift() ?? null,
+      failed: () => true,
+      isCheap: true,
+    }
+    for (let source = sources.shift(); source !== undefined; source = sources.shift()) {
+      const said = await hedged(source, hedging).catch(() => null)
+      if (said !== null) return said
+    }
+    return null
   }
 }
 
-/** Returns the first answer, or null. Each source is asked when the previous one has failed or been silent for `HEDGE_MS`. */
-function firstOf(sources: readonly (() => Promise<Said>)[]): Promise<Said | null> {
-  return new Promise((resolve) => {
-    let at = 0
-    let open = 0
-    let timer: NodeJS.Timeout | undefined
-    const next = () => {
-      clearTimeout(timer)
-      const source = sources[at++]
-      if (source === undefined) {
-        if (open === 0) resolve(null)
-        return
-      }
-      open++
-      timer = setTimeout(next, HEDGE_MS)
-      source().then(
-        (said) => {
-          clearTimeout(timer)
-          at = sources.length
-          resolve(said)
-        },
-        () => {
-          open--
-          next()
-        },
-      )
-    }
-    next()
-  })
+/** If the master table does not verify, the authority key may be newer than genesis: then the notices of owners are requested first (ID1). */
+async function askEdge(get: (path: string) => Promise<unknown>, known: KnownNetwork): Promise<Said> {
+  const answer = await get('/masters')
+  try {
+    return await saidByEdge(answer, known.trust)
+  } catch (error) {
+    const notices = noticesOf(await get('/notices'))
+    if (!(await known.learnNotices(notices))) throw error
+    return saidByEdge(answer, known.trust)
+  }
 }

@@ -1,3 +1,4 @@
+import { addAbortListener, setMaxListeners } from 'node:events'
 import { BatonError } from '@baton/shared/errors'
 import { type Agent, Client, type Dispatcher, Pool, ProxyAgent } from 'undici'
 import { formatAddress } from '../config/address.ts'
@@ -19,8 +20,8 @@ export interface EndpointOptions {
   readonly connections: number
   /** Time limit from the request to its complete answer. */
   readonly attemptMs: number
-  /** Goes through the company's proxy, if there is one: for the control plane. Nodes are always asked directly. */
-  readonly mayUseProxy?: boolean
+  /** It is asked through the company's proxy, if there is one, and gets no probes. Nodes are always asked directly. */
+  readonly isControlPlane?: boolean
   readonly tls?: ClientTls | undefined
   /** Sent with every request. */
   readonly token?: string | undefined
@@ -38,8 +39,8 @@ export interface EndpointRequest {
   /** The time that the caller has left, also for the wait for a connection. */
   readonly withinMs?: number
   readonly signal?: AbortSignal | undefined
-  /** Called again and again while the request waits and the node is silent. Without it, the node is not watched. */
-  readonly onSilent?: () => void
+  /** Called again and again while the request waits and the node is not well. Without it, the node is not watched. */
+  readonly onTrouble?: () => void
   /** Asked when the request has waited for a connection. If false, it is not sent, and fails. */
   readonly isWanted?: () => boolean
 }
@@ -49,16 +50,15 @@ const CONNECT_MS = 2_000
 const TIMER_MAX_MS = 2 ** 31
 /** A node of any version answers it from its main thread, and without a token. */
 const PROBE_PATH = '/master'
-/** After a failure an endpoint is asked last for this long. The time doubles while it does not answer at all. */
-const AVOID_MS = { first: 1_000, most: 4_000 }
 
 /** The HTTP API of one node, with a pool of persistent connections. */
 export class Endpoint {
   readonly url: string
+  readonly silence: SilenceWatch
   readonly #pool: Dispatcher
   /** A connection beside the pool, whose connections may all be waiting. */
-  readonly #prober: Client
-  readonly #silence: SilenceWatch
+  readonly #prober: Client | null
+  readonly #closed = new AbortController()
   /** Requests that wait for a connection, oldest first. */
   readonly #queue = new Set<() => void>()
   #freeConnections: number
@@ -67,48 +67,35 @@ export class Endpoint {
   readonly #basePath: string
   readonly #attemptMs: number
   readonly #headers: Readonly<Record<string, string>>
-  /** Until this time (`performance.now()`) the endpoint is asked last. */
-  #avoidUntil = 0
-  #avoidMs = 0
 
   /** @param url from `normalizeUrl` */
   constructor(
     url: string,
-    { connections, attemptMs, mayUseProxy = false, tls = {}, token, suspectAfterMs }: EndpointOptions,
+    { connections, attemptMs, isControlPlane = false, tls = {}, token, suspectAfterMs }: EndpointOptions,
   ) {
     const { origin } = new URL(url)
     this.url = url
     this.#origin = origin
     this.#basePath = url.slice(origin.length)
     this.#attemptMs = attemptMs
-    this.#silence = new SilenceWatch(() => this.#probe(), suspectAfterMs)
+    this.silence = new SilenceWatch(() => this.#probe(), suspectAfterMs)
     this.#headers = token === undefined ? {} : { authorization: `Bearer ${token}` }
     const { ca, certificate: cert, key } = tls
+    // Closing a pool does not end the sockets that still connect, and they would keep the process alive.
+    const { signal } = this.#closed
+    setMaxListeners(0, signal)
     const options = {
       headersTimeout: attemptMs,
       bodyTimeout: attemptMs,
-      connect: { timeout: CONNECT_MS, ...(ca && { ca }), ...(cert && { cert }), ...(key && { key }) },
+      connect: { timeout: CONNECT_MS, signal, ...(ca && { ca }), ...(cert && { cert }), ...(key && { key }) },
       keepAliveTimeout: 30_000,
     }
-    const proxy = mayUseProxy ? proxyFor(new URL(url), process.env) : null
+    const proxy = isControlPlane ? proxyFor(new URL(url), process.env) : null
     this.#pool =
       proxy === null ? new Pool(origin, { ...options, connections }) : throughProxy(proxy, { ...options, connections })
-    this.#prober = new Client(origin, options)
+    this.#prober = isControlPlane ? null : new Client(origin, options)
     // For the pool, 0 means no limit.
     this.#freeConnections = connections || Number.POSITIVE_INFINITY
-  }
-
-  get avoided(): boolean {
-    return this.isSilent || performance.now() < this.#avoidUntil
-  }
-
-  get isSilent(): boolean {
-    return this.#silence.isSilent
-  }
-
-  /** Does nothing unless the node is silent. */
-  askIfBack(): void {
-    this.#silence.askIfBack()
   }
 
   /**
@@ -118,7 +105,7 @@ export class Endpoint {
   async request(request: EndpointRequest): Promise<unknown> {
     const { withinMs = Number.POSITIVE_INFINITY, signal } = request
     const endsAt = performance.now() + withinMs
-    const unwatch = request.onSilent === undefined ? null : this.#silence.watch(request.onSilent)
+    const unwatch = request.onTrouble === undefined ? null : this.silence.watch(request.onTrouble)
     try {
       if (this.#freeConnections > 0) this.#freeConnections -= 1
       else await this.#awaitConnection(withinMs, signal)
@@ -139,14 +126,12 @@ export class Endpoint {
       this.#queue.delete(resolve)
       reject(this.#unreachable(reasonOf(cause), cause))
     }
-    const onAbort = () => leave(signal?.reason)
     const timer = withinMs < TIMER_MAX_MS ? setTimeout(() => leave(timeIsOver()), withinMs) : undefined
+    const listener = signal && addAbortListener(signal, () => leave(signal.reason))
     this.#queue.add(resolve)
-    if (signal?.aborted === true) onAbort()
-    else signal?.addEventListener('abort', onAbort)
     return promise.finally(() => {
       clearTimeout(timer)
-      signal?.removeEventListener('abort', onAbort)
+      listener?.[Symbol.dispose]()
     })
   }
 
@@ -159,10 +144,13 @@ export class Endpoint {
     }
   }
 
-  async #probe(): Promise<void> {
+  async #probe(): Promise<'well' | 'cut-off'> {
+    if (this.#prober === null) throw this.#unreachable('it takes no probes')
     const path = `${this.#basePath}${PROBE_PATH}`
-    const { body } = await this.#prober.request({ method: 'GET', path, headers: this.#headers })
-    await body.dump()
+    const { statusCode, body } = await this.#prober.request({ method: 'GET', path, headers: this.#headers })
+    const said = jsonIn(await body.text()) as { readonly cutOff?: unknown } | null
+    const isProxyWithoutNode = said === null && statusCode >= 500
+    return isProxyWithoutNode || said?.cutOff === true ? 'cut-off' : 'well'
   }
 
   async #send(request: EndpointRequest, signal: AbortSignal | null): Promise<unknown> {
@@ -171,7 +159,7 @@ export class Endpoint {
     let status: number
     let text: string
     try {
-      const response = await this.#pool.request({
+      const sent = this.#pool.request({
         origin: this.#origin,
         method,
         path: `${this.#basePath}${path}`,
@@ -179,25 +167,23 @@ export class Endpoint {
         ...(signal === null ? {} : { signal }),
         headers: contentType === undefined ? this.#headers : { ...this.#headers, 'content-type': contentType },
       })
+      // The pool ignores the signal while it connects.
+      const response = await (signal === null ? sent : unlessAborted(sent, signal))
       status = response.statusCode
       text = await response.body.text()
     } catch (error) {
       throw this.#unreachable(reasonOf(error), error)
     }
-    this.#silence.answered(performance.now() - sentAt)
-    if (status !== 200 && !alsoGood.includes(status)) throw this.#codedError(status, text)
-    this.#avoidMs = 0
+    const isSuccess = status === 200 || alsoGood.includes(status)
+    this.silence.answered(performance.now() - sentAt, isSuccess)
+    if (!isSuccess) throw this.#codedError(status, text)
     return this.#parse(text)
   }
 
-  /** @param unreachable it did not answer at all: the time then doubles, because each attempt may last until its time limit */
-  avoid(unreachable: boolean): void {
-    this.#avoidMs = unreachable ? Math.min(Math.max(AVOID_MS.first, this.#avoidMs * 2), AVOID_MS.most) : AVOID_MS.first
-    this.#avoidUntil = performance.now() + this.#avoidMs
-  }
-
   async close(): Promise<void> {
-    await Promise.all([this.#pool.destroy(), this.#prober.destroy()])
+    const destroyed = Promise.all([this.#pool.destroy(), this.#prober?.destroy()])
+    this.#closed.abort()
+    await destroyed
   }
 
   /** Null when `attemptMs` applies: the time limits of the pool are accurate to about a second, and cost nothing. */
@@ -216,12 +202,7 @@ export class Endpoint {
   }
 
   #codedError(status: number, text: string): BatonError {
-    let answer: unknown = null
-    try {
-      answer = JSON.parse(text)
-    } catch {
-      // A proxy or another server may have answered.
-    }
+    const answer = jsonIn(text)
     const who = answer === null ? ', not as a node does: another program or a proxy has its port' : ''
     return codedErrorIn(answer) ?? this.#unreachable(`${describeAnswer(status, answer)}${who}`)
   }
@@ -243,6 +224,22 @@ export function isCutShort(error: unknown): boolean {
 /** What `AbortSignal.timeout` gives as its reason. */
 function timeIsOver(): DOMException {
   return new DOMException('the time is over', 'TimeoutError')
+}
+
+function unlessAborted<Value>(work: Promise<Value>, signal: AbortSignal): Promise<Value> {
+  const { promise, resolve, reject } = Promise.withResolvers<Value>()
+  const listener = addAbortListener(signal, () => reject(signal.reason))
+  work.then(resolve, reject)
+  return promise.finally(() => listener[Symbol.dispose]())
+}
+
+/** Null if it is none: a proxy or another server may have answered. */
+function jsonIn(text: string): unknown {
+  try {
+    return JSON.parse(text)
+  } catch {
+    return null
+  }
 }
 
 function throughProxy({ secure, host, port, authorization }: ForwardProxy, options: Agent.Options): ProxyAgent {

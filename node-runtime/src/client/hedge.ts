@@ -1,23 +1,25 @@
-/** One attempt of a call. While every node that has the request is silent, it also goes to another one, and the first answer counts (API9). */
+/** One attempt of a call. While every node that has the request is silent or cut off, it also goes to another one, and the first answer counts (API9). */
 import type { Endpoint, EndpointRequest } from './endpoint.ts'
 
 export interface Hedging<Answer> {
-  readonly ask: (endpoint: Endpoint, watch: Pick<EndpointRequest, 'onSilent' | 'isWanted'>) => Promise<Answer>
+  readonly ask: (endpoint: Endpoint, watch: Pick<EndpointRequest, 'onTrouble' | 'isWanted'>) => Promise<Answer>
   /** A node that is not avoided, or null. Null itself when the client knows only one node. */
   readonly another: (() => Endpoint | null) | null
   /** Notes the failure of a node. Returns false if no other node would answer differently. */
   readonly failed: (endpoint: Endpoint, error: unknown) => boolean
+  /** For a request that costs no more than a probe: it goes on as soon as a node is late. */
+  readonly isCheap?: boolean
 }
 
 /** Rejects with the last error when all nodes that were asked have failed, or at once with an error that is final. */
-export function hedged<Answer>(first: Endpoint, { ask, another, failed }: Hedging<Answer>): Promise<Answer> {
+export function hedged<Answer>(first: Endpoint, { ask, another, failed, isCheap }: Hedging<Answer>): Promise<Answer> {
   const { promise, resolve, reject } = Promise.withResolvers<Answer>()
   const asked = new Set<Endpoint>()
   let isWanted = true
 
   function send(endpoint: Endpoint): void {
     asked.add(endpoint)
-    const watch = another === null ? {} : { onSilent: () => hedge(), isWanted: () => isWanted }
+    const watch = another === null ? {} : { onTrouble: () => hedge(), isWanted: () => isWanted }
     ask(endpoint, watch).then(
       (answer) => {
         isWanted = false
@@ -33,8 +35,12 @@ export function hedged<Answer>(first: Endpoint, { ask, another, failed }: Hedgin
     )
   }
 
+  function mayAnswerSoon({ silence }: Endpoint): boolean {
+    return isCheap === true ? silence.condition === 'well' : !silence.isLost
+  }
+
   function hedge(): void {
-    if (!isWanted || [...asked].some(({ isSilent }) => !isSilent)) return
+    if (!isWanted || [...asked].some(mayAnswerSoon)) return
     const endpoint = another?.() ?? null
     if (endpoint !== null) send(endpoint)
   }

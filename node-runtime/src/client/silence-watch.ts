@@ -1,6 +1,7 @@
 /**
- * Tells a silent node from a slow one (API9). When a node has answered none of its calls for longer than usual, it gets one small request of its
- * own, the probe. A node that answers the probe is only slow. A node that does not is silent until it answers anything.
+ * Tells a silent node from a slow one, and whether to avoid it (API9). When a node has answered none of its calls for longer than usual, it gets one
+ * small request of its own, the probe. A node that answers the probe is only slow, unless it says that it is cut off. A node that is silent, is cut
+ * off or has failed is avoided until it shows that it is back.
  */
 import { TIMING_PRESETS } from '@baton/shared/genesis'
 
@@ -10,18 +11,26 @@ const LATE_MS = { least: 100, unknown: 500, most: 2_000 }
 const PROBE_MS = { least: 250, unknown: 1_000, most: 2_000 }
 /** That time is counted in looks, so that a stall of this process is not blamed on the node. */
 const PROBE_LOOKS = 8
-/** The least time between two probes of a silent node. */
-const PROBE_AGAIN_MS = 500
+/** The time between two probes of a node that is avoided, or keeps its calls for long. It doubles while a node fails whenever it is back. */
+const PROBE_AGAIN_MS = { first: 500, most: 4_000 }
 /** The weight of one answer in the usual time. */
 const WEIGHT = 1 / 8
 
+/** `late`: a probe is on its way. `cut-off`: the node answers, but cannot serve now. */
+export type Condition = 'well' | 'late' | 'cut-off' | 'silent'
+/** Resolves when the node has answered in any way, and settles within a time limit. */
+export type Probe = () => Promise<'well' | 'cut-off'>
+
 export class SilenceWatch {
-  readonly #probe: () => Promise<unknown>
+  readonly #probe: Probe
   /** Shortens the least times, so that a client is not slower to leave a master than its standby is. */
   readonly #haste: number
-  /** What each open call does when the node is silent. */
+  /** What each open call does when the node is not well. */
   readonly #calls = new Set<() => void>()
-  #isSilent = false
+  #condition: Condition = 'well'
+  #hasFailed = false
+  /** How often the node has begun to fail since its last success. */
+  #failures = 0
   /** When the node last answered, or when the wait for it began. */
   #quietSince = 0
   #usualMs: number | null = null
@@ -32,43 +41,59 @@ export class SilenceWatch {
   #probedAt = Number.NEGATIVE_INFINITY
   #timer: NodeJS.Timeout | null = null
 
-  /**
-   * @param probe resolves when the node has answered in any way, and settles within a time limit
-   * @param suspectAfterMs the shortest of the network, if it is known
-   */
-  constructor(probe: () => Promise<unknown>, suspectAfterMs = Number.POSITIVE_INFINITY) {
+  /** @param suspectAfterMs the shortest of the network, if it is known */
+  constructor(probe: Probe, suspectAfterMs = Number.POSITIVE_INFINITY) {
     this.#haste = Math.min(1, suspectAfterMs / TIMING_PRESETS.lan.suspectAfterMs)
     this.#probe = probe
   }
 
-  get isSilent(): boolean {
-    return this.#isSilent
+  get condition(): Condition {
+    return this.#condition
+  }
+
+  /** No call that waits at the node can expect an answer soon. */
+  get isLost(): boolean {
+    return this.#condition === 'silent' || this.#condition === 'cut-off'
+  }
+
+  get isAvoided(): boolean {
+    return this.#hasFailed || this.isLost
   }
 
   /**
    * Watches the node while a call waits for it, also for a connection to it.
-   * @param onSilent called again and again while the node is silent
+   * @param onTrouble called again and again while the node is not well
    * @returns to be called when the call has ended
    */
-  watch(onSilent: () => void): () => void {
+  watch(onTrouble: () => void): () => void {
     if (this.#calls.size === 0) this.#quietSince = performance.now()
-    this.#calls.add(onSilent)
+    this.#calls.add(onTrouble)
     if (this.#timer === null) this.#after(this.#lateMs(), () => this.#look())
-    return () => void this.#calls.delete(onSilent)
+    return () => void this.#calls.delete(onTrouble)
   }
 
   /** The node has answered a call, `ms` after it was sent. */
-  answered(ms: number): void {
+  answered(ms: number, isSuccess: boolean): void {
     // The time of an answer that ends a silence says nothing about the next one.
-    if (!this.#isSilent || this.#usualMs === null) this.#usualMs = WEIGHT * ms + (1 - WEIGHT) * (this.#usualMs ?? ms)
+    if (!this.isLost || this.#usualMs === null) this.#usualMs = WEIGHT * ms + (1 - WEIGHT) * (this.#usualMs ?? ms)
     this.#fastestMs = Math.min(this.#fastestMs ?? ms, ms)
     this.#answeredProbes = 0
-    this.#heard()
+    if (isSuccess) this.#failures = 0
+    this.#heard('well')
   }
 
-  /** Asks a silent node whether it is back. No call goes there, so nothing else would tell. */
+  /** A call has failed in a way in which it may not fail at another node. */
+  failed(): void {
+    if (!this.#hasFailed) this.#failures += 1
+    this.#hasFailed = true
+    this.#probedAt = performance.now()
+  }
+
+  /** Asks a node that is avoided whether it is back. No call goes there, so nothing else would tell. */
   askIfBack(): void {
-    if (this.#isSilent && performance.now() - this.#probedAt >= PROBE_AGAIN_MS) this.#sendProbe()
+    if (!this.isAvoided) return
+    const pauseMs = Math.min(PROBE_AGAIN_MS.most, PROBE_AGAIN_MS.first * 2 ** Math.max(0, this.#failures - 1))
+    if (performance.now() - this.#probedAt >= pauseMs) this.#sendProbe()
   }
 
   #look(): void {
@@ -79,6 +104,7 @@ export class SilenceWatch {
       this.#after(leftMs, () => this.#look())
       return
     }
+    if (this.#condition === 'well') this.#becomes('late')
     this.#sendProbe()
     this.#awaitProbe(since, PROBE_LOOKS)
   }
@@ -90,8 +116,7 @@ export class SilenceWatch {
         this.#awaitProbe(since, looksLeft - 1),
       )
     } else {
-      this.#isSilent = true
-      for (const onSilent of this.#calls) onSilent()
+      this.#becomes('silent')
       this.#look()
     }
   }
@@ -100,9 +125,10 @@ export class SilenceWatch {
     if (this.#isProbing) return
     this.#isProbing = true
     this.#probedAt = performance.now()
-    const answered = () => {
+    const answered = (condition: Condition) => {
       this.#answeredProbes += 1
-      this.#heard()
+      this.#hasFailed = false
+      this.#heard(condition)
     }
     void this.#probe()
       .then(answered, () => undefined)
@@ -111,13 +137,19 @@ export class SilenceWatch {
       })
   }
 
-  #heard(): void {
-    this.#isSilent = false
+  #heard(condition: Condition): void {
     this.#quietSince = performance.now()
+    this.#becomes(condition)
+  }
+
+  #becomes(condition: Condition): void {
+    this.#condition = condition
+    if (condition !== 'well') for (const onTrouble of this.#calls) onTrouble()
   }
 
   #lateMs(): number {
-    return Math.min(LATE_MS.most, this.#within(LATE_MS, this.#usualMs, 2) * 2 ** this.#answeredProbes)
+    const usualMs = this.#within(LATE_MS, this.#usualMs, 2)
+    return Math.max(usualMs, Math.min(PROBE_AGAIN_MS.first, usualMs * 2 ** this.#answeredProbes))
   }
 
   #within({ least, unknown, most }: typeof LATE_MS, measuredMs: number | null, factor: number): number {

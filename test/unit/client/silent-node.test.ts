@@ -1,7 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { BatonError } from '@baton/shared/errors'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { BatonClient, type BatonClientOptions } from '../../../node-runtime/src/client/baton-client.ts'
+import { Endpoint } from '../../../node-runtime/src/client/endpoint.ts'
 import { openWire } from '../../support/connections/wire.ts'
 import { createMemoryService } from '../api/memory-service.ts'
 import { startApi } from '../api/start-api.ts'
@@ -98,4 +99,70 @@ test('[API9] with `connections: 0`, the number of connections has no limit', asy
   const { submit, counts } = await start({ connections: 0 })
   await submit(3)
   expect(counts()).toEqual([3, 0, 0])
+})
+
+test('[API9] calls leave a node that says that it is cut off, and return when it no longer is', async () => {
+  const { nodes, submit, counts } = await start({ route: 'turn' })
+  await submit(3)
+  const { service } = nodes[0]
+  const { submit: accept } = service
+  let held = 0
+  service.cutOff = true
+  service.submit = () => new Promise(() => held++)
+  await submit(3)
+  await submit(6)
+  expect(held).toBe(1)
+  Object.assign(service, { cutOff: false, submit: accept })
+  await expect.poll(() => submit(1).then(() => counts()[0])).toBeGreaterThan(1)
+})
+
+test('[API9] while all nodes are cut off, each gets a call once, and the first answer counts', async () => {
+  const { nodes, submit } = await start()
+  const { promise: mended, resolve: mend } = Promise.withResolvers<void>()
+  const asked: string[] = []
+  let probes = 0
+  for (const { service } of nodes) {
+    const { submit: accept } = service
+    service.isCutOff = () => ++probes > 0
+    service.submit = (bytes) => {
+      asked.push(service.status().node)
+      return mended.then(() => accept(bytes))
+    }
+  }
+  const submitted = submit(1)
+  await expect.poll(() => probes).toBeGreaterThan(9)
+  mend()
+  await submitted
+  expect(asked).toEqual(['c1-n1', 'c1-n2', 'c1-n3'])
+})
+
+test('[API9] a node that has failed gets no call until it has answered a probe', async () => {
+  const { nodes, submit, counts } = await start({ route: 'turn' })
+  const [{ service }] = nodes
+  service.failures.push(new BatonError('BUSY', 'later'))
+  let callsAtProbe: number | null = null
+  service.isCutOff = () => {
+    if (service.failures.length === 0) callsAtProbe ??= service.submitted.length
+    return false
+  }
+  await expect.poll(() => submit(1).then(() => counts()[0])).toBeGreaterThan(1)
+  expect(callsAtProbe).toBe(1)
+})
+
+test('[API10] the search for masters goes on past silent nodes', async () => {
+  const { nodes, client } = await start({ route: 'masters' })
+  for (const { wire } of nodes.slice(0, 2)) wire.cut('there', 'back')
+  const asked = vi.spyOn(nodes[2].service, 'masters')
+  await client.masters()
+  expect(asked).toHaveBeenCalledOnce()
+})
+
+test('[API10] an aborted call ends also while its connection is being made', async () => {
+  const { nodes } = await start()
+  nodes[0].wire.cut('there', 'back')
+  const endpoint = new Endpoint(`https://${nodes[0].wire.address}`, { connections: 1, attemptMs: ATTEMPT_MS })
+  onTestFinished(() => endpoint.close())
+  const signal = AbortSignal.timeout(50)
+  const error = await endpoint.request({ method: 'GET', path: '/health', signal }).catch((error: BatonError) => error)
+  expect((error as BatonError).cause).toBe(signal.reason)
 })
