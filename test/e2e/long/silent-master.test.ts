@@ -22,3 +22,27 @@ test('[API9, EL1] an ordinary node forwards a transaction to the new master befo
   expect(silentLinks()).toEqual([])
   await expect.poll(silentLinks).toMatchObject([{ peer: master.name }])
 })
+
+test('[API9, EL1] a follower whose silent master cannot be replaced says so, and a client leaves it', async () => {
+  const network = await E2eNetwork.start({ clusters: [2, 1, 1, 1], preset: 'metro' })
+  onTestFinished(() => network.stop())
+  const { name: master } = await network.master('c1')
+  const follower = master === 'c1-n1' ? 'c1-n2' : 'c1-n1'
+  const measured = { sites: expect.arrayContaining([expect.anything()]), controlPlaneMs: expect.any(Number) }
+  await expect.poll(async () => (await network.status(follower))?.roundTrips).toEqual(measured)
+  const urls = [follower, 'c2-n1'].map((node) => network.node(node).files.apiAddress)
+  const metrics = await (await fetch(`http://${urls[0]}/metrics`)).text()
+  expect(metrics).toMatch(/^baton_round_trip_seconds\{to="control plane"\} 0\./m)
+  // One attempt only: the follower would refuse in the end, and a second attempt would succeed.
+  const client = new BatonClient({ urls, attemptMs: 60_000, retryForMs: 0 })
+  onTestFinished(() => client.close())
+  const { bytes } = await client.sign(await generateKeyPair(), { kind: 'put', key: 'k', value: 'v' })
+
+  await network.killAuthority()
+  network.node(master).freeze()
+  expect(await client.submit(bytes)).toMatchObject({ receipt: { ok: true } })
+  const { reasons } = await network.client([follower]).health()
+  expect(reasons.map(({ code }) => code)).toContain('not-following')
+  const { site } = network.node(master).files
+  await expect.poll(async () => (await network.status('c2-n1'))?.peers.unreached).toEqual([{ node: master, site }])
+})
