@@ -21,7 +21,7 @@ import { x509FileOf } from '../identity/x509-file.ts'
 import { systemdUnit } from '../program/systemd-unit.ts'
 import type { AddressOf } from './addresses.ts'
 import { configText, type NodeSettings } from './config-text.ts'
-import { type ClusterPlan, checkPlan, type NodePlan } from './plan.ts'
+import { type ClusterPlan, checkPlan, checkPreferredSite, type NodePlan } from './plan.ts'
 
 export interface NetworkOptions {
   readonly network: string
@@ -35,6 +35,8 @@ export interface NetworkOptions {
   /** Single values of the policy over the preset. */
   readonly policy?: Partial<ClusterPolicy>
   readonly heartbeatBlockMs?: number
+  /** SP2: where the chain continues in a split, if both sides could. The site of a node. */
+  readonly preferredSite?: string
   /** LE19: the ledger rules with which the network begins. 1: programs of 0.1.0 can join. Default: 2. */
   readonly rules?: 1 | 2
   /** NW5: how errors of masters count. Values that are not given have their defaults. */
@@ -86,6 +88,7 @@ const RENEWAL_YEARS = 5
  */
 export async function createNetwork(options: NetworkOptions): Promise<NetworkFiles> {
   checkPlan(options.network, options.clusters)
+  if (options.preferredSite !== undefined) checkPreferredSite(options.preferredSite, options.clusters)
   const folder = resolve(options.out)
   const now = options.now ?? Date.now()
   const authority = await generateKeyPair()
@@ -171,6 +174,7 @@ function describe(
     application: RECORDS_AND_TRANSFERS,
     ...(options.rules === 1 ? {} : { rules: 2 }),
     heartbeatBlockMs: options.heartbeatBlockMs ?? 10_000,
+    ...(options.preferredSite === undefined ? {} : { preferredSite: options.preferredSite as SiteId }),
     ...(options.audit === undefined ? {} : { audit: options.audit }),
     ...(options.ledgerSettings === undefined ? {} : { settings: options.ledgerSettings }),
     clusters: options.clusters.map(({ cluster, nodes, arbiter }, at) => ({

@@ -56,6 +56,13 @@ export function checkPlan(network: string, clusters: readonly ClusterPlan[]): vo
   }
 }
 
+/** @throws BatonError BAD_REQUEST if no node is at this site: genesis cannot be corrected later */
+export function checkPreferredSite(preferred: string, clusters: readonly ClusterPlan[]): void {
+  const sites = [...new Set(clusters.flatMap(({ nodes }) => nodes.map(({ site }) => site)))].sort()
+  if (!sites.includes(preferred))
+    refuse(`no node is at the preferred site ${preferred}: the sites are ${sites.join(', ')}`)
+}
+
 function refuse(why: string): never {
   throw new BatonError('BAD_REQUEST', why, { remedy: 'see `baton network init --help`' })
 }

@@ -186,11 +186,17 @@ describe('baton network init', { timeout: TIMEOUT_MS }, () => {
     expect(config.value.advertise.api).toBe('c1-n2.y.example.org:7101')
   })
 
+  it('[SP2] writes the preferred site into genesis', async () => {
+    await init('--network', 'trade', '--out', 'net', '--preferred-site', 'y')
+    expect(JSON.parse(readFileSync(join(folder, 'net/genesis.json'), 'utf8'))).toHaveProperty('preferredSite', 'y')
+  })
+
   it.each([
     ['a bad name', ['--network', 'Trade!'], '"Trade!" is not a name'],
     ['an unknown layout', ['--network', 't', '--layout', 'ring'], '--layout ring is not one of two-company'],
     ['too few sites', ['--network', 't', '--sites', 'x'], 'the two-company layout needs 2 names, not 1: x'],
     ['a custom layout without clusters', ['--network', 't', '--layout', 'custom'], 'needs --clusters and --sites'],
+    ['a preferred site without a node', ['--network', 't', '--preferred-site', 'z'], 'site z: the sites are x, y'],
     ['a repeated name', ['--network', 't', '--clusters', 'a,b,a,c'], 'the name a is given twice'],
     ['ports beyond the last', ['--network', 't', '--base-port', '65530'], 'ports 65530 to 65553'],
   ])('[CLI4] refuses %s and writes nothing', async (_, args, message) => {

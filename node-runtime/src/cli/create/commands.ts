@@ -55,6 +55,7 @@ function addNetwork(program: Command): void {
     .option('--layout <name>', 'two-company, four-company or custom', 'two-company')
     .option('--clusters <names>', 'names of the clusters, separated by commas (default: c1,c2,…)', list)
     .option('--sites <names>', 'names of the sites, separated by commas (default: x,y or w,x,y,z)', list)
+    .option('--preferred-site <site>', 'where the chain continues when the sites lose each other; permanent')
     .option('--nodes-per-cluster <count>', 'number of nodes in each cluster', wholeNumber, 3)
     .option('--host <name>', 'host name of all nodes, or a template such as {node}.{site}.example.org', '127.0.0.1')
     .option('--base-port <port>', 'first port; each node uses two', wholeNumber, 7100)

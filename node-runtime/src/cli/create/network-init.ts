@@ -18,6 +18,7 @@ export interface NetworkInitOptions extends OutputOptions {
   readonly layout: string
   readonly clusters?: readonly string[]
   readonly sites?: readonly string[]
+  readonly preferredSite?: string
   readonly nodesPerCluster: number
   readonly host: string
   readonly basePort: number
@@ -49,6 +50,7 @@ export async function networkInit(options: NetworkInitOptions): Promise<void> {
     worker: await bundledWorker(),
     preset: oneOf('--preset', options.preset, Object.keys(TIMING_PRESETS)) as TimingPreset,
     policy: { durability: oneOf('--durability', options.durability, ['preferred', 'required']) as 'preferred' },
+    ...(options.preferredSite === undefined ? {} : { preferredSite: options.preferredSite }),
     ...(options.audit === undefined ? {} : { audit: readPart<GenesisAudit>('--audit', options.audit) }),
     ...(options.settings === undefined
       ? {}
