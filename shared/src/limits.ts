@@ -199,6 +199,8 @@ export const LIMITS = {
   /** A compact JWS, in characters. A master table is larger: it carries the credentials of all clusters. */
   statementCharacters: 32 * 1024,
   masterTableCharacters: 224 * 1024,
+  /** A signed answer, which carries a view of the registry. It fits one frame together with the same answer in plain (RG12). */
+  answerCharacters: 144 * 1024,
   /** The signed reports in one finding of the directory, in characters, together. */
   evidenceCharacters: 128 * 1024,
   /** Heights in one result report, and ranges of heights with missed votes. Both must fit into one statement. */

@@ -11,7 +11,7 @@ import { CLUSTERS, NETWORK } from './network.ts'
 import { act, bearer, operatorToken, view } from './operator-client.ts'
 import { get, ORIGIN, threeNodes } from './test-node.ts'
 
-const [C1, C2, C3, C4, C5] = CLUSTERS
+const [C1, C2, C3, C4, C5, C6] = CLUSTERS
 const BASE = `${ORIGIN}/v1/networks/${NETWORK}`
 const ofNetwork = async (path: string) => get(`${BASE}/${path}`, { headers: bearer(await operatorToken(C5, 'viewer')) })
 const objectOf = (cluster: string) => env.CLUSTER_AUTHORITY.getByName(`${NETWORK}/${cluster}`)
@@ -57,6 +57,19 @@ test('the overview has the lag of each node, and a loss is explained with codes'
   ])
   for (const wrong of ['sites=nowhere', 'nodes=c1-z', 'site=x'])
     expect((await ofNetwork(`explain?${wrong}`)).status).toBe(400)
+})
+
+test('[RG12] a standby without a session is up while its master hears it, and can take over', async () => {
+  const [a, b, c] = await threeNodes(C6)
+  await b.report({})
+  b.disconnect()
+  await c.take('sessionClosed')
+  const without = async (heardSyncSetMs: number) => {
+    await Promise.all([a.report({ heardSyncSetMs }), c.report({})])
+    return (await (await ofNetwork(`explain?nodes=${a.node}`)).json<LossExplanation>()).clusters[5]
+  }
+  await expect.poll(() => without(10)).toMatchObject({ outcome: 'fails-over', master: b.node })
+  await expect.poll(() => without(60_000)).toMatchObject({ reasons: ['recovery-needs-chain'] })
 })
 
 test('[RG11] a switch names its cause, and the operator with the reason', async () => {

@@ -250,11 +250,16 @@ export class TestNode {
     this.send({ t: 'shown', credential, reshape, ...held })
   }
 
-  async post(kind: 'claims' | 'reshapes', statement: Jws, certificate: Jws = this.certificate): Promise<Response> {
+  async post(
+    kind: 'claims' | 'reshapes',
+    statement: Jws,
+    certificate: Jws = this.certificate,
+    nonce?: number,
+  ): Promise<Response> {
     return get(clusterUrl(this.cluster, `/${kind}`), {
       method: 'POST',
       headers: { 'content-type': 'application/json', ...this.#from },
-      body: JSON.stringify({ statement, certificate }),
+      body: JSON.stringify({ statement, certificate, nonce }),
     })
   }
 

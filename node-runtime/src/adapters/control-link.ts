@@ -1,17 +1,20 @@
 /** The link to the authority: one session at a time, and HTTP while there is none. Implements the port in `shared/src/ports/control-link.ts`. */
-import type { Jws, UnixMs } from '@baton/shared/ids'
+import type { ClusterId, UnixMs } from '@baton/shared/ids'
 import type { Clock } from '@baton/shared/ports/clock'
 import type {
+  CarriedReply,
   ControlLink,
   ControlLinkHandler,
   ControlNotice,
   ControlReply,
   ControlRequest,
+  SignedKind,
+  SignedRequest,
 } from '@baton/shared/ports/control-link'
 import { Awaited } from './control-link/awaited.ts'
 import { RECONNECT_MS, REQUEST_MS, SESSION_UNANSWERED_MS } from './control-link/constants.ts'
 import { refusal, unreachable } from './control-link/http-answer.ts'
-import { postSigned, type SignedRequest } from './control-link/http-fallback.ts'
+import { postSigned } from './control-link/http-fallback.ts'
 import { HttpMasters } from './control-link/http-masters.ts'
 import { Session, type SessionFrame, type SessionIdentity, type Welcome } from './control-link/session.ts'
 import { Silence } from './control-link/silence.ts'
@@ -35,7 +38,6 @@ export function controlLink(options: ControlLinkOptions): ControlLink {
 
 class WebSocketControlLink implements ControlLink {
   readonly #options: ControlLinkOptions
-  readonly #clusterUrl: string
   readonly #awaited: Awaited
   readonly #masters: HttpMasters
   readonly #silence: Silence
@@ -50,9 +52,8 @@ class WebSocketControlLink implements ControlLink {
   #reconnect: NodeJS.Timeout | undefined
 
   constructor(options: ControlLinkOptions) {
-    const { network, cluster } = options.identity.proof
+    const { network } = options.identity.proof
     this.#options = options
-    this.#clusterUrl = `${options.authorityUrl}/v1/networks/${network}/clusters/${cluster}`
     this.#masters = new HttpMasters(`${options.authorityUrl}/v1/networks/${network}/masters`)
     this.#awaited = new Awaited(options.clock)
     this.#silence = new Silence(options.clock)
@@ -96,9 +97,9 @@ class WebSocketControlLink implements ControlLink {
     const { certificate } = this.#options.identity
     switch (request.t) {
       case 'claim':
-        return this.#post('claims', { statement: request.claim, certificate })
+        return this.#post('claim', { statement: request.claim, certificate })
       case 'reshape':
-        return this.#post('reshapes', { statement: request.reshape, certificate })
+        return this.#post('reshape', { statement: request.reshape, certificate })
       case 'confirm':
       case 'recovered':
       case 'verified':
@@ -114,14 +115,22 @@ class WebSocketControlLink implements ControlLink {
     })
   }
 
-  relay(claim: Jws, certificate: Jws): Promise<ControlReply> {
-    return this.#post('claims', { statement: claim, certificate })
+  async carry(cluster: ClusterId, kind: SignedKind, request: SignedRequest): Promise<CarriedReply> {
+    if (cluster === this.#options.identity.proof.cluster) return this.#post(kind, request)
+    if (!this.#up) return unreachable('this node has no session either')
+    // Outside `#silence`: an authority of another cluster that does not answer must not hold up the requests of this one.
+    return postSigned(this.#url(`${kind}s`, cluster), request, REQUEST_MS)
   }
 
-  async #post(path: 'claims' | 'reshapes', body: SignedRequest): Promise<ControlReply> {
+  #url(path: string, cluster = this.#options.identity.proof.cluster): string {
+    const { authorityUrl, identity } = this.#options
+    return `${authorityUrl}/v1/networks/${identity.proof.network}/clusters/${cluster}/${path}`
+  }
+
+  async #post(kind: SignedKind, body: SignedRequest): Promise<CarriedReply> {
     if (!this.#silence.ask())
       return unreachable('the control plane has not answered lately: the next attempt follows within seconds')
-    const reply = await postSigned(`${this.#clusterUrl}/${path}`, body, REQUEST_MS)
+    const reply = await postSigned(this.#url(`${kind}s`), body, REQUEST_MS)
     if (!reply.ok && reply.code === 'UNREACHABLE') this.#silence.lasts()
     else this.#silence.ends()
     return reply
@@ -130,7 +139,7 @@ class WebSocketControlLink implements ControlLink {
   #connect(): void {
     const { handler, identity } = this.#options
     let refused = false
-    this.#session = new Session(`${this.#clusterUrl.replace(/^http/, 'ws')}/session`, identity, {
+    this.#session = new Session(this.#url('session').replace(/^http/, 'ws'), identity, {
       onChallenge: (challenge) => handler.onChallenge(challenge),
       onWelcome: (...welcomed) => this.#welcomed(...welcomed),
       onFrame: (frame) => this.#take(frame),

@@ -77,12 +77,12 @@ export async function buildParts(
     refused: (from, code, why) => peers.refused(from, code, why),
     engineReport: () => engine?.report(),
   })
-  const { relay, arbiterNode, bridge } = control
+  const { onRelay, arbiterNode, bridge } = control
   const peers: PeerPart = peerPart(base, {
     membership,
     twins,
     transactions,
-    relay,
+    onRelay,
     arbiterNode,
     state,
     enqueue,

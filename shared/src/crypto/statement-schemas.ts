@@ -250,6 +250,8 @@ export const memberKey = z.object({
   issuedAt: id.unixMs,
 })
 
+export const answer = z.object({ statement: id.jws, nonce: id.count, reply: z.string() })
+
 export const STATEMENT_SCHEMAS: { readonly [Kind in StatementKind]: z.ZodType<StatementPayloads[Kind]> } = {
   grant,
   reshape,
@@ -273,10 +275,12 @@ export const STATEMENT_SCHEMAS: { readonly [Kind in StatementKind]: z.ZodType<St
   recordedRotation,
   grantVote,
   memberKey,
+  answer,
 }
 
 /** The longest compact JWS of a kind, in characters. */
 export function statementLimit(kind: StatementKind): number {
+  if (kind === 'answer') return LIMITS.answerCharacters
   if (kind === 'findings') return LIMITS.findingsCharacters
   return kind === 'masterTable' ? LIMITS.masterTableCharacters : LIMITS.statementCharacters
 }

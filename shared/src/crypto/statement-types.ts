@@ -44,6 +44,7 @@ export const STATEMENT_TYPES = {
   recordedRotation: 'baton-recorded-rotation+jws',
   grantVote: 'baton-grant-vote+jws',
   memberKey: 'baton-member-key+jws',
+  answer: 'baton-answer+jws',
 } as const
 export type StatementKind = keyof typeof STATEMENT_TYPES
 
@@ -125,6 +126,15 @@ export interface Claim {
   readonly evidence: ClaimEvidence
   readonly durableIndex: LogIndex
   readonly coming: NodeId | null
+}
+
+/** The registry's decision on a claim or reshape that another node has carried. Signed by the authority (RG12). */
+export interface Answer {
+  readonly statement: Jws
+  /** Chosen by the author of the statement for each attempt. */
+  readonly nonce: number
+  /** The text of the `reply` frame that a session would have brought. */
+  readonly reply: string
 }
 
 /** The master gives up its token in favor of `to`. It signs this after its last vote. */
@@ -385,6 +395,7 @@ export interface StatementPayloads {
   readonly recordedRotation: RecordedRotation
   readonly grantVote: GrantVote
   readonly memberKey: ArbiterKey
+  readonly answer: Answer
 }
 
 /** What an arbiter node signs when it has accepted the value with this grant. The ballot keeps votes of different ballots apart (MJ1). */

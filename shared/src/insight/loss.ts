@@ -69,7 +69,7 @@ export function withoutMaster(overview: Overview, facts: ClusterFacts): ClusterO
   return clusterOutcome(overview, facts, { ...NO_LOSS, nodes: facts.master === null ? [] : [facts.master.node] })
 }
 
-function clusterOutcome({ controlPlaneUp }: Overview, facts: ClusterFacts, loss: Loss): ClusterOutcome {
+function clusterOutcome({ controlPlaneUp, clusters }: Overview, facts: ClusterFacts, loss: Loss): ClusterOutcome {
   const { cluster, policy, nodes, arbiters } = facts
   const unknown = { ...stopped(cluster, []), outcome: 'unknown' } as const
   const goesOn = (outcome: ClusterOutcome['outcome'], { node }: NodeFacts, silentMs: number): ClusterOutcome => {
@@ -86,14 +86,18 @@ function clusterOutcome({ controlPlaneUp }: Overview, facts: ClusterFacts, loss:
 
   const losesStandby = nodes.some((node) => node.role === 'standby' && !left.includes(node))
   const needsArbiter = master === undefined || losesStandby
-  // Arbiter nodes decide without the control plane (MJ1).
-  const electable = left.filter(({ obstacles }) => obstacles.every((one) => one === 'no-session' && arbiters !== null))
+  // Arbiter nodes decide without the control plane (MJ1). For other clusters, any node with a session carries a request (RG12).
+  const isCarried = clusters.some((any) => any.nodes.some((node) => node.up && !isLost(node) && hasSession(node)))
+  // RG3: a standby without a height has not reported since the authority started.
+  const electable = left.filter(({ obstacles, height }) =>
+    obstacles.every((one) => one === 'no-session' && (arbiters !== null || height !== null)),
+  )
   const next = master ?? electable.find(({ role }) => role === 'standby') ?? electable[0]
   const recovers = next?.role === 'ordinary'
   const arbitersLeft = left.filter(({ node }) => arbiters?.includes(node)).length
   const hasStandby = left.some((node) => node !== next && (node.role === 'standby' || electable.includes(node)))
   const reasons = namesOf({
-    'no-control-plane': needsArbiter && arbiters === null && (loss.controlPlane || !controlPlaneUp),
+    'no-control-plane': needsArbiter && arbiters === null && (loss.controlPlane || !controlPlaneUp || !isCarried),
     'no-majority': needsArbiter && arbiters !== null && 2 * arbitersLeft <= arbiters.length,
     frozen: needsArbiter && facts.frozen !== null,
     paused: master === undefined && facts.pause !== null,
@@ -104,9 +108,14 @@ function clusterOutcome({ controlPlaneUp }: Overview, facts: ClusterFacts, loss:
   if (next === undefined || reasons.length > 0) return stopped(cluster, reasons)
   if (recovers) return goesOn('recovers', next, policy.recoverAfterMs)
   const switchMs = master === undefined ? Math.max(policy.masterTtlMs, facts.graceMs) : 0
-  const silentMs = switchMs + (losesStandby ? patienceMs(policy) : 0)
+  const dropMs = arbiters !== null || hasSession(next) ? patienceMs(policy) : 2 * policy.masterTtlMs
+  const silentMs = switchMs + (losesStandby ? dropMs : 0)
   if (facts.recovering) return goesOn('recovers', next, silentMs)
   return goesOn(master === undefined ? 'fails-over' : losesStandby ? 'drops-standby' : 'unaffected', next, silentMs)
+}
+
+function hasSession({ obstacles }: NodeFacts): boolean {
+  return !obstacles.includes('no-session')
 }
 
 function stopped(cluster: ClusterId, reasons: readonly StopReason[]): ClusterOutcome {

@@ -3,7 +3,7 @@ import type { ClusterPolicy, GenesisCluster } from '../genesis.ts'
 import type { ClusterId, NetworkId, NodeId, SiteId, UnixMs, Version } from '../ids.ts'
 import type { OrderView, PauseView, QuarantineView, RegistryView, SwitchoverView } from '../protocol/registry-view.ts'
 
-/** Why a node cannot become master. `unelectable`: the node says so, without a reason. */
+/** Why a node cannot become master. `unelectable`: the node says so, without a reason. `no-session`: it needs a carrier (RG12). */
 export type Obstacle =
   | 'barred'
   | 'no-failover'

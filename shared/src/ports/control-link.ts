@@ -1,6 +1,6 @@
 /** The link of a node to its cluster's authority: one outbound WebSocket, with HTTP as fallback. */
 import type { ErrorCode } from '../errors.ts'
-import type { Instant, Jws, NodeId, Token, Version } from '../ids.ts'
+import type { ClusterId, Instant, Jws, NodeId, Token, Version } from '../ids.ts'
 import type { FromAuthority, SilenceElsewhere, ToAuthority } from '../protocol/control.ts'
 import type { RegistryView } from '../protocol/registry-view.ts'
 
@@ -32,6 +32,19 @@ export type ControlReply =
       readonly retryAfterMs: number | null
       readonly state: RegistryView | null
     }
+
+/** The statements that the authority also takes over HTTP. */
+export type SignedKind = 'claim' | 'reshape'
+
+export interface SignedRequest {
+  readonly statement: Jws
+  readonly certificate: Jws
+  /** RG12: asks for a signed answer that repeats this number. */
+  readonly nonce?: number | undefined
+}
+
+/** `signed`: the authority's `answer`, if it has given one. Not verified. */
+export type CarriedReply = ControlReply & { readonly signed?: Jws | undefined }
 
 type Welcome = Extract<FromAuthority, { readonly t: 'welcome' }>
 
@@ -75,6 +88,6 @@ export interface ControlLink {
   request(request: ControlRequest): Promise<ControlReply>
   /** Requests the master table, over HTTP when there is no session. News arrives through `onMasters` (NW2). */
   pollMasters(): void
-  /** Sends another node's signed claim to the authority over HTTP. Never rejects. */
-  relay(claim: Jws, certificate: Jws): Promise<ControlReply>
+  /** RG12: sends another node's statement to the authority of its cluster over HTTP; for another cluster, only during a session. Never rejects. */
+  carry(cluster: ClusterId, kind: SignedKind, request: SignedRequest): Promise<CarriedReply>
 }

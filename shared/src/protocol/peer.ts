@@ -19,6 +19,8 @@ export const ACTS_SINCE = 6
 export const STATE_SINCE = 6
 /** The first version with `engineKey`. */
 export const ENGINE_KEY_SINCE = 6
+/** The first version in which `relayClaim` may come from another cluster or hold a reshape, and its answer may be signed (RG12). */
+export const CARRIES_SINCE = 7
 
 /** The first message on a link, in both directions. */
 export interface Hello {
@@ -215,14 +217,14 @@ export interface SubmitResult {
     | { readonly ok: false; readonly code: string; readonly why: string; readonly master: NodeId | null }
 }
 
-/** A claim whose author cannot reach the authority. Any peer can relay it, because the author has signed it. */
+/** RG12: a claim or reshape whose author cannot reach the authority. Any peer can carry it, because the author has signed it. */
 export interface RelayClaim {
   readonly t: 'relayClaim'
   readonly request: number
   readonly claim: Jws
   readonly certificate: Jws
 }
-/** The authority's answer to a relayed claim: the text of its `reply` frame. */
+/** The authority's signed `answer`, with `request` as its nonce. Without one, the text of a `reply` frame. */
 export interface RelayReply {
   readonly t: 'relayReply'
   readonly request: number

@@ -74,7 +74,7 @@ export const oldDiskFaults = {
       stage.soon(ageMs, () => {
         if (!mayBeOld(stage, master) || stage.world.masterOf(master.cluster) !== master) return
         const nodes = stage.world.nodesOf(master.cluster).map(({ node }) => node)
-        for (const node of nodes) stage.world.cutEdge(node)
+        for (const node of nodes) stage.world.cutEdgeAndCarriers(node)
         stage.world.kill(master.node)
         master.putBack(copy)
         stage.world.start(master.node)

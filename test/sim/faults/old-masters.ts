@@ -30,7 +30,7 @@ export const oldMasterFaults = {
       const around = near.flatMap((a) => far.map((b) => [a.node, b.node] as const))
 
       for (const [a, b] of [...apart, ...around]) world.cut(a, b)
-      for (const { node } of hidden) world.cutEdge(node)
+      for (const { node } of hidden) world.cutEdgeAndCarriers(node)
       // Later masters of the cluster repeat these votes under their own tokens. The repeats must arrive after the old votes.
       const silenced = stalls ? world.nodesOf(cluster) : [master]
       for (const from of silenced) for (const { node } of elsewhere) world.clogOneWay(from.node, node)

@@ -43,7 +43,7 @@ export const recoveryFaults = {
           .map(({ node }) => [a, node] as const),
       )
       for (const [a, b] of pairs) stage.world.cut(a, b)
-      for (const node of hidden) stage.world.cutEdge(node)
+      for (const node of hidden) stage.world.cutEdgeAndCarriers(node)
       stage.during(forMs, () => {
         for (const [a, b] of pairs) stage.world.mend(a, b)
         for (const node of hidden) stage.world.mendEdge(node)

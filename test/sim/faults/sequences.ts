@@ -110,7 +110,7 @@ export const sequenceFaults = {
       const removed = () => !syncSetOf(stage, master.cluster).includes(standby.node)
       stage.once(removed, 5, CHANGES_WITHIN_MS, () =>
         stage.soon(afterMs, () => {
-          for (const { node } of cluster) world.cutEdge(node)
+          for (const { node } of cluster) world.cutEdgeAndCarriers(node)
           world.mendEdge(standby.node)
           stage.during(aloneMs, () => {
             for (const { node } of cluster) world.mendEdge(node)

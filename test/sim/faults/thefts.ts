@@ -65,7 +65,7 @@ function lure(stage: Stage, host: Host): void {
   const { world } = stage
   const others = world.nodesOf(host.cluster).filter((other) => other !== host)
   for (const other of others) world.cut(host.node, other.node)
-  world.cutEdge(host.node)
+  world.cutEdgeAndCarriers(host.node)
   stage.during(HIDDEN_MS, () => {
     for (const other of others) world.mend(host.node, other.node)
     world.mendEdge(host.node)

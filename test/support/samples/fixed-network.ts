@@ -151,6 +151,7 @@ export const PAYLOADS: StatementPayloads = {
     issuedAt: ISSUED,
     expiresAt: (ISSUED + 2_000) as UnixMs,
   },
+  answer: { statement: OPAQUE_JWS, nonce: 7, reply: '{"t":"reply"}' },
   renewedCertificate: { ...inCluster, node: C1A, renewal: OPAQUE_JWS, issuedAt: ISSUED },
   revocation: {
     ...inCluster,

@@ -27,6 +27,7 @@ export const SIGNERS = {
   recordedRotation: AUTHORITY,
   grantVote: NODE,
   memberKey: OWNER_C1,
+  answer: AUTHORITY,
 } as const satisfies Record<StatementKind, unknown>
 
 export const KINDS = Object.keys(SIGNERS) as StatementKind[]

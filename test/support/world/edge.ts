@@ -1,5 +1,6 @@
 /** Sessions between hosts and the authorities of their clusters. Messages arrive in order, or are lost with the session. */
 
+import { relaysReshapes } from '@baton/shared/core/election/reporting'
 import { shownBy } from '@baton/shared/core/node/log/recorded-reshape'
 import type { RecoveredBy, RegistrySend } from '@baton/shared/core/registry/messages'
 import type { Claim, Grant, Reshape } from '@baton/shared/crypto/statement-types'
@@ -40,11 +41,11 @@ export interface EdgePorts {
   /** Nodes of which two copies run. Each copy has its own sessions, and the newest session of a name is the valid one. */
   readonly twins: Pick<TwinCopies, 'seconds' | 'everyone'>
   readonly authorities: ReadonlyMap<ClusterId, WorldAuthority>
-  /** Linked peers in the host's own cluster that answer. */
-  readonly relays: (host: Host) => readonly Host[]
+  /** RG12: linked nodes of any cluster that answer. */
+  readonly carriers: (host: Host) => readonly Host[]
 }
 
-type Asked = Pick<WorldAuthority, 'input'>
+type Ask = (authority: Pick<WorldAuthority, 'input'>, channel: string) => void
 
 /** Request number where no handler awaits the answer: only the registry in the answer is used. */
 const NO_REQUEST = -1
@@ -53,8 +54,8 @@ const RECONNECT_MS = 100
 /** Silence of the authority after which a host ends its session, as in the driver. */
 const SILENT_MS = 3_000
 const LATE_MS = 2_000
-/** First request number of claims that a peer relays. */
-const FIRST_RELAYED = 1_000_000
+/** The channel of a carried request. It is open only while the authority decides. */
+const HTTP = 'http'
 
 export class Edge {
   up = true
@@ -63,7 +64,7 @@ export class Edge {
   readonly #ways = new EdgeWays()
   readonly #handshakes: Handshakes
   readonly #arrival = new Map<string, number>()
-  readonly #relayed: { readonly host: Host; readonly life: number; readonly request: number }[] = []
+  #answerOverHttp: (send: RegistrySend, view: RegistryView | null) => void = () => {}
   #sessions = 0
 
   constructor(ports: EdgePorts) {
@@ -199,6 +200,10 @@ export class Edge {
 
   /** Delivers a message of an authority to one node over a session. */
   deliver(node: NodeId, session: string, send: RegistrySend, view: RegistryView | null): void {
+    if (session === HTTP) {
+      this.#answerOverHttp(send, view)
+      return
+    }
     const host = this.#hostOf(node, session)
     if (this.#sessionOf(host) !== session) return
     // Changed state is sent until it arrives. An answer may be lost for good.
@@ -262,14 +267,15 @@ export class Edge {
 
   reshape(host: Host, asked: Omit<Reshape, 'network' | 'cluster' | 'node'>): void {
     const reshape: Reshape = { network: this.#ports.network, cluster: host.cluster, node: host.node, ...asked }
-    const ask = (authority: Asked, channel: string) =>
+    const ask: Ask = (authority, channel) =>
       authority.input({
         kind: 'reshape',
         from: { channel, request: NO_REQUEST },
         reshape,
         statement: signReshape(reshape),
       })
-    this.#toAuthority(host, ask, true)
+    if (host.session !== null || this.#majority(host) !== null) this.#toAuthority(host, ask, true)
+    else if (relaysReshapes(host.state.election, host.clock.now())) this.#carry(host, ask)
   }
 
   unreachable(host: Host, request: number): void {
@@ -280,7 +286,6 @@ export class Edge {
 
   /** Sends a claim over the host's own session, or through a linked peer that has one. */
   claim(host: Host, request: number, claim: Claim): void {
-    const { life } = host
     const majority = this.#majority(host)
     const resigned = claim.evidence.kind === 'resigned' ? openResignation(claim.evidence.resignation) : null
     if (majority !== null) {
@@ -288,15 +293,34 @@ export class Edge {
       majority.feed(host, { kind: 'ask', ask: { kind: 'claim', from, claim, resignation: resigned } })
       return
     }
-    const way = host.session !== null ? host : this.#ports.relays(host).find(({ session }) => session !== null)
-    if (way === undefined) {
-      this.unreachable(host, request)
-      return
+    const ask: Ask = (authority, channel) =>
+      authority.input({ kind: 'claim', from: { channel, request }, claim, resignation: resigned })
+    if (host.session !== null) this.#toAuthority(host, ask, true)
+    else if (!this.#carry(host, ask)) this.unreachable(host, request)
+  }
+
+  /** RG12: a linked node with a session makes the request over HTTP, which is a channel for one answer. False if there is no such node. */
+  #carry(author: Host, ask: Ask): boolean {
+    const { carriers, schedule, latencyMs } = this.#ports
+    const { life } = author
+    const carrier = carriers(author).find(({ session }) => session !== null)
+    if (carrier === undefined) return false
+    const arrive = () => {
+      if (!this.#hearsFrom(carrier)) return
+      const authority = this.#authority(author)
+      this.#answerOverHttp = (send, view) => {
+        const isBack = () => this.#ways.carries(carrier.node, 'answers') && carriers(author).includes(carrier)
+        if (send.kind !== 'reply' || this.#chance(this.adversity.loss)) return
+        schedule.after(2 * latencyMs(), () => author.life === life && isBack() && this.#hear(author, send, view))
+      }
+      authority.sessions.set(HTTP, author.node)
+      ask(authority, HTTP)
+      authority.sessions.delete(HTTP)
     }
-    const relayed = way === host ? request : FIRST_RELAYED + this.#relayed.push({ host, life, request }) - 1
-    const ask = (authority: Asked, channel: string) =>
-      authority.input({ kind: 'claim', from: { channel, request: relayed }, claim, resignation: resigned })
-    this.#toAuthority(way, ask, true)
+    if (this.#chance(this.adversity.loss)) return true
+    schedule.after(2 * latencyMs() * this.adversity.slowness, arrive)
+    this.#comesLate(arrive)
+    return true
   }
 
   #hear(host: Host, send: RegistrySend, view: RegistryView | null): void {
@@ -317,14 +341,6 @@ export class Edge {
         if (view !== null) host.feed({ kind: 'view', view, reshape, syncSet })
         return
       case 'reply': {
-        const relayed = this.#relayed[send.to.request - FIRST_RELAYED]
-        if (relayed !== undefined) {
-          const { host: author, life, request } = relayed
-          if (author.life === life && this.#ports.relays(author).includes(host)) {
-            this.#hear(author, { ...send, to: { ...send.to, request } }, view)
-          }
-          return
-        }
         learn()
         const { request } = send.to
         const { outcome } = send
@@ -348,7 +364,7 @@ export class Edge {
   }
 
   /** A message that has left arrives even if its host dies meanwhile, unless the direction is cut first. */
-  #toAuthority(host: Host, act: (authority: Asked, session: string) => void, mayComeLate = false): void {
+  #toAuthority(host: Host, act: Ask, mayComeLate = false): void {
     const { session } = host
     const majority = this.#majority(host)
     if (majority !== null) {

@@ -49,6 +49,8 @@ export class World {
   readonly rejected: { readonly node: NodeId; readonly why: string; readonly code?: ErrorCode }[] = []
   readonly #schedule = new Schedule()
   readonly #links: Links
+  /** Nodes whose claims and reshapes no linked node carries (RG12). */
+  readonly uncarried = new Set<string>()
   readonly #edge: Edge
   readonly #majorities: Majorities
   readonly #workload: Random
@@ -102,8 +104,10 @@ export class World {
       network: this.genesis.network,
       latencyMs: () => latencyMs(2),
       draw: () => network.next(),
-      relays: ({ node, cluster }) =>
-        this.nodesOf(cluster).filter((peer) => !peer.frozen && this.#links.flows(node, peer.node)),
+      carriers: ({ node }) =>
+        this.uncarried.has(node)
+          ? []
+          : [...hosts.values()].filter((peer) => !peer.frozen && this.#links.flows(node, peer.node)),
     })
     this.watch = new Watch({ now: () => this.now, hosts, authorities, answers: (from, to) => this.answers(from, to) })
     this.signer = options.ed25519 === true ? new Ed25519Signer(this.genesis.network) : new KeyedHashSigner()
@@ -410,6 +414,12 @@ export class World {
     else this.#edge.cut(this.host(node))
   }
 
+  /** Until `mendEdge`, the node reaches the control plane neither itself nor through a carrier. */
+  cutEdgeAndCarriers(node: string): void {
+    this.cutEdge(node)
+    this.uncarried.add(node)
+  }
+
   /** Either the node's requests or the answers to it do not arrive. The other direction still works. */
   cutEdgeOneWay(node: string, way: EdgeWay): void {
     this.#edge.cutOneWay(this.host(node), way)
@@ -423,8 +433,10 @@ export class World {
   }
 
   mendEdge(node?: string): void {
-    if (node !== undefined) this.#edge.mend(this.host(node))
-    else if (!this.edgeUp) {
+    if (node !== undefined) {
+      this.uncarried.delete(node)
+      this.#edge.mend(this.host(node))
+    } else if (!this.edgeUp) {
       this.#edge.bringUp()
       this.directory.restart()
     }

@@ -48,6 +48,16 @@ describe('a loss', () => {
     ])
   })
 
+  test('[RG12] a node without a session fails over, or drops its standby later, while any node has a session', () => {
+    const away = { obstacles: ['no-session'] }
+    const outcome = (lost: string, changes: object) => lose({ nodes: [lost] }, changes).clusters[0]
+    expect(outcome('c1-n1', { 'c1-n2': away })).toMatchObject({ outcome: 'fails-over', master: 'c1-n2' })
+    expect(outcome('c1-n2', { 'c1-n1': away })).toMatchObject({ outcome: 'drops-standby', silentMs: 2_000 })
+    const others = overviewOf({}).clusters.flatMap(({ nodes }) => nodes.filter(({ node }) => node !== 'c1-n1'))
+    const all = Object.fromEntries(others.map(({ node }) => [node, away]))
+    expect(outcome('c1-n1', all)).toMatchObject({ outcome: 'stops', reasons: ['no-control-plane'] })
+  })
+
   test('[RC1] two recoveries at once stop the chain', () => {
     const { chain, clusters } = lose({ nodes: ['c1-n1', 'c1-n2', 'c2-n1', 'c2-n2'] })
     expect([chain, clusters[0]!.reasons]).toEqual(['stops', ['recovery-needs-chain']])

@@ -27,7 +27,7 @@ import { STATE } from '../adapters/control-link/authority-server.ts'
 const TOKEN = { generation: 0, epoch: 4 } as Token
 const GRANT = { mastership: 'as verified' } as never
 
-function bridgeTo(reply: ControlReply, more: Partial<AuthorityBridgePorts> = {}) {
+function bridgeTo(reply: ControlReply | Promise<ControlReply>, more: Partial<AuthorityBridgePorts> = {}) {
   const asked: ControlRequest[] = []
   const fed: NodeInput[] = []
   const warned: unknown[] = []
@@ -47,11 +47,29 @@ function bridgeTo(reply: ControlReply, more: Partial<AuthorityBridgePorts> = {})
     asked.push(one)
     return reply
   }
-  bridge.attach({ request, send: (notice: ControlNotice) => sent.push(notice) } as unknown as ControlLink)
+  bridge.attach({
+    request,
+    connected: true,
+    send: (notice: ControlNotice) => sent.push(notice),
+  } as unknown as ControlLink)
   return { bridge, asked, fed, warned, sent }
 }
 
 const settle = () => new Promise((resolve) => setImmediate(resolve))
+
+test('[RG12] a claim goes through linked nodes when the session fails or is silent, and not when it answers', async () => {
+  const refusal = (code: string) => ({ ok: false, code, why: '', retryAfterMs: null, state: null }) as ControlReply
+  const outcomeOf = async (direct: ControlReply | Promise<ControlReply>, relayed: ControlReply | null) => {
+    const { bridge, fed } = bridgeTo(direct, { privateKey: NODE.privateKey, relay: async () => relayed })
+    await bridge.claim(1, PAYLOADS.claim)
+    await settle()
+    return fed.map((input) => input.kind === 'claimReply' && !input.outcome.ok && input.outcome.code).join()
+  }
+  expect(await outcomeOf(refusal('MASTER_ALIVE'), refusal('PAUSED'))).toBe('MASTER_ALIVE')
+  expect(await outcomeOf(refusal('UNREACHABLE'), refusal('PAUSED'))).toBe('PAUSED')
+  expect(await outcomeOf(new Promise(() => {}), refusal('PAUSED'))).toBe('PAUSED')
+  expect(await outcomeOf(refusal('UNREACHABLE'), null)).toBe('UNREACHABLE')
+})
 
 test('[RC3] the end of a recovery is reported to the authority, and the node gets the registry from the answer', async () => {
   const { bridge, asked, fed } = bridgeTo({ ok: true, state: STATE })

@@ -82,6 +82,7 @@ async function told(frame: FromAuthority) {
     enqueue: (input) => inputs.push(input),
     shown: () => ({ credential: null, reshape: null }),
     relay: async () => null,
+    relaysReshapes: () => false,
     log: { debug: note, info: note, warn: note, error: note } as unknown as AuthorityBridgePorts['log'],
     notices: () => [],
     onNotices: async () => {},

@@ -1,67 +1,160 @@
-import type { ClusterId, Jws, NodeId } from '@baton/shared/ids'
-import type { ControlReply } from '@baton/shared/ports/control-link'
+/** A claimant and its carriers, connected by the real codec. */
+import type { Answer, NodeCertificate } from '@baton/shared/crypto/statement-types'
+import { signStatement } from '@baton/shared/crypto/statements'
+import type { ClusterId, Instant, Jws, NodeId } from '@baton/shared/ids'
+import type { CarriedReply, ControlReply, SignedRequest } from '@baton/shared/ports/control-link'
+import type { LinkedPeer } from '@baton/shared/ports/peer-links'
+import type { PeerMessage } from '@baton/shared/protocol/peer'
 import { decodePeer, encodePeer } from '@baton/shared/protocol/peer-codec'
 import { expect, test } from 'vitest'
+import { CARRIED_PER_SECOND, Carrier } from '../../../node-runtime/src/daemon/authority/carrier.ts'
 import { ClaimRelay } from '../../../node-runtime/src/daemon/authority/claim-relay.ts'
+import {
+  AUTHORITY,
+  C1,
+  C1A,
+  C1B,
+  GENESIS,
+  NODE,
+  OPAQUE_JWS,
+  OUTSIDER,
+  PAYLOADS,
+} from '../../support/samples/fixed-network.ts'
+import { STATE } from '../adapters/control-link/authority-server.ts'
 
-const CLUSTER = 'c1' as ClusterId
-const CLAIM = 'Y2xhaW0.YQ.Yg' as Jws
-const CERTIFICATE = 'Y2VydA.YQ.Yg' as Jws
-const REFUSED: ControlReply = {
-  ok: false,
-  code: 'MASTER_ALIVE',
-  why: 'heard 100 ms ago',
-  retryAfterMs: 900,
-  state: null,
-}
-const UNREACHABLE: ControlReply = { ok: false, code: 'UNREACHABLE', why: 'no route', retryAfterMs: null, state: null }
+const CLAIM = await signStatement('claim', { ...PAYLOADS.claim, node: C1A }, NODE.privateKey)
+const RESHAPE = await signStatement('reshape', { ...PAYLOADS.reshape, node: C1A }, NODE.privateKey)
+const refusal = (code: string) => ({ ok: false, code, why: code, retryAfterMs: 900, state: null }) as ControlReply
+const [ALIVE, PAUSED, UNREACHABLE] = [refusal('MASTER_ALIVE'), refusal('PAUSED'), refusal('UNREACHABLE')]
+const GRANTED: ControlReply = { ok: true, state: STATE }
 
-/** A node and its peers, connected by the real codec. Peer `i` gets `answers[i]` from the authority. */
-function cluster(answers: readonly ControlReply[], revoked: readonly string[] = []) {
-  const brought: string[] = []
-  const names = ['c1-n1', ...answers.map((_, i) => `c1-n${i + 2}`)] as NodeId[]
-  const relays = new Map<NodeId, ClaimRelay>()
-  for (const [place, self] of names.entries()) {
-    relays.set(
-      self,
-      new ClaimRelay({
-        certificate: () => CERTIFICATE,
-        peers: () => names.filter((node) => node !== self).map((node) => ({ node, cluster: CLUSTER })),
-        send(to, message) {
-          const decoded = decodePeer(encodePeer(message))
-          if (!decoded.ok) throw new Error(decoded.why)
-          const { message: arrived } = decoded
-          if (arrived.t === 'relayClaim' || arrived.t === 'relayReply') relays.get(to)?.onPeer(self, arrived)
-          return true
-        },
-        isRevoked: (node) => revoked.includes(node),
-        async bring(claim, certificate) {
-          brought.push(`${self} ${claim} ${certificate}`)
-          return answers[place - 1] ?? UNREACHABLE
-        },
-      }),
-    )
+/** What a carrier gets from the control plane, or pretends to have got. */
+type Source = (request: SignedRequest) => Promise<CarriedReply>
+
+const plain =
+  (reply: ControlReply): Source =>
+  async () =>
+    reply
+const silent: Source = () => new Promise(() => {})
+const signed =
+  (reply: ControlReply, change: Partial<Answer> = {}, by = AUTHORITY): Source =>
+  async ({ statement, nonce }) => {
+    if (nonce === undefined) return reply
+    const answer = { statement, nonce, reply: JSON.stringify({ t: 'reply', request: nonce, ...reply }), ...change }
+    return { ...reply, signed: await signStatement('answer', answer, by.privateKey) }
   }
-  return { asker: relays.get('c1-n1' as NodeId)!, brought }
+
+function overTheWire(message: PeerMessage): PeerMessage {
+  const decoded = decodePeer(encodePeer(message))
+  if (!decoded.ok) throw new Error(decoded.why)
+  return decoded.message
 }
 
-test('[RG2] a node that cannot reach the authority sends its claim through any peer that can', async () => {
-  const { asker, brought } = cluster([UNREACHABLE, REFUSED])
-  expect(await asker.ask(CLAIM)).toEqual(REFUSED)
-  expect(brought).toEqual([`c1-n2 ${CLAIM} ${CERTIFICATE}`, `c1-n3 ${CLAIM} ${CERTIFICATE}`])
-})
-
-test('[RG2] when no peer reaches the authority either, the claim gets no answer', async () => {
-  expect(await cluster([UNREACHABLE, UNREACHABLE]).asker.ask(CLAIM)).toBe(null)
-  expect(await cluster([]).asker.ask(CLAIM)).toBe(null)
-})
-
-test('[ID8] no peer relays a claim of a node with a revoked key', async () => {
-  const { asker, brought } = cluster([REFUSED], ['c1-n1'])
-  expect(await asker.ask(CLAIM)).toMatchObject({
-    ok: false,
-    code: 'CERTIFICATE_REVOKED',
-    why: 'the key of c1-n1 is revoked',
+/** c1-a and a carrier for each entry of `sources`, whose name begins with that of its cluster. */
+function network(sources: Record<string, Source>, { protocol = 7, revoked = false } = {}) {
+  const seen = { carried: [] as string[], informed: [] as PeerMessage[], now: 0 }
+  const certificate = { ...PAYLOADS.certificate, key: NODE.publicKey } as NodeCertificate
+  const claimant: LinkedPeer = { node: C1A, cluster: C1, certificate, protocol }
+  const peers = Object.entries(sources).map(([name, source]) => {
+    const [node, cluster] = [name as NodeId, name.slice(0, 2) as ClusterId]
+    const carrier = new Carrier({
+      cluster,
+      now: () => seen.now as Instant,
+      linked: () => [claimant],
+      isRevoked: () => revoked,
+      send(_, message) {
+        const arrived = overTheWire(message)
+        if (arrived.t === 'relayReply') void relay.onReply(node, arrived)
+        else seen.informed.push(arrived)
+        return true
+      },
+      carry(to, kind, request) {
+        seen.carried.push(`${node}: ${kind} to ${to}`)
+        return source(request)
+      },
+    })
+    return { node, cluster, protocol, carrier }
   })
-  expect(brought).toEqual([])
+  const relay: ClaimRelay = new ClaimRelay({
+    trust: GENESIS,
+    cluster: C1,
+    certificate: () => OPAQUE_JWS,
+    linked: () => peers,
+    send(to, message) {
+      const arrived = overTheWire(message)
+      if (arrived.t === 'relayClaim') void peers.find(({ node }) => node === to)?.carrier.onRequest(C1A, arrived)
+      return true
+    },
+  })
+  return { ask: (statement: Jws = CLAIM) => relay.ask(statement === RESHAPE ? 'reshape' : 'claim', statement), seen }
+}
+
+test('[RG12] a node of any cluster carries a claim or a reshape to the authority of its author', async () => {
+  const { ask, seen } = network({ 'c2-a': signed(GRANTED) })
+  expect([await ask(), await ask(RESHAPE)]).toEqual([GRANTED, GRANTED])
+  expect(seen.carried).toEqual(['c2-a: claim to c1', 'c2-a: reshape to c1'])
+})
+
+test('[RG12] when no carrier reaches the authority either, the claim gets no answer', async () => {
+  expect(await network({ 'c1-b': plain(UNREACHABLE), 'c2-a': plain(UNREACHABLE) }).ask()).toBe(null)
+  expect(await network({}).ask()).toBe(null)
+})
+
+test.each([
+  ['an unsigned refusal', plain(PAUSED)],
+  ['an unsigned grant', plain(GRANTED)],
+  ['an answer that it has signed itself', signed(PAUSED, {}, OUTSIDER)],
+  ['the answer to another attempt', signed(PAUSED, { nonce: 1 })],
+  ['the answer to another statement', signed(PAUSED, { statement: RESHAPE })],
+])('[RG12] a node of another cluster is not believed with %s', async (_, lie) => {
+  expect(await network({ 'c2-a': lie }).ask()).toBe(null)
+  expect(await network({ 'c2-a': lie, 'c3-a': signed(ALIVE) }).ask()).toEqual(ALIVE)
+})
+
+test('[RG12] a silent carrier does not delay the answer of another one', async () => {
+  expect(await network({ 'c1-b': silent, 'c2-a': silent, 'c3-a': signed(ALIVE) }).ask()).toEqual(ALIVE)
+})
+
+test('[RG12, PV2] of the nodes with an older protocol, only those of the cluster are asked, and only for claims', async () => {
+  const { ask, seen } = network({ 'c1-b': signed(ALIVE), 'c2-a': signed(PAUSED) }, { protocol: 6 })
+  expect([await ask(), await ask(RESHAPE)]).toEqual([ALIVE, null])
+  expect(seen.carried).toEqual(['c1-b: claim to c1'])
+})
+
+test('[RG12, PV2] under a control plane that signs no answers, a node of another cluster passes on the grant', async () => {
+  const { ask, seen } = network({ 'c2-a': plain(GRANTED) })
+  await ask()
+  expect(seen.informed).toEqual([{ t: 'inform', credentials: [STATE.credential] }])
+})
+
+test('[RG12] an attempt goes to eight nodes of other clusters, and always to the last one that has helped', async () => {
+  const sources = Array.from({ length: 12 }, (_, n) => [`c2-n${n}`, n === 5 ? signed(ALIVE) : plain(UNREACHABLE)])
+  const { ask, seen } = network(Object.fromEntries(sources))
+  const attempt = () => {
+    seen.now += 1_000
+    return ask()
+  }
+  await expect.poll(attempt, { interval: 1, timeout: 20_000 }).toEqual(ALIVE)
+  for (let count = 0; count < 10; count += 1) expect(await attempt()).toEqual(ALIVE)
+  await expect.poll(() => seen.carried.length % 8).toBe(0)
+})
+
+test('[RG12] a carrier takes a limited number of statements a second from another cluster', async () => {
+  const { ask, seen } = network({ 'c2-a': signed(ALIVE) })
+  await Promise.all(Array.from({ length: 3 * CARRIED_PER_SECOND }, () => ask()))
+  expect(seen.carried).toHaveLength(CARRIED_PER_SECOND)
+  seen.now += 1_000
+  expect(await ask()).toEqual(ALIVE)
+})
+
+test('[ID8] no node carries for a revoked key, nor a statement that the linked node has not made itself', async () => {
+  const sources = { 'c1-b': signed(GRANTED), 'c2-a': signed(GRANTED) }
+  const revoked = network(sources, { revoked: true })
+  expect(await revoked.ask()).toMatchObject({ code: 'CERTIFICATE_REVOKED', why: 'the key of c1-a is revoked' })
+  const { ask, seen } = network(sources)
+  for (const [node, key] of [[C1A, OUTSIDER] as const, [C1B, NODE] as const]) {
+    const claim = await signStatement('claim', { ...PAYLOADS.claim, node }, key.privateKey)
+    expect(await ask(claim)).toMatchObject({ code: 'STATEMENT_INVALID' })
+  }
+  expect([revoked.seen.carried, seen.carried]).toEqual([[], []])
 })

@@ -98,7 +98,7 @@ test('[ID8] the machine is told which nodes of its cluster are revoked, includin
   expect(fed).toEqual([])
   open.push({ node: C1B, cluster: C1, certificate, protocol: 2 })
   membership.linkOpened(open[0]!)
-  expect([fed.at(-1), membership.isRevoked(C1B)]).toEqual([{ kind: 'revoked', nodes: [C1B] }, true])
+  expect(fed.at(-1)).toEqual({ kind: 'revoked', nodes: [C1B] })
   await membership.takeNotices([await revocationOf(C1A, NODE.publicKey)], null)
   expect(fed.at(-1)).toEqual({ kind: 'revoked', nodes: expect.arrayContaining([C1A, C1B]) })
   const next = await certificateOf({ node: C1B, key: DELEGATE.publicKey, issuedAt: (NOW + 1) as UnixMs })

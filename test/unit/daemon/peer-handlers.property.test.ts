@@ -7,8 +7,9 @@ import { decodeSigned } from '@baton/shared/codec/transaction'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { KeyPair } from '@baton/shared/crypto/keys'
 import type { StatementKind } from '@baton/shared/crypto/statement-types'
+import { signStatement } from '@baton/shared/crypto/statements'
 import { BatonError, type ErrorCode, isErrorCode } from '@baton/shared/errors'
-import type { Hash, Height, Jws, NodeId, UnixMs } from '@baton/shared/ids'
+import type { Hash, Height, Instant, Jws, NodeId, UnixMs } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import type { ControlReply } from '@baton/shared/ports/control-link'
 import { parseFromAuthority } from '@baton/shared/protocol/control-schemas'
@@ -18,6 +19,7 @@ import fc from 'fast-check'
 import { expect, onTestFinished, test } from 'vitest'
 import { ed25519Verifier } from '../../../node-runtime/src/adapters/verifier/verifier.ts'
 import { signPut } from '../../../node-runtime/src/client/sign.ts'
+import { Carrier } from '../../../node-runtime/src/daemon/authority/carrier.ts'
 import { ClaimRelay } from '../../../node-runtime/src/daemon/authority/claim-relay.ts'
 import { PeerInbox, type PeerInboxPorts } from '../../../node-runtime/src/daemon/peers/peer-inbox.ts'
 import { Mempool } from '../../../node-runtime/src/daemon/transactions/mempool.ts'
@@ -190,21 +192,25 @@ const standby = world.nodesOf('c1').find((host) => host !== master)!
 const view = world.authorities.get(master.cluster)!.view()!
 
 const REFUSED: ControlReply = { ok: false, code: 'MASTER_ALIVE', why: 'heard 1 ms ago', retryAfterMs: 9, state: view }
-const CLAIM = 'Y2xhaW0.YQ.Yg' as Jws
+const CLAIM = await signStatement('claim', { ...PAYLOADS.claim, node: C1B }, OUTSIDER.privateKey)
 const CERTIFICATE = 'Y2VydA.YQ.Yg' as Jws
 
-test('[RG2, ID8] relayClaim: a claim is relayed unchanged and answered, unless the key of the claiming node is revoked', async () => {
+test('[RG12, ID8] relayClaim: every request is answered, and only the sender’s own claim is carried, unchanged', async () => {
   const brought: (readonly Jws[])[] = []
   const sent: (readonly [NodeId, PeerMessage])[] = []
   const answers: readonly ControlReply[] = [REFUSED, { ok: true, state: view }]
-  const relay = new ClaimRelay({
-    certificate: () => CERTIFICATE,
-    peers: () => [],
-    send: (to, message) => sent.push([to, message]) > 0,
-    isRevoked: (node) => node === C1C,
-    bring: async (...claim) => answers[brought.push(claim) % 2]!,
+  const linked = [C1B, C1C].map((node) => {
+    return { node, cluster: C1, protocol: 6, certificate: { ...PAYLOADS.certificate, node, key: OUTSIDER.publicKey } }
   })
-  const onRelay: Handlers['onRelay'] = (from, message) => relay.onPeer(from, message)
+  const carrier = new Carrier({
+    cluster: C1,
+    now: () => 0 as Instant,
+    linked: () => linked,
+    send: (to, message) => sent.push([to, message]) > 0,
+    isRevoked: ({ node }) => node === C1C,
+    carry: async (_, __, { statement, certificate }) => answers[brought.push([statement, certificate]) % 2]!,
+  })
+  const onRelay: Handlers['onRelay'] = (from, message) => carrier.onRequest(from, message as Message<'relayClaim'>)
   const sound: Message<'relayClaim'> = { t: 'relayClaim', request: 7, claim: CLAIM, certificate: CERTIFICATE }
   const property = fc.asyncProperty(fc.constantFrom(C1B, C1C), frameWay, mutations, async (from, way, changes) => {
     const message = await received(['relayClaim'], { onRelay }, from, spoiltFrame(sound, way, changes))
@@ -214,7 +220,11 @@ test('[RG2, ID8] relayClaim: a claim is relayed unchanged and answered, unless t
       expect([to, asked]).toEqual([null, []])
       return
     }
-    expect([to, more, asked]).toEqual([from, [], from === C1C ? [] : [[message.claim, message.certificate]]])
+    expect([to, more, asked]).toEqual([
+      from,
+      [],
+      from === C1B && message.claim === CLAIM ? [[CLAIM, message.certificate]] : [],
+    ])
     const decoded = decodePeer(encodePeer(answer!))
     if (!decoded.ok || decoded.message.t !== 'relayReply') throw new Error('no reply')
     const reply = parseFromAuthority(decoded.message.reply)
@@ -224,16 +234,16 @@ test('[RG2, ID8] relayClaim: a claim is relayed unchanged and answered, unless t
   await fc.assert(property, { seed: seedOr(1), numRuns: times(2_000, 400) })
 })
 
-test('[RG2] relayReply: only an answer from a peer that was asked counts, and only if an authority could have sent it', async () => {
+test('[RG12] relayReply: an unsigned answer counts only from a peer of the cluster, and only if an authority could have sent it', async () => {
   const sent: (readonly [NodeId, PeerMessage])[] = []
   const relay = new ClaimRelay({
+    trust: GENESIS,
+    cluster: C1,
     certificate: () => CERTIFICATE,
-    peers: () => [C1B, C1C].map((node) => ({ node, cluster: C1 })),
+    linked: () => [C1B, C1C, C2A].map((node) => ({ node, cluster: node === C2A ? C2 : C1, protocol: 7 })),
     send: (to, message) => sent.push([to, message]) > 0,
-    isRevoked: () => false,
-    bring: async () => REFUSED,
   })
-  const onRelay: Handlers['onRelay'] = (from, message) => relay.onPeer(from, message)
+  const onRelay: Handlers['onRelay'] = (from, message) => relay.onReply(from, message as Message<'relayReply'>)
   const LAST = { t: 'reply', ok: false, code: 'STALE_VERSION', why: 'it has moved', retryAfterMs: null, state: null }
   const story = fc.record({
     from: fc.constantFrom(C1B, C1C, C2A),
@@ -242,7 +252,7 @@ test('[RG2] relayReply: only an answer from a peer that was asked counts, and on
     inside: jsonWay,
   })
   const property = fc.asyncProperty(story, mutations, async ({ from, said, way, inside }, changes) => {
-    const asked = relay.ask(CLAIM)
+    const asked = relay.ask('claim', CLAIM)
     const [[, question]] = sent.splice(0) as unknown as [[NodeId, Message<'relayClaim'>]]
     const { request } = question
     const spoken = { t: 'reply', request, ...said }

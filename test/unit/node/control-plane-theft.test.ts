@@ -94,7 +94,7 @@ test('[ID4] a node that missed its addition, and stopped before it led under its
   const host = world.host(N(3))
   const view = host.state.election.view!
   expect(host.disk.reshape?.reshape.syncSet).not.toContain(host.node)
-  world.cutEdge(host.node)
+  world.cutEdgeAndCarriers(host.node)
   for (const node of [N(1), N(2)]) world.kill(node)
   // An honest authority grants in this way if the master has added the node in between.
   grants(host, { node: N(1), syncSet: [N(1), host.node] })

@@ -37,9 +37,7 @@ function step(world: World, { state, store }: Host, input: NodeInput, change: Pa
 
 test('[RC1 GU1] a token is acknowledged only after it is held', () => {
   const world = worldToRecover()
-  world.cutEdge('c2-n1')
-  world.cutEdge('c2-n2')
-  world.cutEdge('c2-n3')
+  for (const { node } of world.nodesOf('c2')) world.cutEdgeAndCarriers(node)
   loseSyncSet(world)
   world.run(3_000)
   // It is neither held, nor can the standby be removed while the authority is unreachable.

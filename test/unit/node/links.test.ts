@@ -93,7 +93,7 @@ test('[RG2] A–B up, A–E up, B–E down: nothing changes; when A dies, a peer
   goesOn(world)
 })
 
-test('[RG7] A–B up, A–E and B–E down: master and sync set cannot change, and the chain continues', () => {
+test('[RG7] A–B up, A–E and B–E down: master and sync set stay, and the chain continues', () => {
   const world = settledWorld()
   world.cutEdge(A)
   world.cutEdge(B)
@@ -103,11 +103,64 @@ test('[RG7] A–B up, A–E and B–E down: master and sync set cannot change, a
   expect(syncSetOf(world, 'c1')).toEqual([A, B])
 })
 
-test('[GU1 RG2] all down: A stalls, and B never makes itself master', () => {
+/** No node of c1 has a session. */
+function withoutSessions(options: Parameters<typeof settledWorld>[0]): World {
+  const world = settledWorld(options)
+  world.run(500)
+  for (const { node } of world.nodesOf('c1')) world.cutEdge(node)
+  return world
+}
+
+test('[RG12] no node of the cluster has a session: when A dies, a node of another cluster carries B’s claim', () => {
+  const world = withoutSessions({ nodes: 2 })
+  world.kill(A)
+  expect(
+    world.run(3_000, () => world.masterOf('c1')?.node === B),
+    describeWorld(world),
+  ).toBe(true)
+  // The chain now needs the vote of c1.
+  for (const { node } of world.nodesOf('c2')) world.kill(node)
+  goesOn(world)
+})
+
+test('[RG12] a master without a session removes its dead standby through a node of another cluster', () => {
+  const world = withoutSessions({ nodes: 2 })
+  world.kill(B)
+  world.submit(A, 'key')
+  expect(
+    world.run(4_000, () => syncSetOf(world, 'c1').length === 1),
+    describeWorld(world),
+  ).toBe(true)
+  goesOn(world)
+  expect(epochOf(world, 'c1')).toBe(1)
+})
+
+test('[RG12] a master without a session keeps a standby that returns within twice masterTtl', () => {
+  const world = withoutSessions({ nodes: 2 })
+  world.kill(B)
+  world.submit(A, 'key')
+  world.run(1_000)
+  world.start(B)
+  world.run(5_000)
+  goesOn(world)
+  expect([epochOf(world, 'c1'), syncSetOf(world, 'c1')]).toEqual([1, [A, B]])
+})
+
+test('[RG12 RG5] a new master without a session that requires a standby adds one through a node of another cluster', () => {
+  const world = withoutSessions({ durability: 'required' })
+  world.kill(A)
+  expect(
+    world.run(6_000, () => syncSetOf(world, 'c1').join() === `${B},${C}`),
+    describeWorld(world),
+  ).toBe(true)
+  goesOn(world)
+})
+
+test('[GU1 RG2] all down, and no node carries: A stalls, and B never makes itself master', () => {
   const world = settledWorld({ nodes: 2 })
   world.cut(A, B)
-  world.cutEdge(A)
-  world.cutEdge(B)
+  world.cutEdgeAndCarriers(A)
+  world.cutEdgeAndCarriers(B)
   const held = heldOf(world)
   // Three of four clusters continue.
   submitsUntilAcknowledged(world, 5)

@@ -67,6 +67,7 @@ test('[RG4] the statement also arrives through two peers, and over a link that o
   expect(violations(around)).toEqual([])
 
   const later = deaf((world) => world.cut(A, C))
+  later.uncarried.add(A)
   later.run(3_000)
   expect(syncSetOf(later, 'c1')).toEqual([A, B])
   later.mend(A, C)

@@ -194,5 +194,6 @@ test('the schemas have exactly the types of the interfaces (checked by the compi
   expectTypeOf<Parsed<typeof statements.masterTable>>().toEqualTypeOf<StatementPayloads['masterTable']>()
   expectTypeOf<Parsed<typeof statements.joinToken>>().toEqualTypeOf<StatementPayloads['joinToken']>()
   expectTypeOf<Parsed<typeof statements.order>>().toEqualTypeOf<StatementPayloads['order']>()
+  expectTypeOf<Parsed<typeof statements.answer>>().toEqualTypeOf<StatementPayloads['answer']>()
   expectTypeOf<keyof typeof statements>().extract<StatementKind>().toEqualTypeOf<StatementKind>()
 })

@@ -31,7 +31,19 @@ export const refusalSchema = errorSchema
   .openapi('Refusal')
 
 /** A signed claim or reshape, and the certificate of the node that signed it. Both are compact JWS. */
-export const requestBody = z.object({ statement: id.jws, certificate: id.jws }).openapi('SignedRequest')
+export const requestBody = z
+  .object({
+    statement: id.jws,
+    certificate: id.jws,
+    nonce: z.int().nonnegative().optional().openapi({ description: 'Asks for the field `signed` in the answer.' }),
+  })
+  .openapi('SignedRequest')
+
+export const signedAnswer = {
+  signed: z.string().optional().openapi({
+    description: 'The decision of the registry with the statement and the nonce, signed by the authority.',
+  }),
+}
 
 export const statusSchema = z
   .object({

@@ -1,21 +1,21 @@
 /** Claims and reshapes over HTTP while there is no session. One attempt, no retry: the node decides whether to repeat. */
-import type { Jws } from '@baton/shared/ids'
+import { answerJws } from '@baton/shared/id-schemas'
 import { LIMITS } from '@baton/shared/limits'
-import type { ControlReply } from '@baton/shared/ports/control-link'
+import type { CarriedReply, SignedRequest } from '@baton/shared/ports/control-link'
+import { z } from 'zod'
 import { exchange, failureOf } from '../../http/http-exchange.ts'
 import { replyOf, unreachable } from './http-answer.ts'
 
-export interface SignedRequest {
-  readonly statement: Jws
-  readonly certificate: Jws
-}
+const signedSchema = z.object({ signed: answerJws })
 
 /** Never rejects; answers within `timeoutMs`. */
-export async function postSigned(url: string, request: SignedRequest, timeoutMs: number): Promise<ControlReply> {
+export async function postSigned(url: string, request: SignedRequest, timeoutMs: number): Promise<CarriedReply> {
   const signal = AbortSignal.timeout(timeoutMs)
   const body = JSON.stringify(request)
   try {
-    return replyOf(await exchange(url, { body, answerBytesMax: LIMITS.controlFrameBytes, signal }))
+    const answer = await exchange(url, { body, answerBytesMax: LIMITS.controlFrameBytes, signal })
+    const signed = request.nonce === undefined ? undefined : signedSchema.safeParse(answer.json).data
+    return { ...replyOf(answer), ...signed }
   } catch (error) {
     return unreachable(signal.aborted ? `no answer within ${timeoutMs} ms` : failureOf(error))
   }

@@ -1,13 +1,14 @@
 /** Connects the control link with the node: verifies what the authority sends, and signs what the node sends. */
 
 import { KeyObject, sign } from 'node:crypto'
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { NodeInput } from '@baton/shared/core/node/io'
 import type { RecoveredBy } from '@baton/shared/core/registry/messages'
 import type { Trust } from '@baton/shared/crypto/authority-keys'
 import type { Claim, Credential, Reshape } from '@baton/shared/crypto/statement-types'
 import { signStatement, signStatementWith, verifyStatement } from '@baton/shared/crypto/statements'
 import type { Height, Jws, Token } from '@baton/shared/ids'
-import type { ControlLink, ControlLinkHandler, ControlReply } from '@baton/shared/ports/control-link'
+import type { ControlLink, ControlLinkHandler, ControlReply, SignedKind } from '@baton/shared/ports/control-link'
 import type { Log } from '@baton/shared/ports/log'
 import {
   type FromAuthority,
@@ -24,6 +25,9 @@ import { RegistryViews } from './registry-views.ts'
 
 type PrivateKey = Parameters<typeof signStatement>[2]
 
+/** A session can be silent for seconds before it is given up. A statement without an answer goes through linked nodes too after this time. */
+const RELAY_AFTER_MS = 250
+
 export interface AuthorityBridgePorts {
   readonly genesis: Trust
   readonly privateKey: PrivateKey
@@ -31,8 +35,10 @@ export interface AuthorityBridgePorts {
   readonly enqueue: (input: NodeInput) => void
   /** RG8: the newest grant and sync set of its cluster that this node has stored. */
   readonly shown: () => { readonly credential: Credential | null; readonly reshape: Jws | null }
-  /** Sends a claim through a peer; null when none answered. */
-  readonly relay: (claim: Jws) => Promise<ControlReply | null>
+  /** RG12: sends a statement through linked nodes; null when none brought an answer. */
+  readonly relay: (kind: SignedKind, statement: Jws) => Promise<ControlReply | null>
+  /** RG12: whether this master's reshapes may go through linked nodes now. */
+  readonly relaysReshapes: () => boolean
   readonly log: Log
   /** ID8: notices that the authority may have lost. */
   readonly notices: () => readonly Jws[]
@@ -143,7 +149,7 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
     const { arbiterNode, log } = this.#ports
     const meanwhile =
       arbiterNode === null
-        ? 'the chain does not need it, but a failover has to wait'
+        ? 'the chain does not need it, but a failover has to wait unless a linked node reaches it'
         : 'the arbiter nodes of this cluster continue without it'
     const what = this.#refusal === null ? 'the control plane is out of reach' : 'the control plane refuses this node'
     log.warn({ event: 'authority-down', why }, `${what} (${why}): ${meanwhile}`)
@@ -188,9 +194,7 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
     // On this thread: the claim then leaves in the iteration in which it was decided.
     const key = KeyObject.from(this.#ports.privateKey)
     const statement = await signStatementWith('claim', claim, async (message) => sign(null, message, key))
-    let reply = await this.#ask({ t: 'claim', claim: statement })
-    // This node reaches the authority neither through the session nor over HTTP, but a peer of the cluster may.
-    if (!reply.ok && reply.code === 'UNREACHABLE') reply = (await this.#ports.relay(statement)) ?? reply
+    const reply = await this.#orRelayed(this.#ask({ t: 'claim', claim: statement }), 'claim', statement)
     this.#next(async () => {
       if (reply.state !== null) await this.#views.learnGrant(reply.state)
       const reshape = reply.state === null ? null : await this.#views.recordedIn(reply.state)
@@ -200,7 +204,8 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
 
   async reshape(reshape: Reshape): Promise<void> {
     const statement = await signStatement('reshape', reshape, this.#ports.privateKey)
-    const reply = await this.#ask({ t: 'reshape', reshape: statement })
+    const direct = this.#ask({ t: 'reshape', reshape: statement })
+    const reply = await (this.#ports.relaysReshapes() ? this.#orRelayed(direct, 'reshape', statement) : direct)
     if (!reply.ok) this.#warn('reshape-refused', reply.code, `the sync set was not changed: ${reply.why}`)
     const { state } = reply
     if (state !== null) this.#next(() => this.#views.learn(state))
@@ -244,6 +249,16 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
   #ask(request: Parameters<ControlLink['request']>[0]): Promise<ControlReply> {
     if (this.#link !== null) return this.#link.request(request)
     return Promise.resolve({ ok: false, code: 'UNREACHABLE', why: 'not started', retryAfterMs: null, state: null })
+  }
+
+  /** RG12: the first answer of the authority on either way. Linked nodes are asked when the direct way has failed or is late. */
+  async #orRelayed(direct: Promise<ControlReply>, kind: SignedKind, statement: Jws): Promise<ControlReply> {
+    const answered = direct.then((reply) => (!reply.ok && reply.code === 'UNREACHABLE' ? null : reply))
+    const late = sleep(this.#link?.connected === true ? RELAY_AFTER_MS : 0, null, { ref: false })
+    const early = await Promise.race([answered, late])
+    if (early !== null) return early
+    const relayed = this.#ports.relay(kind, statement)
+    return (await Promise.race([answered, relayed])) ?? (await relayed) ?? direct
   }
 
   async #learnTable(jws: Jws): Promise<void> {

@@ -1,83 +1,115 @@
-/** Passes signed claims on through a peer, when a node cannot reach the authority itself. */
+/** RG12: sends a signed claim or reshape through linked nodes, when this node does not reach the authority. `carrier.ts` is the other side. */
 
+import { randomInt } from 'node:crypto'
+import type { Trust } from '@baton/shared/crypto/authority-keys'
+import { STATEMENT_TYPES } from '@baton/shared/crypto/statement-types'
+import { typeOf, verifyStatement } from '@baton/shared/crypto/statements'
 import { isErrorCode } from '@baton/shared/errors'
 import type { ClusterId, Jws, NodeId } from '@baton/shared/ids'
-import type { ControlReply } from '@baton/shared/ports/control-link'
+import type { ControlReply, SignedKind } from '@baton/shared/ports/control-link'
+import type { LinkedPeer } from '@baton/shared/ports/peer-links'
 import { parseFromAuthority } from '@baton/shared/protocol/control-schemas'
-import type { PeerMessage, RelayClaim, RelayReply } from '@baton/shared/protocol/peer'
+import { CARRIES_SINCE, type PeerMessage, type RelayReply } from '@baton/shared/protocol/peer'
+
+type Peer = Pick<LinkedPeer, 'node' | 'cluster' | 'protocol'>
 
 export interface ClaimRelayPorts {
-  /** The certificate of this node. The authority checks it with the claim. */
+  readonly trust: Pick<Trust, 'authorityKeys'>
+  readonly cluster: ClusterId
+  /** The certificate of this node. The authority checks it with the statement. */
   readonly certificate: () => Jws
-  /** Linked peers of the cluster. */
-  readonly peers: () => readonly { readonly node: NodeId; readonly cluster: ClusterId }[]
+  readonly linked: () => readonly Peer[]
   readonly send: (to: NodeId, message: PeerMessage) => boolean
-  /** ID8: nothing that could become a grant is passed on for a revoked node. */
-  readonly isRevoked: (node: NodeId) => boolean
-  /** Sends a claim from this node to the authority. */
-  readonly bring: (claim: Jws, certificate: Jws) => Promise<ControlReply>
 }
 
-/** The peer itself waits up to 2 s for the authority. */
+interface Question {
+  readonly statement: Jws
+  /** The nodes that were asked and have not answered, and whether each is believed without the authority's signature. */
+  readonly unanswered: Map<NodeId, boolean>
+  /** Called once for each node that was asked. Null: its answer does not count. */
+  readonly take: (reply: ControlReply | null) => void
+}
+
+/** The carrier itself waits up to 2 s for the authority. */
 const ANSWER_MS = 3_000
+/** Nodes of other clusters that get one attempt. Each may cost the authority a request. */
+const FOREIGN_CARRIERS_MAX = 8
+/** The largest range of `randomInt`. */
+const NONCES = 2 ** 48 - 1
 
 export class ClaimRelay {
   readonly #ports: ClaimRelayPorts
-  readonly #asked = new Map<number, (from: NodeId, reply: ControlReply) => void>()
-  #next = 1
+  readonly #questions = new Map<number, Question>()
+  /** The node that brought the last signed answer. */
+  #carrier: NodeId | null = null
 
   constructor(ports: ClaimRelayPorts) {
     this.#ports = ports
   }
 
-  /** The first answer that a peer got from the authority; null when none got one in time. */
-  ask(claim: Jws): Promise<ControlReply | null> {
-    const { peers, send, certificate } = this.#ports
-    const request = this.#next++
-    const sent = peers().filter(({ node }) =>
-      send(node, { t: 'relayClaim', request, claim, certificate: certificate() }),
-    )
-    if (sent.length === 0) return Promise.resolve(null)
+  /** The first answer of the authority that counts; null when none came in time. */
+  ask(kind: SignedKind, statement: Jws): Promise<ControlReply | null> {
+    const { cluster, send, certificate } = this.#ports
+    // A repeated statement has the same bytes. A carrier that could guess the number would keep a refusal ready for it.
+    const request = randomInt(NONCES)
+    const message = { t: 'relayClaim', request, claim: statement, certificate: certificate() } as const
+    const asked = this.#carriers(kind).filter(({ node }) => send(node, message))
+    if (asked.length === 0) return Promise.resolve(null)
     return new Promise((resolve) => {
-      const timer = setTimeout(() => finish(null), ANSWER_MS)
-      // Only the peers that were asked may answer, and only once. Any other linked node could invent an answer of the authority.
-      const unanswered = new Set(sent.map(({ node }) => node))
+      const timer = setTimeout(() => finish(null), ANSWER_MS).unref()
       const finish = (reply: ControlReply | null): void => {
         clearTimeout(timer)
-        this.#asked.delete(request)
+        this.#questions.delete(request)
         resolve(reply)
       }
-      this.#asked.set(request, (from, reply) => {
-        if (!unanswered.delete(from)) return
-        if (reply.ok || reply.code !== 'UNREACHABLE') finish(reply)
-        else if (unanswered.size === 0) finish(null)
+      let left = asked.length
+      this.#questions.set(request, {
+        statement,
+        unanswered: new Map(asked.map((peer) => [peer.node, kind === 'claim' && peer.cluster === cluster])),
+        take(reply) {
+          left -= 1
+          if (reply !== null || left === 0) finish(reply)
+        },
       })
     })
   }
 
-  onPeer(from: NodeId, message: RelayClaim | RelayReply): void {
-    if (message.t === 'relayClaim') {
-      void this.#bring(from, message)
-      return
+  async onReply(from: NodeId, { request, reply }: RelayReply): Promise<void> {
+    const question = this.#questions.get(request)
+    const isBelieved = question?.unanswered.get(from)
+    if (question === undefined || isBelieved === undefined) return
+    question.unanswered.delete(from)
+    if (typeOf(reply) !== STATEMENT_TYPES.answer) return question.take(isBelieved ? replyIn(reply) : null)
+    const answer = await verifyStatement('answer', reply, this.#ports.trust.authorityKeys)
+    if (!answer.ok || answer.payload.nonce !== request || answer.payload.statement !== question.statement) {
+      return question.take(null)
     }
-    const reply = parseFromAuthority(message.reply)
-    if (!reply.ok || reply.value.t !== 'reply') return
-    const { value } = reply
-    const answer = this.#asked.get(message.request)
-    if (value.ok) answer?.(from, { ok: true, state: value.state })
-    else {
-      const { code, why, retryAfterMs, state } = value
-      answer?.(from, { ok: false, code: isErrorCode(code) ? code : 'INTERNAL', why, retryAfterMs, state })
-    }
+    this.#carrier = from
+    question.take(replyIn(answer.payload.reply))
   }
 
-  async #bring(from: NodeId, { request, claim, certificate }: RelayClaim): Promise<void> {
-    const reply = await (this.#ports.isRevoked(from) ? refused(from) : this.#ports.bring(claim, certificate))
-    this.#ports.send(from, { t: 'relayReply', request, reply: JSON.stringify({ t: 'reply', request, ...reply }) })
+  /** All nodes of this cluster. Of the others, the last carrier and a new random choice, so that repeats find one that reaches the authority. */
+  #carriers(kind: SignedKind): readonly Peer[] {
+    const { cluster, linked } = this.#ports
+    const able = linked().filter(
+      (peer) => peer.protocol >= CARRIES_SINCE || (kind === 'claim' && peer.cluster === cluster),
+    )
+    const foreign = able
+      .filter((peer) => peer.cluster !== cluster)
+      .map((peer) => ({ peer, place: peer.node === this.#carrier ? -1 : Math.random() }))
+      .sort((a, b) => a.place - b.place)
+      .slice(0, FOREIGN_CARRIERS_MAX)
+    return [...able.filter((peer) => peer.cluster === cluster), ...foreign.map(({ peer }) => peer)]
   }
 }
 
-function refused(node: NodeId): ControlReply {
-  const why = `the key of ${node} is revoked`
-  return { ok: false, code: 'CERTIFICATE_REVOKED', why, retryAfterMs: null, state: null }
+/** Null if the text is no `reply` frame, or says that the authority was not reached. */
+function replyIn(text: string): ControlReply | null {
+  const frame = parseFromAuthority(text)
+  if (!frame.ok || frame.value.t !== 'reply') return null
+  if (frame.value.ok) return { ok: true, state: frame.value.state }
+  const { code, why, retryAfterMs, state } = frame.value
+  return code === 'UNREACHABLE'
+    ? null
+    : { ok: false, code: isErrorCode(code) ? code : 'INTERNAL', why, retryAfterMs, state }
 }

@@ -146,11 +146,6 @@ export class Membership {
     return this.#notices.all()
   }
 
-  /** ID8: whether this node of the cluster is revoked, and so refused what comes before a grant: pre-votes, a relayed claim, the sync set. */
-  isRevoked(node: NodeId): boolean {
-    return this.#revoked.has(node)
-  }
-
   /** ID8: why this node itself is revoked, or null. Its cluster closes its links before the notice can arrive over them, but says why. */
   revocation(): string | null {
     const certificate = peekCertificate(this.#certificate)

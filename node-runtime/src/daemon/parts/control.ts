@@ -1,5 +1,6 @@
 /** The arbiter of this cluster and the session with the control plane, and what this node reports to it. */
 
+import { relaysReshapes } from '@baton/shared/core/election/reporting'
 import type { NodeInput } from '@baton/shared/core/node/io'
 import { shownBy } from '@baton/shared/core/node/log/recorded-reshape'
 import { reportEveryMs } from '@baton/shared/core/node/results/reporting'
@@ -11,6 +12,7 @@ import { controlLink } from '../../adapters/control-link.ts'
 import type { ArbiterNode } from '../arbiter/arbiter-node.ts'
 import { type ArbiterNodeParts, openArbiterNode } from '../arbiter/open-arbiter-node.ts'
 import { AuthorityBridge } from '../authority/authority-bridge.ts'
+import { Carrier } from '../authority/carrier.ts'
 import { ClaimRelay } from '../authority/claim-relay.ts'
 import { type FindingsReporter, findingsReporter } from '../authority/findings-reporter.ts'
 import { masterPoll } from '../authority/master-poll.ts'
@@ -18,6 +20,7 @@ import { type ResultReporter, resultReporter } from '../authority/result-reporte
 import { sessionIdentity } from '../authority/session-identity.ts'
 import { ClockWatch } from '../host/clock-watch.ts'
 import type { Membership } from '../membership/membership.ts'
+import type { PeerInboxPorts } from '../peers/peer-inbox.ts'
 import type { PeerWire } from '../peers/peer-wire.ts'
 import type { TwinWatch } from '../twins/twin-watch.ts'
 import type { Base } from './base.ts'
@@ -25,7 +28,7 @@ import type { Base } from './base.ts'
 export interface ControlPart {
   readonly control: ControlLink
   readonly bridge: AuthorityBridge
-  readonly relay: ClaimRelay
+  readonly onRelay: PeerInboxPorts['onRelay']
   /** MJ1; null: the authority keeps the registry. */
   readonly arbiterNode: ArbiterNode | null
   readonly clocks: ClockWatch
@@ -53,12 +56,21 @@ export function controlPart(base: Base, needs: ControlNeeds): ControlPart {
   const { membership, twins, state, enqueue, send, linked, refused, engineReport, fail } = needs
   const { privateKey } = identity.keys
   const clocks = new ClockWatch(clock)
+  const { cluster } = config
   const relay = new ClaimRelay({
+    trust: notices.trust,
+    cluster,
     certificate: () => membership.certificate,
-    peers: () => linked().filter((peer) => peer.cluster === config.cluster),
+    linked,
     send,
-    isRevoked: (other) => membership.isRevoked(other),
-    bring: (claim, certificate) => control.relay(claim, certificate),
+  })
+  const carrier = new Carrier({
+    cluster,
+    now: clock.now,
+    linked,
+    send,
+    isRevoked: (certificate) => notices.revocations.of(certificate) !== null,
+    carry: (...request) => control.carry(...request),
   })
   const arbiterNode = openArbiterNode({
     config,
@@ -82,7 +94,8 @@ export function controlPart(base: Base, needs: ControlNeeds): ControlPart {
     credentials,
     enqueue,
     shown: () => shownBy(state()),
-    relay: (claim) => relay.ask(claim),
+    relay: (kind, statement) => relay.ask(kind, statement),
+    relaysReshapes: () => relaysReshapes(state().election, clock.now()),
     log,
     notices: () => membership.notices(),
     onNotices: (taken) => membership.takeNotices(taken, null),
@@ -106,7 +119,10 @@ export function controlPart(base: Base, needs: ControlNeeds): ControlPart {
   return {
     control,
     bridge,
-    relay,
+    onRelay(from, message) {
+      const handled = message.t === 'relayClaim' ? carrier.onRequest(from, message) : relay.onReply(from, message)
+      handled.catch((error: unknown) => refused(from, 'INTERNAL', String(error)))
+    },
     arbiterNode,
     clocks,
     results,

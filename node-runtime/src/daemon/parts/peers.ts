@@ -4,7 +4,6 @@ import type { ErrorCode } from '@baton/shared/errors'
 import type { NodeId } from '@baton/shared/ids'
 import { peerLinks, type TlsLinks } from '../../adapters/peer-links.ts'
 import type { ArbiterNode } from '../arbiter/arbiter-node.ts'
-import type { ClaimRelay } from '../authority/claim-relay.ts'
 import { linkHandler } from '../link-handler.ts'
 import type { Membership } from '../membership/membership.ts'
 import { Greetings } from '../peers/greetings.ts'
@@ -30,18 +29,17 @@ export interface PeerPart {
   stop(why?: ErrorCode): Promise<void>
 }
 
-export interface PeerNeeds extends Pick<PeerInboxPorts, 'state' | 'enqueue' | 'onState' | 'onEngineKey'> {
+export interface PeerNeeds extends Pick<PeerInboxPorts, 'state' | 'enqueue' | 'onState' | 'onEngineKey' | 'onRelay'> {
   readonly take: NonNullable<PeerInboxPorts['take']>
   readonly membership: Membership
   readonly twins: Pick<TwinWatch, 'peers' | 'ofLinks'>
   readonly transactions: Pick<TransactionPart, 'mempool' | 'filler' | 'gossip' | 'submissions' | 'verifier'>
-  readonly relay: Pick<ClaimRelay, 'onPeer'>
   readonly arbiterNode: ArbiterNode | null
 }
 
 export function peerPart(base: Base, needs: PeerNeeds): PeerPart {
   const { config, clock, notices, identity, credentials, metrics, refusals, origin } = base
-  const { membership, twins, relay, arbiterNode, state, enqueue, take, onState, onEngineKey } = needs
+  const { membership, twins, onRelay, arbiterNode, state, enqueue, take, onState, onEngineKey } = needs
   const { mempool, filler, gossip, submissions, verifier } = needs.transactions
   const journal = config.voteJournal ? new VoteJournal(config.dataFolder) : null
   const greetings = new Greetings({ genesis: origin.genesis, refusals })
@@ -72,7 +70,7 @@ export function peerPart(base: Base, needs: PeerNeeds): PeerPart {
     credentials,
     genesis: notices.trust,
     onTransactions: (_, transactions) => void submissions.receive(transactions),
-    onRelay: (from, message) => relay.onPeer(from, message),
+    onRelay,
     onSubmit: (from, message) => submissions.onPeer(from, message),
     onHello: (from, message) => greetings.onHello(from, message),
     onRoster: (from, message) => membership.onRoster(from, message),

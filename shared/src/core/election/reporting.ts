@@ -25,6 +25,14 @@ export function isStalled(state: ElectionState, now: Instant): boolean {
   return now - latest(state.authority.answeredAt, state.awakeSince) >= limitMs
 }
 
+/**
+ * RG12: whether this master's reshapes may go through other nodes. Not before a standby that reaches the arbiter has had the time to take
+ * over (RG3): a master without a session is the worse one, because it adds no standby.
+ */
+export function relaysReshapes({ log, config }: ElectionState, now: Instant): boolean {
+  return log.cannotHoldSince !== null && now - log.cannotHoldSince >= 2 * config.masterTtlMs
+}
+
 /** Time since the master was last heard; null if it never was, or once its host has refused a reconnect. */
 export function heardMasterMs(state: ElectionState, now: Instant): number | null {
   const at = heardAsMasterAt(state)

@@ -5,7 +5,7 @@ import { CONTROL_PROTOCOL } from '@baton/shared/protocol/control'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { systemClock } from '../../../../node-runtime/src/adapters/clock.ts'
 import { controlLink } from '../../../../node-runtime/src/adapters/control-link.ts'
-import { C1, C1A, NETWORK, NODE, OPAQUE_JWS } from '../../../support/samples/fixed-network.ts'
+import { C1, C1A, C2, NETWORK, NODE, OPAQUE_JWS } from '../../../support/samples/fixed-network.ts'
 import { untilTrue } from '../until-true.ts'
 import { STATE, startAuthority, type TestAuthority } from './authority-server.ts'
 
@@ -289,6 +289,23 @@ describe('without a session, over HTTP,', () => {
     expect(await link.request({ t: 'confirm', token: TOKEN })).toMatchObject({ code: 'UNREACHABLE' })
   })
 
+  test('[RG12] a statement of another cluster goes to that cluster’s authority, only during a session', async () => {
+    const { authority, link } = await withoutSession()
+    const body = { statement: CLAIM, certificate: OPAQUE_JWS, nonce: 7 }
+    expect(await link.carry(C2, 'claim', body)).toMatchObject({ code: 'UNREACHABLE' })
+    authority.refuseUpgrade = null
+    await untilTrue('up', () => link.connected)
+    authority.onPost = (response) => void response.destroy()
+    expect(await link.carry(C2, 'claim', body)).toMatchObject({ code: 'UNREACHABLE' })
+    // That failure does not make the link pause.
+    authority.onPost = (response) => void response.end(JSON.stringify({ ok: true, state: STATE, signed: OPAQUE_JWS }))
+    expect(await link.carry(C1, 'reshape', body)).toEqual({ ok: true, state: STATE, signed: OPAQUE_JWS })
+    expect(authority.posts).toEqual([
+      { path: '/v1/networks/receivables/clusters/c2/claims', body },
+      { path: '/v1/networks/receivables/clusters/c1/reshapes', body },
+    ])
+  })
+
   test('a refusal is returned with its code and state; an invalid answer is UNREACHABLE', async () => {
     const clock = { at: 0, now: () => clock.at as Instant, wallNow: () => clock.at as UnixMs }
     const { authority, link } = await withoutSession(clock)
@@ -326,7 +343,9 @@ describe('without a session, over HTTP,', () => {
     authority.onPost = (response) => void response.destroy()
     for (let count = 0; count < 5; count += 1) {
       expect(await link.request({ t: 'claim', claim: CLAIM })).toMatchObject({ code: 'UNREACHABLE' })
-      expect(await link.relay(CLAIM, OPAQUE_JWS)).toMatchObject({ code: 'UNREACHABLE' })
+      expect(await link.carry(C1, 'claim', { statement: CLAIM, certificate: OPAQUE_JWS })).toMatchObject({
+        code: 'UNREACHABLE',
+      })
     }
     expect(authority.posts).toHaveLength(1)
     authority.refuseUpgrade = null

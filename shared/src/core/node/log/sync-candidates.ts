@@ -17,8 +17,8 @@ export function offerCandidates(step: CurrentStep): void {
 
 /**
  * The nodes that the registry lists, that are linked, not revoked (ID8), and call themselves electable. One that has just left the sync set
- * waits (EL8). None while the arbiter is out of reach: if a node died after its addition was requested but before the answer, the cluster
- * would stall (RG4).
+ * waits (EL8). None without a session: if a node died after its addition was requested but before the answer, the cluster
+ * would stall (RG4). A master that stalls anyway asks through other nodes (RG12).
  *
  * Nodes at another site than the master's come first, so that the loss of one site never takes both. Of these, nodes at the home site come
  * first, because a master can only go home to its standby. Then the announced coming standby (EL7), priority and name decide.
@@ -26,7 +26,7 @@ export function offerCandidates(step: CurrentStep): void {
 function additionCandidates(state: NodeState, now: Instant): readonly NodeId[] {
   const { election } = state
   const view = election.view
-  if (view === null || !election.authority.linkUp) return []
+  if (view === null || !(election.authority.linkUp || stallsAlone(state))) return []
   const arbiterNodes = new Map(view.members.map((registered) => [registered.node, registered]))
   const home = homeSite(state.config.home ?? null, view.members)
   const coming = election.grant?.coming ?? null

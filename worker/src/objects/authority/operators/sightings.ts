@@ -3,7 +3,7 @@ import { logIsShort } from '@baton/shared/core/registry/eligibility/electable'
 import { masterLastHeard } from '@baton/shared/core/registry/eligibility/hearing'
 import type { RegistryEvent } from '@baton/shared/core/registry/messages'
 import { heardInSessionAt, silentAfterMs } from '@baton/shared/core/registry/operators/presence'
-import type { FoundedRegistry, RegistryState } from '@baton/shared/core/registry/types'
+import type { FoundedRegistry, Hearing, RegistryState } from '@baton/shared/core/registry/types'
 import type { Instant, NodeId } from '@baton/shared/ids'
 import { namesOf, type SeenNode } from '@baton/shared/insight/overview'
 import type { MeasuredEvent } from '@baton/shared/insight/switches'
@@ -45,8 +45,9 @@ export class Sightings {
     const session = hearing.sessions.get(node)
     const registered = registry.members.get(node)
     const itself = heardInSessionAt(hearing, node) ?? -Infinity
-    // A master that only its standby hears still votes.
-    const byOthers = (node === registry.master ? masterLastHeard(registry, hearing) : null) ?? -Infinity
+    // A master that only its standby hears still votes, and a standby that only its master hears can take over (RG12).
+    const byOthers =
+      (node === registry.master ? masterLastHeard : standbyLastHeard)(registry, hearing, node) ?? -Infinity
     const up = this.#clock.now() - Math.max(itself, byOthers) < silentAfterMs(registry)
     const { height = null, lag = null, engineProblem = null } = this.#heights.get(node) ?? {}
     const obstacles = namesOf({
@@ -79,6 +80,13 @@ export class Sightings {
     const died = session?.state === 'closed' && session.at - heard < policy.masterTtlMs / 2 ? session.at : heard
     return { ...event, outageMs: Math.max(1, Math.round(now - Math.max(heard, died))) }
   }
+}
+
+/** The master reports only when it last heard any of its standbys, but it removes a silent one (RG4). */
+function standbyLastHeard({ master, syncSet, policy }: FoundedRegistry, hearing: Hearing, node: NodeId): number | null {
+  const report = hearing.reports.get(master)
+  const ageMs = syncSet.includes(node) ? (report?.heardSyncSetMs ?? Infinity) : Infinity
+  return report !== undefined && ageMs < policy.suspectAfterMs ? report.at - ageMs : null
 }
 
 function epochOf({ registry }: RegistryState): number {
