@@ -4,6 +4,7 @@ import type { ClusterId, NodeId, SiteId, UnixMs } from '@baton/shared/ids'
 import { expect, test } from 'vitest'
 import { describeWorld, lost, unsettled } from '../../support/world/checks.ts'
 import type { WorldOptions } from '../../support/world/network.ts'
+import { operate, recovers } from '../../support/world/recovering.ts'
 import { clustersOf, epochOf, settledWorld, submitsUntilAcknowledged, syncSetOf } from '../../support/world/settled.ts'
 import type { World } from '../../support/world/world.ts'
 
@@ -254,3 +255,57 @@ test.each([
     becomesWhole(world)
   },
 )
+
+/** x was chosen, has decided blocks alone, and is lost. What `baton recovery continue` does follows for the given clusters. */
+function continuedAtY(clusters: readonly string[]): World {
+  const world = twoSites({ policy: { recoverAfterMs: 3_000 } })
+  split(world)
+  for (let block = 0; block < 8; block++) expect(writesWithin(world, 7_000)).toBe(true)
+  for (const node of at(world, 'x')) world.kill(node)
+  expect(writesWithin(world, 10_000)).toBe(false)
+  for (const cluster of clusters) {
+    const { node } = world.nodesOf(cluster).find(({ site }) => site === 'y')!
+    operate(world, cluster, { act: 'allow-data-loss', node })
+    recovers(world, node)
+    operate(world, cluster, { act: 'end-recovery' })
+  }
+  return world
+}
+
+function startX(world: World): void {
+  mend(world)
+  for (const node of at(world, 'x')) world.start(node)
+}
+
+test('[RC4] nothing is lost if the chosen side comes back before enough members have continued without it', () => {
+  const world = continuedAtY(['c1'])
+  expect(writesWithin(world, 3_000)).toBe(false)
+  startX(world)
+  becomesWhole(world)
+})
+
+test('[RC4, EL6] after the others have continued without it, the nodes of the chosen side disturb no master, and are not electable until they are rebuilt', () => {
+  const world = continuedAtY(['c1', 'c2', 'c3', 'c4'])
+  expect(writesWithin(world, 3_000), describeWorld(world)).toBe(true)
+  const electable = () => at(world, 'x').filter((node) => world.host(node).state.resync === null)
+  for (const _start of ['first', 'second']) {
+    startX(world)
+    world.run(5_000)
+    expect(electable(), describeWorld(world)).toEqual([])
+    expect(writesWithin(world, 1_000), describeWorld(world)).toBe(true)
+    for (const node of at(world, 'x')) world.kill(node)
+  }
+  startX(world)
+  // Also when the chain has passed their height.
+  for (let block = 0; block < 12; block++) expect(writesWithin(world, 2_000), describeWorld(world)).toBe(true)
+  expect([electable(), sitesOfMasters(world)]).toEqual([[], ['y', 'y', 'y', 'y']])
+  for (const node of at(world, 'x')) {
+    world.kill(node)
+    world.wipe(node)
+  }
+  startX(world)
+  expect(
+    world.run(70_000, () => unsettled(world).length === 0),
+    describeWorld(world),
+  ).toBe(true)
+})

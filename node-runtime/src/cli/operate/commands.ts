@@ -84,6 +84,13 @@ function addRecovery(program: Command): void {
     .argument('<cluster>')
     .option(...YES)
     .action(guarded(async (cluster, options) => (await import('./recovery.ts')).endRecovery(cluster, options)))
+  asOperation(recovery.command('continue'))
+    .description('vote again after the side that ran the chain alone is lost for good; its last blocks are given up')
+    .argument('<cluster>')
+    .option(...YES)
+    .action(
+      guarded(async (cluster, options) => (await import('./continue-without.ts')).continueWithout(cluster, options)),
+    )
 }
 
 function addRestore(program: Command): void {

@@ -24,6 +24,7 @@ import { runConsensus } from './heights/run-consensus.ts'
 import { brokenNode } from './invariants.ts'
 import type { NodeContext, NodeInput, PlainPeerMessage } from './io.ts'
 import { catchUpTimeout, receiveBlocks, serveBlocks, serveHeight } from './log/catch-up.ts'
+import { compareLastDecided } from './log/given-up-chain.ts'
 import { noteAnswer, tendSilent } from './log/keep-standby.ts'
 import { excuseRemoved, heardRegistry, learnSyncSet, sessionOpened, showSyncSet } from './log/passed-sync-set.ts'
 import { receiveTransfer } from './log/receive-log-transfer.ts'
@@ -194,6 +195,7 @@ function handle(step: CurrentStep, input: NodeInput): void {
 
 function start(step: CurrentStep, nonceSeed: string): void {
   step.state = { ...step.state, nonceSeed }
+  compareLastDecided(step)
   const { required, guard, election, config } = step.state
   const own = step.state.storedOwn
   // RG2: this node resumes as master only with a complete log and the required set of the highest token it knows.

@@ -11,6 +11,7 @@ import { type CurrentStep, later } from '../current-step.ts'
 import { NO_FACTS } from '../facts.ts'
 import { type KnownBody, tipHeight } from '../state.ts'
 import { newestAddition } from './additions.ts'
+import { compareDecided } from './given-up-chain.ts'
 import { keepSignature } from './signatures.ts'
 
 /** `from: 'own'`: this master has just written the entry, so its contents are already known and verified. */
@@ -47,6 +48,7 @@ export function interpret(step: CurrentStep, index: LogIndex, content: EntryCont
       const height = certificate.value.height
       if (height <= tip) {
         step.state = { ...step.state, executedAt: [...step.state.executedAt, { height, index }] }
+        compareDecided(step, certificate.value)
         return
       }
       const decided = new Map(step.state.decided).set(height, {

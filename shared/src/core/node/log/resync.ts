@@ -52,7 +52,7 @@ export function noteWholeLog(step: CurrentStep, held: LogIndex = step.state.guar
   const { current, resync, catchUp, decided } = step.state
   if ((current && resync === null) || !hasLogOfMaster(step.state, held)) return
   step.state = { ...step.state, current: true }
-  if (resync === null || catchUp !== null || decided.size > 0) return
+  if (resync === null || catchUp !== null || decided.size > 0 || step.state.differing !== null) return
   step.state = { ...step.state, resync: null }
   step.write.push({ kind: 'resync', needed: false, why: '' })
 }

@@ -1,0 +1,120 @@
+/** `baton recovery continue` (RG6, RC4): a cluster votes again without its lost master and standbys, although no other cluster can vouch for that. */
+import { BatonError } from '@baton/shared/errors'
+import type { NodeId } from '@baton/shared/ids'
+import { LIMITS } from '@baton/shared/limits'
+import type { RegistryView } from '@baton/shared/protocol/registry-view'
+import type { AuthorityClient, ToldStatus } from '../../client/authority-client.ts'
+import { print, printJson } from '../../program/command-io.ts'
+import { confirm } from '../confirm.ts'
+import { connected } from '../operator-connection.ts'
+import { founded } from './current-master.ts'
+import { type Operation, type OperationOptions, perform } from './perform.ts'
+
+/** A node that was heard within this time is not lost. */
+const LOST_AFTER_MS = 10_000
+/** The node claims only when it has heard no node of the sync set for `recoverAfter`. */
+const GRANT_WITHIN_MS = 120_000
+/** If the other clusters still decide blocks, the recovery ends by itself within this time, and without a risk. */
+const OWN_END_MS = 5_000
+const LOOK_MS = 200
+
+export async function continueWithout(cluster: string, given: OperationOptions): Promise<void> {
+  const options = { ...given, reason: given.reason ?? 'baton recovery continue' }
+  await connected(options, async ({ client }) => {
+    let next = await nextStep(client, cluster)
+    if (next.operation !== null && options.dryRun !== true) {
+      await client.operate(cluster, next.operation.name, {
+        ...next.operation.fields,
+        why: options.reason,
+        dryRun: true,
+      })
+      process.stderr.write(`${dangerFor(cluster)}
+`)
+      await confirm(cluster, options.yes)
+      // The lost nodes may have come back while the operator read that.
+      next = await nextStep(client, cluster)
+    }
+    const { state, operation, alive } = next
+    if (operation === null) {
+      return say(options, state.master, `${alive} still runs, so ${cluster} needs no recovery: nothing was done`)
+    }
+    if ((await perform(client, operation, options)) === null) return
+    const { master } = operation.name === 'end-recovery' ? state : await takeOver(client, state, options)
+    const needed = 'The chain continues as soon as more than two thirds of the clusters do'
+    say(options, master, `${cluster} votes again, with ${master} as master. ${needed}.`)
+  })
+}
+
+function dangerFor(cluster: string): string {
+  return [
+    `${cluster} will vote again without its lost nodes. If enough members do this, the chain continues from the last block that their remaining nodes`,
+    'have. Later blocks, which only the lost nodes have, are given up, although clients were told that they are decided.',
+    'If the lost nodes can be started again, do that instead: then nothing is lost.',
+  ].join(' ')
+}
+
+/** What the cluster needs now; no operation if it needs nothing. So the command can be repeated after it was interrupted. */
+async function nextStep(client: AuthorityClient, cluster: string) {
+  const state = await founded(client, cluster)
+  const [{ heard }, { masterHeardMs }] = await Promise.all([client.status(cluster), client.explain(cluster)])
+  // Another node may hear a master that does not reach the arbiter itself.
+  const isLed = masterHeardMs !== null && masterHeardMs < LOST_AFTER_MS
+  const alive = isLed ? state.master : state.syncSet.find((node) => isHeard(heard, node, LOST_AFTER_MS))
+  let operation: Operation | null = null
+  if (alive === undefined) operation = { name: 'allow-data-loss', cluster, fields: { node: heirIn(state, heard) } }
+  else if (state.recovering) operation = { name: 'end-recovery', cluster }
+  return { state, operation, alive }
+}
+
+/** Waits for the recovering grant, and ends the recovery unless it ends by itself. */
+async function takeOver(
+  client: AuthorityClient,
+  before: RegistryView,
+  options: OperationOptions,
+): Promise<RegistryView> {
+  const { cluster } = before
+  const granted = await lookUntil(client, cluster, GRANT_WITHIN_MS, ({ epoch }) => epoch > before.epoch)
+  if (granted === null) {
+    throw new BatonError('NOT_ELECTABLE', `no node of ${cluster} has taken over, but the permission stands`, {
+      remedy: `see what is missing with \`baton explain ${cluster}\`, then repeat the command`,
+    })
+  }
+  const ended = await lookUntil(client, cluster, OWN_END_MS, ({ recovering }) => !recovering)
+  if (ended === null) await perform(client, { name: 'end-recovery', cluster }, options)
+  return granted
+}
+
+function isHeard(heard: ToldStatus['heard'], node: NodeId, withinMs: number): boolean {
+  return heard.some((one) => one.node === node && one.reportAgeMs !== null && one.reportAgeMs < withinMs)
+}
+
+/** Any running node will do: the new master fetches the blocks that other nodes have. */
+function heirIn({ cluster, members, bars }: RegistryView, heard: ToldStatus['heard']): NodeId {
+  const able = members.filter(
+    ({ node, noFailover }) => !noFailover && !bars.includes(node) && isHeard(heard, node, LIMITS.standbySilentMs),
+  )
+  const [best] = able.sort((a, b) => b.priority - a.priority || (a.node < b.node ? -1 : 1))
+  if (best !== undefined) return best.node
+  throw new BatonError('NOT_ELECTABLE', `the arbiter hears no node of ${cluster} that may become master`, {
+    remedy: `start one, and see \`baton explain ${cluster}\``,
+  })
+}
+
+async function lookUntil(
+  client: AuthorityClient,
+  cluster: string,
+  withinMs: number,
+  holds: (state: RegistryView) => boolean,
+): Promise<RegistryView | null> {
+  for (const began = performance.now(); performance.now() - began < withinMs; ) {
+    const state = await founded(client, cluster)
+    if (holds(state)) return state
+    await new Promise((resolve) => setTimeout(resolve, LOOK_MS))
+  }
+  return null
+}
+
+function say({ json }: OperationOptions, master: NodeId, text: string): void {
+  if (json === true) printJson({ master, why: text })
+  else print(text)
+}

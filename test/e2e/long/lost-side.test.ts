@@ -1,0 +1,76 @@
+/** The masters run the chain alone, as the chosen side of a split does, and are then lost for good. */
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { generateKeyPair } from '../../../node-runtime/src/client/index.ts'
+import { baton } from '../../support/e2e/command.ts'
+import { E2eNetwork } from '../../support/e2e/network.ts'
+
+const CLUSTERS = ['c1', 'c2']
+const SLOWLY = { timeout: 60_000, interval: 500 }
+
+test('[RG6, RC4, CLI9] baton recovery continue lets the other side go on, and the lost nodes return only by a rebuild', async () => {
+  const network = await E2eNetwork.start({ clusters: [2, 2], preset: 'metro', policy: { recoverAfterMs: 5_000 } })
+  onTestFinished(() => network.stop())
+  const { owners, genesisFile } = network.files
+  const tokenOf = (cluster: string) => join(network.folder, `${cluster}.token`)
+  for (const { cluster, keyFile } of owners) {
+    const who = ['--cluster', cluster, '--role', 'owner', '--name', 'Ann', '--expires', '1h']
+    await baton(
+      'operator',
+      'create',
+      ...who,
+      '--owner-key',
+      keyFile,
+      '--genesis',
+      genesisFile,
+      '--out',
+      tokenOf(cluster),
+    )
+  }
+  const goOn = (cluster: string, ...options: string[]) =>
+    baton(
+      'recovery',
+      'continue',
+      cluster,
+      ...options,
+      '--authority-url',
+      network.authorityUrl,
+      '--token',
+      tokenOf(cluster),
+    )
+  const pair = await generateKeyPair()
+  const write = (nodes: string[], key: string) => network.client(nodes).execute(pair, { kind: 'put', key, value: 'v' })
+  const lost = await Promise.all(CLUSTERS.map(async (cluster) => (await network.master(cluster)).name))
+  const left = network.files.nodes.map(({ node }) => node as string).filter((node) => !lost.includes(node))
+
+  await write(lost, 'kept')
+  await network.agreed()
+  for (const node of left) await network.node(node).kill()
+  for (const key of ['given-up', 'given-up-too']) await write(lost, key)
+  expect(await goOn('c1', '--yes')).toMatchObject({ status: 0, output: expect.stringContaining('still runs') })
+  for (const node of lost) await network.node(node).kill()
+  for (const node of left) network.start(node)
+
+  await expect.poll(async () => (await goOn('c1', '--dry-run')).output, SLOWLY).toContain('dry run: data-loss-allowed')
+  expect(await goOn('c1')).toMatchObject({ status: 65, errors: expect.stringContaining('needs a confirmation') })
+  await expect.poll(async () => (await goOn('c2', '--dry-run')).output, SLOWLY).toContain('dry run')
+  for (const done of await Promise.all(CLUSTERS.map((cluster) => goOn(cluster, '--yes')))) {
+    expect(done).toMatchObject({ status: 0, output: expect.stringContaining('votes again') })
+  }
+  await write(left, 'after')
+  expect(await network.client(left).query('record/kept')).toMatchObject({ value: { value: 'v' } })
+  expect(await network.client(left).query('record/given-up')).toMatchObject({ value: null })
+
+  for (const node of lost) {
+    network.start(node)
+    const reasons = async () => (await network.client([node]).health()).reasons.map(({ code }) => code)
+    await expect.poll(reasons, SLOWLY).toContain('differs-from-network')
+    await write(left, `beside-${node}`)
+    await network.node(node).kill()
+    const { configFile } = network.files.nodes.find((files) => files.node === node)!
+    expect(await baton('rebuild', '--config', configFile, '--yes')).toMatchObject({ status: 0 })
+    network.start(node)
+  }
+  await network.whole()
+  await network.agreed()
+})
