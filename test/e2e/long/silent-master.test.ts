@@ -10,8 +10,10 @@ test('[API9, EL1] an ordinary node forwards a transaction to the new master befo
   const network = await E2eNetwork.start({ clusters: [3], preset: 'metro', policy })
   onTestFinished(() => network.stop())
   const master = await network.master('c1')
-  const { syncSet } = (await network.status(master.name))!
-  const ordinary = network.nodes.find(({ files }) => !syncSet.includes(files.node))!.files
+  const { site } = network.node(master.name).files
+  // A master takes the first node that follows, and then replaces it by one at another site.
+  const ordinary = network.files.nodes.find((node) => node.site === site && node.node !== master.name)!
+  await expect.poll(async () => (await network.status(master.name))?.syncSet).not.toContain(ordinary.node)
   const client = new BatonClient({ urls: [ordinary.apiAddress], attemptMs: 60_000 })
   onTestFinished(() => client.close())
   const { bytes } = await client.sign(await generateKeyPair(), { kind: 'put', key: 'k', value: 'v' })

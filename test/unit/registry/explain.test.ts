@@ -76,6 +76,16 @@ describe('the explanation', () => {
     expect(text).toMatch(/c1-b could not take over: the arbiter has not heard it for 1\d s/)
   })
 
+  test('[RG12] is unsure of a standby that only its master hears', () => {
+    const cluster = foundedCluster()
+    cluster.close(B)
+    cluster.report(A, { heardSyncSetMs: 10 })
+    const { couldFailOver, lines, text } = told(cluster)
+    expect(couldFailOver).toBe(false)
+    expect(lines[0]).toMatch(/^PERHAPS: .* c1-b would take over only if another node carries its claim/)
+    expect(text).toContain('c1-b could not take over by itself: it runs, but does not reach the arbiter')
+  })
+
   test('[RG6] says when a claim of a node outside the sync set would be granted', () => {
     const cluster = foundedCluster()
     cluster.reshape([A])

@@ -124,7 +124,8 @@ export function reasonsOf(ports: HealthPorts): readonly Reason[] {
       authorityRefuses === null
         ? 'the control plane is out of reach'
         : `the control plane refuses this node (${authorityRefuses})`
-    const waits = election.own === null ? 'without it no node can become master' : `${meanwhile} has to wait`
+    const unless = authorityRefuses === null ? ', unless a linked node reaches it' : ''
+    const waits = election.own === null ? 'without it no node can become master' : `${meanwhile} has to wait${unless}`
     const then = majority === null ? waits : 'the arbiter nodes of this cluster continue without it'
     say('authority-down', `${what}: ${then}`)
   }

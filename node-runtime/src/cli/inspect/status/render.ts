@@ -32,20 +32,23 @@ export function masterlessLines(nodes: readonly Surveyed[]): readonly string[] {
   const clusters = [...new Set(nodes.map(({ cluster }) => cluster))]
   const leads = ({ answer, linked }: Surveyed) => answer?.status.role === 'master' || (linked?.token ?? null) !== null
   const led = new Set(nodes.filter(leads).map(({ cluster }) => cluster))
+  const isCarried = nodes.some(({ answer }) => answer?.status.authority?.connected === true)
   return clusters
     .filter((cluster) => !led.has(cluster))
     .map((cluster) => {
       const answers = nodes.flatMap((one) => (one.cluster === cluster ? (one.answer ?? []) : []))
-      return `${cluster}  no master: this member does not vote. ${wayOut(cluster, answers)}`
+      return `${cluster}  no master: this member does not vote. ${wayOut(cluster, answers, isCarried)}`
     })
 }
 
-/** What gives a cluster its master back soonest. */
-function wayOut(cluster: string, answers: readonly Answer[]): string {
+/** What gives a cluster its master back soonest. @param isCarried some node reaches the control plane, and can carry claims there (RG12) */
+function wayOut(cluster: string, answers: readonly Answer[], isCarried: boolean): string {
   if (answers.some(({ health }) => problemsOf(health).some(({ code }) => code === 'paused'))) {
     return `Switches are paused: run baton resume ${cluster}, and a standby takes over`
   }
-  const cutOff = answers.find(({ status }) => status.arbiter?.inReach === false)
+  const cutOff = answers.find(
+    ({ status }) => status.arbiter?.inReach === false && !(isCarried && status.arbiter.kind === 'edge'),
+  )
   if (cutOff !== undefined) {
     const edge = cutOff.status.arbiter.kind === 'edge'
     const arbiter = edge ? 'the control plane is back' : 'it reaches a majority of the arbiter nodes'

@@ -9,7 +9,7 @@ import { heirOf } from '../grants/switchover.ts'
 import type { RegistryContext } from '../messages.ts'
 import { type Created, type FoundedRegistry, type Hearing, type RegistryState, tokenOf } from '../types.ts'
 import { lostLogLines, recoveringLines } from './explain-recovery.ts'
-import { heardInSessionAt, silentAfterMs } from './presence.ts'
+import { heardInSessionAt, silentAfterMs, standbyLastHeard } from './presence.ts'
 
 export interface CandidateView {
   readonly node: NodeId
@@ -31,6 +31,8 @@ export interface Explanation {
   readonly masterHeardMs: number | null
 }
 
+const ONLY_CARRIED = 'it runs, but does not reach the arbiter: check its network'
+
 export function explain({ registry, hearing }: RegistryState, context: RegistryContext): Explanation {
   if (registry.status !== 'founded') {
     const unknown =
@@ -49,7 +51,7 @@ export function explain({ registry, hearing }: RegistryState, context: RegistryC
     couldFailOver: to !== null,
     to,
     lines: [
-      ...verdict(registry, to, able?.node ?? null, blocked, masterHeardMs),
+      ...verdict(registry, to, candidates, blocked, masterHeardMs),
       ...lostLogLines(registry, hearing, context),
       ...restoreLines(registry),
       masterLine(registry, hearing, masterHeardMs),
@@ -109,10 +111,20 @@ function candidatesOf(
     if (refusal !== null) missing.push(refusal.why)
     if (logIsShort(hearing, node)) missing.push('its log is incomplete until it has re-synced')
     const absent = absenceOf(registry, hearing, node, now)
-    if (absent !== null) missing.push(`${absent}: start it or check its network`)
+    if (absent !== null) {
+      missing.push(
+        mayBeCarried(registry, hearing, node, now) ? ONLY_CARRIED : `${absent}: start it or check its network`,
+      )
+    }
     return { node, inSyncSet, missing }
   })
   return views.sort((a, b) => Number(b.inSyncSet) - Number(a.inSyncSet) || (a.node < b.node ? -1 : 1))
+}
+
+/** RG12: the standby runs, because its master hears it. Whether another node will carry its claim is not known here. */
+function mayBeCarried(registry: FoundedRegistry, hearing: Hearing, node: NodeId, now: Instant): boolean {
+  const at = standbyLastHeard(registry, hearing, node)
+  return at !== null && now - at < silentAfterMs(registry) && hearing.reports.has(node)
 }
 
 function absenceOf(registry: FoundedRegistry, hearing: Hearing, node: NodeId, now: Instant): string | null {
@@ -141,7 +153,7 @@ function blockers(registry: FoundedRegistry, hearing: Hearing, { now, wallClock 
 function verdict(
   { master, policy }: FoundedRegistry,
   to: NodeId | null,
-  able: NodeId | null,
+  candidates: readonly CandidateView[],
   blocked: readonly string[],
   heardMs: number | null,
 ): readonly string[] {
@@ -149,7 +161,14 @@ function verdict(
     const silent = span(policy.masterTtlMs)
     return [`Yes: if ${master} dies, ${to} takes over at once; if ${master} only stops responding, within ${silent}.`]
   }
-  const reasons = [...blocked, ...(able === null ? ['no standby is ready'] : [])]
+  const carried = candidates.find(isOnlyCarried)
+  if (carried !== undefined && blocked.length === 0) {
+    return [
+      `PERHAPS: if ${master} died now, ${carried.node} would take over only if another node carries its claim to the arbiter.`,
+    ]
+  }
+  const isAnyReady = candidates.some(({ missing }) => missing.length === 0)
+  const reasons = [...blocked, ...(isAnyReady ? [] : ['no standby is ready'])]
   if (heardMs !== null && heardMs > policy.masterTtlMs) {
     // It may still run and vote, cut off from the arbiter only.
     const now = 'Unless it still runs, the cluster does not vote.'
@@ -165,8 +184,14 @@ function masterLine(registry: FoundedRegistry, hearing: Hearing, heardMs: number
   return `${master} is master, epoch ${formatToken(tokenOf(registry))}, session ${session}, ${heard}; sync set ${syncSet.join(', ')}.`
 }
 
-function candidateLine({ node, missing }: CandidateView): string {
-  return missing.length === 0 ? `${node} could take over.` : `${node} could not take over: ${missing.join('; ')}.`
+function isOnlyCarried({ missing }: CandidateView): boolean {
+  return missing.length === 1 && missing[0] === ONLY_CARRIED
+}
+
+function candidateLine(candidate: CandidateView): string {
+  const { node, missing } = candidate
+  if (missing.length === 0) return `${node} could take over.`
+  return `${node} could not take over${isOnlyCarried(candidate) ? ' by itself' : ''}: ${missing.join('; ')}.`
 }
 
 /** Orders, bars, planned switchovers and other operations that still have an effect, and what ends each. */

@@ -9,6 +9,17 @@ export function heardInSessionAt({ sessions, reports }: Hearing, node: NodeId): 
   return session?.state === 'open' ? Math.max(session.at, reports.get(node)?.at ?? session.at) : null
 }
 
+/** The master reports only when it last heard any of its standbys, but it removes a silent one (RG4). */
+export function standbyLastHeard(
+  { master, syncSet, policy }: FoundedRegistry,
+  hearing: Hearing,
+  node: NodeId,
+): number | null {
+  const report = hearing.reports.get(master)
+  const ageMs = syncSet.includes(node) ? (report?.heardSyncSetMs ?? Infinity) : Infinity
+  return report !== undefined && ageMs < policy.suspectAfterMs ? report.at - ageMs : null
+}
+
 export function silentAfterMs({ policy }: FoundedRegistry): number {
   return Math.max(LIMITS.standbySilentMs, policy.masterTtlMs)
 }

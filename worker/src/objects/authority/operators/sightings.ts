@@ -2,8 +2,8 @@
 import { logIsShort } from '@baton/shared/core/registry/eligibility/electable'
 import { masterLastHeard } from '@baton/shared/core/registry/eligibility/hearing'
 import type { RegistryEvent } from '@baton/shared/core/registry/messages'
-import { heardInSessionAt, silentAfterMs } from '@baton/shared/core/registry/operators/presence'
-import type { FoundedRegistry, Hearing, RegistryState } from '@baton/shared/core/registry/types'
+import { heardInSessionAt, silentAfterMs, standbyLastHeard } from '@baton/shared/core/registry/operators/presence'
+import type { FoundedRegistry, RegistryState } from '@baton/shared/core/registry/types'
 import type { Instant, NodeId } from '@baton/shared/ids'
 import { namesOf, type SeenNode } from '@baton/shared/insight/overview'
 import type { MeasuredEvent } from '@baton/shared/insight/switches'
@@ -80,13 +80,6 @@ export class Sightings {
     const died = session?.state === 'closed' && session.at - heard < policy.masterTtlMs / 2 ? session.at : heard
     return { ...event, outageMs: Math.max(1, Math.round(now - Math.max(heard, died))) }
   }
-}
-
-/** The master reports only when it last heard any of its standbys, but it removes a silent one (RG4). */
-function standbyLastHeard({ master, syncSet, policy }: FoundedRegistry, hearing: Hearing, node: NodeId): number | null {
-  const report = hearing.reports.get(master)
-  const ageMs = syncSet.includes(node) ? (report?.heardSyncSetMs ?? Infinity) : Infinity
-  return report !== undefined && ageMs < policy.suspectAfterMs ? report.at - ageMs : null
 }
 
 function epochOf({ registry }: RegistryState): number {
