@@ -4,8 +4,8 @@ import { once } from 'node:events'
 import { join } from 'node:path'
 import { LIMITS } from '@baton/shared/limits'
 import { describe, expect, test } from 'vitest'
+import { untilTrue } from '../support/until-true.ts'
 import { certify, introduce, peerAt, peersOf, startNode } from '../unit/adapters/peer-links/mesh.ts'
-import { untilTrue } from '../unit/adapters/until-true.ts'
 
 const text = (value: string) => new TextEncoder().encode(value)
 const read = (frame: Uint8Array) => new TextDecoder().decode(frame)

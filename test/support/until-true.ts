@@ -1,12 +1,6 @@
-/** Waits until a condition is true. Throws after `boundMs`. */
-export async function untilTrue(
-  condition: () => boolean | Promise<boolean>,
-  boundMs: number,
-  everyMs = 20,
-): Promise<void> {
-  const start = performance.now()
-  while (!(await condition())) {
-    if (performance.now() - start > boundMs) throw new Error(`not true within ${boundMs} ms: ${condition}`)
-    await new Promise((resolve) => setTimeout(resolve, everyMs))
-  }
+import { waitFor } from '../../node-runtime/src/local-network/wait.ts'
+
+/** `waitFor` for what happens within one process: it looks often enough to see a state that lasts only some milliseconds. */
+export function untilTrue(what: string, condition: () => boolean, boundMs = 15_000): Promise<true> {
+  return waitFor(what, boundMs, condition, 2)
 }

@@ -9,12 +9,13 @@ export async function waitFor<Value>(
   what: string,
   boundMs: number,
   condition: () => Promise<Value | undefined | false> | Value | undefined | false,
+  everyMs = POLL_MS,
 ): Promise<Value> {
   const end = nowMs() + boundMs
   for (;;) {
     const value = await condition()
     if (value !== undefined && value !== false) return value
     if (nowMs() > end) throw new BatonError('INTERNAL', `timeout after ${boundMs / 1000} s while waiting for ${what}`)
-    await sleep(POLL_MS)
+    await sleep(everyMs)
   }
 }

@@ -9,11 +9,11 @@ import { promisify } from 'node:util'
 import { exportPrivateJwk } from '@baton/shared/crypto/keys'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { freePorts } from '../../../node-runtime/src/local-network/free-ports.ts'
+import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
 import { openSession } from '../../support/connections/authority-session.ts'
 import { baton } from '../../support/e2e/command.ts'
 import { expectConsole } from '../../support/e2e/served-console.ts'
 import { AUTHORITY, C1, GENESIS, NETWORK } from '../../support/samples/fixed-network.ts'
-import { untilTrue } from '../../support/until-true.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')
 const WRANGLER = join(ROOT, 'node_modules/wrangler/bin/wrangler.js')
@@ -53,7 +53,7 @@ test('[CP1] deployed for 64 members, it is found right by `control-plane check`,
   const port = await freePort()
   start([WRANGLER, 'dev', '--ip', '127.0.0.1', '--port', String(port)], controlPlane)
   const url = `http://127.0.0.1:${port}`
-  await untilTrue(() => answers(url), START_MS_MAX)
+  await waitFor('the control plane to answer', START_MS_MAX, () => answers(url))
   await expectConsole(url, 'control-plane')
 
   const right = await baton('control-plane', 'check', url, '--genesis', join(made, 'genesis.json'))
@@ -73,7 +73,7 @@ test('[CP3, CP4] a control plane of one’s own keeps its registries, ends a wor
   const options = ['--authority-key', join(own, 'authority.key.json'), '--listen', `127.0.0.1:${port}`]
   const up = async () => {
     const child = start([BATON, 'control-plane', 'run', own, ...options], folder)
-    await untilTrue(() => answers(url), START_MS_MAX)
+    await waitFor('the control plane to answer', START_MS_MAX, () => answers(url))
     return child
   }
   const epoch = async () => {

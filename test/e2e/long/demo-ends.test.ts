@@ -2,7 +2,7 @@ import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, rmSync } from 'node:fs'
 import { afterEach, expect, test } from 'vitest'
-import { untilTrue } from '../../support/until-true.ts'
+import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
 import { descendants, isAlive, printedUntil, startDemo } from '../demo-process.ts'
 
 const LEFT_MS_MAX = 5_000
@@ -31,14 +31,14 @@ test('after `kill -9` of the demo, no child process is left within five seconds,
   const running = await runningDemo()
   process.kill(children[3]!, 'SIGSTOP')
   running.kill('SIGKILL')
-  await untilTrue(() => !children.some(isAlive), LEFT_MS_MAX)
+  await waitFor('the children to end', LEFT_MS_MAX, () => !children.some(isAlive))
 })
 
 test('after Ctrl-C, neither a child process nor the data folder is left within five seconds', async () => {
   const running = await runningDemo()
   const ended = once(running, 'exit')
   running.kill('SIGINT')
-  await untilTrue(() => !children.some(isAlive), LEFT_MS_MAX)
+  await waitFor('the children to end', LEFT_MS_MAX, () => !children.some(isAlive))
   expect((await ended)[0]).toBe(130)
   expect(existsSync(folder)).toBe(false)
 })

@@ -5,7 +5,7 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
-import { untilTrue } from '../../support/until-true.ts'
+import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
 import { blocksOf } from '../../tidy/markdown.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')
@@ -48,7 +48,7 @@ async function follow(heading: string, nodes: number): Promise<void> {
     terminal += before.match(/^export .*$/gm)?.join('\n') ?? ''
     if (running === undefined) continue
     network = spawn('bash', ['-c', `exec ${running}`], { cwd: folder, env: environment, stdio: 'ignore' })
-    await untilTrue(() => standing() >= nodes, START_MS_MAX, 1_000)
+    await waitFor('the nodes to run', START_MS_MAX, () => standing() >= nodes, 1_000)
   }
 }
 

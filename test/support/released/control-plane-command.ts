@@ -1,9 +1,9 @@
 /** Runs `baton control-plane run` of this checkout. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
 import { ENTRY } from '../../../node-runtime/src/program/entry.ts'
 import { EXIT_WITH_PARENT } from '../../../node-runtime/src/program/exit-with-parent.ts'
-import { untilTrue } from '../until-true.ts'
 
 const START_MS_MAX = 90_000
 
@@ -15,10 +15,10 @@ export async function runControlPlaneCommand(url: string, ...options: string[]):
   const closed = once(child, 'close')
   let log = ''
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk: Buffer) => (log += chunk.toString()))
-  await untilTrue(() => {
+  await waitFor('the control plane to listen', START_MS_MAX, () => {
     if (child.exitCode !== null) throw new Error(`the control plane has ended:\n${log}`)
     return log.includes('"event":"listening"')
-  }, START_MS_MAX).catch((error: unknown) => {
+  }).catch((error: unknown) => {
     child.kill('SIGKILL')
     throw error
   })

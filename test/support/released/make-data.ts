@@ -16,9 +16,9 @@ import {
 } from '../../../node-runtime/src/client/index.ts'
 import { KeyFile } from '../../../node-runtime/src/engines/cometbft/key-file.ts'
 import { freePorts } from '../../../node-runtime/src/local-network/free-ports.ts'
+import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
 import { batonWithin } from '../e2e/command.ts'
 import { E2eNetwork } from '../e2e/network.ts'
-import { untilTrue } from '../until-true.ts'
 import { type Answers, askMasters, askRegistry, type Held } from './answers.ts'
 import { runControlPlaneCommand } from './control-plane-command.ts'
 import { packFolder } from './packed.ts'
@@ -175,7 +175,11 @@ async function useLedger(): Promise<Pick<Answers, 'queries' | 'searches'>> {
   for (const path of paths) queries[path] = (await client.query(path)).value
   const asked: Search[] = [{ key: 'line/' }, { sender: first.publicKey }, { account: second.publicKey }]
   for (const node of KEPT) {
-    await untilTrue(async () => (await network.client([node]).transactions(asked[0]!)).indexed >= height, WAIT_MS_MAX)
+    await waitFor(
+      'the index',
+      WAIT_MS_MAX,
+      async () => (await network.client([node]).transactions(asked[0]!)).indexed >= height,
+    )
   }
   const searches = asked.map(async (search) => {
     const { transactions } = await client.transactions(search)

@@ -7,7 +7,7 @@ import type { Log } from '@baton/shared/ports/log'
 import type { AlertMessage } from '@baton/shared/protocol/alert'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { AlertWebhook } from '../../../node-runtime/src/adapters/alert-webhook.ts'
-import { untilTrue } from './until-true.ts'
+import { untilTrue } from '../../support/until-true.ts'
 
 const SECRET = 'a secret of sixteen or more'
 

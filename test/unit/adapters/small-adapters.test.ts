@@ -8,7 +8,7 @@ import { stallDetector } from '../../../node-runtime/src/adapters/stall-detector
 import { namedTimers } from '../../../node-runtime/src/adapters/timers.ts'
 import { ed25519Verifier } from '../../../node-runtime/src/adapters/verifier/verifier.ts'
 import { NODE, OUTSIDER } from '../../support/samples/fixed-network.ts'
-import { untilTrue } from './until-true.ts'
+import { untilTrue } from '../../support/until-true.ts'
 
 const bytes = (text: string) => new TextEncoder().encode(text)
 

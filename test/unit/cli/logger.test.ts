@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import type { LogFields } from '@baton/shared/ports/log'
 import { expect, test } from 'vitest'
 import { createLogger } from '../../../node-runtime/src/cli/logger.ts'
+import { untilTrue } from '../../support/until-true.ts'
 import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
-import { untilTrue } from '../adapters/until-true.ts'
 
 const BASE = { node: 'c1-a', cluster: 'c1' }
 

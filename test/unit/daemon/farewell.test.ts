@@ -2,8 +2,8 @@ import type { NodeId } from '@baton/shared/ids'
 import { expect, test } from 'vitest'
 import { Greetings } from '../../../node-runtime/src/daemon/peers/greetings.ts'
 import { HASH_A } from '../../support/samples/fixed-network.ts'
+import { untilTrue } from '../../support/until-true.ts'
 import { introduce, startNode } from '../adapters/peer-links/mesh.ts'
-import { untilTrue } from '../adapters/until-true.ts'
 
 test('a node that ends by itself tells the others why, when it closes its links', async () => {
   const [a, b] = [await startNode('c1-a'), await startNode('c1-b')]

@@ -334,7 +334,8 @@ test('[API3] submit: every sender gets one answer, with a receipt or a code, unl
       const onSubmit: Handlers['onSubmit'] = (from, message) => submissions.onPeer(from, message)
       const frame = spoiltFrame({ t: 'submit', request: 6, transaction: samples[which]! }, way, changes)
       const message = await received(['submit'], { onSubmit }, C1B, frame)
-      if (message !== null) await untilTrue(() => sent.length > 0 || mempool.size > 0, BOUND_MS, 1)
+      if (message !== null)
+        await untilTrue('the message to be handled', () => sent.length > 0 || mempool.size > 0, BOUND_MS)
       const answers = [...sent]
       submissions.stop()
       const waits = [...mempool.transactions()].map((each) => each.id)
@@ -381,7 +382,7 @@ test('[API3, GU2] submitResult: only the master that was asked can answer a clie
       (done) => done.receipt,
       (error: unknown) => error,
     )
-    await untilTrue(() => sent.length > 0, BOUND_MS, 1)
+    await untilTrue('the message to be handled', () => sent.length > 0, BOUND_MS)
     const request = asked()
     const frame = spoiltFrame({ t: 'submitResult', request, outcome }, way, changes)
     const message = await received(['submitResult'], { onSubmit }, from, frame)

@@ -7,9 +7,9 @@ import { describe, expect, test } from 'vitest'
 import { TwinWatch } from '../../../node-runtime/src/daemon/twins/twin-watch.ts'
 import { outvoted, type Voter } from '../../../node-runtime/src/daemon/twins/votes.ts'
 import { C1 } from '../../support/samples/fixed-network.ts'
+import { untilTrue } from '../../support/until-true.ts'
 import { type Certified, certify, peersOf, startNode, type TestNode } from '../adapters/peer-links/mesh.ts'
 import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
-import { untilTrue } from '../adapters/until-true.ts'
 
 const SILENT = { warn() {}, error() {} } as unknown as Log
 

@@ -48,7 +48,7 @@ test('the load pauses when only the reserve is left, until the rate changes', as
   load.setPace({ perSecond: Number.POSITIVE_INFINITY, reserve: 1 })
   expect(load.held).toBe(false)
   const done = load.run()
-  await untilTrue(() => load.held, 15_000)
+  await untilTrue('the load to be held', () => load.held)
   expect(load.unsubmitted).toBe(1)
   load.setPace({ perSecond: Number.POSITIVE_INFINITY, reserve: 0 })
   await done

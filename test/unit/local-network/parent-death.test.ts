@@ -47,7 +47,7 @@ test('`kill -9` of the parent ends every watched process, also a frozen one', as
   const { parent, pids } = await parentOf(source, 2)
   expect(pids.map(alive)).toEqual([true, true])
   parent.kill('SIGKILL')
-  await untilTrue(() => !pids.some(alive), 5_000)
+  await untilTrue('the processes to end', () => !pids.some(alive), 5_000)
 })
 
 test('a process that is no longer watched is not killed, because its number may belong to another process by now', async () => {
@@ -59,7 +59,7 @@ test('a process that is no longer watched is not killed, because its number may 
     setInterval(() => {}, 1000)`
   const { parent, pids } = await parentOf(source, 2)
   parent.kill('SIGKILL')
-  await untilTrue(() => !alive(pids[0]!), 5_000)
+  await untilTrue('the processes to end', () => !alive(pids[0]!), 5_000)
   expect(alive(pids[1]!)).toBe(true)
 })
 

@@ -6,7 +6,7 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 import { systemClock } from '../../../../node-runtime/src/adapters/clock.ts'
 import { controlLink } from '../../../../node-runtime/src/adapters/control-link.ts'
 import { C1, C1A, C2, NETWORK, NODE, OPAQUE_JWS } from '../../../support/samples/fixed-network.ts'
-import { untilTrue } from '../until-true.ts'
+import { untilTrue } from '../../../support/until-true.ts'
 import { STATE, startAuthority, type TestAuthority } from './authority-server.ts'
 
 const TOKEN = { generation: 0, epoch: 3 } as Token

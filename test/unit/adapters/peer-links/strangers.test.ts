@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
 import { STRANGERS_MAX } from '../../../../node-runtime/src/adapters/peer-links/constants.ts'
-import { untilTrue } from '../until-true.ts'
+import { untilTrue } from '../../../support/until-true.ts'
 import { introduce, startNode, type TestNode } from './mesh.ts'
 
 /** A connection that sends nothing. */

@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { untilTrue } from '../until-true.ts'
+import { untilTrue } from '../../../support/until-true.ts'
 import { type Certified, certify, introduce, NOW, peersOf, startNode, type TestNode } from './mesh.ts'
 import type { TwinArguments } from './twin-process.ts'
 

@@ -73,7 +73,7 @@ function ask(node: NodeId): number {
 async function act(node: NodeId): Promise<boolean> {
   const request = ask(node)
   const answer = () => asked(arbiterNodes.of(node)).find((each) => each.request === request)
-  await untilTrue(() => answer() !== undefined, BOUND_MS, 1)
+  await untilTrue('the answer', () => answer() !== undefined, BOUND_MS)
   const { outcome } = answer()!
   expect(outcome.ok || isForeseen(outcome.code)).toBe(true)
   return outcome.ok
@@ -111,16 +111,20 @@ beforeAll(async () => {
   await arbiterNodes.known(({ version }) => version === newest())
   const claim = async (request: number) => {
     await arbiterNodes.of(C1B).bridge.claim(request, arbiterNodes.claimOf(C1B))
-    await untilTrue(() => arbiterNodes.replies(C1B).length === request, BOUND_MS)
+    await untilTrue('the reply', () => arbiterNodes.replies(C1B).length === request, BOUND_MS)
     return arbiterNodes.replies(C1B).at(-1)
   }
   arbiterNodes.report(101)
-  await untilTrue(() => said.get('heard')!.filter((text) => text.includes('"report":101')).length === 6, BOUND_MS)
+  await untilTrue(
+    'the report to be passed on',
+    () => said.get('heard')!.filter((text) => text.includes('"report":101')).length === 6,
+    BOUND_MS,
+  )
   expect(await claim(1)).toMatchObject({ outcome: { code: 'MASTER_ALIVE' } })
   arbiterNodes.end(C1A)
   expect(await claim(2)).toMatchObject({ outcome: { ok: true, state: { master: C1B, epoch: 2 } } })
   await reseat(C1A)
-  await untilTrue(() => isReseated(C1A), BOUND_MS)
+  await untilTrue('the new seat', () => isReseated(C1A), BOUND_MS)
   await arbiterNodes.known((view) => view.epoch === 2)
   arbiterNodes.stop()
 })
@@ -182,7 +186,7 @@ class Waiting {
     if (this.#kind === 'memory') await this.#loseDisk()
     else if (this.#kind === 'vote') await this.#claim()
     else this.#request = ask(C1A)
-    await untilTrue(() => this.kept.size === 2, BOUND_MS, 1)
+    await untilTrue('the kept messages', () => this.kept.size === 2, BOUND_MS)
   }
 
   #isOver(): boolean {
@@ -287,9 +291,13 @@ test.each(WITH_VALUE.flatMap((kind) => (Object.keys(FIELDS) as Field[]).map((fie
     if (kind === 'memory') {
       arbiterNodes.end(C1B)
       await reseat(C1B)
-      await untilTrue(() => arbiterNodes.of(C1B).bridge.why.endsWith('waits for c1-c'), BOUND_MS, 1)
+      await untilTrue(
+        'the reason for the wait',
+        () => arbiterNodes.of(C1B).bridge.why.endsWith('waits for c1-c'),
+        BOUND_MS,
+      )
     } else ask(kind === 'promise' ? C1A : C1C)
-    await untilTrue(() => kept.size > 0, BOUND_MS, 1)
+    await untilTrue('the kept messages', () => kept.size > 0, BOUND_MS)
     for (const [to, sound] of kept) {
       const text = JSON.stringify(newest(JSON.parse(sound) as ArbiterMessage))
       const room = Math.floor(LIMITS.registerCharacters - text.length - '"later":,'.length)

@@ -19,11 +19,10 @@ import {
   OUTSIDER,
   PAYLOADS,
 } from '../../../support/samples/fixed-network.ts'
-import { untilTrue as untilTrueWithin } from '../../../support/until-true.ts'
+import { untilTrue } from '../../../support/until-true.ts'
 import { asked, NAMES, RealArbiterNodes, TRUST, tokenOf } from './real-arbiter-nodes.ts'
 
 const BOUND_MS = 20_000
-const untilTrue = (condition: () => boolean) => untilTrueWithin(condition, BOUND_MS)
 
 let arbiterNodes: RealArbiterNodes
 afterEach(() => arbiterNodes.stop())
@@ -54,7 +53,7 @@ test('[MJ1, RG3] two of three nodes replace a dead master, and the claimant gets
   await founded()
   arbiterNodes.end(C1A)
   await arbiterNodes.of(C1B).bridge.claim(7, claimOf(C1B))
-  await untilTrue(() => replies(C1B).length > 0)
+  await untilTrue('the reply', () => replies(C1B).length > 0, BOUND_MS)
   expect(replies(C1B)).toMatchObject([{ request: 7, outcome: { ok: true, state: { master: C1B, epoch: 2 } } }])
   const { inputs } = arbiterNodes.of(C1B)
   const granted = inputs.findIndex((input) => input.kind === 'granted' && input.grants[0]?.mastership.epoch === 2)
@@ -73,7 +72,7 @@ test('[MJ1, EL6] a node that lost its seat gets it back from all others, and kno
     arbiterNodes.link(C1C, peer)
     arbiterNodes.link(peer, C1C)
   }
-  await untilTrue(() => arbiterNodes.of(C1C).events.some(({ kind }) => kind === 'reseated'))
+  await untilTrue('the new seat', () => arbiterNodes.of(C1C).events.some(({ kind }) => kind === 'reseated'), BOUND_MS)
   await known((view) => view.epoch === 1, [C1C])
   expect(arbiterNodes.of(C1C).bridge.up).toBe(true)
 })
@@ -84,7 +83,7 @@ test('[MJ1, RG8] nodes whose disks were all put back to before a failover recove
   await known((view) => view.epoch === 1)
   arbiterNodes.end(C1A)
   await arbiterNodes.of(C1B).bridge.claim(7, claimOf(C1B))
-  await untilTrue(() => replies(C1B).length > 0)
+  await untilTrue('the reply', () => replies(C1B).length > 0, BOUND_MS)
   const shown = arbiterNodes
     .of(C1B)
     .inputs.filter((input) => input.kind === 'granted')
@@ -115,7 +114,7 @@ test('[MJ1] a vote with another signature, for another grant, or of another node
     return writeArbiterMessage({ ...read.value, signature })
   }
   await arbiterNodes.of(C1B).bridge.claim(8, claimOf(C1B))
-  await untilTrue(() => replies(C1B).length > 0)
+  await untilTrue('the reply', () => replies(C1B).length > 0, BOUND_MS)
   expect(replies(C1B)).toMatchObject([{ outcome: { ok: false, code: 'UNREACHABLE' } }])
   expect(arbiterNodes.view(C1B)!.epoch).toBe(1)
   const refused = arbiterNodes.of(C1B).refused.map(({ from, code }) => `${from} ${code}`)
@@ -194,10 +193,10 @@ test('[MJ1, RG9] an order submitted by the control plane is recorded once and an
   const ask = (request: number, change: object = {}) =>
     member.bridge.onAsk({ t: 'ask', request, ask: { kind: 'order', order: { ...order, ...change }, bars: true } })
   ask(1)
-  await untilTrue(() => asked(member).length === 1)
+  await untilTrue('the answers to the control plane', () => asked(member).length === 1, BOUND_MS)
   ask(2)
   ask(3, { id: 'o10', node: 'c1-x' as NodeId })
-  await untilTrue(() => asked(member).length === 3)
+  await untilTrue('the answers to the control plane', () => asked(member).length === 3, BOUND_MS)
   expect(asked(member)).toMatchObject([
     { request: 1, outcome: { ok: true } },
     { request: 2, outcome: { ok: true } },
@@ -213,7 +212,7 @@ test('[MJ1, ID7] the arbiter nodes decide an operator’s operation, and the con
   const pause = { act: 'pause', until: (Date.now() + 60_000) as never } as const
   const by = { authorization: await tokenOf('operator'), why: 'works on the power' }
   member.bridge.onAsk({ t: 'ask', request: 4, ask: { kind: 'operator', ...by, action: pause } })
-  await untilTrue(() => asked(member).length === 1)
+  await untilTrue('the answers to the control plane', () => asked(member).length === 1, BOUND_MS)
   expect(asked(member)).toMatchObject([
     { request: 4, outcome: { ok: true }, events: [{ event: 'paused', who: 'Ann at night' }] },
   ])
@@ -223,7 +222,7 @@ test('[MJ1, ID7] the arbiter nodes decide an operator’s operation, and the con
   expect(shown).toBeGreaterThan(-1)
   expect(shown).toBeLessThan(member.toEdge.findIndex(({ t }) => t === 'asked'))
   member.bridge.onAsk({ t: 'ask', request: 5, ask: { kind: 'operator', ...by, action: pause, against: 0 as Version } })
-  await untilTrue(() => asked(member).length === 2)
+  await untilTrue('the answers to the control plane', () => asked(member).length === 2, BOUND_MS)
   expect(asked(member)[1]).toMatchObject({ request: 5, outcome: { ok: false, code: 'STALE_VERSION' } })
 })
 
@@ -239,7 +238,7 @@ test('[MJ1, ID7] the control plane cannot act for an operator: without a valid t
   for (const [request, authorization] of tokens.entries()) {
     member.bridge.onAsk({ t: 'ask', request, ask: { kind: 'operator', authorization, why: 'quick', action: loss } })
   }
-  await untilTrue(() => asked(member).length === tokens.length)
+  await untilTrue('the answers to the control plane', () => asked(member).length === tokens.length, BOUND_MS)
   const codes = new Map(asked(member).map(({ request, outcome }) => [request, outcome.ok ? 'ok' : outcome.code]))
   expect(codes).toEqual(
     new Map([
@@ -293,14 +292,18 @@ test('[MJ1] a lost host returns with another key, and votes when all others know
     arbiterNodes.link(peer, C1C)
   }
   arbiterNodes.tell(C1A, NEW_KEY_OF_C)
-  await untilTrue(() => arbiterNodes.of(C1C).bridge.why.endsWith('it waits for c1-b'))
+  await untilTrue(
+    'the reason for the wait',
+    () => arbiterNodes.of(C1C).bridge.why.endsWith('it waits for c1-b'),
+    BOUND_MS,
+  )
   expect(arbiterNodes.of(C1C).bridge.up).toBe(false)
   arbiterNodes.tell(C1B, NEW_KEY_OF_C)
-  await untilTrue(() => arbiterNodes.of(C1C).bridge.up)
+  await untilTrue('a majority', () => arbiterNodes.of(C1C).bridge.up, BOUND_MS)
   await known((view) => view.members.some(({ certificate }) => certificate === arbiterNodes.of(C1C).certificateJws))
   arbiterNodes.end(C1A)
   await arbiterNodes.of(C1B).bridge.claim(9, claimOf(C1B))
-  await untilTrue(() => replies(C1B).length > 0)
+  await untilTrue('the reply', () => replies(C1B).length > 0, BOUND_MS)
   expect(replies(C1B)).toMatchObject([{ outcome: { ok: true, state: { master: C1B, epoch: 2 } } }])
   const { credential } = arbiterNodes.view(C1B)!
   const told = withArbiterKeys(TRUST, [NEW_KEY_OF_C])
@@ -315,7 +318,7 @@ test('[MJ1] an arbiter node whose key was replaced loses its vote as soon as tha
   arbiterNodes.end(C1A)
   expect(arbiterNodes.of(C1B).bridge.up).toBe(false)
   await arbiterNodes.of(C1B).bridge.claim(10, claimOf(C1B))
-  await untilTrue(() => replies(C1B).length > 0)
+  await untilTrue('the reply', () => replies(C1B).length > 0, BOUND_MS)
   expect(replies(C1B)).toMatchObject([{ outcome: { ok: false, code: 'UNREACHABLE' } }])
   // Its process keeps running, and reports the problem as soon as it learns of the change.
   expect(arbiterNodes.of(C1C).bridge.up).toBe(true)

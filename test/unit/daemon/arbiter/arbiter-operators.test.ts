@@ -3,6 +3,7 @@ import { LIMITS } from '@baton/shared/limits'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { RefusedRequest } from '../../../../node-runtime/src/api/answer.ts'
 import type { NodeService } from '../../../../node-runtime/src/api/node-service.ts'
+import { waitFor } from '../../../../node-runtime/src/local-network/wait.ts'
 import { C1C } from '../../../support/samples/arbiter-nodes.ts'
 import { C1, C1A, C1B, C2, NETWORK, OWNER_C2 } from '../../../support/samples/fixed-network.ts'
 import { untilTrue } from '../../../support/until-true.ts'
@@ -15,10 +16,10 @@ const PATH = `/v1/networks/${NETWORK}/clusters/${C1}`
 let arbiterNodes: RealArbiterNodes
 beforeAll(async () => {
   arbiterNodes = await RealArbiterNodes.start()
-  await untilTrue(() => {
+  await waitFor('all nodes in the registry', 20_000, () => {
     arbiterNodes.report(1)
     return NAMES.every((node) => arbiterNodes.view(node)?.members.length === NAMES.length)
-  }, 20_000)
+  })
 })
 afterAll(() => arbiterNodes.stop())
 
@@ -94,9 +95,9 @@ test('[MJ1, ID7, RG10] the arbiter nodes decide a pause, with its author and rea
     status: 200,
     answer: { ok: true, dryRun: false, state: { pause: by }, events: [{ who: 'Ann at night' }] },
   })
-  await untilTrue(() => arbiterNodes.view(C1C)?.pause?.by === 'Ann at night', 20_000)
+  await untilTrue('the pause', () => arbiterNodes.view(C1C)?.pause?.by === 'Ann at night', 20_000)
   expect(await ask(`${PATH}/acts/resume`, token, { why: 'done' })).toMatchObject({ status: 200 })
-  await untilTrue(() => NAMES.every((node) => arbiterNodes.view(node)?.pause === null), 20_000)
+  await untilTrue('the end of the pause', () => NAMES.every((node) => arbiterNodes.view(node)?.pause === null), 20_000)
 })
 
 test('[MJ1, API2] an operation is also accepted from a chunked body without a length', async () => {

@@ -79,7 +79,7 @@ async function answerTo(frame: Ask) {
   const member = arbiterNodes.of(C1B)
   const before = asked(member).length
   member.bridge.onAsk(frame)
-  await untilTrue(() => asked(member).length > before, BOUND_MS, 1)
+  await untilTrue('the answers to the control plane', () => asked(member).length > before, BOUND_MS)
   const [answer, ...more] = asked(member).slice(before)
   expect([answer?.request, more]).toEqual([frame.request, []])
   return answer!.outcome
@@ -153,7 +153,7 @@ test('[MJ1, RG6] what the directory reports about votes elsewhere is passed on u
     const { generation, epoch } = arbiterNodes.view(C1A)!
     // C1A sends a proposal to all nodes, and its master is confirmed by their answers.
     await arbiterNodes.of(C1A).bridge.confirm({ generation, epoch })
-    await untilTrue(() => silenceTold() !== undefined, BOUND_MS, 1)
+    await untilTrue('the silence to be told', () => silenceTold() !== undefined, BOUND_MS)
     expect(silenceTold()).toEqual({ ...silence, ageMs: expect.any(Number) })
   }
   await tell(sound)

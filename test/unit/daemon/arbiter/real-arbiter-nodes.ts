@@ -38,9 +38,9 @@ import { ArbiterNode } from '../../../../node-runtime/src/daemon/arbiter/arbiter
 import { EdgeMirror } from '../../../../node-runtime/src/daemon/arbiter/edge-mirror.ts'
 import { RegistryViews } from '../../../../node-runtime/src/daemon/authority/registry-views.ts'
 import { Credentials } from '../../../../node-runtime/src/daemon/verification/credentials.ts'
+import { waitFor } from '../../../../node-runtime/src/local-network/wait.ts'
 import { ARBITER_KEYS, C1C, trustWith } from '../../../support/samples/arbiter-nodes.ts'
 import { C1, C1A, C1B, LAN, NETWORK, OWNER_C1 } from '../../../support/samples/fixed-network.ts'
-import { untilTrue } from '../../../support/until-true.ts'
 
 export const NAMES = [C1A, C1B, C1C] as const
 export const TRUST = trustWith(NAMES)
@@ -96,13 +96,13 @@ export class RealArbiterNodes {
 
   /** Waits until all running nodes know a registry that fits. */
   async known(fits: (view: RegistryView) => boolean, names: readonly NodeId[] = NAMES): Promise<void> {
-    await untilTrue(() => {
+    await waitFor('a registry that fits', BOUND_MS, () => {
       const views = names.map((node) => this.view(node))
       if (views.every((view) => view !== null && fits(view))) return true
       // The arbiter acts only on what it hears, so reports must keep coming.
       this.report(100)
       return false
-    }, BOUND_MS)
+    })
   }
 
   /** The node's claim for the next epoch. */
