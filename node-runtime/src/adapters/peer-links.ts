@@ -172,6 +172,10 @@ class TlsPeerLinks implements TlsLinks {
     return this.#links.has(to)
   }
 
+  isHeard(node: NodeId): boolean {
+    return this.#links.get(node)?.isHeard() ?? false
+  }
+
   protocolOf(node: NodeId): number | null {
     return this.#links.get(node)?.peer.protocol ?? null
   }

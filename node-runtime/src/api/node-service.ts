@@ -172,7 +172,7 @@ export interface NodeStatus {
     readonly connected: number
     readonly configured: number
     readonly programs: Readonly<Record<string, number>>
-    /** The peers without a link. Missing in answers of older versions, like `roundTrips`. */
+    /** The peers without a link, or with one that has fallen silent. Missing in answers of older versions, like `roundTrips`. */
     readonly unreached?: readonly { readonly node: NodeId; readonly site: SiteId | null }[]
   }
   readonly roundTrips?: RoundTrips
@@ -195,7 +195,7 @@ export interface KnownNode {
   readonly node: NodeId
   /** `host:port`. */
   readonly apiAddress: string
-  /** Whether the answering node is linked with it now, or is this node itself. Missing in answers of older versions. */
+  /** Whether the answering node hears it on a link now, or is this node itself. Missing in answers of older versions. */
   readonly linked?: boolean
   /** The highest height that it is known to have; missing while unknown. */
   readonly height?: number

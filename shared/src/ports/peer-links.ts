@@ -111,6 +111,8 @@ export interface PeerLinks {
   /** The round trip of the open link, without the time in queues. Null without a link, and until its first pings are answered. */
   roundTripMs(to: NodeId): number | null
   isOpen(to: NodeId): boolean
+  /** False without a link, and while nothing has arrived between two pings: the link is then likely to close as `silent`. */
+  isHeard(node: NodeId): boolean
   /** The protocol version of the open link; null when there is none. */
   protocolOf(node: NodeId): number | null
   /** The nodes with an open link. */

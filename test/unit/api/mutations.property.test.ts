@@ -99,7 +99,7 @@ const ofMainThread = nodeService({
   } as never,
   store: host.store,
   commitExecuted: () => {},
-  links: { open: () => [] } as never,
+  links: { open: () => [], isHeard: () => false } as never,
   now: () => world.now,
   authorityConnected: () => true,
   arbiterNode: { up: true, operators },

@@ -1,4 +1,4 @@
-import type { Instant, UnixMs } from '@baton/shared/ids'
+import type { Instant, NodeId, UnixMs } from '@baton/shared/ids'
 import { expect, test } from 'vitest'
 import { isCutOff } from '../../../node-runtime/src/daemon/status/cut-off.ts'
 import { reasonsOf } from '../../../node-runtime/src/daemon/status/health.ts'
@@ -12,9 +12,10 @@ const LIMIT_MS = 500
 function saidBy(world: World, node: string) {
   const { state, clock } = world.host(node)
   const now = clock.now() as Instant
+  const links = { isHeard: (peer: NodeId) => state.links.has(peer) }
   const well = { authorityConnected: true, authorityRefuses: null, revoked: null, majority: null, ...NO_ALERTS }
-  const reasons = reasonsOf({ ...well, state, now, wallNow: 0 as UnixMs, patienceMs: LIMIT_MS })
-  return { cutOff: isCutOff(state, now), codes: reasons.map(({ code }) => code) }
+  const reasons = reasonsOf({ ...well, state, links, now, wallNow: 0 as UnixMs, patienceMs: LIMIT_MS })
+  return { cutOff: isCutOff(state, links, now), codes: reasons.map(({ code }) => code) }
 }
 
 const WELL = { cutOff: false, codes: [] }

@@ -9,6 +9,7 @@ const [host] = settledWorld().hosts.values()
 /** A node without any problem. */
 const WELL: HealthPorts = {
   state: host!.state,
+  links: { isHeard: () => true },
   now: host!.clock.now() as Instant,
   wallNow: 0 as UnixMs,
   patienceMs: 500,

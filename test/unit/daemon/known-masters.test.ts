@@ -1,5 +1,6 @@
 import type { NodeState } from '@baton/shared/core/node/state'
 import type { Mastership } from '@baton/shared/crypto/statement-types'
+import type { NodeId } from '@baton/shared/ids'
 import { expect, test } from 'vitest'
 import type { NodeConfig } from '../../../node-runtime/src/config/types.ts'
 import { knownMasters } from '../../../node-runtime/src/daemon/status/known-masters.ts'
@@ -32,7 +33,8 @@ test('[NW1, NW2] a node tells clients the masters that it knows, with proof, and
     heights: new Map([[C1B, 6]]),
   } as unknown as NodeState
   const shown = { generation: 0, recovering: false, credential }
-  expect(knownMasters(config, state, { apiAddresses: new Map(), ended: new Map() }, peers)).toEqual({
+  const links = { isHeard: (peer: NodeId) => state.links.has(peer) }
+  expect(knownMasters(config, state, links, { apiAddresses: new Map(), ended: new Map() }, peers)).toEqual({
     network: GENESIS.network,
     masters: [
       { cluster: C1, epoch: 3, node: C1B, apiAddress: 'b:1', ...shown },
@@ -52,7 +54,7 @@ test('[NW1, NW2] a node tells clients the masters that it knows, with proof, and
     [C1B, 'STORAGE_FULL' as const],
     [C2A, 'STORAGE_FULL' as const],
   ])
-  const greeted = knownMasters(config, state, { apiAddresses, ended }, peers)
+  const greeted = knownMasters(config, state, links, { apiAddresses, ended }, peers)
   expect(greeted.masters.map(({ apiAddress }) => apiAddress)).toEqual(['moved:2', 'c:1'])
   // A node that is linked again runs.
   expect(greeted.nodes.map(({ node, ended: code }) => [node, code])).toEqual([

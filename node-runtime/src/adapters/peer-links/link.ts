@@ -44,6 +44,8 @@ export class Link {
   readonly #handler: LinkHandler
   readonly #roundTrip = new RoundTrip()
   #isTiming = false
+  /** How many bytes had arrived when nothing had followed a ping. */
+  #quietAt: number | null = null
   /** Frames withheld until the other side has confirmed this link; null: nothing is withheld. */
   #withheld: Uint8Array[] | null = null
   #withheldBytes = 0
@@ -68,7 +70,11 @@ export class Link {
     webSocket.on('close', (code, said) => this.#end(code === CLOSE_ABNORMAL ? 'lost' : 'closed', said.toString()))
     // A killed process sends only a FIN. Without this, ws would first try to send its queue.
     socket.once('end', () => webSocket.terminate())
-    watchSilence(socket, { silentMs, ping: () => void this.#ping(), onSilent: () => this.#end('silent') })
+    const ping = (isQuiet: boolean) => {
+      if (isQuiet) this.#quietAt = socket.bytesRead
+      void this.#ping()
+    }
+    watchSilence(socket, { silentMs, ping, onSilent: () => this.#end('silent') })
   }
 
   /** Delivers frames from now on; until then the socket of an outbound link is paused. */
@@ -99,6 +105,10 @@ export class Link {
 
   roundTripMs(): number | null {
     return this.#roundTrip.ms
+  }
+
+  isHeard(): boolean {
+    return this.#quietAt !== this.#socket.bytesRead
   }
 
   /** ID9: whether the process at the other end answers within `boundMs`. */

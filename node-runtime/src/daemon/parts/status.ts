@@ -49,7 +49,7 @@ export function statusPart(base: Base, needs: StatusNeeds): StatusPart {
   const { timing } = config
   const needsControlPlane = config.genesis.clusters.some((one) => one.cluster === config.cluster && !one.arbiter)
   const distances = new DistanceWatch({ timing, links, control, needsControlPlane, now: clock.now })
-  const watched = { control, arbiterNode, membership, disk, clocks, distances }
+  const watched = { links, control, arbiterNode, membership, disk, clocks, distances }
   const { alerts, webhook } = nodeAlerts({ config, clock, state, ...watched, engine, chain, bridge, metrics, log })
   const service = nodeService({
     config,
@@ -63,7 +63,7 @@ export function statusPart(base: Base, needs: StatusNeeds): StatusPart {
     now: clock.now,
     authorityConnected: () => control.connected,
     arbiterNode,
-    metrics: () => renderMetrics(metrics, state(), { links, mempool, ...watched }),
+    metrics: () => renderMetrics(metrics, state(), { mempool, ...watched }),
     progress: () => chain.progress(),
     roundTrips: () => distances.roundTrips(),
     reasons: () => alerts.reasons(),

@@ -6,11 +6,14 @@ import { quorum } from '@baton/shared/core/ledger/types'
 import { isLeading, type NodeState } from '@baton/shared/core/node/state'
 import { patienceMs } from '@baton/shared/core/waits'
 import type { Instant } from '@baton/shared/ids'
+import type { PeerLinks } from '@baton/shared/ports/peer-links'
+
+export type HeardLinks = Pick<PeerLinks, 'isHeard'>
 
 /** API9: a transaction that this node takes now would wait, and not because the network is busy. */
-export function isCutOff(state: NodeState, now: Instant): boolean {
+export function isCutOff(state: NodeState, links: HeardLinks, now: Instant): boolean {
   const ofCluster = isLeading(state) ? isStalled(state.election, now) : isMasterUnheard(state, now)
-  return ofCluster || whyNoQuorum(state) !== null
+  return ofCluster || whyNoQuorum(state, links) !== null
 }
 
 /** For a node that is not master. A stalled master counts as unheard. */
@@ -18,12 +21,12 @@ export function isMasterUnheard({ election }: NodeState, now: Instant): boolean 
   return now - latest(heardAsMasterAt(election), election.awakeSince, election.ownSince) >= patienceMs(election.config)
 }
 
-/** Null if this node has links with the masters of enough clusters to decide a block. */
-export function whyNoQuorum(state: NodeState): string | null {
-  const { config, masterships, links } = state
+/** Null if this node hears the masters of enough clusters to decide a block. */
+export function whyNoQuorum(state: NodeState, links: HeardLinks): string | null {
+  const { config, masterships } = state
   const unreached = config.clusters.filter((cluster) => {
     const master = masterships.get(cluster)?.node
-    return master === config.election.node ? !isLeading(state) : master === undefined || !links.has(master)
+    return master === config.election.node ? !isLeading(state) : master === undefined || !links.isHeard(master)
   })
   const { length: all } = config.clusters
   if (all - unreached.length >= quorum(all)) return null

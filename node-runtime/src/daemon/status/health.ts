@@ -7,7 +7,7 @@ import type { ClusterId, Instant, NodeId, UnixMs } from '@baton/shared/ids'
 import type { PauseView, QuarantineView } from '@baton/shared/protocol/registry-view'
 import type { Health } from '../../api/node-service.ts'
 import { rulesAlert } from '../host/known-rules.ts'
-import { isMasterUnheard, whyNoQuorum } from './cut-off.ts'
+import { type HeardLinks, isMasterUnheard, whyNoQuorum } from './cut-off.ts'
 
 export interface Reason {
   readonly code: ReasonCode
@@ -69,6 +69,7 @@ export const INTENDED: ReadonlySet<ReasonCode> = new Set(['paused'])
 
 export interface HealthPorts {
   readonly state: NodeState
+  readonly links: HeardLinks
   readonly authorityConnected: boolean
   /** Why the control plane refuses this node; null when it does not, or does not answer. */
   readonly authorityRefuses: string | null
@@ -110,7 +111,7 @@ export function reasonsOf(ports: HealthPorts): readonly Reason[] {
   const { view } = election
   const self = config.election.node
   const say = (code: ReasonCode, why: string) => reasons.push({ code, why })
-  const noQuorum = whyNoQuorum(state)
+  const noQuorum = whyNoQuorum(state, ports.links)
   // A revoked node has no links, and sees no block.
   if (chainAlert !== null && ports.revoked === null) say('chain-stands', chainAlert)
   if (noQuorum !== null && ports.revoked === null) say('no-quorum', noQuorum)

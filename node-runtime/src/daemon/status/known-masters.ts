@@ -4,6 +4,7 @@ import type { ClusterId, Jws, NodeId } from '@baton/shared/ids'
 import type { KnownNode, MastersAnswer } from '../../api/node-service.ts'
 import type { NodeConfig } from '../../config/types.ts'
 import type { Greetings } from '../peers/greetings.ts'
+import type { HeardLinks } from './cut-off.ts'
 
 /**
  * @param said API addresses from the greetings of nodes, and the errors with which nodes have ended
@@ -13,6 +14,7 @@ import type { Greetings } from '../peers/greetings.ts'
 export function knownMasters(
   config: NodeConfig,
   state: NodeState,
+  links: HeardLinks,
   { apiAddresses, ended }: Pick<Greetings, 'apiAddresses' | 'ended'>,
   peers: ReadonlyMap<NodeId, { readonly cluster: ClusterId }>,
   notices: readonly Jws[] = [],
@@ -33,7 +35,7 @@ export function knownMasters(
     const apiAddress = addressOf(node)
     if (apiAddress === null) return []
     const height = node === config.node ? tipHeight(state) : state.heights.get(node)
-    const linked = node === config.node || state.links.has(node)
+    const linked = node === config.node || links.isHeard(node)
     const error = linked ? undefined : ended.get(node)
     const known = { ...(height === undefined ? {} : { height }), ...(error === undefined ? {} : { ended: error }) }
     return [{ cluster, node, apiAddress, linked, ...known }]

@@ -15,6 +15,7 @@ import type { Membership } from '../membership/membership.ts'
 import type { EnginePart } from '../parts/engine.ts'
 import { Alerts } from './alerts.ts'
 import type { ChainWatch } from './chain-watch.ts'
+import type { HeardLinks } from './cut-off.ts'
 import type { DistanceWatch } from './distance-watch.ts'
 import { type HealthPorts, reasonsOf } from './health.ts'
 
@@ -22,6 +23,7 @@ export interface NodeAlertsParts {
   readonly config: NodeConfig
   readonly clock: Clock
   readonly state: () => NodeState
+  readonly links: HeardLinks
   readonly control: Pick<ControlLink, 'connected'>
   readonly arbiterNode: HealthPorts['majority']
   readonly bridge: Pick<AuthorityBridge, 'refusal'>
@@ -46,6 +48,7 @@ export function nodeAlerts(parts: NodeAlertsParts): { readonly alerts: Alerts; r
     reasons: () =>
       reasonsOf({
         state: state(),
+        links: parts.links,
         authorityConnected: control.connected,
         authorityRefuses: bridge.refusal?.why ?? null,
         revoked: isLeading(state()) ? null : (membership.revocation() ?? revokedIn(bridge.refusal)),

@@ -70,7 +70,7 @@ function linkedNodes(ports: NodeServicePorts, state: NodeState): ReadonlyMap<Clu
       node,
       site: siteOf(ports, node),
       role: state.masterships.get(cluster)?.node === node ? 'master' : 'follower',
-      up: node === config.node || ports.links.isOpen(node),
+      up: node === config.node || ports.links.isHeard(node),
       apiAddress: ports.greetings.apiAddresses.get(node) ?? null,
       height: null,
       lag: null,

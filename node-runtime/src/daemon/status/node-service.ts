@@ -90,7 +90,7 @@ export function nodeService(ports: NodeServicePorts): NodeService {
     const heard = election.authority.answeredAt
     const { tip } = chain
     const linked = ports.links.open().map(({ node }) => node)
-    const unreached = [...ports.peers().keys()].filter((node) => !ports.links.isOpen(node))
+    const unreached = [...ports.peers().keys()].filter((node) => !ports.links.isHeard(node))
     const syncSet = guard.role.kind === 'leading' ? guard.role.required.syncSet : (election.view?.syncSet ?? [])
     return {
       network: config.genesis.network,
@@ -148,7 +148,8 @@ export function nodeService(ports: NodeServicePorts): NodeService {
   return {
     operators: ports.arbiterNode?.operators ?? null,
     master,
-    masters: () => knownMasters(config, state(), ports.greetings, ports.peers(), ports.notices.aboutKeys()),
+    masters: () =>
+      knownMasters(config, state(), ports.links, ports.greetings, ports.peers(), ports.notices.aboutKeys()),
     readableTip() {
       ports.commitExecuted()
       return tipHeight(state())
@@ -164,7 +165,7 @@ export function nodeService(ports: NodeServicePorts): NodeService {
     health: () => healthOf(ports.reasons()),
     isMaster: () => isLeading(state()),
     isStandby,
-    isCutOff: () => isCutOff(state(), ports.now()),
+    isCutOff: () => isCutOff(state(), ports.links, ports.now()),
     metrics: ports.metrics,
   }
 }

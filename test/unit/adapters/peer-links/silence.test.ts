@@ -89,3 +89,14 @@ test('[EL1] a late answer is not taken for the round trip, but a longer path is'
   }
   expect([after(900), after(31, 30), after(900), after(...Array(16).fill(80))]).toEqual([null, 30, 30, 80])
 })
+
+test('[EL1] a silent peer counts as unheard before its link is closed, and an idle one never does', async () => {
+  const { a, b, wire } = await linked({ silentMs: 2 * SILENT_MS }, { silentMs: NEVER_MS })
+  const seen = new Set<string>()
+  const look = setInterval(() => seen.add(`open ${a.links.isOpen(b.id)}, heard ${a.links.isHeard(b.id)}`), 10)
+  onTestFinished(() => clearInterval(look))
+  await sleep(1.5 * SILENT_MS)
+  expect([...seen]).toEqual(['open true, heard true'])
+  wire.cut('there', 'back')
+  await expect.poll(() => [...seen].slice(1)).toEqual(['open true, heard false', 'open false, heard false'])
+})

@@ -94,6 +94,7 @@ function alertsOf({ state }: Host, now: Instant): ReturnType<typeof reasonsOf> {
   const connected = { authorityConnected: true, authorityRefuses: null, revoked: null }
   return reasonsOf({
     state,
+    links: { isHeard: (peer) => state.links.has(peer) },
     majority: null,
     now,
     wallNow: 0 as UnixMs,

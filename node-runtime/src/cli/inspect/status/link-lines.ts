@@ -22,12 +22,12 @@ export function unreachedLines(nodes: readonly Surveyed[]): readonly string[] {
   return [...(lost.length === 0 ? [] : [ofLost]), ...[...groups].map(([line, names]) => `${names.join(', ')}  ${line}`)]
 }
 
-/** `site x (c1-n1, c2-n1), c3-n2`: a site is named if `some` has all its nodes. */
+/** `site x (c1-n1, c2-n1), c3-n2`: a site is named if `some` has all nodes that are or may be there. */
 function namesOf(some: readonly Surveyed[], all: readonly Surveyed[]): string {
   const names = (nodes: readonly Surveyed[]) => nodes.map(({ node }) => node).join(', ')
   return [...Map.groupBy(some, ({ site }) => site)]
     .map(([site, there]) => {
-      const isWhole = site !== null && all.every((one) => one.site !== site || there.includes(one))
+      const isWhole = site !== null && all.every((one) => some.includes(one) || (one.site ?? site) !== site)
       return isWhole ? `site ${site} (${names(there)})` : names(there)
     })
     .join(', ')

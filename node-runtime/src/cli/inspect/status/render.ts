@@ -27,17 +27,18 @@ export function networkTable(nodes: readonly Surveyed[], highest: number): strin
   return formatTable([HEADING.toSpliced(AFTER_HEIGHT, 0, 'LAG'), ...rows])
 }
 
-/** The clusters without a master, as far as the nodes that answer know. */
-export function masterlessLines(nodes: readonly Surveyed[]): readonly string[] {
+/** The clusters without a master, as far as the nodes that answer know. @param isSure false: a master may vote out of their reach */
+export function masterlessLines(nodes: readonly Surveyed[], isSure = true): readonly string[] {
   const clusters = [...new Set(nodes.map(({ cluster }) => cluster))]
   const leads = ({ answer, linked }: Surveyed) => answer?.status.role === 'master' || (linked?.token ?? null) !== null
   const led = new Set(nodes.filter(leads).map(({ cluster }) => cluster))
   const isCarried = nodes.some(({ answer }) => answer?.status.authority?.connected === true)
+  const what = isSure ? 'no master: this member does not vote' : 'no master in reach'
   return clusters
     .filter((cluster) => !led.has(cluster))
     .map((cluster) => {
       const answers = nodes.flatMap((one) => (one.cluster === cluster ? (one.answer ?? []) : []))
-      return `${cluster}  no master: this member does not vote. ${wayOut(cluster, answers, isCarried)}`
+      return `${cluster}  ${what}. ${wayOut(cluster, answers, isCarried)}`
     })
 }
 

@@ -93,7 +93,7 @@ export class Surveyor {
       await Promise.all(next.map(ask))
     }
     let said = told.flatMap(({ nodes }) => nodes)
-    // A host that has just been lost keeps its links for some seconds, which may have passed while it did not answer.
+    // The others need a moment to miss a host that has just been lost, which may have passed while it did not answer.
     if ([...linkedIn(said).keys()].some((key) => !answered.has(key))) {
       const again = told.map(async (one) => {
         const now = one.answer === null ? one : await askNode(one.url, shownTo(one.answer.status.cluster))

@@ -54,7 +54,7 @@ export async function viewNetwork(surveyor: Surveyor, start: Start, json: boolea
   const first = [chainLine(isKnown ? chain : null, Date.now()), ...(doubt === null ? [] : [doubt])]
   const problems = [
     ...unreachedLines(nodes),
-    ...(isHostAlone ? [] : masterlessLines(nodes)),
+    ...(isHostAlone ? [] : masterlessLines(nodes, isKnown && doubt === null)),
     ...problemLines(nodes, stands ? ['chain-stands', 'no-quorum'] : []),
   ]
   const parts = [first, [table], problems, roundTripLines(statuses)].filter((part) => part.length > 0)
