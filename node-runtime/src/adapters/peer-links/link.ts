@@ -43,9 +43,9 @@ export class Link {
   readonly #socket: TLSSocket
   readonly #handler: LinkHandler
   readonly #roundTrip = new RoundTrip()
-  #isTiming = false
   /** How many bytes had arrived when nothing had followed a ping. */
   #quietAt: number | null = null
+  #isTiming = false
   /** Frames withheld until the other side has confirmed this link; null: nothing is withheld. */
   #withheld: Uint8Array[] | null = null
   #withheldBytes = 0
