@@ -125,6 +125,13 @@ export const LIMITS = {
   peerFrameBytes: 8 * 1024 * 1024,
   /** Bytes queued for one peer. Above this the link is closed; the peer connects again and catches up. */
   peerQueueBytes: 64 * 1024 * 1024,
+  /** FL3: a step of consensus waits at most this long for a block that is on its way, and as much longer in each later round. */
+  delayedStepMs: 5_000 as Ms,
+  /** FL3: a peer is passed over when its answer with blocks or a page has been arriving for this long. */
+  fetchMs: 30_000 as Ms,
+  /** FL2: acts that a master names when it asks for the running height, and the decided blocks that it then gets unasked, in bytes. */
+  actsNamed: 512,
+  unaskedBlockBytes: 16 * 1024,
   /** One frame on the control link, in bytes. */
   controlFrameBytes: 256 * 1024,
   /** Body of an HTTP request to the control plane, in bytes. */
@@ -261,6 +268,8 @@ export const LIMITS = {
   appendEntries: 256,
   appendBytes: 2 * 1024 * 1024,
   blockRange: 64,
+  /** A message with blocks ends after the block that reaches this many bytes. */
+  blockRangeBytes: 256 * 1024,
   /** Epochs in the uncompacted part of a log, as a follower lists them when it attaches. */
   tailSpans: 1_024,
   /** Decided heights whose log entries are kept for slow followers (GU6). */

@@ -12,11 +12,12 @@ import type {
   PeerLinks,
   PeerLinksHandler,
 } from '@baton/shared/ports/peer-links'
+import type { Traffic } from '@baton/shared/protocol/flow'
 import { PEER_PROTOCOL } from '@baton/shared/protocol/peer'
 import type { ProtocolRange } from '@baton/shared/protocol/versions'
 import type { TlsIdentity } from '../identity/load-identity.ts'
 import type { Admission, Objection } from './peer-links/admission.ts'
-import { ANSWER_MS, HANDSHAKE_MS, PROBE_MS, SILENT_MS } from './peer-links/constants.ts'
+import { ANSWER_MS, HANDSHAKE_MS, PROBE_MS, PROGRESS_MS, SILENT_MS } from './peer-links/constants.ts'
 import { Dialer } from './peer-links/dialer.ts'
 import { type Inbound, inboundLinks, type Newcomer } from './peer-links/inbound.ts'
 import { twinQuestion } from './peer-links/instance.ts'
@@ -46,6 +47,8 @@ export interface PeerLinksOptions {
   readonly answerMs?: number
   /** EL1: a link on which nothing has arrived for this long is closed. Default 3 s. */
   readonly silentMs?: number
+  /** FL3: how often the progress of a slow frame is reported. Default 50 ms. */
+  readonly progressMs?: number
 }
 
 /** Links that can show a renewed certificate and distinguish the processes of a node. */
@@ -152,8 +155,8 @@ class TlsPeerLinks implements TlsLinks {
     return this.#inbound.port()
   }
 
-  send(to: NodeId, frame: Uint8Array): boolean {
-    return this.#links.get(to)?.send(frame) ?? false
+  send(to: NodeId, frame: Uint8Array, traffic: Traffic = { lane: 'urgent' }): boolean {
+    return this.#links.get(to)?.send(frame, traffic) ?? false
   }
 
   flush(): void {
@@ -162,6 +165,14 @@ class TlsPeerLinks implements TlsLinks {
 
   bufferedBytes(to: NodeId): number {
     return this.#links.get(to)?.bufferedBytes() ?? 0
+  }
+
+  hasRoom(to: NodeId): boolean {
+    return this.#links.get(to)?.hasRoom() ?? false
+  }
+
+  windowBytes(to: NodeId): number | null {
+    return this.#links.get(to)?.windowBytes() ?? null
   }
 
   roundTripMs(to: NodeId): number | null {
@@ -252,10 +263,12 @@ class TlsPeerLinks implements TlsLinks {
     this.#links.get(node)?.close('replaced')
     const handler: LinkHandler = {
       onMessage: (frame) => this.#options.handler.onMessage(node, frame),
+      onArriving: (lane) => this.#options.handler.onArriving?.(node, lane),
       onClose: (reason, said) => this.#closed(link, reason, said),
       onTwin: (place) => this.#options.handler.onTwin?.(node, place),
     }
-    const link = new Link(opened, handler, this.#options.silentMs ?? SILENT_MS)
+    const { silentMs = SILENT_MS, progressMs = PROGRESS_MS } = this.#options
+    const link = new Link(opened, handler, { silentMs, progressMs })
     this.#links.set(node, link)
     this.#options.handler.onOpen(opened.peer)
     link.begin()

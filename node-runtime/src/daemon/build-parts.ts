@@ -62,7 +62,7 @@ export async function buildParts(
     state,
     enqueue,
     send,
-    sendIfRoom: (to, message) => machine.outbox.sendIfRoom(to, message),
+    hasRoom: (to) => peers.links.hasRoom(to),
     whyStalled: () => status.chain.progress().stands?.why ?? null,
   })
   const { mempool, slices } = transactions
@@ -88,6 +88,7 @@ export async function buildParts(
     enqueue,
     take: (input) => machine.driver.take(input),
     onState: (from, message) => snapshots.onPeer(from, message),
+    pageArriving: (from) => snapshots.pageArriving(from),
     onEngineKey: (from, message) => engine?.onKey(from, message),
   })
   const machine: MachinePart = machinePart(base, {

@@ -38,7 +38,6 @@ export function coreConfig(config: NodeConfig): CoreNodeConfig {
       precommitDeltaMs: consensus.precommitStepMs,
     },
     heartbeatBlockMs: genesis.heartbeatBlockMs,
-    sites: new Map(),
     home: config.home,
     engine: config.engine !== null,
     signs: config.engine?.kind === 'cometbft',

@@ -24,6 +24,8 @@ export interface LinkHandlerPorts {
   readonly protocolOf: (node: NodeId) => number | null
   /** `said`: the reason that the node itself gave; empty if none. */
   readonly linkClosed: (node: NodeId, said: string) => void
+  /** FL3: a page of the state may be on its way from this node. */
+  readonly pageArriving: (node: NodeId) => void
   /** MJ1: null when the authority keeps the registry. */
   readonly arbiterNode: Pick<ArbiterNode, 'linkOpened' | 'linkClosed'> | null
   /** ID9. */
@@ -46,6 +48,7 @@ export function linkHandler(ports: LinkHandlerPorts): PeerLinksHandler {
         cluster,
         up: true,
         untold: protocol < ACTS_SINCE,
+        site: peer.certificate.site,
       })
       // Before the greeting, which may contain statements signed with keys that only these notices announce (ID1).
       membership.linkOpened(peer)
@@ -55,6 +58,10 @@ export function linkHandler(ports: LinkHandlerPorts): PeerLinksHandler {
     onMessage(node, frame) {
       metrics.add('baton_peer_received_bytes_total', frame.length)
       inbox.receive(node, frame, protocolOf(node) ?? PEER_PROTOCOL.min)
+    },
+    onArriving(peer, lane) {
+      enqueue({ kind: 'arriving', peer, lane })
+      if (lane === 'background') ports.pageArriving(peer)
     },
     onClose(node, reason, said = '') {
       metrics.add('baton_peer_links_closed_total', 1, { reason })

@@ -2,14 +2,13 @@
 import { proposalSignBytes, voteSignBytes } from '@baton/shared/codec/vote'
 import { NO_FACTS } from '@baton/shared/core/node/facts'
 import type { NodeSend, UnsignedAct, VerifiedGrant } from '@baton/shared/core/node/io'
+import { proposedBytes } from '@baton/shared/core/node/peers/traffic'
 import type { NodeState } from '@baton/shared/core/node/state'
 import type { Credential } from '@baton/shared/crypto/statement-types'
 import { signStatement } from '@baton/shared/crypto/statements'
-import type { NetworkId, NodeId, Token, UnixMs } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+import type { NetworkId, Token, UnixMs } from '@baton/shared/ids'
 import type { PeerLinks } from '@baton/shared/ports/peer-links'
 import type { Signer } from '@baton/shared/ports/signing'
-import type { PeerMessage } from '@baton/shared/protocol/peer'
 import type { Metrics } from '../adapters/metrics.ts'
 import type { Arbiter } from './authority/arbiter.ts'
 import type { ResultReporter } from './authority/result-reporter.ts'
@@ -53,12 +52,6 @@ export class Outbox {
 
   constructor(ports: OutboxPorts) {
     this.#ports = ports
-  }
-
-  /** For messages that peers can do without: a peer whose queue is long gets none, because votes and blocks would wait behind them. */
-  sendIfRoom(to: NodeId, message: PeerMessage): void {
-    const { links, wire } = this.#ports
-    if (links.bufferedBytes(to) < LIMITS.gossipBytes) wire.send(to, message)
   }
 
   perform(send: NodeSend, driver: Driver): void {
@@ -113,7 +106,10 @@ export class Outbox {
             kind: 'transactions',
             height,
             round,
-            transactions: mempool.next(height),
+            transactions: mempool.next(
+              height,
+              proposedBytes(state(), (node) => links.windowBytes(node)),
+            ),
             time: blockTime(),
           }),
         )

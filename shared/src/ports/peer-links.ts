@@ -1,9 +1,10 @@
 /**
  * Authenticated links between the nodes of a network (ID5). There is at most one per pair; the node with the lower id
- * dials. Frames arrive whole, in order, at most once. Frames still queued when a link closes are lost.
+ * dials. Frames arrive whole and at most once, and those of one lane in order (FL1). Frames still queued when a link closes are lost.
  */
 import type { NodeCertificate } from '../crypto/statement-types.ts'
 import type { ClusterId, NodeId } from '../ids.ts'
+import type { Lane, Traffic } from '../protocol/flow.ts'
 
 /** Where a node listens, and the cluster it must belong to. */
 export interface PeerAddress {
@@ -78,6 +79,8 @@ export interface PeerLinksHandler {
   onOpen(peer: LinkedPeer): void
   /** Called between `onOpen` and `onClose` of the same link. */
   onMessage(node: NodeId, frame: Uint8Array): void
+  /** FL3: a frame takes long to arrive, and has got further. */
+  onArriving?(node: NodeId, lane: Lane): void
   /** @param said what the peer gave as its reason when it closed the link; older programs, and those that died, say nothing */
   onClose(node: NodeId, reason: LinkCloseReason, said?: string): void
   /** ID9: a twin of this process has connected to that peer from `place`. The peer refuses the twin if this process answers in time. */
@@ -102,12 +105,17 @@ export interface PeerLinks {
    * Queues a frame, which the caller must not change afterwards. Returns false when there is no open link. A link with
    * more than `LIMITS.peerQueueBytes` queued is closed. Frames of one iteration of the event loop are sent together at its
    * end.
+   * @param traffic default: urgent. A link without flow control (`FLOW_SINCE`) treats every frame as urgent.
    */
-  send(to: NodeId, frame: Uint8Array): boolean
+  send(to: NodeId, frame: Uint8Array, traffic?: Traffic): boolean
   /** Sends at once what `send` has gathered in this iteration of the event loop. Call it before long synchronous work such as an fsync. */
   flush(): void
   /** Bytes queued that the operating system has not accepted yet. */
   bufferedBytes(to: NodeId): number
+  /** Whether the link is open, and no frames wait for it. */
+  hasRoom(to: NodeId): boolean
+  /** FL1: how many bytes the link may have on their way. Null without a link, or without flow control. */
+  windowBytes(to: NodeId): number | null
   /** The round trip of the open link, without the time in queues. Null without a link, and until its first pings are answered. */
   roundTripMs(to: NodeId): number | null
   isOpen(to: NodeId): boolean

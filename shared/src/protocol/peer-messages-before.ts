@@ -7,6 +7,14 @@ import type { PeerMessage } from './peer.ts'
 import type { PeerFormats } from './peer-messages-codec.ts'
 
 export const PEER_MESSAGES_BEFORE: { readonly [version: number]: FormatsBefore } = {
+  6: {
+    delayed: null,
+    wantHeight: {
+      number: 13,
+      write: (m) => [m.height, m.round],
+      read: (f) => ({ t: 'wantHeight', height: f.count(), round: f.count(), has: [], relay: true }),
+    },
+  },
   5: {
     showLog: null,
     logShown: null,

@@ -154,8 +154,14 @@ export const PEER_MESSAGES: PeerFormats = {
   },
   wantHeight: {
     number: 13,
-    write: (m) => [m.height, m.round],
-    read: (f) => ({ t: 'wantHeight', height: f.count(), round: f.count() }),
+    write: (m) => [m.height, m.round, m.has.map(hashToBytes), m.relay],
+    read: (f) => ({
+      t: 'wantHeight',
+      height: f.count(),
+      round: f.count(),
+      has: f.list(LIMITS.actsNamed, (item) => item.hash()),
+      relay: f.boolean(),
+    }),
   },
   getBlocks: {
     number: 14,
@@ -330,6 +336,7 @@ export const PEER_MESSAGES: PeerFormats = {
     write: (m) => [m.request, m.page],
     read: (f) => ({ t: 'statePage', request: f.count(), page: f.bytes(LIMITS.peerFrameBytes) }),
   },
+  delayed: { number: 40, write: (m) => [m.height], read: (f) => ({ t: 'delayed', height: f.count() }) },
   wantEngineKey: { number: 35, write: () => [], read: () => ({ t: 'wantEngineKey' }) },
   engineKey: {
     number: 36,

@@ -17,6 +17,8 @@ export const PEER_PROTOCOL = { min: 5, max: 7 } as const
 export const ACTS_SINCE = 6
 /** The first version with `wantState` (LE20). */
 export const STATE_SINCE = 6
+/** The first version with flow control (FL1). */
+export const FLOW_SINCE = 7
 /** The first version with `engineKey`. */
 export const ENGINE_KEY_SINCE = 6
 /** The first version in which `relayClaim` may come from another cluster or hold a reshape, and its answer may be signed (RG12). */
@@ -103,6 +105,15 @@ export interface WantHeight {
   readonly t: 'wantHeight'
   readonly height: number
   readonly round: number
+  /** FL2: the acts of this height that the sender has, each named by the hash of its signature. */
+  readonly has: readonly Hash[]
+  /** FL2: the receiver shall also send the proposals of other clusters. The sender asks one master for these at a time. */
+  readonly relay: boolean
+}
+/** FL3: the sender's next act at this height waits for a block that is still crossing a link. Repeated while the block moves. */
+export interface Delayed {
+  readonly t: 'delayed'
+  readonly height: number
 }
 
 /**
@@ -274,6 +285,7 @@ export type PeerMessage =
   | ProposalMessage
   | VoteMessage
   | WantHeight
+  | Delayed
   | EpochAck
   | WantBlock
   | LogTransfer

@@ -7,6 +7,7 @@ import { firstStartFaults } from './first-starts.ts'
 import { lateCopyFaults } from './late-copies.ts'
 import { linkFaults, silentLinkFaults } from './links.ts'
 import { lostDiskFaults } from './lost-disks.ts'
+import { narrowWireFaults } from './narrow-wires.ts'
 import { oldArbiterNodeFaults, oldDiskFaults, oldStandbyFaults } from './old-disks.ts'
 import { oldLogFaults } from './old-logs.ts'
 import { oldMasterFaults } from './old-masters.ts'
@@ -50,6 +51,7 @@ const LATER = {
   ...oldStandbyFaults,
   ...oldLogFaults,
   ...silentLinkFaults,
+  ...narrowWireFaults,
 }
 
 export type FaultKind = keyof typeof FIRST | keyof typeof LATER

@@ -10,6 +10,7 @@ import type { Breach } from '../../support/world/invariants/scene.ts'
 import { Random } from '../../support/world/random.ts'
 import { World } from '../../support/world/world.ts'
 import { FAULT_KINDS, type FaultKind } from '../faults/kinds.ts'
+import { WIDE_MBIT } from '../faults/narrow-wires.ts'
 import { forgetsByClaiming, forgetsByLeavingOut } from '../faults/old-disks.ts'
 import { Stage } from '../faults/stage.ts'
 import { Traitors } from '../faults/traitors.ts'
@@ -79,6 +80,7 @@ function runWorld(spec: RunSpec, { failsQuietly = false }: RunOptions): RunResul
     majorities: spec.majorities ?? 0,
     gatherMs: spec.gatherMs ?? 0,
     ...(spec.rules2From === undefined ? {} : { rules2From: spec.rules2From }),
+    ...(spec.faults.narrowBurst === undefined ? {} : { wire: { mbit: WIDE_MBIT, delayMs: 1 } }),
     signs: spec.signsEveryMs !== undefined,
     audit: spec.missedInARow === undefined ? {} : { missedInARow: spec.missedInARow },
   })

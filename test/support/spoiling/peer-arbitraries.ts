@@ -89,7 +89,14 @@ export const PEER_ARBITRARIES: { readonly [T in PeerMessage['t']]: Arbitrary<Of<
     body: bytes,
   }),
   vote: any<Of<'vote'>>({ t: fc.constant('vote'), vote }),
-  wantHeight: any<Of<'wantHeight'>>({ t: fc.constant('wantHeight'), height: count, round: count }),
+  wantHeight: any<Of<'wantHeight'>>({
+    t: fc.constant('wantHeight'),
+    height: count,
+    round: count,
+    has: list(hash),
+    relay: fc.boolean(),
+  }),
+  delayed: any<Of<'delayed'>>({ t: fc.constant('delayed'), height: count }),
   getBlocks: any<Of<'getBlocks'>>({ t: fc.constant('getBlocks'), request: count, from: count, to: count }),
   blocks: any<Of<'blocks'>>({
     t: fc.constant('blocks'),

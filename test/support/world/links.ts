@@ -2,13 +2,16 @@
  * Links between hosts: reliable and in order, as `ports/peer-links.ts` promises. A cut link closes at both ends at
  * once. A clogged link stays open, and its messages arrive when it flows again. Closing a link loses the messages in
  * transit, unless they are taken late (`cut`). If a node has two copies, each peer is linked with one of them. Cuts and clogs go by node name, so they
- * affect both copies.
+ * affect both copies. A link that crosses a `SiteWire` runs the real flow control, so its order holds within each lane.
  */
+import { trafficOf } from '@baton/shared/core/node/peers/traffic'
 import type { NodeId } from '@baton/shared/ids'
+import { Flow } from '@baton/shared/protocol/flow'
 import type { PeerMessage } from '@baton/shared/protocol/peer'
 import { decodePeer, encodePeer } from '@baton/shared/protocol/peer-codec'
 import type { Host } from './host.ts'
 import type { Schedule } from './schedule.ts'
+import type { SiteWire } from './site-wire.ts'
 
 interface Link {
   readonly ends: readonly [Host, Host]
@@ -19,6 +22,8 @@ interface Link {
   readonly arrival: [number, number]
   /** Messages that wait while a direction is clogged, by the end that sent them. */
   readonly waiting: readonly [(() => void)[], (() => void)[]]
+  /** The flow control of each end; empty if the link crosses no wire. */
+  readonly flows: Flow[]
 }
 
 /**
@@ -40,6 +45,7 @@ export interface Twins {
 
 export interface LinksPorts {
   readonly schedule: Schedule
+  readonly wire: SiteWire | null
   /** Every message goes through the real codec, so a message that cannot be encoded does not arrive. */
   readonly codec: boolean
   readonly latencyMs: () => number
@@ -102,7 +108,10 @@ export class Links {
     if (this.#reached(a, b) !== b || this.#reached(b, a) !== a) return
     const key = pair(a.place, b.place)
     if (this.#links.has(key)) return
-    this.#links.set(key, { ends: [a, b], open: true, arrival: [0, 0], waiting: [[], []] })
+    const link: Link = { ends: [a, b], open: true, arrival: [0, 0], waiting: [[], []], flows: [] }
+    const { wire } = this.#ports
+    if (wire !== null && a.site !== b.site) link.flows.push(this.#flowOf(link, 0, wire), this.#flowOf(link, 1, wire))
+    this.#links.set(key, link)
     this.#ports.opened(a, b)
     this.#ports.opened(b, a)
   }
@@ -165,14 +174,45 @@ export class Links {
   send(from: Host, to: NodeId, message: PeerMessage): void {
     const link = this.#linkOf(from, to)
     if (link === undefined) return
+    const flow = link.flows[link.ends.indexOf(from)]
+    if (flow !== undefined) {
+      flow.send(
+        encodePeer(message),
+        trafficOf(from.state.guard, to, message, (input) => from.feed(input)),
+      )
+      return
+    }
     const arrives = this.#carry(message)
     this.#say(link, from, (receiver) => this.#ports.arrived(receiver, from.node, arrives))
+  }
+
+  windowBytes(from: Host, to: NodeId): number | null {
+    const link = this.#linkOf(from, to)
+    return link?.flows[link.ends.indexOf(from)]?.windowBytes ?? null
   }
 
   /** Carries something that is not a peer message, under the same faults but without the codec. */
   carry(from: Host, to: NodeId, arrive: (receiver: Host) => void): void {
     const link = this.#linkOf(from, to)
     if (link !== undefined) this.#say(link, from, arrive)
+  }
+
+  #flowOf(link: Link, end: 0 | 1, wire: SiteWire): Flow {
+    const { schedule, arrived } = this.#ports
+    const [host, peer] = [link.ends[end], link.ends[1 - end]!]
+    const receive = (packet: Uint8Array) => {
+      if (!link.flows[1 - end]!.receive(packet)) throw new Error(`${host.node} has broken the flow control`)
+    }
+    return new Flow({
+      now: () => schedule.now,
+      progressMs: host.state.config.election.heartbeatMs,
+      write: (packet) => {
+        link.arrival[end] = Math.max(link.arrival[end], wire.cross(host, peer, packet.length, schedule.now))
+        this.#carryOver(link, host, () => receive(packet), false)
+      },
+      onFrame: (frame) => arrived(host, peer.node, decoded(frame)),
+      onArriving: (lane) => host.feed({ kind: 'arriving', peer: peer.node, lane }),
+    })
   }
 
   #say(link: Link, from: Host, arrive: (receiver: Host) => void): void {
@@ -220,11 +260,15 @@ export class Links {
   #carry(message: PeerMessage): PeerMessage {
     if (!this.#ports.codec) return message
     if (this.#carried?.message === message) return this.#carried.arrives
-    const decoded = decodePeer(encodePeer(message))
-    if (!decoded.ok) throw new Error(`${message.t}: ${decoded.why}`)
-    this.#carried = { message, arrives: decoded.message }
-    return decoded.message
+    this.#carried = { message, arrives: decoded(encodePeer(message)) }
+    return this.#carried.arrives
   }
+}
+
+function decoded(frame: Uint8Array): PeerMessage {
+  const read = decodePeer(frame)
+  if (!read.ok) throw new Error(read.why)
+  return read.message
 }
 
 export function pair(a: string, b: string): string {

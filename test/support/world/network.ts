@@ -14,6 +14,7 @@ import type { PeerMessage } from '@baton/shared/protocol/peer'
 import type { Slander } from './directory.ts'
 import type { Host } from './host.ts'
 import type { WorldObserver } from './observer.ts'
+import type { WireOptions } from './site-wire.ts'
 import { keyOf } from './statements.ts'
 
 export interface WorldOptions {
@@ -42,6 +43,8 @@ export interface WorldOptions {
   readonly gatherMs?: number
   /** The largest extra delay of a message. Most messages have a much shorter one. */
   readonly jitterMs?: number
+  /** Links between sites share this wire, and have flow control (FL1). Default: every message arrives at once. */
+  readonly wire?: WireOptions
   /** Messages on peer links go through the real codec. Default: true. */
   readonly codec?: boolean
   /** The clusters sign for foreign engines. */
@@ -124,7 +127,7 @@ export function originOf({ network, clusters, rules }: Genesis, application: App
   }
 }
 
-export function coreConfigOf(genesis: Genesis, host: Host, hosts: Iterable<Host>): CoreNodeConfig {
+export function coreConfigOf(genesis: Genesis, host: Host): CoreNodeConfig {
   const { policy } = genesis.clusters.find(({ cluster }) => cluster === host.cluster)!
   return {
     genesis,
@@ -149,6 +152,5 @@ export function coreConfigOf(genesis: Genesis, host: Host, hosts: Iterable<Host>
     },
     timeouts: LAN_TIMEOUTS,
     heartbeatBlockMs: genesis.heartbeatBlockMs,
-    sites: new Map([...hosts].map(({ node, site }) => [node, site])),
   }
 }

@@ -2,6 +2,7 @@
 
 import { NO_FACTS } from '@baton/shared/core/node/facts'
 import type { NodeSend } from '@baton/shared/core/node/io'
+import { proposedBytes } from '@baton/shared/core/node/peers/traffic'
 import type { SignRequest } from '@baton/shared/core/signer/sign-rules'
 import type { Claim } from '@baton/shared/crypto/statement-types'
 import type { NodeId } from '@baton/shared/ids'
@@ -137,11 +138,16 @@ export class Outbox {
   }
 
   #provideTransactions(host: Host, { height, round }: Extract<NodeSend, { kind: 'getTransactions' }>): void {
-    const { schedule, gatherMs } = this.#ports
+    const { schedule, gatherMs, links } = this.#ports
     const { life } = host
     const provide = () => {
-      const transactions = [...host.mempool.values()]
-      if (host.life === life) host.feed({ kind: 'transactions', height, round, transactions, time: host.clock.wall() })
+      if (host.life !== life) return
+      let room = proposedBytes(host.state, (node) => links.windowBytes(host, node))
+      const transactions = [...host.mempool.values()].filter(({ bytes }, at) => {
+        room -= bytes.length
+        return room >= 0 || at === 0
+      })
+      host.feed({ kind: 'transactions', height, round, transactions, time: host.clock.wall() })
     }
     const waits = round === 0 && gatherMs > 0 && host.mempool.size > 0
     if (!waits) provide()

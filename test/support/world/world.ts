@@ -27,6 +27,7 @@ import { Outbox } from './outbox.ts'
 import { Random } from './random.ts'
 import { Schedule } from './schedule.ts'
 import { Ed25519Signer, KeyedHashSigner, type Signer } from './signatures.ts'
+import { SiteWire } from './site-wire.ts'
 import { putTransaction } from './transactions.ts'
 import { TwinCopies } from './twins.ts'
 import { Watch } from './watch.ts'
@@ -42,6 +43,7 @@ export class World {
   readonly watch: Watch
   readonly directory: WorldDirectory
   readonly signer: Signer
+  readonly wire: SiteWire | null
   /** Nodes that have two copies. */
   readonly twins: TwinCopies
   /** Foreign engines beside the nodes. */
@@ -74,8 +76,10 @@ export class World {
     this.application = new RecordsAndTransfers(this.genesis)
     const schedule = this.#schedule
     const latencyMs = (base: number) => base + (options.jitterMs ?? 0) * network.next() ** 4
+    this.wire = options.wire === undefined ? null : new SiteWire(options.wire)
     this.#links = new Links({
       schedule,
+      wire: this.wire,
       codec: options.codec ?? true,
       latencyMs: () => latencyMs(0.3),
       draw: () => network.next(),
@@ -295,7 +299,7 @@ export class World {
   #start(host: Host): void {
     if (host.alive) return
     const open = (store: MemoryStore) => {
-      const node = openHost(this.genesis, this.application, host, store, this.hosts.values())
+      const node = openHost(this.genesis, this.application, host, store)
       return this.#signs ? { ...node, config: { ...node.config, signs: true } } : node
     }
     try {
@@ -449,7 +453,7 @@ export class World {
   }
 
   #opened(host: Host, peer: Host): void {
-    host.feed({ kind: 'link', peer: peer.node, cluster: peer.cluster, up: true })
+    host.feed({ kind: 'link', peer: peer.node, cluster: peer.cluster, up: true, site: peer.site })
     this.#majorities.link(host, peer, true)
     const credentials = knownCredentials(host.state.masterships)
     if (credentials.length > 0) this.#links.send(host, peer.node, { t: 'inform', credentials })

@@ -100,7 +100,7 @@ test('[NW1] messages behind a grant wait until the machine has it, so that the f
     credentials: new Credentials(GENESIS),
   } as Partial<PeerInboxPorts> as PeerInboxPorts)
   inbox.receive(C1A, encodePeer({ t: 'inform', credentials: [await credential()] }), PEER_PROTOCOL.max)
-  inbox.receive(C1A, encodePeer({ t: 'wantHeight', height: 1, round: 0 }), PEER_PROTOCOL.max)
+  inbox.receive(C1A, encodePeer({ t: 'wantHeight', height: 1, round: 0, has: [], relay: false }), PEER_PROTOCOL.max)
   await expect.poll(() => heard).toEqual(['granted'])
   stepped.resolve()
   await expect.poll(() => heard).toEqual(['granted', 'peer'])

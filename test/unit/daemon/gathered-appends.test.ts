@@ -24,6 +24,7 @@ function master(syncSet = [A, B]) {
     () => ({ send, protocolOf: () => PEER_PROTOCOL.max }),
     { add() {} },
     () => bench.state(A),
+    () => {},
   )
   function write(count: number, bytes = 1): void {
     for (let written = 0; written < count; written++) {
@@ -57,7 +58,7 @@ test('nothing waits while the master lacks a standby, and a large block never do
 test('no message overtakes the entries that wait', () => {
   const { wire, write, got } = master()
   write(3)
-  wire.send(C, { t: 'wantHeight', height: 1, round: 0 })
+  wire.send(C, { t: 'wantHeight', height: 1, round: 0, has: [], relay: false })
   expect(got(C).map(({ t }) => t)).toEqual(['append', 'wantHeight'])
 })
 
@@ -76,6 +77,6 @@ test('[GU4] the newest result of the master leaves with its next message, behind
   wire.send(C, result(1))
   wire.send(C, result(2))
   expect(got(C)).toEqual([])
-  wire.send(C, { t: 'wantHeight', height: 1, round: 0 })
+  wire.send(C, { t: 'wantHeight', height: 1, round: 0, has: [], relay: false })
   expect(got(C)).toMatchObject([{ t: 'append' }, result(2), { t: 'wantHeight' }])
 })

@@ -17,10 +17,12 @@ function gossiping(proposer: NodeId | null = SECOND) {
   const frames: string[] = []
   const mempool = new Mempool()
   const next = { proposer }
+  const full = new Set<NodeId>()
   const gossip = new Gossip({
     masters: () => [SECOND, THIRD],
     proposer: () => next.proposer,
     mempool,
+    hasRoom: (to) => !full.has(to),
     send: (to, message) => frames.push(`${to}: ${message.t === 'transactions' && message.transactions.length}`),
   })
   function submit(bytes = 100): SignedTransaction {
@@ -29,7 +31,7 @@ function gossiping(proposer: NodeId | null = SECOND) {
     gossip.spread(signed)
     return signed
   }
-  return { gossip, frames, mempool, next, submit }
+  return { gossip, frames, mempool, next, full, submit }
 }
 
 test('the next proposer gets the first transaction at once, and those right after it in one frame', () => {
@@ -75,10 +77,32 @@ test('only a master is offered waiting transactions: a few small ones, or one of
   const { gossip, frames } = gossiping()
   const many = (bytes: number) => Array.from({ length: 10 }, () => ofBytes(bytes))
   gossip.offer('c2-b' as NodeId, many(100))
-  gossip.offer(SECOND, [])
   gossip.offer(SECOND, many(LIMITS.offeredBytes / 4))
   gossip.offer(THIRD, many(LIMITS.transactionBytes))
   expect(frames).toEqual(['c2-a: 4', 'c3-a: 1'])
+})
+
+test('[FL2] a master is offered transactions once for each link and mastership', () => {
+  const { gossip, frames } = gossiping()
+  for (let asked = 0; asked < 3; asked++) gossip.offer(SECOND, [ofBytes(100)])
+  expect(frames).toEqual(['c2-a: 1'])
+  gossip.forget(SECOND)
+  gossip.offer(SECOND, [ofBytes(100)])
+  expect(frames).toEqual(['c2-a: 1', 'c2-a: 1'])
+})
+
+test('[FL2] transactions wait for a link without room, and those that are proposed or executed meanwhile are not sent', () => {
+  const { frames, mempool, full, submit } = gossiping(null)
+  full.add(THIRD)
+  const [proposed, executed] = [submit(), submit(), submit()]
+  vi.advanceTimersByTime(1_000)
+  expect(frames).toEqual(['c2-a: 1', 'c2-a: 2'])
+  mempool.proposed([proposed])
+  mempool.remove([executed.id])
+  full.clear()
+  vi.advanceTimersByTime(1_000)
+  expect(frames.slice(2)).toEqual(['c3-a: 1'])
+  expect(vi.getTimerCount()).toBe(0)
 })
 
 test('the next proposer is that of this height until this master has voted, and then that of the next', () => {

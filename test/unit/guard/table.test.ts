@@ -21,6 +21,8 @@ const INPUTS: { readonly [N in Name]: Extract<GuardInput, { readonly kind: N }> 
   append: { kind: 'append', entryKind: 'barrier', body: new Uint8Array() },
   linkUp: { kind: 'linkUp', peer: B },
   linkDown: { kind: 'linkDown', peer: B },
+  sending: { kind: 'sending', peer: B, after: 0 as LogIndex },
+  arriving: { kind: 'arriving', peer: B },
   dead: { kind: 'dead', peer: B },
   message: {
     kind: 'message',

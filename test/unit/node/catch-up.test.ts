@@ -103,7 +103,16 @@ test('[GU5] peers that lack a block are asked again after a while, not in a busy
   const waiting: NodeState = {
     ...host.state,
     heights: new Map([[peer, 10]]),
-    catchUp: { target: 10 as Height, base: null, request: 7, peer, askedAt: world.now, failed: new Set() },
+    near: new Set(),
+    catchUp: {
+      target: 10 as Height,
+      base: null,
+      master: null,
+      request: 7,
+      peer,
+      asked: { from: 1 as Height, to: 10 as Height, at: world.now },
+      failed: new Set(),
+    },
   }
   const nothing = { kind: 'blocks', from: peer, request: 7, height: 0 as Height, blocks: [] } as const
   const step = nodeStep(waiting, nothing, contextOf(world, host))

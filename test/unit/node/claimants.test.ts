@@ -21,7 +21,13 @@ function votesTo(world: World, node: string): readonly string[] {
 
 function ask(world: World, from: string): void {
   const master = world.host('c2-n1')
-  const message = { t: 'wantHeight', height: master.state.chain.tip.height + 1, round: 0 } as const
+  const message = {
+    t: 'wantHeight',
+    height: master.state.chain.tip.height + 1,
+    round: 0,
+    has: [],
+    relay: false,
+  } as const
   master.feed({ kind: 'peer', from: from as NodeId, message })
 }
 

@@ -23,6 +23,11 @@ export const HANDSHAKES_PER_ITERATION = 4
 /** EL1: the shortest silence after which a link is given up. TCP needs time to repeat a few lost packets. */
 export const SILENT_MS = 3_000
 
+/** FL3: default time between two reports of progress. */
+export const PROGRESS_MS = 50
+/** A WebSocket message: a frame, and the flags of flow control. */
+export const PACKET_BYTES = LIMITS.peerFrameBytes + 1
+
 /** The first redial is immediate. Later pauses double between these limits, each ± half. */
 export const REDIAL_MS = { first: 50, max: 1_000 } as const
 export const PROBE_MS = 300

@@ -5,7 +5,6 @@ import { createServer as createTlsServer, type TLSSocket } from 'node:tls'
 import type { ProcessInstance } from '@baton/shared/crypto/session-proof'
 import type { NodeCertificate } from '@baton/shared/crypto/statement-types'
 import type { NodeId } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
 import type { RefusedLink } from '@baton/shared/ports/peer-links'
 import { placeOf, twinRefusal } from '@baton/shared/protocol/twins'
 import type { ProtocolRange } from '@baton/shared/protocol/versions'
@@ -15,7 +14,7 @@ import { http } from '../../http/node-http.ts'
 import type { TlsIdentity } from '../../identity/load-identity.ts'
 import { type Admission, admitInbound } from './admission.ts'
 import { Arrivals } from './arrivals.ts'
-import { CONNECTIONS_MAX, LINK_PATH, STRANGERS_MAX } from './constants.ts'
+import { CONNECTIONS_MAX, LINK_PATH, PACKET_BYTES, STRANGERS_MAX } from './constants.ts'
 import {
   EARLIER_HEADER,
   formatInstance,
@@ -74,7 +73,7 @@ export function inboundLinks(options: InboundOptions): Inbound {
     noServer: true,
     clientTracking: false,
     perMessageDeflate: false,
-    maxPayload: LIMITS.peerFrameBytes,
+    maxPayload: PACKET_BYTES,
   })
   upgrader.on('headers', (headers) => {
     headers.push(`${PROTOCOL_HEADER}: ${formatRange(protocol)}`)

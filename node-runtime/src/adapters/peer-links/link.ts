@@ -1,9 +1,11 @@
-/** One open link: frames out with a bounded queue, frames in, a limit for silence, and one reason why it ended. */
+/** One open link: frames out with a bounded queue and flow control, frames in, a limit for silence, and one reason why it ended. */
 import type { TLSSocket } from 'node:tls'
 import { assert } from '@baton/shared/assert'
 import type { ProcessInstance } from '@baton/shared/crypto/session-proof'
 import { LIMITS } from '@baton/shared/limits'
 import type { LinkCloseReason, LinkedPeer } from '@baton/shared/ports/peer-links'
+import { Flow, type Lane, type Traffic } from '@baton/shared/protocol/flow'
+import { FLOW_SINCE } from '@baton/shared/protocol/peer'
 import { placeOf } from '@baton/shared/protocol/twins'
 import type { RawData, WebSocket } from 'ws'
 import { RoundTrip } from '../round-trip.ts'
@@ -24,10 +26,16 @@ export interface OpenedSocket {
 
 export interface LinkHandler {
   onMessage(frame: Uint8Array): void
+  onArriving(lane: Lane): void
   /** Called once, as the last call. `said`: the reason that the other side gave; empty if none. */
   onClose(reason: LinkCloseReason, said: string): void
   /** ID9: the other side has heard of a twin of this process, at `place`. */
   onTwin(place: string): void
+}
+
+export interface LinkTimes {
+  readonly silentMs: number
+  readonly progressMs: number
 }
 
 const SEND_OPTIONS = { binary: true, compress: false } as const
@@ -42,22 +50,38 @@ export class Link {
   readonly #webSocket: WebSocket
   readonly #socket: TLSSocket
   readonly #handler: LinkHandler
+  /** Null: in this version of the protocol, each frame is one WebSocket message. */
+  readonly #flow: Flow | null
   readonly #roundTrip = new RoundTrip()
   /** How many bytes had arrived when nothing had followed a ping. */
   #quietAt: number | null = null
   #isTiming = false
-  /** Frames withheld until the other side has confirmed this link; null: nothing is withheld. */
+  /** Packets withheld until the other side has confirmed this link; null: nothing is withheld. */
   #withheld: Uint8Array[] | null = null
   #withheldBytes = 0
   #gathering = false
   #ended = false
 
-  constructor({ peer, instance, webSocket, socket }: OpenedSocket, handler: LinkHandler, silentMs: number) {
+  constructor(
+    { peer, instance, webSocket, socket }: OpenedSocket,
+    handler: LinkHandler,
+    { silentMs, progressMs }: LinkTimes,
+  ) {
     this.peer = peer
     this.instance = instance
     this.#webSocket = webSocket
     this.#socket = socket
     this.#handler = handler
+    this.#flow =
+      peer.protocol < FLOW_SINCE
+        ? null
+        : new Flow({
+            now: () => performance.now(),
+            progressMs,
+            write: (packet) => this.#write(packet),
+            onFrame: (frame) => handler.onMessage(frame),
+            onArriving: (lane) => handler.onArriving(lane),
+          })
     webSocket.on('message', (data, isBinary) => this.#receive(data, isBinary))
     // ws reports broken framing and frames above the limit as errors, then closes.
     webSocket.on('error', (error: Error & { code?: string }) => {
@@ -84,23 +108,28 @@ export class Link {
   }
 
   /** False when the link has ended, or ends now because its queue is full. */
-  send(frame: Uint8Array): boolean {
+  send(frame: Uint8Array, traffic: Traffic): boolean {
     assert(frame.length <= LIMITS.peerFrameBytes, `a frame of ${frame.length} bytes for ${this.peer.node}`)
     if (this.#ended) return false
-    if (this.bufferedBytes() + frame.length > LIMITS.peerQueueBytes) {
+    if (this.#keptBytes() + frame.length > LIMITS.peerQueueBytes) {
       this.#end('queue-full')
       return false
     }
-    if (this.#withheld === null) this.#write(frame)
-    else {
-      this.#withheld.push(frame)
-      this.#withheldBytes += frame.length
-    }
+    if (this.#flow === null) this.#write(frame)
+    else this.#flow.send(frame, traffic)
     return true
   }
 
   bufferedBytes(): number {
-    return this.#ended ? 0 : this.#webSocket.bufferedAmount + this.#withheldBytes
+    return this.#ended ? 0 : this.#webSocket.bufferedAmount + this.#withheldBytes + (this.#flow?.waitingBytes ?? 0)
+  }
+
+  hasRoom(): boolean {
+    return (this.#flow?.waitingBytes ?? 0) === 0 && this.bufferedBytes() < LIMITS.gossipBytes
+  }
+
+  windowBytes(): number | null {
+    return this.#flow?.windowBytes ?? null
   }
 
   roundTripMs(): number | null {
@@ -132,7 +161,7 @@ export class Link {
     const withheld = this.#withheld
     this.#withheld = null
     this.#withheldBytes = 0
-    for (const frame of withheld) this.#write(frame)
+    for (const packet of withheld) this.#write(packet)
   }
 
   flush(): void {
@@ -149,6 +178,7 @@ export class Link {
   async closeInOrder(why = ''): Promise<void> {
     if (this.#ended) return
     this.#ended = true
+    this.#flow?.drain()
     this.flush()
     await new Promise<void>((resolve) => {
       this.#webSocket.once('close', () => resolve())
@@ -171,9 +201,19 @@ export class Link {
     this.#isTiming = false
   }
 
-  #write(frame: Uint8Array): void {
+  /** A peer that reads and sends no receipts fills the queue too. */
+  #keptBytes(): number {
+    return Math.max(this.bufferedBytes(), this.#flow?.awaitedBytes ?? 0)
+  }
+
+  #write(packet: Uint8Array): void {
+    if (this.#withheld !== null) {
+      this.#withheld.push(packet)
+      this.#withheldBytes += packet.length
+      return
+    }
     this.#gather()
-    this.#webSocket.send(frame, SEND_OPTIONS)
+    this.#webSocket.send(packet, SEND_OPTIONS)
   }
 
   /** Frames of one iteration share a system call and mostly a TLS record, which is by far the largest cost of a small frame. */
@@ -191,7 +231,9 @@ export class Link {
       return
     }
     // A plain view, so that the callers do not depend on Node's Buffer.
-    this.#handler.onMessage(new Uint8Array(data.buffer, data.byteOffset, data.byteLength))
+    const packet = new Uint8Array(data.buffer, data.byteOffset, data.byteLength)
+    if (this.#flow === null) this.#handler.onMessage(packet)
+    else if (!this.#flow.receive(packet)) this.#end('protocol')
   }
 
   #end(reason: LinkCloseReason, said = ''): void {

@@ -3,14 +3,13 @@ import { connect, type TLSSocket } from 'node:tls'
 import type { ProcessInstance } from '@baton/shared/crypto/session-proof'
 import type { NodeCertificate } from '@baton/shared/crypto/statement-types'
 import type { NodeId } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
 import type { PeerAddress, RefusedLink } from '@baton/shared/ports/peer-links'
 import type { ProtocolRange } from '@baton/shared/protocol/versions'
 import { type ClientOptions, WebSocket } from 'ws'
 import { parseAddress } from '../../config/address.ts'
 import type { TlsIdentity } from '../../identity/load-identity.ts'
 import { type Admission, admitOutbound } from './admission.ts'
-import { HANDSHAKE_MS, LINK_PATH } from './constants.ts'
+import { HANDSHAKE_MS, LINK_PATH, PACKET_BYTES } from './constants.ts'
 import {
   EARLIER_HEADER,
   formatInstance,
@@ -116,7 +115,7 @@ function upgrade(
       // ws uses the checked socket; the URL is only text in the request.
       createConnection: (() => socket) as never,
       perMessageDeflate: false,
-      maxPayload: LIMITS.peerFrameBytes,
+      maxPayload: PACKET_BYTES,
       followRedirects: false,
       headers: {
         [PROTOCOL_HEADER]: formatRange(protocol),

@@ -76,7 +76,10 @@ export function machinePart(base: Base, needs: MachineNeeds): MachinePart {
       logEvent(log, event)
       observe(event)
       findings.observe(event)
-      if (event.kind === 'mastership-known') filler.hurry()
+      if (event.kind === 'mastership-known') {
+        filler.hurry()
+        gossip.forget(event.node)
+      }
       // A silent master never answers what was forwarded to it.
       if (event.kind === 'tokenSeen') submissions.mastershipChanged()
       if (event.kind === 'executed') endBeforeUnknownRules()

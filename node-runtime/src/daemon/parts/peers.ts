@@ -31,6 +31,7 @@ export interface PeerPart {
 
 export interface PeerNeeds extends Pick<PeerInboxPorts, 'state' | 'enqueue' | 'onState' | 'onEngineKey' | 'onRelay'> {
   readonly take: NonNullable<PeerInboxPorts['take']>
+  readonly pageArriving: (from: NodeId) => void
   readonly membership: Membership
   readonly twins: Pick<TwinWatch, 'peers' | 'ofLinks'>
   readonly transactions: Pick<TransactionPart, 'mempool' | 'filler' | 'gossip' | 'submissions' | 'verifier'>
@@ -47,6 +48,7 @@ export function peerPart(base: Base, needs: PeerNeeds): PeerPart {
     () => links,
     metrics,
     () => state().guard,
+    enqueue,
   )
   const blocks = new BlockVerifier({
     network: config.genesis.network,
@@ -98,9 +100,11 @@ export function peerPart(base: Base, needs: PeerNeeds): PeerPart {
     linkClosed: (peer, said) => {
       wire.linkClosed(peer)
       submissions.linkClosed(peer)
+      gossip.forget(peer)
       filler.hurry()
       greetings.onFarewell(peer, said)
     },
+    pageArriving: needs.pageArriving,
     arbiterNode,
     twins: twins.peers,
   })
@@ -111,6 +115,7 @@ export function peerPart(base: Base, needs: PeerNeeds): PeerPart {
     clock,
     listen: config.listen.peer,
     silentMs: linkSilenceMs(config.genesis),
+    progressMs: config.timing.heartbeatMs,
     peers: membership.book.peers(),
     handler,
     objection: (certificate) => membership.objection(certificate),

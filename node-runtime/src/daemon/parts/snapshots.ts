@@ -3,7 +3,7 @@
 import type { NodeState } from '@baton/shared/core/node/state'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { NodeId } from '@baton/shared/ids'
-import type { PeerLinks } from '@baton/shared/ports/peer-links'
+import type { LinkedPeer, PeerLinks } from '@baton/shared/ports/peer-links'
 import type { StatePage, WantState } from '@baton/shared/protocol/peer'
 import type { TimeSlices } from '../../api/time-slices.ts'
 import type { PeerWire } from '../peers/peer-wire.ts'
@@ -17,6 +17,7 @@ export interface SnapshotPart {
   /** While a state is taken, the node asks for no blocks. */
   isTaking(): boolean
   onPeer(from: NodeId, message: WantState | StatePage): void
+  pageArriving(from: NodeId): void
   start(): void
   stop(): void
 }
@@ -42,7 +43,10 @@ export function snapshotPart(base: Base, needs: SnapshotNeeds): SnapshotPart {
     slices,
   })
   const questions = new StateQuestions(send)
-  const asking = { genesis: notices.trust, links: linked, credentials, questions }
+  // GU5: peers at the site of this node come first.
+  const isFar = ({ certificate }: LinkedPeer) => Number(certificate.site !== config.site)
+  const links = () => linked().toSorted((a, b) => isFar(a) - isFar(b))
+  const asking = { genesis: notices.trust, links, credentials, questions }
   const taker = new StateTaker({ ...here, ...asking, taken: restart })
   const history = new HistoryFetcher({ ...asking, store, hash: sha256, log })
   return {
@@ -51,6 +55,7 @@ export function snapshotPart(base: Base, needs: SnapshotNeeds): SnapshotPart {
       if (message.t === 'wantState') void server.onPeer(from, message)
       else questions.onPeer(from, message)
     },
+    pageArriving: (from) => questions.arriving(from),
     start() {
       taker.start()
       if (config.fetchHistory) history.start()

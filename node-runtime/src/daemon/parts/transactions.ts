@@ -32,15 +32,14 @@ export interface TransactionNeeds {
   readonly state: () => NodeState
   readonly enqueue: (input: NodeInput) => void
   readonly send: PeerWire['send']
-  /** Sends nothing to a peer whose queue is long. */
-  readonly sendIfRoom: GossipPorts['send']
+  readonly hasRoom: GossipPorts['hasRoom']
   /** Why the chain has stalled, or null. */
   readonly whyStalled: () => string | null
 }
 
 export function transactionPart(base: Base, needs: TransactionNeeds): TransactionPart {
   const { store, application, core, config, clock, metrics } = base
-  const { state, enqueue, send, sendIfRoom, whyStalled } = needs
+  const { state, enqueue, send, hasRoom, whyStalled } = needs
   const mempool = new Mempool()
   const filler = new BlockFiller(mempool, core.timeouts.proposeMs, config.gatherMs)
   const slices = new TimeSlices()
@@ -49,7 +48,8 @@ export function transactionPart(base: Base, needs: TransactionNeeds): Transactio
     masters: () => foreignMasters(state()),
     proposer: () => nextProposer(state()),
     mempool,
-    send: sendIfRoom,
+    send,
+    hasRoom,
   })
   const submissions = new Submissions({
     state,

@@ -1,5 +1,7 @@
-/** Sends messages to peers as frames, each in the protocol version of its link (PV2). */
+/** Sends messages to peers as frames, each in the protocol version of its link (PV2) and in its lane (FL1). */
 import type { GuardState } from '@baton/shared/core/guard/state'
+import type { NodeInput } from '@baton/shared/core/node/io'
+import { trafficOf } from '@baton/shared/core/node/peers/traffic'
 import type { NodeId } from '@baton/shared/ids'
 import type { PeerLinks } from '@baton/shared/ports/peer-links'
 import type { PeerMessage } from '@baton/shared/protocol/peer'
@@ -10,6 +12,8 @@ import { GatheredAppends } from './gathered-appends.ts'
 export class PeerWire {
   readonly #links: () => Pick<PeerLinks, 'send' | 'protocolOf'>
   readonly #metrics: Pick<Metrics, 'add'>
+  readonly #guard: () => GuardState
+  readonly #enqueue: (input: NodeInput) => void
   readonly #gathered: GatheredAppends
   /** The newest result for each follower. It leaves with the next message, a heartbeat at the latest, and so wakes nobody. */
   readonly #results = new Map<NodeId, PeerMessage>()
@@ -20,9 +24,12 @@ export class PeerWire {
     links: () => Pick<PeerLinks, 'send' | 'protocolOf'>,
     metrics: Pick<Metrics, 'add'>,
     guard: () => GuardState,
+    enqueue: (input: NodeInput) => void,
   ) {
     this.#links = links
     this.#metrics = metrics
+    this.#guard = guard
+    this.#enqueue = enqueue
     this.#gathered = new GatheredAppends(guard, (to, message) => this.#sendNow(to, message))
   }
 
@@ -51,7 +58,7 @@ export class PeerWire {
     const links = this.#links()
     const version = links.protocolOf(to)
     const frame = version === null ? null : this.#frame(version, message)
-    if (frame === null || !links.send(to, frame)) return false
+    if (frame === null || !links.send(to, frame, trafficOf(this.#guard(), to, message, this.#enqueue))) return false
     this.#metrics.add('baton_peer_sent_bytes_total', frame.length)
     return true
   }

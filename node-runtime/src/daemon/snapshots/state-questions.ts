@@ -8,9 +8,11 @@ interface Asked {
   readonly from: NodeId
   readonly answer: (page: Uint8Array) => void
   readonly fail: (why: string) => void
+  /** Starts the wait again. */
+  readonly moves: () => void
 }
 
-/** A peer whose program knows these questions. */
+/** The first of these peers whose program knows these questions. */
 export function peerToAsk(links: readonly LinkedPeer[], without: ReadonlySet<NodeId>): NodeId | undefined {
   return links.find(({ node, protocol }) => protocol >= STATE_SINCE && !without.has(node))?.node
 }
@@ -40,7 +42,9 @@ export class StateQuestions {
         resolve(bytes)
       }
       const timer = setTimeout(() => fail('it does not answer'), LIMITS.stateAnswerMs)
-      this.#asked.set(request, { from, answer, fail })
+      const until = performance.now() + LIMITS.fetchMs
+      const moves = () => void (performance.now() < until && timer.refresh())
+      this.#asked.set(request, { from, answer, fail, moves })
       if (this.#stopped) fail('this node stops')
       else if (!this.#send(from, { t: 'wantState', request, page, height, after })) fail('the link with it is lost')
     })
@@ -49,6 +53,11 @@ export class StateQuestions {
   onPeer(from: NodeId, { request, page }: StatePage): void {
     const asked = this.#asked.get(request)
     if (asked?.from === from) asked.answer(page)
+  }
+
+  /** FL3: an answer of this peer is on its way. */
+  arriving(from: NodeId): void {
+    for (const asked of this.#asked.values()) if (asked.from === from) asked.moves()
   }
 
   stop(): void {

@@ -12,6 +12,9 @@ import type { Mempool } from './mempool.ts'
 
 /** Transactions that follow another one within this time share a frame. */
 const GATHER_MS = 3
+/** A frame ends after the transaction that reaches this many bytes. A link without room is looked at again after this time. */
+const FRAME_BYTES = 16 * 1024
+const ROOM_MS = 10
 
 export interface GossipPorts {
   /** The masters of the other clusters. */
@@ -20,6 +23,7 @@ export interface GossipPorts {
   readonly proposer: () => NodeId | null
   readonly mempool: Pick<Mempool, 'get' | 'isProposed'>
   readonly send: (to: NodeId, message: PeerMessage) => void
+  readonly hasRoom: (to: NodeId) => boolean
 }
 
 interface Unspread {
@@ -36,6 +40,11 @@ export class Gossip {
   #flushedAt = Number.NEGATIVE_INFINITY
   #isGathering = false
   #timer: NodeJS.Timeout | undefined
+  /** FL2: what waits for room on the link to each master. A transaction that is proposed meanwhile is not sent. */
+  readonly #backlogs = new Map<NodeId, readonly SignedTransaction[]>()
+  #backlogTimer: NodeJS.Timeout | undefined
+  /** Masters that have had their `offer`. */
+  readonly #offered = new Set<NodeId>()
 
   constructor(ports: GossipPorts) {
     this.#ports = ports
@@ -59,7 +68,7 @@ export class Gossip {
     const { masters, proposer, mempool } = this.#ports
     const now = performance.now()
     const waiting = this.#unspread.filter(({ signed }) => mempool.get(signed.id) !== undefined)
-    this.stop()
+    this.#clear()
     this.#flushedAt = now
     if (waiting.length === 0) return
     const next = proposer()
@@ -76,20 +85,34 @@ export class Gossip {
     this.#flushIn(leftMs)
   }
 
-  /** A new master has missed what was spread before, and proposes nothing while it has no transaction. So it gets the oldest ones that wait. */
+  /** A new master has missed what was spread before, and proposes nothing while it has no transaction. So it gets the oldest ones that wait, once. */
   offer(master: NodeId, waiting: Iterable<SignedTransaction>): void {
-    if (!this.#ports.masters().includes(master)) return
-    const transactions: Uint8Array[] = []
+    if (this.#offered.has(master) || !this.#ports.masters().includes(master)) return
+    this.#offered.add(master)
+    const oldest: SignedTransaction[] = []
     let size = 0
-    for (const { bytes } of waiting) {
-      transactions.push(bytes)
-      size += bytes.length
+    for (const signed of waiting) {
+      oldest.push(signed)
+      size += signed.bytes.length
       if (size >= LIMITS.offeredBytes) break
     }
-    if (size > 0) this.#ports.send(master, { t: 'transactions', transactions })
+    this.#send(master, oldest)
+  }
+
+  /** The link with this node has closed, or the node has a new mastership: it may lack what it was sent. */
+  forget(node: NodeId): void {
+    this.#offered.delete(node)
+    this.#backlogs.delete(node)
   }
 
   stop(): void {
+    clearTimeout(this.#backlogTimer)
+    this.#backlogTimer = undefined
+    this.#backlogs.clear()
+    this.#clear()
+  }
+
+  #clear(): void {
     clearTimeout(this.#timer)
     this.#isGathering = false
     this.#unspread = []
@@ -105,7 +128,36 @@ export class Gossip {
     const unsent = waiting.filter(({ sentTo }) => !sentTo.includes(master))
     if (unsent.length === 0) return
     for (const { sentTo } of unsent) sentTo.push(master)
-    this.#ports.send(master, { t: 'transactions', transactions: unsent.map(({ signed }) => signed.bytes) })
+    this.#send(
+      master,
+      unsent.map(({ signed }) => signed),
+    )
+  }
+
+  #send(master: NodeId, transactions: readonly SignedTransaction[]): void {
+    const { send, hasRoom } = this.#ports
+    const backlog = this.#backlogs.get(master)
+    let next = 0
+    while (backlog === undefined && next < transactions.length && hasRoom(master)) {
+      const frame: Uint8Array[] = []
+      for (let size = 0; size < FRAME_BYTES && next < transactions.length; next++) {
+        frame.push(transactions[next]!.bytes)
+        size += frame.at(-1)!.length
+      }
+      send(master, { t: 'transactions', transactions: frame })
+    }
+    if (next === transactions.length) return
+    this.#backlogs.set(master, (backlog ?? []).concat(transactions.slice(next)).slice(0, LIMITS.blockTransactions))
+    this.#backlogTimer ??= setTimeout(() => this.#sendBacklogs(), ROOM_MS)
+  }
+
+  #sendBacklogs(): void {
+    const { masters, mempool } = this.#ports
+    const backlogs = [...this.#backlogs].filter(([master]) => masters().includes(master))
+    const waits = ({ id }: SignedTransaction) => mempool.get(id) !== undefined && !mempool.isProposed(id)
+    this.#backlogTimer = undefined
+    this.#backlogs.clear()
+    for (const [master, backlog] of backlogs) this.#send(master, backlog.filter(waits))
   }
 }
 

@@ -57,7 +57,7 @@ export class Mempool {
    * wait for that. An action counts like a transaction, because it takes about as long. Transactions whose last height is over are removed. The
    * result counts as `proposed`.
    */
-  next(height: Height): readonly SignedTransaction[] {
+  next(height: Height, bytesMost: number = LIMITS.proposedBytes): readonly SignedTransaction[] {
     const { proposedTransactions, proposedLeast, executionMs } = LIMITS
     const most = Math.min(proposedTransactions, Math.max(proposedLeast, executionMs / this.#executionMs))
     const next: SignedTransaction[] = []
@@ -69,7 +69,7 @@ export class Mempool {
       }
       bytes += signed.bytes.length
       actions += actionsOf(signed.transaction).length
-      if (next.length > 0 && (actions > most || bytes > LIMITS.proposedBytes)) break
+      if (next.length > 0 && (actions > most || bytes > bytesMost)) break
       next.push(signed)
     }
     this.proposed(next)

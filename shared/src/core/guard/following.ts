@@ -29,6 +29,13 @@ export function seekMaster(state: GuardState, context: GuardContext, tail = stat
   return stepOf(state, { send: [{ kind: 'peer', to: role.master, message: attach }], timers: [again] })
 }
 
+/** FL2: the master's answer to an attach is on its way. Another attach would bring the same entries again. */
+export function awaitEntries(state: GuardState, from: NodeId): GuardStep {
+  const { role, policy } = state
+  if (role.kind !== 'following' || role.attached || role.master !== from) return unchanged(state)
+  return stepOf(state, { timers: [{ name: 'guard', after: policy.suspectAfter }] })
+}
+
 /** Attaches again, because this log does not fit the master's entries, or has changed. */
 function attachAnew(state: GuardState, context: GuardContext, tail = state.spans): MutableGuardStep {
   if (state.role.kind !== 'following') return stepOf(state)

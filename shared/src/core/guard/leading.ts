@@ -1,7 +1,7 @@
 /** The guard of a master: it streams its log to the followers and says what is held. */
 import { assert } from '../../assert.ts'
 import { encodeContent } from '../../codec/entry-content.ts'
-import { formatToken, type LogIndex, type NodeId, sameToken, type Token } from '../../ids.ts'
+import { formatToken, type Instant, type LogIndex, type NodeId, sameToken, type Token } from '../../ids.ts'
 import { LIMITS } from '../../limits.ts'
 import { type MutableStep, stepOf, unchanged } from '../step.ts'
 import { heldIndex, requiredOthers, toldHeld } from './held.ts'
@@ -140,6 +140,24 @@ export function receiveAck(state: GuardState, from: NodeId, ack: AppendAck, cont
   return finish(step, context)
 }
 
+/**
+ * FL3: the follower cannot acknowledge what it is still receiving. Only the oldest entries that it lacks count: a follower that reads on and
+ * acknowledges nothing is silent.
+ */
+export function noteSending(
+  state: GuardState,
+  { peer, after }: { readonly peer: NodeId; readonly after: LogIndex },
+  context: GuardContext,
+): GuardStep {
+  const step = begin(state)
+  const follower = step.role.followers.get(peer)
+  if (follower === undefined || follower.waitingSince === null || after > follower.acked.index) return unchanged(state)
+  setFollower(step, peer, { ...follower, movedAt: context.now })
+  const isAwaited = isRequired(step, peer) && step.role.unheldSince !== null && follower.acked.index <= step.role.held
+  if (isAwaited) step.role = { ...step.role, unheldSince: context.now }
+  return finish(step, context)
+}
+
 export function peerGone(state: GuardState, peer: NodeId, dead: boolean, context: GuardContext): GuardStep {
   const step = begin(state)
   detach(step, peer, context)
@@ -229,7 +247,7 @@ function suspectSilent(step: CurrentStep, context: GuardContext): void {
   const { suspectAfter } = step.state.policy
   const silent: NodeId[] = []
   for (const node of requiredOthers(step.state.policy, step.role)) {
-    const since = step.role.absent.get(node) ?? step.role.followers.get(node)?.waitingSince ?? null
+    const since = step.role.absent.get(node) ?? silentSince(step.role.followers.get(node))
     if (since === null || step.role.suspects.has(node)) continue
     const isOverdue = context.now - since >= suspectAfter
     if (!isOverdue && !isReplaced(step.state.policy, step.role, node)) continue
@@ -238,6 +256,10 @@ function suspectSilent(step: CurrentStep, context: GuardContext): void {
     else suspect(step, node, 'it is absent, and another node has taken its place')
   }
   if (silent.length + step.role.silent.length > 0) step.role = { ...step.role, silent }
+}
+
+function silentSince(follower: Follower | undefined): Instant | null {
+  return follower?.movedAt ?? follower?.waitingSince ?? null
 }
 
 /** Called when the required set has changed. */
@@ -270,7 +292,7 @@ function detach(step: CurrentStep, node: NodeId, context: GuardContext): void {
   if (follower !== undefined) acknowledged.set(node, follower.acked.index)
   followers.delete(node)
   const absent = new Map(step.role.absent)
-  if (isRequired(step, node) && !absent.has(node)) absent.set(node, context.now)
+  if (isRequired(step, node) && !absent.has(node)) absent.set(node, silentSince(follower) ?? context.now)
   step.role = { ...step.role, followers, absent, acknowledged }
 }
 

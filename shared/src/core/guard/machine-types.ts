@@ -35,6 +35,10 @@ export type GuardInput =
   | { readonly kind: 'append'; readonly entryKind: EntryKind; readonly body: Uint8Array }
   | { readonly kind: 'linkUp'; readonly peer: NodeId }
   | { readonly kind: 'linkDown'; readonly peer: NodeId }
+  /** FL3: the entries after this index take long to reach the peer, and have got further. */
+  | { readonly kind: 'sending'; readonly peer: NodeId; readonly after: LogIndex }
+  /** FL3: entries of the peer take long to arrive, and have got further. */
+  | { readonly kind: 'arriving'; readonly peer: NodeId }
   /** The peer's host refused a reconnect: its process is dead (EL1). */
   | { readonly kind: 'dead'; readonly peer: NodeId }
   | { readonly kind: 'message'; readonly from: NodeId; readonly message: GuardMessage }

@@ -5,12 +5,13 @@
 import { assert, unreachable } from '../../assert.ts'
 import { compareTokens, type LogIndex, sameToken } from '../../ids.ts'
 import { stepOf, unchanged } from '../step.ts'
-import { excuse, rebase, receiveAppend, receiveBehind, seekMaster, showLog } from './following.ts'
+import { awaitEntries, excuse, rebase, receiveAppend, receiveBehind, seekMaster, showLog } from './following.ts'
 import { requiredOthers } from './held.ts'
 import { brokenGuard } from './invariants.ts'
 import {
   appendOwnEntry,
   lookAround,
+  noteSending,
   peerGone,
   receiveAck,
   receiveAttach,
@@ -23,6 +24,7 @@ import { compactTo, positionAt } from './log.ts'
 import type { GuardContext, GuardInput, GuardStep } from './machine-types.ts'
 import {
   allowRemoval,
+  awaitLog,
   countRecorded,
   hearLog,
   hearOffer,
@@ -66,6 +68,8 @@ export const TRANSITIONS: { readonly [Role in RoleName]: { readonly [Name in Inp
     linkUp: seekLinkedMaster,
     linkDown: loseMaster,
     dead: loseMaster,
+    sending: unchangedBy,
+    arriving: (state, input) => awaitEntries(state, input.peer),
     rebase: (state, input, context) => rebase(state, input.base, context),
     registry: unchangedBy,
     recorded: unchangedBy,
@@ -82,6 +86,8 @@ export const TRANSITIONS: { readonly [Role in RoleName]: { readonly [Name in Inp
     linkUp: unchangedBy,
     linkDown: (state, input, context) => losePeer(state, input.peer, false, context),
     dead: (state, input, context) => losePeer(state, input.peer, true, context),
+    sending: unchangedBy,
+    arriving: (state, input, context) => awaitLog(state, input.peer, context),
     rebase: unchangedBy,
     registry: learnRequired,
     recorded: countRecorded,
@@ -98,6 +104,8 @@ export const TRANSITIONS: { readonly [Role in RoleName]: { readonly [Name in Inp
     linkUp: unchangedBy,
     linkDown: (state, input, context) => peerGone(state, input.peer, false, context),
     dead: (state, input, context) => peerGone(state, input.peer, true, context),
+    sending: noteSending,
+    arriving: unchangedBy,
     rebase: unchangedBy,
     registry: registryShows,
     recorded: requireRecorded,
@@ -115,6 +123,8 @@ export const TRANSITIONS: { readonly [Role in RoleName]: { readonly [Name in Inp
     linkUp: unchangedBy,
     linkDown: unchangedBy,
     dead: unchangedBy,
+    sending: unchangedBy,
+    arriving: unchangedBy,
     rebase: unchangedBy,
     registry: unchangedBy,
     recorded: unchangedBy,

@@ -95,6 +95,13 @@ export function takeLog(state: GuardState, from: NodeId, message: LogShown, cont
   return step
 }
 
+/** FL3: a chunk of a log that is not shown yet is on its way. */
+export function awaitLog(state: GuardState, from: NodeId, { now }: GuardContext): GuardStep {
+  const { role } = state
+  if (role.kind !== 'returning' || role.shown.has(from)) return unchanged(state)
+  return stepOf({ ...state, role: { ...role, since: now } })
+}
+
 export function losePeer(state: GuardState, peer: NodeId, dead: boolean, context: GuardContext): GuardStep {
   const { role } = state
   if (role.kind !== 'returning') return unchanged(state)

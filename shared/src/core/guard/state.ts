@@ -21,6 +21,8 @@ export interface Follower {
   readonly sent: LogIndex
   /** Since when something sent to it is not acknowledged; null when nothing is outstanding. */
   readonly waitingSince: Instant | null
+  /** FL3: when the oldest of these entries last got further on the link; missing if that was not reported. */
+  readonly movedAt?: Instant
 }
 
 /** A change of the sync set on its way through the registry (RG4). */
@@ -70,7 +72,7 @@ export type GuardRole =
       readonly kind: 'leading'
       readonly required: RequiredSet
       readonly followers: ReadonlyMap<NodeId, Follower>
-      /** Required nodes that are not attached, and since when. */
+      /** Required nodes that are not attached, and since when this master waits for them. */
       readonly absent: ReadonlyMap<NodeId, Instant>
       /** The last index that nodes acknowledged while they were attached. A node that comes back with less has lost a part of its log (EL6). */
       readonly acknowledged: ReadonlyMap<NodeId, LogIndex>
@@ -85,7 +87,7 @@ export type GuardRole =
       readonly suspects: ReadonlySet<NodeId>
       /** Required nodes that should leave because they do not answer, and are kept until the node allows their removal (SP1). */
       readonly silent: readonly NodeId[]
-      /** Since when entries wait to be held; null when everything is. */
+      /** Since when entries wait to be held without progress; null when everything is. */
       readonly unheldSince: Instant | null
     }
   /** This node's mastership has ended. It releases nothing. */

@@ -6,9 +6,10 @@
 import type { KnownSyncSet, RecordedReshape } from '../../crypto/recorded-sync-set.ts'
 import type { Claim, Credential, Grant, Mastership, Resignation } from '../../crypto/statement-types.ts'
 import type { ErrorCode } from '../../errors.ts'
-import type { ClusterId, Hash, Height, Jws, NodeId, Round, Token, Version } from '../../ids.ts'
+import type { ClusterId, Hash, Height, Jws, NodeId, Round, SiteId, Token, Version } from '../../ids.ts'
 import type { ChainReader, LogReader } from '../../ports/node-store.ts'
 import type { ToAuthority } from '../../protocol/control.ts'
+import type { Lane } from '../../protocol/flow.ts'
 import type { PeerMessage } from '../../protocol/peer.ts'
 import type { RegistryView } from '../../protocol/registry-view.ts'
 import type { MissedRun, ResultEntry } from '../audit/types.ts'
@@ -55,6 +56,7 @@ export type PlainPeerMessage = Extract<
       | 'appendAck'
       | 'behind'
       | 'wantHeight'
+      | 'delayed'
       | 'wantBlock'
       | 'epochAck'
       | 'legacy'
@@ -77,7 +79,17 @@ export type NodeInput =
       readonly cluster: ClusterId
       readonly up: boolean
       readonly untold?: boolean
+      /** The site in the peer's certificate. */
+      readonly site?: SiteId
     }
+  /** FL3: this message takes long to reach the peer, and has got further. */
+  | {
+      readonly kind: 'sending'
+      readonly peer: NodeId
+      readonly message: Extract<PeerMessage, { t: 'append' | 'legacy' }>
+    }
+  /** FL3: a message of the peer takes long to arrive, and has got further. */
+  | { readonly kind: 'arriving'; readonly peer: NodeId; readonly lane: Lane }
   | { readonly kind: 'probed'; readonly peer: NodeId; readonly result: 'refused' | 'open' | 'timeout' }
   | { readonly kind: 'peer'; readonly from: NodeId; readonly message: PlainPeerMessage }
   | {

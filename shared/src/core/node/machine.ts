@@ -6,6 +6,7 @@
 import { assert, unreachable } from '../../assert.ts'
 import { type ClusterId, compareTokens, type NodeId } from '../../ids.ts'
 import type { RegistryView } from '../../protocol/registry-view.ts'
+import type { TimeoutKind } from '../consensus/timeouts.ts'
 import { reject, setTimer, stepOf } from '../step.ts'
 import { patienceMs } from '../waits.ts'
 import { beginStep, type CurrentStep, type NodeStep } from './current-step.ts'
@@ -21,6 +22,7 @@ import {
 import { awaitTurnsOf } from './heights/lost-turns.ts'
 import { fetchIfBehind, repairHeight, tend } from './heights/repair.ts'
 import { runConsensus } from './heights/run-consensus.ts'
+import { timeOut } from './heights/timeouts.ts'
 import { brokenNode } from './invariants.ts'
 import type { NodeContext, NodeInput, PlainPeerMessage } from './io.ts'
 import { catchUpTimeout, receiveBlocks, serveBlocks, serveHeight } from './log/catch-up.ts'
@@ -40,8 +42,10 @@ import { pursueReturn } from './mastership/pursue-return.ts'
 import { noteUnlinked, receiveActs } from './mastership/returning.ts'
 import { logStatus, runElection } from './mastership/run-election.ts'
 import { followChainElsewhere } from './peers/chain-elsewhere.ts'
+import { receiveDelayed } from './peers/delays.ts'
 import { noteHeight } from './peers/peer-heights.ts'
 import { tellActs } from './peers/seen-acts.ts'
+import { noteArriving, noteSending } from './progress.ts'
 import { hearWitness } from './recovery/log-witnesses.ts'
 import { receiveEpochAck, sayRecovered } from './recovery/recovery.ts'
 import { hearResult } from './results/other-than-master.ts'
@@ -67,6 +71,12 @@ function handle(step: CurrentStep, input: NodeInput): void {
     case 'link':
       if (input.up) linkUp(step, input)
       else linkDown(step, input.peer, input.cluster)
+      return
+    case 'sending':
+      noteSending(step, input)
+      return
+    case 'arriving':
+      noteArriving(step, input)
       return
     case 'probed':
       if (input.result === 'refused' && isOwn(step, input.peer)) runGuard(step, { kind: 'dead', peer: input.peer })
@@ -175,6 +185,8 @@ function handle(step: CurrentStep, input: NodeInput): void {
       return
     case 'blocks':
       receiveBlocks(step, input)
+      // FL2: a master has only announced its blocks.
+      if (input.request === 0 && input.blocks.length === 0) fetchIfBehind(step)
       return
     case 'execute':
       executeNext(step)
@@ -214,8 +226,9 @@ function start(step: CurrentStep, nonceSeed: string): void {
   executeNext(step)
 }
 
-function linkUp(step: CurrentStep, { peer, cluster, untold }: Extract<NodeInput, { kind: 'link' }>): void {
+function linkUp(step: CurrentStep, { peer, cluster, untold, site }: Extract<NodeInput, { kind: 'link' }>): void {
   step.state = { ...step.state, links: new Map(step.state.links).set(peer, cluster) }
+  if (site === step.state.config.election.site) step.state = { ...step.state, near: new Set(step.state.near).add(peer) }
   if (cluster === step.state.config.election.cluster) {
     runElection(step, { kind: 'linkUp', peer })
     runGuard(step, { kind: 'linkUp', peer })
@@ -237,7 +250,9 @@ function linkDown(step: CurrentStep, peer: NodeId, cluster: ClusterId): void {
   links.delete(peer)
   const untold = new Set(step.state.untold)
   untold.delete(peer)
-  step.state = { ...step.state, links, untold }
+  const near = new Set(step.state.near)
+  near.delete(peer)
+  step.state = { ...step.state, links, untold, near }
   noteUnlinked(step, peer, cluster)
   if (cluster === step.state.config.election.cluster) {
     runElection(step, { kind: 'linkDown', peer })
@@ -257,7 +272,10 @@ function receivePlain(step: CurrentStep, from: NodeId, message: PlainPeerMessage
       serveBlocks(step, from, message)
       return
     case 'wantHeight':
-      serveHeight(step, from, message.height)
+      serveHeight(step, from, message)
+      return
+    case 'delayed':
+      receiveDelayed(step, from, message.height)
       return
     case 'wantBlock':
       receiveWantBlock(step, from, message.height)
@@ -364,9 +382,7 @@ function timer(step: CurrentStep, name: Extract<NodeInput, { kind: 'timer' }>['n
     return
   }
   if (name.startsWith('consensus:')) {
-    const kind = name.slice('consensus:'.length) as 'propose' | 'prevote' | 'precommit'
-    const set = step.state.consensusTimers.get(kind)
-    if (set !== undefined) runConsensus(step, { kind: 'timeout', timeout: kind, height: set.height, round: set.round })
+    timeOut(step, name.slice('consensus:'.length) as TimeoutKind)
     return
   }
   if (name.startsWith('dead:')) {

@@ -15,6 +15,7 @@ import { NO_FACTS } from './facts.ts'
 import { UNDATED } from './heights/block-date.ts'
 import { type LoggedAddition, newestAddition } from './log/additions.ts'
 import type { LoggedSignature, TransferMark } from './log/types.ts'
+import { NO_DELAYS } from './peers/types.ts'
 import type { CoreNodeConfig, DecidedHeight, KnownBody, LoggedAct, NodeState } from './state.ts'
 
 const NO_TOKEN = { generation: 0, epoch: 0 } as Token
@@ -107,6 +108,7 @@ export function openNode(
     masterships: new Map(stored.masterships.map((mastership) => [mastership.cluster as ClusterId, mastership])),
     superseded: [],
     links: new Map(),
+    near: new Set(),
     untold: new Set(),
     current: false,
     heardInStream: null,
@@ -125,13 +127,14 @@ export function openNode(
     engineReady: config.engine !== true,
     early: new Map(),
     consensusTimers: new Map(),
+    delays: NO_DELAYS,
     leaderless: new Set(),
     claimants: new Map(),
     catchUp: null,
     askedElsewhere: null,
     lagging: false,
     fetchedUpTo: 0,
-    counters: { request: 0 },
+    counters: { request: 0, relay: 0 },
     dating: UNDATED,
     heightSince: now,
     unverified,

@@ -3,7 +3,7 @@
 import type { KnownSyncSet, RecordedReshape } from '../../crypto/recorded-sync-set.ts'
 import type { Credential, Mastership } from '../../crypto/statement-types.ts'
 import type { Genesis } from '../../genesis.ts'
-import type { ClusterId, Hash, Height, Instant, Jws, LogIndex, NodeId, Round, SiteId, Token } from '../../ids.ts'
+import type { ClusterId, Hash, Height, Instant, Jws, LogIndex, NodeId, Round, Token } from '../../ids.ts'
 import type { LogBase, OwnToken } from '../../ports/node-store.ts'
 import type { ActContent, PolkaContent } from '../consensus/resume.ts'
 import type { ConsensusTimeouts, TimeoutKind } from '../consensus/timeouts.ts'
@@ -20,7 +20,7 @@ import type { NodeInput, UnsignedAct } from './io.ts'
 import type { LoggedAddition, SyncSetRequest } from './log/additions.ts'
 import type { BackOff, Keeping, LoggedSignature, OutgoingTransfer, TransferMark } from './log/types.ts'
 import type { Returning } from './mastership/types.ts'
-import type { AskedElsewhere, Claimant } from './peers/types.ts'
+import type { AskedElsewhere, Claimant, Delays } from './peers/types.ts'
 import type { Recovery } from './recovery/types.ts'
 import type { Verifying } from './results/types.ts'
 
@@ -33,8 +33,6 @@ export interface CoreNodeConfig {
   readonly timeouts: ConsensusTimeouts
   /** After this long without a block, the master proposes one even if no transaction waits. */
   readonly heartbeatBlockMs: number
-  /** Known sites of the nodes of this cluster. Catch-up asks the nearest node first (GU5). */
-  readonly sites: ReadonlyMap<NodeId, SiteId>
   /** Where the master belongs; without it: nowhere in particular. */
   readonly home?: Home | null
   /** A foreign engine runs beside this node (SG4). */
@@ -87,10 +85,13 @@ export interface CatchUp {
   readonly target: Height
   /** The master's log base to continue from; null when only blocks are wanted. */
   readonly base: LogBase | null
+  /** The master of that log, which has the blocks. */
+  readonly master: NodeId | null
   readonly request: number
   readonly peer: NodeId
-  readonly askedAt: Instant
-  /** Peers that did not answer. They are asked again only when no other peer is left. */
+  /** The heights that were asked for, and when; null while no answer is awaited. */
+  readonly asked: { readonly from: Height; readonly to: Height; readonly at: Instant } | null
+  /** Peers that did not answer, or only slowly or in part. They are asked again only when no other peer is left. */
   readonly failed: ReadonlySet<NodeId>
 }
 
@@ -113,6 +114,8 @@ export interface NodeState {
   readonly superseded: readonly Mastership[]
   /** The cluster of each peer whose link is up. */
   readonly links: ReadonlyMap<NodeId, ClusterId>
+  /** The linked peers at the site of this node. A catch-up asks them first (GU5). */
+  readonly near: ReadonlySet<NodeId>
   /** Masters of other clusters whose program is too old to answer `wantActs` (RG2, PV2). */
   readonly untold: ReadonlySet<NodeId>
   /** This process has led, or has had its master's whole log, so nothing is missing that an old disk forgets (RG2). */
@@ -144,8 +147,12 @@ export interface NodeState {
   readonly request: SyncSetRequest | null
   /** Votes and proposals of heights that do not run here yet, bounded (LIMITS.heightsAhead). */
   readonly early: ReadonlyMap<number, readonly NodeInput[]>
-  /** The height and round for which each consensus timer was set. */
-  readonly consensusTimers: ReadonlyMap<TimeoutKind, { readonly height: Height; readonly round: Round }>
+  /** For which height and round, and when, each consensus timer was set. */
+  readonly consensusTimers: ReadonlyMap<
+    TimeoutKind,
+    { readonly height: Height; readonly round: Round; readonly since: Instant }
+  >
+  readonly delays: Delays
   /** Clusters whose master is gone, or silent since it lost a turn. Consensus does not wait for their proposals. */
   readonly leaderless: ReadonlySet<ClusterId>
   /** The last claimant of each other cluster (GU7). */
@@ -157,7 +164,7 @@ export interface NodeState {
   readonly lagging: boolean
   /** The highest height whose block was fetched. */
   readonly fetchedUpTo: number
-  readonly counters: { readonly request: number }
+  readonly counters: { readonly request: number; readonly relay: number }
   readonly dating: Dating
   /** When the current height began on this master. */
   readonly heightSince: Instant

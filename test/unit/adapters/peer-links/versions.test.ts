@@ -27,6 +27,7 @@ async function carried(from: TestNode, to: TestNode, message: PeerMessage): Prom
     () => from.links,
     { add: () => {} },
     () => new GuardBench([A]).state(A),
+    () => {},
   )
   expect(wire.send(to.id, message)).toBe(true)
   await untilTrue('the frame', () => to.frames.length > before)

@@ -1,10 +1,12 @@
 /** How a master recovers from lost messages. Links drop, and peers repeat a message only on request. */
 
 import type { Height, Ms } from '../../../ids.ts'
+import { LIMITS } from '../../../limits.ts'
 import { setTimer } from '../../step.ts'
 import type { CurrentStep } from '../current-step.ts'
 import { startCatchUp } from '../log/fetch-blocks.ts'
 import { offerCandidates } from '../log/sync-candidates.ts'
+import { extensionMs } from '../peers/extension.ts'
 import { wantCurrentHeight } from '../peers/masters.ts'
 import { tendRecovery } from '../recovery/recovery.ts'
 import { isLeading, tipHeight } from '../state.ts'
@@ -38,6 +40,13 @@ export function tend(step: CurrentStep): void {
 export function fetchIfBehind(step: CurrentStep): boolean {
   const ahead = Math.max(0, ...step.state.heights.values())
   if (ahead <= tipHeight(step.state) || step.state.decided.has(tipHeight(step.state) + 1)) return false
-  if (step.state.catchUp === null) startCatchUp(step, ahead as Height)
+  if (step.state.catchUp === null && !awaitsProposal(step, ahead)) startCatchUp(step, ahead as Height)
   return true
+}
+
+/** FL2: votes pass proposals, so the others may have decided a block that is still arriving here. This master then decides it by those votes. */
+function awaitsProposal(step: CurrentStep, ahead: number): boolean {
+  const { heightSince, delays } = step.state
+  if (ahead >= tipHeight(step.state) + LIMITS.heightsAhead) return false
+  return extensionMs(step, heightSince, delays.arrivingAt) > 0
 }

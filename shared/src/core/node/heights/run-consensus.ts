@@ -42,7 +42,7 @@ function setConsensusTimer(step: CurrentStep, kind: TimeoutKind, after: Ms | nul
   const consensusTimers = new Map(step.state.consensusTimers)
   const consensus: ConsensusState = step.state.consensus
   if (after === null || consensus.kind !== 'running') consensusTimers.delete(kind)
-  else consensusTimers.set(kind, { height: consensus.height, round: consensus.round })
+  else consensusTimers.set(kind, { height: consensus.height, round: consensus.round, since: step.context.now })
   step.state = { ...step.state, consensusTimers }
   setTimer(step, `consensus:${kind}`, after)
 }

@@ -2,7 +2,7 @@
 
 import type { Height, NodeId } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
-import type { GetBlocks } from '../../../protocol/peer.ts'
+import type { Blocks, GetBlocks, WantHeight } from '../../../protocol/peer.ts'
 import { setTimer } from '../../step.ts'
 import { type CurrentStep, later, sendTo } from '../current-step.ts'
 import type { NodeInput } from '../io.ts'
@@ -10,35 +10,46 @@ import { noteClaimant } from '../peers/claimants.ts'
 import { noteHeight } from '../peers/peer-heights.ts'
 import { resendHeight } from '../peers/show-height.ts'
 import { isLeading, tipHeight } from '../state.ts'
-import { askForBlocks, nearestPeers } from './fetch-blocks.ts'
+import { askForBlocks, nearestPeers, noteAnswer } from './fetch-blocks.ts'
 import { keepBody } from './interpret.ts'
 import { logDecided } from './log-entries.ts'
 import { runGuard } from './run-guard.ts'
 
 /** Sends blocks of this node's chain. */
-export function serveBlocks(step: CurrentStep, from: NodeId, message: GetBlocks): void {
+export function serveBlocks(step: CurrentStep, to: NodeId, { request, from, to: last }: GetBlocks): void {
+  const blocks = readBlocks(step, from, last, LIMITS.blockRangeBytes)
+  sendTo(step, to, { t: 'blocks', request, height: tipHeight(step.state), blocks })
+}
+
+/** The blocks of this range, up to the one that reaches `bytesMost`. */
+function readBlocks(step: CurrentStep, from: number, to: number, bytesMost: number): Blocks['blocks'] {
   const blocks: { block: Uint8Array; certificate: Uint8Array }[] = []
   let bytes = 0
-  const last = Math.min(message.to, message.from + LIMITS.blockRange - 1, tipHeight(step.state))
-  for (let height = message.from; height <= last && bytes < LIMITS.appendBytes; height++) {
+  const last = Math.min(to, from + LIMITS.blockRange - 1, tipHeight(step.state))
+  for (let height = from; height <= last && bytes < bytesMost; height++) {
     const stored = step.context.chain.block(height as Height)
     if (stored === null) break
     blocks.push({ block: stored.bytes, certificate: stored.certificate })
-    bytes += stored.bytes.length + stored.certificate.length
+    bytes += stored.bytes.length
   }
-  sendTo(step, from, { t: 'blocks', request: message.request, height: tipHeight(step.state), blocks })
+  return blocks
 }
 
 /**
  * Answers a master that waits at a height: with decided blocks, or with what this master has of the running height. A claimant asks all masters when
  * it begins to claim, and does not repeat that. So it gets the blocks and the running height, but from each master only its own acts.
  */
-export function serveHeight(step: CurrentStep, from: NodeId, height: number): void {
+export function serveHeight(step: CurrentStep, from: NodeId, { height, has, relay }: WantHeight): void {
   noteHeight(step, from, height - 1)
   const tip = tipHeight(step.state)
-  if (height <= tip) serveBlocks(step, from, { t: 'getBlocks', request: 0, from: height, to: tip })
-  if (noteClaimant(step, from)) resendHeight(step, from, step.state.config.election.cluster)
-  else if (height > tip) resendHeight(step, from)
+  if (height <= tip) {
+    // FL2: every master gets this question. So many bytes are only announced, and the asker fetches them from one peer.
+    const missed = readBlocks(step, height, tip, LIMITS.unaskedBlockBytes)
+    const isSmall = missed.reduce((sum, { block }) => sum + block.length, 0) < LIMITS.unaskedBlockBytes
+    sendTo(step, from, { t: 'blocks', request: 0, height: tip, blocks: isSmall ? missed : [] })
+  }
+  if (noteClaimant(step, from)) resendHeight(step, from, { has, others: 'none' })
+  else if (height > tip) resendHeight(step, from, { has, others: relay ? 'all' : 'votes' })
 }
 
 export function receiveBlocks(step: CurrentStep, input: Extract<NodeInput, { kind: 'blocks' }>): void {
@@ -57,10 +68,7 @@ export function receiveBlocks(step: CurrentStep, input: Extract<NodeInput, { kin
     }
   }
   if (input.blocks.length > 0) later(step, { kind: 'execute' })
-  const running = step.state.catchUp
-  if (running !== null && running.request === input.request && input.blocks.length === 0) {
-    askForBlocks(step, running.target, running.base, new Set(running.failed).add(input.from), null)
-  }
+  noteAnswer(step, input)
 }
 
 /** Called after each executed block: requests the next range, or ends the catch-up. */
@@ -74,7 +82,7 @@ export function catchUpAfterBlock(step: CurrentStep): void {
     if (running.base !== null) runGuard(step, { kind: 'rebase', base: running.base })
     return
   }
-  if (!step.state.decided.has(tip + 1)) askForBlocks(step, running.target, running.base, running.failed, running.peer)
+  if (running.asked === null && !step.state.decided.has(tip + 1)) askForBlocks(step, running)
 }
 
 /** The peer did not answer in time: asks another one, nearest first. */
@@ -82,6 +90,6 @@ export function catchUpTimeout(step: CurrentStep): void {
   const running = step.state.catchUp
   if (running === null) return
   const failed = new Set(running.failed).add(running.peer)
-  const left = nearestPeers(step, failed).length > 0
-  askForBlocks(step, running.target, running.base, left ? failed : new Set(), null)
+  const left = nearestPeers(step, { ...running, failed }).length > 0
+  askForBlocks(step, { ...running, failed: left ? failed : new Set() })
 }

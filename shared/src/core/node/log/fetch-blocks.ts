@@ -5,19 +5,23 @@ import { LIMITS } from '../../../limits.ts'
 import type { LogBase } from '../../../ports/node-store.ts'
 import { setTimer } from '../../step.ts'
 import { type CurrentStep, sendTo } from '../current-step.ts'
-import { tipHeight } from '../state.ts'
+import type { NodeInput } from '../io.ts'
+import { type CatchUp, tipHeight } from '../state.ts'
 
-/** A peer that has not answered for this long is passed over. */
+/** A peer of whose answer nothing has arrived for this long is passed over. */
 const ANSWER_MS = 1_000
 
 /** If no peer has the next block yet, this node looks again after this long. */
 const ASK_AGAIN_MS = 50
 
+/** What a catch-up is to reach, and whom it passes over. */
+type Goal = Pick<CatchUp, 'target' | 'base' | 'failed' | 'master'>
+
 /** Fetches blocks up to `target`. */
 export function startCatchUp(step: CurrentStep, target: Height): void {
   const running = step.state.catchUp
   if ((running !== null && running.target >= target) || tipHeight(step.state) >= target) return
-  askForBlocks(step, target, running?.base ?? null, running?.failed ?? new Set(), null)
+  aimAt(step, { base: null, master: null, failed: new Set(), ...running, target })
 }
 
 /** Fetches the blocks that the log of `master` no longer has. True if all are executed here, so that this log may begin at `base`. */
@@ -25,43 +29,75 @@ export function catchUpToBase(step: CurrentStep, target: Height, base: LogBase, 
   const running = step.state.catchUp
   if (running !== null && running.target >= target && running.base !== null) return false
   if (tipHeight(step.state) >= target) return true
-  askForBlocks(step, target, base, running?.failed ?? new Set(), master)
+  aimAt(step, { target, base, master, failed: running?.failed ?? new Set() })
   return false
 }
 
-export function askForBlocks(
-  step: CurrentStep,
-  target: Height,
-  base: LogBase | null,
-  failed: ReadonlySet<NodeId>,
-  preferred: NodeId | null,
-): void {
-  const peers = nearestPeers(step, failed)
-  const peer = preferred !== null && !failed.has(preferred) && step.state.links.has(preferred) ? preferred : peers[0]
+/** FL2: blocks that were asked for, or wait to be executed, are not asked for again. */
+function aimAt(step: CurrentStep, goal: Goal): void {
+  const { catchUp: running, decided } = step.state
+  const isBusy = running?.asked !== null || decided.get(tipHeight(step.state) + 1)?.index === null
+  if (running !== null && isBusy) step.state = { ...step.state, catchUp: { ...running, ...goal } }
+  else askForBlocks(step, goal)
+}
+
+export function askForBlocks(step: CurrentStep, goal: Goal): void {
+  const { counters, config } = step.state
+  const [peer] = nearestPeers(step, goal)
   setTimer(step, 'blocks', (peer === undefined ? ASK_AGAIN_MS : ANSWER_MS) as Ms)
-  const request = step.state.counters.request + 1
-  const chosen = peer ?? step.state.config.election.node
+  const request = counters.request + 1
+  const from = (tipHeight(step.state) + 1) as Height
+  const to = Math.min(goal.target, from + LIMITS.blockRange - 1) as Height
+  const asked = peer === undefined ? null : { from, to, at: step.context.now }
   step.state = {
     ...step.state,
-    counters: { request },
-    catchUp: { target, base, request, peer: chosen, askedAt: step.context.now, failed },
+    counters: { ...counters, request },
+    catchUp: { ...goal, request, peer: peer ?? config.election.node, asked },
   }
   if (peer === undefined) return
-  const from = (tipHeight(step.state) + 1) as Height
-  const to = Math.min(target, from + LIMITS.blockRange - 1) as Height
-  step.events.push({ kind: 'catching-up', from, to: target, peer })
+  step.events.push({ kind: 'catching-up', from, to: goal.target, peer })
   sendTo(step, peer, { t: 'getBlocks', request, from, to })
 }
 
-/** Linked peers that may have the next block and have not failed: same cluster and site, same cluster, then the others. */
-export function nearestPeers(step: CurrentStep, failed: ReadonlySet<NodeId>): readonly NodeId[] {
-  const { links, heights, config } = step.state
-  const next = tipHeight(step.state) + 1
-  const distance = (node: NodeId): number => {
-    if (links.get(node) !== config.election.cluster) return 2
-    return config.sites.get(node) === config.election.site ? 0 : 1
+/** FL3: the answer of the peer that was asked is on its way. */
+export function blocksArriving(step: CurrentStep, peer: NodeId): void {
+  const running = step.state.catchUp
+  if (running?.peer !== peer || running.asked === null) return
+  if (step.context.now - running.asked.at < LIMITS.fetchMs) setTimer(step, 'blocks', ANSWER_MS as Ms)
+}
+
+/** A peer that was slow, or sent less than it could, lets the others have a turn. So no peer can hold up a catch-up by answering a little. */
+export function noteAnswer(step: CurrentStep, input: Extract<NodeInput, { kind: 'blocks' }>): void {
+  const running = step.state.catchUp
+  if (running?.request !== input.request || running.peer !== input.from || running.asked === null) return
+  const { from, to, at } = running.asked
+  const tip = tipHeight(step.state)
+  const bytes = input.blocks.reduce((sum, { block }) => sum + block.bytes.length, 0)
+  // The driver leaves out blocks that this node has got in another way meanwhile.
+  const isFull = tip >= from || from + input.blocks.length > to || bytes >= LIMITS.blockRangeBytes
+  const isGood = isFull && step.context.now - at <= ANSWER_MS
+  const answered = {
+    ...running,
+    asked: null,
+    failed: isGood ? running.failed : new Set(running.failed).add(input.from),
   }
+  step.state = { ...step.state, catchUp: answered }
+  if (input.blocks.length === 0) askForBlocks(step, answered)
+  else setTimer(step, 'blocks', ANSWER_MS as Ms)
+}
+
+/**
+ * Linked peers that may have the next block and have not failed: those at this site first, and among equals those of this cluster. Followers of
+ * other clusters do not tell their heights. Those at this site are asked anyway when many blocks are missing.
+ */
+export function nearestPeers(step: CurrentStep, { target, master, failed }: Goal): readonly NodeId[] {
+  const { links, near, heights, config } = step.state
+  const next = tipHeight(step.state) + 1
+  const hasNext = (node: NodeId) => node === master || (heights.get(node) ?? 0) >= next
+  const isOwn = (node: NodeId) => links.get(node) === config.election.cluster
+  const mayHaveNext = (node: NodeId) => near.has(node) && !isOwn(node) && target >= next + LIMITS.heightsAhead
+  const distance = (node: NodeId) => (near.has(node) ? 0 : 4) + (hasNext(node) ? 0 : 2) + (isOwn(node) ? 0 : 1)
   return [...links.keys()]
-    .filter((node) => (heights.get(node) ?? 0) >= next && !failed.has(node))
+    .filter((node) => !failed.has(node) && (hasNext(node) || mayHaveNext(node)))
     .sort((a, b) => distance(a) - distance(b) || (a < b ? -1 : 1))
 }

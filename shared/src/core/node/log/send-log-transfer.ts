@@ -87,6 +87,12 @@ function sendChunk(step: CurrentStep, after: LogIndex, first: boolean): void {
   setTimer(step, 'legacy', patienceMs(config.election))
 }
 
+/** FL3: a chunk is still on its way, so it is not sent again. */
+export function transferMoves(step: CurrentStep, to: NodeId): void {
+  const { outgoingTransfer, config } = step.state
+  if (outgoingTransfer?.master === to) setTimer(step, 'legacy', patienceMs(config.election))
+}
+
 export function receiveTransferAck(step: CurrentStep, from: NodeId, { token, index, done }: LogTransferAck): void {
   const { outgoingTransfer, guard } = step.state
   if (outgoingTransfer === null || outgoingTransfer.master !== from || !sameToken(outgoingTransfer.token, token)) {

@@ -104,7 +104,7 @@ function tokenOf(mastership: Mastership): Token {
 /** The master of another cluster is new or linked again, so each side may have missed what the other sent. */
 export function greetMaster(step: CurrentStep, node: NodeId): void {
   if (!isLeading(step.state) || !step.state.links.has(node)) return
-  resendHeight(step, node)
+  resendHeight(step, node, { has: [], others: 'votes' })
   sendTo(step, node, wantedHeight(step))
   const cluster = step.state.links.get(node)
   if (cluster !== undefined) acknowledgeEpoch(step, cluster)

@@ -1,5 +1,5 @@
 /** GU5, RG6: a node that has lost its log and has no master to re-sync from fetches the chain from the other clusters. */
-import type { Height } from '../../../ids.ts'
+import type { Height, NodeId } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
 import { type CurrentStep, sendTo } from '../current-step.ts'
 import { decidedElsewhere } from '../results/results.ts'
@@ -15,13 +15,21 @@ export function followChainElsewhere(step: CurrentStep): void {
   const from = (tipHeight(state) + 1) as Height
   if (!isAlone(state) || state.decided.get(from)?.certified === true) return
   const asked = state.askedElsewhere
-  if (asked !== null && asked.from === from && context.now - asked.at < ASK_AGAIN_MS) return
+  if (asked !== null && asked.from === from && context.now - asked.movedAt < ASK_AGAIN_MS) return
   const masters = foreignMasters(step)
   const count = (asked?.count ?? 0) + 1
   const master = masters[count % masters.length]
   if (master === undefined) return
-  step.state = { ...state, askedElsewhere: { from, at: context.now, count } }
+  step.state = { ...state, askedElsewhere: { from, peer: master, at: context.now, movedAt: context.now, count } }
   sendTo(step, master, { t: 'getBlocks', request: 0, from, to: from + LIMITS.blockRange - 1 })
+}
+
+/** FL3: the answer of the master that was asked is on its way. */
+export function chainArriving(step: CurrentStep, peer: NodeId): void {
+  const asked = step.state.askedElsewhere
+  const { now } = step.context
+  if (asked?.peer !== peer || now - asked.at >= LIMITS.fetchMs) return
+  step.state = { ...step.state, askedElsewhere: { ...asked, movedAt: now } }
 }
 
 /** EL6: whether this node must re-sync but has no master to do it from: it suspects its master, or is the registered master itself. */

@@ -1,10 +1,15 @@
 /** The masters of the other clusters, and messages to all of them. */
-import type { NodeId } from '../../../ids.ts'
+import type { Height, Instant, NodeId, Round } from '../../../ids.ts'
+import { LIMITS } from '../../../limits.ts'
 import type { WantHeight } from '../../../protocol/peer.ts'
+import { allProposals } from '../../consensus/proposal-book.ts'
+import { proposer } from '../../consensus/proposer.ts'
+import { allVotes } from '../../consensus/vote-keeper.ts'
 import { quorum } from '../../ledger/types.ts'
 import type { Report } from '../../registry/messages.ts'
 import { type CurrentStep, sendTo } from '../current-step.ts'
 import type { NodeState } from '../state.ts'
+import { extensionMs, lastMoved } from './extension.ts'
 
 /** The linked masters of the other clusters. */
 export function foreignMasters(step: CurrentStep): readonly NodeId[] {
@@ -28,13 +33,31 @@ export function reportedLinks({ masterships, links, election, config }: NodeStat
 /** Asks the other masters for what they have of the current height: a claimant, and a new or waiting master, need it. */
 export function wantCurrentHeight(step: CurrentStep): void {
   const message = wantedHeight(step)
-  for (const node of foreignMasters(step)) sendTo(step, node, message)
+  const relay = nextRelay(step, message)
+  for (const node of foreignMasters(step)) sendTo(step, node, node === relay ? { ...message, relay: true } : message)
 }
 
 export function wantedHeight(step: CurrentStep): WantHeight {
   const { chain, consensus } = step.state
-  const round = consensus.kind === 'running' ? consensus.round : 0
-  return { t: 'wantHeight', height: chain.tip.height + 1, round }
+  const height = chain.tip.height + 1
+  if (consensus.kind !== 'running' || consensus.height !== height) {
+    return { t: 'wantHeight', height, round: 0, has: [], relay: false }
+  }
+  const acts = [...allVotes(consensus.votes), ...allProposals(consensus.proposals)].slice(-LIMITS.actsNamed)
+  const has = acts.map(({ signature }) => step.context.hash(signature))
+  return { t: 'wantHeight', height, round: consensus.round, has, relay: false }
+}
+
+/** FL2: the master that is asked for the proposals of others. They take turns, and none is asked while the proposer's own copy is on its way. */
+function nextRelay(step: CurrentStep, { height, round }: WantHeight): NodeId | undefined {
+  const { state } = step
+  const turn = proposer(state.config.clusters, height as Height, round as Round)
+  const movedAt = Math.max(state.delays.arrivingAt, lastMoved(state, [turn])) as Instant
+  if (extensionMs(step, state.heightSince, movedAt) > 0) return undefined
+  const others = foreignMasters(step).filter((node) => state.links.get(node) !== turn)
+  const relay = state.counters.relay + 1
+  step.state = { ...state, counters: { ...state.counters, relay } }
+  return others[relay % others.length]
 }
 
 /** Sends this node's own grant to every linked node (NW2). */

@@ -4,9 +4,25 @@ import type { ClusterId, Height, Instant, NodeId } from '../../../ids.ts'
 /** The last request for blocks, and how many there have been. */
 export interface AskedElsewhere {
   readonly from: Height
+  readonly peer: NodeId
   readonly at: Instant
+  /** When a part of the answer last arrived; at first `at`. */
+  readonly movedAt: Instant
   readonly count: number
 }
+
+/** FL3: the last progress of blocks that take long to cross a link. */
+export interface Delays {
+  /** Of a block for which the next act of this cluster waits. */
+  readonly movedAt: ReadonlyMap<ClusterId, Instant>
+  /** Of a proposal on its way to this node. */
+  readonly arrivingAt: Instant
+  /** When this master last sent `delayed`. */
+  readonly toldAt: Instant
+}
+
+export const NEVER = Number.NEGATIVE_INFINITY as Instant
+export const NO_DELAYS: Delays = { movedAt: new Map(), arrivingAt: NEVER, toldAt: NEVER }
 
 /** A node of another cluster that is not its master, and has asked for the running height. */
 export interface Claimant {

@@ -7,6 +7,7 @@ import type { Instant, NodeId } from '../../../ids.ts'
 import type { ActContent } from '../../consensus/resume.ts'
 import type { EntryContent } from '../../guard/entry-content.ts'
 import { patienceMs } from '../../waits.ts'
+import type { CurrentStep } from '../current-step.ts'
 import { type NodeState, tipHeight } from '../state.ts'
 
 /** Whether a node of `syncSet` may still show its log. One that follows this master has shown it, or has none that counts. */
@@ -20,6 +21,13 @@ export function awaitsLogs(
   // An offer that came too early is repeated after `patience`.
   if (now - Math.max(recovery.witnesses.since, recovery.chunkAt ?? 0) >= 2 * patienceMs(config.election)) return false
   return syncSet.some((other) => other !== node && !role.followers.has(other))
+}
+
+/** FL3: a node that does not follow this master yet is sending a part of its log. */
+export function logArriving(step: CurrentStep, from: NodeId): void {
+  const { recovery, guard } = step.state
+  if (recovery === null || guard.role.kind !== 'leading' || guard.role.followers.has(from)) return
+  step.state = { ...step.state, recovery: { ...recovery, chunkAt: step.context.now } }
 }
 
 /** Whether `log` has every act of `other` above the tip, and more. */

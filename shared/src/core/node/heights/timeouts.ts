@@ -1,0 +1,30 @@
+/** FL3: the timeouts of consensus wait for a block that is still on its way. */
+import type { ClusterId, Ms } from '../../../ids.ts'
+import { proposer } from '../../consensus/proposer.ts'
+import type { TimeoutKind } from '../../consensus/timeouts.ts'
+import type { RunningState } from '../../consensus/types.ts'
+import { votesOfRound } from '../../consensus/vote-keeper.ts'
+import { setTimer } from '../../step.ts'
+import type { CurrentStep } from '../current-step.ts'
+import { extensionMs, lastMoved } from '../peers/extension.ts'
+import { runConsensus } from './run-consensus.ts'
+
+/** The timer of a step has fired. */
+export function timeOut(step: CurrentStep, timeout: TimeoutKind): void {
+  const { consensus, consensusTimers } = step.state
+  const set = consensusTimers.get(timeout)
+  if (set === undefined) return
+  const { height, round, since } = set
+  const awaited = consensus.kind === 'running' ? awaitedClusters(consensus, timeout) : []
+  const leftMs = extensionMs(step, since, lastMoved(step.state, awaited))
+  if (leftMs > 0) setTimer(step, `consensus:${timeout}`, Math.ceil(leftMs) as Ms)
+  else runConsensus(step, { kind: 'timeout', timeout, height, round })
+}
+
+/** The clusters whose acts this step lacks. */
+function awaitedClusters({ setting, height, round, votes }: RunningState, timeout: TimeoutKind): readonly ClusterId[] {
+  const { clusters } = setting.roster
+  if (timeout === 'propose') return [proposer(clusters, height, round)]
+  const { slots } = votesOfRound(votes, round)[timeout]
+  return clusters.filter((_, position) => slots[position] === undefined)
+}

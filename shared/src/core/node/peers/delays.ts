@@ -1,0 +1,46 @@
+/** FL3: which clusters are late with their next act because a block is still crossing a link, to their master or from there to their standby. */
+import type { ClusterId, NodeId } from '../../../ids.ts'
+import { type CurrentStep, sendTo } from '../current-step.ts'
+import { isLeading, type NodeState, tipHeight } from '../state.ts'
+import { foreignMasters } from './masters.ts'
+
+/** A master repeats `delayed` after so many heartbeat intervals. */
+const REPEAT_HEARTBEATS = 2
+
+/** This master's own acts wait for bytes that are moving. The other masters cannot see that, so it tells them. */
+export function noteOwnDelay(step: CurrentStep): void {
+  const { state, context } = step
+  if (!isLeading(state)) return
+  const { cluster, heartbeatMs } = state.config.election
+  noteDelay(step, cluster)
+  if (context.now - state.delays.toldAt < REPEAT_HEARTBEATS * heartbeatMs) return
+  step.state = { ...step.state, delays: { ...step.state.delays, toldAt: context.now } }
+  const message = { t: 'delayed', height: tipHeight(state) + 1 } as const
+  for (const master of foreignMasters(step)) sendTo(step, master, message)
+}
+
+/** Nobody waits for a master that is further behind than the height before. */
+export function receiveDelayed(step: CurrentStep, from: NodeId, height: number): void {
+  const cluster = clusterLedBy(step.state, from)
+  if (cluster !== null && height >= tipHeight(step.state)) noteDelay(step, cluster)
+}
+
+/** Pieces of a proposal keep arriving from this node. */
+export function noteArrivingProposal(step: CurrentStep, from: NodeId): void {
+  const cluster = clusterLedBy(step.state, from)
+  if (cluster === null) return
+  step.state = { ...step.state, delays: { ...step.state.delays, arrivingAt: step.context.now } }
+  noteDelay(step, cluster)
+  noteOwnDelay(step)
+}
+
+function noteDelay(step: CurrentStep, cluster: ClusterId): void {
+  const { delays } = step.state
+  step.state = { ...step.state, delays: { ...delays, movedAt: new Map(delays.movedAt).set(cluster, step.context.now) } }
+}
+
+function clusterLedBy({ links, masterships, config }: NodeState, node: NodeId): ClusterId | null {
+  const cluster = links.get(node)
+  if (cluster === undefined || cluster === config.election.cluster) return null
+  return masterships.get(cluster)?.node === node ? cluster : null
+}

@@ -1,0 +1,21 @@
+/** FL3: how long a master goes on waiting for a block that is on its way. `delays.ts` notes the progress. */
+import type { ClusterId, Instant } from '../../../ids.ts'
+import { LIMITS } from '../../../limits.ts'
+import { patienceMs } from '../../waits.ts'
+import type { CurrentStep } from '../current-step.ts'
+import type { NodeState } from '../state.ts'
+import { NEVER } from './types.ts'
+
+/**
+ * What is left of a wait that began at `since`, and last saw progress at `movedAt`; not above 0 when it is over. A peer can pretend progress, so there
+ * is a bound. It grows with the round, so that a block gets through in the end.
+ */
+export function extensionMs({ state, context }: CurrentStep, since: Instant, movedAt: Instant): number {
+  const round = state.consensus.kind === 'running' ? state.consensus.round : 0
+  const end = Math.min(movedAt + patienceMs(state.config.election), since + (round + 1) * LIMITS.delayedStepMs)
+  return end - context.now
+}
+
+export function lastMoved({ delays }: NodeState, clusters: readonly ClusterId[]): Instant {
+  return Math.max(NEVER, ...clusters.map((cluster) => delays.movedAt.get(cluster) ?? NEVER)) as Instant
+}

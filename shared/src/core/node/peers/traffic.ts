@@ -1,0 +1,71 @@
+/** FL1, FL4: how each message travels on a link with flow control, and how large a block the links carry. For the drivers. */
+import type { NodeId } from '../../../ids.ts'
+import { LIMITS } from '../../../limits.ts'
+import type { Traffic } from '../../../protocol/flow.ts'
+import type { PeerMessage } from '../../../protocol/peer.ts'
+import { rosterOf } from '../../consensus/roster.ts'
+import { requiredOthers } from '../../guard/held.ts'
+import type { GuardState } from '../../guard/state.ts'
+import type { NodeInput } from '../io.ts'
+import type { NodeState } from '../state.ts'
+
+const URGENT: Traffic = { lane: 'urgent' }
+const CHAIN: Traffic = { lane: 'chain' }
+const BACKGROUND: Traffic = { lane: 'background', yields: true }
+const REPEATED: Traffic = { ...URGENT, repeated: true }
+/** A block crosses a link in about so many round trips. */
+const WINDOWS_PER_BLOCK = 4
+
+/** @param feed gives the node an input */
+export function trafficOf(
+  guard: GuardState,
+  peer: NodeId,
+  message: PeerMessage,
+  feed: (input: NodeInput) => void,
+): Traffic {
+  switch (message.t) {
+    case 'append':
+    case 'legacy': {
+      const yields = message.t === 'append' && !standbysOf(guard).includes(peer)
+      return yields ? { ...CHAIN, yields } : { ...CHAIN, onProgress: () => feed({ kind: 'sending', peer, message }) }
+    }
+    case 'proposal':
+    case 'logShown':
+    case 'submit':
+    // These three must not pass the log entries that were sent before them.
+    case 'behind':
+    case 'handover':
+    case 'submitResult':
+      return CHAIN
+    case 'blocks':
+    case 'statePage':
+    case 'transactions':
+      return BACKGROUND
+    case 'wantHeight':
+    case 'delayed':
+      return REPEATED
+    default:
+      return URGENT
+  }
+}
+
+/**
+ * The most bytes of transactions that this master puts into a block. It follows the narrowest link that the block must cross: those to the standbys,
+ * and those to the fastest masters that make a quorum. So f slow or lying masters do not make blocks small.
+ *
+ * @param windowOf the window of the link with a node; null without a link or without flow control
+ */
+export function proposedBytes(
+  { guard, masterships, config }: NodeState,
+  windowOf: (node: NodeId) => number | null,
+): number {
+  const masters = [...masterships.values()].filter(({ cluster }) => cluster !== config.election.cluster)
+  const windows = (nodes: readonly NodeId[]) => nodes.map((node) => windowOf(node) ?? LIMITS.proposedBytes)
+  const fastest = windows(masters.map(({ node }) => node)).sort((a, b) => b - a)
+  const needed = [...windows(standbysOf(guard)), ...fastest.slice(0, rosterOf(config.clusters).quorum - 1)]
+  return Math.min(LIMITS.proposedBytes, WINDOWS_PER_BLOCK * Math.min(...needed))
+}
+
+function standbysOf({ policy, role }: GuardState): readonly NodeId[] {
+  return role.kind === 'leading' ? requiredOthers(policy, role) : []
+}

@@ -1,0 +1,28 @@
+/** FL3: a large message takes long on a narrow link. The time limits of whatever waits for it run from its last progress. */
+import type { CurrentStep } from './current-step.ts'
+import type { NodeInput } from './io.ts'
+import { blocksArriving } from './log/fetch-blocks.ts'
+import { runGuard } from './log/run-guard.ts'
+import { transferMoves } from './log/send-log-transfer.ts'
+import { chainArriving } from './peers/chain-elsewhere.ts'
+import { noteArrivingProposal, noteOwnDelay } from './peers/delays.ts'
+import { logArriving } from './recovery/longer-logs.ts'
+
+export function noteSending(step: CurrentStep, { peer, message }: Extract<NodeInput, { kind: 'sending' }>): void {
+  if (message.t === 'legacy') {
+    transferMoves(step, peer)
+    return
+  }
+  runGuard(step, { kind: 'sending', peer, after: message.after.index })
+  noteOwnDelay(step)
+}
+
+export function noteArriving(step: CurrentStep, { peer, lane }: Extract<NodeInput, { kind: 'arriving' }>): void {
+  if (lane === 'background') {
+    blocksArriving(step, peer)
+    chainArriving(step, peer)
+  } else if (step.state.links.get(peer) === step.state.config.election.cluster) {
+    runGuard(step, { kind: 'arriving', peer })
+    logArriving(step, peer)
+  } else noteArrivingProposal(step, peer)
+}
