@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Action } from '@baton/shared/core/ledger/types'
+import type { TimingPreset } from '@baton/shared/genesis'
 import { BatonClient } from '../../node-runtime/src/client/baton-client.ts'
 import type { Input } from '../../node-runtime/src/local-network/load/input.ts'
 import { Load } from '../../node-runtime/src/local-network/load/load.ts'
@@ -14,6 +15,8 @@ export interface BenchOptions {
   readonly nodesPerCluster: number
   /** Default: 4. */
   readonly clusters?: number
+  /** Default: `lan`. */
+  readonly preset?: TimingPreset
   /** Delay added to every fsync. 0 measures the machine's own disk. */
   readonly injectFsyncMs: number
   /** The nodes of every cluster are its arbiter (MJ1). */
@@ -30,7 +33,7 @@ export interface BenchNetwork {
 
 /** Starts a network, passes it to `measure`, and removes it even if that fails. */
 export async function withNetwork<Result>(
-  { nodesPerCluster, clusters = 4, injectFsyncMs, majority = false, gatherMs }: BenchOptions,
+  { nodesPerCluster, clusters = 4, preset = 'lan', injectFsyncMs, majority = false, gatherMs }: BenchOptions,
   measure: (bench: BenchNetwork) => Promise<Result>,
 ): Promise<Result> {
   const folder = mkdtempSync(join(tmpdir(), 'baton-bench-'))
@@ -39,7 +42,7 @@ export async function withNetwork<Result>(
     nodesPerCluster,
     clusters,
     majorities: majority ? ['all'] : [],
-    preset: 'lan',
+    preset,
     program: await publishedProgram(),
     settings: { injectFsyncMs, consensus: gatherMs === undefined ? {} : { gatherMs } },
     onDeath: (node, why) => console.error(`${node} ended by itself: ${why}`),

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { freePorts } from '../../node-runtime/src/local-network/free-ports.ts'
 import { waitFor } from '../../node-runtime/src/local-network/wait.ts'
+import type { MasterFault } from './client-outage.ts'
 
 interface EtcdMember {
   readonly name: string
@@ -48,8 +49,8 @@ export class EtcdCluster {
     return cluster
   }
 
-  /** Kills the leader. Returns how long no write succeeded, in ms, and starts the member again. */
-  async killLeader(): Promise<number> {
+  /** Kills or freezes the leader. Returns how long no write succeeded, in ms, and brings the member back. */
+  async strikeLeader(fault: MasterFault): Promise<number> {
     const leader = await waitFor('a leader', READY_MS_MAX, async () => {
       for (const member of this.#members) {
         const { leader, header } = await this.#ask(member, 'maintenance/status', {}).catch(() => ({}) as Status)
@@ -58,10 +59,11 @@ export class EtcdCluster {
       return undefined
     })
     const others = this.#members.filter((member) => member !== leader)
-    leader.process!.kill('SIGKILL')
-    const killed = performance.now()
-    const silentMs = (await this.#nextWrite(others)) - killed
-    this.#start(leader)
+    leader.process!.kill(fault === 'kill' ? 'SIGKILL' : 'SIGSTOP')
+    const struckAt = performance.now()
+    const silentMs = (await this.#nextWrite(others)) - struckAt
+    if (fault === 'kill') this.#start(leader)
+    else leader.process!.kill('SIGCONT')
     await this.whole()
     return silentMs
   }

@@ -4,6 +4,8 @@
  * control plane under the load of many clusters. Writes `bench-results/TIME.json` and prints a table in Markdown.
  *
  *     npm run bench -- --runs 20 --only kill,member-kill,freeze,site,throughput,bulk,footprint,growth,standby,pressure --load-minutes 10 --fsync 0,5
+ *     npm run bench -- --only client --runs 9
+ *     npm run bench -- --only steady --load-minutes 10
  *     npm run bench -- --only busy-host --load-minutes 30
  *     npm run bench -- --only without-control-plane
  *     npm run bench -- --only join --blocks 200000 --records 1000000
@@ -18,6 +20,7 @@ import { parseArgs } from 'node:util'
 import { TIMING_PRESETS, type TimingPreset } from '@baton/shared/genesis'
 import { measureBulk } from './bulk.ts'
 import { measureBusyHost } from './busy-host.ts'
+import { measureClientOutages } from './client-outage.ts'
 import { measureCometbft } from './cometbft.ts'
 import { measureCometbftFaults } from './cometbft-faults.ts'
 import { measureFootprint } from './footprint.ts'
@@ -31,11 +34,14 @@ import { measureRegistry } from './registry/measure.ts'
 import { type Figures, type Row, rows } from './rows.ts'
 import { measureStages } from './stages.ts'
 import { measureStandby } from './standby.ts'
+import { measureSteady } from './steady.ts'
 import { measureBundles, measureRate, measureThroughput } from './throughput.ts'
 import { measureWithoutControlPlane } from './without-control-plane.ts'
 
 const PARTS = [
   ...OUTAGE_KINDS,
+  'client',
+  'steady',
   'throughput',
   'stages',
   'bundles',
@@ -98,7 +104,17 @@ console.log(
 
 const passes: Figures[] = []
 /** A slower disk makes no difference to these parts. */
-const ONCE = new Set(['stages', 'pressure', 'busy-host', 'without-control-plane', 'join', 'registry', ...FOREIGN])
+const ONCE = new Set([
+  'client',
+  'steady',
+  'stages',
+  'pressure',
+  'busy-host',
+  'without-control-plane',
+  'join',
+  'registry',
+  ...FOREIGN,
+])
 const onlyOnce = [...parts].every((part) => ONCE.has(part))
 for (const injectFsyncMs of onlyOnce ? [0] : values.fsync.split(',').map(Number)) {
   const figures = await measure(injectFsyncMs)
@@ -122,6 +138,10 @@ async function measure(injectFsyncMs: number): Promise<Figures> {
   return {
     injectFsyncMs,
     outage,
+    ...(parts.has('client') && passes.length === 0 ? { client: await measureClientOutages(Number(values.runs)) } : {}),
+    ...(parts.has('steady') && passes.length === 0
+      ? { steady: await measureSteady(Number(values['load-minutes'])) }
+      : {}),
     ...(parts.has('throughput') ? { throughput: await measureThroughput({ nodesPerCluster: 2, injectFsyncMs }) } : {}),
     ...(parts.has('bulk') ? { bulk: await measureBulk({ nodesPerCluster: 1, injectFsyncMs }) } : {}),
     ...(parts.has('footprint') ? { footprint: await measureFootprint(Number(values['load-minutes']), three) } : {}),

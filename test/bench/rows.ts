@@ -1,6 +1,7 @@
 /** The figures of one pass, as the rows of the table that the bench prints. */
 import type { BulkFigures } from './bulk.ts'
 import type { BusyHostFigures } from './busy-host.ts'
+import { type ClientOutageFigures, MASTER_FAULTS } from './client-outage.ts'
 import type { CometbftFigures } from './cometbft.ts'
 import type { CometbftFaultsFigures } from './cometbft-faults.ts'
 import type { FootprintFigures } from './footprint.ts'
@@ -14,6 +15,7 @@ import type { RegistryFigures } from './registry/measure.ts'
 import type { StageFigures } from './stages.ts'
 import type { BlockRates, Span, StandbyFigures } from './standby.ts'
 import { round } from './statistics.ts'
+import type { SteadyFigures } from './steady.ts'
 import type { RateFigures, ThroughputFigures } from './throughput.ts'
 import type { WithoutControlPlaneFigures } from './without-control-plane.ts'
 
@@ -21,6 +23,8 @@ import type { WithoutControlPlaneFigures } from './without-control-plane.ts'
 export interface Figures {
   readonly injectFsyncMs: number
   readonly outage: Partial<Record<OutageKind, OutageFigures>>
+  readonly client?: readonly ClientOutageFigures[]
+  readonly steady?: SteadyFigures
   readonly throughput?: ThroughputFigures
   readonly stages?: { readonly alone: StageFigures; readonly running: RateFigures }
   /** Records per second. */
@@ -55,6 +59,8 @@ export function rows(figures: Figures, machine: Machine): Row[] {
     ...(outage.site === undefined
       ? []
       : [amount('site lost → next block, median', outage.site.networkStallMs.median, 'ms')]),
+    ...(figures.client ?? []).flatMap(clientRows),
+    ...(figures.steady === undefined ? [] : steadyRows(figures.steady)),
     ...(throughput === undefined ? [] : throughputRows(throughput, machine)),
     ...(figures.stages === undefined ? [] : stageRows(figures.stages)),
     ...(figures.bundles === undefined ? [] : [amount('records in bundles of 100, 4 × 1 nodes', figures.bundles, '/s')]),
@@ -210,16 +216,29 @@ function cometbftFaultRows({ minutes, faults, notHealed, found }: CometbftFaults
   ]
 }
 
+function clientRows(figures: ClientOutageFigures): Row[] {
+  const layout = `${figures.clusters} × 3 nodes, ${figures.preset}, ${figures.majority ? 'own arbiter' : 'control plane'}`
+  return MASTER_FAULTS.map((fault) => {
+    const { firstWriteMs, longestWaitMs } = figures[fault]
+    const what = `${layout}: ${fault} → a write; longest wait of a write; medians`
+    return plain(what, `${firstWriteMs.median} ms; ${longestWaitMs.median} ms`)
+  })
+}
+
+function steadyRows({ minutes, suspicions, switches, waitMs }: SteadyFigures): Row[] {
+  return [
+    plain(`fast, ${waitMs.runs} writes in ${minutes} minutes: suspicions, switches`, `${suspicions}, ${switches}`),
+    plain('… wait of a write: median, p99, longest', `${waitMs.median} ms, ${waitMs.p99} ms, ${waitMs.max} ms`),
+  ]
+}
+
 function peersRows({ turns, outageMs, perSecond }: PeersFigures): Row[] {
-  const outage = round(outageMs.baton / outageMs.etcd, 2)
   const rate = round(perSecond.baton / perSecond.cometbft, 2)
   return [
-    plain(`kill → voting again, Baton; → a write, etcd; ${turns} turns`, `${outageMs.baton} ms; ${outageMs.etcd} ms`),
-    amount('… Baton against etcd', outage, 'times'),
-    plain(
-      '… a network of one cluster, three nodes like etcd',
-      `${outageMs.oneCluster} ms; ${round(outageMs.oneCluster / outageMs.etcd, 2)} times`,
-    ),
+    ...Object.entries(outageMs).flatMap(([fault, { baton, etcd }]) => [
+      plain(`${fault} → a write, Baton with fast; etcd; ${turns} turns`, `${baton} ms; ${etcd} ms`),
+      amount('… Baton against etcd', round(baton / etcd, 2), 'times'),
+    ]),
     plain('transactions of 4 × 1 nodes, Baton; CometBFT', `${perSecond.baton} /s; ${perSecond.cometbft} /s`),
     amount('… Baton against CometBFT', rate, 'times'),
   ]
