@@ -23,8 +23,8 @@ export type Probe = () => Promise<'well' | 'cut-off'>
 
 export class SilenceWatch {
   readonly #probe: Probe
-  /** Shortens the least times, so that a client is not slower to leave a master than its standby is. */
-  readonly #haste: number
+  /** A client should not be slower to leave a master than its standby is. */
+  readonly #suspectAfterMs: number
   /** What each open call does when the node is not well. */
   readonly #calls = new Set<() => void>()
   #condition: Condition = 'well'
@@ -43,7 +43,7 @@ export class SilenceWatch {
 
   /** @param suspectAfterMs the shortest of the network, if it is known */
   constructor(probe: Probe, suspectAfterMs = Number.POSITIVE_INFINITY) {
-    this.#haste = Math.min(1, suspectAfterMs / TIMING_PRESETS.lan.suspectAfterMs)
+    this.#suspectAfterMs = suspectAfterMs
     this.#probe = probe
   }
 
@@ -148,12 +148,14 @@ export class SilenceWatch {
   }
 
   #lateMs(): number {
-    const usualMs = this.#within(LATE_MS, this.#usualMs, 2)
+    const suspectedMs = this.#suspectAfterMs + 2 * (this.#fastestMs ?? LATE_MS.unknown)
+    const usualMs = Math.min(this.#within(LATE_MS, this.#usualMs, 2), suspectedMs)
     return Math.max(usualMs, Math.min(PROBE_AGAIN_MS.first, usualMs * 2 ** this.#answeredProbes))
   }
 
   #within({ least, unknown, most }: typeof LATE_MS, measuredMs: number | null, factor: number): number {
-    return measuredMs === null ? unknown : Math.min(most, Math.max(least * this.#haste, factor * measuredMs))
+    const scale = Math.min(1, this.#suspectAfterMs / TIMING_PRESETS.lan.suspectAfterMs)
+    return measuredMs === null ? unknown : Math.min(most, Math.max(least * scale, factor * measuredMs))
   }
 
   /** Node runs timers before it reads from sockets, so an answer that came while this process was busy is read first. */
