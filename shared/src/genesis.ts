@@ -88,7 +88,7 @@ export const TIMING_PRESETS: Record<
   { heartbeatMs: number; suspectAfterMs: number; masterTtlMs: number }
 > = {
   // `masterTtlMs` sets the pace of reports to the control plane. A master that can be asked is replaced sooner (RG3).
-  fast: { heartbeatMs: 10, suspectAfterMs: 50, masterTtlMs: 1_000 },
+  fast: { heartbeatMs: 10, suspectAfterMs: 40, masterTtlMs: 1_000 },
   lan: { heartbeatMs: 50, suspectAfterMs: 500, masterTtlMs: 1_000 },
   metro: { heartbeatMs: 100, suspectAfterMs: 1_000, masterTtlMs: 2_000 },
   wan: { heartbeatMs: 250, suspectAfterMs: 2_500, masterTtlMs: 5_000 },

@@ -28,7 +28,7 @@ export const METRICS = {
     type: 'histogram',
     help: "Time from one heartbeat of this cluster's master to the next, as this node heard them",
     labels: [],
-    buckets: [0.055, 0.06, 0.07, 0.08, 0.1, 0.15, 0.2, 0.25, 0.35, 0.5, 0.75, 1, 2.5],
+    buckets: [0.02, 0.03, 0.04, 0.055, 0.06, 0.07, 0.08, 0.1, 0.15, 0.2, 0.25, 0.35, 0.5, 0.75, 1, 2.5],
   },
   baton_certificate_expires_seconds: {
     type: 'gauge',
