@@ -1,0 +1,33 @@
+import { TIMING_PRESETS } from '@baton/shared/genesis'
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { SilenceWatch } from '../../../node-runtime/src/client/silence-watch.ts'
+
+beforeEach(() => void vi.useFakeTimers())
+afterEach(() => void vi.useRealTimers())
+
+/** How long a call waits at a node that has answered in these times, and then answers nothing. */
+function silentAfterMs(suspectAfterMs: number | undefined, answersMs: readonly number[]): number {
+  const watch = new SilenceWatch(() => new Promise(() => {}), suspectAfterMs)
+  for (const ms of answersMs) watch.answered(ms, true)
+  const began = performance.now()
+  watch.watch(() => {})
+  while (watch.condition !== 'silent') vi.advanceTimersToNextTimer()
+  return performance.now() - began
+}
+
+const { fast, lan } = TIMING_PRESETS
+
+test('[API9] with the preset fast, a client leaves a near master about as soon as its standby replaces it', () => {
+  expect(silentAfterMs(fast.suspectAfterMs, [60, 60, 4])).toBeLessThan(2 * fast.suspectAfterMs)
+})
+
+test('[API9] with the preset fast, a client that is far away still gives a node the time of the way', () => {
+  expect(silentAfterMs(fast.suspectAfterMs, [100])).toBeGreaterThanOrEqual(600)
+})
+
+test.each([undefined, lan.suspectAfterMs])(
+  '[API9] with a suspectAfter of %s, a node has at least a third of a second',
+  (ms) => {
+    expect(silentAfterMs(ms, [1])).toBeGreaterThan(333)
+  },
+)
