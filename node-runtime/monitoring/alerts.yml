@@ -4,7 +4,7 @@ groups:
   - name: baton-node
     rules:
       - alert: BatonNodeAlert
-        expr: max by (instance, code) (baton_alert{cluster="",code!="timing-tight"}) == 1
+        expr: max by (instance, code) (baton_alert{cluster="",code!~"timing-tight|split|cut-off"}) == 1
         labels: { severity: page }
         annotations:
           summary: "{{ $labels.instance }} reports the alert {{ $labels.code }}"
@@ -15,6 +15,12 @@ groups:
         annotations:
           summary: "two processes run with the key of one node, reported by {{ $labels.instance }}: the later one is refused, the chain continues"
           remedy: "the log of {{ $labels.instance }} names both hosts: stop the copy. If nobody made a copy, the key is stolen: baton node revoke"
+      - alert: BatonNetworkSplit
+        expr: max by (instance) (baton_alert{cluster="",code=~"split|cut-off"}) == 1
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.instance }} reports that the network is split: nodes run, but do not reach each other"
+          remedy: "baton status says whether and where the chain continues: mend the connection between the sites"
       - alert: BatonTimingTight
         expr: max by (instance) (baton_alert{cluster="",code="timing-tight"}) == 1
         for: 5m
@@ -33,7 +39,7 @@ groups:
         expr: increase(baton_height[5m]) == 0
         labels: { severity: page }
         annotations:
-          summary: "{{ $labels.instance }} has executed no block for five minutes: the chain may have stopped"
+          summary: "{{ $labels.instance }} has executed no block for five minutes: the chain may have stopped, or this node is cut off from it"
           remedy: "baton status names the members that do not vote, baton explain CLUSTER says what each of them lacks"
       - alert: BatonAuthorityUnreachable
         expr: baton_authority_connected == 0

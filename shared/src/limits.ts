@@ -179,6 +179,8 @@ export const LIMITS = {
   /** How long ago the time of a planned switchover may be, because the clocks of operator and arbiter differ. An earlier one is refused. */
   switchoverLateMs: 5_000 as Ms,
   switchoverMs: 30_000 as Ms,
+  /** EL1: the shortest silence after which a link is given up. TCP needs time to repeat a few lost packets. */
+  linkSilentMs: 3_000 as Ms,
   /** SP1: a master keeps a silent standby for at most this long, plus twice the longest `masterTtl`. And for `splitRelinkMs` after a cut was mended. */
   splitKeepMs: 12_000 as Ms,
   splitRelinkMs: 2_000 as Ms,
@@ -188,6 +190,8 @@ export const LIMITS = {
   /** SP2: the moves of one choice are dropped after this long, and perhaps `splitLateMs` late. */
   splitMoveMs: 3_000 as Ms,
   splitLateMs: 1_000 as Ms,
+  /** RC4: a node that was heard within this time is not lost, and no command continues without it. */
+  lostAfterMs: 10_000 as Ms,
   /** EL9: a master goes home when nothing was wrong for this long, times the changes of master that its cluster has had within `homeForgetMs`. */
   homeAfterMs: 300_000 as Ms,
   homeForgetMs: (6 * 3_600_000) as Ms,

@@ -82,6 +82,22 @@ tests:
               summary: "c1-n2:7101 does not answer: its cluster may be unable to fail over"
               remedy: "restart the node; baton explain CLUSTER shows whether the cluster can still fail over"
 
+  - name: a split has an alert of its own
+    interval: 15s
+    input_series:
+      - series: baton_alert{job="baton",instance="c1-n2:7101",code="cut-off"}
+        values: 1x4
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: BatonNodeAlert
+      - eval_time: 1m
+        alertname: BatonNetworkSplit
+        exp_alerts:
+          - exp_labels: { severity: page, instance: "c1-n2:7101" }
+            exp_annotations:
+              summary: "c1-n2:7101 reports that the network is split: nodes run, but do not reach each other"
+              remedy: "baton status says whether and where the chain continues: mend the connection between the sites"
+
   - name: timings that are too tight warn, and page nobody
     interval: 15s
     input_series:

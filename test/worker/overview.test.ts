@@ -55,7 +55,7 @@ test('the overview has the lag of each node, and a loss is explained with codes'
   expect((await (await ofNetwork('overview')).json<Overview>()).clusters[0]!.nodes[1]!.obstacles).toEqual([
     'unelectable',
   ])
-  for (const wrong of ['sites=nowhere', 'nodes=c1-z', 'site=x'])
+  for (const wrong of ['sites=nowhere', 'nodes=c1-z', 'site=x', 'cut=x', 'cut=x,nowhere'])
     expect((await ofNetwork(`explain?${wrong}`)).status).toBe(400)
 })
 

@@ -2,7 +2,8 @@
 import { expect, test } from 'vitest'
 import { allMasters } from './audited.ts'
 import { eventually } from './eventually.ts'
-import { TestNode } from './test-node.ts'
+import { NETWORK } from './network.ts'
+import { get, ORIGIN, TestNode } from './test-node.ts'
 
 test('[SP2, SP3] the control plane moves a stranded master to the side where its vote completes a quorum, and no other', async () => {
   const masters = await allMasters()
@@ -21,9 +22,12 @@ test('[SP2, SP3] the control plane moves a stranded master to the side where its
     [...there!, firstStandby.node],
   ]
 
-  const planned = await eventually(async () => {
+  const report = async () => {
     await Promise.all(masters.map((master, at) => master.report({ links: at < 8 ? near : far, stranded: true })))
     await Promise.all([ninthStandby.report({ links: near }), firstStandby.report({ links: far })])
+  }
+  const planned = await eventually(async () => {
+    await report()
     const { switchover } = ninthStandby.known
     if (!switchover) throw new Error('no side is chosen yet')
     return switchover
@@ -32,6 +36,12 @@ test('[SP2, SP3] the control plane moves a stranded master to the side where its
     to: ninthStandby.node,
     due: true,
     why: 'the network is split, and 9 of 13 clusters can vote at site x',
+  })
+  // Anybody may ask.
+  await eventually(async () => {
+    await report()
+    const told = await (await get(`${ORIGIN}/v1/networks/${NETWORK}/split`)).json()
+    expect(told).toMatchObject({ split: { state: 'stalls', running: expect.arrayContaining([first.node]) } })
   })
   const reply = await ninthStandby.claim({ kind: 'planned', switchover: planned.id })
   expect(reply).toMatchObject({ ok: true, state: { master: ninthStandby.node, recovering: false } })

@@ -4,6 +4,7 @@ import type { Trust } from '@baton/shared/crypto/authority-keys'
 import type { ProcessInstance } from '@baton/shared/crypto/session-proof'
 import type { NodeCertificate } from '@baton/shared/crypto/statement-types'
 import type { NodeId } from '@baton/shared/ids'
+import { LIMITS } from '@baton/shared/limits'
 import type { Clock } from '@baton/shared/ports/clock'
 import type {
   LinkCloseReason,
@@ -17,7 +18,7 @@ import { PEER_PROTOCOL } from '@baton/shared/protocol/peer'
 import type { ProtocolRange } from '@baton/shared/protocol/versions'
 import type { TlsIdentity } from '../identity/load-identity.ts'
 import type { Admission, Objection } from './peer-links/admission.ts'
-import { ANSWER_MS, HANDSHAKE_MS, PROBE_MS, PROGRESS_MS, SILENT_MS } from './peer-links/constants.ts'
+import { ANSWER_MS, HANDSHAKE_MS, PROBE_MS, PROGRESS_MS } from './peer-links/constants.ts'
 import { Dialer } from './peer-links/dialer.ts'
 import { type Inbound, inboundLinks, type Newcomer } from './peer-links/inbound.ts'
 import { twinQuestion } from './peer-links/instance.ts'
@@ -267,7 +268,7 @@ class TlsPeerLinks implements TlsLinks {
       onClose: (reason, said) => this.#closed(link, reason, said),
       onTwin: (place) => this.#options.handler.onTwin?.(node, place),
     }
-    const { silentMs = SILENT_MS, progressMs = PROGRESS_MS } = this.#options
+    const { silentMs = LIMITS.linkSilentMs, progressMs = PROGRESS_MS } = this.#options
     const link = new Link(opened, handler, { silentMs, progressMs })
     this.#links.set(node, link)
     this.#options.handler.onOpen(opened.peer)

@@ -28,6 +28,7 @@ import type {
 } from '@baton/shared/ids'
 import type { Overview, RoundTrips } from '@baton/shared/insight/overview'
 import type { QuarantineView } from '@baton/shared/protocol/registry-view'
+import type { Split } from '@baton/shared/protocol/split'
 import type { OperatorService } from './operator-service.ts'
 
 /** The master of this node's cluster as this node knows it. */
@@ -176,6 +177,8 @@ export interface NodeStatus {
     readonly unreached?: readonly { readonly node: NodeId; readonly site: SiteId | null }[]
   }
   readonly roundTrips?: RoundTrips
+  /** What the control plane says. Missing if this node misses too little to ask, or has got no answer. */
+  readonly split?: Split | null | undefined
   readonly mempool: number
   readonly uptimeMs: number
   readonly residentBytes: number

@@ -1,6 +1,7 @@
-/** Waits that follow from the `suspectAfter` of a cluster. */
+/** Waits that follow from the timings of the clusters. */
 import type { ClusterPolicy } from '../genesis.ts'
 import type { Ms } from '../ids.ts'
+import { LIMITS } from '../limits.ts'
 
 type Timings = Pick<ClusterPolicy, 'suspectAfterMs'>
 
@@ -15,4 +16,13 @@ export function answerMs({ suspectAfterMs }: Timings): Ms {
 /** EL1: how long a node waits for anything but its master's heartbeats: for a standby's disk, a twin, the arbiter, or its own stall to end. */
 export function patienceMs({ suspectAfterMs }: Timings): Ms {
   return Math.max(PATIENCE_MIN_MS, suspectAfterMs) as Ms
+}
+
+/** EL1: how long a link may be silent. It outlasts the takeover after a lost site. */
+export function linkSilenceMs({
+  clusters,
+}: {
+  readonly clusters: readonly { readonly policy: ClusterPolicy }[]
+}): number {
+  return Math.max(LIMITS.linkSilentMs, ...clusters.map(({ policy }) => 2 * policy.masterTtlMs))
 }

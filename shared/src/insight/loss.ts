@@ -1,43 +1,23 @@
 /**
- * What a network does when it loses sites, hosts or the control plane now. The times are those of the policy for hosts that fall silent: a process
- * that dies on a running host is noticed at once.
+ * What a network does when it loses sites, hosts, links or the control plane now. The times are those of the policy for hosts that fall silent: a
+ * process that dies on a running host is noticed at once.
  */
 
 import { quorum } from '../core/ledger/types.ts'
-import { patienceMs } from '../core/waits.ts'
-import type { ClusterId, NodeId } from '../ids.ts'
-import { type ClusterFacts, knowsRegistry, type NodeFacts, namesOf, type Overview } from './overview.ts'
-
-export interface Loss {
-  readonly sites: readonly string[]
-  readonly nodes: readonly string[]
-  readonly controlPlane: boolean
-}
-
-export const NO_LOSS: Loss = { sites: [], nodes: [], controlPlane: false }
-
-/** Why a cluster does not vote again by itself. */
-export type StopReason =
-  | 'no-master'
-  | 'no-node'
-  | 'no-control-plane'
-  | 'no-majority'
-  | 'frozen'
-  | 'paused'
-  | 'no-candidate'
-  | 'standby-required'
-  | 'needs-fencing'
-  | 'recovery-needs-chain'
-
-export interface ClusterOutcome {
-  readonly cluster: ClusterId
-  readonly outcome: 'unaffected' | 'drops-standby' | 'fails-over' | 'recovers' | 'stops' | 'unknown'
-  /** The master afterwards. Of several equal candidates, any may win (EL4). */
-  readonly master: NodeId | null
-  /** How long the cluster does not vote; for a recovery, the shortest time. Null: it stops, or nobody knows. */
-  readonly silentMs: number | null
-  readonly reasons: readonly StopReason[]
-}
+import { bestSide, type Voter } from '../core/split/sides.ts'
+import { linkSilenceMs } from '../core/waits.ts'
+import type { SiteId } from '../ids.ts'
+import { LIMITS } from '../limits.ts'
+import {
+  type ClusterOutcome,
+  clusterOutcome,
+  isLeft,
+  type Loss,
+  stayLinked,
+  stopped,
+  unknown,
+} from './cluster-outcome.ts'
+import { type ClusterFacts, knowsRegistry, type NodeFacts, type Overview, reachEachOther, sitesOf } from './overview.ts'
 
 export interface LossExplanation {
   readonly clusters: readonly ClusterOutcome[]
@@ -46,78 +26,94 @@ export interface LossExplanation {
   readonly chain: 'continues' | 'stalls' | 'stops' | 'unknown'
   /** Until enough clusters vote again. */
   readonly stallMs: number | null
+  /** The sites of the masters that vote in the end. Empty unless the chain goes on. */
+  readonly side: readonly SiteId[]
 }
 
 export function explainLoss(overview: Overview, loss: Loss): LossExplanation {
-  const alone = overview.clusters.map((facts) => clusterOutcome(overview, facts, loss))
-  const needed = quorum(alone.length)
+  const each = acrossCuts(overview, loss)
+  const needed = quorum(each.length)
   // RC1: a recovery ends only if the other clusters have a quorum, so it cannot end a stall.
-  const returns = alone.flatMap(({ outcome, silentMs }) => (outcome === 'recovers' ? [] : (silentMs ?? [])))
-  const stallMs = returns.sort((a, b) => a - b)[needed - 1] ?? null
-  const stops = returns.length + alone.filter(({ outcome }) => outcome === 'unknown').length < needed
-  const clusters = alone.map((one) =>
+  const returns = each.flatMap(({ outcome, silentMs }) => (outcome === 'recovers' ? [] : (silentMs ?? [])))
+  const expectedMs = returns.sort((a, b) => a - b)[needed - 1] ?? null
+  // If the chain has stalled although enough clusters seem to vote, the facts lack the cause.
+  const stallMs = expectedMs === 0 && overview.chain?.stands === true ? null : expectedMs
+  const stops = returns.length + each.filter(({ outcome }) => outcome === 'unknown').length < needed
+  const clusters = each.map((one) =>
     stops && one.outcome === 'recovers' ? stopped(one.cluster, ['recovery-needs-chain']) : one,
   )
   const atOnce = clusters.filter(({ outcome }) => outcome === 'unaffected').length
   const after = clusters.filter(({ silentMs }) => silentMs !== null).length
   const chain = stops ? 'stops' : stallMs === null ? 'unknown' : stallMs === 0 ? 'continues' : 'stalls'
-  return { clusters, votes: { total: clusters.length, needed, atOnce, after }, chain, stallMs }
-}
-
-/** What the cluster does when it loses only its master. */
-export function withoutMaster(overview: Overview, facts: ClusterFacts): ClusterOutcome {
-  return clusterOutcome(overview, facts, { ...NO_LOSS, nodes: facts.master === null ? [] : [facts.master.node] })
-}
-
-function clusterOutcome({ controlPlaneUp, clusters }: Overview, facts: ClusterFacts, loss: Loss): ClusterOutcome {
-  const { cluster, policy, nodes, arbiters } = facts
-  const unknown = { ...stopped(cluster, []), outcome: 'unknown' } as const
-  const goesOn = (outcome: ClusterOutcome['outcome'], { node }: NodeFacts, silentMs: number): ClusterOutcome => {
-    return { cluster, outcome, master: node, silentMs, reasons: [] }
-  }
-  if (facts.source === 'nobody') return unknown
-  if (facts.master === null) return stopped(cluster, ['no-master'])
-  const isLost = ({ node, site }: NodeFacts) => loss.nodes.includes(node) || loss.sites.includes(site ?? '')
-  const left = nodes.filter((node) => node.up && !isLost(node))
-  const master = left.find(({ role }) => role === 'master')
-  if (left.length === 0) return stopped(cluster, ['no-node'])
-  if (!knowsRegistry(facts))
-    return master === undefined || nodes.some(isLost) ? unknown : goesOn('unaffected', master, 0)
-
-  const losesStandby = nodes.some((node) => node.role === 'standby' && !left.includes(node))
-  const needsArbiter = master === undefined || losesStandby
-  // Arbiter nodes decide without the control plane (MJ1). For other clusters, any node with a session carries a request (RG12).
-  const isCarried = clusters.some((any) => any.nodes.some((node) => node.up && !isLost(node) && hasSession(node)))
-  // RG3: a standby without a height has not reported since the authority started.
-  const electable = left.filter(({ obstacles, height }) =>
-    obstacles.every((one) => one === 'no-session' && (arbiters !== null || height !== null)),
+  const masters = overview.clusters.flatMap(({ nodes }, at) =>
+    nodes.filter(({ node }) => node === clusters[at]!.master),
   )
-  const next = master ?? electable.find(({ role }) => role === 'standby') ?? electable[0]
-  const recovers = next?.role === 'ordinary'
-  const arbitersLeft = left.filter(({ node }) => arbiters?.includes(node)).length
-  const hasStandby = left.some((node) => node !== next && (node.role === 'standby' || electable.includes(node)))
-  const reasons = namesOf({
-    'no-control-plane': needsArbiter && arbiters === null && (loss.controlPlane || !controlPlaneUp || !isCarried),
-    'no-majority': needsArbiter && arbiters !== null && 2 * arbitersLeft <= arbiters.length,
-    frozen: needsArbiter && facts.frozen !== null,
-    paused: master === undefined && facts.pause !== null,
-    'no-candidate': next === undefined,
-    'standby-required': policy.durability === 'required' && !hasStandby,
-    'needs-fencing': recovers && policy.recovery === 'operator',
+  const side = stallMs === null ? [] : sitesOf(masters)
+  return { clusters, votes: { total: clusters.length, needed, atOnce, after }, chain, stallMs, side }
+}
+
+/** The outcome of each cluster. If masters do not reach each other, only those vote that are on the side which the directory will choose (SP2). */
+function acrossCuts(overview: Overview, loss: Loss): readonly ClusterOutcome[] {
+  const clusters = overview.clusters.map((facts) => {
+    const alone = clusterOutcome(overview, facts, loss)
+    const left = facts.nodes.filter((node) => isLeft(node, loss))
+    const master = left.find(({ node }) => node === alone.master) ?? left.find(({ role }) => role === 'master')
+    return { facts, alone, master }
   })
-  if (next === undefined || reasons.length > 0) return stopped(cluster, reasons)
-  if (recovers) return goesOn('recovers', next, policy.recoverAfterMs)
-  const switchMs = master === undefined ? Math.max(policy.masterTtlMs, facts.graceMs) : 0
-  const dropMs = arbiters !== null || hasSession(next) ? patienceMs(policy) : 2 * policy.masterTtlMs
-  const silentMs = switchMs + (losesStandby ? dropMs : 0)
-  if (facts.recovering) return goesOn('recovers', next, silentMs)
-  return goesOn(master === undefined ? 'fails-over' : losesStandby ? 'drops-standby' : 'unaffected', next, silentMs)
+  const masters = clusters.flatMap(({ master }) => master ?? [])
+  if (masters.every((a) => masters.every((b) => stayLinked(a, b, loss)))) return clusters.map(({ alone }) => alone)
+
+  const needed = quorum(clusters.length)
+  const isStranded = (master: NodeFacts) => masters.filter((other) => stayLinked(master, other, loss)).length < needed
+  const able = clusters.flatMap(({ facts, alone, master }) => {
+    if (master === undefined || alone.outcome === 'recovers') return []
+    // The directory knows the sites of a cluster, and its standbys, only from an authority that tells it of a cut.
+    const isTold = isStranded(master) && facts.arbiters === null && facts.frozen === null && master.links !== undefined
+    const nodes = [
+      ...(alone.master === null ? [] : [master]),
+      ...(isTold ? heirsOf(overview, facts, master, loss) : []),
+    ]
+    return nodes.map((one) => ({
+      one,
+      cluster: facts.cluster,
+      site: isTold ? one.site : null,
+      isMaster: one === master,
+    }))
+  })
+  const voters = able.map(({ one, ...voter }): Voter => {
+    const links = able.filter((other) => stayLinked(one, other.one, loss)).map((other) => other.one.node)
+    return { ...voter, node: one.node, links }
+  })
+  const side = bestSide(voters, needed, overview.preferredSite ?? null)
+  const isKnown = side !== null || overview.clusters.every(knowsRegistry)
+  const onSide = able.filter(({ one }) => side?.some(({ node }) => node === one.node))
+  const isNew = masters.every((a) => masters.every((b) => reachEachOther(a, b)))
+  // After the wait, reports and claim take about one `masterTtl`.
+  const choiceMs = ({ policy }: ClusterFacts) =>
+    (isNew ? linkSilenceMs(overview) : 0) + LIMITS.splitWaitMs + policy.masterTtlMs
+
+  return clusters.map(({ facts, alone, master }): ClusterOutcome => {
+    const { cluster } = facts
+    const chosen = onSide.find((voter) => voter.cluster === cluster)
+    if (chosen?.isMaster === false) {
+      return { cluster, outcome: 'moves', master: chosen.one.node, silentMs: choiceMs(facts), reasons: [] }
+    }
+    if (master === undefined || alone.master === null) return alone
+    // SP1: a stranded master keeps its standby until the others have moved.
+    const keeps = alone.outcome === 'drops-standby' && isStranded(master)
+    if (chosen !== undefined) return keeps ? { ...alone, silentMs: choiceMs(facts) } : alone
+    if (alone.outcome === 'recovers' && onSide.every(({ one }) => stayLinked(master, one, loss))) return alone
+    if (!isKnown || !knowsRegistry(facts)) return unknown(cluster)
+    return stopped(cluster, [side === null ? 'no-side' : 'cut-off'])
+  })
 }
 
-function hasSession({ obstacles }: NodeFacts): boolean {
-  return !obstacles.includes('no-session')
-}
-
-function stopped(cluster: ClusterId, reasons: readonly StopReason[]): ClusterOutcome {
-  return { cluster, outcome: 'stops', master: null, silentMs: null, reasons }
+/** The standbys beyond the cut that could take over with the nodes on their side. */
+function heirsOf(overview: Overview, facts: ClusterFacts, master: NodeFacts, loss: Loss): readonly NodeFacts[] {
+  return facts.nodes.filter((heir) => {
+    if (heir.role !== 'standby' || heir.links === undefined || stayLinked(master, heir, loss)) return false
+    const beyond = facts.nodes.filter((other) => !stayLinked(heir, other, loss)).map(({ node }) => node)
+    const there = clusterOutcome(overview, facts, { ...loss, nodes: [...loss.nodes, ...beyond] })
+    return there.outcome === 'fails-over' && there.master === heir.node
+  })
 }

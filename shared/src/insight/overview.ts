@@ -1,7 +1,9 @@
 /** The state of a network for people: facts and codes, from which a reader makes sentences in any language. Nothing is decided by it. */
+import { areLinked } from '../core/split/sides.ts'
 import type { ClusterPolicy, GenesisCluster } from '../genesis.ts'
 import type { ClusterId, NetworkId, NodeId, SiteId, UnixMs, Version } from '../ids.ts'
 import type { OrderView, PauseView, QuarantineView, RegistryView, SwitchoverView } from '../protocol/registry-view.ts'
+import type { Split } from '../protocol/split.ts'
 
 /** Why a node cannot become master. `unelectable`: the node says so, without a reason. `no-session`: it needs a carrier (RG12). */
 export type Obstacle =
@@ -20,6 +22,10 @@ export interface NodeFacts {
   readonly role: 'master' | 'standby' | 'ordinary' | 'follower'
   /** Whether it is heard now. */
   readonly up: boolean
+  /** How long the control plane has not heard it, itself or through other nodes. Nodes do not tell. */
+  readonly unheardMs?: number
+  /** The nodes with which it has a link. Null: it misses none with a master or with its sync set. Absent: it does not tell now. */
+  readonly links?: readonly NodeId[] | null
   readonly apiAddress: string | null
   readonly height: number | null
   /** Blocks behind the highest node of its cluster. */
@@ -80,6 +86,10 @@ export interface Overview {
   readonly clusters: readonly ClusterFacts[]
   /** One for each node that was asked. The control plane and older nodes have none. */
   readonly roundTrips?: readonly RoundTripsFrom[]
+  /** From genesis. Older versions lack this and `split`. */
+  readonly preferredSite?: SiteId | null
+  /** A node repeats what the control plane has told it. */
+  readonly split?: Split | null
 }
 
 export interface Way {
@@ -122,7 +132,16 @@ export function knowsRegistry({ source }: ClusterFacts): boolean {
   return source === 'control-plane' || source === 'member'
 }
 
-export type SeenNode = Pick<NodeFacts, 'up' | 'height' | 'lag' | 'obstacles' | 'health'>
+/** False only if one of the two says so. */
+export function reachEachOther(a: NodeFacts, b: NodeFacts): boolean {
+  return areLinked({ node: a.node, links: a.links ?? null }, { node: b.node, links: b.links ?? null })
+}
+
+export function sitesOf(nodes: readonly NodeFacts[]): readonly SiteId[] {
+  return [...new Set(nodes.flatMap(({ site }) => site ?? []))].sort()
+}
+
+export type SeenNode = Pick<NodeFacts, 'up' | 'unheardMs' | 'links' | 'height' | 'lag' | 'obstacles' | 'health'>
 
 /** The facts that a registry has. @param see what the caller hears of each node */
 export function registryFacts(

@@ -1,13 +1,25 @@
 /** What is wrong in a network, as codes, the worst first. */
 import type { ClusterId } from '../ids.ts'
 import { LIMITS } from '../limits.ts'
-import { explainLoss, NO_LOSS, withoutMaster } from './loss.ts'
-import { type ClusterFacts, knowsRegistry, type NodeFacts, namesOf, type Overview } from './overview.ts'
+import { type ClusterOutcome, NO_LOSS, withoutMaster } from './cluster-outcome.ts'
+import { explainLoss } from './loss.ts'
+import { type ClusterFacts, knowsRegistry, type NodeFacts, namesOf, type Overview, reachEachOther } from './overview.ts'
 
 /** A vote is missing now. */
-const BROKEN = ['chain-stands', 'no-master', 'master-down', 'not-voting', 'recovering'] as const
+const BROKEN = [
+  'side-lost',
+  'split-stops',
+  'split-stalls',
+  'chain-stands',
+  'no-master',
+  'master-down',
+  'master-cut-off',
+  'not-voting',
+  'recovering',
+] as const
 /** The next fault may cost one. Causes come before what follows from them. */
 const AT_RISK = [
+  'split',
   'control-plane-down',
   'cluster-unknown',
   'frozen',
@@ -15,6 +27,7 @@ const AT_RISK = [
   'paused',
   'no-failover',
   'node-down',
+  'node-cut-off',
   'node-barred',
   'node-lags',
   'node-unhealthy',
@@ -27,7 +40,7 @@ export interface Problem {
   readonly code: ProblemCode
   readonly broken: boolean
   readonly cluster: ClusterId | null
-  /** The node, the cluster or the network. */
+  /** The node, the cluster or the network. Of a split, its sites; of a lost side, its nodes. */
   readonly subject: string
   /** The words of an operator or of the node. */
   readonly detail: string | null
@@ -43,17 +56,29 @@ const SAID_ELSEWHERE = [
   'recovering',
   'cluster-frozen',
   'paused',
+  'split',
+  'cut-off',
+  'side-lost',
 ]
 
+const OF_SPLIT = { continues: 'split', stalls: 'split-stalls', stops: 'split-stops', 'side-lost': 'side-lost' } as const
+
 export function problemsOf(overview: Overview): readonly Problem[] {
-  const { network, chain, controlPlaneUp, clusters } = overview
+  const { network, chain, controlPlaneUp, clusters, split = null } = overview
   const now = explainLoss(overview, NO_LOSS).clusters
-  const ofNetwork = namesOf({ 'chain-stands': chain?.stands === true, 'control-plane-down': !controlPlaneUp })
+  const isSaid = split !== null && split.state !== 'continues'
+  const ofNetwork = namesOf({
+    'chain-stands': chain?.stands === true && !isSaid,
+    'control-plane-down': !controlPlaneUp,
+  })
   return [
+    ...(split === null
+      ? []
+      : [problem(OF_SPLIT[split.state], null, (split.state === 'side-lost' ? split.lost : split.sites).join(', '))]),
     ...ofNetwork.map((code) => problem(code, null, network)),
     ...clusters.flatMap((facts, index) => [
-      ...ofCluster(overview, facts, now[index]!.outcome === 'stops'),
-      ...facts.nodes.flatMap((node) => ofNode(overview, facts.cluster, node)),
+      ...ofCluster(overview, facts, now[index]!),
+      ...facts.nodes.flatMap((node) => ofNode(overview, facts, node)),
     ]),
   ].sort((a, b) => ORDER.indexOf(a.code) - ORDER.indexOf(b.code))
 }
@@ -62,12 +87,21 @@ export function lags({ up, lag }: NodeFacts): boolean {
   return up && (lag ?? 0) > LIMITS.lagBlocks
 }
 
-/** By its own word. Its lag then says nothing, because it does not know how far the others are. */
-export function isCutOff({ health }: NodeFacts): boolean {
-  return health.some(({ code }) => code === 'not-following' || code === 'no-quorum')
+/** Its lag then says nothing, because it does not know how far the others are. */
+export function isCutOff(cluster: ClusterFacts, node: NodeFacts): boolean {
+  return (
+    missesMaster(cluster, node) ||
+    node.health.some(({ code }) => ['not-following', 'no-quorum', 'cut-off'].includes(code))
+  )
 }
 
-function ofCluster(overview: Overview, facts: ClusterFacts, stops: boolean): readonly Problem[] {
+/** Both run, and have no link. */
+function missesMaster({ nodes }: ClusterFacts, node: NodeFacts): boolean {
+  const master = nodes.find(({ role, up, links }) => role === 'master' && up && links !== undefined)
+  return node.up && master !== undefined && !reachEachOther(master, node)
+}
+
+function ofCluster(overview: Overview, facts: ClusterFacts, now: ClusterOutcome): readonly Problem[] {
   const { cluster, nodes, pause, frozen, orders, recovering } = facts
   if (facts.source === 'nobody') return [problem('cluster-unknown', cluster, cluster)]
   if (facts.master === null) return [problem('no-master', cluster, cluster)]
@@ -81,7 +115,8 @@ function ofCluster(overview: Overview, facts: ClusterFacts, stops: boolean): rea
   }
   return namesOf({
     'master-down': !isLed,
-    'not-voting': isLed && stops && !recovering,
+    'master-cut-off': isLed && now.reasons.includes('cut-off'),
+    'not-voting': isLed && !recovering && now.reasons.some((one) => one !== 'cut-off' && one !== 'no-side'),
     recovering,
     frozen: frozen !== null,
     'order-waits': orders.length > 0,
@@ -90,18 +125,21 @@ function ofCluster(overview: Overview, facts: ClusterFacts, stops: boolean): rea
   }).map((code) => problem(code, cluster, cluster, details[code]))
 }
 
-function ofNode({ controlPlaneUp, chain }: Overview, cluster: ClusterId, facts: NodeFacts): readonly Problem[] {
+function ofNode({ controlPlaneUp, chain, split }: Overview, of: ClusterFacts, facts: NodeFacts): readonly Problem[] {
+  const { cluster } = of
   const { node, role, up, bar, obstacles, health } = facts
   // The registry keeps nodes that were taken out of service.
   if (!up && (bar?.evicted === true || obstacles.includes('revoked'))) return []
   const codes = namesOf({
     'node-down': !up && role !== 'master',
+    'node-cut-off': missesMaster(of, facts) && !split,
     'node-barred': obstacles.includes('barred'),
-    'node-lags': lags(facts),
+    'node-lags': lags(facts) && !missesMaster(of, facts),
   })
   const ofNetwork: readonly string[] = namesOf({
     'authority-down': !controlPlaneUp,
     'no-quorum': chain?.stands === true,
+    'not-following': missesMaster(of, facts),
   })
   const own = health.filter(({ code }) => !SAID_ELSEWHERE.includes(code) && !ofNetwork.includes(code))
   return [

@@ -15,7 +15,7 @@ export interface Switch {
   /** Null for the founder, and when the grant before is too far back in the log. */
   readonly from: string | null
   readonly to: string
-  readonly cause: ClaimEvidence['kind'] | 'founded'
+  readonly cause: ClaimEvidence['kind'] | 'founded' | 'split'
   /** The operator who asked for it. */
   readonly by: string | null
   /** The reason of the operator or of the order; otherwise that of the arbiter. */
@@ -31,6 +31,7 @@ export const SWITCH_EVENTS: readonly RegistryEventKind[] = [
   'evicted',
   'revoked',
   'switchover-due',
+  'side-chosen',
   'recovery-ended',
 ]
 
@@ -44,9 +45,10 @@ export function switchesIn(events: readonly ChainedEvent[]): readonly Switch[] {
     const given = evidence?.kind === 'claim' ? evidence.given : null
     const id = given?.kind === 'ordered' ? given.order : given?.kind === 'planned' ? given.switchover : undefined
     const asked = id === undefined ? undefined : earlier.find((event) => idOf(event) === id)
-    const by = asked === undefined || asked.evidence?.kind === 'order' ? null : asked.who
+    const isSplit = asked?.event === 'side-chosen'
+    const by = asked === undefined || isSplit || asked.evidence?.kind === 'order' ? null : asked.who
     const from = earlier.find(({ event }) => event === 'granted')?.who ?? null
-    const untilGrant = grant.outageMs ?? claimedOutage(given)
+    const untilGrant = grant.outageMs ?? (isSplit ? null : claimedOutage(given))
     const votesAt =
       given?.kind === 'lost' ? log.slice(0, index).findLast(({ event }) => event === 'recovery-ended')?.at : at
     const outageMs = untilGrant === null || votesAt === undefined ? null : untilGrant + votesAt - at
@@ -57,7 +59,7 @@ export function switchesIn(events: readonly ChainedEvent[]): readonly Switch[] {
         epoch: after.epoch,
         from,
         to,
-        cause: given?.kind ?? 'founded',
+        cause: isSplit ? 'split' : (given?.kind ?? 'founded'),
         by,
         why: (asked ?? grant).why,
         outageMs,

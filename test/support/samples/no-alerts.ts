@@ -6,6 +6,7 @@ export const NO_ALERTS = {
   diskAlert: null,
   clockAlert: null,
   distanceAlert: null,
+  split: null,
   engineAlert: null,
   signerAlert: null,
 } as const

@@ -105,6 +105,7 @@ const ofMainThread = nodeService({
   arbiterNode: { up: true, operators },
   metrics: async () => '',
   reasons: () => [],
+  split: () => undefined,
   roundTrips: () => ({ sites: [], controlPlaneMs: null }),
   version: '',
   peers: () => new Map(),

@@ -162,9 +162,32 @@ c1-n1  no link with site y (c1-n2): check`)
     expect(stdout).toMatch(/^It is unknown whether the chain moves.*\n\n/)
     expect(stdout).toMatch(/c1-n1 +no-quorum$/m)
     // Each member has a silent node, and these may have the control plane on their side.
-    warnings.push({ code: 'authority-down', why: 'away' })
     known = { ...known, unseen: [{ cluster: 'c1', node: 'c1-n3' }] as never }
     expect((await runBaton(['status', '--url', url(0)])).stdout).toContain('Perhaps only they are cut off')
+  })
+
+  it('[SP2] says where the chain continues in a split, and advises to start no node that runs', async () => {
+    const split = { state: 'continues', sites: ['x', 'z'], side: ['z'], running: ['c2-n1'] }
+    services[0]!.status = () => statusOf('c1-n1', { split } as never)
+    const { stdout } = await runBaton(['status', '--url', url(0)])
+    expect(stdout).toMatch(
+      /^THE NETWORK IS SPLIT between the sites x and z: the chain continues at site z, without site x/,
+    )
+    expect(stdout).toMatch(/^c2 +c2-n1 .* beyond the cut$/m)
+    expect(stdout).not.toMatch(/no master|c2-n1 {2}silent/)
+  })
+
+  it('[RC4] names the command that gives up a lost side only if no node has a sign of life from that side', async () => {
+    const lost = { state: 'side-lost', sites: ['z'], clusters: ['c2'], lost: ['c2-n1'] }
+    const printed = async (...splits: (object | null)[]) => {
+      for (const [at, split] of splits.entries())
+        services[at]!.status = () => statusOf(`c1-n${at + 1}`, { split } as never)
+      return (await runBaton(['status', '--url', url(0)])).stdout
+    }
+    expect(await printed(lost, lost)).toMatch(/then nothing is lost.*\n.*\n {2}baton recovery continue c2\n/)
+    expect(await printed(lost, null)).not.toContain('recovery continue')
+    known = { ...known, nodes: known.nodes.map((node) => ({ ...node, linked: true })) }
+    expect(await printed(lost, lost)).not.toContain('recovery continue')
   })
 
   it('says from every host why a node has ended, if the node could tell the others', async () => {

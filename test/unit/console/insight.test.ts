@@ -1,4 +1,5 @@
-import { explainLoss, type Loss, NO_LOSS } from '@baton/shared/insight/loss'
+import { type Loss, NO_LOSS } from '@baton/shared/insight/cluster-outcome'
+import { explainLoss } from '@baton/shared/insight/loss'
 import { problemsOf } from '@baton/shared/insight/problems'
 import { switchesIn } from '@baton/shared/insight/switches'
 import { describe, expect, test } from 'vitest'

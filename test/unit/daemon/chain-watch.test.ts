@@ -10,7 +10,12 @@ import type { World } from '../../support/world/world.ts'
 function watched(world: World, host: Host) {
   let now = world.now
   let seen = host.events.length
-  const watch = new ChainWatch({ state: () => host.state, now: () => now, wallNow: () => now as number as UnixMs })
+  const watch = new ChainWatch({
+    state: () => host.state,
+    split: () => null,
+    now: () => now,
+    wallNow: () => now as number as UnixMs,
+  })
   return () => {
     for (const { at, event } of host.events.slice(seen)) {
       now = at

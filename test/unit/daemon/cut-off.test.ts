@@ -1,4 +1,5 @@
 import type { Instant, NodeId, UnixMs } from '@baton/shared/ids'
+import type { Split } from '@baton/shared/protocol/split'
 import { expect, test } from 'vitest'
 import { isCutOff } from '../../../node-runtime/src/daemon/status/cut-off.ts'
 import { reasonsOf } from '../../../node-runtime/src/daemon/status/health.ts'
@@ -9,12 +10,12 @@ import type { World } from '../../support/world/world.ts'
 const LIMIT_MS = 500
 
 /** What the node tells clients, and the codes of its health. */
-function saidBy(world: World, node: string) {
+function saidBy(world: World, node: string, split: Split | null = null) {
   const { state, clock } = world.host(node)
   const now = clock.now() as Instant
   const links = { isHeard: (peer: NodeId) => state.links.has(peer) }
   const well = { authorityConnected: true, authorityRefuses: null, revoked: null, majority: null, ...NO_ALERTS }
-  const reasons = reasonsOf({ ...well, state, links, now, wallNow: 0 as UnixMs, patienceMs: LIMIT_MS })
+  const reasons = reasonsOf({ ...well, split, state, links, now, wallNow: 0 as UnixMs, patienceMs: LIMIT_MS })
   return { cutOff: isCutOff(state, links, now), codes: reasons.map(({ code }) => code) }
 }
 
@@ -48,4 +49,15 @@ test('[API9] a master and its followers are cut off when they reach too few mast
   expect(cutFrom('c2')).toEqual([WELL, WELL])
   expect(cutFrom('c3')).toEqual(Array(2).fill({ cutOff: true, codes: ['no-quorum'] }))
   expect(saidBy(world, 'c4-n1')).toEqual(WELL)
+})
+
+test('[SP2] once the control plane has named a split, a node reports that instead of its signs', () => {
+  const world = settledWorld()
+  for (const node of world.hosts.keys()) if (node !== 'c1-n3') world.cut('c1-n3', node)
+  world.run(LIMIT_MS + 200)
+  const split = { state: 'continues', sites: [], side: [], running: [] } as const
+  const lost = { state: 'side-lost', sites: [], clusters: [], lost: [] } as const
+  const codesOf = (node: string) => [null, split, lost].map((told) => saidBy(world, node, told).codes)
+  expect(codesOf('c1-n3')).toEqual([['no-quorum', 'not-following'], ['cut-off'], ['side-lost']])
+  expect(codesOf('c2-n1')).toEqual([[], ['split'], []])
 })

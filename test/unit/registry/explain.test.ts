@@ -14,6 +14,17 @@ function told(cluster: RegistryUnderTest) {
 }
 
 describe('the explanation', () => {
+  test('[SP2] says that a node runs beyond a cut, and does not advise to start another', () => {
+    const cluster = foundedCluster()
+    cluster.reshape([A])
+    cluster.report(A)
+    cluster.report(B, { links: [] })
+    expect(told(cluster).text).toMatch(/c1-b at site \w+ runs, but is beyond a cut/)
+    expect(told(cluster).text).not.toContain('Start another node')
+    cluster.close(B)
+    expect(told(cluster).text).not.toContain('beyond a cut')
+  })
+
   test('[RG2, RG3] of a healthy cluster names the node that would take over, and how soon', () => {
     const { couldFailOver, to, lines, text, switchover, alerts } = told(foundedCluster())
     expect({ couldFailOver, to, alerts }).toEqual({ couldFailOver: true, to: B, alerts: [] })

@@ -67,6 +67,7 @@ export const ROUTES: Readonly<Record<string, () => Promise<Sample>>> = {
   'GET /openapi.json': fetched('/openapi.json'),
   'GET /v1/networks/:network': fetched(network),
   'GET /v1/networks/:network/masters': fetched(`${network}/masters`, { headers: { 'if-none-match': '"x"' } }),
+  'GET /v1/networks/:network/split': fetched(`${network}/split`),
   'GET /v1/networks/:network/events': seen(`${network}/events`, { query: { after: '0', limit: '5' } }),
   'GET /v1/networks/:network/events/newest': seen(`${network}/events/newest`, {
     query: { kind: 'master', limit: '5' },

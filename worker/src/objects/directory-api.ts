@@ -4,6 +4,7 @@ import type { ChainedEvent } from '@baton/shared/core/registry/event-chain'
 import type { Cut, Move } from '@baton/shared/core/split/witness'
 import type { Credential } from '@baton/shared/crypto/statement-types'
 import type { ClusterId, Epoch, Generation, Jws, NodeId } from '@baton/shared/ids'
+import type { Split } from '@baton/shared/protocol/split'
 import type { Result } from '@baton/shared/result'
 import type { EventSearch, FoundEvents } from '../adapters/event-search.ts'
 import type { UsageCounts } from '../metrics/usage.ts'
@@ -45,6 +46,8 @@ export interface DirectoryApi {
   findings(findings: Jws, from: SessionOf): Promise<Result<null>>
   /** What an authority knows of the cut that has stranded its master; null: it has ended. The answer is the move that the cluster must make, if any (SP2). */
   cut(cluster: ClusterId, cut: Cut | null): Promise<Result<Move | null>>
+  /** What the authorities hear of a split, for people. However many callers ask, the authorities are asked once a second at most. */
+  split(): Promise<Result<Split | null>>
   /** Stores an owner-signed notice from any sender. Repeats are idempotent (ID8). @param source for the event when it is refused */
   notice(statement: Jws, source: string): Promise<Result<{ readonly added: boolean }>>
   notices(): Promise<Result<readonly Jws[]>>

@@ -7,6 +7,8 @@ import { verifyCredential } from '@baton/shared/crypto/credential'
 import type { Credential } from '@baton/shared/crypto/statement-types'
 import { signStatement } from '@baton/shared/crypto/statements'
 import type { ClusterId, Jws, UnixMs } from '@baton/shared/ids'
+import type { Overview } from '@baton/shared/insight/overview'
+import type { Split } from '@baton/shared/protocol/split'
 import { failure, type Result, success } from '@baton/shared/result'
 import { authorityClock } from '../adapters/authority-clock.ts'
 import { Backstop } from '../adapters/backstop.ts'
@@ -28,8 +30,10 @@ import { NoticeBoard } from './directory/notice-board.ts'
 import type { Verified } from './directory/reports.ts'
 import { DIRECTORY_MIGRATIONS } from './directory/schema.ts'
 import type { DirectoryApi, DirectoryTable, SessionOf } from './directory-api.ts'
+import { gatherOverview } from './gather-overview.ts'
 
 const PUSH_RETRY_MS = 1_000
+const OVERVIEW_FRESH_MS = 1_000
 
 export class NetworkDirectory extends DurableObject<Env> implements DirectoryApi {
   readonly #usage = new Usage()
@@ -43,6 +47,7 @@ export class NetworkDirectory extends DurableObject<Env> implements DirectoryApi
   #signed: Pick<DirectoryTable, 'version' | 'table'> | undefined
   #heard: Audience | undefined
   #witness = NEW_WITNESS
+  #overview: { readonly at: number; readonly gathered: Promise<Overview> } | undefined
   readonly #clock = authorityClock()
 
   constructor(context: DurableObjectState, env: Env) {
@@ -125,6 +130,16 @@ export class NetworkDirectory extends DurableObject<Env> implements DirectoryApi
     })
     this.#witness = witness
     return success(move)
+  }
+
+  async split(): Promise<Result<Split | null>> {
+    const config = this.#open()
+    if (!config.ok) return config
+    const at = this.#clock.now()
+    if (this.#overview === undefined || at - this.#overview.at >= OVERVIEW_FRESH_MS) {
+      this.#overview = { at, gathered: gatherOverview(this.env, config.value.genesis) }
+    }
+    return success((await this.#overview.gathered).split ?? null)
   }
 
   async #hear(

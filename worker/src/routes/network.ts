@@ -3,6 +3,7 @@
 import { toUtf8 } from '@baton/shared/crypto/bytes'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import { genesisSchema } from '@baton/shared/genesis-schema'
+import { splitAnswerSchema } from '@baton/shared/protocol/split-schema'
 import { createRoute, type OpenAPIHono, z } from '@hono/zod-openapi'
 import { type AppContext, answered, checkNetwork, directoryOf } from './context.ts'
 import { type OperatorContext, operatorAccess } from './operator-access.ts'
@@ -30,6 +31,18 @@ const masters = createRoute({
   responses: {
     200: json('Master table', mastersSchema),
     304: { description: 'Unchanged since the answer with that ETag.' },
+    default: json('Error', errorSchema),
+  },
+})
+
+const split = createRoute({
+  method: 'get',
+  path: '/v1/networks/{network}/split',
+  summary: 'Whether the network is split, and what that means for the chain',
+  description: 'For nodes that miss their peers. The answer is at most a second old.',
+  request: { params: networkPath },
+  responses: {
+    200: json('The split, or null', z.object(splitAnswerSchema.shape).openapi('Split')),
     default: json('Error', errorSchema),
   },
 })
@@ -63,6 +76,11 @@ export function networkRoutes(app: OpenAPIHono<AppContext>): void {
     const known = context.req.valid('header')['if-none-match']?.split(',') ?? []
     if (known.some((tag) => tag.trim().replace(/^W\//, '') === etag)) return context.body(null, 304)
     return context.json(body, 200)
+  })
+  app.openapi(split, async (context) => {
+    const seen = answered(await directoryOf(context, context.req.valid('param').network).split())
+    context.header('cache-control', 'no-store')
+    return context.json({ split: seen } as never, 200)
   })
   const operators = app as unknown as OpenAPIHono<OperatorContext>
   operators.openapi(events, async (context) => {

@@ -4,6 +4,7 @@ import * as id from '@baton/shared/id-schemas'
 import { NAME_PATTERN } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import { engineReportSchema, registryViewSchema } from '@baton/shared/protocol/control-schemas'
+import { splitSchema } from '@baton/shared/protocol/split-schema'
 import { z } from '@hono/zod-openapi'
 
 export const networkPath = z.object({ network: z.string().openapi({ example: 'receivables' }) })
@@ -183,7 +184,7 @@ export const switchesSchema = z
         epoch: z.int().nullable(),
         from: z.string().nullable(),
         to: z.string(),
-        cause: z.enum(['founded', 'refused', 'silence', 'resigned', 'own', 'ordered', 'planned', 'lost']),
+        cause: z.enum(['founded', 'refused', 'silence', 'resigned', 'own', 'ordered', 'planned', 'split', 'lost']),
         by: z.string().nullable(),
         why: z.string(),
         outageMs: z.int().nullable().openapi({ description: 'Time without a master. 0: a handover. Null: not known.' }),
@@ -208,6 +209,9 @@ export const overviewSchema = z
             site: z.string(),
             role: z.enum(['master', 'standby', 'ordinary']),
             up: z.boolean(),
+            links: z.array(z.string()).nullish().openapi({
+              description: 'The nodes with which it has a link. Null: it misses none that it needs. Absent: unknown.',
+            }),
             height: z.int().nullable(),
             lag: z.int().nullable().openapi({ description: 'Blocks behind the highest node of its cluster.' }),
             obstacles: z.array(z.string()).openapi({ description: 'Why it cannot become master, as codes.' }),
@@ -215,6 +219,7 @@ export const overviewSchema = z
         ),
       }),
     ),
+    split: z.union(splitSchema.options).nullable(),
     problems: z.array(z.looseObject({ code: z.string(), broken: z.boolean(), subject: z.string() })),
   })
   .openapi('Overview')
@@ -222,6 +227,7 @@ export const overviewSchema = z
 export const lossQuery = z.strictObject({
   sites: names(LIMITS.clusters * LIMITS.nodesPerCluster, 'Lost sites, separated by commas.'),
   nodes: names(LIMITS.clusters * LIMITS.nodesPerCluster, 'Lost nodes, separated by commas.'),
+  cut: names(LIMITS.clusters * LIMITS.nodesPerCluster, 'Sites that lose each other, separated by commas.'),
   controlPlane: z.literal('lost').optional(),
 })
 
@@ -230,7 +236,7 @@ export const lossSchema = z
     clusters: z.array(
       z.object({
         cluster: z.string(),
-        outcome: z.enum(['unaffected', 'drops-standby', 'fails-over', 'recovers', 'stops', 'unknown']),
+        outcome: z.enum(['unaffected', 'drops-standby', 'fails-over', 'moves', 'recovers', 'stops', 'unknown']),
         master: z.string().nullable(),
         silentMs: z.int().nullable(),
         reasons: z.array(z.string()).openapi({ description: 'Why it stops, as codes.' }),
@@ -239,5 +245,6 @@ export const lossSchema = z
     votes: z.object({ total: z.int(), needed: z.int(), atOnce: z.int(), after: z.int() }),
     chain: z.enum(['continues', 'stalls', 'stops', 'unknown']),
     stallMs: z.int().nullable(),
+    side: z.array(z.string()).openapi({ description: 'The sites of the masters that vote in the end.' }),
   })
   .openapi('Loss')

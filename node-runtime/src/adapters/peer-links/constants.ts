@@ -20,9 +20,6 @@ export const CONNECTIONS_MAX = LIMITS.clusters * LIMITS.nodesPerCluster + 2 * ST
 /** Handshakes begun in one iteration of the event loop. */
 export const HANDSHAKES_PER_ITERATION = 4
 
-/** EL1: the shortest silence after which a link is given up. TCP needs time to repeat a few lost packets. */
-export const SILENT_MS = 3_000
-
 /** FL3: default time between two reports of progress. */
 export const PROGRESS_MS = 50
 /** A WebSocket message: a frame, and the flags of flow control. */

@@ -10,8 +10,6 @@ import { connected } from '../operator-connection.ts'
 import { founded } from './current-master.ts'
 import { type Operation, type OperationOptions, perform } from './perform.ts'
 
-/** A node that was heard within this time is not lost. */
-const LOST_AFTER_MS = 10_000
 /** The node claims only when it has heard no node of the sync set for `recoverAfter`. */
 const GRANT_WITHIN_MS = 120_000
 /** If the other clusters still decide blocks, the recovery ends by itself within this time, and without a risk. */
@@ -58,8 +56,8 @@ async function nextStep(client: AuthorityClient, cluster: string) {
   const state = await founded(client, cluster)
   const [{ heard }, { masterHeardMs }] = await Promise.all([client.status(cluster), client.explain(cluster)])
   // Another node may hear a master that does not reach the arbiter itself.
-  const isLed = masterHeardMs !== null && masterHeardMs < LOST_AFTER_MS
-  const alive = isLed ? state.master : state.syncSet.find((node) => isHeard(heard, node, LOST_AFTER_MS))
+  const isLed = masterHeardMs !== null && masterHeardMs < LIMITS.lostAfterMs
+  const alive = isLed ? state.master : state.syncSet.find((node) => isHeard(heard, node, LIMITS.lostAfterMs))
   let operation: Operation | null = null
   if (alive === undefined) operation = { name: 'allow-data-loss', cluster, fields: { node: heirIn(state, heard) } }
   else if (state.recovering) operation = { name: 'end-recovery', cluster }

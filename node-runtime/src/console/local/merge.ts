@@ -1,5 +1,6 @@
 /** Makes one overview from those of the control plane and of the nodes. */
 import type { ClusterFacts, NodeFacts, Overview } from '@baton/shared/insight/overview'
+import { splitOf } from '@baton/shared/insight/split'
 
 const SOURCES: readonly ClusterFacts['source'][] = ['control-plane', 'member', 'outside', 'nobody']
 
@@ -21,6 +22,7 @@ export function mergeOverviews(seen: readonly Overview[]): Overview {
       return {
         ...facts,
         up: true,
+        ...(own.links === undefined ? {} : { links: own.links }),
         height: own.height ?? facts.height,
         lag: own.lag ?? facts.lag,
         obstacles,
@@ -31,7 +33,11 @@ export function mergeOverviews(seen: readonly Overview[]): Overview {
   })
   const controlPlaneUp = seen.some((one) => one.controlPlaneUp)
   const roundTrips = seen.flatMap((one) => one.roundTrips ?? [])
-  return { network: first.network, at: first.at, node: null, controlPlaneUp, chain, clusters, roundTrips }
+  const { network, at, preferredSite = null } = first
+  const merged = { network, at, node: null, controlPlaneUp, chain, clusters, roundTrips, preferredSite }
+  // Nodes alone may see only their side of a cut.
+  const told = first.node === null ? undefined : seen.find(({ split }) => split)?.split
+  return { ...merged, split: told ?? splitOf(merged) }
 }
 
 /** The arbiter knows best, even with a lower version after a restore (RG8). Of arbiter nodes, the control plane has only a copy (MJ1). */

@@ -2,6 +2,7 @@
 import { BatonError } from '@baton/shared/errors'
 import type { Overview } from '@baton/shared/insight/overview'
 import { LIMITS } from '@baton/shared/limits'
+import { splitSchema } from '@baton/shared/protocol/split-schema'
 import { z } from 'zod'
 import { Endpoint, type EndpointOptions } from '../../client/endpoint.ts'
 import { KnownNetwork } from '../../client/known-network.ts'
@@ -28,7 +29,12 @@ const READ_MS = 5_000
 
 const anyObject = z.looseObject({})
 /** Enough that the answer of one wrong node cannot break the merge. */
-const nodeSchema = z.looseObject({ node: z.string(), obstacles: z.array(z.string()), health: z.array(anyObject) })
+const nodeSchema = z.looseObject({
+  node: z.string(),
+  links: z.array(z.string()).nullish(),
+  obstacles: z.array(z.string()),
+  health: z.array(anyObject),
+})
 const roundTripsSchema = z.object({
   site: z.string(),
   sites: z.array(z.object({ site: z.string(), ms: z.number() })),
@@ -38,6 +44,7 @@ const overviewSchema = z.looseObject({
   network: z.string(),
   clusters: z.array(z.looseObject({ nodes: z.array(nodeSchema) })).max(LIMITS.clusters),
   roundTrips: z.array(roundTripsSchema).max(1).default([]),
+  split: splitSchema.nullable().default(null),
 }) as unknown as z.ZodType<Overview>
 
 export class Sources {

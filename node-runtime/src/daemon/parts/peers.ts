@@ -1,4 +1,6 @@
 /** The links to the other nodes, and what arrives over them. */
+
+import { linkSilenceMs } from '@baton/shared/core/waits'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { ErrorCode } from '@baton/shared/errors'
 import type { NodeId } from '@baton/shared/ids'
@@ -7,7 +9,6 @@ import type { ArbiterNode } from '../arbiter/arbiter-node.ts'
 import { linkHandler } from '../link-handler.ts'
 import type { Membership } from '../membership/membership.ts'
 import { Greetings } from '../peers/greetings.ts'
-import { linkSilenceMs } from '../peers/link-silence.ts'
 import { PeerInbox, type PeerInboxPorts } from '../peers/peer-inbox.ts'
 import { PeerWire } from '../peers/peer-wire.ts'
 import { VoteJournal } from '../peers/vote-journal.ts'

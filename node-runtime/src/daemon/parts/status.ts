@@ -2,21 +2,27 @@
 
 import type { NodeState } from '@baton/shared/core/node/state'
 import { sha256 } from '@baton/shared/crypto/hash-node'
+import { splitAnswerSchema } from '@baton/shared/protocol/split-schema'
 import type { NodeService } from '../../api/node-service.ts'
+import { AuthorityHttp } from '../../http/authority-http.ts'
 import { VERSION } from '../../program/version.ts'
 import { DiskRoomWatch } from '../host/disk-room.ts'
 import type { Membership } from '../membership/membership.ts'
 import type { Alerts } from '../status/alerts.ts'
 import { ChainWatch } from '../status/chain-watch.ts'
+import { missesSite, whyNoQuorum } from '../status/cut-off.ts'
 import { DistanceWatch } from '../status/distance-watch.ts'
 import { nodeAlerts } from '../status/node-alerts.ts'
 import { renderMetrics } from '../status/node-metrics.ts'
 import { nodeService } from '../status/node-service.ts'
+import { SplitWatch } from '../status/split-watch.ts'
 import type { Mempool } from '../transactions/mempool.ts'
 import type { Base } from './base.ts'
 import type { ControlPart } from './control.ts'
 import type { EnginePart } from './engine.ts'
 import type { PeerPart } from './peers.ts'
+
+const SPLIT_ANSWER_MS = 3_000
 
 export interface StatusPart {
   readonly alerts: Alerts
@@ -45,12 +51,38 @@ export function statusPart(base: Base, needs: StatusNeeds): StatusPart {
   const { control, arbiterNode, clocks, bridge } = needs.control
   const { links, greetings } = needs.peers
   const disk = new DiskRoomWatch(config.dataFolder)
-  const chain = new ChainWatch({ state, ...clock })
+  const http = new AuthorityHttp(config.authorityUrl, { answerMs: SPLIT_ANSWER_MS })
+  const splits = new SplitWatch({
+    missing: () =>
+      whyNoQuorum(state(), links) !== null
+        ? 'quorum'
+        : missesSite(state(), greetings.sites, config.site)
+          ? 'site'
+          : null,
+    ask: async () =>
+      control.connected
+        ? (await http.ask(splitAnswerSchema, `/v1/networks/${config.genesis.network}/split`)).split
+        : undefined,
+    now: clock.now,
+  })
+  const split = () => splits.told()
+  const chain = new ChainWatch({ state, split, ...clock })
   const { timing } = config
   const needsControlPlane = config.genesis.clusters.some((one) => one.cluster === config.cluster && !one.arbiter)
   const distances = new DistanceWatch({ timing, links, control, needsControlPlane, now: clock.now })
   const watched = { links, control, arbiterNode, membership, disk, clocks, distances }
-  const { alerts, webhook } = nodeAlerts({ config, clock, state, ...watched, engine, chain, bridge, metrics, log })
+  const { alerts, webhook } = nodeAlerts({
+    config,
+    clock,
+    state,
+    ...watched,
+    engine,
+    chain,
+    splits,
+    bridge,
+    metrics,
+    log,
+  })
   const service = nodeService({
     config,
     state,
@@ -64,6 +96,7 @@ export function statusPart(base: Base, needs: StatusNeeds): StatusPart {
     authorityConnected: () => control.connected,
     arbiterNode,
     metrics: () => renderMetrics(metrics, state(), { mempool, ...watched }),
+    split,
     progress: () => chain.progress(),
     roundTrips: () => distances.roundTrips(),
     reasons: () => alerts.reasons(),
@@ -79,10 +112,13 @@ export function statusPart(base: Base, needs: StatusNeeds): StatusPart {
     service,
     start() {
       alerts.start()
+      splits.start()
       refusals.start()
     },
     async stop() {
       alerts.stop()
+      splits.stop()
+      http.close()
       disk.stop()
       refusals.stop()
       await webhook?.stop()

@@ -2,11 +2,14 @@
 import type { NodeEvent } from '@baton/shared/core/node/io'
 import { type NodeState, tipHeight } from '@baton/shared/core/node/state'
 import type { Epoch, Height, Instant, UnixMs } from '@baton/shared/ids'
+import type { Split } from '@baton/shared/protocol/split'
 import type { ChainProgress } from '../../api/node-service.ts'
 import { explainMissing, missingVotes } from './missing-votes.ts'
 
 export interface ChainWatchPorts {
   readonly state: () => NodeState
+  /** What the control plane has told of a split. */
+  readonly split: () => Split | null | undefined
   readonly now: () => Instant
   readonly wallNow: () => UnixMs
 }
@@ -46,7 +49,8 @@ export class ChainWatch {
     // Before the first block of this process, the date in the block has to do: it comes from another host's clock.
     const last = this.#block?.wall ?? (chain.tip.height === 0 ? null : Math.min(chain.tip.time, wallNow()))
     const lastBlockMsAgo = last === null ? null : wallNow() - last
-    if (now() - this.#dueSince() < LATE_MS || isBehind(state())) return { lastBlockMsAgo, stands: null }
+    const movesElsewhere = isBehind(state()) || this.#ports.split()?.state === 'continues'
+    if (now() - this.#dueSince() < LATE_MS || movesElsewhere) return { lastBlockMsAgo, stands: null }
     const since = (last ?? wallNow() - (now() - this.#startedAt)) as UnixMs
     const missing = missingVotes(state())
     const why = isAlone(state()) ? ALONE : explainMissing(clusters, missing)

@@ -5,7 +5,7 @@ import { isStalled } from '@baton/shared/core/election/reporting'
 import { quorum } from '@baton/shared/core/ledger/types'
 import { isLeading, type NodeState } from '@baton/shared/core/node/state'
 import { patienceMs } from '@baton/shared/core/waits'
-import type { Instant } from '@baton/shared/ids'
+import type { Instant, NodeId, SiteId } from '@baton/shared/ids'
 import type { PeerLinks } from '@baton/shared/ports/peer-links'
 
 export type HeardLinks = Pick<PeerLinks, 'isHeard'>
@@ -19,6 +19,12 @@ export function isCutOff(state: NodeState, links: HeardLinks, now: Instant): boo
 /** For a node that is not master. A stalled master counts as unheard. */
 export function isMasterUnheard({ election }: NodeState, now: Instant): boolean {
   return now - latest(heardAsMasterAt(election), election.awakeSince, election.ownSince) >= patienceMs(election.config)
+}
+
+/** Whether this node has had links with a site, and has none now. @param sites of the nodes that have greeted it */
+export function missesSite({ links }: NodeState, sites: ReadonlyMap<NodeId, SiteId>, own: SiteId): boolean {
+  const reached = new Set([own, ...[...links.keys()].map((node) => sites.get(node))])
+  return [...sites.values()].some((site) => !reached.has(site))
 }
 
 /** Null if this node hears the masters of enough clusters to decide a block. */

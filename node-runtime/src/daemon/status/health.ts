@@ -5,7 +5,9 @@ import { isLeading, type NodeState } from '@baton/shared/core/node/state'
 import type { Revocation } from '@baton/shared/crypto/statement-types'
 import type { ClusterId, Instant, NodeId, UnixMs } from '@baton/shared/ids'
 import type { PauseView, QuarantineView } from '@baton/shared/protocol/registry-view'
+import type { Split } from '@baton/shared/protocol/split'
 import type { Health } from '../../api/node-service.ts'
+import { describeLostSide, describeSplit } from '../../text/split.ts'
 import { rulesAlert } from '../host/known-rules.ts'
 import { type HeardLinks, isMasterUnheard, whyNoQuorum } from './cut-off.ts'
 
@@ -33,6 +35,9 @@ export type ReasonCode =
   | 'revoked-master'
   | 'chain-stands'
   | 'no-quorum'
+  | 'split'
+  | 'cut-off'
+  | 'side-lost'
   | 'timing-tight'
   | 'disk-fills'
   | 'clock-off'
@@ -58,11 +63,15 @@ const WARNINGS: ReadonlySet<ReasonCode> = new Set([
   'clock-off',
   'chain-stands',
   'no-quorum',
+  'split',
   'timing-tight',
   'program-old',
   'paused',
   'signed-twice',
 ])
+
+/** Their remedies are wrong once the control plane has named the cause. */
+const SIGNS_OF_A_CUT: ReadonlySet<ReasonCode> = new Set(['no-quorum', 'stalled', 'not-following'])
 
 /** Raise no alert: an operator wanted them. */
 export const INTENDED: ReadonlySet<ReasonCode> = new Set(['paused'])
@@ -77,6 +86,8 @@ export interface HealthPorts {
   readonly revoked: string | null
   /** Why the chain has stalled, or null. */
   readonly chainAlert: string | null
+  /** What the control plane has told of a split. Undefined: nothing. */
+  readonly split: Split | null | undefined
   /** MJ1: whether a majority of the arbiter nodes is in reach, and if not, why; null: the authority keeps the registry. */
   readonly majority: { readonly up: boolean; readonly why: string } | null
   readonly now: Instant
@@ -105,6 +116,21 @@ export function healthOf(said: readonly Reason[]): Health {
 
 /** The problems that the current state shows. */
 export function reasonsOf(ports: HealthPorts): readonly Reason[] {
+  const { state, split, revoked } = ports
+  const own = ownReasons(ports)
+  if (!split || revoked !== null) return own
+  if (whyNoQuorum(state, ports.links) === null) {
+    return split.state === 'continues' ? [{ code: 'split', why: describeSplit(split) }, ...own] : own
+  }
+  const cause: Reason =
+    split.state === 'side-lost'
+      ? { code: 'side-lost', why: `${describeLostSide(split)}: run baton status` }
+      : { code: 'cut-off', why: describeSplit(split) }
+  return [cause, ...own.filter(({ code }) => !SIGNS_OF_A_CUT.has(code))]
+}
+
+/** What the node sees without the control plane. */
+function ownReasons(ports: HealthPorts): readonly Reason[] {
   const { state, majority, now, patienceMs, certificateAlert, revokedMaster, chainAlert } = ports
   const reasons: Reason[] = []
   const { election, resync, guard, recovery, config } = state
@@ -114,7 +140,8 @@ export function reasonsOf(ports: HealthPorts): readonly Reason[] {
   const noQuorum = whyNoQuorum(state, ports.links)
   // A revoked node has no links, and sees no block.
   if (chainAlert !== null && ports.revoked === null) say('chain-stands', chainAlert)
-  if (noQuorum !== null && ports.revoked === null) say('no-quorum', noQuorum)
+  const untold = ports.split === undefined ? '. Only the control plane can tell which, and it has not' : ''
+  if (noQuorum !== null && ports.revoked === null) say('no-quorum', `${noQuorum}${untold}`)
   const meanwhile = chainAlert === null && noQuorum === null ? 'the chain continues, but a failover' : 'a failover'
   if (majority?.up === false) say('no-majority', `${majority.why}: ${meanwhile} has to wait`)
   if (election.own === null) say('no-master', 'no master of this cluster is known yet')
@@ -132,7 +159,12 @@ export function reasonsOf(ports: HealthPorts): readonly Reason[] {
   }
   if (resync !== null) say('resync', resync)
   if (unheldFor(guard, now) >= patienceMs)
-    say('stalled', 'the sync set does not confirm new log entries, so this master cannot vote')
+    say(
+      'stalled',
+      state.keeping?.isTold === true
+        ? KEEPS_STANDBY
+        : 'the sync set does not confirm new log entries, so this master cannot vote',
+    )
   if (guard.role.kind === 'following' && (!guard.role.attached || isMasterUnheard(state, now))) {
     say('not-following', 'this node does not receive its master’s log')
   }
@@ -171,6 +203,10 @@ export function reasonsOf(ports: HealthPorts): readonly Reason[] {
   if (rules !== null) say('program-old', rules)
   return reasons
 }
+
+/** SP1. */
+const KEEPS_STANDBY =
+  'this master hears neither its standby nor enough other masters, so it cannot vote. It keeps the standby, in case the network is split'
 
 /** RG10. */
 function explainPause({ by, why, until }: PauseView, cluster: ClusterId): string {

@@ -18,6 +18,7 @@ import type { ChainWatch } from './chain-watch.ts'
 import type { HeardLinks } from './cut-off.ts'
 import type { DistanceWatch } from './distance-watch.ts'
 import { type HealthPorts, reasonsOf } from './health.ts'
+import type { SplitWatch } from './split-watch.ts'
 
 export interface NodeAlertsParts {
   readonly config: NodeConfig
@@ -29,6 +30,7 @@ export interface NodeAlertsParts {
   readonly bridge: Pick<AuthorityBridge, 'refusal'>
   readonly membership: Pick<Membership, 'alert' | 'revokedMaster' | 'revocation'>
   readonly chain: Pick<ChainWatch, 'alert'>
+  readonly splits: Pick<SplitWatch, 'told'>
   readonly disk: DiskRoomWatch
   readonly clocks: ClockWatch
   readonly distances: Pick<DistanceWatch, 'alert'>
@@ -53,6 +55,7 @@ export function nodeAlerts(parts: NodeAlertsParts): { readonly alerts: Alerts; r
         authorityRefuses: bridge.refusal?.why ?? null,
         revoked: isLeading(state()) ? null : (membership.revocation() ?? revokedIn(bridge.refusal)),
         chainAlert: chain.alert(),
+        split: parts.splits.told(),
         majority: arbiterNode,
         now: clock.now(),
         wallNow: clock.wallNow(),

@@ -22,6 +22,11 @@ export function nodeOverview(ports: NodeServicePorts): Overview {
   const at = Date.now() as UnixMs
   const { lastBlockMsAgo, stands } = ports.progress()
   const linked = linkedNodes(ports, state)
+  const split = ports.split() ?? null
+  const beyond = split === null || split.state === 'side-lost' ? [] : split.running
+  const links = ports.links.open().map(({ node }) => node)
+  const withLinks = (facts: NodeFacts): NodeFacts =>
+    facts.node === config.node ? { ...facts, links } : { ...facts, up: facts.up || beyond.includes(facts.node) }
   const clusters = config.genesis.clusters.map((known): ClusterFacts => {
     if (known.cluster === config.cluster && view !== null) {
       const own = registryFacts(view, { now: at, since: grantedAt(view.credential) }, (node) => see(ports, state, node))
@@ -38,7 +43,9 @@ export function nodeOverview(ports: NodeServicePorts): Overview {
     node: config.node,
     controlPlaneUp: ports.authorityConnected(),
     chain,
-    clusters,
+    clusters: clusters.map((facts) => ({ ...facts, nodes: facts.nodes.map(withLinks) })),
+    preferredSite: config.genesis.preferredSite ?? null,
+    split,
     roundTrips: [{ site: config.site, ...ports.roundTrips() }],
   }
 }

@@ -13,6 +13,7 @@ import type { Height, Instant, NodeId } from '@baton/shared/ids'
 import type { RoundTrips } from '@baton/shared/insight/overview'
 import type { NodeStore } from '@baton/shared/ports/node-store'
 import type { PeerAddress, PeerLinks } from '@baton/shared/ports/peer-links'
+import type { Split } from '@baton/shared/protocol/split'
 import type { ChainProgress, MasterAddress, NodeRole, NodeService, NodeStatus } from '../../api/node-service.ts'
 import type { OperatorService } from '../../api/operator-service.ts'
 import type { NodeConfig } from '../../config/types.ts'
@@ -39,6 +40,8 @@ export interface NodeServicePorts {
   readonly arbiterNode: { readonly up: boolean; readonly operators: OperatorService } | null
   readonly metrics: () => Promise<string>
   readonly progress: () => ChainProgress
+  /** What the control plane has told of a split; undefined: nothing. */
+  readonly split: () => Split | null | undefined
   readonly roundTrips: () => RoundTrips
   /** The current problems of this node. */
   readonly reasons: () => readonly Reason[]
@@ -106,6 +109,7 @@ export function nodeService(ports: NodeServicePorts): NodeService {
       height: tip.height,
       blockHash: tip.height === 0 ? null : tip.hash,
       chain: ports.progress(),
+      split: ports.split(),
       resultHash: tip.result,
       genesis: chain.genesis,
       rules: {

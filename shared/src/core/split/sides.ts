@@ -17,7 +17,7 @@ export type Side = readonly Voter[]
 type Linkable = Pick<Voter, 'node' | 'links'>
 
 /** Either end can deny a link. So a node that lies changes only its own links. */
-function areLinked(a: Linkable, b: Linkable): boolean {
+export function areLinked(a: Linkable, b: Linkable): boolean {
   return a.node === b.node || (a.links?.includes(b.node) !== false && b.links?.includes(a.node) !== false)
 }
 

@@ -3,14 +3,16 @@ import { betweenSites } from '@baton/shared/insight/overview'
 import type { NodeStatus } from '../../../api/node-service.ts'
 import type { Surveyed } from './survey.ts'
 
-/** First the nodes that nobody reaches, then one line for each group of nodes that lack the same links. */
-export function unreachedLines(nodes: readonly Surveyed[]): readonly string[] {
+/** First the nodes that nobody reaches, then one line for each group of nodes that lack the same links. @param running by the word of the control plane */
+export function unreachedLines(nodes: readonly Surveyed[], running: readonly string[]): readonly string[] {
   const telling = nodes.flatMap(({ node, answer }) => {
     const unreached = answer?.status.peers?.unreached
     return unreached === undefined ? [] : [{ node, unreached: new Set<string>(unreached.map((one) => one.node)) }]
   })
   const isUnreached = ({ node }: Surveyed) => telling.some(({ unreached }) => unreached.has(node))
-  const lost = nodes.filter((one) => one.answer === null && one.linked === null && isUnreached(one))
+  const lost = nodes.filter(
+    (one) => one.answer === null && one.linked === null && isUnreached(one) && !running.includes(one.node),
+  )
   const groups = new Map<string, string[]>()
   for (const { node, unreached } of telling) {
     const others = nodes.filter((one) => unreached.has(one.node) && !lost.includes(one))

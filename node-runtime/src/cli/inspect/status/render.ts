@@ -15,11 +15,14 @@ export function nodeTable(told: readonly Told[]): string {
   return formatTable([HEADING, ...rows])
 }
 
-/** All nodes of a network. LAG is how many blocks a node is behind the highest height. */
-export function networkTable(nodes: readonly Surveyed[], highest: number): string {
+/** All nodes of a network. LAG is how many blocks a node is behind the highest height. @param running by the word of the control plane */
+export function networkTable(nodes: readonly Surveyed[], highest: number, running: readonly string[]): string {
   const rows = nodes.map(({ cluster, node, site, answer, linked }) => {
     if (answer === null) {
-      const known = linked === null ? silentRow(cluster, node, site) : linkedRow(cluster, node, linked)
+      const unlinked = running.includes(node)
+        ? [cluster, node, site ?? '-', '-', '-', '-', '-', 'beyond the cut']
+        : silentRow(cluster, node, site)
+      const known = linked === null ? unlinked : linkedRow(cluster, node, linked)
       return known.toSpliced(AFTER_HEIGHT, 0, '-')
     }
     return row(answer).toSpliced(AFTER_HEIGHT, 0, String(highest - answer.status.height))
@@ -61,10 +64,15 @@ function wayOut(cluster: string, answers: readonly Answer[], isCarried: boolean)
 }
 
 /** One line for each problem, with all nodes that have it; those of nodes that answer first. @param saidAbove codes that need no line */
-export function problemLines(nodes: readonly Surveyed[], saidAbove: readonly string[]): readonly string[] {
+export function problemLines(
+  nodes: readonly Surveyed[],
+  saidAbove: readonly string[],
+  running: readonly string[],
+): readonly string[] {
   const having = new Map<string, string[]>()
   const inOrder = nodes.toSorted((a, b) => Number(a.answer === null) - Number(b.answer === null))
   for (const { node, answer, why, linked } of inOrder) {
+    if (answer === null && linked === null && running.includes(node)) continue
     const silence = linked === null ? { code: 'silent', why } : { code: 'runs', why: CLOSED }
     const said = answer === null ? [silence] : problemsOf(answer.health)
     for (const { code, why } of said.filter(({ code }) => !saidAbove.includes(code))) {

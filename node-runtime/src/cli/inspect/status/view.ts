@@ -6,6 +6,7 @@ import { chainLine, chainOf } from './chain-line.ts'
 import { roundTripLines, unreachedLines } from './link-lines.ts'
 import { type OwnNode, whySilent } from './own-node.ts'
 import { masterlessLines, networkTable, nodeTable, problemLines, problemsOf } from './render.ts'
+import { splitIn, splitLines } from './split-lines.ts'
 import { mastersElsewhere, type Start } from './start.ts'
 import type { Survey, Surveyed, Surveyor } from './survey.ts'
 
@@ -13,7 +14,7 @@ const CUT_OFF =
   'No node of another host answers this one. Perhaps only this host is cut off: run baton status on another one too.'
 
 const CUT_OFF_SITE =
-  'The nodes that answer reach neither the control plane nor enough masters. Perhaps only they are cut off, and the chain moves without them: run baton status at another site too.'
+  'The nodes that answer reach too few masters, and the control plane has not told them why. Perhaps only they are cut off, and the chain moves without them: run baton status at another site too.'
 
 export interface View {
   readonly lines: readonly string[]
@@ -33,7 +34,11 @@ export async function viewNodes(urls: readonly string[], json: boolean): Promise
     return why === undefined ? [] : [`${answer?.status.node}: ${why}`]
   })
   const chain = chainOf(told.flatMap(({ answer }) => answer?.status ?? []))
-  return { lines: [nodeTable(told), ...bars, ...(chain === null ? [] : [chainLine(chain, Date.now())])], silent }
+  const split = splitIn(
+    told.flatMap(({ answer }) => (answer === null ? [] : [{ node: answer.status.node, answer, linked: null }])),
+  )
+  const last = split !== null ? splitLines(split) : chain === null ? [] : [chainLine(chain, Date.now())]
+  return { lines: [nodeTable(told), ...bars, ...last], silent }
 }
 
 export async function viewNetwork(surveyor: Surveyor, start: Start, json: boolean): Promise<View> {
@@ -44,19 +49,30 @@ export async function viewNetwork(surveyor: Surveyor, start: Start, json: boolea
   const silent = isError ? asked.filter(({ answer }) => answer === null) : []
   if (json) return { lines: networkJson(survey), silent }
   if (statuses.length === 0) return { lines: [nodeTable(asked)], silent }
-  const table = networkTable(nodes, Math.max(...statuses.map(({ height }) => height)))
   const isHostAlone = start.own.length > 0 && othersOf(nodes, start.own).length > 0 && isAlone(nodes, start.own)
   const doubt = isHostAlone ? CUT_OFF : mayGoOnElsewhere(nodes) ? CUT_OFF_SITE : null
   const chain = chainOf(statuses)
   const stands = (chain?.stands ?? null) !== null
   // Nodes without a quorum know only what was before.
   const isKnown = stands || !(isHostAlone || allHave(nodes, 'no-quorum'))
-  const first = [chainLine(isKnown ? chain : null, Date.now()), ...(doubt === null ? [] : [doubt])]
+  const split = splitIn(nodes)
+  const first =
+    split === null
+      ? [chainLine(isKnown ? chain : null, Date.now()), ...(doubt === null ? [] : [doubt])]
+      : splitLines(split)
+  const saidAbove =
+    split !== null
+      ? ['chain-stands', 'no-quorum', 'split', 'cut-off', 'side-lost']
+      : stands
+        ? ['chain-stands', 'no-quorum']
+        : []
+  const beyond = split === null || split.state === 'side-lost' ? [] : split.running
   const problems = [
-    ...unreachedLines(nodes),
-    ...(isHostAlone ? [] : masterlessLines(nodes, isKnown && doubt === null)),
-    ...problemLines(nodes, stands ? ['chain-stands', 'no-quorum'] : []),
+    ...unreachedLines(nodes, beyond),
+    ...(isHostAlone || split !== null ? [] : masterlessLines(nodes, isKnown && doubt === null)),
+    ...problemLines(nodes, saidAbove, beyond),
   ]
+  const table = networkTable(nodes, Math.max(...statuses.map(({ height }) => height)), beyond)
   const parts = [first, [table], problems, roundTripLines(statuses)].filter((part) => part.length > 0)
   return { lines: [parts.map((part) => part.join('\n')).join('\n\n')], silent }
 }
@@ -65,9 +81,8 @@ export async function viewNetwork(surveyor: Surveyor, start: Start, json: boolea
 function mayGoOnElsewhere(nodes: readonly Surveyed[]): boolean {
   const clustersOf = (some: readonly Surveyed[]) => new Set(some.map(({ cluster }) => cluster)).size
   const silent = nodes.filter(({ answer, linked }) => answer === null && linked === null)
-  return (
-    clustersOf(silent) >= quorum(clustersOf(nodes)) && allHave(nodes, 'no-quorum') && allHave(nodes, 'authority-down')
-  )
+  const isUntold = nodes.every(({ answer }) => answer?.status.split === undefined)
+  return clustersOf(silent) >= quorum(clustersOf(nodes)) && allHave(nodes, 'no-quorum') && isUntold
 }
 
 /** Of the nodes that answer. */
@@ -114,6 +129,7 @@ function withReasons({ asked, nodes }: Survey, own: readonly OwnNode[]): Survey 
 function networkJson({ asked, nodes }: Survey): readonly string[] {
   const network = {
     chain: chainOf(nodes.flatMap(({ answer }) => answer?.status ?? [])),
+    split: splitIn(nodes),
     nodes: nodes.map(({ cluster, node, site, url, answer, why, linked }) => ({
       cluster,
       node,

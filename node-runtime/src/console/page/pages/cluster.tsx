@@ -1,5 +1,5 @@
 /** Could this cluster fail over now, why has it switched, and what can an operator do? */
-import { withoutMaster } from '@baton/shared/insight/loss'
+import { withoutMaster } from '@baton/shared/insight/cluster-outcome'
 import type { ClusterFacts, NodeFacts, Overview } from '@baton/shared/insight/overview'
 import type { Switch } from '@baton/shared/insight/switches'
 import { useState } from 'preact/hooks'
@@ -71,7 +71,7 @@ function OneCluster({ seen, facts }: Shown) {
             one.node,
             one.site ?? words.unknown,
             roles[one.role],
-            <NodeState key="state" facts={one} />,
+            <NodeState key="state" cluster={facts} facts={one} />,
             one.height === null ? '–' : number(one.height),
             candidacy(one),
             <>

@@ -1,5 +1,6 @@
 /** Is anything broken, and what is to be done? */
-import { explainLoss, NO_LOSS, withoutMaster } from '@baton/shared/insight/loss'
+import { NO_LOSS, withoutMaster } from '@baton/shared/insight/cluster-outcome'
+import { explainLoss } from '@baton/shared/insight/loss'
 import { betweenSites, knowsRegistry, type Overview } from '@baton/shared/insight/overview'
 import type { Problem } from '@baton/shared/insight/problems'
 import { ClusterLink, InEffect, NodeState } from '../parts/cluster-parts.tsx'
@@ -62,9 +63,18 @@ function Problems({ list }: { list: readonly Problem[] }) {
 }
 
 function Remedy({ of: { code, cluster, detail } }: { of: Problem }) {
+  const split = overview.value?.split
   return (
     <>
-      {t().remedies[code]} {cluster && <ClusterLink name={cluster} />}
+      {code === 'split' && split?.state === 'continues' && t().now.side(split.side.join(', '))} {t().remedies[code]}{' '}
+      {cluster && <ClusterLink name={cluster} />}
+      {code === 'side-lost' &&
+        split?.state === 'side-lost' &&
+        split.clusters.map((name) => (
+          <small key={name}>
+            <code>baton recovery continue {name}</code>
+          </small>
+        ))}
       {detail && (
         <small>
           <Said text={detail} />
@@ -143,29 +153,29 @@ function Grid({ seen: { clusters } }: { seen: Overview }) {
     <Card title={now.grid}>
       <Table
         heads={[pages.cluster, ...columns.map((site) => (site === undefined ? t().cluster.nodes : nameOf(site)))]}
-        rows={clusters.map(({ cluster, nodes, master }) => [
-          cluster,
+        rows={clusters.map((of) => [
+          of.cluster,
           <>
-            <ClusterLink name={cluster} />
-            {master && (
+            <ClusterLink name={of.cluster} />
+            {of.master && (
               <small class="name">
-                {words.epoch} {master.epoch}
+                {words.epoch} {of.master.epoch}
               </small>
             )}
           </>,
           ...columns.map((column) => (
             <ul class="nodes" key={column}>
-              {nodes
+              {of.nodes
                 .filter(({ site }) => column === undefined || site === column)
                 .map((facts) => (
                   <li key={facts.node} class={facts.up ? facts.role : 'down'}>
                     <div>
                       <b>{facts.node}</b> <span class="role">{roles[facts.role]}</span>
                     </div>
-                    <NodeState facts={facts} />
+                    <NodeState cluster={of} facts={facts} />
                     {column === undefined && <small>{nameOf(facts.site)}</small>}
-                    {facts.up && facts.role === 'master' && master?.since ? (
-                      <small>{now.since(time(master.since))}</small>
+                    {facts.up && facts.role === 'master' && of.master?.since ? (
+                      <small>{now.since(time(of.master.since))}</small>
                     ) : null}
                   </li>
                 ))}

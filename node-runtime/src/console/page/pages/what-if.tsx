@@ -1,6 +1,7 @@
 /** What would the network do after a loss? The choice is in the address, so that it can be passed on. */
-import { type ClusterOutcome, explainLoss } from '@baton/shared/insight/loss'
-import type { Overview } from '@baton/shared/insight/overview'
+import type { ClusterOutcome } from '@baton/shared/insight/cluster-outcome'
+import { explainLoss } from '@baton/shared/insight/loss'
+import { type Overview, sitesOf } from '@baton/shared/insight/overview'
 import { ClusterLink, whyStops } from '../parts/cluster-parts.tsx'
 import { Card, Mark, Table, type Tone, Verdict } from '../parts/elements.tsx'
 import { route, setParameters } from '../state/route.ts'
@@ -11,6 +12,7 @@ const TONES: Record<ClusterOutcome['outcome'], Tone> = {
   unaffected: 'good',
   'drops-standby': 'good',
   'fails-over': 'good',
+  moves: 'warn',
   recovers: 'warn',
   stops: 'bad',
   unknown: 'plain',
@@ -22,20 +24,25 @@ export function WhatIf({ seen }: { seen: Overview }) {
   const loss = {
     sites: parameters.getAll('site'),
     nodes: parameters.getAll('node'),
+    cut: parameters.getAll('cut'),
     controlPlane: parameters.has('control-plane'),
   }
-  const { clusters, votes, chain, stallMs } = explainLoss(seen, loss)
+  const { clusters, votes, chain, stallMs, side } = explainLoss(seen, loss)
   const nodes = seen.clusters.flatMap((facts) => facts.nodes)
-  const sites = [...new Set(nodes.flatMap(({ site }) => site ?? []))].sort()
+  const sites = sitesOf(nodes)
+  const hasCut = Boolean(seen.split) || sites.filter((site) => loss.cut.includes(site)).length > 1
   const isPicked =
-    loss.controlPlane || nodes.some(({ node, site }) => loss.nodes.includes(node) || loss.sites.includes(site ?? ''))
+    hasCut ||
+    loss.controlPlane ||
+    nodes.some(({ node, site }) => loss.nodes.includes(node) || loss.sites.includes(site ?? ''))
   const says = chain === 'stalls' ? whatIf.stalls(span(stallMs!)) : whatIf[chain]
   return (
     <>
       <Verdict tone={isPicked ? CHAIN_TONES[chain] : 'plain'} says={isPicked ? says : whatIf.pick}>
         {chain === 'unknown'
           ? t().cluster.askElsewhere
-          : whatIf.votes(votes.atOnce, votes.after, votes.total, votes.needed)}
+          : whatIf.votes(votes.atOnce, votes.after, votes.total, votes.needed)}{' '}
+        {hasCut && side.length > 0 && whatIf.side(side.join(', '))}
       </Verdict>
       <Card title={whatIf.lose}>
         <fieldset class="choices">
@@ -45,6 +52,14 @@ export function WhatIf({ seen }: { seen: Overview }) {
           ))}
           <Choice name="control-plane" value="lost" label={words.controlPlane} />
         </fieldset>
+        {sites.length > 1 && (
+          <fieldset class="choices">
+            <legend>{whatIf.cut}</legend>
+            {sites.map((site) => (
+              <Choice key={site} name="cut" value={site} label={whatIf.linksOf(site)} />
+            ))}
+          </fieldset>
+        )}
         <fieldset class="choices">
           <legend>{whatIf.hosts}</legend>
           {nodes.map(({ node, site, role }) => (

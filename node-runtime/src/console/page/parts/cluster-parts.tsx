@@ -1,5 +1,5 @@
 /** What several pages show of a cluster. */
-import type { StopReason } from '@baton/shared/insight/loss'
+import type { StopReason } from '@baton/shared/insight/cluster-outcome'
 import type { ClusterFacts, NodeFacts } from '@baton/shared/insight/overview'
 import { isCutOff, lags } from '@baton/shared/insight/problems'
 import { operators } from '../state/live.ts'
@@ -15,10 +15,10 @@ export function ClusterLink({ name }: { name: string }) {
   )
 }
 
-export function NodeState({ facts }: { facts: NodeFacts }) {
+export function NodeState({ cluster, facts }: { cluster: ClusterFacts; facts: NodeFacts }) {
   const { now, obstacles } = t()
   if (!facts.up) return <Mark tone="bad">{now.down}</Mark>
-  if (isCutOff(facts)) return <Mark tone="bad">{now.cutOff}</Mark>
+  if (isCutOff(cluster, facts)) return <Mark tone="bad">{now.cutOff}</Mark>
   const state = facts.lag === null ? now.up : facts.lag === 0 ? now.inStep : now.lag(facts.lag)
   if (facts.obstacles.includes('barred'))
     return (

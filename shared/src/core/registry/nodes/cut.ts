@@ -1,5 +1,5 @@
 /** SP2: what the reports of a cluster's nodes say about the cut that has stranded its master. */
-import { type NodeId, sameToken } from '../../../ids.ts'
+import { type Instant, type NodeId, sameToken } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
 import type { Voter } from '../../split/sides.ts'
 import type { Cut } from '../../split/witness.ts'
@@ -7,7 +7,7 @@ import { electableStandbys } from '../eligibility/electable.ts'
 import { whyFrozen } from '../eligibility/freeze.ts'
 import { pauseAt } from '../eligibility/pause.ts'
 import type { RegistryContext } from '../messages.ts'
-import { type FoundedRegistry, type Hearing, type RegistryState, tokenOf } from '../types.ts'
+import { type FoundedRegistry, type HeardReport, type Hearing, type RegistryState, tokenOf } from '../types.ts'
 
 /** Null unless the master itself reports that it is stranded (SP3). */
 export function cutOf({ registry, hearing }: RegistryState, context: RegistryContext): Cut | null {
@@ -30,15 +30,26 @@ export function cutOf({ registry, hearing }: RegistryState, context: RegistryCon
   return { token: tokenOf(registry), partsSyncSet: beyond.length > 0, voters }
 }
 
-/** The links in a fresh report of an open session under the recorded token; null without such a report, or if the node misses no link. */
+/** Null without a fresh report under the recorded token, or if the node misses no link. */
 function linksOf(
   registry: FoundedRegistry,
-  { reports, sessions }: Hearing,
+  hearing: Hearing,
   node: NodeId,
   { now }: RegistryContext,
 ): readonly NodeId[] | null {
+  const report = freshReport(registry, hearing, node, now)
+  return report !== null && sameToken(report.token, tokenOf(registry)) ? (report.links ?? null) : null
+}
+
+/** The last report of a node with an open session, while its links still count. */
+export function freshReport(
+  registry: FoundedRegistry,
+  { reports, sessions }: Hearing,
+  node: NodeId,
+  now: Instant,
+): HeardReport | null {
   const report = reports.get(node)
   if (report === undefined || sessions.get(node)?.state !== 'open') return null
   const freshMs = Math.max(LIMITS.splitHeardMs, registry.policy.masterTtlMs / 2)
-  return now - report.at < freshMs && sameToken(report.token, tokenOf(registry)) ? (report.links ?? null) : null
+  return now - report.at < freshMs ? report : null
 }

@@ -1,5 +1,6 @@
 /** Explains to operators whether the cluster could fail over now, to which node, and what is missing. Decides nothing. */
 import { formatToken, type Instant, type NodeId } from '../../../ids.ts'
+import { areLinked } from '../../split/sides.ts'
 import { electionRefusal, logIsShort } from '../eligibility/electable.ts'
 import { whyFrozen } from '../eligibility/freeze.ts'
 import { masterLastHeard } from '../eligibility/hearing.ts'
@@ -7,6 +8,7 @@ import { pauseAt } from '../eligibility/pause.ts'
 import { recoveryRefusal } from '../eligibility/recovery.ts'
 import { heirOf } from '../grants/switchover.ts'
 import type { RegistryContext } from '../messages.ts'
+import { freshReport } from '../nodes/cut.ts'
 import { type Created, type FoundedRegistry, type Hearing, type RegistryState, tokenOf } from '../types.ts'
 import { lostLogLines, recoveringLines } from './explain-recovery.ts'
 import { heardInSessionAt, silentAfterMs, standbyLastHeard } from './presence.ts'
@@ -52,6 +54,7 @@ export function explain({ registry, hearing }: RegistryState, context: RegistryC
     to,
     lines: [
       ...verdict(registry, to, candidates, blocked, masterHeardMs),
+      ...cutLines(registry, hearing, context),
       ...lostLogLines(registry, hearing, context),
       ...restoreLines(registry),
       masterLine(registry, hearing, masterHeardMs),
@@ -62,6 +65,31 @@ export function explain({ registry, hearing }: RegistryState, context: RegistryC
     switchover: switchoverNow(registry, hearing, context),
     masterHeardMs,
   }
+}
+
+/** The nodes that report to the arbiter, as the master does, and have no link with it. */
+function beyondCut(registry: FoundedRegistry, hearing: Hearing, { now }: RegistryContext): readonly NodeId[] {
+  const linkable = (node: NodeId) => {
+    const report = freshReport(registry, hearing, node, now)
+    return report === null ? [] : [{ node, links: report.links ?? null }]
+  }
+  const [master] = linkable(registry.master)
+  if (master === undefined) return []
+  return [...registry.members.keys()].flatMap(linkable).flatMap((one) => (areLinked(master, one) ? [] : [one.node]))
+}
+
+function cutLines(registry: FoundedRegistry, hearing: Hearing, context: RegistryContext): readonly string[] {
+  const { master, members } = registry
+  const named = (node: NodeId) => `${node} at site ${members.get(node)?.site}`
+  const lines = beyondCut(registry, hearing, context).map(
+    (node) =>
+      `${named(node)} runs, but is beyond a cut: it has no link with ${named(master)}. Mend the connection between them.`,
+  )
+  if (freshReport(registry, hearing, master, context.now)?.stranded !== true) return lines
+  return [
+    `${master} reaches too few masters to decide a block: they are down, or beyond a cut. baton status says which.`,
+    ...lines,
+  ]
 }
 
 function switchoverNow(
@@ -221,9 +249,12 @@ function activeOperations(registry: FoundedRegistry, hearing: Hearing, context: 
     const missing = recoveryRefusal(registry, hearing, context)
     const now = missing === null ? ' The cluster may be recovered now.' : ` Now ${missing.why}.`
     const isLost = absenceOf(registry, hearing, master, context.now) !== null
+    const remedy =
+      beyondCut(registry, hearing, context).length > 0
+        ? 'The master adds a node again when the cut is mended.'
+        : 'Start another node or mend its link, so that the master adds it to the sync set.'
     lines.push(
-      `${master} is alone in the sync set: if it is lost for good, another node can take over only by a recovery. Start another node or mend ` +
-        `its link, so that the master adds it to the sync set.${isLost ? now : ''}`,
+      `${master} is alone in the sync set: if it is lost for good, another node can take over only by a recovery. ${remedy}${isLost ? now : ''}`,
     )
   }
   return lines

@@ -2,8 +2,10 @@
 import { logIsShort } from '@baton/shared/core/registry/eligibility/electable'
 import { masterLastHeard } from '@baton/shared/core/registry/eligibility/hearing'
 import type { RegistryEvent } from '@baton/shared/core/registry/messages'
+import { freshReport } from '@baton/shared/core/registry/nodes/cut'
 import { heardInSessionAt, silentAfterMs, standbyLastHeard } from '@baton/shared/core/registry/operators/presence'
 import type { FoundedRegistry, RegistryState } from '@baton/shared/core/registry/types'
+import { patienceMs } from '@baton/shared/core/waits'
 import type { Instant, NodeId } from '@baton/shared/ids'
 import { namesOf, type SeenNode } from '@baton/shared/insight/overview'
 import type { MeasuredEvent } from '@baton/shared/insight/switches'
@@ -57,8 +59,20 @@ export class Sightings {
       'no-session': session?.state !== 'open',
       unelectable: engineProblem !== null,
     })
-    const health = up && engineProblem !== null ? [{ code: 'engine-behind', why: engineProblem }] : []
-    return { up, height, lag: up ? lag : null, obstacles, health }
+    const now = this.#clock.now()
+    const lastSign = Math.max(byOthers, hearing.reports.get(node)?.at ?? -Infinity, session?.at ?? hearing.startedAt)
+    const report = freshReport(registry, hearing, node, now)
+    const isMasterUp = freshReport(registry, hearing, registry.master, now) !== null
+    const isDeaf = isMasterUp && node !== registry.master && (report?.heardMasterMs ?? 0) >= patienceMs(registry.policy)
+    const health = [
+      ...(up && engineProblem !== null ? [{ code: 'engine-behind', why: engineProblem }] : []),
+      ...(isDeaf && registry.syncSet.includes(node)
+        ? [{ code: 'not-following', why: 'this node does not hear its master' }]
+        : []),
+    ]
+    // Nodes before 0.3.0 name no round trip, and never name their links.
+    const told = report === null || (report.links ?? report.roundTripMs) === null ? {} : { links: report.links ?? null }
+    return { up, unheardMs: Math.round(now - lastSign), ...told, height, lag: up ? lag : null, obstacles, health }
   }
 
   /** Adds to a grant the time since the last sign of life of the old master. Other events stay as they are. */
@@ -74,6 +88,14 @@ export class Sightings {
     if (heard === null || claimant === undefined || now - claimant.at > silentAfterMs(before.registry)) return event
     const { master, policy } = before.registry
     const { kind } = event.evidence.given
+    // SP2: a stranded master is heard until the grant, but has completed nothing since it lost its standby.
+    if (
+      kind === 'planned' &&
+      before.hearing.reports.get(master)?.stranded === true &&
+      claimant.heardMasterMs !== null
+    ) {
+      return { ...event, outageMs: Math.round(now - claimant.at + claimant.heardMasterMs) }
+    }
     if ((kind === 'planned' || kind === 'ordered') && now - heard < policy.masterTtlMs) return { ...event, outageMs: 0 }
     // The socket of a process closes when it dies, which is more exact than its last report.
     const session = present.hearing.sessions.get(master)

@@ -1,6 +1,6 @@
+import { linkSilenceMs } from '@baton/shared/core/waits'
 import { TIMING_PRESETS, type TimingPreset } from '@baton/shared/genesis'
 import { expect, test } from 'vitest'
-import { linkSilenceMs } from '../../../node-runtime/src/daemon/peers/link-silence.ts'
 import { GENESIS } from '../../support/samples/fixed-network.ts'
 
 function limitWith(...presets: TimingPreset[]): number {

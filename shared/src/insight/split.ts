@@ -1,0 +1,57 @@
+/** Whether a network is split, and what that means for the chain. Needs an overview with the links of all nodes. */
+import type { SiteId } from '../ids.ts'
+import { LIMITS } from '../limits.ts'
+import type { LostSide, Split } from '../protocol/split.ts'
+import { NO_LOSS, type StopReason } from './cluster-outcome.ts'
+import { explainLoss, type LossExplanation } from './loss.ts'
+import { type NodeFacts, type Overview, reachEachOther, sitesOf } from './overview.ts'
+
+export function splitOf(overview: Overview): Split | null {
+  const now = explainLoss(overview, NO_LOSS)
+  const running = overview.clusters.flatMap(({ nodes }) => nodes.filter(({ up }) => up))
+  const lost = now.chain === 'stops' ? lostSide(overview, now, running) : null
+  if (lost !== null) return lost
+  const parted = partedSites(running)
+  const isCut = now.clusters.some(({ outcome, reasons }) => outcome === 'moves' || reasons.includes('no-side'))
+  if (parted.length === 0 && (!isCut || now.chain === 'continues')) return null
+  return {
+    state: now.chain === 'unknown' ? 'stalls' : now.chain,
+    sites: parted.length > 0 ? parted : sitesOf(running.filter(({ role }) => role === 'master')),
+    side: now.side,
+    running: running.map(({ node }) => node),
+  }
+}
+
+/** The sites that have no link with another site. Only nodes count that tell their links now: a site that is silent is lost, not parted. */
+function partedSites(running: readonly NodeFacts[]): readonly SiteId[] {
+  const telling = running.filter(({ links }) => links !== undefined)
+  const sites = [...Map.groupBy(telling, ({ site }) => site).values()]
+  const isParted = (here: readonly NodeFacts[]) =>
+    sites.some((there) => !here.some((a) => there.some((b) => reachEachOther(a, b))))
+  return sitesOf(sites.filter(isParted).flat())
+}
+
+/** The obstacles that an operator overrules with `baton recovery continue`. */
+const OVERRULED: readonly StopReason[] = ['recovery-needs-chain', 'needs-fencing']
+
+/** Null while any of the lost nodes shows a sign of life, and if the clusters that could continue without them are too few. */
+function lostSide(overview: Overview, now: LossExplanation, running: readonly NodeFacts[]): LostSide | null {
+  const stuck = overview.clusters.filter((_, at) => {
+    const { reasons } = now.clusters[at]!
+    return reasons.length > 0 && reasons.every((reason) => OVERRULED.includes(reason))
+  })
+  // The sync set that a recovering cluster has lost is no longer in its registry view.
+  const lost = stuck.flatMap(({ nodes, recovering }) =>
+    nodes.filter(({ role, up }) => (recovering ? !up : role !== 'ordinary')),
+  )
+  const isGone = (node: NodeFacts) =>
+    !node.up && (node.unheardMs ?? 0) >= LIMITS.lostAfterMs && !running.some(({ links }) => mayReach(links, node))
+  if (lost.length === 0 || !lost.every(isGone) || now.votes.after + stuck.length < now.votes.needed) return null
+  const clusters = stuck.map(({ cluster }) => cluster)
+  return { state: 'side-lost', sites: sitesOf(lost), clusters, lost: lost.map(({ node }) => node) }
+}
+
+/** A node that names no links reaches every master, or has not said whether it does. */
+function mayReach(links: NodeFacts['links'], { node, role }: NodeFacts): boolean {
+  return links?.includes(node) ?? role === 'master'
+}

@@ -1,0 +1,41 @@
+/** The overview of a network, from the authorities of all its clusters. */
+import type { Genesis } from '@baton/shared/genesis'
+import type { UnixMs } from '@baton/shared/ids'
+import { type Overview, unknownCluster } from '@baton/shared/insight/overview'
+import { splitOf } from '@baton/shared/insight/split'
+import type { Env } from '../env.ts'
+import { clusterAuthority } from '../place.ts'
+import type { SeenCluster } from './authority-api.ts'
+
+/** A block may be this late, as for the alert of a node, and its report takes another second. */
+const LATE_MS = 6_000
+
+/** Never rejects. */
+export async function gatherOverview(env: Env, genesis: Genesis): Promise<Overview> {
+  const { network, clusters, heartbeatBlockMs, preferredSite = null } = genesis
+  const seen = await Promise.all(
+    clusters.map(async (known): Promise<SeenCluster> => {
+      try {
+        const answer = await clusterAuthority(env, network, known.cluster).facts(known.cluster)
+        if (!answer.ok) throw new Error(answer.why)
+        return answer.value
+      } catch (error) {
+        // One object that fails must not hide the other clusters.
+        console.error(`no facts of ${known.cluster}`, error)
+        return { facts: unknownCluster(known), top: null }
+      }
+    }),
+  )
+  const [top] = seen.flatMap((one) => one.top ?? []).sort((a, b) => b.height - a.height || b.forMs - a.forMs)
+  const chain = top && { height: top.height, lastBlockMsAgo: top.forMs, stands: top.forMs > heartbeatBlockMs + LATE_MS }
+  const overview = {
+    network,
+    at: Date.now() as UnixMs,
+    node: null,
+    controlPlaneUp: true,
+    chain: chain ?? null,
+    clusters: seen.map((one) => one.facts),
+    preferredSite,
+  }
+  return { ...overview, split: splitOf(overview) }
+}
