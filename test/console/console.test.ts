@@ -94,6 +94,12 @@ describe('the pages', () => {
     await shows(page.getByRole('navigation'), /^Now Cluster What if Events Tokens$/)
   })
 
+  test('Now shows the round trips that the nodes have measured', async () => {
+    const page = await local('now')
+    await shows(card(page, 'Round trips'), /Site x ↔ Site y: [\d.]+ ms.*Site x ↔ Control plane: [\d.]+ ms/)
+    await expectAccessible(page, 'now-round-trips')
+  })
+
   test('What if says what each cluster and the chain do after a loss', async () => {
     const page = await local('what-if')
     await page.getByLabel('Site x').check()
