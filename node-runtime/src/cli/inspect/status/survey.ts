@@ -1,6 +1,6 @@
 /** Finds and asks all nodes of a network, beginning with the addresses of a few. */
 import { isErrorCode } from '@baton/shared/errors'
-import { type ClusterId, compareTokens, type Token } from '@baton/shared/ids'
+import { compareTokens, type Token } from '@baton/shared/ids'
 import type { NamedNode } from '../../../client/said-masters.ts'
 import { EXPLANATIONS } from '../../../program/explain-error.ts'
 import { apiCredentials } from '../../api-credentials.ts'
@@ -58,8 +58,9 @@ export class Surveyor {
     const unlinkedMs = Math.min(most, Math.max(least, factor * (performance.now() - began)))
     const members = new Set(asked.map(({ answer }) => answer?.status.cluster))
     const { token, ...others } = credentials
-    // The token is a secret of the members whose nodes were named.
-    const shownTo = (cluster: ClusterId) => (members.has(cluster) ? credentials : others)
+    /** The token is a secret of the members whose nodes were named. What a node says about itself does not count. */
+    const trusted = new Set(urls)
+    const askAt = (url: string) => askNode(url, trusted.has(url) ? credentials : others)
     const told = [...asked]
     const answered = new Map<string, Asked>()
     const silent = new Map<string, Asked>()
@@ -83,8 +84,9 @@ export class Surveyor {
       const ask = async ([key, { cluster, node, apiAddress }]: (typeof next)[number]): Promise<void> => {
         tried.add(apiAddress!)
         const url = `${this.#scheme}${apiAddress}`
+        if (members.has(cluster)) trusted.add(url)
         const lost = links.has(key) ? null : await silentHost(apiAddress!, unlinkedMs)
-        const one = lost === null ? await askNode(url, shownTo(cluster)) : { url, answer: null, why: lost, nodes: [] }
+        const one = lost === null ? await askAt(url) : { url, answer: null, why: lost, nodes: [] }
         told.push(one)
         learn(one)
         const why = one.answer === null ? one.why : `another node answers at ${one.url}: ${one.answer.status.node}`
@@ -96,7 +98,7 @@ export class Surveyor {
     // The others need a moment to miss a host that has just been lost, which may have passed while it did not answer.
     if ([...linkedIn(said).keys()].some((key) => !answered.has(key))) {
       const again = told.map(async (one) => {
-        const now = one.answer === null ? one : await askNode(one.url, shownTo(one.answer.status.cluster))
+        const now = one.answer === null ? one : await askAt(one.url)
         learn(now)
         return now.nodes
       })
