@@ -77,6 +77,7 @@ export function fullParts(seed: number): readonly Section[] {
       commands: ['node test/monitoring/promtool.ts'],
       files: long('manual', 'one-machine', 'samples', 'systemd-unit', 'control-plane'),
     },
+    { name: 'sites', needs: ['iproute2', 'socat'], files: long('sites') },
     {
       name: 'operations',
       files: long('*-keys', '*operators', 'join', 'restore', 'home'),

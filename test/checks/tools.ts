@@ -26,6 +26,8 @@ const TOOLS = {
   etcd: unpacked(['etcd', 'etcdctl'], 'etcd-server etcd-client'),
   promtool: unpacked(['promtool'], 'prometheus'),
   chromium: installed(process.env.CHROMIUM ?? 'chromium', 'chromium'),
+  iproute2: installed('ip', 'iproute2'),
+  socat: installed('socat', 'socat'),
   'systemd-analyze': installed('systemd-analyze', 'systemd'),
 } satisfies Record<string, Tool>
 

@@ -1,0 +1,43 @@
+/** Real processes in network namespaces, with faults of packets. `test/support/sites/faults.ts` has the table. */
+import { execFile, spawnSync } from 'node:child_process'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { beforeAll, expect, test } from 'vitest'
+import { missingPrograms } from '../../checks/tools.ts'
+import { FAULTS } from '../../support/sites/faults.ts'
+
+const RUN = join(import.meta.dirname, '../../support/sites/run.ts')
+/** A run has no way out of its own network, and none of its processes outlives it. */
+const ALONE = ['--net', '--pid', '--mount-proc', '--kill-child']
+const RUN_MS_MAX = 230_000
+
+beforeAll(() => {
+  const missing = [...missingPrograms('iproute2'), ...missingPrograms('socat')]
+  if (missing.length > 0)
+    throw new Error(`these tests need ${missing.join(' and ')}, which \`.ci/full sites\` installs`)
+  const { status, stderr, error } = spawnSync('unshare', [...ALONE, 'ip', 'tuntap', 'add', 'mode', 'tun'])
+  if (status === 0) return
+  throw new Error(
+    `these tests need the right to create namespaces and tun devices: run them as root on Linux (${error ?? stderr})`,
+  )
+})
+
+test.each(Object.keys(FAULTS))(
+  '[EL1, RG3, RG12, GU2] %s: writes go on, nothing is lost, and the network becomes whole',
+  async (fault) => {
+    const folder = mkdtempSync(join(tmpdir(), 'baton-sites-'))
+    const env = { PATH: process.env.PATH, HOME: process.env.HOME }
+    // A failed run keeps its folder with the logs. The error names it.
+    const { stdout } = await promisify(execFile)('unshare', [...ALONE, process.execPath, RUN, fault, folder], {
+      env,
+      timeout: RUN_MS_MAX,
+      killSignal: 'SIGKILL',
+    })
+    const outcome = JSON.parse(stdout.trim().split('\n').at(-1)!)
+    expect(outcome, folder).toMatchObject({ verdict: 'true', findings: [], problems: [] })
+    console.log(`${fault}: ${outcome.acknowledged} writes, whole after ${outcome.wholeMs} ms`)
+    rmSync(folder, { recursive: true })
+  },
+)

@@ -1,0 +1,167 @@
+/** Four clusters of two nodes at the sites x and y, the control plane at z, and a client for each site that writes through the nodes there. */
+import type { ChildProcess } from 'node:child_process'
+import { once } from 'node:events'
+import { appendFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { BatonClient } from '../../../node-runtime/src/client/baton-client.ts'
+import { bundledWorker } from '../../../node-runtime/src/control-plane/bundled-worker.ts'
+import { check } from '../../../node-runtime/src/local-network/checker/check.ts'
+import type { Judgement } from '../../../node-runtime/src/local-network/checker/evidence.ts'
+import { compileCacheEnvironment, fillCompileCache } from '../../../node-runtime/src/local-network/compile-cache.ts'
+import type { Submit } from '../../../node-runtime/src/local-network/load/load.ts'
+import { participants } from '../../../node-runtime/src/local-network/load/participants.ts'
+import { agreedHeight, clusterViews, readStatuses } from '../../../node-runtime/src/local-network/node-status.ts'
+import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
+import { addressesFrom } from '../../../node-runtime/src/network/addresses.ts'
+import { createNetwork, type NetworkFiles, type NodeFiles } from '../../../node-runtime/src/network/init.ts'
+import { planLayout } from '../../../node-runtime/src/network/layouts.ts'
+import { ENTRY } from '../../../node-runtime/src/program/entry.ts'
+import { HEAP_OPTIONS } from '../../../node-runtime/src/program/heap-options.ts'
+import type { Namespaces } from './namespaces.ts'
+import { addressOf } from './places.ts'
+
+export type Site = 'x' | 'y'
+
+const CONTROL_PLANE = `${addressOf('z')}:8787`
+const WRITE_EVERY_MS = 200
+const START_MS_MAX = 90_000
+/** After a fault or its end. Several times what a free machine needs, and less than the pauses that TCP reaches in a long silence. */
+const WITHIN_MS = 20_000
+const RETRY_FOR_MS = 120_000
+
+export class SitesNetwork {
+  readonly wires: Namespaces
+  /** Writes that have failed, and processes that have ended by themselves. */
+  readonly problems: string[] = []
+  readonly #files: NetworkFiles
+  readonly #processes = new Map<string, ChildProcess>()
+  /** When the newest acknowledged write of each site was begun. */
+  readonly #written = { x: 0, y: 0 }
+  readonly #writes: Promise<void>[] = []
+  readonly #submit: Partial<Record<Site, Submit>> = {}
+  readonly #clients: NodeJS.Timeout[] = []
+
+  private constructor(wires: Namespaces, files: NetworkFiles) {
+    this.wires = wires
+    this.#files = files
+  }
+
+  /** Resolves when the network is whole, with the masters of c1 and c2 at x and those of c3 and c4 at y. */
+  static async start(wires: Namespaces, folder: string): Promise<SitesNetwork> {
+    const clusters = planLayout({ layout: 'two-company', nodesPerCluster: 2 })
+    const files = await createNetwork({
+      network: 'sites',
+      out: folder,
+      clusters,
+      addressOf: (node, index) => addressesFrom(addressOf(node.site), 7_100, clusters)(node, index),
+      authorityUrl: `http://${CONTROL_PLANE}`,
+      // As in the demo: on a busy machine, a faster preset would switch without a fault.
+      preset: 'metro',
+      settings: { voteJournal: true },
+      worker: await bundledWorker(),
+    })
+    Object.assign(process.env, compileCacheEnvironment(join(folder, 'compile-cache')))
+    await fillCompileCache(join(folder, 'compile-cache'))
+    const network = new SitesNetwork(wires, files)
+    const options = ['--authority-key', files.authorityKeyFile, '--listen', CONTROL_PLANE]
+    network.#start('control-plane', 'z', ['control-plane', 'run', join(folder, 'control-plane'), ...options])
+    for (const { node } of files.nodes) network.start(node)
+    await network.whole(START_MS_MAX)
+    await Promise.all([network.#startClient('x'), network.#startClient('y')])
+    await network.writes('x', 'y')
+    return network
+  }
+
+  start(name: string): void {
+    const { site, configFile } = this.#files.nodes.find(({ node }) => node === name)!
+    this.#start(name, site, ['run', '--config', configFile])
+  }
+
+  async kill(name: string): Promise<void> {
+    const child = this.#processes.get(name)!
+    this.#processes.delete(name)
+    child.kill('SIGKILL')
+    await once(child, 'exit')
+  }
+
+  /** Writes a new record at the site. A failure is one of the `problems`. */
+  write(site: Site, value: string): Promise<void> {
+    const begunAt = performance.now()
+    const write = this.#submit[site]!({ kind: 'put', key: `write-${this.#writes.length}`, value, ifVersion: 0 }).then(
+      ({ id, height, index }) => {
+        appendFileSync(this.#acknowledgedFile, `${JSON.stringify({ id, height, index })}\n`)
+        this.#written[site] = Math.max(this.#written[site], begunAt)
+      },
+      (error) => void this.problems.push(String(error)),
+    )
+    this.#writes.push(write)
+    return write
+  }
+
+  /** Waits until a write that was begun after this call is acknowledged at each of these sites. */
+  async writes(...sites: readonly Site[]): Promise<void> {
+    const since = performance.now()
+    await waitFor(`writes at ${sites.join(' and ')}`, WITHIN_MS, () =>
+      sites.every((site) => this.#written[site] > since),
+    )
+  }
+
+  /** Whether a write that was begun after this time was acknowledged at the site. */
+  hasWritten(site: Site, since: number): boolean {
+    return this.#written[site] > since
+  }
+
+  /** The nodes that call themselves master under the highest epoch of their cluster, in the order of the clusters. */
+  async masters(): Promise<readonly (NodeFiles | undefined)[]> {
+    const { nodes } = this.#files
+    const views = clusterViews(nodes, await readStatuses(nodes))
+    return views.map(({ master }) => nodes.find(({ node }) => node === master))
+  }
+
+  /** Waits until every node has all links, its session and the blocks so far, and every cluster has a master and a standby. */
+  async whole(boundMs = WITHIN_MS): Promise<void> {
+    const { nodes } = this.#files
+    const height = Math.max(...[...(await readStatuses(nodes)).values()].map((status) => status?.height ?? 0))
+    await waitFor('the network to be whole', boundMs, async () => {
+      const statuses = await readStatuses(nodes)
+      const isBack = [...statuses.values()].every(
+        (one) =>
+          one !== null &&
+          one.height >= height &&
+          one.resync === null &&
+          one.arbiter.inReach &&
+          one.peers.connected === nodes.length - 1,
+      )
+      return isBack && clusterViews(nodes, statuses).every(({ master, syncSet }) => master && syncSet.length === 2)
+    })
+  }
+
+  /** Ends the writing, and compares every acknowledgement with the chain of every node. */
+  async judge(): Promise<Judgement & { readonly acknowledged: number }> {
+    const { genesis, nodes } = this.#files
+    for (const client of this.#clients) clearInterval(client)
+    await Promise.all(this.#writes)
+    const height = await waitFor('all nodes to agree', WITHIN_MS, async () => agreedHeight(await readStatuses(nodes)))
+    const judgement = await check({ genesis, nodes, acknowledgedFile: this.#acknowledgedFile, height })
+    return { ...judgement, acknowledged: this.#writes.length }
+  }
+
+  get #acknowledgedFile(): string {
+    return join(this.#files.folder, 'acknowledged.jsonl')
+  }
+
+  #start(name: string, place: string, command: readonly string[]): void {
+    const child = this.wires.start(place, [...HEAP_OPTIONS, ENTRY, ...command], join(this.#files.folder, `${name}.log`))
+    this.#processes.set(name, child)
+    child.once('exit', (code, signal) => {
+      if (this.#processes.get(name) === child) this.problems.push(`${name} has ended: ${signal ?? code}`)
+    })
+  }
+
+  async #startClient(site: Site): Promise<void> {
+    const urls = this.#files.nodes.filter((node) => node.site === site).map(({ apiAddress }) => apiAddress)
+    const client = new BatonClient({ urls, route: 'turn', retryForMs: RETRY_FOR_MS })
+    this.#submit[site] = await participants(this.#files.genesis.network, client)
+    this.#clients.push(setInterval(() => void this.write(site, site), WRITE_EVERY_MS))
+  }
+}
