@@ -16,6 +16,7 @@ import { freePorts } from './free-ports.ts'
 import { heartbeatGapMs, type MachineFigures, MachineWatch } from './machine-watch.ts'
 import { type LoggedEvent, NodeProcess } from './node-process.ts'
 import { agreedHeight, type ClusterView, clusterViews, readStatus, readStatuses, type Statuses } from './node-status.ts'
+import { SiteLink } from './site-link.ts'
 import type { ClusterEpoch } from './timeline.ts'
 import { Timeline } from './timeline.ts'
 import { waitFor } from './wait.ts'
@@ -43,6 +44,8 @@ export interface DemoNetworkOptions {
   /** Replaces single values of the preset. They are part of genesis, so they cannot be changed later. */
   readonly policy?: Partial<ClusterPolicy>
   readonly settings?: NodeSettings
+  /** Nodes reach the other site through `siteLink`, which can be cut. */
+  readonly siteLink?: boolean
   /** The script that the nodes run. Default: that of this process. */
   readonly program?: string
   readonly onEvent?: (node: string, event: LoggedEvent) => void
@@ -64,6 +67,8 @@ interface Healed {
 export class DemoNetwork {
   readonly timeline = new Timeline()
   readonly settings: NodeSettings
+  /** Null without the option of this name. */
+  readonly siteLink: SiteLink | null
   readonly #options: DemoNetworkOptions
   readonly #watchdog = new Watchdog()
   readonly #machine = new MachineWatch()
@@ -77,7 +82,13 @@ export class DemoNetwork {
   #stopped = false
   #healing: Promise<Healed> | null = null
 
-  private constructor(files: NetworkFiles, authorityPort: number, options: DemoNetworkOptions) {
+  private constructor(
+    files: NetworkFiles,
+    authorityPort: number,
+    siteLink: SiteLink | null,
+    options: DemoNetworkOptions,
+  ) {
+    this.siteLink = siteLink
     this.#files = files
     this.#authorityPort = authorityPort
     this.#options = options
@@ -87,7 +98,7 @@ export class DemoNetwork {
     this.#nodes = files.nodes.map((node) => this.#processOf(node))
   }
 
-  /** Writes keys, genesis and configurations; starts nothing. */
+  /** Writes keys, genesis and configurations; starts no process. */
   static async create(options: DemoNetworkOptions): Promise<DemoNetwork> {
     const planned = planLayout({ layout: 'two-company', nodesPerCluster: options.nodesPerCluster })
     const clusters = withMajorities(planned.slice(0, options.clusters), options.majorities ?? [])
@@ -102,7 +113,8 @@ export class DemoNetwork {
       ...(options.policy === undefined ? {} : { policy: options.policy }),
       settings: settingsOf(options),
     })
-    return new DemoNetwork(files, authorityPort!, options)
+    const siteLink = options.siteLink === true ? await SiteLink.between(files.nodes) : null
+    return new DemoNetwork(files, authorityPort!, siteLink, options)
   }
 
   get logsFolder(): string {
@@ -181,8 +193,9 @@ export class DemoNetwork {
     return { woken: 0, started: 0 }
   }
 
-  /** Wakes frozen nodes and restarts dead ones. */
+  /** Mends the link between the sites, wakes frozen nodes and restarts dead ones. */
   async heal(): Promise<Healed> {
+    this.siteLink?.mend()
     const frozen = this.nodes.filter((node) => node.frozen)
     const dead = this.nodes.filter((node) => !node.running)
     for (const node of frozen) node.thaw()
@@ -205,6 +218,7 @@ export class DemoNetwork {
   async stop(): Promise<void> {
     this.#stopped = true
     await Promise.all(this.nodes.map((node) => node.kill()))
+    this.siteLink?.close()
     await this.stopAuthority()
     this.#watchdog.stop()
   }

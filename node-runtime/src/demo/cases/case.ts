@@ -23,6 +23,8 @@ export interface DemoCase {
   readonly when: 'load' | 'end'
   /** Clusters that must be their own arbiter in this case (MJ1). */
   readonly majorities?: readonly string[]
+  /** The case cuts `network.siteLink`. */
+  readonly cutsSiteLink?: true
   /** Shares of the input; default 1. A long case needs more, or it would end without load. */
   readonly shares?: number
   /** Why the case does not run with another engine than the built-in one. */
