@@ -11,8 +11,8 @@ import { SAMPLE_FILE } from '../../node-runtime/src/local-network/load/input.ts'
 const MAIN = join(import.meta.dirname, '../../node-runtime/src/cli/main.ts')
 
 /** The first lines of the sample issue receivables and do not depend on each other. */
-export function writeFewLines(file: string): void {
-  writeFileSync(file, `${readFileSync(SAMPLE_FILE, 'utf8').split('\n').slice(0, 200).join('\n')}\n`)
+export function writeFewLines(file: string, count = 200): void {
+  writeFileSync(file, `${readFileSync(SAMPLE_FILE, 'utf8').split('\n').slice(0, count).join('\n')}\n`)
 }
 
 export function startDemo(...options: string[]): ChildProcess {

@@ -1,11 +1,16 @@
 /** Divides the input among the cases: the fault of a case happens while its share is submitted. The last lines are reserved for the end. */
 import { BatonError } from '@baton/shared/errors'
+import type { Pace } from '../local-network/load/load.ts'
 import type { DemoCase } from './cases/case.ts'
 
 /** Lines that stay unsubmitted until the last case is over. */
 const RESERVE = 1_200
-/** Minimum lines for one share: the acknowledgements before the fault, and some seconds of load. */
-const SHARE_MIN = 600
+/** Transactions started per second until the last fault is over: slow enough to leave input for it. */
+const PACE_PER_SECOND = 150
+/** A share lasts at least this long: the time before the fault, and some load during it. A short share is submitted more slowly. */
+const SHARE_SECONDS = 4
+/** Minimum lines for one share. At a lower pace, a fault would find hardly a transaction in flight. */
+const SHARE_MIN = 300
 /** Shares that one round of the sample is enough for. */
 const SHARES_PER_ROUND = 4
 
@@ -24,10 +29,14 @@ export function checkEnough(cases: readonly DemoCase[], count: number): void {
   })
 }
 
-/** Lines that stay unsubmitted while the case with index `at` runs: the shares of later cases, and the reserve. */
-export function reserveDuring(cases: readonly DemoCase[], at: number, count: number): number {
+/** The pace while the case with index `at` runs. The shares of later cases stay unsubmitted, with the reserve. */
+export function paceDuring(cases: readonly DemoCase[], at: number, count: number): Pace {
   const kept = keptOf(count)
-  return kept + Math.floor(((count - kept) * sharesOf(cases.slice(at + 1))) / sharesOf(cases))
+  const share = (count - kept) / sharesOf(cases)
+  return {
+    perSecond: Math.min(PACE_PER_SECOND, share / SHARE_SECONDS),
+    reserve: kept + Math.floor(share * sharesOf(cases.slice(at + 1))),
+  }
 }
 
 function sharesOf(cases: readonly DemoCase[]): number {

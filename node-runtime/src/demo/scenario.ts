@@ -15,12 +15,10 @@ import { ClientRequests, type EndedRequest } from './client-requests.ts'
 import type { CometbftBeside } from './cometbft-beside.ts'
 import type { Tell } from './faults.ts'
 import type { Commits, Fault } from './figures.ts'
-import { reserveDuring } from './input-shares.ts'
+import { paceDuring } from './input-shares.ts'
 import { type BrokenRun, type RunReport, runReport } from './report.ts'
 
 export const ACKNOWLEDGED_FILE = 'acknowledged.jsonl'
-/** Transactions started per second until the last fault is over: slow enough to leave input for it. */
-const PACE_PER_SECOND = 150
 
 export interface ScenarioOptions {
   readonly network: DemoNetwork
@@ -54,7 +52,7 @@ export async function runScenario({
   try {
     const underLoad = cases.filter(({ when }) => when === 'load')
     for (const [at, demoCase] of underLoad.entries()) {
-      load.setPace({ perSecond: PACE_PER_SECOND, reserve: reserveDuring(underLoad, at, load.count) })
+      load.setPace(paceDuring(underLoad, at, load.count))
       tell(`case ${demoCase.name}`)
       caseAtMs = nowMs()
       const fault = await demoCase.run({ network, load, tell })

@@ -10,6 +10,7 @@ const CASES = [
   'wrong-results',
   'master-and-standby-killed',
   'planned',
+  'site-silent',
   'join',
 ]
 /** As in `operators.test.ts`: blocks that are missed while processes wait for processor time. */
@@ -29,7 +30,7 @@ test('[GU2, NW3, NW5, RG1, RG6, RC3, EL8, ID3, MJ1] the whole scripted run: faul
   expect(report.tookMs).toBeGreaterThan(report.startMs)
   expectUnderLoad(report, CASES)
   const clustersOf = (name: string) => report.switches.filter((s) => s.case === name).map(({ cluster }) => cluster)
-  expect(CASES.map(clustersOf)).toEqual([['c3'], ['c1', 'c2', 'c3'], ['c4'], ['c4'], ['c1'], ['c2'], []])
+  expect(CASES.map(clustersOf)).toEqual([['c3'], ['c1', 'c2', 'c3'], ['c4'], ['c4'], ['c1'], ['c2'], ['c1', 'c2'], []])
 
   const [recovery] = report.switches.filter((s) => s.case === 'master-and-standby-killed')
   expect(recovery!.grantMs).toBeGreaterThan(RECOVER_AFTER_MS)

@@ -17,7 +17,8 @@ test('[PKG4] the installed package runs the demo, with a control plane, without 
   timeout: RUN_MS_MAX,
 }, async () => {
   const { baton } = await installPackage(folder)
-  const { stdout } = await run(baton, ['demo', '--once', '--json', '--case', 'master-killed'], {
+  const cases = ['--case', 'master-killed', '--case', 'site-silent']
+  const { stdout } = await run(baton, ['demo', '--once', '--json', ...cases], {
     cwd: folder,
     env: ENV,
   })

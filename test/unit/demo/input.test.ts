@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import type { Action } from '@baton/shared/core/ledger/types'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { CASES, selectCases } from '../../../node-runtime/src/demo/cases/index.ts'
-import { checkEnough, reserveDuring, roundsFor } from '../../../node-runtime/src/demo/input-shares.ts'
+import { checkEnough, paceDuring, roundsFor } from '../../../node-runtime/src/demo/input-shares.ts'
 import { inRounds, openInput } from '../../../node-runtime/src/local-network/load/input.ts'
 import { Load } from '../../../node-runtime/src/local-network/load/load.ts'
 import { untilTrue } from '../../support/until-true.ts'
@@ -63,6 +63,7 @@ test('without a name, all default cases run in this order', () => {
     'wrong-results',
     'master-and-standby-killed',
     'planned',
+    'site-silent',
     'join',
   ]
   expect(selectCases([]).map(({ name }) => name)).toEqual(names)
@@ -71,7 +72,7 @@ test('without a name, all default cases run in this order', () => {
   expect(() => selectCases(['join'], 'cometbft')).toThrow('join does not run with --engine cometbft')
 })
 
-test('the sample is long enough for all cases: one round has four shares, and each of the two long cases needs two shares', () => {
+test('the sample is long enough for all cases: one round has four shares, and each long case needs two shares', () => {
   expect(roundsFor(selectCases([]))).toBe(3)
   expect(roundsFor(selectCases(['site-lost', 'planned', 'join']))).toBe(1)
   expect(roundsFor(selectCases(['control-lost-row']))).toBe(1)
@@ -79,23 +80,30 @@ test('the sample is long enough for all cases: one round has four shares, and ea
 
 test("a user's input that is too short for the cases is refused before anything starts, with the required length", () => {
   const two = selectCases(['planned', 'join'])
-  expect(() => checkEnough(two, 2_697)).toThrow(
-    expect.objectContaining({ code: 'BAD_REQUEST', remedy: expect.stringContaining('at least 2700') }),
+  expect(() => checkEnough(two, 1_348)).toThrow(
+    expect.objectContaining({ code: 'BAD_REQUEST', remedy: expect.stringContaining('at least 1350') }),
   )
-  checkEnough(two, 2_700)
-  const seven = selectCases([])
-  expect(() => checkEnough(seven, 6_599)).toThrow(expect.objectContaining({ remedy: expect.stringContaining('6600') }))
-  checkEnough(seven, 6_600)
+  checkEnough(two, 1_350)
+  const all = selectCases([])
+  expect(() => checkEnough(all, 4_499)).toThrow(expect.objectContaining({ remedy: expect.stringContaining('4500') }))
+  checkEnough(all, 4_500)
   checkEnough(
     CASES.filter(({ when }) => when === 'end'),
     1,
   )
 })
 
+test('the shortest inputs of version 0.2.0 are enough for the default cases, and are submitted more slowly', () => {
+  checkEnough(selectCases([]), 6_600)
+  checkEnough(selectCases([], 'cometbft'), 3_600)
+  const perSecond = (count: number) => Math.round(paceDuring(selectCases([]), 0, count).perSecond)
+  expect([6_600, 7_800, 20_000].map(perSecond)).toEqual([123, 150, 150])
+})
+
 test('each case finds its share unsubmitted, and the last one leaves the reserve for the end', () => {
   const three = selectCases(['site-lost', 'master-and-standby-killed', 'join'])
-  const reserves = three.map((_, at) => reserveDuring(three, at, 9_200))
+  const reserves = three.map((_, at) => paceDuring(three, at, 9_200).reserve)
   // 8,000 transactions to distribute: one share, two shares, two shares.
   expect(reserves).toEqual([7_600, 4_400, 1_200])
-  expect(reserveDuring(three, 2, 900)).toBe(300)
+  expect(paceDuring(three, 2, 900).reserve).toBe(300)
 })

@@ -81,6 +81,10 @@ export class Load {
     return this.#input.count
   }
 
+  get pace(): Pace {
+    return this.#pace
+  }
+
   setPace(pace: Pace): void {
     this.#pace = pace
     this.#paceChanged()
