@@ -3,17 +3,23 @@
  * waits until the network is whole.
  */
 
+import { assert } from '@baton/shared/assert'
+import { clusterOf } from '@baton/shared/genesis-schema'
+import type { ClusterId } from '@baton/shared/ids'
+import type { OpenSplit } from '@baton/shared/protocol/split'
 import type { DemoNetwork } from '../local-network/network.ts'
-import { readStatus } from '../local-network/node-status.ts'
+import { type ClusterView, readStatus } from '../local-network/node-status.ts'
 import { nowMs } from '../local-network/now.ts'
 import type { ClusterEpoch } from '../local-network/timeline.ts'
 import { waitFor } from '../local-network/wait.ts'
 import { makeWrong, putRight } from '../local-network/wrong-application.ts'
 import type { NodeFiles } from '../network/init.ts'
+import { describeSplit } from '../text/split.ts'
 import type { Fault } from './figures.ts'
 
 const BAR_MS_MAX = 30_000
 const LINKS_MS_MAX = 30_000
+const SIDE_MS_MAX = 60_000
 
 export type Tell = (line: string) => void
 
@@ -88,6 +94,35 @@ export async function silenceSite(network: DemoNetwork, site: string, tell: Tell
   )
   for (const node of lost) node.thaw()
   return healed('site-silent', network, atMs, lostMasters, tell)
+}
+
+/** Only the link between the sites is cut, and no connection closes. The control plane chooses a side, and the masters move there (SP2). */
+export async function splitSites(network: DemoNetwork, tell: Tell): Promise<Fault> {
+  const { siteLink, files } = network
+  assert(siteLink !== null, 'the network has no link that can be cut')
+  const before = await network.clusters()
+  tell('cutting the link between the sites: all nodes run on, and reach the control plane')
+  const atMs = nowMs()
+  siteLink.cut()
+  const split = await waitFor('a side on which the chain continues', SIDE_MS_MAX, async () => {
+    const told = [...(await network.statuses()).values()].map((status) => status?.split)
+    return told.find((one): one is OpenSplit => one?.state === 'continues')
+  })
+  const stays = ({ master }: ClusterView) =>
+    files.nodes.some(({ node, site }) => node === master && split.side.includes(site))
+  const hasOwnArbiter = ({ cluster }: ClusterView) =>
+    clusterOf(files.genesis, cluster as ClusterId)?.arbiter !== undefined
+  const moved = before.filter((view) => !stays(view) && !hasOwnArbiter(view))
+  await network.switched(moved)
+  tell(`the control plane has moved the masters of ${moved.map(({ cluster }) => cluster).join(', ')}`)
+  tell(`the nodes say that ${describeSplit(split)}: mending the link`)
+  siteLink.mend()
+  // The master of such a cluster goes to the side with most of its arbiter nodes (MJ1).
+  const elected = before.filter(
+    (view) => hasOwnArbiter(view) && network.timeline.isPromotedAbove(view.cluster, view.epoch),
+  )
+  const lostMasters = [...moved, ...elected].map(({ cluster, epoch }) => ({ cluster, epoch }))
+  return healed('sites-split', network, atMs, lostMasters, tell)
 }
 
 /** The nodes of a site, the masterships among them, and the names of those clusters as one text. */

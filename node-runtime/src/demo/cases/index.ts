@@ -11,6 +11,7 @@ import { masterKilled } from './master-killed.ts'
 import { planned } from './planned.ts'
 import { siteLost } from './site-lost.ts'
 import { siteSilent } from './site-silent.ts'
+import { sitesSplit } from './sites-split.ts'
 import { wrongResults } from './wrong-results.ts'
 
 /** In the order in which they run. */
@@ -23,6 +24,7 @@ export const CASES: readonly DemoCase[] = [
   masterAndStandbyKilled,
   planned,
   siteSilent,
+  sitesSplit,
   join,
   controlLostRow,
   controlConflictingVote,
