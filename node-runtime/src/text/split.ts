@@ -7,8 +7,8 @@ export function describeSplit({ state, sites, side }: OpenSplit): string {
     return `${split}, and no side has enough clusters to vote: the chain has stalled until the connection is back`
   }
   if (state === 'stalls') {
-    const expected = side.length === 0 ? '' : `, probably ${nameSites(side)}`
-    return `${split}: the chain has stalled until the control plane has chosen a side${expected}`
+    if (side.length === 0) return `${split}, and the control plane does not see where the chain can continue`
+    return `${split}: the chain has stalled until the control plane has chosen a side, probably ${nameSites(side)}`
   }
   const without = sites.filter((site) => !side.includes(site))
   return `${split}: the chain continues at ${nameSites(side)}${without.length === 0 ? '' : `, without ${nameSites(without)}`}`

@@ -184,6 +184,9 @@ c1-n1  no link with site y (c1-n2): check`)
         services[at]!.status = () => statusOf(`c1-n${at + 1}`, { split } as never)
       return (await runBaton(['status', '--url', url(0)])).stdout
     }
+    expect(await printed(lost, lost), 'the nodes reach a quorum').not.toContain('recovery continue')
+    for (const service of services)
+      service.health = () => ({ healthy: false, reasons: [{ code: 'side-lost', why: '' }] })
     expect(await printed(lost, lost)).toMatch(/then nothing is lost.*\n.*\n {2}baton recovery continue c2\n/)
     expect(await printed(lost, null)).not.toContain('recovery continue')
     known = { ...known, nodes: known.nodes.map((node) => ({ ...node, linked: true })) }

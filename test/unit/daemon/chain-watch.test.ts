@@ -12,7 +12,7 @@ function watched(world: World, host: Host) {
   let seen = host.events.length
   const watch = new ChainWatch({
     state: () => host.state,
-    split: () => null,
+    continuesBeyond: () => false,
     now: () => now,
     wallNow: () => now as number as UnixMs,
   })

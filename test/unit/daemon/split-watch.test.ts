@@ -46,6 +46,13 @@ test('that no side can be chosen counts only when it is repeated', async () => {
   expect(watch.told()?.state).toBe('stops')
 })
 
+test('a node with a quorum does not repeat that the chain has stalled', async () => {
+  const { world, watch, pass } = watched('site')
+  world.answer = async () => ({ ...SPLIT, state: 'stalls' })
+  await pass(1_500)
+  expect([world.asked, watch.told()]).toEqual([1, undefined])
+})
+
 test('an answer about an earlier state does not count, and only one question is open', async () => {
   const { world, watch, pass } = watched('site')
   await pass(1_500)

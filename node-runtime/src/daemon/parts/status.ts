@@ -52,21 +52,16 @@ export function statusPart(base: Base, needs: StatusNeeds): StatusPart {
   const { links, greetings } = needs.peers
   const disk = new DiskRoomWatch(config.dataFolder)
   const http = new AuthorityHttp(config.authorityUrl, { answerMs: SPLIT_ANSWER_MS })
+  const lacksQuorum = () => whyNoQuorum(state(), links) !== null
+  const askSplit = () => http.ask(splitAnswerSchema, `/v1/networks/${config.genesis.network}/split`)
   const splits = new SplitWatch({
-    missing: () =>
-      whyNoQuorum(state(), links) !== null
-        ? 'quorum'
-        : missesSite(state(), greetings.sites, config.site)
-          ? 'site'
-          : null,
-    ask: async () =>
-      control.connected
-        ? (await http.ask(splitAnswerSchema, `/v1/networks/${config.genesis.network}/split`)).split
-        : undefined,
+    missing: () => (lacksQuorum() ? 'quorum' : missesSite(state(), greetings.sites, config.site) ? 'site' : null),
+    ask: async () => (control.connected ? (await askSplit()).split : undefined),
     now: clock.now,
   })
   const split = () => splits.told()
-  const chain = new ChainWatch({ state, split, ...clock })
+  const continuesBeyond = () => lacksQuorum() && split()?.state === 'continues'
+  const chain = new ChainWatch({ state, continuesBeyond, ...clock })
   const { timing } = config
   const needsControlPlane = config.genesis.clusters.some((one) => one.cluster === config.cluster && !one.arbiter)
   const distances = new DistanceWatch({ timing, links, control, needsControlPlane, now: clock.now })

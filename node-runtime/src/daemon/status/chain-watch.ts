@@ -2,14 +2,13 @@
 import type { NodeEvent } from '@baton/shared/core/node/io'
 import { type NodeState, tipHeight } from '@baton/shared/core/node/state'
 import type { Epoch, Height, Instant, UnixMs } from '@baton/shared/ids'
-import type { Split } from '@baton/shared/protocol/split'
 import type { ChainProgress } from '../../api/node-service.ts'
 import { explainMissing, missingVotes } from './missing-votes.ts'
 
 export interface ChainWatchPorts {
   readonly state: () => NodeState
-  /** What the control plane has told of a split. */
-  readonly split: () => Split | null | undefined
+  /** The control plane says that the chain continues beyond a cut. */
+  readonly continuesBeyond: () => boolean
   readonly now: () => Instant
   readonly wallNow: () => UnixMs
 }
@@ -49,7 +48,7 @@ export class ChainWatch {
     // Before the first block of this process, the date in the block has to do: it comes from another host's clock.
     const last = this.#block?.wall ?? (chain.tip.height === 0 ? null : Math.min(chain.tip.time, wallNow()))
     const lastBlockMsAgo = last === null ? null : wallNow() - last
-    const movesElsewhere = isBehind(state()) || this.#ports.split()?.state === 'continues'
+    const movesElsewhere = isBehind(state()) || this.#ports.continuesBeyond()
     if (now() - this.#dueSince() < LATE_MS || movesElsewhere) return { lastBlockMsAgo, stands: null }
     const since = (last ?? wallNow() - (now() - this.#startedAt)) as UnixMs
     const missing = missingVotes(state())

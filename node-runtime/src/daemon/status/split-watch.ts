@@ -60,11 +60,17 @@ export class SplitWatch {
     if (trouble === null || this.#isAsking || now() < trouble.dueAt) return
     this.#isAsking = true
     const answer = await ask().catch(() => undefined)
-    // While links close one after the other, no side seems to be whole. So `stops` counts only when it is repeated.
-    trouble.told = answer?.state === 'stops' && trouble.last?.state !== 'stops' ? undefined : answer
+    trouble.told = counts(answer, trouble) ? answer : undefined
     trouble.last = answer
     this.#isAsking = false
     trouble.dueAt = now() + trouble.pauseMs
     trouble.pauseMs = Math.min(2 * trouble.pauseMs, PAUSE_MS[trouble.missing])
   }
+}
+
+function counts(answer: Split | null | undefined, { missing, last }: Trouble): boolean {
+  // A node with a quorum asks seldom, and sees for itself when the chain stalls.
+  if (missing === 'site') return !answer || answer.state === 'continues'
+  // While links close one after the other, no side seems to be whole.
+  return answer?.state !== 'stops' || last?.state === 'stops'
 }

@@ -1,6 +1,9 @@
 /** What the control plane has told the nodes about a split. */
 import type { LostSide, Split } from '@baton/shared/protocol/split'
+import { splitSchema } from '@baton/shared/protocol/split-schema'
 import { describeLostSide, describeSplit } from '../../../text/split.ts'
+import type { Answer } from './ask-node.ts'
+import { problemsOf } from './render.ts'
 import type { Surveyed } from './survey.ts'
 
 type Seen = Pick<Surveyed, 'node' | 'answer' | 'linked'>
@@ -8,12 +11,10 @@ type Seen = Pick<Surveyed, 'node' | 'answer' | 'linked'>
 /** Nodes ask at different times. Those without a quorum ask most often, so their word counts first, and of it the least alarming. */
 export function splitIn(nodes: readonly Seen[]): Split | null {
   const told = nodes.flatMap(({ answer }) => {
-    const split = answer?.status.split
-    return split === undefined
-      ? []
-      : [{ split, hasQuorum: answer!.health.warnings?.some(({ code }) => code === 'split') }]
+    const { success, data } = splitSchema.nullable().safeParse(answer?.status.split)
+    return success ? [{ split: data, isFresh: !has(answer!, ['split']) }] : []
   })
-  const fresh = told.filter(({ hasQuorum }) => !hasQuorum)
+  const fresh = told.filter(({ isFresh }) => isFresh)
   const splits = (fresh.some(({ split }) => split !== null) ? fresh : told).map(({ split }) => split)
   for (const state of ['continues', 'stalls', 'stops']) {
     const found = splits.find((split) => split?.state === state)
@@ -23,9 +24,17 @@ export function splitIn(nodes: readonly Seen[]): Split | null {
   return first?.state === 'side-lost' && !splits.includes(null) && isSilent(first, nodes) ? first : null
 }
 
-/** This host may reach nodes that the control plane does not. */
+/** This host may reach nodes that the control plane does not: lost ones, or one that still reaches a quorum. */
 function isSilent({ lost }: LostSide, nodes: readonly Seen[]): boolean {
-  return nodes.every(({ node, answer, linked }) => !lost.some((one) => one === node) || (answer ?? linked) === null)
+  return nodes.every(({ node, answer, linked }) =>
+    lost.some((one) => one === node)
+      ? answer === null && linked === null
+      : answer === null || has(answer, ['side-lost', 'no-quorum', 'revoked']),
+  )
+}
+
+function has({ health }: Answer, codes: readonly string[]): boolean {
+  return problemsOf(health).some(({ code }) => codes.includes(code))
 }
 
 /** The first line takes the place of the one about the chain. */
@@ -45,6 +54,6 @@ export function splitLines(split: Split): readonly string[] {
 const REMEDIES = {
   continues:
     'Mend the connection: the nodes beyond the cut run, and catch up by themselves. Until then they serve no writes.',
-  stalls: 'That takes a few seconds, and nothing is lost. Mend the connection.',
+  stalls: 'Mend the connection: nothing is lost meanwhile. A side is usually chosen within seconds.',
   stops: 'Mend the connection: nothing is lost meanwhile. baton explain CLUSTER says why a standby cannot take over.',
 }

@@ -1,5 +1,6 @@
 /** What `baton status` prints: a few named nodes, or a whole network. */
 import { quorum } from '@baton/shared/core/ledger/types'
+import type { Split } from '@baton/shared/protocol/split'
 import { apiCredentials } from '../../api-credentials.ts'
 import { askNode, type Told } from './ask-node.ts'
 import { chainLine, chainOf } from './chain-line.ts'
@@ -56,25 +57,27 @@ export async function viewNetwork(surveyor: Surveyor, start: Start, json: boolea
   // Nodes without a quorum know only what was before.
   const isKnown = stands || !(isHostAlone || allHave(nodes, 'no-quorum'))
   const split = splitIn(nodes)
-  const first =
-    split === null
-      ? [chainLine(isKnown ? chain : null, Date.now()), ...(doubt === null ? [] : [doubt])]
-      : splitLines(split)
-  const saidAbove =
-    split !== null
-      ? ['chain-stands', 'no-quorum', 'split', 'cut-off', 'side-lost']
-      : stands
-        ? ['chain-stands', 'no-quorum']
-        : []
+  const ofChain = [chainLine(isKnown ? chain : null, Date.now()), ...(doubt === null ? [] : [doubt])]
+  const first = split === null ? ofChain : splitLines(split)
+  const saidAbove = [...(stands ? ['no-quorum'] : []), ...(split === null ? [] : ['split', 'cut-off', 'side-lost'])]
+  // If the chain should continue and has stalled, the split is not the cause.
+  if (stands && split?.state !== 'continues') saidAbove.push('chain-stands')
   const beyond = split === null || split.state === 'side-lost' ? [] : split.running
   const problems = [
     ...unreachedLines(nodes, beyond),
-    ...(isHostAlone || split !== null ? [] : masterlessLines(nodes, isKnown && doubt === null)),
+    ...(isHostAlone ? [] : masterlessLines(inSight(nodes, split), isKnown && doubt === null)),
     ...problemLines(nodes, saidAbove, beyond),
   ]
   const table = networkTable(nodes, Math.max(...statuses.map(({ height }) => height)), beyond)
   const parts = [first, [table], problems, roundTripLines(statuses)].filter((part) => part.length > 0)
   return { lines: [parts.map((part) => part.join('\n')).join('\n\n')], silent }
+}
+
+/** Without the clusters whose master may be beyond the cut, or is named as lost. */
+function inSight(nodes: readonly Surveyed[], split: Split | null): readonly Surveyed[] {
+  const elsewhere: readonly string[] = split === null ? [] : split.state === 'side-lost' ? split.lost : split.running
+  const hidden = nodes.filter(({ node, answer }) => answer === null && elsewhere.includes(node))
+  return nodes.filter(({ cluster }) => !hidden.some((one) => one.cluster === cluster))
 }
 
 /** The silent nodes are enough for a chain of their own, and may have the control plane on their side. */

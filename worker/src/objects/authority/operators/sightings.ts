@@ -4,7 +4,7 @@ import { masterLastHeard } from '@baton/shared/core/registry/eligibility/hearing
 import type { RegistryEvent } from '@baton/shared/core/registry/messages'
 import { freshReport } from '@baton/shared/core/registry/nodes/cut'
 import { heardInSessionAt, silentAfterMs, standbyLastHeard } from '@baton/shared/core/registry/operators/presence'
-import type { FoundedRegistry, RegistryState } from '@baton/shared/core/registry/types'
+import type { FoundedRegistry, Hearing, RegistryState } from '@baton/shared/core/registry/types'
 import { patienceMs } from '@baton/shared/core/waits'
 import type { Instant, NodeId } from '@baton/shared/ids'
 import { namesOf, type SeenNode } from '@baton/shared/insight/overview'
@@ -50,7 +50,8 @@ export class Sightings {
     // A master that only its standby hears still votes, and a standby that only its master hears can take over (RG12).
     const byOthers =
       (node === registry.master ? masterLastHeard : standbyLastHeard)(registry, hearing, node) ?? -Infinity
-    const up = this.#clock.now() - Math.max(itself, byOthers) < silentAfterMs(registry)
+    const now = this.#clock.now()
+    const up = now - Math.max(itself, byOthers) < silentAfterMs(registry)
     const { height = null, lag = null, engineProblem = null } = this.#heights.get(node) ?? {}
     const obstacles = namesOf({
       revoked: registered?.revoked === true,
@@ -59,14 +60,11 @@ export class Sightings {
       'no-session': session?.state !== 'open',
       unelectable: engineProblem !== null,
     })
-    const now = this.#clock.now()
     const lastSign = Math.max(byOthers, hearing.reports.get(node)?.at ?? -Infinity, session?.at ?? hearing.startedAt)
     const report = freshReport(registry, hearing, node, now)
-    const isMasterUp = freshReport(registry, hearing, registry.master, now) !== null
-    const isDeaf = isMasterUp && node !== registry.master && (report?.heardMasterMs ?? 0) >= patienceMs(registry.policy)
     const health = [
       ...(up && engineProblem !== null ? [{ code: 'engine-behind', why: engineProblem }] : []),
-      ...(isDeaf && registry.syncSet.includes(node)
+      ...(isDeafStandby(registry, hearing, node, now)
         ? [{ code: 'not-following', why: 'this node does not hear its master' }]
         : []),
     ]
@@ -102,6 +100,13 @@ export class Sightings {
     const died = session?.state === 'closed' && session.at - heard < policy.masterTtlMs / 2 ? session.at : heard
     return { ...event, outageMs: Math.max(1, Math.round(now - Math.max(heard, died))) }
   }
+}
+
+/** Both report, but the standby does not hear the master. */
+function isDeafStandby(registry: FoundedRegistry, hearing: Hearing, node: NodeId, now: Instant): boolean {
+  const { master, syncSet, policy } = registry
+  if (node === master || !syncSet.includes(node) || freshReport(registry, hearing, master, now) === null) return false
+  return (freshReport(registry, hearing, node, now)?.heardMasterMs ?? 0) >= patienceMs(policy)
 }
 
 function epochOf({ registry }: RegistryState): number {
