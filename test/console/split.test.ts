@@ -34,7 +34,7 @@ test('[SP2, RC4] the console predicts a split, shows it, and names the way out w
 
   await go(page, 'what-if')
   for (const site of ['x', 'y']) await page.getByLabel(`Links of ${site}`).check()
-  await shows(verdict(page), /The chain stalls for about \d+ s, then continues\..* The masters then vote at x\./)
+  await shows(verdict(page), /The chain stalls for about 1[45] s, then continues\..* The masters then vote at x\./)
   await expectAccessible(page, 'what-if-cut')
 
   network.siteLink!.cut()
@@ -53,5 +53,6 @@ test('[SP2, RC4] the console predicts a split, shows it, and names the way out w
   await expect.poll(status).toContain('  baton recovery continue c4\n')
   await go(page, 'now')
   await shows(verdict(page), /^The side that ran the chain is not heard.* baton recovery continue c1/)
+  await shows(page.locator('.figures'), 'has stalled')
   await expectAccessible(page, 'now-side-lost')
 })

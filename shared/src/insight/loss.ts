@@ -3,6 +3,7 @@
  * process that dies on a running host is noticed at once.
  */
 
+import { FOLLOWER_REPORT_MS } from '../core/election/reporting.ts'
 import { quorum } from '../core/ledger/types.ts'
 import { bestSide, type Voter } from '../core/split/sides.ts'
 import { linkSilenceMs } from '../core/waits.ts'
@@ -87,10 +88,10 @@ function acrossCuts(overview: Overview, loss: Loss): readonly ClusterOutcome[] {
   const side = bestSide(voters, needed, overview.preferredSite ?? null)
   const isKnown = side !== null || overview.clusters.every(knowsRegistry)
   const onSide = able.filter(({ one }) => side?.some(({ node }) => node === one.node))
-  const isNew = masters.every((a) => masters.every((b) => reachEachOther(a, b)))
-  // After the wait, reports and claim take about one `masterTtl`.
+  const isNew = masters.some((a) => masters.some((b) => reachEachOther(a, b) && !stayLinked(a, b, loss)))
+  // New cuts must first close their links. Beside the directory's wait, the reports take time.
   const choiceMs = ({ policy }: ClusterFacts) =>
-    (isNew ? linkSilenceMs(overview) : 0) + LIMITS.splitWaitMs + policy.masterTtlMs
+    (isNew ? linkSilenceMs(overview) : 0) + LIMITS.splitWaitMs + Math.max(FOLLOWER_REPORT_MS, policy.masterTtlMs / 2)
 
   return clusters.map(({ facts, alone, master }): ClusterOutcome => {
     const { cluster } = facts

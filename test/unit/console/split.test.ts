@@ -84,6 +84,13 @@ describe('what if two sites lose each other', () => {
     expect(foretold(whole(changes, rest), { cut: ['x', 'y'] })).toBe(expected)
   })
 
+  test('takes as long if one link is missing already', () => {
+    const lacking = withNodes(whole(), ({ node }) =>
+      node === 'c1-n1' ? { links: ['c1-n2', 'c2-n1', 'c3-n2', 'c4-n2'] } : {},
+    )
+    expect(foretold(lacking, { cut: ['x', 'y'] })).toMatch(/^stalls 6000 x/)
+  })
+
   test('[MJ1] a standby with the majority of the arbiter nodes takes over without the control plane', () => {
     const changes = { c3: arbiters('c3'), 'c3-n3': { site: 'x' } }
     expect(foretold(whole(changes), { cut: ['x', 'y'] })).toBe(

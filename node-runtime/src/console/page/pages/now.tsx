@@ -86,7 +86,8 @@ function Remedy({ of: { code, cluster, detail } }: { of: Problem }) {
 
 function Figures({ seen }: { seen: Overview }) {
   const { now, words } = t()
-  const { chain, controlPlaneUp, clusters } = seen
+  const { chain, controlPlaneUp, clusters, split } = seen
+  const stands = chain?.stands === true || (split?.state ?? 'continues') !== 'continues'
   const { atOnce, needed, total } = explainLoss(seen, NO_LOSS).votes
   const ready = clusters.filter((facts) => withoutMaster(seen, facts).outcome === 'fails-over').length
   return (
@@ -95,7 +96,7 @@ function Figures({ seen }: { seen: Overview }) {
         <dt>{now.chain}</dt>
         <dd>
           {chain ? (
-            <Mark tone={chain.stands ? 'bad' : 'good'}>{chain.stands ? now.stalled : now.grows}</Mark>
+            <Mark tone={stands ? 'bad' : 'good'}>{stands ? now.stalled : now.grows}</Mark>
           ) : (
             <Mark tone="plain">{words.unknown}</Mark>
           )}
