@@ -37,6 +37,7 @@ export const REGISTRY_MUTANTS: readonly Mutant[] = [
     'registry/eligibility/asking.ts',
     'return saidAt - heardAt < policy.suspectAfterMs ? NEVER : saidAt',
     'return saidAt',
+    { focus: ['clog'], network: [1, 2], loadEveryMs: 2_000 },
   ),
   mutant(
     'grant-drops-the-version',
