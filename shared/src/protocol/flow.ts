@@ -150,7 +150,8 @@ export class Flow {
 
   #keep(lane: Lane, incoming: IncomingLane, piece: Uint8Array): void {
     const now = this.#ports.now()
-    if (incoming.pieces.push(piece) === 1) incoming.since = now
+    // A copy, because a view would keep the whole buffer of the socket in memory.
+    if (incoming.pieces.push(piece.slice()) === 1) incoming.since = now
     incoming.bytes += piece.length
     if (now - incoming.since < this.#ports.progressMs) return
     incoming.since = now

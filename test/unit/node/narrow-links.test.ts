@@ -1,10 +1,11 @@
 /** Whole networks whose two sites share a narrow wire: the chain goes on, nobody loses a place, and little is sent twice. */
 import type { NodeId } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { times } from '../../checks/long.ts'
 import { seedOr } from '../../checks/seed.ts'
 import { describeWorld, unsettled, violations } from '../../support/world/checks.ts'
+import { Host } from '../../support/world/host.ts'
 import type { WorldOptions } from '../../support/world/network.ts'
 import { Random } from '../../support/world/random.ts'
 import { settledWorld, submitsUntilAcknowledged, syncSetOf } from '../../support/world/settled.ts'
@@ -68,7 +69,8 @@ describe('a burst', () => {
   ])(
     '[FL1 FL2 FL3 FL4] of $records × $valueBytes bytes over $mbit Mbit/s and $delayMs ms costs no standby, and each node gets it at most three times',
     ({ mbit, delayMs, records, valueBytes }) => {
-      const world = twoSites(delayMs)
+      const world = twoSites(delayMs, { heartbeatBlockMs: 60_000 })
+      world.run(LIMITS.delayedStepMs)
       const since = world.now
       narrow(world, mbit)
       const { bytes, longestGapMs } = burst(world, records, valueBytes)
@@ -96,6 +98,33 @@ describe('a burst', () => {
     const { bytes } = burst(world, 10, 30_000)
     expectUndisturbed(world, since)
     for (const [node, received] of world.wire!.received) expect(received / bytes, node).toBeLessThan(3)
+  })
+})
+
+describe('a stalled height', () => {
+  /** c1 proposes a large block, and has no link to c2. The clusters c3 and c4 cannot vote, because their standbys are dead. */
+  function stalled(): { world: World; proposalsTo: (node: string) => readonly string[] } {
+    const world = twoSites(15, { durability: 'required' })
+    while ((tipOf(world, 'c1-n1') + 1) % 4 !== 0) submitsUntilAcknowledged(world, 1)
+    world.run(300)
+    for (const node of ['c3-n2', 'c4-n2']) world.kill(node)
+    world.cut('c1-n1', 'c2-n1')
+    const fed = vi.spyOn(Host.prototype, 'feed')
+    onTestFinished(() => fed.mockRestore())
+    world.submit('c1-n1', 'large', 'v'.repeat(30_000))
+    world.run(10_000)
+    const proposalsTo = (node: string) =>
+      fed.mock.calls.flatMap(([input], call) =>
+        input.kind === 'proposal' && fed.mock.contexts[call] === world.host(node) ? [input.from] : [],
+      )
+    return { world, proposalsTo }
+  }
+
+  test('[FL2] brings each master the proposal once, from its proposer or else from one other master', () => {
+    const { world, proposalsTo } = stalled()
+    expect([proposalsTo('c3-n1'), proposalsTo('c4-n1')]).toEqual([['c1-n1'], ['c1-n1']])
+    expect(proposalsTo('c2-n1')).toEqual([expect.stringMatching(/^c[34]-n1$/)])
+    expect(violations(world)).toEqual([])
   })
 })
 

@@ -234,6 +234,8 @@ export class Link {
     const packet = new Uint8Array(data.buffer, data.byteOffset, data.byteLength)
     if (this.#flow === null) this.#handler.onMessage(packet)
     else if (!this.#flow.receive(packet)) this.#end('protocol')
+    // A peer may ask for receipts and read none.
+    else if (this.bufferedBytes() > LIMITS.peerQueueBytes) this.#end('queue-full')
   }
 
   #end(reason: LinkCloseReason, said = ''): void {

@@ -46,7 +46,7 @@ export function fetchIfBehind(step: CurrentStep): boolean {
 
 /** FL2: votes pass proposals, so the others may have decided a block that is still arriving here. This master then decides it by those votes. */
 function awaitsProposal(step: CurrentStep, ahead: number): boolean {
-  const { heightSince, delays } = step.state
+  const { delays } = step.state
   if (ahead >= tipHeight(step.state) + LIMITS.heightsAhead) return false
-  return extensionMs(step, heightSince, delays.arrivingAt) > 0
+  return extensionMs(step, delays.since, delays.arrivingAt) > 0
 }

@@ -6,7 +6,7 @@ import type { LogBase } from '../../../ports/node-store.ts'
 import { setTimer } from '../../step.ts'
 import { type CurrentStep, sendTo } from '../current-step.ts'
 import type { NodeInput } from '../io.ts'
-import { type CatchUp, tipHeight } from '../state.ts'
+import { type CatchUp, isLeading, tipHeight } from '../state.ts'
 
 /** A peer of whose answer nothing has arrived for this long is passed over. */
 const ANSWER_MS = 1_000
@@ -63,7 +63,9 @@ export function askForBlocks(step: CurrentStep, goal: Goal): void {
 export function blocksArriving(step: CurrentStep, peer: NodeId): void {
   const running = step.state.catchUp
   if (running?.peer !== peer || running.asked === null) return
-  if (step.context.now - running.asked.at < LIMITS.fetchMs) setTimer(step, 'blocks', ANSWER_MS as Ms)
+  // The chain may be waiting for the vote of a master.
+  const mostMs = isLeading(step.state) ? LIMITS.delayedStepMs : LIMITS.fetchMs
+  if (step.context.now - running.asked.at < mostMs) setTimer(step, 'blocks', ANSWER_MS as Ms)
 }
 
 /** A peer that was slow, or sent less than it could, lets the others have a turn. So no peer can hold up a catch-up by answering a little. */

@@ -35,8 +35,10 @@ export function noteArrivingProposal(step: CurrentStep, from: NodeId): void {
 }
 
 function noteDelay(step: CurrentStep, cluster: ClusterId): void {
-  const { delays } = step.state
-  step.state = { ...step.state, delays: { ...delays, movedAt: new Map(delays.movedAt).set(cluster, step.context.now) } }
+  const { delays, heightSince } = step.state
+  const { now } = step.context
+  const since = delays.since < heightSince ? now : delays.since
+  step.state = { ...step.state, delays: { ...delays, since, movedAt: new Map(delays.movedAt).set(cluster, now) } }
 }
 
 function clusterLedBy({ links, masterships, config }: NodeState, node: NodeId): ClusterId | null {

@@ -53,7 +53,7 @@ function nextRelay(step: CurrentStep, { height, round }: WantHeight): NodeId | u
   const { state } = step
   const turn = proposer(state.config.clusters, height as Height, round as Round)
   const movedAt = Math.max(state.delays.arrivingAt, lastMoved(state, [turn])) as Instant
-  if (extensionMs(step, state.heightSince, movedAt) > 0) return undefined
+  if (extensionMs(step, state.delays.since, movedAt) > 0) return undefined
   const others = foreignMasters(step).filter((node) => state.links.get(node) !== turn)
   const relay = state.counters.relay + 1
   step.state = { ...state, counters: { ...state.counters, relay } }

@@ -15,6 +15,8 @@ export interface AskedElsewhere {
 export interface Delays {
   /** Of a block for which the next act of this cluster waits. */
   readonly movedAt: ReadonlyMap<ClusterId, Instant>
+  /** When the first of this height was noted. An idle height may have begun long before. */
+  readonly since: Instant
   /** Of a proposal on its way to this node. */
   readonly arrivingAt: Instant
   /** When this master last sent `delayed`. */
@@ -22,7 +24,7 @@ export interface Delays {
 }
 
 export const NEVER = Number.NEGATIVE_INFINITY as Instant
-export const NO_DELAYS: Delays = { movedAt: new Map(), arrivingAt: NEVER, toldAt: NEVER }
+export const NO_DELAYS: Delays = { movedAt: new Map(), since: NEVER, arrivingAt: NEVER, toldAt: NEVER }
 
 /** A node of another cluster that is not its master, and has asked for the running height. */
 export interface Claimant {

@@ -1,0 +1,23 @@
+import type { Height, NodeId } from '@baton/shared/ids'
+import { LIMITS } from '@baton/shared/limits'
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { StateQuestions } from '../../../../node-runtime/src/daemon/snapshots/state-questions.ts'
+
+beforeEach(() => void vi.useFakeTimers())
+afterEach(() => void vi.useRealTimers())
+
+const [ASKED, OTHER] = ['c1-a', 'c1-b'] as [NodeId, NodeId]
+
+test.each([
+  ['while its answer keeps arriving, up to a bound', ASKED, LIMITS.fetchMs + LIMITS.stateAnswerMs - 1_000],
+  ['no longer for what another peer sends', OTHER, LIMITS.stateAnswerMs],
+])('[FL3] a node waits for a page %s', async (_, sender, expectedMs) => {
+  const questions = new StateQuestions(() => true)
+  const since = performance.now()
+  const waited = questions.ask(ASKED, 'head', 0 as Height).catch(() => performance.now() - since)
+  for (let ms = 0; ms < 2 * LIMITS.fetchMs; ms += 1_000) {
+    await vi.advanceTimersByTimeAsync(1_000)
+    questions.arriving(sender)
+  }
+  expect(await waited).toBe(expectedMs)
+})
