@@ -86,6 +86,8 @@ export const LIMITS = {
   submissionsForwarded: 1_000,
   /** Bytes of other masters' transactions that wait for verification. A peer with this much unread is sent no transactions. */
   gossipBytes: 16 * 1024 * 1024,
+  /** FL2: a link that has had no room for a transaction for this long is too narrow to carry it twice, as gossip and in a block. */
+  gossipWaitMs: 1_000 as Ms,
   /** All masters get a transaction, not only the next proposer, when it has waited this long, or when this many bytes wait. */
   spreadAfterMs: 100 as Ms,
   spreadBytes: 8 * 1024,

@@ -95,7 +95,7 @@ test('[FL2] transactions wait for a link without room, and those that are propos
   const { frames, mempool, full, submit } = gossiping(null)
   full.add(THIRD)
   const [proposed, executed] = [submit(), submit(), submit()]
-  vi.advanceTimersByTime(1_000)
+  vi.advanceTimersByTime(LIMITS.gossipWaitMs / 2)
   expect(frames).toEqual(['c2-a: 1', 'c2-a: 2'])
   mempool.proposed([proposed])
   mempool.remove([executed.id])
@@ -103,6 +103,17 @@ test('[FL2] transactions wait for a link without room, and those that are propos
   vi.advanceTimersByTime(1_000)
   expect(frames.slice(2)).toEqual(['c3-a: 1'])
   expect(vi.getTimerCount()).toBe(0)
+})
+
+test('[FL2] a transaction that finds no room on a link for a second is left to its block', () => {
+  const { frames, full, submit } = gossiping(null)
+  full.add(THIRD)
+  submit()
+  vi.advanceTimersByTime(LIMITS.gossipWaitMs + 10)
+  expect(vi.getTimerCount()).toBe(0)
+  full.clear()
+  submit()
+  expect(frames).toEqual(['c2-a: 1', 'c2-a: 1', 'c3-a: 1'])
 })
 
 test('the next proposer is that of this height until this master has voted, and then that of the next', () => {

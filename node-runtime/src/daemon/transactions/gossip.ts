@@ -26,9 +26,12 @@ export interface GossipPorts {
   readonly hasRoom: (to: NodeId) => boolean
 }
 
-interface Unspread {
+interface Waiting {
   readonly signed: SignedTransaction
   readonly since: number
+}
+
+interface Unspread extends Waiting {
   readonly sentTo: NodeId[]
 }
 
@@ -40,8 +43,8 @@ export class Gossip {
   #flushedAt = Number.NEGATIVE_INFINITY
   #isGathering = false
   #timer: NodeJS.Timeout | undefined
-  /** FL2: what waits for room on the link to each master. A transaction that is proposed meanwhile is not sent. */
-  readonly #backlogs = new Map<NodeId, readonly SignedTransaction[]>()
+  /** FL2: what waits for room on the link to each master. */
+  readonly #backlogs = new Map<NodeId, readonly Waiting[]>()
   #backlogTimer: NodeJS.Timeout | undefined
   /** Masters that have had their `offer`. */
   readonly #offered = new Set<NodeId>()
@@ -89,10 +92,10 @@ export class Gossip {
   offer(master: NodeId, waiting: Iterable<SignedTransaction>): void {
     if (this.#offered.has(master) || !this.#ports.masters().includes(master)) return
     this.#offered.add(master)
-    const oldest: SignedTransaction[] = []
+    const oldest: Waiting[] = []
     let size = 0
     for (const signed of waiting) {
-      oldest.push(signed)
+      oldest.push({ signed, since: performance.now() })
       size += signed.bytes.length
       if (size >= LIMITS.offeredBytes) break
     }
@@ -128,20 +131,17 @@ export class Gossip {
     const unsent = waiting.filter(({ sentTo }) => !sentTo.includes(master))
     if (unsent.length === 0) return
     for (const { sentTo } of unsent) sentTo.push(master)
-    this.#send(
-      master,
-      unsent.map(({ signed }) => signed),
-    )
+    this.#send(master, unsent)
   }
 
-  #send(master: NodeId, transactions: readonly SignedTransaction[]): void {
+  #send(master: NodeId, transactions: readonly Waiting[]): void {
     const { send, hasRoom } = this.#ports
     const backlog = this.#backlogs.get(master)
     let next = 0
     while (backlog === undefined && next < transactions.length && hasRoom(master)) {
       const frame: Uint8Array[] = []
       for (let size = 0; size < FRAME_BYTES && next < transactions.length; next++) {
-        frame.push(transactions[next]!.bytes)
+        frame.push(transactions[next]!.signed.bytes)
         size += frame.at(-1)!.length
       }
       send(master, { t: 'transactions', transactions: frame })
@@ -154,7 +154,9 @@ export class Gossip {
   #sendBacklogs(): void {
     const { masters, mempool } = this.#ports
     const backlogs = [...this.#backlogs].filter(([master]) => masters().includes(master))
-    const waits = ({ id }: SignedTransaction) => mempool.get(id) !== undefined && !mempool.isProposed(id)
+    const oldest = performance.now() - LIMITS.gossipWaitMs
+    const waits = ({ signed: { id }, since }: Waiting) =>
+      since > oldest && mempool.get(id) !== undefined && !mempool.isProposed(id)
     this.#backlogTimer = undefined
     this.#backlogs.clear()
     for (const [master, backlog] of backlogs) this.#send(master, backlog.filter(waits))
