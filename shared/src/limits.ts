@@ -361,6 +361,6 @@ export const LIMITS = {
   /** Keys of each table that the store remembers as absent, and their length. */
   absentKeys: 8_192,
   absentKeyCharacters: 128,
-  /** Waiting transactions that a master sends to one that asks for the running height, in bytes. At least one is sent. */
+  /** Waiting transactions that a master sends to a new one, in bytes. At least one is sent. */
   offeredBytes: 4 * 1024,
 } as const

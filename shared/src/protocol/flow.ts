@@ -1,6 +1,6 @@
 /**
  * FL1: flow control of one peer link, from version 7 on. Large frames travel in pieces, and only a window of bytes is on its way, so that urgent frames
- * pass them. It has no timer and no socket: the node and the simulator both run it.
+ * pass them. `Flow` has no timer and no socket: the node and the simulator both run it.
  *
  * A packet is one WebSocket message: a byte of flags, then a frame or a piece of one. A packet that asks for a receipt gets the packet `RECEIPT`.
  */

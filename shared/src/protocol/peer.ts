@@ -10,7 +10,7 @@ import type { ClusterId, Hash, Height, Jws, LogIndex, NodeId, Token } from '../i
 /**
  * 5: Baton 0.1.0.
  * 6: adds `showLog`, `logShown`, `wantActs`, `acts`, `wantState`, `statePage`, `wantEngineKey` and `engineKey`.
- * 7: Baton 0.3.0.
+ * 7: Baton 0.3.0. Frames travel in the packets of `flow.ts`; adds `delayed`, and two fields of `wantHeight`.
  */
 export const PEER_PROTOCOL = { min: 5, max: 7 } as const
 /** The first version with `acts` (RG2). */

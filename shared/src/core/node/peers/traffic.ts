@@ -25,13 +25,14 @@ export function trafficOf(
 ): Traffic {
   switch (message.t) {
     case 'append':
-    case 'legacy': {
-      const yields = message.t === 'append' && !standbysOf(guard).includes(peer)
-      return yields ? { ...CHAIN, yields } : { ...CHAIN, onProgress: () => feed({ kind: 'sending', peer, message }) }
-    }
+    case 'legacy':
+      // Nothing waits for an ordinary node.
+      if (message.t === 'append' && !standbysOf(guard).includes(peer)) return { ...CHAIN, yields: true }
+      return { ...CHAIN, onProgress: () => feed({ kind: 'sending', peer, message }) }
     case 'proposal':
     case 'logShown':
     case 'submit':
+      return CHAIN
     // These three must not pass the log entries that were sent before them.
     case 'behind':
     case 'handover':
