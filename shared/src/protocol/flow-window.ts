@@ -4,12 +4,12 @@
  */
 
 /** `first`: on a link that has carried little lately. Several links may share a narrow wire, and begin at the same moment. */
-const WINDOW_BYTES = { least: 4 * 1024, first: 8 * 1024, most: 8 * 1024 * 1024 } as const
+const WINDOW_BYTES = { first: 8 * 1024, most: 8 * 1024 * 1024 } as const
 
-/** A receipt is late when it takes longer than so many shortest round trips, and this much more. */
-export interface Lateness {
-  readonly roundTrips: number
-  readonly ms: number
+export interface WindowPolicy {
+  readonly leastBytes: number
+  /** A receipt is late when it takes longer than so many shortest round trips, and this much more. */
+  readonly late: { readonly roundTrips: number; readonly ms: number }
 }
 
 /** A busy process answers late too. So the window keeps what the link has lately carried in this time. */
@@ -36,15 +36,15 @@ interface Best {
 const nothingMeasured = (): Best => ({ roundTripMs: Number.POSITIVE_INFINITY, bytesPerMs: 0, inFlight: 0 })
 
 export class FlowWindow {
-  readonly #late: Lateness
+  readonly #policy: WindowPolicy
   #bytes: number = WINDOW_BYTES.first
   #shortestMs = Number.POSITIVE_INFINITY
   #period = 0
   #current = nothingMeasured()
   #previous = nothingMeasured()
 
-  constructor(late: Lateness) {
-    this.#late = late
+  constructor(policy: WindowPolicy) {
+    this.#policy = policy
   }
 
   bytes(now: number): number {
@@ -54,18 +54,19 @@ export class FlowWindow {
 
   measure({ bytes, inFlight, roundTripMs }: Receipt, now: number): void {
     this.#age(now)
+    const { leastBytes, late } = this.#policy
     const [current, previous] = [this.#current, this.#previous]
     const bytesPerMs = inFlight / Math.max(roundTripMs, 0.1)
     this.#shortestMs = Math.min(this.#shortestMs, roundTripMs)
     if (inFlight <= WINDOW_BYTES.first) current.roundTripMs = Math.min(current.roundTripMs, roundTripMs)
     current.bytesPerMs = Math.max(current.bytesPerMs, bytesPerMs)
     current.inFlight = Math.max(current.inFlight, inFlight)
-    const allowedMs = this.#shortestMs * this.#late.roundTrips + this.#late.ms
+    const allowedMs = this.#shortestMs * late.roundTrips + late.ms
     if (roundTripMs <= allowedMs) {
       this.#bytes = Math.max(this.#bytes, Math.min(bytesPerMs * allowedMs, 2 * inFlight, WINDOW_BYTES.most))
       return
     }
-    const least = Math.max(WINDOW_BYTES.least, Math.max(current.bytesPerMs, previous.bytesPerMs) * KEPT_MS)
+    const least = Math.max(leastBytes, Math.max(current.bytesPerMs, previous.bytesPerMs) * KEPT_MS)
     // The receipts of a whole window shrink it to what would have been in time.
     this.#bytes = Math.max(Math.min(this.#bytes, least), this.#bytes - bytes * (1 - allowedMs / roundTripMs))
   }

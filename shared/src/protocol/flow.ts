@@ -6,7 +6,7 @@
  */
 import { sameBytes } from '../codec/same-bytes.ts'
 import { LIMITS } from '../limits.ts'
-import { FlowWindow } from './flow-window.ts'
+import { FlowWindow, type WindowPolicy } from './flow-window.ts'
 
 /** Frames of one lane keep their order, and pass those of later lanes. Urgent frames leave at once and whole. */
 const LANES = ['urgent', 'chain', 'background'] as const
@@ -37,7 +37,8 @@ const RECEIPT = 0b1_0000
 /** Every piece of a frame but the last has at least `least` bytes, so a report of progress stands for that many. */
 const PIECE_BYTES = { least: 2 * 1024, most: 16 * 1024 } as const
 const PIECES_PER_WINDOW = 4
-const LATE = { usual: { roundTrips: 1.5, ms: 20 }, yielding: { roundTrips: 1.25, ms: 5 } } as const
+const USUAL: WindowPolicy = { leastBytes: 2 * PIECE_BYTES.least, late: { roundTrips: 1.5, ms: 20 } }
+const YIELDING: WindowPolicy = { leastBytes: PIECE_BYTES.least, late: { roundTrips: 1.25, ms: 5 } }
 /** A link is congested while a receipt has been awaited for this long. */
 const CONGESTED_MS = 500
 
@@ -75,7 +76,7 @@ interface Awaited {
 
 export class Flow {
   readonly #ports: FlowPorts
-  readonly #window = new FlowWindow(LATE.usual)
+  readonly #window = new FlowWindow(USUAL)
   readonly #outgoing: Readonly<Record<Exclude<Lane, 'urgent'>, OutgoingLane>> = {
     chain: { frames: [], next: 0, reportedAt: 0 },
     background: { frames: [], next: 0, reportedAt: 0 },
@@ -87,7 +88,7 @@ export class Flow {
   #receipted = 0
   #waitingBytes = 0
   /** Of frames that yield: their window, the bytes sent of it, and the receipts that are still to come for these. */
-  readonly #yielding = { window: new FlowWindow(LATE.yielding), bytes: 0, receipts: 0 }
+  readonly #yielding = { window: new FlowWindow(YIELDING), bytes: 0, receipts: 0 }
 
   constructor(ports: FlowPorts) {
     this.#ports = ports

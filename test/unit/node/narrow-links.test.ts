@@ -167,6 +167,22 @@ describe('a catch-up', () => {
   })
 })
 
+test('[FL1] nodes that catch up over one wire at the same time do not delay the chain', () => {
+  const away = ['c1-n2', 'c2-n2', 'c3-n2', 'c4-n2']
+  const world = twoSites(15, { nodes: 3 })
+  for (const node of away) world.kill(node)
+  burst(world, 20, 30_000)
+  world.run(2_000)
+  narrow(world, 2)
+  const [since, target] = [world.now, tipOf(world, 'c1-n1')]
+  for (const node of away) world.start(node)
+  while (away.some((node) => tipOf(world, node) < target)) {
+    submitsUntilAcknowledged(world, 1, 600)
+    expect(world.now).toBeLessThan(since + 30_000)
+  }
+  expectUndisturbed(world, since)
+})
+
 describe('pretended progress', () => {
   test('[FL3] of a proposer delays its round by a bounded time', () => {
     const world = twoSites()
