@@ -183,8 +183,8 @@ export const LIMITS = {
   switchoverMs: 30_000 as Ms,
   /** EL1: the shortest silence after which a link is given up. TCP needs time to repeat a few lost packets. */
   linkSilentMs: 3_000 as Ms,
-  /** SP1: a master keeps a silent standby for at most this long, plus twice the longest `masterTtl`. And for `splitRelinkMs` after a cut was mended. */
-  splitKeepMs: 12_000 as Ms,
+  /** SP1: a master keeps a silent standby for at most this long after a silent link would have closed. And for `splitRelinkMs` after a cut was mended. */
+  splitKeepMs: 11_000 as Ms,
   splitRelinkMs: 2_000 as Ms,
   /** SP2: a side is chosen when a master has been stranded, and parted from a standby, for this long. Reports of a cut count for `splitHeardMs`. */
   splitWaitMs: 2_000 as Ms,

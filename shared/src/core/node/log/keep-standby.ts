@@ -4,10 +4,9 @@
  */
 import type { Instant, NodeId } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
-import { patienceMs } from '../../waits.ts'
+import { linkSilenceMs, patienceMs } from '../../waits.ts'
 import type { CurrentStep } from '../current-step.ts'
 import { askForActs, isQuorum } from '../peers/act-questions.ts'
-import type { NodeState } from '../state.ts'
 import { runGuard } from './run-guard.ts'
 import type { Keeping } from './types.ts'
 
@@ -23,10 +22,10 @@ export function tendSilent(step: CurrentStep): void {
   const known = before ?? begin(now)
   // A recovering master does not vote, and asks the same question for another purpose (RC3).
   const heard = recovery === null ? askForActs(step, known) : null
-  // The limit is for the arbiter to choose a side, so time without the arbiter does not count.
+  // The limit leaves the arbiter time to choose a side, once the silent links have closed. So time without the arbiter does not count.
   const since = election.authority.linkUp ? known.since : now
   const isReached = heard === null || (isQuorum(step.state, heard.answered) && now >= known.notBefore)
-  if (isReached || now - since >= keepMs(step.state)) {
+  if (isReached || now - since >= linkSilenceMs(step.state.config.genesis) + LIMITS.splitKeepMs) {
     step.state = { ...step.state, keeping: null }
     runGuard(step, { kind: 'timer' }, { removesSilent: true })
     return
@@ -56,9 +55,4 @@ export function noteAnswer(step: CurrentStep, from: NodeId): void {
 
 function begin(now: Instant): Keeping {
   return { since: now, asked: new Map(), answered: new Set(), awaited: new Map(), notBefore: now, isTold: false }
-}
-
-/** Reports show a cut only when its silent links have closed (EL1), which takes longer with a longer `masterTtl`. */
-function keepMs({ config }: NodeState): number {
-  return LIMITS.splitKeepMs + 2 * Math.max(...config.genesis.clusters.map(({ policy }) => policy.masterTtlMs))
 }
