@@ -50,10 +50,14 @@ describe('the files for Prometheus and Grafana', () => {
     const ofNodes = watched.filter((match) => !Object.hasOwn(CLUSTER_METRICS, match[1]!) || match[1] === 'baton_alert')
     expect(ofNodes.length).toBeGreaterThan(20)
     const absent = ofNodes.filter(([, name, matchers = '']) => {
-      const wanted = matchers.split(',').filter((matcher) => !/^$|=""$/.test(matcher))
-      return !lines.some((line) => /^\w+/.exec(line)?.[0] === name && wanted.every((label) => line.includes(label)))
+      const series = lines.filter((line) => /^\w+/.exec(line)?.[0] === name)
+      const wanted = [...matchers.matchAll(/(\w+)=~?"([^"]+)"/g)].flatMap(([, label, values]) =>
+        values!.split('|').map((value) => `${label}="${value}"`),
+      )
+      return series.length === 0 || wanted.some((label) => !series.some((line) => line.includes(label)))
     })
-    expect(absent.map(([selector]) => selector)).toEqual([])
+    // A round trip that is not known has no value: 0 would look like a fast link.
+    expect(absent.map(([selector]) => selector)).toEqual(['baton_round_trip_seconds'])
     for (const cluster of CLUSTERS) expect(lines).toContain(`baton_evidence_total{cluster="${cluster}"} 0`)
   })
 
