@@ -7,6 +7,7 @@ import { LIMITS } from '../../../limits.ts'
 import { linkSilenceMs, patienceMs } from '../../waits.ts'
 import type { CurrentStep } from '../current-step.ts'
 import { askForActs, isQuorum } from '../peers/act-questions.ts'
+import { clusterLedBy } from '../peers/masters.ts'
 import { runGuard } from './run-guard.ts'
 import type { Keeping } from './types.ts'
 
@@ -42,11 +43,10 @@ export function tendSilent(step: CurrentStep): void {
 
 /** The master of another cluster has answered. An answer that comes after the wait has ended is ignored. */
 export function noteAnswer(step: CurrentStep, from: NodeId): void {
-  const { keeping, links, masterships, election } = step.state
+  const { keeping, election } = step.state
   const { now } = step.context
-  const cluster = links.get(from)
-  if (keeping === null || cluster === undefined || masterships.get(cluster)?.node !== from) return
-  if (keeping.answered.has(cluster)) return
+  const cluster = clusterLedBy(step.state, from)
+  if (keeping === null || cluster === null || keeping.answered.has(cluster)) return
   // A late answer shows that a cut was mended. Links then come back one after the other, so that of the standby gets time too.
   const isLate = now - (keeping.awaited.get(from) ?? now) >= patienceMs(election.config)
   const notBefore = isLate ? ((now + LIMITS.splitRelinkMs) as Instant) : keeping.notBefore

@@ -1,8 +1,8 @@
 /** FL3: which clusters are late with their next act because a block is still crossing a link, to their master or from there to their standby. */
 import type { ClusterId, NodeId } from '../../../ids.ts'
 import { type CurrentStep, sendTo } from '../current-step.ts'
-import { isLeading, type NodeState, tipHeight } from '../state.ts'
-import { foreignMasters } from './masters.ts'
+import { isLeading, tipHeight } from '../state.ts'
+import { clusterLedBy, foreignMasters } from './masters.ts'
 
 /** A master repeats `delayed` after so many heartbeat intervals. */
 const REPEAT_HEARTBEATS = 2
@@ -39,10 +39,4 @@ function noteDelay(step: CurrentStep, cluster: ClusterId): void {
   const { now } = step.context
   const since = delays.since < heightSince ? now : delays.since
   step.state = { ...step.state, delays: { ...delays, since, movedAt: new Map(delays.movedAt).set(cluster, now) } }
-}
-
-function clusterLedBy({ links, masterships, config }: NodeState, node: NodeId): ClusterId | null {
-  const cluster = links.get(node)
-  if (cluster === undefined || cluster === config.election.cluster) return null
-  return masterships.get(cluster)?.node === node ? cluster : null
 }

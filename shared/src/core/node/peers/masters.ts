@@ -1,5 +1,5 @@
 /** The masters of the other clusters, and messages to all of them. */
-import type { Height, Instant, NodeId, Round } from '../../../ids.ts'
+import type { ClusterId, Height, Instant, NodeId, Round } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
 import type { WantHeight } from '../../../protocol/peer.ts'
 import { allProposals } from '../../consensus/proposal-book.ts'
@@ -10,6 +10,13 @@ import type { Report } from '../../registry/messages.ts'
 import { type CurrentStep, sendTo } from '../current-step.ts'
 import type { NodeState } from '../state.ts'
 import { extensionMs, lastMoved } from './extension.ts'
+
+/** The other cluster whose master this linked node is; null if it is none. */
+export function clusterLedBy({ links, masterships, config }: NodeState, node: NodeId): ClusterId | null {
+  const cluster = links.get(node)
+  if (cluster === undefined || cluster === config.election.cluster) return null
+  return masterships.get(cluster)?.node === node ? cluster : null
+}
 
 /** The linked masters of the other clusters. */
 export function foreignMasters(step: CurrentStep): readonly NodeId[] {
