@@ -1,4 +1,5 @@
 /** Reads the parameters of the routes that answer in pages. A parameter that is unknown, repeated or out of range is refused, never ignored. */
+import { fromBase64Url } from '@baton/shared/crypto/bytes'
 import { BatonError } from '@baton/shared/errors'
 import { type Height, PUBLIC_KEY_PATTERN, type PublicKey } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
@@ -68,7 +69,9 @@ export function heightOf(text: string, or = ''): Height {
 
 function searchOf(name: (typeof SEARCHES)[number], text: string): Search {
   if (name === 'key') return { key: text }
-  if (!PUBLIC_KEY_PATTERN.test(text)) throw new BatonError('BAD_REQUEST', `${name}: "${text}" is not a public key`)
+  // The last character of a key has spare bits, which must be 0.
+  if (!PUBLIC_KEY_PATTERN.test(text) || fromBase64Url(text) === null)
+    throw new BatonError('BAD_REQUEST', `${name}: "${text}" is not a public key`)
   return name === 'sender' ? { sender: text as PublicKey } : { account: text as PublicKey }
 }
 
