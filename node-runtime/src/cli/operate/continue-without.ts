@@ -1,4 +1,5 @@
 /** `baton recovery continue` (RG6, RC4): a cluster votes again without its lost master and standbys, although no other cluster can vouch for that. */
+import { byPriority } from '@baton/shared/core/registry/eligibility/electable'
 import { BatonError } from '@baton/shared/errors'
 import type { NodeId } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
@@ -26,8 +27,7 @@ export async function continueWithout(cluster: string, given: OperationOptions):
         why: options.reason,
         dryRun: true,
       })
-      process.stderr.write(`${dangerFor(cluster)}
-`)
+      process.stderr.write(`${dangerFor(cluster)}\n`)
       await confirm(cluster, options.yes)
       // The lost nodes may have come back while the operator read that.
       next = await nextStep(client, cluster)
@@ -91,7 +91,7 @@ function heirIn({ cluster, members, bars }: RegistryView, heard: ToldStatus['hea
   const able = members.filter(
     ({ node, noFailover }) => !noFailover && !bars.includes(node) && isHeard(heard, node, LIMITS.standbySilentMs),
   )
-  const [best] = able.sort((a, b) => b.priority - a.priority || (a.node < b.node ? -1 : 1))
+  const [best] = able.sort(byPriority)
   if (best !== undefined) return best.node
   throw new BatonError('NOT_ELECTABLE', `the arbiter hears no node of ${cluster} that may become master`, {
     remedy: `start one, and see \`baton explain ${cluster}\``,

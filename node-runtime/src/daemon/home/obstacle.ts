@@ -1,5 +1,6 @@
 /** EL9: what speaks against a planned switch now, and which node could take over at home. */
 import type { NodeState } from '@baton/shared/core/node/state'
+import { byPriority } from '@baton/shared/core/registry/eligibility/electable'
 import type { Instant, NodeId, SiteId, UnixMs } from '@baton/shared/ids'
 import type { Reason } from '../status/health.ts'
 
@@ -35,6 +36,6 @@ export function heirAt({ election }: NodeState, site: SiteId): NodeId | null {
     const inSyncSet = node !== config.node && view?.syncSet.includes(node)
     return its === site && inSyncSet && peer?.linkUp && peer.heartbeat?.electable
   })
-  const [best] = able.sort((a, b) => b.priority - a.priority || (a.node < b.node ? -1 : 1))
+  const [best] = able.sort(byPriority)
   return best?.node ?? null
 }

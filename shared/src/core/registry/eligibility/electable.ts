@@ -31,6 +31,18 @@ export function electableStandbys(registry: FoundedRegistry, hearing: Hearing, w
   })
 }
 
+type Ranked = Pick<RegisteredNode, 'node' | 'priority'>
+
+/** EL4: of nodes that could equally take over, the one with the higher priority comes first, then the lower name. */
+export function byPriority(a: Ranked, b: Ranked): number {
+  return b.priority - a.priority || (a.node < b.node ? -1 : 1)
+}
+
+export function bestFirst({ members }: FoundedRegistry, nodes: readonly NodeId[]): readonly NodeId[] {
+  const ranked = nodes.map((node) => ({ node, priority: members.get(node)?.priority ?? 0 }))
+  return ranked.sort(byPriority).map(({ node }) => node)
+}
+
 /** EL6: the node reports an incomplete log, or one that is shorter than it had acknowledged. */
 export function logIsShort(hearing: Hearing, node: NodeId): boolean {
   return hearing.reports.get(node)?.complete === false

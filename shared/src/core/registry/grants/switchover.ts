@@ -6,7 +6,7 @@ import type { NodeId, UnixMs, Version } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
 import type { SwitchoverView } from '../../../protocol/registry-view.ts'
 import { stepOf } from '../../step.ts'
-import { electableStandbys, electionRefusal, logIsShort, refusal } from '../eligibility/electable.ts'
+import { bestFirst, electableStandbys, electionRefusal, logIsShort, refusal } from '../eligibility/electable.ts'
 import { frozenRefusal } from '../eligibility/freeze.ts'
 import { pauseAt } from '../eligibility/pause.ts'
 import { settlingFor } from '../eligibility/switches.ts'
@@ -61,17 +61,12 @@ export function heirOf(
     return refusal('NOT_ELECTABLE', 'an order against the master already demands a switch')
   if (to !== null) return heirRefusal(registry, hearing, to, wallClock) ?? { node: to }
   const standbys = registry.syncSet.filter((node) => node !== registry.master)
-  const able = standbys.filter((node) => heirRefusal(registry, hearing, node, wallClock) === null).sort(byPriority)
-  const best = able[0]
+  const able = standbys.filter((node) => heirRefusal(registry, hearing, node, wallClock) === null)
+  const [best] = bestFirst(registry, able)
   if (best !== undefined) return { node: best }
   const first = standbys[0]
   const why = first === undefined ? null : heirRefusal(registry, hearing, first, wallClock)
   return why ?? refusal('NOT_ELECTABLE', 'the sync set has no standby')
-
-  function byPriority(a: NodeId, b: NodeId): number {
-    const priority = (node: NodeId) => registry.members.get(node)?.priority ?? 0
-    return priority(b) - priority(a) || (a < b ? -1 : 1)
-  }
 }
 
 /** Why this node cannot take over from the living master now; null when it can. */

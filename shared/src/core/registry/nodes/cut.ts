@@ -3,7 +3,7 @@ import { type Instant, type NodeId, sameToken } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
 import type { Voter } from '../../split/sides.ts'
 import type { Cut } from '../../split/witness.ts'
-import { electableStandbys } from '../eligibility/electable.ts'
+import { bestFirst, electableStandbys } from '../eligibility/electable.ts'
 import { whyFrozen } from '../eligibility/freeze.ts'
 import { pauseAt } from '../eligibility/pause.ts'
 import type { RegistryContext } from '../messages.ts'
@@ -18,9 +18,7 @@ export function cutOf({ registry, hearing }: RegistryState, context: RegistryCon
   const beyond = syncSet.filter((node) => node !== master && !links.includes(node))
   const stays = registry.recovery !== null || pauseAt(registry, context.wallClock) !== null
   const standbys = stays ? [] : electableStandbys(registry, hearing, context.wallClock)
-  const priority = (node: NodeId) => members.get(node)?.priority ?? 0
-  const heirs = standbys.filter((node) => beyond.includes(node))
-  heirs.sort((a, b) => priority(b) - priority(a) || (a < b ? -1 : 1))
+  const heirs = bestFirst(registry, standbys).filter((node) => beyond.includes(node))
   const voters = [master, ...heirs].flatMap((node): readonly Voter[] => {
     const its = linksOf(registry, hearing, node, context)
     // RG5: a master that may not continue alone needs a second node on its side.
