@@ -1,17 +1,22 @@
 /** A split in words, for the health of a node and for `baton status`. */
 import type { LostSide, OpenSplit } from '@baton/shared/protocol/split'
 
-export function describeSplit({ state, sites, side }: OpenSplit): string {
-  const split = `the network is split ${sites.length > 1 ? 'between' : 'within'} ${nameSites(sites)}`
+export function describeSplit(split: OpenSplit): string {
+  return `the network is split ${whereAndEffect(split)}`
+}
+
+/** Continues the words "the network is split". */
+export function whereAndEffect({ state, sites, side }: OpenSplit): string {
+  const where = `${sites.length > 1 ? 'between' : 'within'} ${nameSites(sites)}`
   if (state === 'stops') {
-    return `${split}, and no side has enough clusters to vote: the chain has stalled until the connection is back`
+    return `${where}, and no side has enough clusters to vote: the chain has stalled until the connection is back`
   }
   if (state === 'stalls') {
-    if (side.length === 0) return `${split}, and the control plane does not see where the chain can continue`
-    return `${split}: the chain has stalled until the control plane has chosen a side, probably ${nameSites(side)}`
+    if (side.length === 0) return `${where}, and the control plane does not see where the chain can continue`
+    return `${where}: the chain has stalled until the control plane has chosen a side, probably ${nameSites(side)}`
   }
   const without = sites.filter((site) => !side.includes(site))
-  return `${split}: the chain continues at ${nameSites(side)}${without.length === 0 ? '' : `, without ${nameSites(without)}`}`
+  return `${where}: the chain continues at ${nameSites(side)}${without.length === 0 ? '' : `, without ${nameSites(without)}`}`
 }
 
 export function describeLostSide({ sites, clusters, lost }: LostSide): string {

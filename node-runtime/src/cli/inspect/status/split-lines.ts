@@ -1,7 +1,7 @@
 /** What the control plane has told the nodes about a split. */
 import type { LostSide, Split } from '@baton/shared/protocol/split'
 import { splitSchema } from '@baton/shared/protocol/split-schema'
-import { describeLostSide, describeSplit } from '../../../text/split.ts'
+import { describeLostSide, whereAndEffect } from '../../../text/split.ts'
 import type { Answer } from './ask-node.ts'
 import { problemsOf } from './render.ts'
 import type { Surveyed } from './survey.ts'
@@ -47,8 +47,7 @@ export function splitLines(split: Split): readonly string[] {
       ...split.clusters.map((cluster) => `  baton recovery continue ${cluster}`),
     ]
   }
-  const said = describeSplit(split).replace('the network is split', 'THE NETWORK IS SPLIT')
-  return [`${said}.`, REMEDIES[split.state]]
+  return [`THE NETWORK IS SPLIT ${whereAndEffect(split)}.`, REMEDIES[split.state]]
 }
 
 const REMEDIES = {
