@@ -8,35 +8,26 @@ type Pair = readonly [string, string]
 export const linkFaults = {
   cut: {
     weight: 0.5,
-    strike: (stage, random) => {
-      const host = stage.victim(random)
-      const peer = stage.peerOf(host, random)
-      if (peer === null) return null
-      cutAll(stage, [[host.node, peer.node]], random.between(5, 4_000))
-      return `${host.node} and ${peer.node}`
-    },
+    strike: onLink((stage, random, node, peer) => {
+      cutAll(stage, [[node, peer]], random.between(5, 4_000))
+      return `${node} and ${peer}`
+    }),
   },
   clogOneWay: {
     weight: 0.4,
-    strike: (stage, random) => {
-      const host = stage.victim(random)
-      const peer = stage.peerOf(host, random)
-      if (peer === null) return null
-      stage.world.clogOneWay(host.node, peer.node)
-      stage.during(random.between(50, 4_000), () => stage.world.mend(host.node, peer.node))
-      return `from ${host.node} to ${peer.node}`
-    },
+    strike: onLink((stage, random, node, peer) => {
+      stage.world.clogOneWay(node, peer)
+      stage.during(random.between(50, 4_000), () => stage.world.mend(node, peer))
+      return `from ${node} to ${peer}`
+    }),
   },
   clog: {
     weight: 0.2,
-    strike: (stage, random) => {
-      const host = stage.victim(random)
-      const peer = stage.peerOf(host, random)
-      if (peer === null) return null
-      stage.world.clog(host.node, peer.node)
-      stage.during(random.between(50, 4_000), () => stage.world.mend(host.node, peer.node))
-      return `${host.node} and ${peer.node}`
-    },
+    strike: onLink((stage, random, node, peer) => {
+      stage.world.clog(node, peer)
+      stage.during(random.between(50, 4_000), () => stage.world.mend(node, peer))
+      return `${node} and ${peer}`
+    }),
   },
   isolate: {
     weight: 0.2,
@@ -119,13 +110,10 @@ export const linkFaults = {
 export const silentLinkFaults = {
   swallow: {
     weight: 0.2,
-    strike: (stage, random) => {
-      const host = stage.victim(random)
-      const peer = stage.peerOf(host, random)
-      if (peer === null) return null
-      swallowAll(stage, [[host.node, peer.node]], random.between(50, 8_000))
-      return `${host.node} and ${peer.node}`
-    },
+    strike: onLink((stage, random, node, peer) => {
+      swallowAll(stage, [[node, peer]], random.between(50, 8_000))
+      return `${node} and ${peer}`
+    }),
   },
   silentSplit: {
     weight: 0.1,
@@ -139,16 +127,22 @@ export const silentLinkFaults = {
   },
   takenLate: {
     weight: 0.5,
-    strike: (stage, random) => {
-      const host = stage.victim(random)
-      const peer = stage.peerOf(host, random)
-      if (peer === null) return null
-      stage.world.cut(host.node, peer.node, true)
-      stage.during(random.between(5, 1_000), () => stage.world.mend(host.node, peer.node))
-      return `${host.node} and ${peer.node}`
-    },
+    strike: onLink((stage, random, node, peer) => {
+      stage.world.cut(node, peer, true)
+      stage.during(random.between(5, 1_000), () => stage.world.mend(node, peer))
+      return `${node} and ${peer}`
+    }),
   },
 } satisfies Record<string, Fault>
+
+/** Picks a node and one of its peers, and strikes the link between them. */
+function onLink(strike: (stage: Stage, random: Random, node: string, peer: string) => string): Fault['strike'] {
+  return (stage, random) => {
+    const host = stage.victim(random)
+    const peer = stage.peerOf(host, random)
+    return peer === null ? null : strike(stage, random, host.node, peer.node)
+  }
+}
 
 function swallowAll(stage: Stage, pairs: readonly Pair[], forMs: number): void {
   for (const [a, b] of pairs) stage.world.swallow(a, b)

@@ -53,6 +53,16 @@ function expectUndisturbed(world: World, since: number): void {
   expect(violations(world)).toEqual([])
 }
 
+/** Narrows the wire for a burst, which must cost no standby and reach each node at most three times. */
+function survivesBurst(world: World, mbit: number, records: number, valueBytes: number): { longestGapMs: number } {
+  const since = world.now
+  narrow(world, mbit)
+  const { bytes, longestGapMs } = burst(world, records, valueBytes)
+  expectUndisturbed(world, since)
+  for (const [node, received] of world.wire!.received) expect(received / bytes, node).toBeLessThan(3)
+  return { longestGapMs }
+}
+
 const random = new Random(seedOr(1))
 const DRAWN = Array.from({ length: times(40, 1) }, () => {
   const valueBytes = random.pick([3_000, 10_000, 32_000])
@@ -71,33 +81,20 @@ describe('a burst', () => {
     ({ mbit, delayMs, records, valueBytes }) => {
       const world = twoSites(delayMs, { heartbeatBlockMs: 60_000 })
       world.run(LIMITS.delayedStepMs)
-      const since = world.now
-      narrow(world, mbit)
-      const { bytes, longestGapMs } = burst(world, records, valueBytes)
-      expectUndisturbed(world, since)
-      expect(longestGapMs).toBeLessThan(15_000)
-      for (const [node, received] of world.wire!.received) expect(received / bytes, node).toBeLessThan(3)
+      expect(survivesBurst(world, mbit, records, valueBytes).longestGapMs).toBeLessThan(15_000)
     },
   )
 
   test('[FL3] over a wire that has just been wide and busy costs no standby', () => {
     const world = twoSites()
     burst(world, 60, 30_000)
-    const since = world.now
-    narrow(world, 20)
-    const { bytes } = burst(world, 30, 30_000)
-    expectUndisturbed(world, since)
-    for (const [node, received] of world.wire!.received) expect(received / bytes, node).toBeLessThan(3)
+    survivesBurst(world, 20, 30, 30_000)
   })
 
   test('[FL3] is decided when every remaining vote is needed', () => {
     const world = twoSites()
     for (const { node } of world.nodesOf('c2')) world.kill(node)
-    const since = world.now
-    narrow(world, 2)
-    const { bytes } = burst(world, 10, 30_000)
-    expectUndisturbed(world, since)
-    for (const [node, received] of world.wire!.received) expect(received / bytes, node).toBeLessThan(3)
+    survivesBurst(world, 2, 10, 30_000)
   })
 })
 
