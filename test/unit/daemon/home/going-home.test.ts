@@ -131,6 +131,33 @@ test(
   TIMEOUT_MS,
 )
 
+test(
+  '[EL9, SP2] masters that a split has moved stay while it lasts, and go home when it is mended',
+  () => {
+    const world = settledWorld({ nodes: 2 })
+    const homing = new Homing(world)
+    homing.run(2_000, () => false)
+    const sites = () => clustersOf(world).map((cluster) => siteOfMaster(world, cluster))
+    const at = (site: string) => [...world.hosts.values()].filter((host) => host.site === site)
+    const cut = at('x').flatMap((a) => at('y').map((b) => [a.node, b.node] as const))
+    for (const [a, b] of cut) world.swallow(a, b)
+    expect(
+      homing.run(10_000, () => sites().join() === 'x,x,x,x'),
+      describeWorld(world),
+    ).toBe(true)
+    homing.run(2 * AFTER_MS, () => false)
+    expect(homing.went).toEqual([])
+    for (const [a, b] of cut) world.mend(a, b)
+    expect(
+      homing.run(60_000, () => sites().join() === 'x,x,y,y'),
+      describeWorld(world),
+    ).toBe(true)
+    expect(homing.went.map(({ cluster }) => cluster).sort()).toEqual(['c3', 'c4'])
+    allIsWell(world)
+  },
+  TIMEOUT_MS,
+)
+
 test('[EL4, EL9] a master away from home takes a node of its home site as standby, although another one was announced', () => {
   const world = settledWorld({ layout: 'four-company' })
   const homing = new Homing(world)
