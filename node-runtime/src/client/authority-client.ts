@@ -42,7 +42,9 @@ export interface ToldStatus {
   readonly heard: readonly { readonly node: string; readonly session: string; readonly reportAgeMs: number | null }[]
 }
 
-export type ToldExplanation = Explanation & {
+export type ToldExplanation = Omit<Explanation, 'listenedMs'> & {
+  /** Arbiters of 0.2.0 and earlier do not say it. */
+  readonly listenedMs?: number
   readonly cluster: ClusterId
   readonly alerts: readonly { readonly code: string; readonly why: string }[]
 }

@@ -1,5 +1,6 @@
 /** The masters run the chain alone, as the chosen side of a split does, and are then lost for good. */
 import { join } from 'node:path'
+import { LIMITS } from '@baton/shared/limits'
 import { expect, onTestFinished, test } from 'vitest'
 import { generateKeyPair } from '../../../node-runtime/src/client/index.ts'
 import { baton } from '../../support/e2e/command.ts'
@@ -49,9 +50,14 @@ test('[RG6, RC4, CLI9] baton recovery continue lets the other side go on, and th
   for (const key of ['given-up', 'given-up-too']) await write(lost, key)
   expect(await goOn('c1', '--yes')).toMatchObject({ status: 0, output: expect.stringContaining('still runs') })
   for (const node of lost) await network.node(node).kill()
+  await network.killAuthority()
+  const restartedAt = performance.now()
+  await network.startAuthority()
   for (const node of left) network.start(node)
 
   await expect.poll(async () => (await goOn('c1', '--dry-run')).output, SLOWLY).toContain('dry run: data-loss-allowed')
+  const listenedMs = performance.now() - restartedAt
+  expect(listenedMs, 'a control plane that has just started knows of no loss').toBeGreaterThan(LIMITS.lostAfterMs)
   expect(await goOn('c1')).toMatchObject({ status: 65, errors: expect.stringContaining('needs a confirmation') })
   await expect.poll(async () => (await goOn('c2', '--dry-run')).output, SLOWLY).toContain('dry run')
   for (const done of await Promise.all(CLUSTERS.map((cluster) => goOn(cluster, '--yes')))) {

@@ -133,6 +133,9 @@ export const explanationSchema = z
     candidates: z.array(z.object({ node: z.string(), inSyncSet: z.boolean(), missing: z.array(z.string()) })),
     switchover: z.object({ to: z.string().nullable(), why: z.string().nullable() }),
     masterHeardMs: z.number().nullable(),
+    listenedMs: z
+      .number()
+      .openapi({ description: 'Time since the start of the authority. It has heard nothing earlier.' }),
     alerts: z.array(z.object({ code: z.string(), why: z.string() })),
     engines: z
       .array(engineReportSchema.extend({ node: z.string() }))

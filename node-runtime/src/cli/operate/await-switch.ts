@@ -5,8 +5,7 @@ import { LIMITS } from '@baton/shared/limits'
 import type { RegistryView } from '@baton/shared/protocol/registry-view'
 import type { AuthorityClient } from '../../client/authority-client.ts'
 import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
-
-const LOOK_MS = 200
+import { lookUntil } from './look-until.ts'
 
 /**
  * @param before the registry when the switch was requested
@@ -19,29 +18,30 @@ export async function awaitSwitch(
   { json }: OutputOptions,
 ): Promise<void> {
   const began = performance.now()
-  while (performance.now() - began < LIMITS.switchoverMs + 5_000) {
-    const { state } = await client.status(cluster)
-    if (state !== null && state.epoch > before.epoch) {
-      const seconds = ((performance.now() - began) / 1_000).toFixed(1)
-      const token = formatToken(state)
-      if (json === true) printJson({ switched: state.master !== before.master, master: state.master, token })
-      else print(`${state.master} is master, epoch ${token}, after ${seconds} s`)
-      if (state.master !== before.master) return
-      throw new BatonError(
-        'NOT_ELECTABLE',
-        `no other node took over from ${before.master}: it is master again, with a new epoch`,
-      )
-    }
-    if (state !== null && state.switchover === null && state.orders.length === 0) {
-      throw new BatonError('NOT_ELECTABLE', `the switch was dropped: ${await droppedWhy(client, cluster)}`, {
-        remedy: `to see what is missing, run: baton explain ${cluster}`,
-      })
-    }
-    await new Promise((resolve) => setTimeout(resolve, LOOK_MS))
+  const state = await lookUntil(LIMITS.switchoverMs + 5_000, () => switched(client, cluster, before))
+  if (state === null) {
+    const text = `no node can take over yet: the master continues until one can. To see what is missing: baton explain ${cluster}`
+    return json === true ? printJson({ switched: false, why: text }) : print(text)
   }
-  const text = `no node can take over yet: the master continues until one can. To see what is missing: baton explain ${cluster}`
-  if (json === true) printJson({ switched: false, why: text })
-  else print(text)
+  const seconds = ((performance.now() - began) / 1_000).toFixed(1)
+  const token = formatToken(state)
+  if (json === true) printJson({ switched: state.master !== before.master, master: state.master, token })
+  else print(`${state.master} is master, epoch ${token}, after ${seconds} s`)
+  if (state.master !== before.master) return
+  throw new BatonError(
+    'NOT_ELECTABLE',
+    `no other node took over from ${before.master}: it is master again, with a new epoch`,
+  )
+}
+
+/** The registry after the switch; null while the switch is still due. */
+async function switched(client: AuthorityClient, cluster: string, before: RegistryView): Promise<RegistryView | null> {
+  const { state } = await client.status(cluster)
+  if (state === null || state.epoch > before.epoch) return state
+  if (state.switchover !== null || state.orders.length > 0) return null
+  throw new BatonError('NOT_ELECTABLE', `the switch was dropped: ${await droppedWhy(client, cluster)}`, {
+    remedy: `to see what is missing, run: baton explain ${cluster}`,
+  })
 }
 
 async function droppedWhy(client: AuthorityClient, cluster: string): Promise<string> {

@@ -9,13 +9,15 @@ import { print, printJson } from '../../program/command-io.ts'
 import { confirm } from '../confirm.ts'
 import { connected } from '../operator-connection.ts'
 import { founded } from './current-master.ts'
+import { lookUntil } from './look-until.ts'
 import { type Operation, type OperationOptions, perform } from './perform.ts'
 
 /** The node claims only when it has heard no node of the sync set for `recoverAfter`. */
 const GRANT_WITHIN_MS = 120_000
 /** If the other clusters still decide blocks, the recovery ends by itself within this time, and without a risk. */
 const OWN_END_MS = 5_000
-const LOOK_MS = 200
+/** Enough for an arbiter that starts once more during the wait. */
+const LISTENS_WITHIN_MS = 3 * LIMITS.lostAfterMs
 
 export async function continueWithout(cluster: string, given: OperationOptions): Promise<void> {
   const options = { ...given, reason: given.reason ?? 'baton recovery continue' }
@@ -53,15 +55,27 @@ function dangerFor(cluster: string): string {
 
 /** What the cluster needs now; no operation if it needs nothing. So the command can be repeated after it was interrupted. */
 async function nextStep(client: AuthorityClient, cluster: string) {
-  const state = await founded(client, cluster)
-  const [{ heard }, { masterHeardMs }] = await Promise.all([client.status(cluster), client.explain(cluster)])
-  // Another node may hear a master that does not reach the arbiter itself.
-  const isLed = masterHeardMs !== null && masterHeardMs < LIMITS.lostAfterMs
-  const alive = isLed ? state.master : state.syncSet.find((node) => isHeard(heard, node, LIMITS.lostAfterMs))
+  const { state, heard, alive } = await listen(client, cluster)
   let operation: Operation | null = null
   if (alive === undefined) operation = { name: 'allow-data-loss', cluster, fields: { node: heirIn(state, heard) } }
   else if (state.recovering) operation = { name: 'end-recovery', cluster }
   return { state, operation, alive }
+}
+
+/** Waits until the arbiter hears a node of the sync set, or has listened in vain for `lostAfterMs`. One that has just started has heard nobody yet. */
+async function listen(client: AuthorityClient, cluster: string) {
+  const found = await lookUntil(LISTENS_WITHIN_MS, async (waitedMs) => {
+    const { state, heard } = await founded(client, cluster)
+    // Asked second, so that a restart between the two questions shows. An earlier version has listened for as long as it has answered.
+    const { masterHeardMs, listenedMs = waitedMs } = await client.explain(cluster)
+    // Another node may hear a master that does not reach the arbiter itself.
+    const isLed = masterHeardMs !== null && masterHeardMs < LIMITS.lostAfterMs
+    const alive = isLed ? state.master : state.syncSet.find((node) => isHeard(heard, node, LIMITS.lostAfterMs))
+    return alive !== undefined || listenedMs >= LIMITS.lostAfterMs ? { state, heard, alive } : null
+  })
+  if (found !== null) return found
+  const why = `the arbiter of ${cluster} starts again and again, so it cannot tell whether nodes are lost: nothing was done`
+  throw new BatonError('STARTUP_GRACE', why, { remedy: 'repeat the command when the arbiter runs steadily' })
 }
 
 /** Waits for the recovering grant, and ends the recovery unless it ends by itself. */
@@ -71,13 +85,18 @@ async function takeOver(
   options: OperationOptions,
 ): Promise<RegistryView> {
   const { cluster } = before
-  const granted = await lookUntil(client, cluster, GRANT_WITHIN_MS, ({ epoch }) => epoch > before.epoch)
+  const until = (withinMs: number, holds: (state: RegistryView) => boolean) =>
+    lookUntil(withinMs, async () => {
+      const { state } = await founded(client, cluster)
+      return holds(state) ? state : null
+    })
+  const granted = await until(GRANT_WITHIN_MS, ({ epoch }) => epoch > before.epoch)
   if (granted === null) {
     throw new BatonError('NOT_ELECTABLE', `no node of ${cluster} has taken over, but the permission stands`, {
       remedy: `see what is missing with \`baton explain ${cluster}\`, then repeat the command`,
     })
   }
-  const ended = await lookUntil(client, cluster, OWN_END_MS, ({ recovering }) => !recovering)
+  const ended = await until(OWN_END_MS, ({ recovering }) => !recovering)
   if (ended === null) await perform(client, { name: 'end-recovery', cluster }, options)
   return granted
 }
@@ -96,20 +115,6 @@ function heirIn({ cluster, members, bars }: RegistryView, heard: ToldStatus['hea
   throw new BatonError('NOT_ELECTABLE', `the arbiter hears no node of ${cluster} that may become master`, {
     remedy: `start one, and see \`baton explain ${cluster}\``,
   })
-}
-
-async function lookUntil(
-  client: AuthorityClient,
-  cluster: string,
-  withinMs: number,
-  holds: (state: RegistryView) => boolean,
-): Promise<RegistryView | null> {
-  for (const began = performance.now(); performance.now() - began < withinMs; ) {
-    const state = await founded(client, cluster)
-    if (holds(state)) return state
-    await new Promise((resolve) => setTimeout(resolve, LOOK_MS))
-  }
-  return null
 }
 
 function say({ json }: OperationOptions, master: NodeId, text: string): void {

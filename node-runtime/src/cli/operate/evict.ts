@@ -7,7 +7,7 @@ import { type OperationOptions, perform } from './perform.ts'
 export async function evict(node: string, options: OperationOptions): Promise<void> {
   await connected(options, async ({ client, operator }) => {
     const { cluster } = operator
-    const { master } = await founded(client, cluster)
+    const { master } = (await founded(client, cluster)).state
     const switches = node === master ? ' It is the master, so another node takes over first.' : ''
     const danger = `${node} stays barred until it is cleared, and leaves the sync set once it can be replaced or its process ends.${switches}`
     const fields = { id: randomUUID(), node }

@@ -11,7 +11,7 @@ export interface FailoverOptions extends OperationOptions {
 /** A forced switch (RG9): orders the replacement of the master, and bars it. */
 export async function failover(cluster: string, options: FailoverOptions): Promise<void> {
   await connected(options, async ({ client }) => {
-    const before = await founded(client, cluster)
+    const { state: before } = await founded(client, cluster)
     const { master } = before
     const danger = `${master} will be replaced as soon as another node can take over, and stays barred until it is verified or cleared.`
     const fields = { id: randomUUID(), node: master }

@@ -26,7 +26,7 @@ export async function switchover(cluster: string, options: SwitchoverOptions): P
     }
     const fields = { id: randomUUID(), to: options.to ?? null, at, clock: now }
     if (at !== 0 && at < now - LIMITS.switchoverLateMs) await refusePast(client, cluster, fields)
-    const before = await founded(client, cluster)
+    const { state: before } = await founded(client, cluster)
     const done = await perform(client, { name: 'switchover', cluster, fields, seen: masterOf }, options)
     if (done?.state?.switchover?.due === true && options.wait !== false) {
       await awaitSwitch(client, cluster, before, options)

@@ -31,17 +31,20 @@ export interface Explanation {
   /** The node to which a planned switchover would go now, or why none is possible. */
   readonly switchover: { readonly to: NodeId | null; readonly why: string | null }
   readonly masterHeardMs: number | null
+  /** Time since the start of the arbiter, which knows of no silence that is longer. */
+  readonly listenedMs: number
 }
 
 const ONLY_CARRIED = 'it runs, but does not reach the arbiter: check its network'
 
 export function explain({ registry, hearing }: RegistryState, context: RegistryContext): Explanation {
+  const listenedMs = Math.round(context.now - hearing.startedAt)
   if (registry.status !== 'founded') {
     const unknown =
       'No master is recorded for this cluster, so no node can take over: its founder, which genesis names, has not registered. Start that node.'
     const lines = registry.status === 'absent' ? [unknown] : [unknown, ...restoreLines(registry)]
     const switchover = { to: null, why: 'the cluster has no master' }
-    return { couldFailOver: false, to: null, lines, candidates: [], switchover, masterHeardMs: null }
+    return { couldFailOver: false, to: null, lines, candidates: [], switchover, masterHeardMs: null, listenedMs }
   }
   const candidates = candidatesOf(registry, hearing, context)
   const blocked = blockers(registry, hearing, context)
@@ -64,6 +67,7 @@ export function explain({ registry, hearing }: RegistryState, context: RegistryC
     candidates,
     switchover: switchoverNow(registry, hearing, context),
     masterHeardMs,
+    listenedMs,
   }
 }
 
