@@ -10,7 +10,10 @@ export async function replay(seed: number, overrides: Overrides, json: boolean):
   else {
     console.log(JSON.stringify(spec))
     console.log([...result.story, ...result.violations, result.world].join('\n'))
-    console.log(`${result.events} events, hash ${result.hash}, ${result.violations.length} violations`)
+    if (result.excused !== null) console.log(`excused by a fallback: ${result.excused}`)
+    console.log(
+      `${result.events} events, hash ${result.hash}, ${result.fallbacks} fallbacks, ${result.violations.length} violations`,
+    )
   }
   return result.violations.length === 0 ? 0 : 1
 }

@@ -8,13 +8,14 @@ import { lateCopyFaults } from './late-copies.ts'
 import { linkFaults, silentLinkFaults } from './links.ts'
 import { lostDiskFaults } from './lost-disks.ts'
 import { narrowWireFaults } from './narrow-wires.ts'
-import { oldArbiterNodeFaults, oldDiskFaults, oldStandbyFaults } from './old-disks.ts'
+import { oldDiskFaults, oldMemberFaults, oldStandbyFaults } from './old-disks.ts'
 import { oldLogFaults } from './old-logs.ts'
 import { oldMasterFaults } from './old-masters.ts'
 import { operatorFaults } from './operators.ts'
 import { processFaults } from './processes.ts'
 import { putBackSeatFaults } from './put-back-seats.ts'
 import { recoveryFaults } from './recoveries.ts'
+import { restartFaults } from './restarts.ts'
 import { revocationFaults } from './revocations.ts'
 import { rivalFaults } from './rivals.ts'
 import { sequenceFaults } from './sequences.ts'
@@ -46,12 +47,13 @@ const LATER = {
   ...putBackSeatFaults,
   ...theftFaults,
   ...oldDiskFaults,
-  ...oldArbiterNodeFaults,
+  ...oldMemberFaults,
   ...firstStartFaults,
   ...oldStandbyFaults,
   ...oldLogFaults,
   ...silentLinkFaults,
   ...narrowWireFaults,
+  ...restartFaults,
 }
 
 export type FaultKind = keyof typeof FIRST | keyof typeof LATER
@@ -61,6 +63,5 @@ export const DRAWN_APART: ReadonlySet<string> = new Set(Object.keys(LATER))
 /** No seed draws these kinds: they leave a state that only an operator can end, or they must be the only fault. They run only when named. */
 export const NEVER_DRAWN: ReadonlySet<FaultKind> = new Set([
   ...(Object.keys(theftFaults) as (keyof typeof theftFaults)[]),
-  ...(Object.keys(oldArbiterNodeFaults) as (keyof typeof oldArbiterNodeFaults)[]),
-  ...(Object.keys(oldLogFaults) as (keyof typeof oldLogFaults)[]),
+  ...(Object.keys(oldMemberFaults) as (keyof typeof oldMemberFaults)[]),
 ])

@@ -3,46 +3,24 @@
  * nodes do not ask others whether the disk is old, and would harm only their own cluster. So are disks with wrong results: their nodes execute the chain
  * again later, and until then differ from the others.
  */
-import type { Claim } from '@baton/shared/crypto/statement-types'
-import type { NodeId } from '@baton/shared/ids'
+import type { MemoryDisk } from '../../support/memory-store.ts'
 import type { Host } from '../../support/world/host.ts'
 import type { Random } from '../../support/world/random.ts'
-import type { World } from '../../support/world/world.ts'
 import { masterAndStandby } from './cast.ts'
-import { mayBeOld } from './disks.ts'
+import { mayForget } from './disks.ts'
 import { cutAll } from './links.ts'
 import { orderAgainstMaster } from './operators.ts'
 import type { Fault, Stage } from './stage.ts'
 
-/**
- * RG4: a returning master removes absent nodes from its sync set. When the master has an old disk, its cluster can
- * thereby lose entries that only those nodes have, as if all its disks had been put back (`putBackMember`).
- */
-export function forgetsByLeavingOut(
-  world: World,
-  { wiped, state, cluster }: Host,
-  syncSet: readonly NodeId[],
-): boolean {
-  if (!wiped || state.returning === null) return false
-  const { registry } = world.authorities.get(cluster)!.state
-  if (registry.status !== 'founded') return false
-  const remembering = registry.syncSet.filter((node) => world.host(node).remembers)
-  return remembering.length > 0 && !remembering.some((node) => syncSet.includes(node))
+export function mayBeOld(stage: Stage, host: Host): boolean {
+  return !host.traitor && !host.miscounts && mayForget(stage, host)
 }
 
-/**
- * RG2: a clean grant leaves out the old master. When only that one has what the claimant's old disk forgot, and does not answer within `suspectAfter`,
- * the cluster loses it in the same way.
- */
-export function forgetsByClaiming(world: World, { node, wiped, cluster }: Host, { evidence }: Claim): boolean {
-  const { registry } = world.authorities.get(cluster)!.state
-  if (!wiped || evidence.kind === 'lost' || registry.status !== 'founded' || registry.master === node) return false
-  const others = registry.syncSet.filter((other) => other !== node && world.host(other).remembers)
-  return others.length === 1 && others[0] === registry.master && !world.answers(node, registry.master)
-}
-
-export function isSound({ traitor, miscounts }: Host): boolean {
-  return !traitor && !miscounts
+/** Restarts the host at once, on `copy`. */
+export function restartOn({ world }: Stage, host: Host, copy: MemoryDisk): void {
+  world.kill(host.node)
+  host.putBack(copy)
+  world.start(host.node)
 }
 
 export const oldDiskFaults = {
@@ -50,7 +28,6 @@ export const oldDiskFaults = {
     weight: 0.3,
     strike: (stage, random) => {
       const host = stage.victim(random)
-      if (!isSound(host)) return null
       const copy = host.disk.copy()
       const ageMs = random.pick([5, 50, 500, 3_000]) * random.between(0.5, 1.5)
       stage.soon(ageMs, () => {
@@ -67,7 +44,7 @@ export const oldDiskFaults = {
     weight: 0.3,
     strike: (stage, random) => {
       const cast = masterAndStandby(stage, random)
-      if (cast === null || !isSound(cast.master)) return null
+      if (cast === null) return null
       const { master } = cast
       const copy = master.disk.copy()
       const ageMs = random.between(10, 400)
@@ -75,9 +52,7 @@ export const oldDiskFaults = {
         if (!mayBeOld(stage, master) || stage.world.masterOf(master.cluster) !== master) return
         const nodes = stage.world.nodesOf(master.cluster).map(({ node }) => node)
         for (const node of nodes) stage.world.cutEdgeAndCarriers(node)
-        stage.world.kill(master.node)
-        master.putBack(copy)
-        stage.world.start(master.node)
+        restartOn(stage, master, copy)
         stage.during(random.between(200, 2_000), () => {
           for (const node of nodes) stage.world.mendEdge(node)
         })
@@ -98,7 +73,7 @@ export const oldStandbyFaults = {
     strike: (stage, random) => {
       const cutMs = random.between(5, 100)
       const what = putBackOrdered(stage, random, 15, (master, standby) => {
-        const isGranted = () => standby.alive && standby.state.returning !== null
+        const isGranted = () => stage.world.authorities.get(master.cluster)!.grants.at(-1)?.node === standby.node
         stage.once(isGranted, 1, 1_000, () => cutAll(stage, [[master.node, standby.node]], cutMs))
       })
       return what === null ? null : `${what}; their link is cut for ${cutMs.toFixed(0)} ms at the grant`
@@ -114,16 +89,14 @@ function putBackOrdered(
   ordered: (master: Host, standby: Host) => void,
 ): string | null {
   const cast = masterAndStandby(stage, random)
-  if (cast === null || !isSound(cast.standby)) return null
+  if (cast === null) return null
   const { master, standby } = cast
   const copy = standby.disk.copy()
   const ageMs = random.between(50, 2_000)
   const orderedMs = random.between(0, withinMs)
   stage.soon(ageMs, () => {
     if (!mayBeOld(stage, standby) || stage.world.masterOf(master.cluster) !== master) return
-    if (standby.alive) stage.world.kill(standby.node)
-    standby.putBack(copy)
-    stage.world.start(standby.node)
+    restartOn(stage, standby, copy)
     stage.soon(orderedMs, () => {
       orderAgainstMaster(stage, master.cluster)
       ordered(master, standby)
@@ -132,13 +105,17 @@ function putBackOrdered(
   return `${standby.node}, to its current state, in ${ageMs.toFixed(0)} ms, and an order against ${master.node}`
 }
 
-/** Data loss is expected when other clusters fail at the same time (docs/architecture.md, non-guarantees), so this must be the only fault. */
-export const oldArbiterNodeFaults = {
+/**
+ * Breaks the assumption on purpose: only the other clusters can tell the member what it has signed. They know nothing of an engine, and may not have
+ * seen an act if they fail too. So this must be the only fault.
+ */
+export const oldMemberFaults = {
   putBackMember: {
     weight: 0.3,
     strike: (stage, random) => {
       const { cluster } = stage.victim(random)
       const hosts = stage.world.nodesOf(cluster)
+      if (stage.world.engines !== null) return null
       if (hosts.some((host) => !host.alive || host.miscounts) || !stage.mayForget(cluster)) return null
       const copies = hosts.map((host) => [host, host.disk.copy()] as const)
       const ageMs = random.between(10, 400)

@@ -1,6 +1,7 @@
-/** RC3: an old disk in a recovery. A node that other faults keep away cannot show its log (docs/architecture.md), so this must be the only fault. */
+/** RC3: an old disk in a recovery. */
 import { masterAndStandby, syncSetOf } from './cast.ts'
 import { cutAll } from './links.ts'
+import { mayBeOld } from './old-disks.ts'
 import type { Fault } from './stage.ts'
 
 const RECOVERS_WITHIN_MS = 12_000
@@ -8,7 +9,7 @@ const RECOVERS_WITHIN_MS = 12_000
 export const oldLogFaults = {
   /** A master acts unseen, and its whole sync set dies. During the recovery the standby comes back first, on a disk from before those acts. */
   oldLogFirst: {
-    weight: 0.3,
+    weight: 0.1,
     strike: (stage, random) => {
       const { world, hosts } = stage
       const cast = masterAndStandby(stage, random)
@@ -25,6 +26,7 @@ export const oldLogFaults = {
         ageMs + 1,
       )
       stage.soon(ageMs, () => {
+        if (!mayBeOld(stage, standby)) return
         for (const node of syncSet) world.kill(node)
         standby.putBack(copy)
         const startAll = () => {

@@ -1,7 +1,6 @@
 /** MJ1: an arbiter node comes back with an older copy of its seat, or of all its disks. */
 import type { Random } from '../../support/world/random.ts'
-import { mayForget } from './disks.ts'
-import { isSound } from './old-disks.ts'
+import { mayBeOld } from './old-disks.ts'
 import { pickMajority } from './rivals.ts'
 import type { Fault, Stage } from './stage.ts'
 
@@ -21,11 +20,10 @@ function putBack(stage: Stage, random: Random, withLog: boolean): string | null 
   const majority = pickMajority(stage, random)
   if (majority === null) return null
   const host = random.pick(world.nodesOf(majority.cluster))
-  if (withLog && !isSound(host)) return null
   const [seat, disk] = [majority.seatOf(host), host.disk.copy()]
   const [afterMs, deadFor] = [random.between(5, random.pick([50, 3_000])), random.between(1, 300)]
   stage.soon(afterMs, () => {
-    if (!stage.mayFail(host) || (withLog && !mayForget(stage, host))) return
+    if (!stage.mayFail(host) || (withLog && !mayBeOld(stage, host))) return
     stage.kill(host, deadFor)
     // All disks of a host are of the same time.
     if (majority.putBackOne(host, seat) && withLog) host.putBack(disk)

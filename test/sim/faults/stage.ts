@@ -92,13 +92,14 @@ export class Stage {
     this.during(forMs, () => this.world.start(host.node))
   }
 
-  /** Runs `undo` after `ms`, or when the faults end, whichever comes first. */
-  during(ms: number, undo: () => void): void {
+  /** Runs `undo` after `ms`, or when the faults end, whichever comes first. The returned function runs it earlier. */
+  during(ms: number, undo: () => void): () => void {
     const once = () => {
       if (this.#undo.delete(once)) undo()
     }
     this.#undo.add(once)
     this.world.after(ms, once)
+    return once
   }
 
   /** Runs `act` after `ms`, unless the faults have ended by then. */

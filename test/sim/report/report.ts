@@ -23,6 +23,11 @@ export interface Report {
   readonly first: number
   readonly seeds: number
   readonly corpus: number
+  /** Seeds that aim at restarts and old disks. */
+  readonly aimed: number
+  /** Recoveries that ended without all logs (RC3), and the seeds in which one of them excused a contradiction. */
+  readonly fallbacks: number
+  readonly excused: readonly number[]
   readonly jobs: number
   readonly events: number
   readonly eventsPerSecond: number
@@ -53,6 +58,9 @@ export class Totals {
   readonly differing: number[] = []
   readonly failed: RunResult[] = []
   readonly errors: { readonly seed: number; readonly why: string }[] = []
+  readonly #excused: number[] = []
+  #aimed = 0
+  #fallbacks = 0
   #events = 0
   #evaluations = 0
   #simulatedMs = 0
@@ -79,6 +87,9 @@ export class Totals {
     const { result } = answer
     if (twice) this.repeated += 1
     if (answer.differs) this.differing.push(result.seed)
+    if (result.aimed) this.#aimed += 1
+    if (result.excused !== null) this.#excused.push(result.seed)
+    this.#fallbacks += result.fallbacks
     this.#events += result.events
     this.#evaluations += result.evaluations
     this.#simulatedMs += result.simulatedMs
@@ -112,6 +123,9 @@ export class Totals {
     return {
       ...about,
       seeds,
+      aimed: this.#aimed,
+      fallbacks: this.#fallbacks,
+      excused: this.#excused,
       events: this.#events,
       eventsPerSecond: Math.round(this.#events / seconds),
       eventsPerCoreSecond: Math.round(this.#events / (this.#cpuMs / 1_000)),

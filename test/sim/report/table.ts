@@ -3,8 +3,12 @@ import type { Report } from './report.ts'
 import { describeTimings } from './timings.ts'
 
 export function tableOf(report: Report): string {
+  const { excused } = report
   const rows: readonly (readonly [string, string])[] = [
-    ['seeds', `${report.seeds} from ${report.first}, ${report.corpus} of the corpus`],
+    [
+      'seeds',
+      `${report.seeds} from ${report.first}, ${report.corpus} of the corpus, ${report.aimed} aimed at restarts and old disks`,
+    ],
     ['events', grouped(report.events)],
     ['events per second', `${grouped(report.eventsPerSecond)}, per core ${grouped(report.eventsPerCoreSecond)}`],
     ['seeds per second', String(report.seedsPerSecond)],
@@ -16,6 +20,8 @@ export function tableOf(report: Report): string {
     ['faults', counts(report.faults)],
     ['reached', counts(report.reached)],
     ['never reached', report.neverReached.join(', ') || 'none'],
+    ['fallbacks', String(report.fallbacks)],
+    ['excused contradictions', excused.length === 0 ? '0' : `${excused.length}, in seeds ${excused.join(', ')}`],
     ['violations', String(report.violations.length)],
   ]
   const width = Math.max(...rows.map(([name]) => name.length))

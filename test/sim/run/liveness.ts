@@ -47,7 +47,7 @@ export function becomesWhole(world: World, clients: Clients, spec: RunSpec): Liv
   const goesOn = () =>
     awaited.every((cluster) => leaders(world, cluster) === 1) &&
     [...heightsOf(world, awaited)].every(([cluster, height]) => height >= (before.get(cluster) ?? 0) + 2)
-  const broke = () => world.watch.found.length > 0
+  const broke = () => world.watch.hasVerdict
   const healedAt = world.now
   // RG6: there is no other cluster that could confirm the silence of its votes.
   const alone = spec.clusters === 1 && damage === 'recovery'
@@ -66,15 +66,15 @@ export function becomesWhole(world: World, clients: Clients, spec: RunSpec): Liv
       timing: { damage, goesOnMs: null, wholeMs: null },
     }
   }
-  const timing: Timing = { damage, goesOnMs: waits() ? null : world.now - healedAt, wholeMs: null }
-  if (waits() || away.nodes.size > 0 || awaited.length < spec.clusters) return { stuck: null, timing }
+  const timing: Timing = { damage, goesOnMs: broke() || waits() ? null : world.now - healedAt, wholeMs: null }
+  if (broke() || waits() || away.nodes.size > 0 || awaited.length < spec.clusters) return { stuck: null, timing }
   clients.stop()
   const whole = () => unsettled(world).length === 0 && clients.answered()
   if (!runs(world, WHOLE_WITHIN_MS, () => broke() || whole() || waits())) {
     const why = unsettled(world)[0] ?? 'some clients have no answer'
     return { stuck: stuck(world, why, 'does not recover fully'), timing }
   }
-  if (waits()) return { stuck: null, timing }
+  if (broke() || waits()) return { stuck: null, timing }
   const wholeMs = world.now - healedAt
   world.run(200)
   // On slow links the last block is still on its way to the followers.

@@ -11,7 +11,6 @@ import { Random } from '../../support/world/random.ts'
 import { World } from '../../support/world/world.ts'
 import { FAULT_KINDS, type FaultKind } from '../faults/kinds.ts'
 import { WIDE_MBIT } from '../faults/narrow-wires.ts'
-import { forgetsByClaiming, forgetsByLeavingOut } from '../faults/old-disks.ts'
 import { Stage } from '../faults/stage.ts'
 import { Traitors } from '../faults/traitors.ts'
 import { becomesWhole, neverFounded, type Timing } from './liveness.ts'
@@ -25,6 +24,12 @@ export interface RunResult {
   readonly violations: readonly string[]
   /** The first broken invariant, or how liveness failed. */
   readonly broken: string | null
+  /** The seed is one of those that aim at restarts and old disks. */
+  readonly aimed: boolean
+  /** Recoveries that ended without all logs (RC3). */
+  readonly fallbacks: number
+  /** The contradiction that a fallback excuses. It ends the run. */
+  readonly excused: string | null
   readonly hash: string
   readonly events: number
   readonly evaluations: number
@@ -75,8 +80,6 @@ function runWorld(spec: RunSpec, { failsQuietly = false }: RunOptions): RunResul
     observer: trace,
     tamper: traitors.tamper.bind(traitors),
     slander: traitors.slander,
-    carriesReshape: (host, syncSet) => !forgetsByLeavingOut(world, host, syncSet),
-    carriesClaim: (host, claim) => !forgetsByClaiming(world, host, claim),
     majorities: spec.majorities ?? 0,
     gatherMs: spec.gatherMs ?? 0,
     ...(spec.rules2From === undefined ? {} : { rules2From: spec.rules2From }),
@@ -91,7 +94,7 @@ function runWorld(spec: RunSpec, { failsQuietly = false }: RunOptions): RunResul
   const clients = new Clients(world, new Random(seed * 16 + 4), spec.loadEveryMs)
   const { signsEveryMs } = spec
   const engines = signsEveryMs === undefined ? null : new Engines(world, new Random(seed * 16 + 7), signsEveryMs)
-  const broke = () => world.watch.found.length > 0 && spec.goesOn !== true
+  const broke = () => world.watch.hasVerdict && spec.goesOn !== true
 
   const { firstStart, ...faults } = spec.faults
   if (firstStart !== undefined) {
@@ -113,6 +116,7 @@ function runWorld(spec: RunSpec, { failsQuietly = false }: RunOptions): RunResul
   }
   stage.end()
   const liveness = broke() || !founded || !spec.liveness ? null : becomesWhole(world, clients, spec)
+  const { excused, fallbacks } = world.watch
   const stuck = founded ? (liveness?.stuck ?? null) : neverFounded(world)
   world.watch.recount()
   const violations = [...world.watch.breaches, ...(stuck?.sentences ?? [])]
@@ -120,6 +124,9 @@ function runWorld(spec: RunSpec, { failsQuietly = false }: RunOptions): RunResul
     seed,
     violations,
     broken: (world.watch.found[0] as Breach | undefined)?.invariant ?? stuck?.cause ?? null,
+    aimed: spec.aimed === true,
+    fallbacks,
+    excused: excused === null ? null : `${excused.at.toFixed(1)}: ${excused.invariant}: ${excused.sentence}`,
     hash: trace.hash,
     events: trace.events,
     evaluations: world.watch.evaluations,

@@ -2,6 +2,7 @@
 import { LIMITS } from '@baton/shared/limits'
 import { Random } from '../../support/world/random.ts'
 import { DRAWN_APART, FAULT_KINDS, type FaultKind, NEVER_DRAWN } from '../faults/kinds.ts'
+import { aimedFaults, aimedNetwork } from './aim.ts'
 
 /** How a cluster lies. At most f clusters do, unless a negative control asks for more. */
 export type Treachery = 'silent' | 'equivocates' | 'wrongResults' | 'wrongProposals' | 'staleVotes' | 'slanders'
@@ -50,6 +51,8 @@ export interface RunSpec {
   readonly signsEveryMs?: number
   /** The timings of the preset `fast`; default: those of `lan`. */
   readonly fast?: boolean
+  /** The seed aims at restarts and old disks (`aim.ts`). */
+  readonly aimed?: boolean
   /** Continues after the first broken invariant, to show the consequences. */
   readonly goesOn?: boolean
 }
@@ -64,13 +67,22 @@ const STREAM = {
   rules: 701,
   engines: 809,
   timings: 907,
+  aim: 1_009,
 } as const
 const CALM = [20, 500, 3_000] as const
 
+/** Every third seed aims at restarts and old disks. */
 export function drawSpec(seed: number): RunSpec {
+  if (seed % 3 !== 0) return drawOn(seed, {})
+  const random = new Random(seed * 1_024 + STREAM.aim)
+  const spec = drawOn(seed, aimedNetwork(random))
+  return { ...spec, ...aimedFaults(random, spec), aimed: true }
+}
+
+function drawOn(seed: number, network: Partial<Pick<RunSpec, 'clusters' | 'nodes'>>): RunSpec {
   const random = new Random(seed * 1_024 + STREAM.spec)
-  const clusters = random.pick([1, 2, 3, 4, 4, 4, 5, 7])
-  const nodes = clusters === 7 ? random.pick([1, 2, 3]) : random.pick([1, 2, 3, 3, 3, 4, 5])
+  const clusters = network.clusters ?? random.pick([1, 2, 3, 4, 4, 4, 5, 7])
+  const nodes = network.nodes ?? random.pick(clusters === 7 ? [1, 2, 3] : [1, 2, 3, 3, 3, 4, 5])
   const f = Math.floor((clusters - 1) / 3)
   const eager = random.pick([0.3, 1, 1, 3])
   const faults: Partial<Record<FaultKind, number>> = {}

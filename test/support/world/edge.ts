@@ -278,7 +278,7 @@ export class Edge {
     else if (relaysReshapes(host.state.election, host.clock.now())) this.#carry(host, ask)
   }
 
-  unreachable(host: Host, request: number): void {
+  #unreachable(host: Host, request: number): void {
     const { life } = host
     const outcome = { ok: false, code: 'UNREACHABLE', why: 'no session', retryAfterMs: null, state: null } as const
     this.#ports.schedule.after(5, () => host.life === life && host.feed({ kind: 'claimReply', request, outcome }))
@@ -296,7 +296,7 @@ export class Edge {
     const ask: Ask = (authority, channel) =>
       authority.input({ kind: 'claim', from: { channel, request }, claim, resignation: resigned })
     if (host.session !== null) this.#toAuthority(host, ask, true)
-    else if (!this.#carry(host, ask)) this.unreachable(host, request)
+    else if (!this.#carry(host, ask)) this.#unreachable(host, request)
   }
 
   /** RG12: a linked node with a session makes the request over HTTP, which is a channel for one answer. False if there is no such node. */

@@ -11,6 +11,8 @@ import type { World } from './world.ts'
 const BLOCKS = ['a', 'b'].map((letter) => letter.repeat(64) as Hash)
 /** An operator looks after a cluster that has lost its signatures. */
 const OPERATOR_MS = 1_000
+/** Share of the requests that come from an engine that is some heights behind, as after its own restart. */
+const BEHIND = { share: 0.1, heightsMax: 4 } as const
 
 export class Engines {
   readonly #world: World
@@ -28,7 +30,7 @@ export class Engines {
   }
 
   start(): void {
-    this.#ask()
+    this.#askAnywhere()
     this.#world.after(this.#random.between(0, 2) * this.#everyMs, () => this.start())
   }
 
@@ -49,13 +51,18 @@ export class Engines {
     return date.length === 0 ? null : ask
   }
 
-  #ask(): void {
+  #askAnywhere(): void {
     const host = this.#random.pick([...this.#world.hosts.values()])
     const master = this.#world.masterOf(host.cluster)
+    const behind = this.#random.chance(BEHIND.share) ? 1 + this.#random.integer(BEHIND.heightsMax) : 0
     const asks = master === null || this.#random.chance(0.3) ? host : master
+    this.ask(asks, Math.max(1, this.#heightOf(host.cluster) - behind))
+  }
+
+  /** The engine beside this host asks for some signature at this height. */
+  ask(asks: Host, height: number): void {
     const step = this.#random.pick(SIGN_STEPS)
     const block = step === 'proposal' ? this.#random.pick(BLOCKS) : this.#random.pick([...BLOCKS, null])
-    const height = this.#heightOf(host.cluster)
     const content = sha256(Buffer.from(`${step} ${block}`))
     const date = Uint8Array.of(1, this.#random.integer(200))
     const ask = { height, round: this.#random.integer(4), step, content, block, date }

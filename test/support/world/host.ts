@@ -72,6 +72,8 @@ export class Host {
   wiped = false
   /** The disk was replaced by an empty one, not by an older copy, so the node can tell that its log is lost. */
   emptied = false
+  /** How often the disk was put back, emptied or damaged. */
+  lostDisks = 0
   /** The last entry that a replaced disk had. Its acknowledgement may still be under way. */
   #forgotUpTo = 0
   /** The life in which a log entry became unreadable. The next process finds the damage. */
@@ -166,6 +168,9 @@ export class Host {
     if (this.alive) throw new Error(`${this.node} runs on its disk`)
     this.#forgotUpTo = Math.max(this.#forgotUpTo, this.#lastIndex())
     this.disk = disk.copy()
+    this.lostDisks += 1
+    // A newer copy does not make up for an older one, whose log others may have read meanwhile. Only entries from a master do.
+    if (this.wiped) this.#forgotUpTo = Math.max(this.#forgotUpTo, this.#lastIndex() + 1)
     this.executed.clear()
     this.durableTip = disk.tip
     this.durableToken = disk.own?.token ?? null
@@ -192,6 +197,7 @@ export class Host {
     if (entry === undefined) return false
     this.disk.entries = entries.with(at, { ...entry, body: damaged(entry.body) })
     this.#tornIn = this.life
+    this.lostDisks += 1
     return true
   }
 

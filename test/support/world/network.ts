@@ -6,7 +6,6 @@ import type { Application } from '@baton/shared/core/ledger/application'
 import type { CoreNodeConfig } from '@baton/shared/core/node/state'
 import { patienceMs } from '@baton/shared/core/waits'
 import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { Claim } from '@baton/shared/crypto/statement-types'
 import type { ClusterPolicy, Genesis } from '@baton/shared/genesis'
 import { ownersOf, POLICY_DEFAULTS } from '@baton/shared/genesis'
 import type { ClusterId, Ms, NetworkId, NodeId, SiteId } from '@baton/shared/ids'
@@ -58,10 +57,6 @@ export interface WorldOptions {
   readonly slander?: Slander
   /** Replaces or drops a message that a lying node sends. */
   readonly tamper?: (host: Host, to: NodeId, message: PeerMessage) => PeerMessage | null
-  /** Decides whether a master's request to change the sync set leaves its host. Default: always. */
-  readonly carriesReshape?: (host: Host, syncSet: readonly NodeId[]) => boolean
-  /** Decides whether a claim leaves its host. Default: always. */
-  readonly carriesClaim?: (host: Host, claim: Claim) => boolean
 }
 
 const BUCKETS = 256

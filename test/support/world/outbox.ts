@@ -4,7 +4,6 @@ import { NO_FACTS } from '@baton/shared/core/node/facts'
 import type { NodeSend } from '@baton/shared/core/node/io'
 import { proposedBytes } from '@baton/shared/core/node/peers/traffic'
 import type { SignRequest } from '@baton/shared/core/signer/sign-rules'
-import type { Claim } from '@baton/shared/crypto/statement-types'
 import type { NodeId } from '@baton/shared/ids'
 import type { PeerMessage } from '@baton/shared/protocol/peer'
 import type { WorldDirectory } from './directory.ts'
@@ -28,8 +27,6 @@ export interface OutboxPorts {
   readonly gatherMs: number
   readonly signer: Signer
   readonly tamper: (host: Host, to: NodeId, message: PeerMessage) => PeerMessage | null
-  readonly carriesReshape: (host: Host, syncSet: readonly NodeId[]) => boolean
-  readonly carriesClaim: (host: Host, claim: Claim) => boolean
   readonly host: (node: string) => Host
   /** What the engine of this host has asked for; null when it is no signature. */
   readonly engineAsk: (host: Host, request: number, date: Uint8Array) => SignRequest | null
@@ -111,8 +108,7 @@ export class Outbox {
         edge.confirm(host, send.message.token)
         return
       case 'claim':
-        if (this.#ports.carriesClaim(host, send.claim)) edge.claim(host, send.request, send.claim)
-        else edge.unreachable(host, send.request)
+        edge.claim(host, send.request, send.claim)
         return
       case 'recovered':
         edge.recovered(host, send.token, send.by)
@@ -121,8 +117,7 @@ export class Outbox {
         edge.verified(host, send.token, send.height)
         return
       case 'reshape':
-        if (this.#ports.carriesReshape(host, send.syncSet))
-          edge.reshape(host, { ...send.token, version: send.version, syncSet: send.syncSet })
+        edge.reshape(host, { ...send.token, version: send.version, syncSet: send.syncSet })
         return
       case 'signature': {
         const ask = this.#ports.engineAsk(host, send.request, send.date)

@@ -16,6 +16,7 @@ import type { SignRequest } from '@baton/shared/core/signer/sign-rules'
 import type { Resignation, ResultReport } from '@baton/shared/crypto/statement-types'
 import type { ClusterId, Hash, Height, Token } from '@baton/shared/ids'
 import type { PeerMessage } from '@baton/shared/protocol/peer'
+import { Assumption } from './assumption.ts'
 import type { HeldClaim, Host } from './host.ts'
 import { Acts } from './invariants/acts.ts'
 import { Audits } from './invariants/audits.ts'
@@ -26,9 +27,10 @@ import { Held } from './invariants/held.ts'
 import { LivingMasters } from './invariants/living-masters.ts'
 import { Masterships } from './invariants/masterships.ts'
 import { Recoveries } from './invariants/recovery.ts'
+import { RecoveryEnds, signedAct } from './invariants/recovery-ends.ts'
 import { RevokedKeys } from './invariants/revoked-keys.ts'
 import { Rulings } from './invariants/rulings.ts'
-import type { Breach, InvariantName, Scene } from './invariants/scene.ts'
+import type { Breach, Contradicts, InvariantName, Scene } from './invariants/scene.ts'
 import { Signatures } from './invariants/signatures.ts'
 import { StolenGrants } from './invariants/stolen-grants.ts'
 import { Tokens } from './invariants/tokens.ts'
@@ -40,6 +42,9 @@ export type WatchPorts = Omit<Scene, 'breach'>
 export class Watch {
   /** All breaches, in order. */
   readonly found: Breach[] = []
+  /** The first contradiction that a fallback excuses. Its member counts as faulty from then on, so nothing after it is judged. */
+  excused: Breach | null = null
+  readonly assumption: Assumption
   /** Number of checks so far. */
   evaluations = 0
   readonly #tokens: Tokens
@@ -50,6 +55,7 @@ export class Watch {
   readonly #foreign: ForeignTokens
   readonly #masterships: Masterships
   readonly #recoveries: Recoveries
+  readonly #ends: RecoveryEnds
   readonly #livingMasters: LivingMasters
   readonly #rulings: Rulings
   readonly #audits: Audits
@@ -67,16 +73,22 @@ export class Watch {
     const scene: Scene = {
       ...ports,
       breach: (invariant: InvariantName, sentence: string) => {
-        this.found.push({ at: ports.now(), invariant, sentence })
+        if (this.excused === null) this.found.push({ at: ports.now(), invariant, sentence })
       },
+    }
+    const contradicts: Contradicts = (invariant, sentence, a, b) => {
+      if (this.#ends.excuses(a, b)) this.excused ??= { at: ports.now(), invariant, sentence }
+      else scene.breach(invariant, sentence)
     }
     this.#tokens = new Tokens(scene)
     this.#held = new Held(scene)
-    this.#acts = new Acts(scene)
+    this.assumption = new Assumption(scene, this.#held)
+    this.#ends = new RecoveryEnds(scene)
+    this.#acts = new Acts(scene, contradicts)
     this.#chain = new Chain(scene)
-    this.#votes = new Votes(scene)
+    this.#votes = new Votes(scene, contradicts)
     this.#foreign = new ForeignTokens(scene)
-    this.#masterships = new Masterships(scene, this.#held, (cluster) => this.forgets(cluster))
+    this.#masterships = new Masterships(scene, this.#held)
     this.#recoveries = new Recoveries(scene)
     this.#livingMasters = new LivingMasters(scene)
     this.#rulings = new Rulings(scene)
@@ -93,6 +105,16 @@ export class Watch {
   /** Each breach as `time: rule: sentence`. */
   get breaches(): readonly string[] {
     return this.found.map(({ at, invariant, sentence }) => `${at.toFixed(1)}: ${invariant}: ${sentence}`)
+  }
+
+  /** An invariant is broken, or a contradiction is excused. */
+  get hasVerdict(): boolean {
+    return this.found.length > 0 || this.excused !== null
+  }
+
+  /** Number of recorded fallbacks (RC3). */
+  get fallbacks(): number {
+    return this.#ends.fallbacks
   }
 
   get acknowledgedIds(): ReadonlySet<Hash> {
@@ -113,6 +135,7 @@ export class Watch {
   }
 
   stepped(host: Host, before: NodeState, input: NodeInput, step: NodeStep): void {
+    for (const send of step.send) this.assumption.sends(host, send)
     if (this.#lying.has(host.cluster)) return
     this.evaluations += 1
     this.#tokens.stepped(host, before, input, step)
@@ -121,17 +144,20 @@ export class Watch {
     this.#foreign.stepped(host, before, step.state)
     this.#masterships.stepped(host, before, step)
     if (input.kind === 'vote') this.#counted.stepped(host, before, input, step)
+    for (const send of step.send) this.#ends.sends(host, send)
     if (step.events.length > 0) this.#recoveries.stepped(host, step)
   }
 
   registryStepped(cluster: ClusterId, before: RegistryState, input: RegistryInput, step: RegistryStep): void {
     this.evaluations += 1
+    this.assumption.registryStepped(cluster, before.registry, step.state.registry)
     this.#revoked.registryStepped(cluster, before, input, step)
     for (const broken of brokenInvariants(before, step)) this.#breach('RG registry step', `${cluster}: ${broken}`)
     if (this.#lying.has(cluster)) return
     this.#livingMasters.stepped(cluster, before, input, step)
     this.#rulings.stepped(cluster, before, input, step)
     this.#recoveries.registryStepped(cluster, before.registry, input, step.state.registry)
+    this.#ends.registryStepped(cluster, before.registry, input, step.state.registry)
     if (givesUp(step)) this.#givesUp(cluster)
     if (before.registry !== step.state.registry) this.#held.check(cluster)
   }
@@ -188,13 +214,14 @@ export class Watch {
   signed(host: Host, token: Token, unsigned: UnsignedAct): void {
     if (this.#lying.has(host.cluster)) return
     this.evaluations += 1
-    this.#acts.signed(host, token, unsigned)
+    const act = signedAct(token, unsigned)
+    this.#acts.signed(host, act, unsigned)
+    this.#ends.signed(act)
     this.#masterships.signed(host, token)
     this.#foreign.signed(host, token)
     this.#recoveries.signed(host, token)
-    const { height } = unsigned.kind === 'vote' ? unsigned.vote : unsigned.proposal
-    this.#recoveries.signedAt(host, token, height)
-    if (unsigned.kind === 'vote') this.#votes.signed(host, unsigned.vote)
+    this.#recoveries.signedAt(host, token, act.height)
+    if (unsigned.kind === 'vote') this.#votes.signed(host, act, unsigned.vote)
   }
 
   executed(host: Host, executed: Extract<NodeSend, { kind: 'executed' }>): void {
@@ -236,9 +263,9 @@ export class Watch {
     this.#held.check(host.cluster)
   }
 
-  /** All disks that this cluster goes on with are older copies, so everything held since is lost. Its signed acts still bind it. */
+  /** Against the assumption, all disks of this cluster are older copies, so everything held since is lost. What it has signed still binds it. */
   forgets(cluster: ClusterId): void {
-    this.#signatures.lost(cluster)
+    this.#ends.lost(cluster)
     this.#givesUp(cluster)
   }
 

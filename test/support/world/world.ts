@@ -113,7 +113,7 @@ export class World {
           ? []
           : [...hosts.values()].filter((peer) => !peer.frozen && this.#links.flows(node, peer.node)),
     })
-    this.watch = new Watch({ now: () => this.now, hosts, authorities, answers: (from, to) => this.answers(from, to) })
+    this.watch = new Watch({ now: () => this.now, hosts, authorities })
     this.signer = options.ed25519 === true ? new Ed25519Signer(this.genesis.network) : new KeyedHashSigner()
     const inbox = new Inbox(this.signer)
     const { watch } = this
@@ -123,8 +123,6 @@ export class World {
       gatherMs: options.gatherMs ?? 0,
       signer: this.signer,
       tamper: options.tamper ?? ((_host, _to, message) => message),
-      carriesReshape: options.carriesReshape ?? (() => true),
-      carriesClaim: options.carriesClaim ?? (() => true),
       inbox,
       links: this.#links,
       edge: this.#edge,
@@ -234,13 +232,6 @@ export class World {
   /** Runs until `done` holds. Returns false when `durationMs` ends first. */
   run(durationMs: number, done: () => boolean = () => false): boolean {
     return this.#schedule.run(durationMs, done)
-  }
-
-  /** Whether `to` gets what `from` sends, and can answer soon. */
-  answers(from: string, to: string): boolean {
-    const { alive, frozen, diskSlowness, diskFault } = this.host(to)
-    const hasDisk = diskSlowness === 1 && diskFault === 'none'
-    return alive && !frozen && hasDisk && this.#links.flows(from, to) && this.#links.flows(to, from)
   }
 
   after(ms: number, run: () => void): void {

@@ -15,7 +15,6 @@ function watched(tampered: (done: AuditStep, input: AuditInput) => AuditStep) {
     now: () => 1_000,
     hosts: { get: () => liar } as never,
     authorities: new Map(),
-    answers: () => true,
     breach: (invariant) => found.push(invariant),
   })
   let state = createAudit(SEVEN)

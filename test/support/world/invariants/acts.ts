@@ -8,46 +8,47 @@ import type { UnsignedAct } from '@baton/shared/core/node/io'
 import { compareTokens, type Height, type Token } from '@baton/shared/ids'
 import { blockOf, contentOf } from '../decoded.ts'
 import type { Host } from '../host.ts'
-import { electableWith, isVoid, type Scene } from './scene.ts'
+import { type Contradicts, electableWith, isVoid, type Scene, type SignedAct } from './scene.ts'
 
 export class Acts {
   signatures = 0
   readonly #scene: Scene
-  /** cluster, height, round and type → the signed value, for proposals and votes. */
-  readonly #acts = new Map<string, string>()
-  readonly #all: { readonly place: string; readonly value: string }[] = []
+  readonly #contradicts: Contradicts
+  /** The first act of each place, for proposals and votes. */
+  readonly #acts = new Map<string, SignedAct>()
+  readonly #all: SignedAct[] = []
 
-  constructor(scene: Scene) {
+  constructor(scene: Scene, contradicts: Contradicts) {
+    this.#contradicts = contradicts
     this.#scene = scene
   }
 
-  signed(host: Host, token: Token, unsigned: UnsignedAct): void {
+  signed(host: Host, act: SignedAct, unsigned: UnsignedAct): void {
     this.signatures += 1
-    const act = placeOf(unsigned)
-    const entry = entryOf(host, token, unsigned)
+    const entry = entryOf(host, act.token, unsigned)
     if (entry !== null) this.#recorded(host, entry, unsigned, act.place)
     else if (heightOf(unsigned) > host.state.chain.tip.height) {
       // The entry of an act at an executed height may be compacted.
       this.#scene.breach('GU2 signs only what is held', `${host.node} signs ${act.place} without an entry of it`)
     }
-    const first = this.#acts.get(act.place)
     this.#all.push(act)
-    if (first === undefined) this.#acts.set(act.place, act.value)
-    else if (first !== act.value) {
-      this.#scene.breach('NW3 no two acts for one height, round and type', `${act.place} as ${first} and ${act.value}`)
-    }
+    this.#enter(this.#acts, act)
   }
 
   recount(): void {
-    const acts = new Map<string, string>()
-    for (const { place, value } of this.#all) {
-      const first = acts.get(place) ?? value
-      acts.set(place, first)
-      if (first !== value)
-        this.#scene.breach('NW3 no two acts for one height, round and type', `${place} as ${first} and ${value}`)
-    }
+    const acts = new Map<string, SignedAct>()
+    for (const act of this.#all) this.#enter(acts, act)
     if (acts.size !== this.#acts.size)
       this.#scene.breach('the recount finds the same', 'the acts of a cluster were miscounted')
+  }
+
+  #enter(acts: Map<string, SignedAct>, act: SignedAct): void {
+    const first = acts.get(act.place)
+    if (first === undefined) acts.set(act.place, act)
+    else if (first.value !== act.value) {
+      const what = `${act.place} as ${first.value} and ${act.value}`
+      this.#contradicts('NW3 no two acts for one height, round and type', what, first, act)
+    }
   }
 
   #recorded(host: Host, entry: LogEntry, unsigned: UnsignedAct, what: string): void {
@@ -106,15 +107,6 @@ function isEntryOf(content: EntryContent, unsigned: UnsignedAct): boolean {
     content.validRound === validRound &&
     content.block === block
   )
-}
-
-function placeOf(unsigned: UnsignedAct): { readonly place: string; readonly value: string } {
-  if (unsigned.kind === 'vote') {
-    const { cluster, height, round, type, block } = unsigned.vote
-    return { place: `${cluster} ${height}/${round} ${type}`, value: String(block) }
-  }
-  const { cluster, height, round, validRound, block } = unsigned.proposal
-  return { place: `${cluster} ${height}/${round} proposal`, value: `${block} from ${validRound}` }
 }
 
 function heightOf(unsigned: UnsignedAct): Height {

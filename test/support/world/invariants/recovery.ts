@@ -14,7 +14,6 @@ import { electableWith, isFrozen, isVoid, type Scene } from './scene.ts'
 export class Recoveries {
   readonly #scene: Scene
 
-  readonly #byLog = new Set<ClusterId>()
   /** The recoveries whose end the registry has recorded, by cluster and token. A restored registry may have forgotten it (RG8). */
   readonly #ended = new Set<string>()
   /** cluster and token → the clusters whose masters have acknowledged it. */
@@ -47,19 +46,18 @@ export class Recoveries {
   /** RC2: if recovery ended by height, the cluster never signs anything up to the height after the horizon. */
   signedAt(host: Host, token: Token, height: number): void {
     const horizon = this.#horizons.get(host.cluster)
-    if (horizon === undefined || this.#byLog.has(host.cluster) || compareTokens(token, horizon.token) < 0) return
+    if (horizon === undefined || compareTokens(token, horizon.token) < 0) return
     if (height > horizon.height + 1) return
     const what = `${host.node} signs at ${height}, the horizon was ${horizon.height}`
     this.#scene.breach('RC2 a recovering cluster signs nothing', what)
   }
 
   registryStepped(cluster: ClusterId, before: Registry, input: RegistryInput, after: Registry): void {
-    if (before.status === 'founded' && after.status === 'founded' && sameToken(before, after)) {
-      if (before.recovery !== null && after.recovery === null) this.#ended.add(`${cluster} ${formatToken(after)}`)
-    }
-    // RC3: the master has its predecessor's log and may continue from there.
-    if (input.kind === 'recovered' && input.by.kind === 'log') this.#byLog.add(cluster)
-    if (input.kind === 'operator' && input.action.act === 'end-recovery') this.#byLog.add(cluster)
+    if (before.status !== 'founded' || after.status !== 'founded' || !sameToken(before, after)) return
+    if (before.recovery === null || after.recovery !== null) return
+    this.#ended.add(`${cluster} ${formatToken(after)}`)
+    // RC3: a master that has its predecessor's log, or the word of an operator, may continue from where it is.
+    if (input.kind !== 'recovered' || input.by.kind === 'log') this.#horizons.delete(cluster)
   }
 
   /**

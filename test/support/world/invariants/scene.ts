@@ -66,6 +66,7 @@ export type InvariantName =
   | 'EL8 a planned switch matches its request'
   | 'SP3 a master moves only on its own word'
   | 'RC2 a recovering cluster signs nothing'
+  | 'RC3 a recovery that ends by all logs has every signed act'
   | 'consensus state'
   | 'the recount finds the same'
   | 'no node stops on its own assertion'
@@ -76,12 +77,22 @@ export interface Breach {
   readonly sentence: string
 }
 
+/** Reports two acts of one cluster that contradict each other. It is a breach, unless a fallback excuses it (`recovery-ends.ts`). */
+export type Contradicts = (invariant: InvariantName, sentence: string, a: SignedAct, b: SignedAct) => void
+
+export interface SignedAct {
+  readonly cluster: ClusterId
+  readonly token: Token
+  readonly height: number
+  /** Cluster, height, round and type. */
+  readonly place: string
+  readonly value: string
+}
+
 export interface Scene {
   readonly now: () => number
   readonly hosts: ReadonlyMap<NodeId, Host>
   readonly authorities: ReadonlyMap<ClusterId, WorldAuthority>
-  /** Whether `to` gets what `from` sends, and can answer soon. */
-  readonly answers: (from: NodeId, to: NodeId) => boolean
   readonly breach: (invariant: InvariantName, sentence: string) => void
 }
 

@@ -52,11 +52,6 @@ export class Signatures {
     if (step === 'precommit' && block !== null) signed.lock = { height, block, token }
   }
 
-  /** What this cluster has signed may be lost to it. */
-  lost(cluster: ClusterId): void {
-    this.#signed.delete(cluster)
-  }
-
   #of(cluster: ClusterId): Signed {
     const known = this.#signed.get(cluster)
     if (known !== undefined) return known

@@ -8,22 +8,24 @@ import { quorum } from '@baton/shared/core/ledger/types'
 import type { UnsignedAct } from '@baton/shared/core/node/io'
 import type { ClusterId, Hash } from '@baton/shared/ids'
 import type { Host } from '../host.ts'
-import type { Scene } from './scene.ts'
+import type { Contradicts, Scene, SignedAct } from './scene.ts'
 
 type UnsignedVote = Extract<UnsignedAct, { kind: 'vote' }>['vote']
 
 export class Votes {
   readonly #scene: Scene
+  readonly #contradicts: Contradicts
   /** height, round and block → the clusters that signed a prevote for it. */
   readonly #prevotes = new Map<string, Set<ClusterId>>()
   /** cluster and height → its last precommit for a block. */
-  readonly #locks = new Map<string, { readonly round: number; readonly block: Hash }>()
+  readonly #locks = new Map<string, { readonly round: number; readonly block: Hash; readonly act: SignedAct }>()
 
-  constructor(scene: Scene) {
+  constructor(scene: Scene, contradicts: Contradicts) {
     this.#scene = scene
+    this.#contradicts = contradicts
   }
 
-  signed(host: Host, vote: UnsignedVote): void {
+  signed(host: Host, act: SignedAct, vote: UnsignedVote): void {
     const { cluster, height, round, type, block } = vote
     if (host.traitor || block === null) return
     const lock = this.#locks.get(`${cluster} ${height}`)
@@ -35,13 +37,13 @@ export class Votes {
       if (lock === undefined || lock.round >= round || lock.block === block) return
       for (let polka = lock.round; polka < round; polka++) if (this.#hasPolka(height, polka, block)) return
       const what = `${host.node} prevotes against its cluster's lock of round ${lock.round} at ${height}/${round}`
-      this.#scene.breach('GU7 a lock survives a switch', what)
+      this.#contradicts('GU7 a lock survives a switch', what, lock.act, act)
       return
     }
     if (!this.#hasPolka(height, round, block)) {
       this.#scene.breach('a precommit needs a polka', `${host.node} precommits at ${height}/${round} without one`)
     }
-    if (lock === undefined || round >= lock.round) this.#locks.set(`${cluster} ${height}`, { round, block })
+    if (lock === undefined || round >= lock.round) this.#locks.set(`${cluster} ${height}`, { round, block, act })
   }
 
   #hasPolka(height: number, round: number, block: Hash): boolean {

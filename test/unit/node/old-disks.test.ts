@@ -1,0 +1,131 @@
+/** RG2: one old disk leads to no second signature, for however long the node that has everything is away. */
+import { describe, expect, test } from 'vitest'
+import { times } from '../../checks/long.ts'
+import type { MemoryDisk } from '../../support/memory-store.ts'
+import { describeWorld, violations } from '../../support/world/checks.ts'
+import { Clients } from '../../support/world/clients.ts'
+import { Engines } from '../../support/world/engines.ts'
+import type { Host } from '../../support/world/host.ts'
+import { Random } from '../../support/world/random.ts'
+import { RECOVER_AFTER } from '../../support/world/recovering.ts'
+import { settledWorld, syncSetOf } from '../../support/world/settled.ts'
+import type { World } from '../../support/world/world.ts'
+
+/** Longer than a failover, and shorter than the wait for a fallback. */
+const AWAY_MS = 2_000
+
+interface Cast {
+  readonly world: World
+  readonly random: Random
+  readonly master: Host
+  readonly standby: Host
+  /** Runs the world, while the engine of this host asks again for every height from `from` on. */
+  readonly replay: (host: Host, from: number, forMs: number) => void
+}
+
+function castOf(seed: number, clusters: number, nodes: number, signs: boolean): Cast {
+  const policy = { recoverAfterMs: RECOVER_AFTER }
+  const world = settledWorld({ seed, clusters, nodes, signs, jitterMs: 1, commitMs: 0.2, codec: false, policy })
+  new Clients(world, new Random(seed * 16 + 4), 120).start()
+  const engines = signs ? new Engines(world, new Random(seed * 16 + 7), 15) : null
+  engines?.start()
+  world.run(300)
+  const master = world.masterOf('c1')!
+  const standby = world.host(syncSetOf(world, 'c1').find((node) => node !== master.node)!)
+  const replay = (host: Host, from: number, forMs: number) => {
+    for (let at = 0; at < forMs; at += 10) {
+      engines?.ask(host, Math.max(1, from))
+      world.run(10)
+    }
+  }
+  return { world, random: new Random(seed), master, standby, replay }
+}
+
+function isolate(world: World, host: Host): void {
+  for (const node of world.hosts.keys()) if (node !== host.node) world.cut(host.node, node)
+  world.cutEdge(host.node)
+}
+
+function reconnect(world: World, host: Host): void {
+  for (const node of world.hosts.keys()) if (node !== host.node) world.mend(host.node, node)
+  world.mendEdge(host.node)
+}
+
+/** The master signs for a while, and no other cluster sees it. */
+function signUnseen({ world, master, random, replay }: Cast): number {
+  for (const { node, cluster } of world.hosts.values()) if (cluster !== master.cluster) world.cut(master.node, node)
+  const height = world.watch.signedHeight(master.cluster) + 1
+  replay(master, height, random.between(50, 400))
+  return height
+}
+
+function restartOn(world: World, host: Host, copy: MemoryDisk): void {
+  expect(world.watch.assumption.allowsLossOf(host)).toBe(true)
+  world.kill(host.node)
+  host.putBack(copy)
+  world.start(host.node)
+}
+
+function oldStandby(cast: Cast): void {
+  const { world, master, standby } = cast
+  const copy = standby.disk.copy()
+  const height = signUnseen(cast)
+  isolate(world, master)
+  restartOn(world, standby, copy)
+  cast.replay(standby, height, AWAY_MS)
+  reconnect(world, master)
+}
+
+function oldMaster(cast: Cast): void {
+  const { world, master, standby } = cast
+  const copy = master.disk.copy()
+  const height = signUnseen(cast)
+  world.kill(standby.node)
+  restartOn(world, master, copy)
+  reconnect(world, master)
+  cast.replay(master, height, AWAY_MS)
+  world.start(standby.node)
+}
+
+function forgottenPromise({ world, master, standby, replay }: Cast): void {
+  isolate(world, master)
+  world.run(100)
+  const copy = standby.disk.copy()
+  const height = world.watch.signedHeight(master.cluster) + 1
+  const hasTakenOver = () => world.masterOf('c1') === standby && syncSetOf(world, 'c1').length > 1
+  expect(world.run(8_000, hasTakenOver), describeWorld(world)).toBe(true)
+  replay(standby, height, 500)
+  isolate(world, standby)
+  restartOn(world, standby, copy)
+  world.mend(standby.node, master.node)
+  replay(master, height, AWAY_MS)
+  for (const host of [standby, master]) reconnect(world, host)
+}
+
+describe.each([
+  { clusters: 1, signs: false },
+  { clusters: 1, signs: true },
+  { clusters: 4, signs: false },
+  { clusters: 4, signs: true },
+])('$clusters clusters, with engines: $signs', ({ clusters, signs }) => {
+  test.each([
+    ['the standby is put back while the master is cut off', 2, oldStandby],
+    ['the master is put back while the standby is dead', 2, oldMaster],
+    ['a standby that has taken over is put back, and reaches only the old master', 3, forgottenPromise],
+  ])('[RG2 RC3 SG1] nothing is signed twice, and the cluster goes on: %s', (_, nodes, play) => {
+    for (let seed = 1; seed <= times(12, 2); seed++) {
+      const cast = castOf(seed, clusters, nodes, signs)
+      const { world } = cast
+      play(cast)
+      const tip = Math.max(...world.nodesOf('c1').map(({ disk }) => disk.tip))
+      const goesOn = () => {
+        const state = world.masterOf('c1')?.state
+        return state !== undefined && state.recovery === null && state.chain.tip.height > tip + 1
+      }
+      const wentOn = world.run(15_000, goesOn)
+      expect(violations(world), `seed ${seed}`).toEqual([])
+      expect(wentOn, describeWorld(world)).toBe(true)
+      expect(world.watch.fallbacks, `seed ${seed}`).toBe(0)
+    }
+  })
+})
