@@ -12,7 +12,7 @@ import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { RecordedReshape } from '@baton/shared/crypto/recorded-sync-set'
 import type { Mastership } from '@baton/shared/crypto/statement-types'
 import { BatonError } from '@baton/shared/errors'
-import type { ClusterId, Epoch, Generation, Hash, Height, LogIndex, Token } from '@baton/shared/ids'
+import type { ClusterId, Epoch, Generation, Hash, Height, LogIndex, NodeId, Token } from '@baton/shared/ids'
 import type { LogBase, NodeStore, NodeWrite, OwnToken, StoredNode } from '@baton/shared/ports/node-store'
 
 /** The base of an empty log. */
@@ -29,6 +29,7 @@ type StoredBucket = Omit<Extract<NodeWrite, { kind: 'bucket' }>, 'kind' | 'bucke
 export class MemoryDisk {
   own: OwnToken | null = null
   challenges: readonly string[] = []
+  nodes: readonly NodeId[] | null = null
   required: RequiredSet | null = null
   base: LogBase = FIRST_BASE
   /** The entries above the base, in order, without gaps. */
@@ -87,6 +88,7 @@ export class MemoryStore implements NodeStore {
     return {
       own,
       challenges,
+      nodes: this.#disk.nodes,
       required,
       base,
       entries: [...entries],
@@ -171,6 +173,9 @@ export class MemoryStore implements NodeStore {
       case 'ownToken':
         this.#set('own', write.own)
         break
+      case 'nodes':
+        this.#set('nodes', write.nodes)
+        return
       case 'challenges':
         this.#set('challenges', write.challenges)
         break
@@ -251,6 +256,7 @@ export class MemoryStore implements NodeStore {
     Field extends
       | 'own'
       | 'challenges'
+      | 'nodes'
       | 'required'
       | 'base'
       | 'entries'

@@ -87,6 +87,7 @@ function storeOver(database: DatabaseSync, options: SqliteStoreOptions, unlock: 
   const writers: Writers = {
     ownToken: ({ own }) => promises.set('own', own),
     challenges: ({ challenges }) => promises.set('challenges', challenges),
+    nodes: ({ nodes }) => promises.set('nodes', nodes),
     required: ({ required }) => promises.set('required', required),
     reshape: ({ reshape }) => promises.set('reshape', reshape),
     recovered: ({ token }) => promises.set('recovered', token),

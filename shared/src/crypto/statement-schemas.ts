@@ -69,6 +69,9 @@ export const claim = z.object({
   evidence: claimEvidence,
   durableIndex: id.logIndex,
   coming: id.nodeId.nullable(),
+  restarted: z.literal(true).optional(),
+  recover: z.literal(true).optional(),
+  signs: z.literal(true).optional(),
 })
 
 export const resignation = z.object({ ...underToken, node: id.nodeId, to: id.nodeId, why: id.why.optional() })

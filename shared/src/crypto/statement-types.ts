@@ -126,6 +126,12 @@ export interface Claim {
   readonly evidence: ClaimEvidence
   readonly durableIndex: LogIndex
   readonly coming: NodeId | null
+  /** RG2: the process is not current. Arbiters before 0.3.0 ignore this field and the next two. */
+  readonly restarted?: true | undefined
+  /** RG2: a clean grant would drop a node whose log this process has not read, so it asks for a recovering one. */
+  readonly recover?: true | undefined
+  /** With `restarted`: the cluster signs for a foreign engine, so only an operator lets it recover. */
+  readonly signs?: true | undefined
 }
 
 /** The registry's decision on a claim or reshape that another node has carried. Signed by the authority (RG12). */

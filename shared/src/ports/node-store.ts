@@ -23,6 +23,8 @@ export type PromiseWrite =
   | { readonly kind: 'ownToken'; readonly own: OwnToken }
   /** EL5: all challenges that this node has answered while it knew no token, oldest first. Replaces the stored list. */
   | { readonly kind: 'challenges'; readonly challenges: readonly string[] }
+  /** RG2: the other nodes of the cluster that a later process must ask if it reaches no arbiter. Replaces the stored list. */
+  | { readonly kind: 'nodes'; readonly nodes: readonly NodeId[] }
   | { readonly kind: 'required'; readonly required: RequiredSet }
   | { readonly kind: 'entry'; readonly entry: LogEntry }
   /** Delete entries above `after` (GU3). */
@@ -93,6 +95,8 @@ export interface LogReader {
 export interface StoredNode {
   readonly own: OwnToken | null
   readonly challenges: readonly string[]
+  /** Null in a data folder from before 0.3.0. */
+  readonly nodes: readonly NodeId[] | null
   readonly required: RequiredSet | null
   readonly base: LogBase
   /** All entries above the base, with a verified hash chain. */

@@ -79,7 +79,7 @@ export const registryViewSchema = z.object({
   coming: id.nodeId.nullable(),
   recovering: z.boolean(),
   members: z.array(nodeViewSchema).max(LIMITS.nodesPerCluster),
-  lastClean: z.object({ token: id.token, syncSet: id.nodeIds }).nullable(),
+  lastClean: z.object({ token: id.token, syncSet: id.nodeIds, short: id.nodeIds.optional() }).nullable(),
   bars: id.nodeIds,
   quarantine: z.array(quarantineViewSchema).max(LIMITS.nodesPerCluster).optional(),
   orders: z.array(orderViewSchema).max(LIMITS.nodesPerCluster),
@@ -182,6 +182,7 @@ export const reportSchema = z.object({
   heardSyncSetMs: id.count.nullable(),
   complete: z.boolean().optional(),
   longest: id.logIndex.optional(),
+  restarted: z.boolean().optional(),
   roundTripMs: id.count.optional(),
   links: z
     .array(id.nodeId)
@@ -192,7 +193,7 @@ export const reportSchema = z.object({
 
 const recoveredBySchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('height'), height: id.count }),
-  z.object({ kind: z.literal('log'), from: id.nodeId }),
+  z.object({ kind: z.literal('log'), from: id.nodeId, missing: id.nodeIds.optional() }),
 ])
 
 export const toAuthoritySchema = z.discriminatedUnion('t', [

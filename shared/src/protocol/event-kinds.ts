@@ -30,6 +30,7 @@ const KINDS: { readonly [Kind in RegistryEventKind | IdentityEventKind]: true } 
   confirmed: true,
   'confirm-refused': true,
   'recovery-ended': true,
+  'recovery-fallback': true,
   'recovery-end-repeated': true,
   'recovery-end-refused': true,
   'bar-lifted': true,

@@ -62,6 +62,8 @@ export interface PauseView {
 export interface LastClean {
   readonly token: Token
   readonly syncSet: readonly NodeId[]
+  /** Nodes of that sync set that are left out of `syncSet`, because their logs seem incomplete (EL6). Their logs count as missing. */
+  readonly short?: readonly NodeId[] | undefined
 }
 
 /** The registry of one cluster as nodes and operators see it. */
@@ -76,7 +78,7 @@ export interface RegistryView {
   readonly coming: NodeId | null
   readonly recovering: boolean
   readonly members: readonly NodeView[]
-  /** Set while the cluster is recovering: the log of a node of this sync set ends recovery early (RC3). */
+  /** Set while the cluster is recovering: the logs of this sync set end the recovery early (RC3). */
   readonly lastClean: LastClean | null
   /** Nodes that cannot be elected (RG9). */
   readonly bars: readonly NodeId[]

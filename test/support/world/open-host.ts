@@ -16,5 +16,5 @@ export function openHost(genesis: Genesis, application: Application, host: Host,
   const chain = store.tip() === 0 ? genesisChain(sha256, origin) : loadChain(sha256, origin, store)
   const node = openNode(coreConfigOf(genesis, host), store.load(), chain, sha256, host.clock.now())
   // A lying node does not ask others whether its disk is an old copy, or whether it has a twin (RG2).
-  return host.traitor ? { ...node, current: true } : node
+  return host.traitor ? { ...node, restart: { kind: 'current' } } : node
 }

@@ -1,7 +1,7 @@
 import { allProposals } from '@baton/shared/core/consensus/proposal-book'
 import type { NodeContext, NodeInput } from '@baton/shared/core/node/io'
 import { nodeStep } from '@baton/shared/core/node/machine'
-import { recoveredBy } from '@baton/shared/core/node/recovery/recovery'
+import { recoveredBy } from '@baton/shared/core/node/recovery/ending'
 import { heardOf } from '@baton/shared/core/node/results/heard'
 import { isLeading } from '@baton/shared/core/node/state'
 import { sha256 } from '@baton/shared/crypto/hash-node'

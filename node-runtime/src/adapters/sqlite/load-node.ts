@@ -25,6 +25,7 @@ export function loadNode(folder: string, log: LogTable, promiseTable: PromiseTab
   return {
     own: promises.own ?? null,
     challenges: promises.challenges ?? [],
+    nodes: promises.nodes ?? null,
     required: promises.required ?? null,
     base,
     entries: checkedEntries(folder, log, base),

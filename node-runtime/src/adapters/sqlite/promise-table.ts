@@ -1,6 +1,6 @@
 /**
- * The small values that a node has promised to keep: own token, answered challenges, required set, masterships, latest reshape, re-sync mark, marks
- * of recovery, base of the log. A flipped bit in a token could give another valid token, so every value has its SHA-256, checked at load (EL6).
+ * The small values that a node has promised to keep: own token, answered challenges, known nodes, required set, masterships, latest reshape, re-sync
+ * mark, marks of recovery, base of the log. A flipped bit in a token could give another valid token, so every value has its SHA-256, checked at load (EL6).
  */
 import type { DatabaseSync } from 'node:sqlite'
 import { decodeCanonical, encodeCanonical } from '@baton/shared/codec/cbor'
@@ -9,7 +9,7 @@ import { toUtf8 } from '@baton/shared/crypto/bytes'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { RecordedReshape } from '@baton/shared/crypto/recorded-sync-set'
 import type { Mastership } from '@baton/shared/crypto/statement-types'
-import type { Token } from '@baton/shared/ids'
+import type { NodeId, Token } from '@baton/shared/ids'
 import type { LogBase, OwnToken } from '@baton/shared/ports/node-store'
 import { storageDamaged } from './storage-error.ts'
 
@@ -17,6 +17,7 @@ import { storageDamaged } from './storage-error.ts'
 export interface Promises {
   readonly own: OwnToken
   readonly challenges: readonly string[]
+  readonly nodes: readonly NodeId[]
   readonly required: RequiredSet
   readonly base: LogBase
   readonly reshape: RecordedReshape | null

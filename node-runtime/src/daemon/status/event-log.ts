@@ -128,6 +128,11 @@ export function describe(event: NodeEvent): Line {
         `the recovery has ended: this master votes from height ${height + 1} on`,
       )
     }
+    case 'recovery-fallback': {
+      const { token, missing } = event
+      const sentence = `this master goes on without the log of ${missing.join(', ')}. If its own log is from an old disk, it may contradict a vote`
+      return line('error', 'recovery-fallback', { ...token, missing }, sentence)
+    }
     case 'recovery-stuck': {
       const { token, height, missing } = event
       const who =

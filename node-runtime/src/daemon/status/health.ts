@@ -1,6 +1,7 @@
 /** Everything that is wrong with a node now, as codes and sentences: for `/health`, and for alerts. */
 import { unheldFor } from '@baton/shared/core/guard/held'
 import { awaited } from '@baton/shared/core/guard/returning'
+import { silentClusters } from '@baton/shared/core/node/restart/master'
 import { isLeading, type NodeState } from '@baton/shared/core/node/state'
 import type { Revocation } from '@baton/shared/crypto/statement-types'
 import type { ClusterId, Instant, NodeId, UnixMs } from '@baton/shared/ids'
@@ -220,10 +221,9 @@ function explainRevoked(why: string): string {
 }
 
 /** RG2: what a returning master waits for. */
-function returnWaits({ guard, returning, config }: NodeState): string {
-  const { cluster, node } = config.election
-  const logs = guard.role.kind === 'returning' ? awaited(node, guard.role) : []
-  const silent = config.clusters.filter((one) => one !== cluster && returning?.answered.has(one) !== true)
+function returnWaits({ guard, restart, config }: NodeState): string {
+  const logs = awaited(guard)
+  const silent = silentClusters(config, restart)
   const waits = [
     ...(logs.length === 0 ? [] : [`the log of ${logs.join(', ')}`]),
     ...(silent.length === 0

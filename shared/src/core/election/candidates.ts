@@ -25,11 +25,12 @@ export function compareCandidates(a: Candidate, b: Candidate): number {
   )
 }
 
-/** Whether this node could be elected (EL4, EL6), as its heartbeats say. */
+/** Whether this node could take over with a clean grant (EL4, EL6, RG2), as its heartbeats say. */
 export function electable(state: ElectionState): boolean {
   const { config, role } = state
   if (role.kind === 'frozen' || role.kind === 'stopped' || (role.kind === 'resigning' && role.leaving)) return false
   if (isRefused(state) || state.revoked.has(config.node) || state.log.engineBehind === true) return false
+  if (state.log.restarted !== undefined) return false
   // EL6: a node that has never known a token has no log.
   return (
     state.own !== null && !config.noFailover && state.log.complete && !(state.view?.bars.includes(config.node) ?? false)

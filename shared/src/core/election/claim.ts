@@ -8,27 +8,19 @@ import { comingStandby } from './candidates.ts'
 import type { CurrentStep } from './current-step.ts'
 import { become } from './current-step.ts'
 import type { Input } from './inputs.ts'
-import { formatNonce, nextToken, registry } from './known.ts'
+import { formatNonce, nextToken, RECOVER_MARK, registry } from './known.ts'
 import type { ElectionState, KnownRegistry, Suspicion } from './types.ts'
 import { adoptView } from './view.ts'
 
 /** The shortest time between two claims, whatever the arbiter allows. */
 const RETRY_MIN_MS = 10
 
-/**
- * Sends a claim for the token after the recorded one. A process uses one nonce for each token: a repeat is the same claim (RG1 makes it
- * idempotent), and the grant for any copy makes this process master (EL5).
- */
+/** Claims the token after the recorded one. */
 export function sendClaim(step: CurrentStep, why: Suspicion, preVotedAt: Instant): void {
   const { state, now } = step
   const known = registry(state)
   if (known === null) return
-  const request = state.counters.request
-  const claim = makeClaim(state, known, why, now)
-  setState(step, {
-    counters: { ...state.counters, request: request + 1 },
-    asked: { token: nextToken(known.token), nonce: claim.nonce },
-  })
+  const { request } = state.counters
   const { durableIndex, complete } = state.log
   const log = { durableIndex, complete }
   become(
@@ -37,39 +29,49 @@ export function sendClaim(step: CurrentStep, why: Suspicion, preVotedAt: Instant
     `claims (reason: ${why.kind})`,
   )
   setTimer(step, 'claim', patienceMs(state.config))
-  step.send.push({ kind: 'claim', request, claim })
-  step.events.push({ kind: 'claimSent', request, token: nextToken(known.token), why: why.kind })
+  // RG2: a grant drops the master from the sync set.
+  const dropsMaster = known.master !== state.config.node && why.kind !== 'lost'
+  askFor(step, makeClaim(state, known, why, now, dropsMaster))
 }
 
-/** RG8: the registered master claims a token of the registry's new generation, and stays master meanwhile. */
-export function sendRenewal(step: CurrentStep): void {
-  const { state, now } = step
-  const known = registry(state)
-  if (known === null) return
-  const request = state.counters.request
-  const claim = makeClaim(state, known, { kind: 'own' }, now)
+/** A repeat is the same claim (RG1 makes it idempotent), and the grant for any copy makes this process master (EL5). */
+export function askFor(step: CurrentStep, claim: Claim): void {
+  const { counters, nonceSeed } = step.state
+  const { request } = counters
+  const token = { generation: claim.generation, epoch: claim.epoch }
   setState(step, {
-    counters: { ...state.counters, request: request + 1 },
-    asked: { token: nextToken(known.token), nonce: claim.nonce },
+    counters: { ...counters, request: request + 1 },
+    asked: { token, nonce: formatNonce(nonceSeed, token) },
   })
   step.send.push({ kind: 'claim', request, claim })
-  step.events.push({ kind: 'claimSent', request, token: nextToken(known.token), why: 'own' })
+  step.events.push({ kind: 'claimSent', request, token, why: claim.evidence.kind })
 }
 
-function makeClaim(state: ElectionState, known: KnownRegistry, why: Suspicion, now: Instant): Claim {
+/** @param drops the claimant would go on without a node of the sync set. If its process is not current, it asks for a recovery (RG2). */
+export function makeClaim(
+  state: ElectionState,
+  known: KnownRegistry,
+  why: Suspicion,
+  now: Instant,
+  drops: boolean,
+): Claim {
   const { network, cluster, node } = state.config
-  const { generation, epoch } = nextToken(known.token)
+  const { durableIndex, restarted } = state.log
+  const token = nextToken(known.token)
+  const recover = restarted !== undefined && drops
   return {
     network,
     cluster,
-    generation,
-    epoch,
+    ...token,
     version: known.version,
     node,
-    nonce: formatNonce(state.nonceSeed, { generation, epoch }),
+    nonce: formatNonce(state.nonceSeed, token) + (recover ? RECOVER_MARK : ''),
     evidence: evidence(why, now),
-    durableIndex: state.log.durableIndex,
+    durableIndex,
     coming: comingStandby(state, now),
+    ...(restarted === undefined ? {} : { restarted: true }),
+    ...(recover ? { recover } : {}),
+    ...(restarted?.signs ? { signs: true } : {}),
   }
 }
 

@@ -43,10 +43,10 @@ export function suspicion(state: ElectionState, now: Instant): Suspicion | null 
 
 /**
  * A resignation, an order or a planned switch that this node should act on. Ignored outside the sync set, so that a removed node can still
- * recover (RG6).
+ * recover (RG6). Ignored until the process is current, which a living master soon makes it (RG2).
  */
 function calledOn(state: ElectionState, { token }: OwnToken): Suspicion | null {
-  if (registry(state)?.syncSet.includes(state.config.node) !== true) return null
+  if (registry(state)?.syncSet.includes(state.config.node) !== true || state.log.restarted !== undefined) return null
   const { handedOver } = state
   if (handedOver !== null && sameToken(handedOver.token, token)) {
     return { kind: 'resigned', resignation: handedOver.resignation }

@@ -2,7 +2,7 @@
 import { compareTokens, sameToken } from '../../ids.ts'
 import { hasWholeLog } from './candidates.ts'
 import type { ElectionInput } from './inputs.ts'
-import { nextToken, registry } from './known.ts'
+import { isAsked, nextToken, registry } from './known.ts'
 import type { ElectionStep } from './outputs.ts'
 import { TRANSITIONS } from './transitions.ts'
 import type { ElectionState } from './types.ts'
@@ -66,7 +66,7 @@ export function brokenInStep(before: ElectionState, input: ElectionInput, step: 
   const mastered = step.send.find((send) => send.kind === 'becomeMaster')
   if (mastered !== undefined) {
     must(
-      input.kind === 'grantSeen' && (before.asked?.nonce === input.nonce || before.challenges.includes(input.nonce)),
+      input.kind === 'grantSeen' && (isAsked(before, input.nonce) || before.challenges.includes(input.nonce)),
       'EL5: only the grant of our claim makes a master',
     )
     must(after.asked === null && after.challenges.length === 0, 'EL5: a claim is granted once')
@@ -106,6 +106,10 @@ export function brokenInStep(before: ElectionState, input: ElectionInput, step: 
       )
       must(!after.revoked.has(after.config.node), 'ID8: nothing is claimed under a revoked key')
       const ownMastership = registry(after)?.master === after.config.node
+      must(
+        lost || ownMastership || after.log.restarted === undefined || send.claim.recover === true,
+        'RG2: a process that is not current replaces a master only by a recovery',
+      )
       must(
         !after.config.noFailover || ownMastership,
         'EL4: a node with noFailover never claims the mastership of another',

@@ -62,3 +62,11 @@ export function isRestored(view: RegistryView, token: Token): boolean {
 export function formatNonce(seed: string, asked: Token): string {
   return `${seed}-${asked.generation}-${asked.epoch}`
 }
+
+/** RG2: ends the nonce of a claim with `recover`. A grant repeats the nonce, and so shows what was asked for. */
+export const RECOVER_MARK = '-r'
+
+/** Whether a grant with this nonce answers the claim of this process, with `recover` or without. */
+export function isAsked({ asked }: ElectionState, nonce: string): boolean {
+  return asked !== null && (nonce === asked.nonce || nonce === asked.nonce + RECOVER_MARK)
+}

@@ -18,7 +18,8 @@ import { NO_TOKEN } from './known.ts'
 import { endMastership, onGrantSeen } from './mastership.ts'
 import type { ElectionStep, ElectionTimer } from './outputs.ts'
 import { onPreVote, onPreVoteAnswer, onRoundOver, withdrawObjections } from './pre-vote.ts'
-import { obeyOrder, renewGeneration } from './registry-orders.ts'
+import { obeyOrder } from './registry-orders.ts'
+import { onRevoked, renewToken } from './renewal.ts'
 import { heartbeatOf, sendHeartbeats, sendReport, spokenRole } from './reporting.ts'
 import { onHandover, onHandoverOverdue, onResign, onResignationSigned, onSealed } from './resignation.ts'
 import { noticeStall, onStalled, regainCertainty } from './stall.ts'
@@ -44,13 +45,14 @@ export function initialElection(config: ElectionConfig): ElectionState {
     suspectedSince: null,
     asked: null,
     challenges: [],
+    earlierChallenges: [],
     unelectable: null,
     declined: new Map(),
     handedOver: null,
     awakeSince: never,
     lastTickAt: never,
     unsureSince: null,
-    renewedAt: null,
+    renewal: null,
     counters: { report: 1, request: 1, attempt: 1 },
   }
 }
@@ -115,7 +117,7 @@ function handle(step: CurrentStep, input: ElectionInput): void {
       onAuthorityDown(step)
       return
     case 'revoked':
-      setState(step, { revoked: new Set(input.nodes) })
+      onRevoked(step, input)
       return
     case 'sessionClosed':
       onSessionClosed(step, input)
@@ -154,12 +156,14 @@ function handle(step: CurrentStep, input: ElectionInput): void {
 
 /**
  * EL6: the arbiter judges a claim by the log that the node has reported. So a report goes out at once, before any claim, when the log was
- * truncated, is complete again, or no longer is.
+ * truncated, is complete again, or no longer is. A process that has become current tells its peers too, since it can now take over (RG2).
  */
 function onLogStatus(step: CurrentStep, { log }: Input<'logStatus'>): void {
   const { log: before, longest } = step.state
   setState(step, { log, longest: Math.max(longest, log.durableIndex) as LogIndex })
-  if (log.durableIndex < before.durableIndex || log.complete !== before.complete) sendReport(step)
+  const isNowCurrent = before.restarted !== undefined && log.restarted === undefined
+  if (log.durableIndex < before.durableIndex || log.complete !== before.complete || isNowCurrent) sendReport(step)
+  if (isNowCurrent) sendHeartbeats(step)
 }
 
 /** RG2, EL6: this node keeps its token but no longer acts under it. A node with a complete log claims the next one. */
@@ -210,7 +214,7 @@ function onTimer(step: CurrentStep, name: ElectionTimer): void {
 function conclude(step: CurrentStep, before: ElectionState, input: ElectionInput): void {
   watchMaster(step, input.kind === 'timer' && input.name === 'tick')
   obeyOrder(step)
-  renewGeneration(step)
+  renewToken(step)
   consider(step)
   withdrawObjections(step)
   regainCertainty(step)

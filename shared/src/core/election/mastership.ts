@@ -6,7 +6,7 @@ import { reject, setState } from '../step.ts'
 import type { CurrentStep } from './current-step.ts'
 import { become } from './current-step.ts'
 import type { Input } from './inputs.ts'
-import { NO_TOKEN, nextToken } from './known.ts'
+import { isAsked, NO_TOKEN, nextToken } from './known.ts'
 import type { StepDownReason } from './outputs.ts'
 import type { KnownGrant } from './types.ts'
 
@@ -63,14 +63,16 @@ function adopt(step: CurrentStep, own: OwnToken, grant: KnownGrant): void {
 }
 
 /**
- * EL5: true if the grant repeats, for the first time, the nonce of this process's claim or a challenge that the founder answered. Any other
- * copy only informs.
+ * EL5: true if the grant repeats, for the first time, the nonce of this process's claim or a challenge that this process answered as founder.
+ * Any other copy only informs.
  */
-function isOurs(step: CurrentStep, grant: KnownGrant): boolean {
-  const { asked, challenges, config, role } = step.state
+function isOurs({ state }: CurrentStep, grant: KnownGrant): boolean {
+  const { asked, challenges, earlierChallenges, config, role } = state
   if (role.kind === 'stopped' || grant.mastership.node !== config.node) return false
-  if (compareTokens(tokenOf(grant), nextToken(NO_TOKEN)) === 0 && challenges.includes(grant.nonce)) return true
-  return asked !== null && grant.nonce === asked.nonce && compareTokens(tokenOf(grant), asked.token) === 0
+  if (compareTokens(tokenOf(grant), nextToken(NO_TOKEN)) === 0) {
+    return challenges.includes(grant.nonce) && !earlierChallenges.includes(grant.nonce)
+  }
+  return asked !== null && isAsked(state, grant.nonce) && compareTokens(tokenOf(grant), asked.token) === 0
 }
 
 function becomeMaster(step: CurrentStep, grant: KnownGrant): void {

@@ -1,14 +1,9 @@
-/**
- * What a node does when the registry asks for it: a master resigns on an order (RG9) or claims a token of a new generation (RG8), and a
- * standby carries out a planned switch.
- */
+/** What a node does when the registry asks for it: a master resigns on an order (RG9), and a standby carries out a planned switch. */
 
-import { type Instant, sameToken } from '../../ids.ts'
-import { setState } from '../step.ts'
+import { sameToken } from '../../ids.ts'
 import { successor } from './candidates.ts'
-import { sendRenewal } from './claim.ts'
 import type { CurrentStep } from './current-step.ts'
-import { isRestored, registry, viewToken } from './known.ts'
+import { registry, viewToken } from './known.ts'
 import { startResigning } from './resignation.ts'
 import type { ElectionState } from './types.ts'
 
@@ -40,19 +35,4 @@ export function plannedFor({ view, own, config }: ElectionState): string | null 
   const planned = view?.switchover
   if (view === null || own === null || !planned?.due || planned.to !== config.node) return null
   return view.master === own.node && sameToken(viewToken(view), own.token) ? planned.id : null
-}
-
-/**
- * RG8: the registry was restored with a higher generation. Its master claims a token of that generation, and works under the old one until
- * it has it. A master that must re-sync, or whose key is revoked, does not claim: its successor comes by an order, or when it ends (EL6,
- * GU4, ID8).
- */
-export function renewGeneration(step: CurrentStep): void {
-  const { role, authority, view, renewedAt, config, log } = step.state
-  if (role.kind !== 'master' || view === null || !isRestored(view, role.token)) return
-  if (!authority.linkUp || view.frozen !== null || view.master !== config.node || !log.complete) return
-  if (step.state.revoked.has(config.node)) return
-  if (renewedAt !== null && step.now - renewedAt < config.masterTtlMs) return
-  setState(step, { renewedAt: step.now as Instant })
-  sendRenewal(step)
 }

@@ -18,11 +18,16 @@ const UNANSWERED_MAX = 8
 /** RG3: whether this master can complete nothing, or has not looked for a higher token since it stalled (EL2). */
 export function isStalled(state: ElectionState, now: Instant): boolean {
   if (state.role.kind !== 'master') return false
-  if (state.unsureSince !== null) return true
+  if (state.unsureSince !== null || isOverdue(state, now)) return true
   const limitMs = patienceMs(state.config)
   const { cannotHoldSince } = state.log
   if (cannotHoldSince === null || now - cannotHoldSince < limitMs) return false
   return now - latest(state.authority.answeredAt, state.awakeSince) >= limitMs
+}
+
+/** RG2: whether this master has lacked a log for `patience`. A standby that is current may then take over, or else the cluster recovers. */
+export function isOverdue({ log, config }: ElectionState, now: Instant): boolean {
+  return log.lacks !== undefined && log.cannotHoldSince !== null && now - log.cannotHoldSince >= patienceMs(config)
 }
 
 /**
@@ -100,6 +105,7 @@ export function sendReport(step: CurrentStep): void {
       heardSyncSetMs: heardSyncSetMs(state, now),
       complete: state.log.complete,
       longest: state.longest,
+      ...(state.log.restarted === undefined ? {} : { restarted: true }),
       ...(authority.roundTripMs === null ? {} : { roundTripMs: Math.round(authority.roundTripMs) }),
     },
   })

@@ -60,7 +60,7 @@ const master: Record<InputName, Cell> = {
   challenged: STALLED,
   authorityUp: STALLED,
   authorityDown: STALLED,
-  revoked: STALLED,
+  revoked: ['follower', 'suspecting', ...STALLED],
   sessionClosed: STALLED,
   wantReport: STALLED,
   heardByAuthority: STALLED,

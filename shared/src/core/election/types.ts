@@ -1,5 +1,5 @@
 /** The state of the election machine: the role of a node, and what it knows (EL1–EL8). */
-import type { Mastership } from '../../crypto/statement-types.ts'
+import type { Claim, Mastership } from '../../crypto/statement-types.ts'
 import type { ClusterId, Instant, Jws, LogIndex, Ms, NetworkId, NodeId, SiteId, Token, Version } from '../../ids.ts'
 import type { OwnToken } from '../../ports/node-store.ts'
 import type { Heartbeat } from '../../protocol/peer.ts'
@@ -50,6 +50,12 @@ export interface LogStatus {
   readonly barrierHeld?: true
   /** On a master: since when entries cannot be held; null while they can. */
   readonly cannotHoldSince: Instant | null
+  /** RG2: set until this process is current. `signs`: its cluster signs for a foreign engine. */
+  readonly restarted?: { readonly signs: boolean }
+  /** RG2: this master acts under the token of an earlier process, and so needs every node. */
+  readonly resumed?: true
+  /** RG2: the nodes whose logs this master has waited for since `cannotHoldSince`; missing if there is none. */
+  readonly lacks?: readonly NodeId[]
 }
 
 export interface AuthorityLink {
@@ -166,6 +172,8 @@ export interface ElectionState {
   readonly asked: { readonly token: Token; readonly nonce: string } | null
   /** Challenges that this node answered while it knew no token, as on its disk. The founder's first grant repeats one of them. */
   readonly challenges: readonly string[]
+  /** Those of them that earlier processes have answered. */
+  readonly earlierChallenges: readonly string[]
   /** The arbiter refused this node as NOT_ELECTABLE. It does not run for election again until the registry or its log differs from this. */
   readonly unelectable: {
     readonly version: Version
@@ -181,8 +189,8 @@ export interface ElectionState {
   readonly lastTickAt: Instant
   /** EL2: when the last stall ended, if this master has not looked for a higher token since; else null. */
   readonly unsureSince: Instant | null
-  /** RG8: when this master last claimed a token of the registry's new generation. */
-  readonly renewedAt: Instant | null
+  /** The last claim of this master for its own next token. */
+  readonly renewal: { readonly at: Instant; readonly claim: Claim } | null
   /** Numbers of the next report, request to the arbiter and pre-vote round. */
   readonly counters: { readonly report: number; readonly request: number; readonly attempt: number }
 }

@@ -42,10 +42,7 @@ export interface TokenContent {
   readonly height: Height
 }
 
-/**
- * Opens an epoch (GU3). `process` is unique to the process that wrote it: see `TailSpan`. A further barrier of the same process names a node
- * that it adds to the sync set (`core/node/log/additions.ts`).
- */
+/** Opens an epoch (GU3). `process` is unique to the process that wrote it: see `TailSpan`. */
 export interface BarrierContent {
   readonly kind: 'barrier'
   readonly process: string

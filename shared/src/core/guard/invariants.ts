@@ -54,7 +54,8 @@ function brokenOutputs(before: GuardState, { state, write, send }: GuardStep): s
     if (one.kind === 'required') required = one.required
     if (one.kind === 'truncate' && one.after < before.knownHeld) return 'GU3: truncates below a held index'
   }
-  if (role.kind === 'leading' && required !== role.required) return 'RG4: the required set is not on disk'
+  if (role.kind === 'leading' && required !== role.required && !role.required.everyNode)
+    return 'RG4: the required set is not on disk'
   for (const one of send) {
     const broken = role.kind === 'leading' ? brokenLeadingSend(role, one) : brokenSend(state, one)
     if (broken !== null) return broken
@@ -65,6 +66,7 @@ function brokenOutputs(before: GuardState, { state, write, send }: GuardStep): s
 function brokenLeadingSend(role: LeadingRole, send: GuardSend): string | null {
   if (send.kind === 'released' && send.upTo !== role.held) return 'GU2: releases what is not held'
   if (send.kind !== 'reshape') return null
+  if (role.required.everyNode) return 'RG2: asks for a sync set under the token of an earlier process'
   for (const node of send.syncSet) {
     if (!role.required.syncSet.includes(node) && !role.required.pending.includes(node)) {
       return 'RG4: asks for an addition that is not on disk'
@@ -73,9 +75,9 @@ function brokenLeadingSend(role: LeadingRole, send: GuardSend): string | null {
   return null
 }
 
-function brokenSend({ last, role }: GuardState, send: GuardSend): string | null {
+function brokenSend({ last }: GuardState, send: GuardSend): string | null {
   if (send.kind === 'released') return 'GU2: releases without leading'
-  if (send.kind === 'reshape' && role.kind !== 'returning') return 'RG4: asks for a sync set without holding the token'
+  if (send.kind === 'reshape') return 'RG2: asks for a sync set without leading'
   if (send.kind === 'peer' && send.message.t === 'appendAck' && send.message.durable.index > last.index) {
     return 'GU1: acknowledges an entry that it does not have'
   }

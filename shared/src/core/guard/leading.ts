@@ -8,7 +8,7 @@ import { heldIndex, requiredOthers, toldHeld } from './held.ts'
 import { commonPosition, extend, nextEntry, positionAt } from './log.ts'
 import type { GuardContext, GuardEvent, GuardSend, GuardStep, GuardWrite } from './machine-types.ts'
 import type { Follower, GuardState, LeadingRole } from './state.ts'
-import { isReplaced, nextSyncSetChange, pendingRequest, withRecorded } from './sync-set.ts'
+import { isReplaced, nextSyncSetChange, storing } from './sync-set.ts'
 import type { AppendAck, Attach, EntryKind, LogEntry, RequiredSet } from './types.ts'
 
 /** The step that a leading guard is taking. `finish` then works out what became held and how the sync set should change. */
@@ -33,22 +33,22 @@ export function startLeading(
     acknowledged: new Map(),
     held: state.knownHeld,
     barrier: barrier.index,
-    reshaping: pendingRequest(required, context.now),
+    reshaping: null,
     candidates: [],
     suspects: new Set(),
     silent: [],
     unheldSince: null,
   }
-  const { followers, acknowledged } = returnedTo(state)
+  const followers = returnedTo(state)
   const others = requiredOthers(state.policy, blank).filter((node) => !followers.has(node))
   const absent = new Map(others.map((node) => [node, context.now] as const))
   const step = begin({
     ...state,
     token,
     ...extend(state, barrier),
-    role: { ...blank, followers, acknowledged, absent },
+    role: { ...blank, followers, absent },
   })
-  step.write.push({ kind: 'required', required }, { kind: 'entry', entry: barrier })
+  step.write.push(...storing(required), { kind: 'entry', entry: barrier })
   step.send.push({ kind: 'appended', entries: [barrier] })
   step.events.push({ kind: 'guard-leading', token, syncSet: required.syncSet })
   for (const [node, follower] of followers) streamEntries(step, node, follower, [barrier], context)
@@ -56,15 +56,12 @@ export function startLeading(
 }
 
 /** RG2: nodes whose logs were shown to end where this one ends follow at once. Others attach again. */
-function returnedTo({ role, last }: GuardState): Pick<LeadingRole, 'followers' | 'acknowledged'> {
+function returnedTo({ role, last }: GuardState): LeadingRole['followers'] {
   const followers = new Map<NodeId, Follower>()
-  const acknowledged = new Map<NodeId, LogIndex>()
-  for (const [node, { end, linked }] of role.kind === 'returning' ? role.shown : []) {
-    if (end === null) continue
-    acknowledged.set(node, end.index)
-    if (linked && end.index === last.index) followers.set(node, { acked: end, sent: end.index, waitingSince: null })
+  for (const [node, end] of role.kind === 'returning' ? role.shown : []) {
+    if (end?.index === last.index) followers.set(node, { acked: end, sent: end.index, waitingSince: null })
   }
-  return { followers, acknowledged }
+  return followers
 }
 
 export function appendOwnEntry(state: GuardState, kind: EntryKind, body: Uint8Array, context: GuardContext): GuardStep {
@@ -173,7 +170,8 @@ export function registryShows(
 ): GuardStep {
   const step = begin(state)
   const { required, reshaping } = step.role
-  if (!sameToken(shown.token, state.token) || shown.version <= required.version) return unchanged(state)
+  const isNewer = sameToken(shown.token, state.token) && shown.version > required.version
+  if (!isNewer || required.everyNode) return unchanged(state)
   if (!shown.syncSet.includes(state.policy.self)) {
     const why = `the registry shows a sync set without its master at token ${formatToken(state.token)}`
     return unchanged(state, { code: 'PEER_UNEXPECTED', why })
@@ -187,21 +185,6 @@ export function registryShows(
   noteAbsent(step, context)
   step.write.push({ kind: 'required', required: next })
   step.events.push({ kind: 'guard-sync-set', syncSet: shown.syncSet, version: shown.version })
-  return finish(step, context)
-}
-
-/** RG4: the sync set that a peer passes on may arrive only after this master has returned from an old disk. */
-export function requireRecorded(
-  state: GuardState,
-  recorded: Omit<RequiredSet, 'pending'>,
-  context: GuardContext,
-): GuardStep {
-  const step = begin(state)
-  const required = withRecorded(state.policy.self, step.role.required, recorded)
-  if (required === null) return unchanged(state)
-  step.role = { ...step.role, required, reshaping: pendingRequest(required, context.now) }
-  noteAbsent(step, context)
-  step.write.push({ kind: 'required', required })
   return finish(step, context)
 }
 

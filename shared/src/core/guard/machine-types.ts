@@ -14,14 +14,10 @@ export type GuardInput =
       readonly version: Version
       readonly nonce: string
     }
-  /** RG2: this node is still master after a restart; `required` was read from its disk. */
+  /** RG2: a returning master has read the logs of `required`, and leads. */
   | { readonly kind: 'resume'; readonly required: RequiredSet; readonly nonce: string }
   /** RG2: this node holds the token and must see the logs of the required set before it leads. */
   | { readonly kind: 'return'; readonly required: RequiredSet }
-  /** RG2: this log has every act that the other clusters have seen, so required nodes that stay away may be removed. */
-  | { readonly kind: 'mayRemove' }
-  /** RC3: this node offers its log from before the recovery, and attaches only when that is accepted. */
-  | { readonly kind: 'offered'; readonly from: NodeId }
   /** GU3: the registry has removed this node from the sync set, so its master may go on without entries that only this log has. */
   | { readonly kind: 'excused' }
   /**
@@ -46,8 +42,6 @@ export type GuardInput =
   | { readonly kind: 'rebase'; readonly base: LogBase }
   /** The sync set that the registry shows at this master's token. */
   | { readonly kind: 'registry'; readonly token: Token; readonly version: Version; readonly syncSet: readonly NodeId[] }
-  /** The sync set that the registry had recorded at this token, as a peer passed it on. */
-  | { readonly kind: 'recorded'; readonly token: Token; readonly version: Version; readonly syncSet: readonly NodeId[] }
   /** Nodes of the cluster that may join the sync set, best first (EL4, EL7). */
   | { readonly kind: 'candidates'; readonly nodes: readonly NodeId[] }
   /** The arbiter can be reached again: repeat unanswered requests. */
@@ -66,8 +60,6 @@ export type GuardSend =
   | { readonly kind: 'appended'; readonly entries: readonly LogEntry[] }
   /** Entries above this index are gone (GU3). */
   | { readonly kind: 'truncated'; readonly after: LogIndex }
-  /** RG2: the log of a returning master cannot be completed from that of a node of its sync set (EL6). */
-  | { readonly kind: 'logLost'; readonly why: string }
   /** Fetch blocks up to `height`, then give `rebase`. */
   | { readonly kind: 'catchUp'; readonly base: LogBase; readonly height: Height; readonly master: NodeId }
 

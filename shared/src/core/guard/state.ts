@@ -38,13 +38,6 @@ export type Reshaping =
 export type LeadingRole = Extract<GuardRole, { kind: 'leading' }>
 export type ReturningRole = Extract<GuardRole, { kind: 'returning' }>
 
-/** What a node of the required set has shown to a returning master. */
-export interface ShownLog {
-  /** The end of its log; null if that is not a position of this log. */
-  readonly end: LogPosition | null
-  readonly linked: boolean
-}
-
 export type GuardRole =
   | {
       readonly kind: 'following'
@@ -59,14 +52,10 @@ export type GuardRole =
   | {
       readonly kind: 'returning'
       readonly required: RequiredSet
-      readonly shown: ReadonlyMap<NodeId, ShownLog>
-      /** Nodes whose host refuses connections (EL1). */
-      readonly dead: ReadonlySet<NodeId>
-      /** This log has every act that the other clusters have seen, so nodes that do not show theirs may be removed from the sync set (RG4). */
-      readonly mayRemove: boolean
+      /** The nodes whose logs are read, each with the end of its log if it can follow from there. */
+      readonly shown: ReadonlyMap<NodeId, LogPosition | null>
+      /** When the wait began, or a part of a log last arrived. */
       readonly since: Instant
-      /** When another sync set was last requested from the arbiter; null if it was not. */
-      readonly askedAt: Instant | null
     }
   | {
       readonly kind: 'leading'

@@ -1,6 +1,5 @@
 /** RG4: which change of the sync set the master requests next, and what must be on disk before the request. */
-import { type Instant, type NodeId, sameToken } from '../../ids.ts'
-import { requiredNodes } from './held.ts'
+import type { Instant, NodeId } from '../../ids.ts'
 import type { GuardEvent, GuardSend, GuardWrite } from './machine-types.ts'
 import type { GuardPolicy, GuardState, LeadingRole, Reshaping } from './state.ts'
 import type { RequiredSet } from './types.ts'
@@ -13,7 +12,7 @@ export interface SyncSetChange {
 }
 
 /** An unanswered request is repeated after this long; repeating changes nothing if the first one arrived. */
-export const ASK_AGAIN_MS = 500
+const ASK_AGAIN_MS = 500
 /** Entries that a node may lag behind when it is added. */
 const LAG_MAX = 16
 
@@ -28,6 +27,7 @@ export function nextSyncSetChange(
   askAgain: boolean,
 ): SyncSetChange {
   const { reshaping, required } = role
+  if (required.everyNode) return nothing(role)
   if (reshaping?.kind === 'asked') {
     if (!askAgain && now - reshaping.at < ASK_AGAIN_MS) return nothing(role)
     return ask(state, role, reshaping.syncSet, now)
@@ -59,26 +59,9 @@ export function isReplaced({ self, syncReplicas }: GuardPolicy, role: LeadingRol
   return others.length >= syncReplicas && others.every((other) => role.candidates.includes(other))
 }
 
-/** The request that a restarted master must repeat: its pending addition may be recorded already (RG2). */
-export function pendingRequest(required: RequiredSet, now: Instant): Reshaping | null {
-  if (required.pending.length === 0) return null
-  const syncSet = [...required.syncSet, ...required.pending]
-  return { kind: 'asked', syncSet, version: required.version, at: now }
-}
-
-/**
- * A peer has passed on a newer sync set than the one on this disk, which may be old (RG2). Its nodes become required as well, like pending
- * additions. That a node has left the sync set only the registry itself can show. Null if nothing changes.
- */
-export function withRecorded(
-  self: NodeId,
-  required: RequiredSet,
-  recorded: Omit<RequiredSet, 'pending'>,
-): RequiredSet | null {
-  if (!sameToken(recorded.token, required.token) || recorded.version <= required.version) return null
-  const known = requiredNodes(self, required)
-  const more = recorded.syncSet.filter((node) => node !== self && !known.includes(node))
-  return more.length === 0 ? null : { ...required, pending: [...required.pending, ...more] }
+/** The write that must precede the use of a required set. */
+export function storing(required: RequiredSet): readonly GuardWrite[] {
+  return required.everyNode ? [] : [{ kind: 'required', required }]
 }
 
 function goOnAdding(

@@ -110,4 +110,6 @@ export interface RequiredSet {
   readonly syncSet: readonly NodeId[]
   /** Requested additions whose outcome no higher version has shown yet. */
   readonly pending: readonly NodeId[]
+  /** RG2: `syncSet` is every node that a restarted master knows of, and not what the registry has recorded. Never changed, never stored. */
+  readonly everyNode?: true
 }

@@ -261,7 +261,6 @@ export type NodeTimer =
   | 'lag'
   | 'blocks'
   | 'legacy'
-  | 'returning'
   | `dead:${string}`
 
 /** ID4: a view of the registry contradicts what masters of this cluster have signed. */
@@ -318,6 +317,8 @@ export type NodeEvent =
   /** RC1: `height` is H. */
   | { readonly kind: 'recovery-horizon'; readonly token: Token; readonly height: Height }
   | { readonly kind: 'recovery-ended'; readonly token: Token; readonly height: Height }
+  /** RC3, an alert: this master goes on without the logs of the nodes `missing`. If its own is from an old disk, it may contradict a vote. */
+  | { readonly kind: 'recovery-fallback'; readonly token: Token; readonly missing: readonly NodeId[] }
   /** RC4, an alert: the chain cannot advance; `missing` have not acknowledged the token. */
   | {
       readonly kind: 'recovery-stuck'

@@ -29,25 +29,24 @@ import { catchUpTimeout, receiveBlocks, serveBlocks, serveHeight } from './log/c
 import { compareLastDecided } from './log/given-up-chain.ts'
 import { noteAnswer, tendSilent } from './log/keep-standby.ts'
 import { excuseRemoved, heardRegistry, learnSyncSet, sessionOpened, showSyncSet } from './log/passed-sync-set.ts'
-import { receiveTransfer } from './log/receive-log-transfer.ts'
+import { readOwnLog, receiveTransfer } from './log/receive-log-transfer.ts'
 import { keepReshape, mayRemove } from './log/recorded-reshape.ts'
-import { mayAttach, noteHeartbeat, noteWholeLog } from './log/resync.ts'
+import { endResync } from './log/resync.ts'
 import { runGuard } from './log/run-guard.ts'
 import { offerLog, receiveTransferAck } from './log/send-log-transfer.ts'
 import { signedBefore, signForEngine } from './log/sign-for-engine.ts'
 import { offerCandidates } from './log/sync-candidates.ts'
 import { endRecovery } from './mastership/leadership.ts'
 import { greetMaster, learnGrants, verified } from './mastership/mastership.ts'
-import { pursueReturn } from './mastership/pursue-return.ts'
-import { noteUnlinked, receiveActs } from './mastership/returning.ts'
-import { logStatus, runElection } from './mastership/run-election.ts'
+import { logStatus, pursueRestart, runElection } from './mastership/run-election.ts'
 import { followChainElsewhere } from './peers/chain-elsewhere.ts'
 import { receiveDelayed } from './peers/delays.ts'
 import { noteHeight } from './peers/peer-heights.ts'
 import { tellActs } from './peers/seen-acts.ts'
 import { noteArriving, noteSending } from './progress.ts'
-import { hearWitness } from './recovery/log-witnesses.ts'
-import { receiveEpochAck, sayRecovered } from './recovery/recovery.ts'
+import { hearWitness, receiveEpochAck, sayRecovered } from './recovery/recovery.ts'
+import { keepNodes } from './restart/known-nodes.ts'
+import { runRestart } from './restart/machine.ts'
 import { hearResult } from './results/other-than-master.ts'
 import { noteBar, sayVerified } from './results/verified.ts'
 import { isLeading, type NodeState } from './state.ts'
@@ -55,7 +54,9 @@ import { isLeading, type NodeState } from './state.ts'
 export function nodeStep(state: NodeState, input: NodeInput, context: NodeContext): NodeStep {
   const step = beginStep(state, context)
   handle(step, input)
-  pursueReturn(step)
+  pursueRestart(step)
+  endResync(step)
+  readOwnLog(step)
   tendSilent(step)
   const taken = stepOf(step.state, step)
   const broken = brokenNode(state, taken)
@@ -96,11 +97,9 @@ function handle(step: CurrentStep, input: NodeInput): void {
       return
     case 'acts':
       noteHeight(step, input.from, input.height)
-      if (step.state.recovery !== null) {
-        hearWitness(step, input)
-        sayRecovered(step)
-      } else if (isLeading(step.state)) noteAnswer(step, input.from)
-      else receiveActs(step, input)
+      hearWitness(step, input)
+      noteAnswer(step, input.from)
+      runRestart(step, input)
       return
     case 'unverifiable':
       for (const credential of input.credentials) step.events.push({ kind: 'credential-refused', credential })
@@ -131,7 +130,6 @@ function handle(step: CurrentStep, input: NodeInput): void {
       showRegistry(step, input.view)
       heardRegistry(step, input.view, input.syncSet)
       excuseRemoved(step)
-      attachWhenNamed(step)
       return
     case 'syncSet':
       learnSyncSet(step, input.from, input.syncSet)
@@ -143,6 +141,7 @@ function handle(step: CurrentStep, input: NodeInput): void {
       return
     case 'revoked':
       runElection(step, { kind: 'revoked', nodes: input.nodes })
+      keepNodes(step)
       offerCandidates(step)
       return
     case 'wantReport':
@@ -253,7 +252,6 @@ function linkDown(step: CurrentStep, peer: NodeId, cluster: ClusterId): void {
   const near = new Set(step.state.near)
   near.delete(peer)
   step.state = { ...step.state, links, untold, near }
-  noteUnlinked(step, peer, cluster)
   if (cluster === step.state.config.election.cluster) {
     runElection(step, { kind: 'linkDown', peer })
     runGuard(step, { kind: 'linkDown', peer })
@@ -299,8 +297,7 @@ function receivePlain(step: CurrentStep, from: NodeId, message: PlainPeerMessage
       noteHeight(step, from, message.height)
       runElection(step, { kind: 'heartbeat', from, message })
       if (before !== message.electable) offerCandidates(step)
-      noteHeartbeat(step, from)
-      noteWholeLog(step)
+      runRestart(step, { kind: 'heartbeat', from })
       return
     }
     case 'preVote':
@@ -310,7 +307,7 @@ function receivePlain(step: CurrentStep, from: NodeId, message: PlainPeerMessage
       runElection(step, { kind: 'preVoteAnswer', from, message })
       return
     case 'append':
-      if (isUnasked(step.state)) {
+      if (step.state.restart.kind === 'asking') {
         // These entries answer an attach of an earlier process of this node. If they were accepted, this process would never send an attach
         // of its own, and the master would wait for it.
         reject(step, { code: 'PEER_UNEXPECTED', why: `${from} sent log entries before this node asked for them` })
@@ -318,7 +315,6 @@ function receivePlain(step: CurrentStep, from: NodeId, message: PlainPeerMessage
       }
       runGuard(step, { kind: 'message', from, message })
       excuseRemoved(step)
-      noteWholeLog(step, message.held)
       return
     case 'attach':
     case 'appendAck':
@@ -341,23 +337,11 @@ function receivePlain(step: CurrentStep, from: NodeId, message: PlainPeerMessage
   }
 }
 
-/** EL6: a node that has lost its log attaches as soon as the registry has named its master. */
-function attachWhenNamed(step: CurrentStep): void {
-  if (waitsToAttach(step.state) && mayAttach(step.state)) runGuard(step, { kind: 'timer' })
-}
-
-function isUnasked(state: NodeState): boolean {
-  return waitsToAttach(state) && !mayAttach(state)
-}
-
-function waitsToAttach({ resync, guard }: NodeState): boolean {
-  return resync !== null && guard.role.kind === 'following' && !guard.role.attached
-}
-
 function showRegistry(step: CurrentStep, view: RegistryView): void {
   // RG8: a frozen registry may have lost its latest changes, such as an addition that this master waits for. It reuses their version
   // numbers, so a higher version proves nothing.
   if (view.frozen === null) followSyncSet(step, view)
+  keepNodes(step)
   endRecovery(step, view)
   sayRecovered(step)
   noteBar(step, view)
@@ -413,9 +397,6 @@ function timer(step: CurrentStep, name: Extract<NodeInput, { kind: 'timer' }>['n
       return
     case 'legacy':
       offerLog(step)
-      return
-    case 'returning':
-      // `pursueReturn`, which runs after every input, checks the time.
       return
     default:
       reject(step, { code: 'INTERNAL', why: `there is no timer named ${name}` })

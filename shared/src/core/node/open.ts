@@ -13,9 +13,9 @@ import type { ChainState } from '../ledger/chain.ts'
 import type { HashFunction } from '../step.ts'
 import { NO_FACTS } from './facts.ts'
 import { UNDATED } from './heights/block-date.ts'
-import { type LoggedAddition, newestAddition } from './log/additions.ts'
 import type { LoggedSignature, TransferMark } from './log/types.ts'
 import { NO_DELAYS } from './peers/types.ts'
+import { storedNodes } from './restart/known-nodes.ts'
 import type { CoreNodeConfig, DecidedHeight, KnownBody, LoggedAct, NodeState } from './state.ts'
 
 const NO_TOKEN = { generation: 0, epoch: 0 } as Token
@@ -37,7 +37,6 @@ export function openNode(
   const transferMarks: TransferMark[] = []
   const tokenHeights = new Map<Jws, Height>()
   const signatures: LoggedSignature[] = []
-  let addition: LoggedAddition | null = null
   const verified = new Set(stored.masterships.map(({ credential }) => credential.grant))
   const tip = chain.tip.height
   for (const entry of stored.entries) {
@@ -82,19 +81,18 @@ export function openNode(
         signatures.push({ index: entry.index, state: content.value.state })
         break
       case 'barrier':
-        addition = newestAddition(addition, entry.index, content.value.process)
         break
     }
   }
   const required = stored.required
+  // EL5: only a node that has never known a token can be the founder who waits for the first grant.
+  const challenges = stored.own === null ? stored.challenges : []
   return {
     config,
     nonceSeed: '',
     storedOwn: stored.own,
-    storedChallenges: stored.challenges,
     required,
-    // EL5: only a node that has never known a token can become master by the first grant of its cluster.
-    election: { ...initialElection(config.election), challenges: stored.own === null ? stored.challenges : [] },
+    election: { ...initialElection(config.election), challenges, earlierChallenges: challenges },
     guard: {
       policy: config.guard,
       token: stored.own?.token ?? NO_TOKEN,
@@ -110,9 +108,8 @@ export function openNode(
     links: new Map(),
     near: new Set(),
     untold: new Set(),
-    current: false,
-    heardInStream: null,
-    returning: null,
+    restart: { kind: 'asking' },
+    nodes: storedNodes(stored, config.election.node),
     keeping: null,
     heights: new Map(),
     bodies,
@@ -122,8 +119,6 @@ export function openNode(
     executedAt,
     releases: [],
     signatures,
-    addition,
-    request: null,
     engineReady: config.engine !== true,
     early: new Map(),
     consensusTimers: new Map(),

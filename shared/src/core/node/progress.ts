@@ -6,7 +6,6 @@ import { runGuard } from './log/run-guard.ts'
 import { transferMoves } from './log/send-log-transfer.ts'
 import { chainArriving } from './peers/chain-elsewhere.ts'
 import { noteArrivingProposal, noteOwnDelay } from './peers/delays.ts'
-import { logArriving } from './recovery/longer-logs.ts'
 
 export function noteSending(step: CurrentStep, { peer, message }: Extract<NodeInput, { kind: 'sending' }>): void {
   if (message.t === 'legacy') {
@@ -23,6 +22,5 @@ export function noteArriving(step: CurrentStep, { peer, lane }: Extract<NodeInpu
     chainArriving(step, peer)
   } else if (step.state.links.get(peer) === step.state.config.election.cluster) {
     runGuard(step, { kind: 'arriving', peer })
-    logArriving(step, peer)
   } else noteArrivingProposal(step, peer)
 }

@@ -17,11 +17,10 @@ import type { BlockFacts } from './facts.ts'
 import type { Dating } from './heights/types.ts'
 import type { Home } from './home.ts'
 import type { NodeInput, UnsignedAct } from './io.ts'
-import type { LoggedAddition, SyncSetRequest } from './log/additions.ts'
 import type { BackOff, Keeping, LoggedSignature, OutgoingTransfer, TransferMark } from './log/types.ts'
-import type { Returning } from './mastership/types.ts'
 import type { AskedElsewhere, Claimant, Delays } from './peers/types.ts'
 import type { Recovery } from './recovery/types.ts'
+import type { Restart } from './restart/types.ts'
 import type { Verifying } from './results/types.ts'
 
 export interface CoreNodeConfig {
@@ -100,8 +99,6 @@ export interface NodeState {
   readonly nonceSeed: string
   /** Found on disk at start (RG2, EL5). */
   readonly storedOwn: OwnToken | null
-  /** Challenges of the arbiter that earlier processes of this node have answered (EL5). */
-  readonly storedChallenges: readonly string[]
   /** The required set on disk: that of the last token under which this node led. */
   readonly required: RequiredSet | null
   readonly election: ElectionState
@@ -118,12 +115,10 @@ export interface NodeState {
   readonly near: ReadonlySet<NodeId>
   /** Masters of other clusters whose program is too old to answer `wantActs` (RG2, PV2). */
   readonly untold: ReadonlySet<NodeId>
-  /** This process has led, or has had its master's whole log, so nothing is missing that an old disk forgets (RG2). */
-  readonly current: boolean
-  /** The last token under which a heartbeat of the master arrived while this node followed its stream. */
-  readonly heardInStream: Token | null
-  /** RG2: set while this node is a returning master: it holds the token of its cluster but does not lead yet. */
-  readonly returning: Returning | null
+  /** RG2: how far this process is on its way from its disk to being current. */
+  readonly restart: Restart
+  /** RG2, on disk: the other nodes of this cluster. */
+  readonly nodes: readonly NodeId[]
   /** SP1: set while this master keeps a silent standby. */
   readonly keeping: Keeping | null
   /** The highest height each peer is known to have decided. */
@@ -141,10 +136,6 @@ export interface NodeState {
   readonly engineReady: boolean
   /** SG1: the newest held `signature` entry of the log, and those after it. */
   readonly signatures: readonly LoggedSignature[]
-  /** The newest addition to the sync set that this log names (RG4). */
-  readonly addition: LoggedAddition | null
-  /** Requested by the guard, and not sent yet. */
-  readonly request: SyncSetRequest | null
   /** Votes and proposals of heights that do not run here yet, bounded (LIMITS.heightsAhead). */
   readonly early: ReadonlyMap<number, readonly NodeInput[]>
   /** For which height and round, and when, each consensus timer was set. */
@@ -212,6 +203,11 @@ export interface NodeState {
 /** True while this node leads: it writes the log and takes part in consensus for its cluster. */
 export function isLeading(state: NodeState): boolean {
   return state.guard.role.kind === 'leading'
+}
+
+/** RG2: true once this process has led, or has had the whole log of a leading master. */
+export function isCurrent(state: NodeState): boolean {
+  return state.restart.kind === 'current'
 }
 
 /** Height of the last executed block. */

@@ -15,6 +15,8 @@ export type AuthorityAlert =
   /** The network is split, and the master of this cluster moves to the chosen side (SP2). */
   | 'side-chosen'
   | 'recovering'
+  /** A recovery has ended without some logs, so the member may contradict a vote (RC3). */
+  | 'recovery-fallback'
   | 'data-loss-allowed'
   | 'no-failover'
   /** Two processes run with the key of one node (ID9). */
@@ -38,6 +40,8 @@ export function alertOf({ event, evidence }: RegistryEvent): AuthorityAlert | nu
       return 'switchover-dropped'
     case 'side-chosen':
       return 'side-chosen'
+    case 'recovery-fallback':
+      return 'recovery-fallback'
     case 'data-loss-allowed':
       return 'data-loss-allowed'
     case 'granted':

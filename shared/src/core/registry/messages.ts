@@ -47,6 +47,8 @@ export interface Report {
    * lost. Older nodes do not send it.
    */
   readonly longest?: LogIndex | undefined
+  /** RG2: the process is not current, so it could take over only by a recovery. Nodes before 0.3.0 never say so. */
+  readonly restarted?: boolean | undefined
   /** RG3: how long the arbiter's answers to this node's reports take. A node that names it answers `wantReport`; nodes before 0.3.0 do not. */
   readonly roundTripMs?: number | undefined
   /** SP2: the nodes with which this one has a link. Sent only while it has none with a master, or with a node of its sync set. */
@@ -89,7 +91,8 @@ export type OperatorAction =
 /** RC3: what ended a recovery. */
 export type RecoveredBy =
   | { readonly kind: 'height'; readonly height: number }
-  | { readonly kind: 'log'; readonly from: NodeId }
+  /** With `missing`, a fallback: the logs of these nodes were not read. */
+  | { readonly kind: 'log'; readonly from: NodeId; readonly missing?: readonly NodeId[] | undefined }
 
 /** The driver has verified every statement and certificate in an input before the step (ID5). */
 export type RegistryInput =
@@ -245,6 +248,8 @@ export type RegistryEventKind =
   | 'confirmed'
   | 'confirm-refused'
   | 'recovery-ended'
+  /** Raises an alert: the recovery has ended without some logs, because the chain stood still (RC3). */
+  | 'recovery-fallback'
   | 'recovery-end-repeated'
   | 'recovery-end-refused'
   | 'bar-lifted'

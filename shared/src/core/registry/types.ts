@@ -166,6 +166,8 @@ export interface HeardReport {
   readonly complete: boolean
   /** The node reports that it must re-sync. */
   readonly resyncs: boolean
+  /** RG2: the node reports that its process is not current. */
+  readonly restarted: boolean
   /** When `acknowledged` was last written to disk. */
   readonly writtenAt: Instant
 }

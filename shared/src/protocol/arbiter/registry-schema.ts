@@ -48,7 +48,9 @@ const registrySchema = z.discriminatedUnion('status', [
     syncSet: id.nodeIds,
     syncSetVersion: id.version,
     coming: id.nodeId.nullable(),
-    recovery: z.object({ lastClean: z.object({ token: id.token, syncSet: id.nodeIds }) }).nullable(),
+    recovery: z
+      .object({ lastClean: z.object({ token: id.token, syncSet: id.nodeIds, short: id.nodeIds.optional() }) })
+      .nullable(),
     orders: z.array(orderViewSchema).max(LIMITS.activeOrders),
     ordersSeen: z.array(id.nonce).max(LIMITS.ordersRemembered),
     pause: z.object({ ...operatorWord, until: id.unixMs }).nullable(),

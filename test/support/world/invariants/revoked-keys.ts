@@ -25,13 +25,10 @@ export class RevokedKeys {
     this.#told.delete(host)
   }
 
-  stepped(host: Host, before: NodeState, input: NodeInput, { state, send }: NodeStep): void {
+  stepped(host: Host, before: NodeState, input: NodeInput, { send }: NodeStep): void {
     if (input.kind === 'revoked') this.#told.set(host, new Set(input.nodes))
     const told = this.#told.get(host) ?? NOBODY
     if (told.size === 0) return
-    // An addition is decided before its request leaves.
-    const { request } = state
-    if (request !== null && request !== before.request) this.#adds(host, before, request.syncSet, told)
     for (const act of send) {
       if (act.kind === 'claim' && told.has(host.node)) {
         const what = `${host.node} claims ${formatToken(act.claim)} although it knows that its key is revoked`

@@ -15,7 +15,7 @@ import { catchUpAfterBlock } from '../log/catch-up.ts'
 import { startCatchUp } from '../log/fetch-blocks.ts'
 import { keepBody } from '../log/interpret.ts'
 import { renewTokens } from '../log/log-entries.ts'
-import { markResync, noteWholeLog } from '../log/resync.ts'
+import { markResync } from '../log/resync.ts'
 import { runGuard } from '../log/run-guard.ts'
 import { renewSignature } from '../log/sign-for-engine.ts'
 import { firstSignature } from '../log/signatures.ts'
@@ -95,7 +95,6 @@ export function executeNext(step: CurrentStep): void {
   sayVerified(step)
   startHeight(step)
   catchUpAfterBlock(step)
-  noteWholeLog(step)
   compareWithMaster(step)
   if (step.state.decided.has(height + 1)) later(step, { kind: 'execute' })
   else fillGap(step)

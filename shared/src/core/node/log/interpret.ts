@@ -6,20 +6,24 @@ import { decodeCertificate } from '../../../codec/certificate.ts'
 import type { Credential } from '../../../crypto/statement-types.ts'
 import type { LogIndex } from '../../../ids.ts'
 import type { EntryContent, TokenContent } from '../../guard/entry-content.ts'
+import type { LogEntry } from '../../guard/types.ts'
 import { reject } from '../../step.ts'
 import { type CurrentStep, later } from '../current-step.ts'
 import { NO_FACTS } from '../facts.ts'
 import { type KnownBody, tipHeight } from '../state.ts'
-import { newestAddition } from './additions.ts'
 import { compareDecided } from './given-up-chain.ts'
 import { keepSignature } from './signatures.ts'
 
 /** `from: 'own'`: this master has just written the entry, so its contents are already known and verified. */
-export function interpret(step: CurrentStep, index: LogIndex, content: EntryContent, from: 'own' | 'master'): void {
+export function interpret(
+  step: CurrentStep,
+  { index, token }: Pick<LogEntry, 'index' | 'token'>,
+  content: EntryContent,
+  from: 'own' | 'master',
+): void {
   const tip = tipHeight(step.state)
   switch (content.kind) {
     case 'barrier':
-      step.state = { ...step.state, addition: newestAddition(step.state.addition, index, content.process) }
       return
     case 'vote':
     case 'proposal':
@@ -72,7 +76,7 @@ export function interpret(step: CurrentStep, index: LogIndex, content: EntryCont
       const transferMarks = step.state.transferMarks.filter((known) => known.index > step.state.guard.base.index)
       step.state = {
         ...step.state,
-        transferMarks: [...transferMarks, { ...mark, index, token: step.state.guard.token }],
+        transferMarks: [...transferMarks, { ...mark, index, token }],
       }
       return
     }
@@ -107,10 +111,9 @@ export function keepBody(step: CurrentStep, body: KnownBody): void {
 
 /** GU3: the entries above `after` were truncated. Removes from the state what they said. */
 export function forgetAfter(step: CurrentStep, after: LogIndex): void {
-  const { bodies, acts, transferMarks, decided, executedAt, signatures, addition } = step.state
+  const { bodies, acts, transferMarks, decided, executedAt, signatures } = step.state
   step.state = {
     ...step.state,
-    addition: addition !== null && addition.index > after ? null : addition,
     acts: acts.filter((act) => act.index <= after),
     transferMarks: transferMarks.filter(({ index }) => index <= after),
     signatures: signatures.filter(({ index }) => index <= after),

@@ -37,14 +37,8 @@ export function learnSyncSet(step: CurrentStep, from: NodeId, syncSet: KnownSync
   if (!keep(step, syncSet, from) || syncSet.reshape === null) return
   const { generation, epoch, version, syncSet: nodes } = syncSet.recorded
   const recorded = { token: { generation, epoch }, version, syncSet: nodes }
-  if (!step.state.registryHeard) {
-    // RG2: a restarted master may have an older sync set on its disk.
-    runGuard(step, { kind: 'recorded', ...recorded })
-    // RG8: a restore must not take that older one for the last.
-    if (step.state.returning !== null) keepReshape(step, syncSet.reshape)
-    return
-  }
   keepReshape(step, syncSet.reshape)
+  if (!step.state.registryHeard) return
   runGuard(step, { kind: 'registry', ...recorded })
   offerCandidates(step)
 }

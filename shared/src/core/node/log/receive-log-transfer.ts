@@ -1,9 +1,9 @@
-/** RC3, the receiver of a log transfer: a recovering master takes over the log of a node of the last clean sync set. */
+/** RC3, the receiver of a log transfer: a recovering master reads the logs of the last clean sync set. */
 
 import { decodeBlock } from '../../../codec/block.ts'
 import { decodeCertificate } from '../../../codec/certificate.ts'
 import { decodeContent } from '../../../codec/entry-content.ts'
-import { compareTokens, type Hash, type LogIndex, type NodeId, sameToken } from '../../../ids.ts'
+import { type Hash, type LogIndex, type NodeId, sameToken } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
 import type { LogTransfer } from '../../../protocol/peer.ts'
 import type { LastClean } from '../../../protocol/registry-view.ts'
@@ -12,22 +12,18 @@ import { reject } from '../../step.ts'
 import { type CurrentStep, sendTo } from '../current-step.ts'
 import { NO_FACTS } from '../facts.ts'
 import { noteHeight } from '../peers/peer-heights.ts'
-import { bindingActs, completeTransfer, isWhole } from '../recovery/binding-acts.ts'
-import { described, hasMoreActs } from '../recovery/longer-logs.ts'
-import { isOwnLogWhole, lastClean, releaseSender } from '../recovery/recovery.ts'
+import { bindingActs, covers, described, isWhole, logsRead } from '../recovery/binding-acts.ts'
+import { lastClean } from '../recovery/ending.ts'
+import { releaseSender } from '../recovery/recovery.ts'
 import { isLeading, type NodeState, tipHeight } from '../state.ts'
 import { keepBody, learnToken } from './interpret.ts'
 import { logDecided } from './log-entries.ts'
-import { runGuard, writeEntry } from './run-guard.ts'
-import type { IncomingTransfer, TransferMark } from './types.ts'
+import { writeEntry } from './run-guard.ts'
+import type { IncomingTransfer } from './types.ts'
 
 export function receiveTransfer(step: CurrentStep, from: NodeId, message: LogTransfer): void {
   const { guard, recovery } = step.state
   // The sender repeats its offer until this node leads.
-  if (guard.role.kind === 'returning' && sameToken(message.token, guard.token)) {
-    runGuard(step, { kind: 'offered', from })
-    return
-  }
   if (!isLeading(step.state) || !sameToken(message.token, guard.token)) {
     reject(step, { code: 'NOT_MASTER', why: `${from} sent its log to a node that does not hold its token` })
     return
@@ -40,12 +36,27 @@ export function receiveTransfer(step: CurrentStep, from: NodeId, message: LogTra
   }
   // The registry has not yet said whose logs count. The sender repeats its offer until then.
   if (clean === null) return
+  const read = logsRead(step.state, clean).find((mark) => mark.from === from)
+  if (read !== undefined) {
+    const isHeld = guard.role.kind === 'leading' && guard.role.held >= read.index
+    if (isHeld || isOnlyDisk(step.state)) releaseSender(step, from)
+    return
+  }
   // The sender has compacted its acts up to its tip. This master must execute up to there first, since it votes only above that.
   if (tipHeight(step.state) < message.height) {
     noteHeight(step, from, message.height)
     return
   }
   receiveChunk(step, from, message, clean)
+}
+
+/** Called after every step. If the log of this master counts, it is the first one read, as soon as the registry has said so. */
+export function readOwnLog(step: CurrentStep): void {
+  const { recovery, config } = step.state
+  const clean = recovery === null ? null : lastClean(step.state)
+  if (recovery === null || clean === null || logsRead(step.state, clean).length > 0) return
+  const { node } = config.election
+  if (clean.syncSet.includes(node) && isWhole(recovery.origin, clean)) takeOver(step, node, bindingContents(step.state))
 }
 
 function receiveChunk(step: CurrentStep, from: NodeId, message: LogTransfer, clean: LastClean): void {
@@ -60,7 +71,7 @@ function receiveChunk(step: CurrentStep, from: NodeId, message: LogTransfer, cle
     return
   }
   expect(step, from, message.last ? null : incoming)
-  if (message.last) weigh(step, from, incoming.contents, message.height, clean)
+  if (message.last) readLog(step, from, incoming.contents, clean)
   else sendTo(step, from, { t: 'legacyAck', token: message.token, index: incoming.end.index, done: false })
 }
 
@@ -71,19 +82,20 @@ function expect(step: CurrentStep, from: NodeId, incoming: IncomingTransfer | nu
   const left = new Map(recovery.incoming)
   if (incoming === null) left.delete(from)
   else left.set(from, incoming)
-  const chunkAt = incoming === null ? recovery.chunkAt : step.context.now
-  step.state = { ...step.state, recovery: { ...recovery, incoming: left, chunkAt } }
+  step.state = { ...step.state, recovery: { ...recovery, incoming: left } }
 }
 
 /** Null when the entries do not continue the log, or are too many or unreadable. */
 function extended(step: CurrentStep, before: IncomingTransfer, { entries }: LogTransfer): IncomingTransfer | null {
-  const contents = [...before.contents]
+  let contents = [...before.contents]
   let end = before.end
   for (const entry of entries) {
     if (entry.index !== end.index + 1 || entry.previous !== end.hash) return null
     end = { index: entry.index, hash: entry.hash }
     const content = decodeContent(entry.kind, entry.body)
     if (!content.ok) return null
+    // The sender took over a log in an earlier recovery, which replaced its acts.
+    if (content.value.kind === 'legacy' && content.value.part === 'begin') contents = withoutActs(contents)
     if (isOfUse(step, content.value)) contents.push(content.value)
   }
   return contents.length <= LIMITS.transferEntries ? { ...before, end, contents } : null
@@ -111,45 +123,38 @@ function isOfUse(step: CurrentStep, content: EntryContent): boolean {
   }
 }
 
-/** A log has arrived whole. If this master has one already, that with more acts binds. */
-function weigh(
-  step: CurrentStep,
-  from: NodeId,
-  offered: readonly EntryContent[],
-  height: number,
-  clean: LastClean,
-): void {
-  const { state } = step
-  const binding = bindingActs(state).map(({ content }) => content)
-  const taken = completeTransfer(state)
-  if (taken !== null && compareTokens(taken.token, clean.token) > 0 && !hasMoreActs(state, offered, binding)) {
-    const held = state.guard.role.kind === 'leading' && state.guard.role.held >= taken.index
-    if (held || isOnlyDisk(state)) releaseSender(step, from)
-    return
-  }
-  // The transfer is written also when this master's own acts go into it: after a restart, only a transferred log still counts.
-  const keepsOwn = isOwnLogWhole(state, clean) && hasMoreActs(state, binding, offered)
-  const isAct = ({ kind }: EntryContent) => kind === 'vote' || kind === 'proposal' || kind === 'polka'
-  takeOver(step, from, keepsOwn ? [...offered.filter((content) => !isAct(content)), ...binding] : offered, height)
+/**
+ * A log has arrived whole. Of it and the logs that are read, the one that has the acts of the other binds. If each has an act that the other
+ * lacks, nothing tells which was released, and the new log counts as missing.
+ */
+function readLog(step: CurrentStep, from: NodeId, offered: readonly EntryContent[], clean: LastClean): void {
+  const binding = logsRead(step.state, clean).length === 0 ? [] : bindingContents(step.state)
+  if (covers(step.state, offered, binding)) takeOver(step, from, offered)
+  else if (covers(step.state, binding, offered)) takeOver(step, from, [...withoutActs(offered), ...binding])
+  else releaseSender(step, from)
+}
+
+function bindingContents(state: NodeState): readonly EntryContent[] {
+  return bindingActs(state).map(({ content }) => content)
+}
+
+function withoutActs(contents: readonly EntryContent[]): EntryContent[] {
+  return contents.filter(({ kind }) => kind !== 'vote' && kind !== 'proposal' && kind !== 'polka')
 }
 
 /** Writes everything in one step and thus in one commit. A copy that ends in between has no `end` entry and cannot end the recovery. */
-function takeOver(
-  step: CurrentStep,
-  from: NodeId,
-  contents: readonly EntryContent[],
-  height: LogTransfer['height'],
-): void {
+function takeOver(step: CurrentStep, from: NodeId, contents: readonly EntryContent[]): void {
   const problem = contradiction(step, contents)
   if (problem !== null) {
     reject(step, { code: 'PEER_MALFORMED', why: `the log of ${from} cannot be taken over: ${problem}` })
     return
   }
-  const mark = { kind: 'legacy', from, height: height as TransferMark['height'] } as const
+  const mark = { kind: 'legacy', from, height: tipHeight(step.state) } as const
   writeEntry(step, { ...mark, part: 'begin' }, null)
   for (const content of contents) takeEntry(step, content)
   writeEntry(step, { ...mark, part: 'end' }, { kind: 'legacy', from })
-  step.events.push({ kind: 'legacy-taken', from, records: contents.length })
+  const isOwn = from === step.state.config.election.node
+  if (!isOwn) step.events.push({ kind: 'legacy-taken', from, records: contents.length })
   if (isOnlyDisk(step.state)) releaseSender(step, from)
 }
 

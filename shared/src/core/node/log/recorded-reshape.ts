@@ -78,8 +78,8 @@ export function dropOutdatedReshape(step: CurrentStep, granted: Mastership): voi
 export function mayRemove({ guard, reshape }: NodeState, view: RegistryView): boolean {
   const { role } = guard
   if (role.kind !== 'leading' || !sameToken(view, guard.token) || view.reshape === undefined) return true
-  // An older view changes nothing.
-  if (view.version <= role.required.version) return true
+  // Such a view changes nothing.
+  if (view.version <= role.required.version || role.required.everyNode) return true
   if (role.required.syncSet.every((node) => view.syncSet.includes(node))) return true
   return reshape !== null && sameToken(reshape.reshape, view) && sameSet(reshape.reshape.syncSet, view.syncSet)
 }

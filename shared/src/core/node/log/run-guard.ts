@@ -2,7 +2,7 @@
 
 import { unreachable } from '../../../assert.ts'
 import { decodeContent, encodeContent } from '../../../codec/entry-content.ts'
-import { type LogIndex, type NodeId, sameToken } from '../../../ids.ts'
+import type { LogIndex, NodeId } from '../../../ids.ts'
 import type { EntryContent } from '../../guard/entry-content.ts'
 import { guardStep } from '../../guard/machine.ts'
 import type { GuardInput, GuardSend } from '../../guard/machine-types.ts'
@@ -11,11 +11,9 @@ import type { CurrentStep } from '../current-step.ts'
 import { acknowledgeEpoch } from '../recovery/epoch-ack.ts'
 import { recoveryHolds, transferHeld } from '../recovery/recovery.ts'
 import { isLeading, type Release } from '../state.ts'
-import { additionIn, describeAddition, isAwaited, isNamed, type SyncSetRequest } from './additions.ts'
 import { noteRemovals } from './back-off.ts'
 import { catchUpToBase } from './fetch-blocks.ts'
 import { forgetAfter, interpret } from './interpret.ts'
-import { markResync, mayAttach } from './resync.ts'
 
 /** Runs the guard and whatever follows from it in this step. Only `keep-standby.ts` lets it remove silent nodes (SP1). */
 export function runGuard(step: CurrentStep, input: GuardInput, { removesSilent = false } = {}): void {
@@ -28,7 +26,7 @@ export function runGuard(step: CurrentStep, input: GuardInput, { removesSilent =
     tip: step.state.chain.tip.height,
     keepsSilent: !removesSilent,
   })
-  step.state = { ...step.state, guard: taken.state, current: step.state.current || taken.state.role.kind === 'leading' }
+  step.state = { ...step.state, guard: taken.state }
   noteRemovals(step, before)
   reject(step, taken.rejected)
   step.write.push(...taken.write)
@@ -38,7 +36,6 @@ export function runGuard(step: CurrentStep, input: GuardInput, { removesSilent =
   step.timers.push(...taken.timers)
   step.events.push(...taken.events)
   for (const send of taken.send) route(step, send)
-  sendRequest(step)
 }
 
 /** Writes an entry into the log of this cluster; `release` leaves when the entry is held (GU2). Does nothing if this node does not lead. */
@@ -46,21 +43,18 @@ export function writeEntry(step: CurrentStep, content: EntryContent, release: Re
   if (!isLeading(step.state)) return
   const index = (step.state.guard.last.index + 1) as LogIndex
   if (release !== null) step.state = { ...step.state, releases: [...step.state.releases, { index, what: release }] }
-  interpret(step, index, content, 'own')
+  interpret(step, { index, token: step.state.guard.token }, content, 'own')
   runGuard(step, { kind: 'append', entryKind: content.kind, body: encodeContent(content) })
 }
 
 function route(step: CurrentStep, send: GuardSend): void {
   switch (send.kind) {
     case 'peer':
-      // EL6: this node may not be allowed to attach yet. The guard repeats the attach until the master answers.
-      if (send.message.t !== 'attach' || mayAttach(step.state)) step.send.push(send)
+      // RG2: this node may not be allowed to attach yet. The guard repeats the attach until the master answers.
+      if (send.message.t !== 'attach' || step.state.restart.kind !== 'asking') step.send.push(send)
       return
     case 'reshape':
-      askForSyncSet(step, send)
-      return
-    case 'logLost':
-      markResync(step, send.why)
+      step.send.push(send)
       return
     case 'released':
       releaseUpTo(step, send.upTo)
@@ -70,7 +64,7 @@ function route(step: CurrentStep, send: GuardSend): void {
       if (isLeading(step.state)) return
       for (const entry of send.entries) {
         const content = decodeContent(entry.kind, entry.body)
-        if (content.ok) interpret(step, entry.index, content.value, 'master')
+        if (content.ok) interpret(step, entry, content.value, 'master')
         else reject(step, { code: content.code, why: `log entry ${entry.index}: ${content.why}` })
       }
       return
@@ -85,27 +79,6 @@ function route(step: CurrentStep, send: GuardSend): void {
     default:
       unreachable(send)
   }
-}
-
-/** RG4: an addition is named in the log first. */
-function askForSyncSet(step: CurrentStep, request: SyncSetRequest): void {
-  step.state = { ...step.state, request }
-  const addition = additionIn(step.state.guard, request)
-  if (addition === null || isNamed(addition, step.state.addition)) return
-  writeEntry(step, { kind: 'barrier', process: describeAddition(addition) }, null)
-}
-
-/** Sends the request for a sync set when the nodes that answer have the entry that names the addition. */
-function sendRequest(step: CurrentStep): void {
-  const { request, addition, guard } = step.state
-  if (request === null) return
-  const { role } = guard
-  const required = role.kind === 'leading' || role.kind === 'returning' ? role.required : null
-  // While the request waited, the registry may have shown a higher version. Its nodes are no longer required then.
-  const isCurrent = sameToken(request.token, guard.token) && request.version === required?.version
-  if (isCurrent && additionIn(guard, request) !== null && addition !== null && isAwaited(guard, addition.index)) return
-  step.state = { ...step.state, request: null }
-  if (isCurrent) step.send.push(request)
 }
 
 /** GU2: the only place where acts are released. */

@@ -3,63 +3,60 @@
 import { assert } from '../../../assert.ts'
 import { type Height, type LogIndex, sameToken, type Token } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
+import { RECOVER_MARK } from '../../election/known.ts'
 import type { KnownGrant } from '../../election/types.ts'
 import { setTimer } from '../../step.ts'
 import { type CurrentStep, later } from '../current-step.ts'
 import { REPAIR_MS, restOfConsensus, startHeight } from '../heights/height.ts'
 import { TEND_MS } from '../heights/repair.ts'
 import { logDecided, logToken } from '../log/log-entries.ts'
-import { beginWithoutLog } from '../log/resync.ts'
+import { clearResync } from '../log/resync.ts'
 import { runGuard, writeEntry } from '../log/run-guard.ts'
 import { loseSignatures } from '../log/sign-for-engine.ts'
 import { informAll, wantCurrentHeight } from '../peers/masters.ts'
 import { isNamed } from '../peers/superseded.ts'
 import { acknowledgeEpochs } from '../recovery/epoch-ack.ts'
 import { blankRecovery, sayRecovered } from '../recovery/recovery.ts'
-import { isLeading, type NodeState, tipHeight } from '../state.ts'
-import { beginReturning } from './returning.ts'
+import { everyNode } from '../restart/known-nodes.ts'
+import { runRestart } from '../restart/machine.ts'
+import { isCurrent, isLeading, type NodeState, tipHeight } from '../state.ts'
 
 /** A grant made this process master. Its log is authoritative from here on (GU3), unless it may come from an old disk (RG2). */
-export function beginLeading(step: CurrentStep, grant: KnownGrant): void {
-  const { mastership, syncSet, version } = grant
+export function beginLeading(step: CurrentStep, { mastership, syncSet, version, nonce }: KnownGrant): void {
   const token = { generation: mastership.generation, epoch: mastership.epoch }
-  if (!step.state.current && !mastership.recovering) {
-    beginReturning(step, { token, version, syncSet, pending: [] }, false)
+  // Nothing was held before the first grant, and a recovering master believes no log.
+  if (!isCurrent(step.state) && token.epoch > 1 && !mastership.recovering) {
+    const required = { token, version, syncSet, pending: [] }
+    runRestart(step, { kind: 'return', required, unguarded: nonce.endsWith(RECOVER_MARK) })
     // It waits for the other masters, and they may wait for it. Links that are open already have not carried this grant (NW2).
     informAll(step)
     return
   }
   startAsMaster(step, mastership.recovering, token)
-  releaseDecided(step)
   runGuard(step, { kind: 'lead', token, syncSet, version, nonce: processNonce(step, token) })
   if (mastership.recovering) loseSignatures(step)
   announce(step, token, false)
 }
 
-/** RG2: this node restarted as master. Its required set is on disk, and it knows no higher token. */
+/** RG2: this process has found a mastership on its disk, and no higher token. */
 export function resumeLeading(step: CurrentStep): void {
   const { required } = step.state
   assert(required !== null, 'RG2: resuming without a required set on disk')
-  if (step.state.current) leadAgain(step, true)
-  else beginReturning(step, required, true)
+  runRestart(step, { kind: 'return', required: everyNode(step.state, required), unguarded: false })
 }
 
-/** RG2: the log has proved to be current. The required set on disk may have changed in the meantime (RG4). */
-export function leadAgain(step: CurrentStep, resumed: boolean): void {
-  const { required } = step.state
-  assert(required !== null, 'RG4: the required set is on disk before it counts')
-  // The grant on disk says `recovering`. That the recovery has ended is stored separately.
-  const { masterships, config, recovered } = step.state
+/** RG2: a returning master has read every log that counts. */
+export function leadAgain(step: CurrentStep): void {
+  const { guard, masterships, config, recovered } = step.state
+  assert(guard.role.kind === 'returning', 'RG2: only a returning master leads again')
+  const { required } = guard.role
+  const { token } = required
+  // A grant on disk may say `recovering`. That the recovery has ended is stored separately.
   const known = masterships.get(config.election.cluster)
-  const ended = recovered !== null && sameToken(recovered, required.token)
-  startAsMaster(
-    step,
-    known !== undefined && sameToken(known, required.token) && known.recovering && !ended,
-    required.token,
-  )
-  releaseDecided(step)
-  runGuard(step, { kind: 'resume', required, nonce: processNonce(step, required.token) })
-  announce(step, required.token, resumed)
+  const ended = recovered !== null && sameToken(recovered, token)
+  startAsMaster(step, known !== undefined && sameToken(known, token) && known.recovering && !ended, token)
+  runGuard(step, { kind: 'resume', required, nonce: processNonce(step, token) })
+  announce(step, token, required.everyNode === true)
 }
 
 function startAsMaster(step: CurrentStep, recovering: boolean, token: Token): void {
@@ -74,16 +71,18 @@ function startAsMaster(step: CurrentStep, recovering: boolean, token: Token): vo
     heardAt: new Map(),
     leadingSince: now,
   }
-  if (recovering) beginWithoutLog(step)
+  // RG6: a recovering master has no node to re-sync from. `recovery.origin` keeps its log from ending the recovery.
+  if (recovering) clearResync(step)
+  runRestart(step, { kind: 'led' })
   setTimer(step, 'legacy', null)
   if (recovering) step.events.push({ kind: 'recovery-began', token, height: tipHeight(step.state) })
+  releaseDecided(step)
 }
 
 /** Nothing is signed or released after this returns. */
 export function endLeading(step: CurrentStep, token: Token, why: string): void {
   if (step.state.guard.role.kind === 'returning') {
-    step.state = { ...step.state, returning: null }
-    setTimer(step, 'returning', null)
+    runRestart(step, { kind: 'deposed' })
     runGuard(step, { kind: 'seal' })
     return
   }
@@ -178,17 +177,9 @@ function processNonce(step: CurrentStep, token: Token): string {
  * log.
  */
 export function endRecovery(step: CurrentStep, view: { readonly recovering: boolean } & Token): void {
-  const { recovery, returning, guard, masterships, config } = step.state
-  if (view.recovering || !sameToken(view, guard.token)) return
+  const { recovery, guard } = step.state
+  if (recovery === null || view.recovering || !sameToken(view, guard.token)) return
   const token = { generation: guard.token.generation, epoch: guard.token.epoch }
-  if (recovery === null) {
-    // The process before this one may have stopped before the end was on its disk, and the registry may not show it again.
-    const own = masterships.get(config.election.cluster)
-    if (returning === null || own?.recovering !== true || !sameToken(own, token)) return
-    step.state = { ...step.state, recovered: token }
-    step.write.push({ kind: 'recovered', token })
-    return
-  }
   step.state = { ...step.state, recovery: null, recovered: token }
   step.write.push({ kind: 'recovered', token })
   step.events.push({ kind: 'recovery-ended', token, height: tipHeight(step.state) })

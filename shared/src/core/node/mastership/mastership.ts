@@ -78,13 +78,7 @@ function adopt(step: CurrentStep, mastership: Mastership): void {
  */
 function comeNew(step: CurrentStep, { node, nonce }: Grant): void {
   const { own, challenges } = step.state.election
-  if (own !== null) return
-  if (node === step.state.config.election.node && challenges.includes(nonce)) {
-    // The first grant of the cluster. If it repeats a challenge of this process, nothing was signed before. If it repeats one of an earlier
-    // process, this may be an old disk.
-    step.state = { ...step.state, current: !step.state.storedChallenges.includes(nonce) }
-    return
-  }
+  if (own !== null || (node === step.state.config.election.node && challenges.includes(nonce))) return
   markResync(step, 'it has no log of its cluster yet')
 }
 

@@ -9,12 +9,15 @@ import type { LogStatus } from '../../election/types.ts'
 import { durableIndex } from '../../guard/state.ts'
 import { reject, setTimer } from '../../step.ts'
 import { type CurrentStep, sendTo } from '../current-step.ts'
+import { markResync } from '../log/resync.ts'
 import { followMaster } from '../log/send-log-transfer.ts'
 import { lagsBehind } from '../peers/chain-elsewhere.ts'
 import { isClaiming } from '../peers/claimants.ts'
 import { reportedLinks, wantCurrentHeight } from '../peers/masters.ts'
-import { type NodeState, tipHeight } from '../state.ts'
-import { beginLeading, endLeading, resumeLeading } from './leadership.ts'
+import { runRestart } from '../restart/machine.ts'
+import { lackedLogs } from '../restart/master.ts'
+import { isCurrent, type NodeState, tipHeight } from '../state.ts'
+import { beginLeading, endLeading, leadAgain, resumeLeading } from './leadership.ts'
 
 /** Runs the election with the current log status, and does whatever follows from it in this step. */
 export function runElection(step: CurrentStep, input: ElectionInput): void {
@@ -24,7 +27,24 @@ export function runElection(step: CurrentStep, input: ElectionInput): void {
   followOwnToken(step)
 }
 
+/** RG2: called after every step. Takes a restarted process to its next phase, and lets the election act on that. */
+export function pursueRestart(step: CurrentStep): void {
+  if (isCurrent(step.state) && step.state.election.log.restarted === undefined) return
+  const verdict = runRestart(step, { kind: 'look' })
+  if (verdict?.kind === 'lead') leadAgain(step)
+  if (verdict?.kind === 'giveUp') {
+    // EL6: a node with a complete log takes over.
+    step.events.push({ kind: 'log-outdated', token: step.state.guard.token, why: verdict.why })
+    markResync(step, verdict.why)
+    runElection(step, { kind: 'logLost' })
+  }
+  const log = logStatus(step.state)
+  if (differs(log, step.state.election.log)) runElection(step, { kind: 'logStatus', log })
+}
+
 export function logStatus(state: NodeState): LogStatus {
+  const { role } = state.guard
+  const lacks = lackedLogs(state)
   return {
     durableIndex: durableIndex(state.guard),
     height: tipHeight(state),
@@ -33,6 +53,9 @@ export function logStatus(state: NodeState): LogStatus {
     ...(state.engineReady ? {} : { engineBehind: true }),
     ...(holdsBarrier(state.guard) ? { barrierHeld: true } : {}),
     cannotHoldSince: cannotHoldSince(state.guard),
+    ...(isCurrent(state) ? {} : { restarted: { signs: state.config.signs === true } }),
+    ...('required' in role && role.required.everyNode ? { resumed: true } : {}),
+    ...(lacks.length === 0 ? {} : { lacks }),
   }
 }
 
@@ -54,7 +77,10 @@ function differs(a: LogStatus, b: LogStatus): boolean {
     a.lags !== b.lags ||
     a.engineBehind !== b.engineBehind ||
     a.barrierHeld !== b.barrierHeld ||
-    a.cannotHoldSince !== b.cannotHoldSince
+    a.cannotHoldSince !== b.cannotHoldSince ||
+    a.restarted?.signs !== b.restarted?.signs ||
+    a.resumed !== b.resumed ||
+    a.lacks?.length !== b.lacks?.length
   )
 }
 

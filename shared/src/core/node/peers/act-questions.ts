@@ -7,8 +7,10 @@ import type { ClusterId, Instant } from '../../../ids.ts'
 import { quorum } from '../../ledger/types.ts'
 import { patienceMs } from '../../waits.ts'
 import { type CurrentStep, sendTo } from '../current-step.ts'
+import type { NodeInput } from '../io.ts'
 import { type NodeState, tipHeight } from '../state.ts'
-import type { ActQuestions } from './types.ts'
+import { clusterLedBy } from './masters.ts'
+import type { ActQuestions, Witnesses } from './types.ts'
 
 /** A master that has not answered after this long is asked again. */
 const ASK_AGAIN_MS = 500
@@ -29,6 +31,21 @@ export function askForActs(step: CurrentStep, known: ActQuestions): Pick<ActQues
     }
   }
   return { asked, answered }
+}
+
+export function noWitnesses(now: Instant): Witnesses {
+  return { since: now, asked: new Map(), answered: new Set(), seen: [] }
+}
+
+export function askWitnesses(step: CurrentStep, known: Witnesses): Witnesses {
+  return { ...known, ...askForActs(step, known) }
+}
+
+/** Takes in the first answer of each cluster's master. The driver has verified the signatures of the acts. */
+export function hearActs(state: NodeState, known: Witnesses, input: Extract<NodeInput, { kind: 'acts' }>): Witnesses {
+  const cluster = clusterLedBy(state, input.from)
+  if (cluster === null || known.answered.has(cluster)) return known
+  return { ...known, answered: new Set(known.answered).add(cluster), seen: [...known.seen, ...input.acts] }
 }
 
 /**

@@ -1,5 +1,6 @@
 /** The types of the state that a node keeps about its peers. */
 import type { ClusterId, Height, Instant, NodeId } from '../../../ids.ts'
+import type { Proposal, Vote } from '../../consensus/messages.ts'
 
 /** The last request for blocks, and how many there have been. */
 export interface AskedElsewhere {
@@ -38,4 +39,9 @@ export interface ActQuestions {
   /** When each master of another cluster was last asked. */
   readonly asked: ReadonlyMap<NodeId, Instant>
   readonly answered: ReadonlySet<ClusterId>
+}
+
+/** The acts of this cluster that the other clusters have seen, above the tip at that time. */
+export interface Witnesses extends ActQuestions {
+  readonly seen: readonly (Vote | Proposal)[]
 }

@@ -3,8 +3,10 @@
 import { compareTokens } from '../../../ids.ts'
 import type { LastClean } from '../../../protocol/registry-view.ts'
 import type { Proposal, Vote } from '../../consensus/messages.ts'
+import type { ActContent } from '../../consensus/resume.ts'
+import type { EntryContent } from '../../guard/entry-content.ts'
 import type { TransferMark } from '../log/types.ts'
-import type { LoggedAct, NodeState } from '../state.ts'
+import { type LoggedAct, type NodeState, tipHeight } from '../state.ts'
 import type { LogOrigin } from './types.ts'
 
 /** True if nothing was cut from the log or written to it since the last clean epoch. An empty log proves nothing. */
@@ -13,10 +15,14 @@ export function isWhole({ crossed, lastToken }: LogOrigin, clean: LastClean): bo
   return lastToken.epoch > 0 && compareTokens(lastToken, clean.token) <= 0
 }
 
-/** The end mark of the newest transferred log in this one; null if there is none, or only a beginning. */
-export function completeTransfer({ transferMarks }: NodeState): TransferMark | null {
-  const newest = transferMarks.at(-1)
-  return newest?.part === 'end' ? newest : null
+/**
+ * The end marks of the logs that masters of this recovery have read, oldest first. The acts of the last one include those of all others. Only a
+ * follower can have a beginning without an end, and then the acts of the earlier logs are replaced by a part of them.
+ */
+export function logsRead({ transferMarks }: NodeState, clean: LastClean): readonly TransferMark[] {
+  const marks = transferMarks.filter(({ token }) => compareTokens(token, clean.token) > 0)
+  const unfinished = marks.findLastIndex(({ part }, at) => part === 'begin' && marks[at + 1]?.part !== 'end')
+  return marks.slice(unfinished + 1).filter(({ part }) => part === 'end')
 }
 
 /** The acts that bind this cluster. A transferred log replaces all acts before it. */
@@ -30,4 +36,23 @@ export function isLogged(acts: readonly LoggedAct[], act: Vote | Proposal): bool
     if (content.height !== act.height || content.round !== act.round || content.block !== act.block) return false
     return 'type' in act ? content.kind === 'vote' && content.type === act.type : content.kind === 'proposal'
   })
+}
+
+/** Whether `log` has every act of `other` above the tip. */
+export function covers(state: NodeState, log: readonly EntryContent[], other: readonly EntryContent[]): boolean {
+  const has = new Set(openActs(state, log))
+  return openActs(state, other).every((act) => has.has(act))
+}
+
+function openActs(state: NodeState, contents: readonly EntryContent[]): readonly string[] {
+  const acts = contents.filter((content) => content.kind === 'vote' || content.kind === 'proposal')
+  const open = acts.filter(({ height }) => height > tipHeight(state))
+  return open.map(described).map(({ place, value }) => `${place} ${value}`)
+}
+
+export function described(content: ActContent): { readonly place: string; readonly value: string } {
+  const at = `${content.height}/${content.round}`
+  return content.kind === 'vote'
+    ? { place: `${at} ${content.type}`, value: `${content.block}` }
+    : { place: `${at} proposal`, value: `${content.block} from ${content.validRound}` }
 }

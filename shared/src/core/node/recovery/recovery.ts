@@ -3,19 +3,17 @@
  * this is enough.
  */
 
-import { compareTokens, type Height, type Instant, type LogIndex, type NodeId, sameToken } from '../../../ids.ts'
+import { type Height, type Instant, type LogIndex, type NodeId, sameToken } from '../../../ids.ts'
 import type { EpochAck } from '../../../protocol/peer.ts'
-import type { LastClean } from '../../../protocol/registry-view.ts'
 import { NO_TOKEN } from '../../election/known.ts'
 import { quorum } from '../../ledger/types.ts'
-import type { RecoveredBy } from '../../registry/messages.ts'
 import { reject } from '../../step.ts'
 import { type CurrentStep, sendTo } from '../current-step.ts'
+import type { NodeInput } from '../io.ts'
+import { askWitnesses, hasAnswers, hearActs, noWitnesses } from '../peers/act-questions.ts'
 import { foreignMasters } from '../peers/masters.ts'
 import { type NodeState, tipHeight } from '../state.ts'
-import { completeTransfer, isWhole } from './binding-acts.ts'
-import { askWitnesses, isWitnessed } from './log-witnesses.ts'
-import { awaitsLogs } from './longer-logs.ts'
+import { awaitsFallback, heldLog, recoveredBy } from './ending.ts'
 import type { Recovery } from './types.ts'
 
 /** The end of the recovery is reported again after this long, until the registry shows it. */
@@ -31,9 +29,9 @@ export function blankRecovery(state: NodeState, now: Instant): Recovery {
     heldHeight: 0,
     origin,
     incoming: new Map(),
-    chunkAt: null,
     witnesses: null,
     saidAt: null,
+    stillSince: now,
     quietSince: now,
   }
 }
@@ -60,7 +58,7 @@ export function receiveEpochAck(step: CurrentStep, from: NodeId, { cluster, toke
 export function recoveryAdvanced(step: CurrentStep): void {
   const { recovery } = step.state
   if (recovery === null) return
-  step.state = { ...step.state, recovery: { ...recovery, quietSince: step.context.now } }
+  step.state = { ...step.state, recovery: { ...recovery, stillSince: step.context.now, quietSince: step.context.now } }
   settleHorizon(step)
 }
 
@@ -89,61 +87,42 @@ function countedAcks(state: NodeState): readonly number[] {
   return [...(state.recovery?.acks.values() ?? [])].filter((height) => height - 1 <= tipHeight(state))
 }
 
-/** RC3: what has ended the recovery; null while it lasts. The proof is held, so it is valid for a successor as well. */
-export function recoveredBy(state: NodeState, now: Instant): RecoveredBy | null {
-  const { recovery, guard } = state
-  if (recovery === null || guard.role.kind !== 'leading') return null
-  const from = wholeLog(state)
-  if (from !== null && isWitnessed(state) && !awaitsLogs(state, lastClean(state)?.syncSet ?? [], now))
-    return { kind: 'log', from }
-  const tip = tipHeight(state)
-  const { horizon, heldHeight } = recovery
-  if (horizon === null || tip <= horizon || heldHeight <= horizon) return null
-  return { kind: 'height', height: tip }
+/** RC3: a log may come from an old disk, so the other clusters say which acts of this cluster they have seen. */
+function askForWitnesses(step: CurrentStep): void {
+  const { recovery } = step.state
+  const { now } = step.context
+  if (recovery === null || heldLog(step.state) === null) return
+  const known = recovery.witnesses ?? noWitnesses(now)
+  const witnesses = hasAnswers(step.state, now, known) ? known : askWitnesses(step, known)
+  step.state = { ...step.state, recovery: { ...recovery, witnesses } }
 }
 
-/** The node whose complete log of the last clean epoch is held here; null if there is none. */
-function wholeLog(state: NodeState): NodeId | null {
-  const { recovery, guard, config } = state
-  const clean = lastClean(state)
-  if (clean === null || recovery === null || guard.role.kind !== 'leading') return null
-  const transfer = completeTransfer(state)
-  const ofThisRecovery = transfer !== null && compareTokens(transfer.token, clean.token) > 0
-  if (
-    ofThisRecovery &&
-    clean.syncSet.includes(transfer.from) &&
-    transfer.index <= guard.role.held &&
-    transfer.height <= tipHeight(state)
-  ) {
-    return transfer.from
-  }
-  return isOwnLogWhole(state, clean) && guard.role.barrier <= guard.role.held ? config.election.node : null
-}
-
-export function isOwnLogWhole({ recovery, config }: NodeState, clean: LastClean): boolean {
-  return recovery !== null && clean.syncSet.includes(config.election.node) && isWhole(recovery.origin, clean)
-}
-
-/** The last clean sync set, whose logs count, if the registry shows it at this master's token. */
-export function lastClean({ election, guard }: NodeState): LastClean | null {
-  const { view } = election
-  return view !== null && sameToken(view, guard.token) ? view.lastClean : null
+export function hearWitness(step: CurrentStep, input: Extract<NodeInput, { kind: 'acts' }>): void {
+  const { recovery } = step.state
+  if (recovery === null || recovery.witnesses === null) return
+  step.state = { ...step.state, recovery: { ...recovery, witnesses: hearActs(step.state, recovery.witnesses, input) } }
+  sayRecovered(step)
 }
 
 export function sayRecovered(step: CurrentStep): void {
-  if (wholeLog(step.state) !== null) askWitnesses(step)
+  askForWitnesses(step)
   const { recovery, election, guard } = step.state
   const by = recoveredBy(step.state, step.context.now)
   if (recovery === null || by === null || !election.authority.linkUp) return
   if (recovery.saidAt !== null && step.context.now - recovery.saidAt < SAY_AGAIN_MS) return
   step.state = { ...step.state, recovery: { ...recovery, saidAt: step.context.now } }
   step.send.push({ kind: 'recovered', token: guard.token, by })
+  if (by.kind === 'log' && by.missing !== undefined) {
+    step.events.push({ kind: 'recovery-fallback', token: guard.token, missing: by.missing })
+  }
 }
 
 /** Called periodically: asks for missing acknowledgements and blocks, and raises the alert of RC4. */
 export function tendRecovery(step: CurrentStep): void {
   const { recovery, masterships, config, links, consensus } = step.state
   if (recovery === null) return
+  const fallsBack = awaitsFallback(step.state, step.context.now)
+  if (!fallsBack) step.state = { ...step.state, recovery: { ...recovery, stillSince: step.context.now } }
   sayRecovered(step)
   const tip = tipHeight(step.state)
   const own = masterships.get(config.election.cluster)
@@ -159,7 +138,7 @@ export function tendRecovery(step: CurrentStep): void {
   if (tip < wanted && consensus.kind === 'waiting') {
     for (const node of foreignMasters(step)) sendTo(step, node, { t: 'wantBlock', height: tip + 1 })
   }
-  raiseAlert(step)
+  if (!fallsBack) raiseAlert(step)
 }
 
 /** RC4: only an operator's override can end this wait. */
@@ -175,6 +154,7 @@ function raiseAlert(step: CurrentStep): void {
 
 /** RC3: tells the sender of a log that it may cut it. */
 export function releaseSender(step: CurrentStep, to: NodeId): void {
+  if (to === step.state.config.election.node) return
   sendTo(step, to, { t: 'legacyAck', token: step.state.guard.token, index: 0 as LogIndex, done: true })
 }
 

@@ -1,18 +1,8 @@
 /** The types of the state that a node keeps about a recovery. */
 
 import type { ClusterId, Height, Instant, NodeId, Token } from '../../../ids.ts'
-import type { Proposal, Vote } from '../../consensus/messages.ts'
 import type { IncomingTransfer } from '../log/types.ts'
-import type { ActQuestions } from '../peers/types.ts'
-
-/**
- * What the other clusters have seen. They are asked once the log is complete here: no later act can be held with the help of the node that
- * the log came from.
- */
-export interface Witnesses extends ActQuestions {
-  readonly seen: readonly (Vote | Proposal)[]
-  readonly enough: boolean
-}
+import type { Witnesses } from '../peers/types.ts'
 
 export interface Recovery {
   /** The highest height that each other cluster's master named when it acknowledged this token (RC1). */
@@ -24,12 +14,12 @@ export interface Recovery {
   /** What this node's own log was before the grant. It may be the log of a node of the last clean sync set (RC3). */
   readonly origin: LogOrigin
   readonly incoming: ReadonlyMap<NodeId, IncomingTransfer>
-  /** When a part of a log last arrived that was not its end. */
-  readonly chunkAt: Instant | null
-  /** Acts of this cluster that others have seen; null until there is a log that could end the recovery. */
+  /** Null until a log is held here: no later act can be held with the help of the node that it came from. */
   readonly witnesses: Witnesses | null
   /** When the end was last reported to the arbiter. */
   readonly saidAt: Instant | null
+  /** RC3: since when nothing but the missing vote of this cluster seems to hold up the chain. */
+  readonly stillSince: Instant
   /** RC4: when the chain last advanced, or an alert was last raised. */
   readonly quietSince: Instant
 }

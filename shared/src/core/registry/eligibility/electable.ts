@@ -31,6 +31,16 @@ export function electableStandbys(registry: FoundedRegistry, hearing: Hearing, w
   })
 }
 
+/** Electable standbys that could take over with a clean grant: their processes are not known to have restarted (RG2). */
+export function currentStandbys(registry: FoundedRegistry, hearing: Hearing, wallClock: UnixMs): readonly NodeId[] {
+  return electableStandbys(registry, hearing, wallClock).filter((node) => !hasRestarted(hearing, node))
+}
+
+/** RG2: the node reports that its process is not current. */
+export function hasRestarted(hearing: Hearing, node: NodeId): boolean {
+  return hearing.reports.get(node)?.restarted === true
+}
+
 type Ranked = Pick<RegisteredNode, 'node' | 'priority'>
 
 /** EL4: of nodes that could equally take over, the one with the higher priority comes first, then the lower name. */
@@ -75,7 +85,8 @@ export function logRefusal(registry: FoundedRegistry, hearing: Hearing, claim: C
 
 /** RG6: `lost` evidence from a node of the sync set means that its log is incomplete. An ordinary node may have all that it acknowledged. */
 export function hasWholeLog(registry: FoundedRegistry, hearing: Hearing, claim: Claim): boolean {
-  return !registry.syncSet.includes(claim.node) && logRefusal(registry, hearing, claim) === null
+  const saysLost = claim.evidence.kind === 'lost' && registry.syncSet.includes(claim.node)
+  return !saysLost && logRefusal(registry, hearing, claim) === null
 }
 
 export function refusal(code: Refusal['code'], why: string, retryAfterMs: number | null = null): Refusal {

@@ -3,18 +3,18 @@ import type { NodeId } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
 import type { RegistryContext } from '../messages.ts'
 import type { FoundedRegistry, Hearing } from '../types.ts'
-import { electableStandbys, electionRefusal, saysItMustResync } from './electable.ts'
+import { currentStandbys, electionRefusal, saysItMustResync } from './electable.ts'
 import { pauseAt } from './pause.ts'
 
 /**
  * Electable standbys that are reachable; while there is one, a barred master may not claim again. A dead standby is left out, because it would
- * keep the cluster without a master, and so is one that must re-sync, because it needs a master itself. A standby that has not reported since the
+ * keep the cluster without a master, and so is one that has restarted or must re-sync, because it needs a master itself. A standby that has not reported since the
  * authority started may be alive, so it counts at first. In a pause no standby takes over (RG10).
  */
 export function heirs(registry: FoundedRegistry, hearing: Hearing, context: RegistryContext): readonly NodeId[] {
   const { wallClock } = context
   if (pauseAt(registry, wallClock) !== null) return []
-  const able = electableStandbys(registry, hearing, wallClock)
+  const able = currentStandbys(registry, hearing, wallClock)
   return able.filter((node) => !saysItMustResync(hearing, node) && isThere(hearing, node, context))
 }
 

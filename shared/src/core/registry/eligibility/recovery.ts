@@ -31,19 +31,17 @@ export function recoveryRefusal(
 }
 
 /**
- * The recovery mark after a recovering grant. It names the nodes whose logs can end the recovery early (RC3), and so leaves out nodes whose logs are
- * known to be incomplete.
+ * The recovery mark after a recovering grant. It names the nodes whose logs end the recovery early (RC3). A log that seems incomplete is not
+ * believed. It is still missed, because a log that has everything looks the same if its node died right after a truncation.
  */
 export function recoveryAfter(registry: FoundedRegistry, hearing: Hearing, claim: Claim): Recovery {
-  const { token, syncSet } = registry.recovery?.lastClean ?? {
-    token: grantedToken(registry),
-    syncSet: registry.syncSet,
-  }
-  const whole = syncSet.filter((node) => {
-    return node === claim.node ? hasWholeLog(registry, hearing, claim) : !logIsShort(hearing, node)
+  const clean = registry.recovery?.lastClean ?? { token: grantedToken(registry), syncSet: registry.syncSet }
+  const short = clean.syncSet.filter((node) => {
+    return node === claim.node ? !hasWholeLog(registry, hearing, claim) : logIsShort(hearing, node)
   })
-  const unchanged = registry.recovery !== null && whole.length === syncSet.length
-  return unchanged ? registry.recovery : { lastClean: { token, syncSet: whole } }
+  if (short.length === 0) return registry.recovery ?? { lastClean: clean }
+  const syncSet = clean.syncSet.filter((node) => !short.includes(node))
+  return { lastClean: { token: clean.token, syncSet, short: [...(clean.short ?? []), ...short] } }
 }
 
 interface SignOfLife {

@@ -8,6 +8,7 @@ import { graceRefusal, masterSessionHasClosed, silenceRefusal } from '../eligibi
 import { heirs, rescuers } from '../eligibility/heirs.ts'
 import { pauseRefusal } from '../eligibility/pause.ts'
 import { recoveryRefusal } from '../eligibility/recovery.ts'
+import { needsRecovery, restartRefusal } from '../eligibility/restarted.ts'
 import { settlingRefusal } from '../eligibility/switches.ts'
 import type { Refusal, RegistryContext } from '../messages.ts'
 import type { FoundedRegistry, Hearing, RegisteredNode } from '../types.ts'
@@ -65,13 +66,15 @@ function judgeCase(
     const why = `${silent} and no vote of the cluster was heard for recoverAfter`
     return recoveryRefusal(registry, hearing, context, claimant) ?? { recovering: true, why }
   }
+  const recovering = needsRecovery(registry, hearing, claim)
   const wrong =
-    logRefusal(registry, hearing, claim) ??
+    (recovering ? restartRefusal(registry, hearing, claim, context) : logRefusal(registry, hearing, claim)) ??
     evidenceRefusal(registry, claim, resignation) ??
     settlingRefusal(registry, hearing, claim, context)
   if (wrong !== null) return wrong
   const why = free(registry, hearing, claim, resignation, context)
-  return typeof why === 'string' ? { recovering: false, why } : why
+  if (typeof why !== 'string') return why
+  return { recovering, why: recovering ? `${why}; it has restarted, and may lack entries of the sync set` : why }
 }
 
 /** RG6: grants a refused claim if an operator has accepted the loss of data for this node. The claim must still have `lost` evidence. */

@@ -6,7 +6,14 @@ import type { NodeId, UnixMs, Version } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
 import type { SwitchoverView } from '../../../protocol/registry-view.ts'
 import { stepOf } from '../../step.ts'
-import { bestFirst, electableStandbys, electionRefusal, logIsShort, refusal } from '../eligibility/electable.ts'
+import {
+  bestFirst,
+  electableStandbys,
+  electionRefusal,
+  hasRestarted,
+  logIsShort,
+  refusal,
+} from '../eligibility/electable.ts'
 import { frozenRefusal } from '../eligibility/freeze.ts'
 import { pauseAt } from '../eligibility/pause.ts'
 import { settlingFor } from '../eligibility/switches.ts'
@@ -77,6 +84,9 @@ function heirRefusal(registry: FoundedRegistry, hearing: Hearing, node: NodeId, 
   const wrong = electionRefusal(registry, registered, wallClock)
   if (wrong !== null) return wrong
   if (logIsShort(hearing, node)) return refusal('NOT_ELECTABLE', `the log of ${node} is not complete`)
+  if (hasRestarted(hearing, node)) {
+    return refusal('NOT_ELECTABLE', `${node} has restarted, and does not have the log of its master yet`)
+  }
   if (hearing.sessions.get(node)?.state !== 'open') {
     return refusal('NOT_ELECTABLE', `${node} has no session with the authority`)
   }

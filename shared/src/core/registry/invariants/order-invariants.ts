@@ -44,7 +44,8 @@ export function brokenOrders(
     if (is.fenced !== null || is.dataLoss !== null)
       broken.push('RG6: the confirmation or permission of an operator outlived its token')
     const fenced = was.fenced !== null || was.dataLoss?.node === grant.node
-    if (was.policy.recovery === 'operator' && !was.syncSet.includes(grant.node) && !fenced) {
+    const recovers = !was.syncSet.includes(grant.node) || (was.recovery === null && grant.recovering)
+    if (was.policy.recovery === 'operator' && recovers && !fenced) {
       broken.push('RG6: a recovering grant without the confirmation of an operator')
     }
   }

@@ -3,7 +3,7 @@ import { type Instant, type NodeId, sameToken } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
 import type { Voter } from '../../split/sides.ts'
 import type { Cut } from '../../split/witness.ts'
-import { bestFirst, electableStandbys } from '../eligibility/electable.ts'
+import { bestFirst, currentStandbys } from '../eligibility/electable.ts'
 import { whyFrozen } from '../eligibility/freeze.ts'
 import { pauseAt } from '../eligibility/pause.ts'
 import type { RegistryContext } from '../messages.ts'
@@ -17,7 +17,7 @@ export function cutOf({ registry, hearing }: RegistryState, context: RegistryCon
   if (links === null || hearing.reports.get(master)?.stranded !== true) return null
   const beyond = syncSet.filter((node) => node !== master && !links.includes(node))
   const stays = registry.recovery !== null || pauseAt(registry, context.wallClock) !== null
-  const standbys = stays ? [] : electableStandbys(registry, hearing, context.wallClock)
+  const standbys = stays ? [] : currentStandbys(registry, hearing, context.wallClock)
   const heirs = bestFirst(registry, standbys).filter((node) => beyond.includes(node))
   const voters = [master, ...heirs].flatMap((node): readonly Voter[] => {
     const its = linksOf(registry, hearing, node, context)

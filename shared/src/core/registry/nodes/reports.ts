@@ -41,6 +41,7 @@ export function hearReport(state: State, input: Input<'report'>, context: Regist
     // The node may report an incomplete log itself: the authority may not know how long the log was.
     complete: complete && report.complete !== false,
     resyncs: report.complete === false,
+    restarted: report.restarted === true,
     writtenAt,
   }
   const next: State = {

@@ -3,7 +3,7 @@
 import type { NodeId, Version } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
 import { barRefusal, withoutBar } from '../eligibility/bars.ts'
-import { refusal } from '../eligibility/electable.ts'
+import { hasRestarted, refusal } from '../eligibility/electable.ts'
 import { judgeOrder, waitingEvents } from '../eligibility/orders.ts'
 import { pauseAt } from '../eligibility/pause.ts'
 import { askSwitchover } from '../grants/switchover.ts'
@@ -74,8 +74,9 @@ export const FOUNDED: { readonly [Name in OperatorAction['act']]: Cell<FoundedRe
     if (pauseAt(registry, wallClock) === null) return { ruling: 'repeat', why: 'no pause is active' }
     return change(registry, 'resumed', { pause: null })
   },
-  'confirm-fenced': ({ registry }, _action, { by, why }) => {
-    if (registry.policy.recovery === 'automatic') {
+  'confirm-fenced': ({ registry, hearing }, _action, { by, why }) => {
+    // RG2: whatever the policy, a restarted node of a cluster that signs for an engine waits for this.
+    if (registry.policy.recovery === 'automatic' && !registry.syncSet.some((node) => hasRestarted(hearing, node))) {
       return refuse('BAD_REQUEST', 'this cluster recovers automatically, so fencing need not be confirmed')
     }
     return change(registry, 'fencing-confirmed', { fenced: { by, why } })

@@ -23,13 +23,21 @@ export function recovered(state: Founded, input: Input<'recovered'>, context: Re
   }
   const next = { ...registry, version: (registry.version + 1) as Version, recovery: null }
   const { write, send } = changed(next)
-  const why =
-    input.by.kind === 'height' ? `the chain has passed height ${input.by.height}` : `it has the log of ${input.by.from}`
+  const about = { who, why: described(input.by), evidence }
+  const isFallback = input.by.kind === 'log' && input.by.missing !== undefined
+  const fallback = isFallback ? [eventOf('recovery-fallback', next, about)] : []
   return stepOf(masterActed({ ...state, registry: next }, context.now), {
     write: [write],
     send: [accepted(input.from), send],
-    events: [eventOf('recovery-ended', next, { who, why, evidence })],
+    events: [...fallback, eventOf('recovery-ended', next, about)],
   })
+}
+
+function described(by: RecoveredBy): string {
+  if (by.kind === 'height') return `the chain has passed height ${by.height}`
+  if (by.missing === undefined) return `it has the log of ${by.from}`
+  const without = `it goes on with the log of ${by.from}, without that of ${by.missing.join(', ')}`
+  return `the chain stood still, so ${without}. If that log is from an old disk, the member may contradict a vote`
 }
 
 function recoveredRefusal(registry: FoundedRegistry, who: string, token: Token, by: RecoveredBy): Refusal | null {

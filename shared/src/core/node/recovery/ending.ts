@@ -1,0 +1,72 @@
+/** RC3: what ends a recovery. The proof is held, so it is valid for a successor as well. */
+import { type Instant, type NodeId, sameToken } from '../../../ids.ts'
+import type { LastClean } from '../../../protocol/registry-view.ts'
+import type { RecoveredBy } from '../../registry/messages.ts'
+import type { TransferMark } from '../log/types.ts'
+import { hasAnswers, isQuorum } from '../peers/act-questions.ts'
+import { decidedElsewhere } from '../results/results.ts'
+import { type NodeState, tipHeight } from '../state.ts'
+import { bindingActs, isLogged, logsRead } from './binding-acts.ts'
+
+/** Null while the recovery lasts. */
+export function recoveredBy(state: NodeState, now: Instant): RecoveredBy | null {
+  const { recovery, election, config } = state
+  if (recovery === null) return null
+  const log = witnessedLog(state, now)
+  const missing = missingLogs(state)
+  if (log !== null && missing.length === 0) return { kind: 'log', from: log.from }
+  const tip = tipHeight(state)
+  const { horizon, heldHeight, stillSince } = recovery
+  if (horizon !== null && tip > horizon && heldHeight > horizon) return { kind: 'height', height: tip }
+  const isDue = now - Math.max(stillSince, election.awakeSince) >= config.election.recoverAfterMs
+  return log !== null && isDue && awaitsFallback(state, now) ? { kind: 'log', from: log.from, missing } : null
+}
+
+/** The last clean sync set, whose logs count, if the registry shows it at this master's token. */
+export function lastClean({ election, guard }: NodeState): LastClean | null {
+  const { view } = election
+  return view !== null && sameToken(view, guard.token) ? view.lastClean : null
+}
+
+/** The nodes of the last clean sync set whose logs are not read. Any of them may have the only disk that is not old. */
+export function missingLogs(state: NodeState): readonly NodeId[] {
+  const clean = lastClean(state)
+  if (clean === null) return []
+  const read = logsRead(state, clean).map(({ from }) => from)
+  return [...clean.syncSet.filter((node) => !read.includes(node)), ...(clean.short ?? [])]
+}
+
+/** The last log that was read, once it is held; null before. */
+export function heldLog(state: NodeState): TransferMark | null {
+  const { role } = state.guard
+  const clean = lastClean(state)
+  if (clean === null || role.kind !== 'leading') return null
+  const read = logsRead(state, clean)
+  const believed = read.findLast(({ from }) => clean.syncSet.includes(from))
+  const isHeld = read.every(({ index, height }) => index <= role.held && height <= tipHeight(state))
+  return believed !== undefined && isHeld ? believed : null
+}
+
+/** That log, if it has every act above the tip that the other clusters have seen. */
+function witnessedLog(state: NodeState, now: Instant): TransferMark | null {
+  const witnesses = state.recovery?.witnesses ?? null
+  if (witnesses === null || !hasAnswers(state, now, witnesses)) return null
+  const acts = bindingActs(state)
+  const lacksNone = witnesses.seen.every((act) => act.height <= tipHeight(state) || isLogged(acts, act))
+  return lacksNone ? heldLog(state) : null
+}
+
+/** Whether the cluster may end a recovery with some logs missing. A validator of a foreign engine pays for a second signature. */
+export function mayFallBack({ config }: NodeState): boolean {
+  const own = config.genesis.clusters.find(({ cluster }) => cluster === config.election.cluster)
+  return config.signs !== true && own?.policy.recovery === 'automatic'
+}
+
+/** Whether the time for the fallback runs: a log is at hand, and this master would see it if the chain went on. */
+export function awaitsFallback(state: NodeState, now: Instant): boolean {
+  const { masterships, links } = state
+  const linked = [...masterships.values()].filter(({ node }) => links.has(node)).map(({ cluster }) => cluster)
+  const seesChain = isQuorum(state, new Set(linked.filter((cluster) => cluster !== state.config.election.cluster)))
+  if (!mayFallBack(state) || !seesChain || decidedElsewhere(state) > tipHeight(state)) return false
+  return witnessedLog(state, now) !== null
+}

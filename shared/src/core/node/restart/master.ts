@@ -1,0 +1,101 @@
+/** RG2: the phases of a returning master. While it lacks a log, the election asks for a recovery (`election/renewal.ts`). */
+import { type ClusterId, compareTokens, type NodeId, type Token } from '../../../ids.ts'
+import type { Proposal, Vote } from '../../consensus/messages.ts'
+import { awaited } from '../../guard/returning.ts'
+import { patienceMs } from '../../waits.ts'
+import type { CurrentStep } from '../current-step.ts'
+import { startCatchUp } from '../log/fetch-blocks.ts'
+import { runGuard } from '../log/run-guard.ts'
+import { askWitnesses, hasAnswers, hearActs, noWitnesses } from '../peers/act-questions.ts'
+import { isLogged } from '../recovery/binding-acts.ts'
+import { decidedElsewhere } from '../results/results.ts'
+import { type NodeState, tipHeight } from '../state.ts'
+import type { Restart, RestartInput, Verdict } from './types.ts'
+
+type Phase<Name extends Restart['kind']> = Extract<Restart, { readonly kind: Name }>
+type Input<Name extends RestartInput['kind']> = Extract<RestartInput, { readonly kind: Name }>
+type Returning = Phase<'reading' | 'checking' | 'executing'>
+
+/** A `return-waits` event is raised this often. */
+const TELL_MS = 3_000
+
+export function beginReading(step: CurrentStep, _: Restart, { required, unguarded }: Input<'return'>): Restart {
+  runGuard(step, { kind: 'return', required })
+  return { kind: 'reading', unguarded, toldAt: step.context.now }
+}
+
+/** The logs that this master must read, or else recover. */
+export function lackedLogs({ restart, guard }: NodeState): readonly NodeId[] {
+  return restart.kind === 'reading' && !restart.unguarded ? awaited(guard) : []
+}
+
+/** No time ends this phase, unless the arbiter is too old to grant a recovery. */
+export function readLogs(step: CurrentStep, phase: Phase<'reading'>): Restart | Verdict {
+  const { guard, config } = step.state
+  const { now } = step.context
+  const missing = awaited(guard)
+  const isLate = guard.role.kind === 'returning' && now - guard.role.since >= patienceMs(config.election)
+  if (missing.length > 0 && !(phase.unguarded && isLate)) return waits(step, phase)
+  if (!isSettled(step.state)) return waits(step, phase)
+  if (missing.length > 0) step.events.push({ kind: 'recovery-fallback', token: guard.token, missing })
+  return { kind: 'checking', witnesses: noWitnesses(now), toldAt: phase.toldAt }
+}
+
+export function hearWitness({ state }: CurrentStep, phase: Phase<'checking'>, input: Input<'acts'>): Restart {
+  return { ...phase, witnesses: hearActs(state, phase.witnesses, input) }
+}
+
+/** No guarantee rests on this phase. It catches most cases in which every disk of the sync set is old. */
+export function checkActs(step: CurrentStep, phase: Phase<'checking'>): Restart | Verdict {
+  const witnesses = askWitnesses(step, phase.witnesses)
+  const { state } = step
+  if (!isSettled(state) || !hasAnswers(state, step.context.now, witnesses)) return waits(step, { ...phase, witnesses })
+  const missing = missingAct(state, witnesses.seen)
+  if (missing === undefined) return { kind: 'executing', height: decidedElsewhere(state), toldAt: phase.toldAt }
+  const what = `${'type' in missing ? missing.type : 'proposal'} at height ${missing.height}, round ${missing.round}`
+  return { kind: 'giveUp', why: `its log lacks a ${what}, which another cluster has seen` }
+}
+
+export function executeBlocks(step: CurrentStep, phase: Phase<'executing'>): Restart | Verdict {
+  const tip = tipHeight(step.state)
+  startCatchUp(step, phase.height)
+  // The last block must be on disk before it can be written into the log.
+  const isStored = tip === 0 || step.context.chain.block(tip) !== null
+  return tip >= phase.height && isStored && isSettled(step.state) ? { kind: 'lead' } : waits(step, phase)
+}
+
+/** Decided heights are executed first. Acts at those heights bind nothing any more, and may come from a predecessor without a log (RC3). */
+function isSettled({ decided, unverified, resync }: NodeState): boolean {
+  return decided.size === 0 && unverified.size === 0 && resync === null
+}
+
+function waits(step: CurrentStep, phase: Returning): Restart | Verdict {
+  const { guard, config, resync } = step.state
+  const { now } = step.context
+  if (resync !== null) return { kind: 'giveUp', why: resync }
+  if (now - phase.toldAt < TELL_MS) return phase
+  const clusters = silentClusters(config, phase)
+  step.events.push({ kind: 'return-waits', token: guard.token, logs: awaited(guard), clusters })
+  return { ...phase, toldAt: now }
+}
+
+/** The clusters whose answer a returning master waits for. */
+export function silentClusters({ clusters, election }: NodeState['config'], phase: Restart): readonly ClusterId[] {
+  if (phase.kind !== 'checking') return []
+  return clusters.filter((one) => one !== election.cluster && !phase.witnesses.answered.has(one))
+}
+
+/** An act of this cluster above the tip that others have seen and this log lacks. */
+function missingAct(state: NodeState, seen: readonly (Vote | Proposal)[]): Vote | Proposal | undefined {
+  const tip = tipHeight(state)
+  const since = logBegins(state)
+  const binds = (act: Vote | Proposal) => act.height > tip && (since === null || compareTokens(act, since) >= 0)
+  return seen.find((act) => binds(act) && !isLogged(state.acts, act))
+}
+
+/** RC2: the newest token at which this log began without the entries of earlier masters; null if it has them all. */
+function logBegins({ masterships, config, crossed, recovered }: NodeState): Token | null {
+  const own = masterships.get(config.election.cluster)
+  const tokens = [crossed, recovered, own?.recovering ? own : null].filter((token) => token !== null)
+  return tokens.sort((a, b) => compareTokens(b, a))[0] ?? null
+}

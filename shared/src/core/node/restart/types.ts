@@ -1,0 +1,40 @@
+/** The phases and inputs of a process that has only its disk (RG2). */
+import type { Height, Instant, NodeId, Token } from '../../../ids.ts'
+import type { RequiredSet } from '../../guard/types.ts'
+import type { NodeInput } from '../io.ts'
+import type { Witnesses } from '../peers/types.ts'
+
+/** What the phases of a returning master share. It holds the token of its cluster, and does not lead yet. */
+interface Returning {
+  /** When `return-waits` was last raised. */
+  readonly toldAt: Instant
+}
+
+export type Restart =
+  /** The disk may have forgotten a token. Until the process is told the highest one, it attaches to no master. */
+  | { readonly kind: 'asking' }
+  /** It may attach, and waits for a heartbeat that its master sends during the stream. */
+  | { readonly kind: 'attaching' }
+  /** Such a heartbeat has come under `token`. The process copies as much log as the master names. */
+  | { readonly kind: 'copying'; readonly token: Token }
+  /** It reads the logs of its required set. `unguarded`: an arbiter before 0.3.0 has answered `recover` with a clean grant. */
+  | ({ readonly kind: 'reading'; readonly unguarded: boolean } & Returning)
+  /** It compares its log with the acts that the other clusters have seen. */
+  | ({ readonly kind: 'checking'; readonly witnesses: Witnesses } & Returning)
+  /** They report no acts at the heights that they have decided, up to `height`. So it executes those first. */
+  | ({ readonly kind: 'executing'; readonly height: Height } & Returning)
+  /** The process has led, or has had the whole log of a leading master. It has everything that an old disk forgets. */
+  | { readonly kind: 'current' }
+
+export type RestartInput =
+  /** The election has made this process master, by its disk or by a clean grant. */
+  | { readonly kind: 'return'; readonly required: RequiredSet; readonly unguarded: boolean }
+  | { readonly kind: 'led' }
+  | { readonly kind: 'deposed' }
+  | { readonly kind: 'heartbeat'; readonly from: NodeId }
+  | Extract<NodeInput, { readonly kind: 'acts' }>
+  /** After every step of the node. */
+  | { readonly kind: 'look' }
+
+/** What a returning master must do now. */
+export type Verdict = { readonly kind: 'lead' } | { readonly kind: 'giveUp'; readonly why: string }
