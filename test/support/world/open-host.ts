@@ -14,7 +14,5 @@ import { coreConfigOf, originOf } from './network.ts'
 export function openHost(genesis: Genesis, application: Application, host: Host, store: MemoryStore): NodeState {
   const origin = originOf(genesis, application)
   const chain = store.tip() === 0 ? genesisChain(sha256, origin) : loadChain(sha256, origin, store)
-  const node = openNode(coreConfigOf(genesis, host), store.load(), chain, sha256, host.clock.now())
-  // A lying node does not ask others whether its disk is an old copy, or whether it has a twin (RG2).
-  return host.traitor ? { ...node, restart: { kind: 'current' } } : node
+  return openNode(coreConfigOf(genesis, host), store.load(), chain, sha256, host.clock.now())
 }

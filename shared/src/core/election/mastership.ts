@@ -79,7 +79,9 @@ function becomeMaster(step: CurrentStep, grant: KnownGrant): void {
   const token = tokenOf(grant)
   // If this node is master already, its work under the lower token ends first.
   endMastership(step, 'higherToken', { token, node: grant.mastership.node })
-  setState(step, { asked: null, unsureSince: null })
+  // What the guard lacked under the lower token is no reason to claim again.
+  const { resumed: _, lacks: __, ...log } = step.state.log
+  setState(step, { asked: null, unsureSince: null, log })
   become(step, { kind: 'master', token, since: step.now }, `granted ${formatToken(token)}`)
   step.send.push({ kind: 'becomeMaster', grant })
 }

@@ -12,9 +12,10 @@ import type { Restart } from './types.ts'
  */
 export function awaitToken(step: CurrentStep, phase: Restart): Restart {
   const { election, guard, resync, nodes } = step.state
-  const { view, own } = election
+  const { view, own, authority } = election
   if (own === null) return phase
-  const isToldByArbiter = view !== null && view.frozen === null && compareTokens(view, guard.token) <= 0
+  // MJ1: without a session, a view is only what some arbiter node knows.
+  const isToldByArbiter = authority.linkUp && view?.frozen === null && compareTokens(view, guard.token) <= 0
   const isToldByAll = resync === null && nodes.length > 0 && unheardNodes(step.state).length === 0
   if (!isToldByArbiter && !isToldByAll) return phase
   // The guard's attach leaves only in a later phase.
