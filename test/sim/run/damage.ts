@@ -1,7 +1,7 @@
 /** What is broken when the faults end. Each kind of damage has its own time limit for the network to make progress again. */
 import { unreachable } from '@baton/shared/assert'
 import { LAN_TIMEOUTS, timeoutOf } from '@baton/shared/core/consensus/timeouts'
-import { isLeading } from '@baton/shared/core/node/state'
+import { isCurrent, isLeading } from '@baton/shared/core/node/state'
 import type { FoundedRegistry } from '@baton/shared/core/registry/types'
 import type { ClusterPolicy } from '@baton/shared/genesis'
 import type { ClusterId, Round } from '@baton/shared/ids'
@@ -25,7 +25,11 @@ function damageOfCluster(world: World, cluster: ClusterId): Damage {
   const master = world.host(registry.master)
   // A master that was frozen or had a slow disk may notice only now that it must resign (EL2).
   const works = master.alive && !master.frozen && master.diskSlowness === 1
-  return works && isLeading(master.state) ? 'none' : 'failover'
+  if (works && isLeading(master.state)) return master.state.election.log.resumed ? 'failover' : 'none'
+  // RG2: if all have restarted, and one on an old disk, the master may not be able to take over their logs.
+  const hosts = registry.syncSet.map((node) => world.host(node))
+  const hasCurrent = hosts.some(({ alive, state }) => alive && isCurrent(state))
+  return !hasCurrent && hosts.some(({ wiped }) => wiped) ? 'recovery' : 'failover'
 }
 
 /** Whether a node of the sync set remembers everything and may lead. The only one that does may have to go, because its key was revoked. */

@@ -1,5 +1,7 @@
 /** Liveness mode: part of the network is repaired, the rest stays broken, and the network must make progress within a time limit. */
+
 import { faultsTolerated } from '@baton/shared/core/ledger/types'
+import { awaitsFallback } from '@baton/shared/core/node/recovery/ending'
 import { isLeading } from '@baton/shared/core/node/state'
 import type { ClusterId } from '@baton/shared/ids'
 import { describeWorld, lost, unsettled } from '../../support/world/checks.ts'
@@ -42,6 +44,8 @@ export function becomesWhole(world: World, clients: Clients, spec: RunSpec): Liv
   const untouched = (cluster: ClusterId) => !away.clusters.has(cluster) && !isTraitor(world, cluster)
   const awaited = clustersOf(world).filter(untouched)
   const damage = damageOf(world, awaited)
+  // RG6: there is no other cluster that could confirm the silence of its votes.
+  const alone = spec.clusters === 1 && lacksHeir(world)
   heal(world, away)
   const before = heightsOf(world, awaited)
   const goesOn = () =>
@@ -49,10 +53,9 @@ export function becomesWhole(world: World, clients: Clients, spec: RunSpec): Liv
     [...heightsOf(world, awaited)].every(([cluster, height]) => height >= (before.get(cluster) ?? 0) + 2)
   const broke = () => world.watch.hasVerdict
   const healedAt = world.now
-  // RG6: there is no other cluster that could confirm the silence of its votes.
-  const alone = spec.clusters === 1 && damage === 'recovery'
   const waits = () => alone || waitsForAnOperator(world, spec, healedAt)
   tidyUp(world)
+  if (spec.signsEveryMs !== undefined) world.after(spec.recoverAfterMs, () => confirmFencing(world, spec))
   const withinMs = goesOnWithinMs(damage, circumstancesOf(world, spec))
   const progresses = runs(world, withinMs, () => broke() || goesOn() || waits())
   if (!progresses && waitsForAnOperator(world, spec, healedAt, true)) {
@@ -105,10 +108,30 @@ function waitsForAnOperator(world: World, spec: RunSpec, since: number, late = f
   return recovering.every((cluster) => {
     const master = world.masterOf(cluster)
     if (master === null) return late
+    if (awaitsFallback(master.state, master.clock.now())) return false
     return master.events.some(({ at, event }) => {
       return at >= since && event.kind === 'recovery-stuck'
     })
   })
+}
+
+function lacksHeir(world: World): boolean {
+  return [...world.authorities.values()].some(({ state: { registry } }) => {
+    return registry.status === 'founded' && !hasHeir(world, registry)
+  })
+}
+
+/**
+ * RG2: a cluster that signs for an engine recovers only when an operator says so. With all nodes back, it needs that only if their logs
+ * differ: after the loss of a disk, or with two standbys.
+ */
+function confirmFencing(world: World, spec: RunSpec): void {
+  for (const authority of world.authorities.values()) {
+    const hosts = world.nodesOf(authority.cluster)
+    const mayDiffer = spec.syncReplicas > 1 || hosts.some(({ lostDisks }) => lostDisks > 0)
+    if (mayDiffer && world.masterOf(authority.cluster) === null) authority.operate({ act: 'confirm-fenced' })
+  }
+  world.after(1_000, () => confirmFencing(world, spec))
 }
 
 /** True when some cluster needs all its nodes, because it has lost its memory or must show what is left of it. */

@@ -50,7 +50,7 @@ export class Assumption {
     }
     if (send.kind !== 'claim') return
     const { claim } = send
-    if (claim.evidence.kind === 'lost' || ('recover' in claim && claim.recover === true)) return
+    if (claim.evidence.kind === 'lost' || claim.recover === true) return
     // RG2: a clean grant leaves out the old master.
     const syncSet = ({ syncSet, master }: FoundedRegistry) => [node, ...syncSet.filter((other) => other !== master)]
     this.#note(cluster, { generation: claim.generation, version: claim.version, syncSet })

@@ -117,5 +117,5 @@ function lacks({ token, tip, acts }: Ending, act: SignedAct): boolean {
 }
 
 function isFallback(by: RecoveredBy): boolean {
-  return 'missing' in by && by.missing !== undefined
+  return by.kind === 'log' && by.missing !== undefined
 }

@@ -59,8 +59,12 @@ export class Rulings {
     if (step.events.some(({ event }) => event === 'switchover-due')) this.#fallsDue(cluster, clock.wall())
     for (const write of step.write) {
       if (write.kind !== 'grant' || input.kind !== 'claim') continue
-      this.#granted(registry, write.grant, clock.now())
-      if (input.claim.evidence.kind === 'lost' && !write.grant.recovering) {
+      this.#granted(registry, write.grant)
+      const isLost = input.claim.evidence.kind === 'lost'
+      if (isLost && registry.recovery === null && registry.dataLoss === null) {
+        this.#silence(registry, write.grant.node, clock.now())
+      }
+      if (isLost && !write.grant.recovering) {
         const what = `${write.grant.node} reports that it lacks the entries of its cluster, but is granted as clean`
         this.#scene.breach('RG6 a node that lost its log is granted as recovering', what)
       }
@@ -73,7 +77,7 @@ export class Rulings {
     }
   }
 
-  #granted(registry: FoundedRegistry, grant: Pick<Grant, 'node' | 'recovering'>, now: number): void {
+  #granted(registry: FoundedRegistry, grant: Pick<Grant, 'node' | 'recovering'>): void {
     const wall = this.#scene.authorities.get(registry.cluster)!.clock.wall()
     const { node } = grant
     const other = node !== registry.master
@@ -90,7 +94,6 @@ export class Rulings {
     if (registry.recovery !== null && !grant.recovering) {
       this.#scene.breach('RG6 a cluster recovers until the end is recorded', `${node} is granted as clean`)
     }
-    if (registry.recovery === null && grant.recovering && registry.dataLoss === null) this.#silence(registry, node, now)
   }
 
   /** The settle time applies only while the master runs: not after it has resigned and left, or is no longer heard as master. */
