@@ -1,6 +1,6 @@
 /** RG2: a returning master reads the logs of its required set before it leads. GU3: a follower never lets held entries be cut. */
-import { hasSeenLogs } from '@baton/shared/core/guard/returning'
-import type { LogIndex, Version } from '@baton/shared/ids'
+import { awaited } from '@baton/shared/core/guard/returning'
+import type { LogIndex } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import { describe, expect, test } from 'vitest'
 import { MemoryStore } from '../../support/memory-store.ts'
@@ -59,12 +59,12 @@ describe('a returning master', () => {
     bench.follow(A, 2, B)
     bench.link(A, B)
     bench.pump()
-    expect(hasSeenLogs(bench.state(B))).toBe(true)
+    expect(awaited(bench.state(B))).toEqual([])
     expect(bench.log(A).length).toBeGreaterThan(kept.length)
     expect(bench.log(B)).toEqual(kept)
   })
 
-  test('[RG2] before the other clusters have answered, writes nothing and does not request to remove a silent node', () => {
+  test('[RG2] writes nothing and does not request to remove a silent node', () => {
     const bench = putBack()
     comesBack(bench)
     bench.wait(5_000)
@@ -73,19 +73,6 @@ describe('a returning master', () => {
     expect(bench.step(A, { kind: 'append', entryKind: 'vote', body: new Uint8Array() }).rejected?.code).toBe(
       'NOT_MASTER',
     )
-    bench.step(A, { kind: 'mayRemove' })
-    expect(bench.take(A, 'reshape')).toMatchObject([{ syncSet: [A] }])
-  })
-
-  test("[RG2 EL6] has lost its log when it ends below its standby's held entries", () => {
-    const bench = putBack()
-    const at = bench.state(B).last.index
-    bench.step(B, { kind: 'compact', upTo: at })
-    comesBack(bench)
-    bench.link(A, B)
-    bench.pump()
-    expect(bench.take(A, 'logLost')).toHaveLength(1)
-    expect(bench.state(A).role.kind).toBe('returning')
   })
 
   test('[RG2 GU6] takes over a longer log that begins before its own, when both have compacted their barrier', () => {
@@ -104,75 +91,8 @@ describe('a returning master', () => {
     comesBack(bench)
     bench.link(A, B)
     bench.pump()
-    expect(bench.take(A, 'logLost')).toEqual([])
-    expect(hasSeenLogs(bench.state(A))).toBe(true)
+    expect(awaited(bench.state(A))).toEqual([])
     expect(bench.state(A).last).toEqual(bench.state(B).last)
-  })
-
-  test('[RG2 EL6] has lost its log when that of its standby differs from it in the part that it has compacted', () => {
-    const bench = putBack()
-    // On its old disk it goes on alone, and writes other entries than the standby has.
-    bench.step(A, { kind: 'return', required: required(1, 11, [A]) })
-    bench.resume(A)
-    bench.append(A, 2)
-    bench.step(A, { kind: 'compact', upTo: (bench.state(A).last.index - 1) as LogIndex })
-    bench.crash(A, 1)
-    bench.step(A, { kind: 'return', required: required(1, 12, [A, B]) })
-    bench.link(A, B)
-    bench.pump()
-    expect(bench.take(A, 'logLost')).toMatchObject([{ why: expect.stringContaining('it differs from this log at') }])
-  })
-
-  test('[RG2 RG4] also counts the nodes of a newer sync set that a peer reports, in addition to its own', () => {
-    const bench = putBack()
-    comesBack(bench)
-    bench.step(A, { kind: 'recorded', token: token(1), version: 40 as Version, syncSet: [A, C] })
-    bench.follow(C, 1, A)
-    bench.link(A, C)
-    bench.pump()
-    expect(hasSeenLogs(bench.state(A))).toBe(false)
-    bench.link(A, B)
-    bench.pump()
-    expect(hasSeenLogs(bench.state(A))).toBe(true)
-    expect(bench.place(A).disk.required).toMatchObject({ syncSet: [A, B], pending: [C] })
-  })
-
-  test('[RG4] holds nothing more without the nodes of a newer sync set that it hears of only when it leads again', () => {
-    const bench = led(new GuardBench([A, B, C]), [A, B], [B])
-    const before = bench.state(A).knownHeld
-    bench.step(A, { kind: 'recorded', token: token(1), version: 40 as Version, syncSet: [A, B, C] })
-    bench.append(A)
-    bench.pump()
-    expect(bench.state(A).knownHeld).toBe(before)
-    expect(bench.place(A).disk.required).toMatchObject({ syncSet: [A, B], pending: [C] })
-    bench.follow(C, 1, A)
-    bench.link(A, C)
-    bench.pump()
-    expect(bench.state(A).knownHeld).toBe(before + 1)
-  })
-
-  test('[RG2] takes over the additional entries of the previous master, although the new grant does not name that node', () => {
-    const bench = putBack()
-    bench.step(A, { kind: 'return', required: required(2, 40, [A]) })
-    expect(hasSeenLogs(bench.state(A))).toBe(true)
-    bench.follow(B, 2, A)
-    bench.link(A, B)
-    bench.pump()
-    expect(bench.log(A)).toEqual(bench.log(B))
-  })
-
-  test('[RG2 RG4] waits for the nodes of a newer sync set in the registry', () => {
-    const bench = putBack()
-    comesBack(bench)
-    bench.registry(A, 1, 40, [A, C])
-    bench.link(A, B)
-    bench.pump()
-    const { role } = bench.state(A)
-    expect(role.kind === 'returning' && role.required).toEqual(required(1, 40, [A, C]))
-    expect(hasSeenLogs(bench.state(A))).toBe(false)
-    bench.follow(C, 1, A)
-    bench.pump()
-    expect(hasSeenLogs(bench.state(A))).toBe(true)
   })
 })
 

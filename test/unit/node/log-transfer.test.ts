@@ -1,5 +1,5 @@
 import { nodeStep } from '@baton/shared/core/node/machine'
-import { bindingActs, completeTransfer, isWhole } from '@baton/shared/core/node/recovery/binding-acts'
+import { bindingActs, isWhole, logsRead } from '@baton/shared/core/node/recovery/binding-acts'
 import type { NodeState } from '@baton/shared/core/node/state'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import { type Height, type NodeId, sameToken, type Token } from '@baton/shared/ids'
@@ -325,15 +325,16 @@ test('[RC3 GU7] transferred entries replace earlier ones, which the clean epoch 
   const at = (index: number) => ({ index: index as never, content: vote })
   const mark = { from: 'c1-n2' as NodeId, height: 8 as Height, token: state.guard.token }
   const begin = { ...mark, part: 'begin', index: 5 as never } as const
+  const clean = { token: epoch(0), syncSet: [mark.from] }
   const acts = [at(3), at(6), at(9)]
   expect(bindingActs({ ...state, acts, transferMarks: [] })).toEqual(acts)
   const half = { ...state, acts, transferMarks: [begin] }
   expect(bindingActs(half)).toEqual(acts.slice(1))
-  expect(completeTransfer(half)).toBeNull()
+  expect(logsRead(half, clean)).toEqual([])
   const whole = { ...half, transferMarks: [begin, { ...begin, part: 'end', index: 7 as never } as const] }
   expect(bindingActs(whole)).toEqual(acts.slice(1))
-  expect(completeTransfer(whole)).toMatchObject({ from: 'c1-n2', index: 7 })
+  expect(logsRead(whole, clean)).toMatchObject([{ from: 'c1-n2', index: 7 }])
   const again = { ...whole, transferMarks: [...whole.transferMarks, { ...begin, index: 8 as never }] }
   expect(bindingActs(again)).toEqual(acts.slice(2))
-  expect(completeTransfer(again)).toBeNull()
+  expect(logsRead(again, clean)).toEqual([])
 })
