@@ -8,8 +8,8 @@ import { heirs } from './heirs.ts'
 
 /** Whether the claim asks for a recovery, or needs one because its process has come back with less log than it had acknowledged (EL6). */
 export function needsRecovery(registry: FoundedRegistry, hearing: Hearing, claim: Claim): boolean {
-  if (claim.restarted !== true || saysItMustResync(hearing, claim.node)) return false
-  return claim.recover === true || logRefusal(registry, hearing, claim) !== null
+  if (saysItMustResync(hearing, claim.node)) return false
+  return claim.recover === true || (claim.restarted === true && logRefusal(registry, hearing, claim) !== null)
 }
 
 /** Why such a claim must wait; null when it need not. */
