@@ -4,10 +4,11 @@ import { restoreWaits } from '@baton/shared/core/registry/eligibility/restore-be
 import type { Registry } from '@baton/shared/core/registry/types'
 import type { World } from './world.ts'
 
-/** All breaches so far, including those that a recount finds now. */
+/** All breaches so far, including those that a recount finds now, and a contradiction that a fallback excuses. */
 export function violations(world: World): readonly string[] {
   world.watch.recount()
-  return world.watch.breaches
+  const { breaches, excused } = world.watch
+  return excused === null ? breaches : [...breaches, `excused: ${excused.invariant}: ${excused.sentence}`]
 }
 
 /** Acknowledged transactions that a running node lacks. */

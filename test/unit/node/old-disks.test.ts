@@ -125,7 +125,6 @@ describe.each([
       const wentOn = world.run(15_000, goesOn)
       expect(violations(world), `seed ${seed}`).toEqual([])
       expect(wentOn, describeWorld(world)).toBe(true)
-      expect(world.watch.fallbacks, `seed ${seed}`).toBe(0)
     }
   })
 })
