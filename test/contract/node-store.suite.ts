@@ -66,6 +66,7 @@ export function nodeStoreContract(name: string, create: () => StoreHarness): voi
       expect(store.load()).toEqual({
         own: null,
         challenges: [],
+        nodes: null,
         required: null,
         base: firstBase,
         entries: [],
@@ -116,6 +117,17 @@ export function nodeStoreContract(name: string, create: () => StoreHarness): voi
       store.apply([{ kind: 'challenges', challenges: ['never committed'] }])
       reopen()
       expect(store.load().challenges).toEqual(['first', 'second'])
+    })
+
+    test('[RG2] keeps the last list of nodes after a commit and a restart, also an empty one', () => {
+      const [b, c] = ['c1-b' as NodeId, 'c1-c' as NodeId]
+      commit({ kind: 'nodes', nodes: [b] }, { kind: 'nodes', nodes: [c, b] })
+      store.apply([{ kind: 'nodes', nodes: [c] }])
+      reopen()
+      expect(store.load().nodes).toEqual([c, b])
+      commit({ kind: 'nodes', nodes: [] })
+      reopen()
+      expect(store.load().nodes).toEqual([])
     })
 
     test('[RC3] keeps the marks of recovery after a commit and a restart, the newest of each', () => {

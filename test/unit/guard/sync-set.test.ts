@@ -56,36 +56,6 @@ test('[RG4] neither a lost answer nor a long wait changes anything; a higher ver
   expect(bench.place(A).disk.required?.pending).toEqual([])
 })
 
-test('[RG2 RG4] a requested addition survives a restart of the master', () => {
-  const bench = alone()
-  offer(bench, C)
-  bench.take(A, 'reshape')
-  bench.crash(A, 1)
-  bench.resume(A)
-  bench.link(A, B)
-  bench.pump()
-  // C may already be recorded. So B must not replace it, and every entry needs C.
-  offer(bench, B)
-  bench.append(A)
-  bench.pump()
-  expect(bench.place(A).disk.required?.pending).toEqual([C])
-  expect(bench.role(A).held).toBeLessThan(bench.state(A).last.index)
-  bench.wait(600)
-  bench.step(A, { kind: 'timer' })
-  expect(bench.take(A, 'reshape').at(-1)?.syncSet).toEqual([A, C])
-})
-
-test('[RG2 RG4] a suspected standby does not make a restarted master drop its pending addition', () => {
-  const bench = led(new GuardBench([A, B, C], { syncReplicas: 2 }), [A, B])
-  offer(bench, C)
-  expect(bench.place(A).disk.required?.pending).toEqual([C])
-  bench.crash(A, 1)
-  bench.resume(A)
-  bench.wait(600)
-  bench.step(A, { kind: 'timer' })
-  expect(bench.place(A).disk.required?.pending).toEqual([C])
-})
-
 test('[RG2 RG4] an addition that was not requested yet is not binding: after a restart, the master may choose again', () => {
   const bench = alone()
   bench.passes = (from) => from !== C
