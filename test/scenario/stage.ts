@@ -132,7 +132,8 @@ export class Stage {
   check(): readonly string[] {
     const { world } = this
     this.until('answers to all clients', () => this.#open.every(({ id }) => world.acknowledged.has(id as never)))
-    world.run(ANSWER_MS_MAX, () => agree(world))
+    // A block is acknowledged when it is held, and executed a moment later.
+    world.run(ANSWER_MS_MAX, () => agree(world) && lost(world).length === 0)
     const broken = violations(world)
     const missing = lost(world)
     const promise = broken.length === 0 ? 'no promise is broken' : broken.join('\n')

@@ -30,10 +30,10 @@ describe('a standby that is not current', () => {
     const node = standby().pass(HEARTBEAT)
     node.feed({ kind: 'wantReport' })
     expect(lastHeartbeat(node)).toMatchObject({ electable: false })
-    expect(node.of('report').at(-1)?.report).toMatchObject({ restarted: true })
+    expect(node.of('report').at(-1)?.message).toMatchObject({ restarted: true })
     node.clear().feed({ kind: 'logStatus', log: CURRENT })
     expect(lastHeartbeat(node)).toMatchObject({ electable: true })
-    expect(node.of('report')[0]!.report).not.toHaveProperty('restarted')
+    expect(node.of('report')[0]!.message).not.toHaveProperty('restarted')
   })
 
   test('[RG2] asks for a recovery when its master is dead, and marks the nonce of that claim', () => {
