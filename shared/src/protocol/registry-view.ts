@@ -62,7 +62,7 @@ export interface PauseView {
 export interface LastClean {
   readonly token: Token
   readonly syncSet: readonly NodeId[]
-  /** Nodes of that sync set that are left out of `syncSet`, because their logs seem incomplete (EL6). Their logs count as missing. */
+  /** Nodes of that sync set that are left out of `syncSet`, because their logs seem incomplete (EL6). They must be read too, but end no recovery alone. */
   readonly short?: readonly NodeId[] | undefined
 }
 

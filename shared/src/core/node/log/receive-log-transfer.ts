@@ -13,7 +13,7 @@ import { type CurrentStep, sendTo } from '../current-step.ts'
 import { NO_FACTS } from '../facts.ts'
 import { noteHeight } from '../peers/peer-heights.ts'
 import { bindingActs, covers, described, isWhole, logsRead } from '../recovery/binding-acts.ts'
-import { lastClean } from '../recovery/ending.ts'
+import { lastClean, marked } from '../recovery/ending.ts'
 import { releaseSender } from '../recovery/recovery.ts'
 import { isLeading, type NodeState, tipHeight } from '../state.ts'
 import { keepBody, learnToken } from './interpret.ts'
@@ -30,7 +30,7 @@ export function receiveTransfer(step: CurrentStep, from: NodeId, message: LogTra
   }
   const clean = lastClean(step.state)
   // The log is no longer needed, or is not one that counts. Its sender may cut it.
-  if (recovery === null || (clean !== null && !(clean.syncSet.includes(from) && isWhole(message, clean)))) {
+  if (recovery === null || (clean !== null && !(marked(clean).includes(from) && isWhole(message, clean)))) {
     releaseSender(step, from)
     return
   }
@@ -56,7 +56,7 @@ export function readOwnLog(step: CurrentStep): void {
   const clean = recovery === null ? null : lastClean(step.state)
   if (recovery === null || clean === null || logsRead(step.state, clean).length > 0) return
   const { node } = config.election
-  if (clean.syncSet.includes(node) && isWhole(recovery.origin, clean)) takeOver(step, node, bindingContents(step.state))
+  if (marked(clean).includes(node) && isWhole(recovery.origin, clean)) takeOver(step, node, bindingContents(step.state))
 }
 
 function receiveChunk(step: CurrentStep, from: NodeId, message: LogTransfer, clean: LastClean): void {

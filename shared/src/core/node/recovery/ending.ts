@@ -33,14 +33,21 @@ export function missingLogs(state: NodeState): readonly NodeId[] {
   const clean = lastClean(state)
   if (clean === null) return []
   const read = logsRead(state, clean).map(({ from }) => from)
-  return [...clean.syncSet.filter((node) => !read.includes(node)), ...(clean.short ?? [])]
+  return marked(clean).filter((node) => !read.includes(node))
 }
 
-/** The last log that was read, once it is held; null before. */
+export function marked({ syncSet, short = [] }: LastClean): readonly NodeId[] {
+  return [...syncSet, ...short]
+}
+
+/**
+ * The last log that was read and does not seem incomplete, once all are held; null before. What an earlier master held counts only with the
+ * barrier of this one: a master in between may have cut it from a node of the sync set.
+ */
 export function heldLog(state: NodeState): TransferMark | null {
   const { role } = state.guard
   const clean = lastClean(state)
-  if (clean === null || role.kind !== 'leading') return null
+  if (clean === null || role.kind !== 'leading' || role.held < role.barrier) return null
   const read = logsRead(state, clean)
   const believed = read.findLast(({ from }) => clean.syncSet.includes(from))
   const isHeld = read.every(({ index, height }) => index <= role.held && height <= tipHeight(state))

@@ -32,7 +32,7 @@ export function recoveryRefusal(
 
 /**
  * The recovery mark after a recovering grant. It names the nodes whose logs end the recovery early (RC3). A log that seems incomplete is not
- * believed. It is still missed, because a log that has everything looks the same if its node died right after a truncation.
+ * believed. It must still be read, because a log that has everything looks the same if its node died right after a truncation.
  */
 export function recoveryAfter(registry: FoundedRegistry, hearing: Hearing, claim: Claim): Recovery {
   const clean = registry.recovery?.lastClean ?? { token: grantedToken(registry), syncSet: registry.syncSet }
