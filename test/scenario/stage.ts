@@ -155,7 +155,7 @@ function recordedIn(registry: Registry): string {
 }
 
 function stateLine({ node, alive, frozen, state }: Host): string {
-  const { guard, resync, election } = state
+  const { guard, election, log } = state
   const what = !alive
     ? 'is down'
     : frozen
@@ -166,7 +166,7 @@ function stateLine({ node, alive, frozen, state }: Host): string {
           ? `follows ${guard.role.master}${guard.role.attached ? '' : ', not attached'}`
           : 'is sealed'
   const more = [election.role.kind === 'follower' || election.role.kind === 'master' ? '' : election.role.kind]
-  if (alive && resync !== null) more.push(`must re-sync: ${resync}`)
+  if (alive && log.resync !== null) more.push(`must re-sync: ${log.resync}`)
   return `${node} ${[what, ...more.filter((text) => text !== '')].join(', ')}`
 }
 

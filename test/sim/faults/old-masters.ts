@@ -50,7 +50,7 @@ export const oldMasterFaults = {
       const before = world.authorities.get(cluster)!.grants.length
       const knows = (recovering: boolean) => () => {
         const grant = world.authorities.get(cluster)!.grants.at(-1)
-        const known = world.masterOf(receiver)?.state.masterships.get(cluster)
+        const known = world.masterOf(receiver)?.state.peers.masterships.get(cluster)
         if (grant === undefined || world.authorities.get(cluster)!.grants.length === before) return false
         return known?.epoch === grant.epoch && known.recovering === recovering
       }

@@ -70,7 +70,7 @@ class Revocation {
     const { node, cluster } = this.#host
     for (const other of this.#knowing) {
       if (other === this.#host) continue
-      const isMaster = other.state.masterships.get(cluster)?.node === node
+      const isMaster = other.state.peers.masterships.get(cluster)?.node === node
       if (isMaster && this.#cut.delete(other)) world.mend(other.node, node)
       if (isMaster || this.#cut.has(other)) continue
       this.#cut.add(other)

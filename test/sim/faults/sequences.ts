@@ -18,7 +18,7 @@ export const sequenceFaults = {
       stage.world.wipe(host.node)
       const againFor = random.between(0, 30)
       stage.during(random.between(0, 200), () => stage.world.start(host.node))
-      const resyncs = () => host.alive && host.state.resync !== null && host.durableToken !== null
+      const resyncs = () => host.alive && host.state.log.resync !== null && host.durableToken !== null
       stage.once(resyncs, 0.5, 2_000, () => stage.mayFail(host) && stage.kill(host, againFor))
       return host.node
     },
@@ -42,8 +42,8 @@ export const sequenceFaults = {
         for (const { node } of elsewhere) world.mend(standby.node, node)
         world.mendEdge(standby.node)
       })
-      const before = master.state.masterships.get(other.cluster)
-      const knows = () => master.alive && master.state.masterships.get(other.cluster) !== before
+      const before = master.state.peers.masterships.get(other.cluster)
+      const knows = () => master.alive && master.state.peers.masterships.get(other.cluster) !== before
       other.feed({ kind: 'resign', to: null, leaving: false })
       stage.once(knows, 1, CHANGES_WITHIN_MS, () =>
         stage.soon(heldAfter, () => {

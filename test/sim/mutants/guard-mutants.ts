@@ -56,9 +56,9 @@ export const GUARD_MUTANTS: readonly Mutant[] = [
     'acknowledged-before-held',
     'clients get an answer when a decided block is written, not when it is held',
     'node/log/log-entries.ts',
-    `  const entry = { index: index as never, certificate, certified, asked: false }`,
+    `  keepDecided(step, {`,
     `  step.send.push({ kind: 'heldHeight', height: certificate.height })
-  const entry = { index: index as never, certificate, certified, asked: false }`,
+  keepDecided(step, {`,
   ),
   mutant(
     'required-durability-ignored',

@@ -37,10 +37,10 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
     "another cluster's recovering epoch is acknowledged before it is held, so that a failover loses it",
     'node/log/log-entries.ts',
     "writeEntry(step, { kind: 'token', credential, height }, release)",
-    `step.state = { ...step.state, heldTokens: new Map(step.state.heldTokens).set(cluster, { generation, epoch }) }
-  const holder = step.state.masterships.get(cluster)!.node
+    `step.state = { ...step.state, log: { ...step.state.log, heldTokens: new Map(step.state.log.heldTokens).set(cluster, { generation, epoch }) } }
+  const holder = step.state.peers.masterships.get(cluster)!.node
   const message = { t: 'epochAck', cluster, token: { generation, epoch }, height: workingHeight(step.state) } as const
-  if (recovering && step.state.recovery === null && step.state.links.has(holder)) step.send.push({ kind: 'peer', to: holder, message })
+  if (recovering && step.state.recovery === null && step.state.peers.links.has(holder)) step.send.push({ kind: 'peer', to: holder, message })
   writeEntry(step, { kind: 'token', credential, height }, release)`,
   ),
   mutant(

@@ -36,7 +36,7 @@ function damageOfCluster(world: World, cluster: ClusterId): Damage {
 export function hasHeir(world: World, { syncSet, orders }: Pick<FoundedRegistry, 'syncSet' | 'orders'>): boolean {
   return syncSet.some((node) => {
     const { wiped, state } = world.host(node)
-    return !wiped && state.resync === null && !orders.some((order) => order.node === node)
+    return !wiped && state.log.resync === null && !orders.some((order) => order.node === node)
   })
 }
 

@@ -18,7 +18,7 @@ export function diagnose(world: World, clusters: readonly ClusterId[], before: R
     if (role.kind === 'leading' && role.unheldSince !== null) {
       return `${cluster} has nothing held: ${role.required.syncSet} and ${role.required.pending} must store it`
     }
-    if (master.state.resync !== null) return `the master of ${cluster} must re-sync: ${master.state.resync}`
+    if (master.state.log.resync !== null) return `the master of ${cluster} must re-sync: ${master.state.log.resync}`
   }
   const heights = clusters.map((cluster) => world.masterOf(cluster)!.state.chain.tip.height)
   if (new Set(heights).size > 1) return `the masters are at heights ${heights.join(', ')}`
@@ -36,8 +36,10 @@ function whyNoMaster(world: World, cluster: ClusterId): string {
   const electable = registry.syncSet.map((node) => {
     const host = world.host(node)
     if (!host.alive) return `${node} is down`
-    const { resync, election } = host.state
-    return resync === null ? `${node} is ${election.role.kind}${refusal(host)}` : `${node} must re-sync (${resync})`
+    const { election, log } = host.state
+    return log.resync === null
+      ? `${node} is ${election.role.kind}${refusal(host)}`
+      : `${node} must re-sync (${log.resync})`
   })
   const others = world.nodesOf(cluster).filter(({ node }) => !registry.syncSet.includes(node))
   const claiming = others

@@ -48,7 +48,7 @@ export function unsettled(world: World): readonly string[] {
     }
     for (const { node, alive, state } of hosts) {
       if (!alive) found.push(`${node} is down`)
-      else if (state.resync !== null) found.push(`${node} must re-sync: ${state.resync}`)
+      else if (state.log.resync !== null) found.push(`${node} must re-sync: ${state.log.resync}`)
     }
   }
   if (!agree(world)) found.push('tips differ')
@@ -70,9 +70,9 @@ export function describeWorld(world: World): string {
     return (
       `${node} ${alive ? (frozen ? 'frozen' : 'up') : 'down'} ${s.election.role.kind} ${role.kind}${follows}` +
       ` token ${guard.token.epoch} log ${guard.base.index}..${guard.last.index} known held ${guard.knownHeld}` +
-      ` ${s.consensus.kind} tip ${s.chain.tip.height} decided ${[...s.decided.keys()]}${leads}` +
-      `${s.resync === null ? '' : ` resync ${s.resync}`}` +
-      `${s.catchUp === null ? '' : ` catching up to ${s.catchUp.target} from ${s.catchUp.peer}`}`
+      ` ${s.consensus.kind} tip ${s.chain.tip.height} decided ${[...s.log.decided.keys()]}${leads}` +
+      `${s.log.resync === null ? '' : ` resync ${s.log.resync}`}` +
+      `${s.log.catchUp === null ? '' : ` catching up to ${s.log.catchUp.target} from ${s.log.catchUp.peer}`}`
     )
   })
   const registries = [...world.authorities.values()].map(({ cluster, state }) =>

@@ -416,6 +416,6 @@ function opened({ state }: Host): { readonly grant: Grant | null; readonly resha
   const { credential, reshape } = shownBy(state)
   return {
     grant: credential === null ? null : (openCredential(credential)?.grant ?? null),
-    reshape: reshape === null ? null : (state.reshape?.reshape ?? null),
+    reshape: reshape === null ? null : (state.log.reshape?.reshape ?? null),
   }
 }

@@ -46,7 +46,7 @@ export class Inbox {
       }
       case 'syncSet': {
         const syncSet = openSyncSet(message.statement)
-        const master = host.state.masterships.get(host.cluster)
+        const master = host.state.peers.masterships.get(host.cluster)
         const known = master !== undefined && syncSet !== undefined && sameToken(syncSet.recorded, master)
         if (known && syncSet.recorded.cluster === host.cluster) host.feed({ kind: 'syncSet', from, syncSet })
         return
@@ -107,8 +107,8 @@ export class Inbox {
 
   #proposal(host: Host, from: NodeId, message: ProposalMessage): void {
     const { proposal, body } = message
-    const { chain, masterships } = host.state
-    const known = masterships.get(proposal.cluster)
+    const { chain, peers } = host.state
+    const known = peers.masterships.get(proposal.cluster)
     if (proposal.height <= chain.tip.height || known === undefined || compareTokens(known, proposal) !== 0) return
     if (proposal.height > chain.tip.height + 1) {
       const waiting = this.#waiting.get(host) ?? []

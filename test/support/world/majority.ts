@@ -178,7 +178,7 @@ export class WorldMajority implements WorldAuthority {
   /** A request or report of this host's node. */
   feed(host: Host, input: ArbiterInput): void {
     const arbiterNode = this.#arbiterNodes.get(host.node)
-    const known = input.kind === 'report' ? host.state.masterships.get(this.cluster) : undefined
+    const known = input.kind === 'report' ? host.state.peers.masterships.get(this.cluster) : undefined
     const proven = known === undefined ? null : openCredential(known.credential)
     if (known !== undefined && proven !== null) {
       arbiterNode?.feed({ kind: 'granted', grant: proven.grant, credential: known.credential })

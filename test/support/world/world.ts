@@ -446,7 +446,7 @@ export class World {
   #opened(host: Host, peer: Host): void {
     host.feed({ kind: 'link', peer: peer.node, cluster: peer.cluster, up: true, site: peer.site })
     this.#majorities.link(host, peer, true)
-    const credentials = knownCredentials(host.state.masterships)
+    const credentials = knownCredentials(host.state.peers.masterships)
     if (credentials.length > 0) this.#links.send(host, peer.node, { t: 'inform', credentials })
   }
 }

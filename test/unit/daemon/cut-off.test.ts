@@ -13,7 +13,7 @@ const LIMIT_MS = 500
 function saidBy(world: World, node: string, split: Split | null = null) {
   const { state, clock } = world.host(node)
   const now = clock.now() as Instant
-  const links = { isHeard: (peer: NodeId) => state.links.has(peer) }
+  const links = { isHeard: (peer: NodeId) => state.peers.links.has(peer) }
   const well = { authorityConnected: true, authorityRefuses: null, revoked: null, majority: null, ...NO_ALERTS }
   const reasons = reasonsOf({ ...well, split, state, links, now, wallNow: 0 as UnixMs, patienceMs: LIMIT_MS })
   return { cutOff: isCutOff(state, links, now), codes: reasons.map(({ code }) => code) }
@@ -25,7 +25,7 @@ test('[API9] a follower whose master is silent says so while its link is still o
   const world = settledWorld()
   world.clog('c1-n1', 'c1-n3')
   world.run(LIMIT_MS + 200)
-  expect(world.host('c1-n3').state.links.has('c1-n1' as never)).toBe(true)
+  expect(world.host('c1-n3').state.peers.links.has('c1-n1' as never)).toBe(true)
   expect(saidBy(world, 'c1-n3')).toEqual({ cutOff: true, codes: ['not-following'] })
   expect([saidBy(world, 'c1-n2'), saidBy(world, 'c2-n3')]).toEqual([WELL, WELL])
 })

@@ -66,10 +66,10 @@ test('[GU1] the machine takes no step while the disk syncs', async () => {
   const taken = driver.take({ kind: 'engine', ready: false })
   await iteration()
   await iteration()
-  expect(driver.state.engineReady).toBe(true)
+  expect(driver.state.mastership.engineReady).toBe(true)
   sync.resolve()
   await taken
-  expect(driver.state.engineReady).toBe(false)
+  expect(driver.state.mastership.engineReady).toBe(false)
 })
 
 test('[GU1] after a failed sync nothing is signed, and the node ends', async () => {
@@ -100,7 +100,7 @@ test('a timeout that fires during a commit is dropped when the committed step ha
   await driver.committed
   const { cluster } = driver.state.config.election
   const { token } = driver.state.guard
-  const { content } = driver.state.acts.at(-1)!
+  const { content } = driver.state.log.acts.at(-1)!
   const proposal = { ...content, ...token, cluster, signature: new Uint8Array(64) } as unknown as Proposal
   await driver.take({ kind: 'signed', token, signed: { kind: 'proposal', proposal } })
   driver.enqueue({ kind: 'timer', name: 'consensus:propose' })
@@ -140,7 +140,9 @@ test('[EL1] a heartbeat that is due leaves before the inputs that wait', async (
   time.passedMs += config.heartbeatMs
   sync.resolve()
   await taken
-  expect(flushedAt.find(({ election }) => election.lastTickAt > lastTickAt)).toMatchObject({ engineReady: true })
+  expect(flushedAt.find(({ election }) => election.lastTickAt > lastTickAt)).toMatchObject({
+    mastership: { engineReady: true },
+  })
 })
 
 test('[EL1] after a long iteration a master sends its heartbeats earlier, for a while', async () => {

@@ -33,8 +33,7 @@ function reporting(options: { leads?: boolean; connected?: boolean } = {}) {
   const state = {
     config: { election },
     guard: { token: TOKEN, role: { kind: leads ? 'leading' : 'following' } },
-    masterships: new Map([[C2, MASTER]]),
-    superseded: [],
+    peers: { masterships: new Map([[C2, MASTER]]), superseded: [] },
     chain: { tokens: { masterships: new Map() } },
   } as unknown as NodeState
   const reporter = findingsReporter({

@@ -127,5 +127,11 @@ test('the next proposer is that of this height until this master has voted, and 
   const hasVoted = ({ consensus } = host.state) => consensus.kind === 'running' && consensus.acts.prevote.size > 0
   expect(world.run(1_000, hasVoted)).toBe(true)
   expect(nextProposer(host.state)).toBe(proposerOf(height + 1))
-  expect(nextProposer({ ...host.state, config: world.host('c1-n2').state.config, links: new Map() })).toBeNull()
+  expect(
+    nextProposer({
+      ...host.state,
+      config: world.host('c1-n2').state.config,
+      peers: { ...host.state.peers, links: new Map() },
+    }),
+  ).toBeNull()
 })

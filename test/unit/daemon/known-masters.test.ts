@@ -22,18 +22,20 @@ test('[NW1, NW2] a node tells clients the masters that it knows, with proof, and
   const of = (cluster: string, node: string, epoch: number) =>
     ({ cluster, generation: 0, epoch, node, recovering: false, key: 'k', credential }) as unknown as Mastership
   const state = {
-    masterships: new Map([
-      [C2, of(C2, C2A, 4)],
-      [C1, of(C1, C1B, 3)],
-    ]),
+    peers: {
+      links: new Map([[C1B, C1]]),
+      heights: new Map([[C1B, 6]]),
+      masterships: new Map([
+        [C2, of(C2, C2A, 4)],
+        [C1, of(C1, C1B, 3)],
+      ]),
+    },
     // The registry knows a node that has not greeted this process yet.
     election: { view: { members: [{ node: C1B, apiAddress: 'b:1' }] } },
     chain: { tip: { height: 7 } },
-    links: new Map([[C1B, C1]]),
-    heights: new Map([[C1B, 6]]),
   } as unknown as NodeState
   const shown = { generation: 0, recovering: false, credential }
-  const links = { isHeard: (peer: NodeId) => state.links.has(peer) }
+  const links = { isHeard: (peer: NodeId) => state.peers.links.has(peer) }
   expect(knownMasters(config, state, links, { apiAddresses: new Map(), ended: new Map() }, peers)).toEqual({
     network: GENESIS.network,
     masters: [

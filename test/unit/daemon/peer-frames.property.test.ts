@@ -97,7 +97,7 @@ async function received(host: Host, from: NodeId, frame: Uint8Array) {
       hash: sha256,
       verifier,
       credentials,
-      isLogged: (block) => (host.state.bodies.get(block)?.logged ?? null) !== null,
+      isLogged: (block) => (host.state.log.bodies.get(block)?.logged ?? null) !== null,
       verifiedTransaction: (id) => host.mempool.get(id),
     }),
     credentials,

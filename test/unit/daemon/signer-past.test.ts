@@ -34,7 +34,7 @@ class Master {
   constructor(state: SignState) {
     this.state = state
     this.past = new SignerPast({
-      state: () => ({ signatures: [{ index: 1 as LogIndex, state: this.state }] }) as unknown as NodeState,
+      state: () => ({ log: { signatures: [{ index: 1 as LogIndex, state: this.state }] } }) as unknown as NodeState,
       requests: {
         signedBefore: async (place) => {
           this.told.push(place)

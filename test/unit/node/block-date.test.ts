@@ -1,6 +1,6 @@
 /** The dates of blocks, in a network whose clocks differ. */
 import { decodeCertificate } from '@baton/shared/codec/certificate'
-import { UNDATED } from '@baton/shared/core/node/heights/block-date'
+import { UNDATED } from '@baton/shared/core/node/heights/types'
 import type { NodeInput } from '@baton/shared/core/node/io'
 import type { Height } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
@@ -44,7 +44,7 @@ test('[NW6] a corrected clock dates blocks again', () => {
   nextBlocks(world, 12)
   setClocks(world, 'c1', 0)
   nextBlocks(world, 40)
-  expect(world.host('c1-n1').state.dating).toMatchObject({ refused: 0, resting: 0 })
+  expect(world.host('c1-n1').state.heights.dating).toMatchObject({ refused: 0, resting: 0 })
 })
 
 test('[NW6] a chain that is already dated ahead goes on with that date, without lost rounds', () => {
@@ -81,7 +81,7 @@ test('[NW6] a member whose program does not know this rule loses only its own tu
   const old = world.host('c1-n1')
   const feed = old.feed.bind(old)
   old.feed = (input: NodeInput) => {
-    if (input.kind === 'transactions') old.state = { ...old.state, dating: UNDATED }
+    if (input.kind === 'transactions') old.state = { ...old.state, heights: { ...old.state.heights, dating: UNDATED } }
     // Nor does it refuse a date.
     feed(input.kind === 'proposal' ? { ...input, clock: Number.MAX_SAFE_INTEGER } : input)
   }

@@ -102,16 +102,18 @@ test('[GU5] peers that lack a block are asked again after a while, not in a busy
   const peer = 'c1-n2' as NodeId
   const waiting: NodeState = {
     ...host.state,
-    heights: new Map([[peer, 10]]),
-    near: new Set(),
-    catchUp: {
-      target: 10 as Height,
-      base: null,
-      master: null,
-      request: 7,
-      peer,
-      asked: { from: 1 as Height, to: 10 as Height, at: world.now },
-      failed: new Set(),
+    peers: { ...host.state.peers, heights: new Map([[peer, 10]]), near: new Set() },
+    log: {
+      ...host.state.log,
+      catchUp: {
+        target: 10 as Height,
+        base: null,
+        master: null,
+        request: 7,
+        peer,
+        asked: { from: 1 as Height, to: 10 as Height, at: world.now },
+        failed: new Set(),
+      },
     },
   }
   const nothing = { kind: 'blocks', from: peer, request: 7, height: 0 as Height, blocks: [] } as const
@@ -126,11 +128,11 @@ test('[GU3 GU6] the log is not compacted up to a decision that was truncated', (
   const world = settledWorld()
   submitsUntilAcknowledged(world, 3)
   const host = world.host('c1-n2')
-  const last = host.state.executedAt.at(-1)!
+  const last = host.state.log.executedAt.at(-1)!
   const step = beginStep(host.state, contextOf(world, host))
   forgetAfter(step, (last.index - 1) as LogIndex)
-  expect(step.state.executedAt.every(({ index }) => index < last.index)).toBe(true)
-  expect(step.state.executedAt).toHaveLength(host.state.executedAt.length - 1)
+  expect(step.state.log.executedAt.every(({ index }) => index < last.index)).toBe(true)
+  expect(step.state.log.executedAt).toHaveLength(host.state.log.executedAt.length - 1)
 })
 
 test('[GU1 GU5] blocks that a new master has fetched but not executed are written to its log', () => {

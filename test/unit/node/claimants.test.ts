@@ -43,12 +43,12 @@ test('[GU7] a claimant signs nothing, and votes for the block under way in the s
   world.submit('c2-n1', 'under way')
   world.clog('c1-n2', 'c1-n3')
   const heir = world.host('c1-n2')
-  const hasProposal = () => [...heir.state.early.values()].flat().some(({ kind }) => kind === 'proposal')
+  const hasProposal = () => [...heir.state.heights.early.values()].flat().some(({ kind }) => kind === 'proposal')
   expect(world.run(1_000, hasProposal)).toBe(true)
-  expect([isClaiming(heir.state), heir.state.acts]).toEqual([true, []])
+  expect([isClaiming(heir.state), heir.state.log.acts]).toEqual([true, []])
   expect(world.run(1_000, () => isLeading(heir.state))).toBe(true)
   const prevote = { kind: 'vote', type: 'prevote', round: 0, block: expect.any(String) }
-  expect(heir.state.acts.map(({ content }) => content)).toContainEqual(expect.objectContaining(prevote))
+  expect(heir.state.log.acts.map(({ content }) => content)).toContainEqual(expect.objectContaining(prevote))
   expect(violations(world)).toEqual([])
 })
 
@@ -65,5 +65,5 @@ test('[GU7] a master sends its own acts to the last claimant of a cluster, and o
   submitsUntilAcknowledged(world, 1)
   expect(last).toHaveLength(before)
   // It has not claimed, so it keeps nothing.
-  expect(world.host('c1-n3').state.early.size).toBe(0)
+  expect(world.host('c1-n3').state.heights.early.size).toBe(0)
 })

@@ -132,7 +132,7 @@ test('[ID4] a node that knows of its removal accepts none either', () => {
   const world = clusterOfThree()
   world.cut(N(1), N(2))
   expect(
-    world.run(5_000, () => !(world.host(N(2)).state.reshape?.reshape.syncSet.includes(N(2)) ?? true)),
+    world.run(5_000, () => !(world.host(N(2)).state.log.reshape?.reshape.syncSet.includes(N(2)) ?? true)),
     describeWorld(world),
   ).toBe(true)
   const host = isLuredToClaim(world, world.host(N(2)))

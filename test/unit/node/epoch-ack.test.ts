@@ -80,12 +80,13 @@ test('[RC1 NW1] a cluster that has acknowledged a token rejects the old master a
 test('[RC1 NW1] a master starts no height while tokens in its log are unverified', () => {
   const world = settledWorld()
   const host = world.host('c1-n1')
-  const { credential } = host.state.masterships.get('c2' as ClusterId)!
-  const waiting = { unverified: new Map([[credential.grant, credential]]), consensus: { kind: 'idle' } } as const
+  const { credential } = host.state.peers.masterships.get('c2' as ClusterId)!
+  const log = { ...host.state.log, unverified: new Map([[credential.grant, credential]]) }
+  const waiting = { log, consensus: { kind: 'idle' } } as const
   const idle = step(world, host, { kind: 'execute' }, waiting).state
   expect(idle.consensus.kind).toBe('idle')
   const told = step(world, host, { kind: 'unverifiable', credentials: [credential] }, waiting)
-  expect(told.state.unverified.size).toBe(0)
+  expect(told.state.log.unverified.size).toBe(0)
   expect(told.send).toContainEqual({ kind: 'self', input: { kind: 'execute' } })
   expect(step(world, host, { kind: 'execute' }, { consensus: { kind: 'idle' } }).state.consensus.kind).not.toBe('idle')
 })
@@ -96,7 +97,7 @@ test('[NW1 NW3] a vote without verification does not count, even if its token ha
   const host = world.host('c1-n1')
   expect(world.run(100, () => host.state.consensus.kind === 'running')).toBe(true)
   const height = (host.state.chain.tip.height + 1) as Height
-  const { generation, epoch } = host.state.masterships.get('c2' as ClusterId)!
+  const { generation, epoch } = host.state.peers.masterships.get('c2' as ClusterId)!
   const vote = {
     cluster: 'c2' as ClusterId,
     generation,
@@ -195,11 +196,11 @@ test('[RC1] a height counts only with the certificate of the height below', () =
   loseSyncSet(world)
   const host = recovers(world, 'c1-n3')
   world.run(1_000)
-  const { guard, recovery, chain, masterships, links } = host.state
+  const { guard, recovery, chain, peers } = host.state
   const ack = (height: number) => ({ t: 'epochAck', cluster: C1, token: guard.token, height }) as const
   // As if the third node were linked again.
-  const c4 = masterships.get('c4' as ClusterId)!.node
-  const linked = { links: new Map(links).set(c4, 'c4' as ClusterId) }
+  const c4 = peers.masterships.get('c4' as ClusterId)!.node
+  const linked = { peers: { ...peers, links: new Map(peers.links).set(c4, 'c4' as ClusterId) } }
   const { height } = chain.tip
   expect([...recovery!.acks.values()]).toEqual([height + 1, height + 1])
   const ahead = step(world, host, { kind: 'peer', from: c4, message: ack(height + 2) }, linked).state
@@ -218,10 +219,11 @@ test('[NW3 RC1] whether a proposal may omit a recovering token depends on when t
     world.run(1_000, () => host.state.consensus.kind === 'running' && host.state.consensus.proposals.size > 0),
     describeWorld(world),
   ).toBe(true)
-  const { consensus, bodies, masterships, chain } = host.state
+  const { consensus, chain, log } = host.state
+  const { masterships } = host.state.peers
   if (consensus.kind !== 'running') throw new Error('no height runs')
   const [known] = allProposals(consensus.proposals)
-  const { block, facts } = bodies.get(known!.block)!
+  const { block, facts } = log.bodies.get(known!.block)!
   proposal = {
     kind: 'proposal',
     from: masterships.get(known!.cluster)!.node,
@@ -240,8 +242,8 @@ test('[NW3 RC1] whether a proposal may omit a recovering token depends on when t
   }
   const height = (chain.tip.height + 1) as Height
   const learned = (at: number) => ({
-    masterships: new Map(masterships).set('c3' as ClusterId, recovering),
-    tokenHeights: new Map([[recovering.credential.grant, at as Height]]),
+    peers: { ...host.state.peers, masterships: new Map(masterships).set('c3' as ClusterId, recovering) },
+    log: { ...host.state.log, tokenHeights: new Map([[recovering.credential.grant, at as Height]]) },
   })
   expect(turn).not.toBe('c3')
   const judged = (at: number) => {
@@ -268,9 +270,14 @@ test('[GU4 RC3] a master starts no height while its log contains a later decisio
   const height = (host.state.chain.tip.height + 5) as Height
   const certificate = { height, round: 0 as Round, block: 'f'.repeat(64) as Hash, votes: [], credentials: [] }
   const decided = new Map([[height as number, { index: null, certificate, certified: false, asked: false }]])
-  const { state } = step(world, host, { kind: 'execute' }, { consensus: { kind: 'idle' }, decided })
+  const { state } = step(
+    world,
+    host,
+    { kind: 'execute' },
+    { consensus: { kind: 'idle' }, log: { ...host.state.log, decided } },
+  )
   expect(state.consensus.kind).toBe('idle')
-  expect(state.catchUp?.target).toBe(height - 1)
+  expect(state.log.catchUp?.target).toBe(height - 1)
 })
 
 test('[RC3 GU1] the end of a recovery is reported only after everything that it depends on is held', () => {
@@ -319,8 +326,8 @@ test('[RC1] an acknowledgement names the highest height at which its cluster may
   const other = world.host('c2-n1')
   const { height } = other.state.chain.tip
   const linked = { kind: 'link', peer: host.node, cluster: C1, up: true } as const
-  const heights = (change: Partial<Host['state']>) =>
-    step(world, other, linked, change).send.flatMap((send) =>
+  const heights = (change: Partial<Host['state']['log']>) =>
+    step(world, other, linked, { log: { ...other.state.log, ...change } }).send.flatMap((send) =>
       send.kind === 'peer' && send.message.t === 'epochAck' ? [send.message.height] : [],
     )
   const content = {

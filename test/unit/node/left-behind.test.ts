@@ -62,7 +62,7 @@ test('[GU3] a node that hears of a recovering grant, and then of the clean one a
     describeWorld(world),
   ).toBe(true)
   world.run(2_000)
-  const grant = openCredential(world.masterOf('c1')!.state.masterships.get('c1' as ClusterId)!.credential)!
+  const grant = openCredential(world.masterOf('c1')!.state.peers.masterships.get('c1' as ClusterId)!.credential)!
   world.kill(world.masterOf('c1')!.node)
   expect(
     world.run(10_000, () => epochOf(world, 'c1') === 3),
@@ -70,7 +70,7 @@ test('[GU3] a node that hears of a recovering grant, and then of the clean one a
   ).toBe(true)
   left.feed({ kind: 'granted', from: null, grants: [grant] })
   world.run(100)
-  expect(left.state.outgoingTransfer).not.toBeNull()
+  expect(left.state.log.outgoingTransfer).not.toBeNull()
   for (const node of world.hosts.keys()) if (node !== left.node) world.mend(left.node, node)
   world.mendEdge(left.node)
   expect(
@@ -115,7 +115,7 @@ test('[RC2] an old master that is one height ahead of all others, and has propos
   for (const node of others) world.clog('c1-n1', node)
   world.submit('c1-n1', 'unseen')
   expect(
-    world.run(100, () => old.state.acts.some(({ content }) => content.height === height + 1)),
+    world.run(100, () => old.state.log.acts.some(({ content }) => content.height === height + 1)),
     describeWorld(world),
   ).toBe(true)
   world.run(5)

@@ -24,7 +24,7 @@ import type { World } from '../../support/world/world.ts'
 
 /** The block that c1 precommits at `height` according to this node's log; null when there is none. */
 function precommitOf(host: Host, height: Height): string | null {
-  for (const { content } of host.state.acts) {
+  for (const { content } of host.state.log.acts) {
     if (content.kind === 'vote' && content.type === 'precommit' && content.height === height) return content.block
   }
   return null
@@ -160,8 +160,8 @@ test('[RC3 EL6] a log that was cut for one recovering master is not shown to the
   const returned = world.host('c1-n2')
   // The master dies, and loses its disk, between the log transfer and the end of recovery.
   world.cutEdge('c1-n3')
-  expect(world.run(5_000, () => returned.state.crossed !== null)).toBe(true)
-  expect(sameToken(returned.state.crossed!, first.state.guard.token)).toBe(true)
+  expect(world.run(5_000, () => returned.state.log.crossed !== null)).toBe(true)
+  expect(sameToken(returned.state.log.crossed!, first.state.guard.token)).toBe(true)
   world.kill('c1-n3')
   world.host('c1-n3').wipe()
   const second = recovers(world, 'c1-n2')
@@ -207,10 +207,10 @@ test('[RC3 GU1] a log may be cut only after its entries are held by the new mast
   expect(world.run(2_000, () => eventsOf(host, 'legacy-taken').length > 0)).toBe(true)
   // Shorter than the time after which the standby suspects its master.
   world.run(200)
-  expect(returned.state.crossed).toBeNull()
+  expect(returned.state.log.crossed).toBeNull()
   expect(returned.state.guard.role).toMatchObject({ kind: 'following', master: null })
   world.mend(host.node, standby)
-  expect(world.run(2_000, () => returned.state.crossed !== null)).toBe(true)
+  expect(world.run(2_000, () => returned.state.log.crossed !== null)).toBe(true)
   world.mendEdge(host.node)
   recoveryEnds(world, host)
   startCluster(world, 'c4')
@@ -228,7 +228,7 @@ test('[RC3] a log that was shown is marked on disk before it is cut, and is not 
   world.kill('c1-n2')
   world.start('c1-n2')
   world.run(1_000)
-  expect(returned.state.crossed).toMatchObject({ epoch: 2 })
+  expect(returned.state.log.crossed).toMatchObject({ epoch: 2 })
   expect(eventsOf(returned, 'legacy-handed-over')).toHaveLength(1)
   expect(eventsOf(host, 'legacy-taken')).toHaveLength(1)
   world.mendEdge('c1-n3')
@@ -262,8 +262,8 @@ test('[RC3] only a complete log of a node of the last clean sync set counts', ()
   } as const
   const show = (from: string, change: Partial<LogTransfer> = {}) => {
     const input = { kind: 'peer', from: from as NodeId, message: { ...message, ...change } } as const
-    const { links } = host.state
-    const state = { ...host.state, links: new Map(links).set(input.from, host.cluster) }
+    const { links } = host.state.peers
+    const state = { ...host.state, peers: { ...host.state.peers, links: new Map(links).set(input.from, host.cluster) } }
     const { store } = host
     const { now, application } = world
     const context = { now, hash: sha256, log: store, chain: store, application }
@@ -287,8 +287,10 @@ test('[RC3] two nodes transfer their logs at the same time without restarting ea
   const { store } = host
   const { now, application } = world
   const context = { now, hash: sha256, log: store, chain: store, application }
-  const links = new Map(host.state.links).set('c1-n1' as NodeId, host.cluster).set('c1-n2' as NodeId, host.cluster)
-  let state: NodeState = { ...host.state, links }
+  const links = new Map(host.state.peers.links)
+    .set('c1-n1' as NodeId, host.cluster)
+    .set('c1-n2' as NodeId, host.cluster)
+  let state: NodeState = { ...host.state, peers: { ...host.state.peers, links } }
   const show = (from: NodeId, part: 'first' | 'last') => {
     const { base, entries } = world.host(from).disk
     const half = Math.floor(entries.length / 2)
@@ -327,14 +329,20 @@ test('[RC3 GU7] transferred entries replace earlier ones, which the clean epoch 
   const begin = { ...mark, part: 'begin', index: 5 as never } as const
   const clean = { token: epoch(0), syncSet: [mark.from] }
   const acts = [at(3), at(6), at(9)]
-  expect(bindingActs({ ...state, acts, transferMarks: [] })).toEqual(acts)
-  const half = { ...state, acts, transferMarks: [begin] }
+  expect(bindingActs({ ...state, log: { ...state.log, acts, transferMarks: [] } })).toEqual(acts)
+  const half = { ...state, log: { ...state.log, acts, transferMarks: [begin] } }
   expect(bindingActs(half)).toEqual(acts.slice(1))
   expect(logsRead(half, clean)).toEqual([])
-  const whole = { ...half, transferMarks: [begin, { ...begin, part: 'end', index: 7 as never } as const] }
+  const whole = {
+    ...half,
+    log: { ...half.log, transferMarks: [begin, { ...begin, part: 'end', index: 7 as never } as const] },
+  }
   expect(bindingActs(whole)).toEqual(acts.slice(1))
   expect(logsRead(whole, clean)).toMatchObject([{ from: 'c1-n2', index: 7 }])
-  const again = { ...whole, transferMarks: [...whole.transferMarks, { ...begin, index: 8 as never }] }
+  const again = {
+    ...whole,
+    log: { ...whole.log, transferMarks: [...whole.log.transferMarks, { ...begin, index: 8 as never }] },
+  }
   expect(bindingActs(again)).toEqual(acts.slice(2))
   expect(logsRead(again, clean)).toEqual([])
 })

@@ -182,7 +182,7 @@ describe('a cluster whose nodes must all re-sync', () => {
       world.start(host.node)
     }
     const host = clusterRecovers(world, 'c1')
-    expect(host.state.resync).toBeNull()
+    expect(host.state.log.resync).toBeNull()
     recoveryEnds(world, host)
     // The rest of those logs does not end the recovery early.
     votesAboveItsHorizon(world, host)

@@ -85,7 +85,7 @@ function word(
   syncSet: readonly string[],
   change: Partial<RecordedSyncSet> = {},
 ): KnownSyncSet {
-  const { recorded } = world.host(A).state.syncSetWord!
+  const { recorded } = world.host(A).state.log.syncSetWord!
   const { network, cluster, generation, epoch } = recorded
   const version = (recorded.version + later) as Version
   const nodes = syncSet as readonly NodeId[]
@@ -103,7 +103,7 @@ function tell(world: World, syncSet: KnownSyncSet): unknown {
 test('[RG4, RG1, ID4] an older statement, one under another token, and one that its master has not signed change nothing', () => {
   const world = settledWorld()
   world.run(500)
-  const { recorded } = world.host(A).state.syncSetWord!
+  const { recorded } = world.host(A).state.log.syncSetWord!
   const before = tell(world, word(world, 0, [A, B]))
   expect(before).toMatchObject({ syncSet: [A, B] })
   expect(tell(world, word(world, 0, [A]))).toEqual(before)

@@ -40,7 +40,7 @@ test('[RG8] the statement survives a restart, and an older or known one changes 
   world.kill('c1-n1')
   world.start('c1-n1')
   world.run(500)
-  expect(host.state.reshape).toEqual(kept)
+  expect(host.state.log.reshape).toEqual(kept)
   const view = host.state.election.view!
   const older = { ...kept.reshape, version: (kept.reshape.version - 1) as Version, syncSet: ['c1-n1' as NodeId] }
   for (const reshape of [{ reshape: older, statement: kept.statement }, kept]) {
@@ -55,8 +55,8 @@ test('[RG8] a node shows its highest grant, and the statement only if it was mad
   world.run(3_000, () => syncSetOf(world, 'c1').length > 1)
   world.run(500)
   const { state } = world.host('c1-n2')
-  const own = state.masterships.get(state.config.election.cluster)!
-  expect(shownBy(state)).toEqual({ credential: own.credential, reshape: state.reshape!.statement })
+  const own = state.peers.masterships.get(state.config.election.cluster)!
+  expect(shownBy(state)).toEqual({ credential: own.credential, reshape: state.log.reshape!.statement })
   world.kill('c1-n1')
   expect(
     world.run(5_000, () => epochOf(world, 'c1') === 2),
@@ -65,10 +65,13 @@ test('[RG8] a node shows its highest grant, and the statement only if it was mad
   world.run(100)
   const later = world.host('c1-n2').state
   const shown = shownBy(later)
-  expect(shown.credential).toEqual(later.masterships.get(later.config.election.cluster)!.credential)
+  expect(shown.credential).toEqual(later.peers.masterships.get(later.config.election.cluster)!.credential)
   expect(shown.credential).not.toEqual(own.credential)
-  expect(shown.reshape === null || later.reshape!.reshape.epoch === 2).toBe(true)
-  expect(shownBy({ ...later, masterships: new Map() })).toEqual({ credential: null, reshape: null })
+  expect(shown.reshape === null || later.log.reshape!.reshape.epoch === 2).toBe(true)
+  expect(shownBy({ ...later, peers: { ...later.peers, masterships: new Map() } })).toEqual({
+    credential: null,
+    reshape: null,
+  })
 })
 
 test('[RG8] a master that has lost its disk shows nothing, although others have told it of its grant', () => {
@@ -79,7 +82,7 @@ test('[RG8] a master that has lost its disk shows nothing, although others have 
   world.kill('c1-n1')
   world.wipe('c1-n1')
   world.start('c1-n1')
-  const told = () => world.host('c1-n1').state.masterships.get('c1' as ClusterId) !== undefined
+  const told = () => world.host('c1-n1').state.peers.masterships.get('c1' as ClusterId) !== undefined
   expect(world.run(5_000, told), describeWorld(world)).toBe(true)
   expect(shownBy(world.host('c1-n1').state)).toEqual({ credential: null, reshape: null })
   expect(shownBy(world.host('c1-n2').state).credential).not.toBeNull()

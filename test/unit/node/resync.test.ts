@@ -22,7 +22,7 @@ function greeted(world: World, change: Partial<NodeState>, held: number): NodeSt
   const message = { t: 'append', token, after: last, entries: [], held: held as LogIndex } as const
   const from = world.host('c1-n1').node
   return nodeStep(
-    { ...host.state, resync: 'as a test', ...change },
+    { ...host.state, ...change, log: { ...(change.log ?? host.state.log), resync: 'as a test' } },
     { kind: 'peer', from, message },
     contextOf(world, host),
   ).state
@@ -32,14 +32,14 @@ test('[EL6] a node that follows the stream and has everything held has re-synced
   const world = settledWorld()
   submitsUntilAcknowledged(world, 2)
   world.run(500)
-  expect(greeted(world, {}, world.host('c1-n3').state.guard.last.index).resync).toBe(null)
+  expect(greeted(world, {}, world.host('c1-n3').state.guard.last.index).log.resync).toBe(null)
 })
 
 test('[EL6] a node that lacks a held entry has not re-synced', () => {
   const world = settledWorld()
   submitsUntilAcknowledged(world, 2)
   world.run(500)
-  expect(greeted(world, {}, world.host('c1-n3').state.guard.last.index + 1).resync).toBe('as a test')
+  expect(greeted(world, {}, world.host('c1-n3').state.guard.last.index + 1).log.resync).toBe('as a test')
 })
 
 test('[EL6 GU4] a node that cannot execute the decided blocks has not re-synced, even if it follows', () => {
@@ -50,7 +50,7 @@ test('[EL6 GU4] a node that cannot execute the decided blocks has not re-synced,
   const height = (host.state.chain.tip.height + 1) as Height
   const certificate = { height, round: 0 as never, block: 'f'.repeat(64) as never, votes: [], credentials: [] }
   const decided = new Map([[height as number, { index: null, certificate, certified: false, asked: true }]])
-  expect(greeted(world, { decided }, 0).resync).toBe('as a test')
+  expect(greeted(world, { log: { ...host.state.log, decided } }, 0).log.resync).toBe('as a test')
 })
 
 test('[EL6 GU4] a node whose master logs an invalid certificate is not electable, and says why', () => {
@@ -64,11 +64,11 @@ test('[EL6 GU4] a node whose master logs an invalid certificate is not electable
   const decided = new Map([[height as number, { index: null, certificate, certified: false, asked: true }]])
   const facts = { transactions: null, masterships: [], commitVerified: false, mastershipOf: () => undefined }
   const refused = { kind: 'certified', height, block, ok: false, why: 'no signature is right', facts } as const
-  const step = nodeStep({ ...host.state, decided }, refused, contextOf(world, host))
-  expect(step.state.resync).toContain('no signature is right')
-  expect(step.write).toContainEqual({ kind: 'resync', needed: true, why: step.state.resync })
+  const step = nodeStep({ ...host.state, log: { ...host.state.log, decided } }, refused, contextOf(world, host))
+  expect(step.state.log.resync).toContain('no signature is right')
+  expect(step.write).toContainEqual({ kind: 'resync', needed: true, why: step.state.log.resync })
   expect(step.events).toContainEqual({ kind: 'certificate-refused', height, why: 'no signature is right' })
-  expect(step.state.catchUp).toMatchObject({ target: height })
+  expect(step.state.log.catchUp).toMatchObject({ target: height })
 })
 
 test('[EL6 GU5] a fetched block with its certificate replaces a decision that the node’s own log cannot prove', () => {
@@ -84,8 +84,8 @@ test('[EL6 GU5] a fetched block with its certificate replaces a decision that th
   const wrong = { height, round: 0 as never, block: 'f'.repeat(64) as never, votes: [], credentials: [] }
   const decided = new Map([[height as number, { index: null, certificate: wrong, certified: false, asked: true }]])
   const input = { kind: 'blocks', from: world.host('c1-n2').node, request: 0, height, blocks } as const
-  const step = nodeStep({ ...host.state, decided }, input, contextOf(world, host))
-  expect(step.state.decided.get(height)).toMatchObject({
+  const step = nodeStep({ ...host.state, log: { ...host.state.log, decided } }, input, contextOf(world, host))
+  expect(step.state.log.decided.get(height)).toMatchObject({
     certified: true,
     certificate: { block: blocks[0]!.block.hash },
   })
@@ -158,7 +158,7 @@ test('[EL6 RG2] a master that comes back with an empty disk is no longer master,
   world.wipe(master)
   world.start(master)
   world.run(5_000)
-  expect(world.host(master).state.resync).not.toBe(null)
+  expect(world.host(master).state.log.resync).not.toBe(null)
   expect(world.masterOf('c1')).toBe(null)
   world.start(standby)
   expect(
@@ -178,8 +178,8 @@ test('[EL6 RG4] a standby with an empty disk is not added again before it has re
   const added = () =>
     world.host('c1-n1').events.filter(({ event }) => event.kind === 'guard-adding' && event.peer === standby.node)
   const before = added().length
-  expect(world.run(10_000, () => standby.state.resync !== null)).toBe(true)
-  world.run(10_000, () => standby.state.resync === null || added().length > before)
+  expect(world.run(10_000, () => standby.state.log.resync !== null)).toBe(true)
+  world.run(10_000, () => standby.state.log.resync === null || added().length > before)
   expect(added()).toHaveLength(before)
 })
 
@@ -191,7 +191,7 @@ test('[EL6] a node with fewer entries than its master reports for itself has not
   const [master] = [...election.peers].filter(([node]) => node === 'c1-n1')
   const heartbeat = { ...master![1].heartbeat!, durableIndex: (master![1].heartbeat!.durableIndex + 300) as LogIndex }
   const peers = new Map(election.peers).set(master![0], { ...master![1], heartbeat })
-  expect(greeted(world, { election: { ...election, peers } }, 0).resync).toBe('as a test')
+  expect(greeted(world, { election: { ...election, peers } }, 0).log.resync).toBe('as a test')
 })
 
 test('[EL6, RG2, GU1] an emptied disk is not a second disk for an old master that comes back, because it may have followed a later one', () => {

@@ -86,7 +86,7 @@ test('[SG1, GU6] compaction keeps the newest signature, also while the engine is
   const world = settledWorld({ clusters: 4, nodes: 2, signs: true })
   const engine = new TestEngine(world)
   expect(engine.asks(world.masterOf('c1')!, 7, 'prevote', A)).toBe(true)
-  const { index } = world.masterOf('c1')!.state.signatures.at(-1)!
+  const { index } = world.masterOf('c1')!.state.log.signatures.at(-1)!
   for (let n = 0; n < 2 * LIMITS.logHeightsKept; n++) submitsUntilAcknowledged(world, 1)
   for (const { state } of world.nodesOf('c1')) expect(state.guard.base.index).toBeGreaterThan(index)
   expect(engine.asks(failover(world), 7, 'prevote', B)).toBe(false)

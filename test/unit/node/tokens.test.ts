@@ -81,7 +81,7 @@ test('[NW1 RC1 GU6] a token that no block names yet stays in the log, with its f
   expect(world.run(3_000, () => master.disk.base.index >= last.index)).toBe(true)
   expect(master.state.chain.tokens.entries.find(({ cluster }) => cluster === C2)?.epoch).toBe(1)
   const contents = master.disk.entries.map(contentOf).filter((content) => content.kind === 'token')
-  const { credential } = master.state.masterships.get(C2)!
+  const { credential } = master.state.peers.masterships.get(C2)!
   expect(contents.at(-1)).toEqual({ kind: 'token', credential, height: learnedAt })
   expect(violations(world)).toEqual([])
 })
@@ -96,7 +96,7 @@ test('[NW1] a node that dies before it has verified a token in its log knows the
   isolate(world, host.node)
   world.start(host.node)
   world.run(20)
-  expect(host.state.masterships.get(C2)?.epoch).toBe(2)
+  expect(host.state.peers.masterships.get(C2)?.epoch).toBe(2)
   expect(host.disk.masterships.get(C2)?.epoch).toBe(2)
 })
 
@@ -113,7 +113,7 @@ test('[NW1 NW2] a block that names an older mastership does not replace a newer 
     describeWorld(world),
   ).toBe(true)
   world.run(100)
-  expect(host.state.masterships.get(C2)?.epoch).toBe(3)
+  expect(host.state.peers.masterships.get(C2)?.epoch).toBe(3)
   expect(host.disk.masterships.get(C2)?.epoch).toBe(3)
 })
 
@@ -135,7 +135,7 @@ test('[NW1 NW2] a master that was cut off steps down as soon as any node shows i
 test('[EL5] an old grant that is delivered again after a restart makes no master', () => {
   const world = settledWorld()
   const host = world.host('c1-n1')
-  const old = openCredential(host.state.masterships.get('c1' as ClusterId)!.credential)!
+  const old = openCredential(host.state.peers.masterships.get('c1' as ClusterId)!.credential)!
   handOver(world, 'c1', 2)
   world.kill(host.node)
   world.start(host.node)
@@ -193,7 +193,7 @@ test('[NW3] a vote under the token before a clean one counts, and one before a t
     signature: new Uint8Array(64),
   })
   const signerOf = (epoch: number) => mastershipOfVote(host.state, voteUnder(epoch))?.node
-  const { masterships: beforeTheSwitch } = host.state
+  const { masterships: beforeTheSwitch } = host.state.peers
   handOver(world, 'c2', 2)
   world.run(100)
   expect([signerOf(1), signerOf(2), signerOf(3)]).toEqual(['c2-n1', 'c2-n2', undefined])
@@ -202,14 +202,16 @@ test('[NW3] a vote under the token before a clean one counts, and one before a t
   submitsUntilAcknowledged(world, 1)
   expect([signerOf(1), signerOf(2)]).toEqual([undefined, 'c2-n2'])
   // Also for a node that knows of token 2 only from that block. A lock on such a vote could not be shown to any other cluster.
-  expect(mastershipOfVote({ ...host.state, masterships: beforeTheSwitch }, voteUnder(1))).toBe(null)
+  expect(
+    mastershipOfVote({ ...host.state, peers: { ...host.state.peers, masterships: beforeTheSwitch } }, voteUnder(1)),
+  ).toBe(null)
 
   // RG8: epochs of a restored registry continue in a higher generation.
-  const known = host.state.masterships.get(C2)!
+  const known = host.state.peers.masterships.get(C2)!
   const restoredAt = (epoch: number) => ({ ...known, generation: 1 as Generation, epoch: epoch as Epoch })
   const after = (epoch: number) => ({
     ...host.state,
-    masterships: new Map(host.state.masterships).set(C2, restoredAt(epoch)),
+    peers: { ...host.state.peers, masterships: new Map(host.state.peers.masterships).set(C2, restoredAt(epoch)) },
   })
   expect(mastershipOfVote(after(3), voteUnder(2))?.node).toBe('c2-n2')
   expect(mastershipOfVote(after(4), voteUnder(2))).toBe(null)
@@ -217,11 +219,17 @@ test('[NW3] a vote under the token before a clean one counts, and one before a t
   isolate(world, 'c1-n1')
   handOver(world, 'c2', 3)
   handOver(world, 'c2', 4)
-  const newest = world.masterOf('c2')!.state.masterships.get(C2)!
-  const missed = { ...host.state, masterships: new Map(host.state.masterships).set(C2, newest) }
+  const newest = world.masterOf('c2')!.state.peers.masterships.get(C2)!
+  const missed = {
+    ...host.state,
+    peers: { ...host.state.peers, masterships: new Map(host.state.peers.masterships).set(C2, newest) },
+  }
   expect(mastershipOfVote(missed, voteUnder(2))).toBe(null)
   const told = { ...newest, recovering: true }
-  const recovering = { ...host.state, masterships: new Map(host.state.masterships).set(C2, told) }
+  const recovering = {
+    ...host.state,
+    peers: { ...host.state.peers, masterships: new Map(host.state.peers.masterships).set(C2, told) },
+  }
   expect(mastershipOfVote(recovering, voteUnder(2))).toBe(null)
 })
 
@@ -273,7 +281,7 @@ test('[NW3] a master that missed a token learns of it from the node that shows v
   handOver(world, 'c2', 3)
   world.run(500)
   for (const { node } of world.nodesOf('c2')) world.kill(node)
-  const told = () => world.masterOf('c1')?.state.superseded.map(({ cluster, epoch }) => `${cluster} ${epoch}`)
+  const told = () => world.masterOf('c1')?.state.peers.superseded.map(({ cluster, epoch }) => `${cluster} ${epoch}`)
   expect(told()).toEqual([])
   for (const { node } of world.nodesOf('c1')) for (const other of world.hosts.keys()) world.mend(node, other)
   expect(
@@ -318,7 +326,7 @@ test('[NW3] a certificate has the credential of a vote whose cluster has switche
   expect(master.state.chain.tip.height).toBe(1)
   world.masterOf('c2')!.feed({ kind: 'resign', to: null, leaving: false })
   expect(
-    world.run(100, () => master.state.masterships.get(C2)?.epoch === 3),
+    world.run(100, () => master.state.peers.masterships.get(C2)?.epoch === 3),
     describeWorld(world),
   ).toBe(true)
   for (const node of ['c3-n1', 'c4-n1']) world.mend('c1-n1', node)

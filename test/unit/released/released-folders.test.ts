@@ -44,7 +44,7 @@ test.each(FOLDERS)(
         previous = block.value.hash
       }
       expect(previous).toBe(held.hash)
-      expect(openNode(coreConfig(config), stored, chain, sha256, 0 as Instant).resync).toBeNull()
+      expect(openNode(coreConfig(config), stored, chain, sha256, 0 as Instant).log.resync).toBeNull()
 
       const isArbiterNode = clusterOf(genesis, cluster)?.arbiter !== undefined
       expect(existsSync(join(folder, SEAT_FILE))).toBe(isArbiterNode)

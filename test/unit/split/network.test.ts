@@ -287,7 +287,7 @@ test('[RC4] nothing is lost if the chosen side comes back before enough members 
 test('[RC4, EL6] after the others have continued without it, the nodes of the chosen side disturb no master, and are not electable until they are rebuilt', () => {
   const world = continuedAtY(['c1', 'c2', 'c3', 'c4'])
   expect(writesWithin(world, 3_000), describeWorld(world)).toBe(true)
-  const electable = () => at(world, 'x').filter((node) => world.host(node).state.resync === null)
+  const electable = () => at(world, 'x').filter((node) => world.host(node).state.log.resync === null)
   for (const _start of ['first', 'second']) {
     startX(world)
     world.run(5_000)

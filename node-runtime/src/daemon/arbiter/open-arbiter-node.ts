@@ -78,7 +78,7 @@ export function openArbiterNode(parts: ArbiterNodeParts): ArbiterNode | null {
     config: { self: self(), network, cluster: config.cluster, founder, policy, nodes: names },
     life: `${config.node}/${randomBytes(12).toString('base64url')}`,
     self,
-    mastership: () => parts.state().masterships.get(config.cluster),
+    mastership: () => parts.state().peers.masterships.get(config.cluster),
     privateKey: identity.keys.privateKey,
     store,
     views: new RegistryViews({

@@ -13,7 +13,7 @@ export function obstacleOf(
   alerts: readonly Reason[],
   { now, wallClock }: { readonly now: Instant; readonly wallClock: UnixMs },
 ): string | null {
-  const { election, heightSince, config } = state
+  const { election, config, heights } = state
   const { view, peers } = election
   // Waiting does not shorten a distance.
   const alert = alerts.find(({ code }) => code !== 'timing-tight')
@@ -25,7 +25,7 @@ export function obstacleOf(
   if (view.switchover) return 'a switchover is planned'
   const stalled = [...peers].find(([, { linkUp, heartbeat }]) => linkUp && heartbeat?.stalled)
   if (stalled !== undefined) return `${stalled[0]} is stalled`
-  return now - heightSince > BLOCKS_MISSED * config.heartbeatBlockMs ? 'the chain has stalled' : null
+  return now - heights.heightSince > BLOCKS_MISSED * config.heartbeatBlockMs ? 'the chain has stalled' : null
 }
 
 /** The best standby at that site. It has everything that the master has promised, because it is in the sync set. */

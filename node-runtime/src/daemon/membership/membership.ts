@@ -128,7 +128,7 @@ export class Membership {
    */
   objection(certificate: NodeCertificate): Objection | null {
     const { cluster, node, key, token } = certificate
-    const master = this.#ports.state().masterships.get(cluster)
+    const master = this.#ports.state().peers.masterships.get(cluster)
     if (master?.node === node && master.key === key) return null
     const revocation = this.#notices.revocations.of(certificate)
     if (revocation !== null) return { reason: 'revoked', why: `its owner revoked it: ${revocation.reason}` }
@@ -163,7 +163,7 @@ export class Membership {
 
   /** The current master of this cluster, if its key is revoked. It must be replaced, but its votes count until then (ID8). Else null. */
   revokedMaster(): { readonly node: NodeId; readonly revocation: Revocation } | null {
-    const master = this.#ports.state().masterships.get(this.#ports.config.cluster)
+    const master = this.#ports.state().peers.masterships.get(this.#ports.config.cluster)
     const certificate = master === undefined ? undefined : peekCertificate(master.credential.certificate)
     const revocation = certificate?.ok === true ? this.#notices.revocations.of(certificate.value) : null
     return master === undefined || revocation === null ? null : { node: master.node, revocation }
@@ -263,7 +263,7 @@ export class Membership {
         newest.set(certificate.node, certificate)
     }
     for (const { certificate } of links().open()) learn(certificate)
-    for (const jws of [this.#certificate, state().masterships.get(config.cluster)?.credential.certificate]) {
+    for (const jws of [this.#certificate, state().peers.masterships.get(config.cluster)?.credential.certificate]) {
       const read = jws === undefined ? null : peekCertificate(jws)
       if (read?.ok) learn(read.value)
     }

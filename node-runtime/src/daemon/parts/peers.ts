@@ -56,7 +56,7 @@ export function peerPart(base: Base, needs: PeerNeeds): PeerPart {
     hash: sha256,
     verifier,
     credentials,
-    isLogged: (block) => (state().bodies.get(block)?.logged ?? null) !== null,
+    isLogged: (block) => (state().log.bodies.get(block)?.logged ?? null) !== null,
     verifiedTransaction: (id) => mempool.get(id),
     onProposed: (transactions) => mempool.proposed(transactions),
   })

@@ -43,7 +43,7 @@ export class Greetings {
   /** The greeting that this node sends on each new link. */
   hello(state: NodeState, apiAddress: string): Hello {
     const { genesis } = this.#ports
-    const credentials = knownCredentials(state.masterships)
+    const credentials = knownCredentials(state.peers.masterships)
     return { t: 'hello', genesis, protocol: PEER_PROTOCOL, credentials, apiAddress, program: VERSION }
   }
 

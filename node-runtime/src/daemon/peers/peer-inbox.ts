@@ -170,8 +170,8 @@ export class PeerInbox {
   async #proposal(from: NodeId, message: ProposalMessage): Promise<void> {
     const { state, enqueue, refused, verifier, hash, wallNow } = this.#ports
     const { proposal, body } = message
-    const { chain, masterships } = state()
-    const known = masterships.get(proposal.cluster)
+    const { chain, peers } = state()
+    const known = peers.masterships.get(proposal.cluster)
     if (proposal.height <= chain.tip.height || known === undefined || compareTokens(known, proposal) !== 0) return
     if (proposal.height > chain.tip.height + 1) {
       if (this.#waiting.length < WAITING_PROPOSALS) this.#waiting.push({ from, message })
@@ -237,7 +237,7 @@ export class PeerInbox {
   async #handover(from: NodeId, message: Handover): Promise<void> {
     const { state, enqueue, refused } = this.#ports
     const { election } = state().config
-    const master = state().masterships.get(election.cluster)
+    const master = state().peers.masterships.get(election.cluster)
     if (master === undefined || master.node !== from) {
       refused(from, 'PEER_UNEXPECTED', 'a resignation by a node that is not the master')
       return
@@ -254,12 +254,12 @@ export class PeerInbox {
   /** RG4: the authority's statement about the sync set, passed on by a node of this cluster. A known statement is not checked again. */
   async #syncSet(from: NodeId, statement: Jws): Promise<void> {
     const { state, enqueue, refused, genesis } = this.#ports
-    const { config, links, masterships, syncSetWord } = state()
+    const { config, peers, log } = state()
     const { cluster } = config.election
-    const master = masterships.get(cluster)
-    if (master === undefined || statement === syncSetWord?.statement) return
+    const master = peers.masterships.get(cluster)
+    if (master === undefined || statement === log.syncSetWord?.statement) return
     // Undefined: the machine learns of the link in its next iteration, before any message from it.
-    const comesFrom = links.get(from)
+    const comesFrom = peers.links.get(from)
     if (comesFrom !== undefined && comesFrom !== cluster) {
       refused(from, 'PEER_UNEXPECTED', 'a sync set of this cluster, from a node of another cluster')
       return

@@ -95,9 +95,11 @@ export class StateTaker {
   #lacks(): number {
     const state = this.#ports.state()
     // RG9: a node that is barred for wrong results executes every block again, to show that its program is right.
-    if (isLeading(state) || state.election.view === null || state.verifying !== null) return 0
+    if (isLeading(state) || state.election.view === null || state.results.verifying !== null) return 0
     const beats = [...state.election.peers.values()].map(({ heartbeat }) => heartbeat?.height ?? 0)
-    return Math.max(0, ...state.heights.values(), ...beats, state.catchUp?.target ?? 0) - state.chain.tip.height
+    return (
+      Math.max(0, ...state.peers.heights.values(), ...beats, state.log.catchUp?.target ?? 0) - state.chain.tip.height
+    )
   }
 
   async #takeFrom(peer: NodeId): Promise<void> {

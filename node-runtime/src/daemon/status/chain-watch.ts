@@ -74,12 +74,12 @@ export class ChainWatch {
 
 const ALONE = 'this node has no link with any other member. Either it is cut off, or none of them runs'
 
-function isAlone({ config, links }: NodeState): boolean {
+function isAlone({ config, peers: { links } }: NodeState): boolean {
   const { cluster } = config.election
   return config.clusters.length > 1 && [...links.values()].every((other) => other === cluster)
 }
 
 /** A node in reach has decided a later block: the chain moves, and only this node lags. */
 function isBehind(state: NodeState): boolean {
-  return [...state.heights].some(([node, height]) => height > tipHeight(state) && state.links.has(node))
+  return [...state.peers.heights].some(([node, height]) => height > tipHeight(state) && state.peers.links.has(node))
 }

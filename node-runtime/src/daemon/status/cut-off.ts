@@ -22,16 +22,16 @@ export function isMasterUnheard({ election }: NodeState, now: Instant): boolean 
 }
 
 /** Whether this node has had links with a site, and has none now. @param sites of the nodes that have greeted it */
-export function missesSite({ links }: NodeState, sites: ReadonlyMap<NodeId, SiteId>, own: SiteId): boolean {
+export function missesSite({ peers: { links } }: NodeState, sites: ReadonlyMap<NodeId, SiteId>, own: SiteId): boolean {
   const reached = new Set([own, ...[...links.keys()].map((node) => sites.get(node))])
   return [...sites.values()].some((site) => !reached.has(site))
 }
 
 /** Null if this node hears the masters of enough clusters to decide a block. */
 export function whyNoQuorum(state: NodeState, links: HeardLinks): string | null {
-  const { config, masterships } = state
+  const { config, peers } = state
   const unreached = config.clusters.filter((cluster) => {
-    const master = masterships.get(cluster)?.node
+    const master = peers.masterships.get(cluster)?.node
     return master === config.election.node ? !isLeading(state) : master === undefined || !links.isHeard(master)
   })
   const { length: all } = config.clusters

@@ -134,7 +134,7 @@ export function reasonsOf(ports: HealthPorts): readonly Reason[] {
 function ownReasons(ports: HealthPorts): readonly Reason[] {
   const { state, majority, now, patienceMs, certificateAlert, revokedMaster, chainAlert } = ports
   const reasons: Reason[] = []
-  const { election, resync, guard, recovery, config } = state
+  const { election, guard, recovery, config, log } = state
   const { view } = election
   const self = config.election.node
   const say = (code: ReasonCode, why: string) => reasons.push({ code, why })
@@ -158,11 +158,11 @@ function ownReasons(ports: HealthPorts): readonly Reason[] {
     const then = majority === null ? waits : 'the arbiter nodes of this cluster continue without it'
     say('authority-down', `${what}: ${then}`)
   }
-  if (resync !== null) say('resync', resync)
+  if (log.resync !== null) say('resync', log.resync)
   if (unheldFor(guard, now) >= patienceMs)
     say(
       'stalled',
-      state.keeping?.isTold === true
+      state.log.keeping?.isTold === true
         ? KEEPS_STANDBY
         : 'the sync set does not confirm new log entries, so this master cannot vote',
     )
@@ -223,7 +223,7 @@ function explainRevoked(why: string): string {
 /** RG2: what a returning master waits for. */
 function returnWaits({ guard, restart, config }: NodeState): string {
   const logs = awaited(guard)
-  const silent = silentClusters(config, restart)
+  const silent = silentClusters(config, restart.phase)
   const waits = [
     ...(logs.length === 0 ? [] : [`the log of ${logs.join(', ')}`]),
     ...(silent.length === 0

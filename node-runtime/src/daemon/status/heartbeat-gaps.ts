@@ -8,7 +8,7 @@ import type { Heartbeat } from '@baton/shared/protocol/peer'
 import type { Metrics } from '../../adapters/metrics.ts'
 
 export interface HeartbeatGapsPorts {
-  readonly state: () => Pick<NodeState, 'links' | 'config'>
+  readonly state: () => Pick<NodeState, 'peers' | 'config'>
   readonly now: () => Instant
   readonly metrics: Pick<Metrics, 'observe'>
 }
@@ -16,8 +16,8 @@ export interface HeartbeatGapsPorts {
 export function heartbeatGaps({ state, now, metrics }: HeartbeatGapsPorts) {
   let last: { readonly of: string; readonly at: Instant } | null = null
   return (from: NodeId, { role, token }: Heartbeat): void => {
-    const { links, config } = state()
-    if (role !== 'master' || links.get(from) !== config.election.cluster) return
+    const { peers, config } = state()
+    if (role !== 'master' || peers.links.get(from) !== config.election.cluster) return
     const of = `${from} ${token.generation}.${token.epoch}`
     const at = now()
     if (last?.of === of) metrics.observe('baton_heartbeat_gap_seconds', (at - last.at) / 1_000)

@@ -22,7 +22,7 @@ export function knownMasters(
   const listed = new Map((state.election.view?.members ?? []).map(({ node, apiAddress }) => [node, apiAddress]))
   const addressOf = (node: NodeId): string | null =>
     node === config.node ? config.advertise.api : (apiAddresses.get(node) ?? listed.get(node) ?? null)
-  const masters = [...state.masterships.values()].map(
+  const masters = [...state.peers.masterships.values()].map(
     ({ cluster, generation, epoch, node, recovering, credential }) => {
       return { cluster, generation, epoch, node, recovering, apiAddress: addressOf(node), credential }
     },
@@ -34,7 +34,7 @@ export function knownMasters(
   const nodes = [...clusters].flatMap(([node, cluster]): KnownNode[] => {
     const apiAddress = addressOf(node)
     if (apiAddress === null) return []
-    const height = node === config.node ? tipHeight(state) : state.heights.get(node)
+    const height = node === config.node ? tipHeight(state) : state.peers.heights.get(node)
     const linked = node === config.node || links.isHeard(node)
     const error = linked ? undefined : ended.get(node)
     const known = { ...(height === undefined ? {} : { height }), ...(error === undefined ? {} : { ended: error }) }
@@ -51,6 +51,6 @@ export function knownMasters(
 }
 
 /** The masters of the other clusters. */
-export function foreignMasters({ masterships, election }: NodeState): readonly NodeId[] {
+export function foreignMasters({ peers: { masterships }, election }: NodeState): readonly NodeId[] {
   return [...masterships].flatMap(([cluster, { node }]) => (cluster === election.config.cluster ? [] : [node]))
 }

@@ -39,13 +39,15 @@ function silence(state: NodeState, { votes, round }: RunningState, cluster: Clus
   const heard = votes.heard[votes.roster.positions.get(cluster) ?? -1]
   if (heard !== undefined && heard >= round) return null
   return (
-    recovery(state, cluster) ?? `has the master ${state.masterships.get(cluster)?.node}, which is connected but silent`
+    recovery(state, cluster) ??
+    `has the master ${state.peers.masterships.get(cluster)?.node}, which is connected but silent`
   )
 }
 
 /** Why the cluster has no master that this node reaches, or null. */
 function absence(state: NodeState, cluster: ClusterId): string | null {
-  const { masterships, links, config } = state
+  const { config } = state
+  const { masterships, links } = state.peers
   const master = masterships.get(cluster)?.node
   if (master === undefined) return 'has no master yet'
   if (master === config.election.node) return isLeading(state) ? null : ownTrouble(state, cluster)
@@ -64,6 +66,6 @@ function ownTrouble({ config, guard, recovery }: NodeState, cluster: ClusterId):
     : null
 }
 
-function recovery({ masterships }: NodeState, cluster: ClusterId): string | null {
+function recovery({ peers: { masterships } }: NodeState, cluster: ClusterId): string | null {
   return masterships.get(cluster)?.recovering === true ? 'recovers' : null
 }

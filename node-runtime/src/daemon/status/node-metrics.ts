@@ -78,7 +78,7 @@ function refreshGauges(
   metrics.set('baton_role', 1, { role: isLeading(state) ? 'master' : election.role.kind })
   metrics.set('baton_generation', token?.generation ?? 0)
   metrics.set('baton_epoch', token?.epoch ?? 0)
-  metrics.set('baton_electable', state.resync === null && quarantineOf(state) === null ? 1 : 0)
+  metrics.set('baton_electable', state.log.resync === null && quarantineOf(state) === null ? 1 : 0)
   metrics.set('baton_stalled', unheldFor(guard, election.lastTickAt) > patienceMs(election.config) ? 1 : 0)
   metrics.set('baton_log_durable_index', durableIndex(guard))
   metrics.set('baton_log_held_index', guard.role.kind === 'leading' ? guard.role.held : guard.knownHeld)

@@ -32,7 +32,7 @@ export function nodeOverview(ports: NodeServicePorts): Overview {
       const own = registryFacts(view, { now: at, since: grantedAt(view.credential) }, (node) => see(ports, state, node))
       return { ...unknownCluster(known), ...own, source: 'member' }
     }
-    const held = state.masterships.get(known.cluster)
+    const held = state.peers.masterships.get(known.cluster)
     const master = held === undefined ? null : { node: held.node, epoch: held.epoch, since: grantedAt(held.credential) }
     return { ...unknownCluster(known), source: 'outside', master, nodes: linked.get(known.cluster) ?? [] }
   })
@@ -76,7 +76,7 @@ function linkedNodes(ports: NodeServicePorts, state: NodeState): ReadonlyMap<Clu
     const facts: NodeFacts = {
       node,
       site: siteOf(ports, node),
-      role: state.masterships.get(cluster)?.node === node ? 'master' : 'follower',
+      role: state.peers.masterships.get(cluster)?.node === node ? 'master' : 'follower',
       up: node === config.node || ports.links.isHeard(node),
       apiAddress: ports.greetings.apiAddresses.get(node) ?? null,
       height: null,

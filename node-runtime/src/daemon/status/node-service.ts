@@ -74,10 +74,10 @@ export function nodeService(ports: NodeServicePorts): NodeService {
   }
 
   function isStandby(): boolean {
-    const { election, resync } = state()
+    const { election, log } = state()
     const { view, own } = election
     // EL6: the registry may not know yet that this node would not be a candidate.
-    if (isLeading(state()) || resync !== null || own?.node === config.node) return false
+    if (isLeading(state()) || log.resync !== null || own?.node === config.node) return false
     return view?.syncSet.includes(config.node) ?? false
   }
 
@@ -120,10 +120,10 @@ export function nodeService(ports: NodeServicePorts): NodeService {
       },
       durableIndex: durableIndex(guard),
       heldIndex: guard.role.kind === 'leading' ? guard.role.held : guard.knownHeld,
-      electable: state().resync === null && !config.noFailover && quarantineOf(state()) === null,
+      electable: state().log.resync === null && !config.noFailover && quarantineOf(state()) === null,
       quarantine: quarantineOf(state()),
       stalled: isStalled(),
-      resync: state().resync,
+      resync: state().log.resync,
       authority: {
         connected: ports.authorityConnected(),
         heardMsAgo: heard === null ? null : Math.round(ports.now() - heard),

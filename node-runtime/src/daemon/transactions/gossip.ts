@@ -165,7 +165,7 @@ export class Gossip {
 
 /** The master that builds the next block, which may be this node. Null if there is no link to it, or its turn is not awaited. */
 export function nextProposer(state: NodeState): NodeId | null {
-  const { consensus, config, masterships, links, leaderless } = state
+  const { consensus, config, peers, heights } = state
   let [height, round] = [tipHeight(state) + 1, 0]
   if (
     consensus.kind === 'running' &&
@@ -175,6 +175,6 @@ export function nextProposer(state: NodeState): NodeId | null {
     round = consensus.round
   } else if (consensus.kind === 'running' || consensus.kind === 'decided') height = consensus.height + 1
   const cluster = proposer(config.clusters, height as Height, round as Round)
-  const node = leaderless.has(cluster) ? undefined : masterships.get(cluster)?.node
-  return node !== undefined && (node === config.election.node || links.has(node)) ? node : null
+  const node = heights.leaderless.has(cluster) ? undefined : peers.masterships.get(cluster)?.node
+  return node !== undefined && (node === config.election.node || peers.links.has(node)) ? node : null
 }

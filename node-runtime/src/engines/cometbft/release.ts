@@ -52,7 +52,7 @@ export function lastSigned({ dataFolder, node }: Pick<NodeConfig, 'dataFolder' |
         const entry = decodeContent(kind, body)
         return entry.ok && entry.value.kind === 'signature' ? [{ index, state: entry.value.state }] : []
       })
-    const { last, lost } = signStateOf({ signatures })
+    const { last, lost } = signStateOf({ log: { signatures } })
     if (lost) throw new BatonError('BAD_REQUEST', 'the cluster has lost the log of what it signed')
     return last
   } finally {

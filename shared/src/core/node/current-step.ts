@@ -18,6 +18,30 @@ export function beginStep(state: NodeState, context: NodeContext): CurrentStep {
   return { ...stepOf(state), context }
 }
 
+export function setResults(step: CurrentStep, change: Partial<NodeState['results']>): void {
+  step.state = { ...step.state, results: { ...step.state.results, ...change } }
+}
+
+export function setPeers(step: CurrentStep, change: Partial<NodeState['peers']>): void {
+  step.state = { ...step.state, peers: { ...step.state.peers, ...change } }
+}
+
+export function setLog(step: CurrentStep, change: Partial<NodeState['log']>): void {
+  step.state = { ...step.state, log: { ...step.state.log, ...change } }
+}
+
+export function setRestart(step: CurrentStep, change: Partial<NodeState['restart']>): void {
+  step.state = { ...step.state, restart: { ...step.state.restart, ...change } }
+}
+
+export function setHeights(step: CurrentStep, change: Partial<NodeState['heights']>): void {
+  step.state = { ...step.state, heights: { ...step.state.heights, ...change } }
+}
+
+export function setRecovery(step: CurrentStep, recovery: NodeState['recovery']): void {
+  step.state = { ...step.state, recovery }
+}
+
 export function sendTo(step: CurrentStep, to: NodeId, message: PeerMessage): void {
   step.send.push({ kind: 'peer', to, message })
 }

@@ -37,7 +37,7 @@ function brokenRoles({ guard, election, consensus, config }: NodeState): string 
   return sameToken(guard.token, own.token) ? null : 'EL5: the guard leads under a token that is not the highest known'
 }
 
-function brokenRecovery({ recovery, outgoingTransfer, consensus, guard }: NodeState): string | null {
+function brokenRecovery({ recovery, consensus, guard, log: { outgoingTransfer } }: NodeState): string | null {
   if (outgoingTransfer !== null && (guard.role.kind !== 'following' || guard.role.master !== null)) {
     return 'RC3: a log follows its new master before it was transferred'
   }
@@ -49,7 +49,7 @@ function brokenRecovery({ recovery, outgoingTransfer, consensus, guard }: NodeSt
   return null
 }
 
-function brokenReleases({ releases, guard }: NodeState): string | null {
+function brokenReleases({ log: { releases }, guard }: NodeState): string | null {
   if (releases.length === 0) return null
   if (guard.role.kind !== 'leading') return 'GU2: releases wait on a node that does not lead'
   let previous = 0
@@ -61,17 +61,17 @@ function brokenReleases({ releases, guard }: NodeState): string | null {
   return releases[0]!.index > guard.role.held ? null : 'GU2: a release of a held entry was forgotten'
 }
 
-function brokenChain(before: NodeState, { chain, decided }: NodeState): string | null {
+function brokenChain(before: NodeState, { chain, log: { decided } }: NodeState): string | null {
   if (chain.tip.height < before.chain.tip.height) return 'GU4: the chain became shorter'
-  if (decided === before.decided) return null
+  if (decided === before.log.decided) return null
   for (const height of decided.keys())
     if (height <= chain.tip.height) return 'GU4: an executed height still waits to be executed'
   return null
 }
 
-function brokenTokens(before: NodeState, { masterships }: NodeState): string | null {
-  if (masterships === before.masterships) return null
-  for (const [cluster, known] of before.masterships) {
+function brokenTokens(before: NodeState, { peers: { masterships } }: NodeState): string | null {
+  if (masterships === before.peers.masterships) return null
+  for (const [cluster, known] of before.peers.masterships) {
     const now = masterships.get(cluster)
     if (now === undefined || compareTokens(now, known) < 0) return 'NW1: a known token was replaced by a lower one'
   }

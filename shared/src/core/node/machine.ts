@@ -27,6 +27,7 @@ import { brokenNode } from './invariants.ts'
 import type { NodeContext, NodeInput, PlainPeerMessage } from './io.ts'
 import { catchUpTimeout, receiveBlocks, serveBlocks, serveHeight } from './log/catch-up.ts'
 import { compareLastDecided } from './log/given-up-chain.ts'
+import { verified } from './log/interpret.ts'
 import { noteAnswer, tendSilent } from './log/keep-standby.ts'
 import { excuseRemoved, heardRegistry, learnSyncSet, sessionOpened, showSyncSet } from './log/passed-sync-set.ts'
 import { readOwnLog, receiveTransfer } from './log/receive-log-transfer.ts'
@@ -37,11 +38,12 @@ import { offerLog, receiveTransferAck } from './log/send-log-transfer.ts'
 import { signedBefore, signForEngine } from './log/sign-for-engine.ts'
 import { offerCandidates } from './log/sync-candidates.ts'
 import { endRecovery } from './mastership/leadership.ts'
-import { greetMaster, learnGrants, verified } from './mastership/mastership.ts'
-import { logStatus, pursueRestart, runElection } from './mastership/run-election.ts'
+import { greetMaster, learnGrants } from './mastership/mastership.ts'
+import { logStatus, noteEngine, pursueRestart, runElection } from './mastership/run-election.ts'
 import { followChainElsewhere } from './peers/chain-elsewhere.ts'
 import { receiveDelayed } from './peers/delays.ts'
-import { noteHeight } from './peers/peer-heights.ts'
+import { noteLink } from './peers/links.ts'
+import { endLag, noteHeight } from './peers/peer-heights.ts'
 import { tellActs } from './peers/seen-acts.ts'
 import { noteArriving, noteSending } from './progress.ts'
 import { hearWitness, receiveEpochAck, sayRecovered } from './recovery/recovery.ts'
@@ -70,7 +72,8 @@ function handle(step: CurrentStep, input: NodeInput): void {
       start(step, input.nonceSeed)
       return
     case 'link':
-      if (input.up) linkUp(step, input)
+      noteLink(step, input)
+      if (input.up) linkUp(step, input.peer, input.cluster)
       else linkDown(step, input.peer, input.cluster)
       return
     case 'sending':
@@ -169,8 +172,7 @@ function handle(step: CurrentStep, input: NodeInput): void {
       signForEngine(step, input)
       return
     case 'engine':
-      step.state = { ...step.state, engineReady: input.ready }
-      runElection(step, { kind: 'logStatus', log: logStatus(step.state) })
+      noteEngine(step, input.ready)
       offerCandidates(step)
       return
     case 'signedBefore':
@@ -205,39 +207,33 @@ function handle(step: CurrentStep, input: NodeInput): void {
 }
 
 function start(step: CurrentStep, nonceSeed: string): void {
-  step.state = { ...step.state, nonceSeed }
   compareLastDecided(step)
-  const { required, guard, election, config } = step.state
-  const own = step.state.storedOwn
+  const { election, config } = step.state
+  const { required } = step.state.log
+  const { own } = election
   // RG2: this node resumes as master only with a complete log and the required set of the highest token it knows.
   const resume =
     own !== null &&
     required !== null &&
     own.node === config.election.node &&
     compareTokens(required.token, own.token) === 0 &&
-    step.state.resync === null
-  if (own !== null && compareTokens(own.token, guard.token) > 0) {
-    step.state = { ...step.state, guard: { ...guard, token: own.token } }
-  }
-  runElection(step, { kind: 'started', own: election.own ?? own, resume, nonceSeed, log: logStatus(step.state) })
-  const credentials = [...step.state.unverified.values()]
+    step.state.log.resync === null
+  runElection(step, { kind: 'started', own, resume, nonceSeed, log: logStatus(step.state) })
+  const credentials = [...step.state.log.unverified.values()]
   if (credentials.length > 0) step.send.push({ kind: 'verifyCredentials', credentials })
   executeNext(step)
 }
 
-function linkUp(step: CurrentStep, { peer, cluster, untold, site }: Extract<NodeInput, { kind: 'link' }>): void {
-  step.state = { ...step.state, links: new Map(step.state.links).set(peer, cluster) }
-  if (site === step.state.config.election.site) step.state = { ...step.state, near: new Set(step.state.near).add(peer) }
+function linkUp(step: CurrentStep, peer: NodeId, cluster: ClusterId): void {
   if (cluster === step.state.config.election.cluster) {
     runElection(step, { kind: 'linkUp', peer })
     runGuard(step, { kind: 'linkUp', peer })
     showSyncSet(step, peer)
-    if (step.state.outgoingTransfer?.master === peer) offerLog(step)
+    if (step.state.log.outgoingTransfer?.master === peer) offerLog(step)
     offerCandidates(step)
     return
   }
-  if (untold === true) step.state = { ...step.state, untold: new Set(step.state.untold).add(peer) }
-  if (step.state.masterships.get(cluster)?.node === peer) {
+  if (step.state.peers.masterships.get(cluster)?.node === peer) {
     awaitTurnsOf(step, cluster)
     setTimer(step, `dead:${cluster}`, null)
     greetMaster(step, peer)
@@ -245,20 +241,13 @@ function linkUp(step: CurrentStep, { peer, cluster, untold, site }: Extract<Node
 }
 
 function linkDown(step: CurrentStep, peer: NodeId, cluster: ClusterId): void {
-  const links = new Map(step.state.links)
-  links.delete(peer)
-  const untold = new Set(step.state.untold)
-  untold.delete(peer)
-  const near = new Set(step.state.near)
-  near.delete(peer)
-  step.state = { ...step.state, links, untold, near }
   if (cluster === step.state.config.election.cluster) {
     runElection(step, { kind: 'linkDown', peer })
     runGuard(step, { kind: 'linkDown', peer })
     offerCandidates(step)
     return
   }
-  if (step.state.masterships.get(cluster)?.node === peer) {
+  if (step.state.peers.masterships.get(cluster)?.node === peer) {
     // A standby usually takes over within this time and then proposes itself. Skipping the cluster earlier would waste a round of votes.
     setTimer(step, `dead:${cluster}`, patienceMs(step.state.config.election))
   }
@@ -307,7 +296,7 @@ function receivePlain(step: CurrentStep, from: NodeId, message: PlainPeerMessage
       runElection(step, { kind: 'preVoteAnswer', from, message })
       return
     case 'append':
-      if (step.state.restart.kind === 'asking') {
+      if (step.state.restart.phase.kind === 'asking') {
         // These entries answer an attach of an earlier process of this node. If they were accepted, this process would never send an attach
         // of its own, and the master would wait for it.
         reject(step, { code: 'PEER_UNEXPECTED', why: `${from} sent log entries before this node asked for them` })
@@ -371,8 +360,8 @@ function timer(step: CurrentStep, name: Extract<NodeInput, { kind: 'timer' }>['n
   }
   if (name.startsWith('dead:')) {
     const cluster = name.slice('dead:'.length) as ClusterId
-    const master = step.state.masterships.get(cluster)?.node
-    if (master === undefined || !step.state.links.has(master)) suspectCluster(step, cluster)
+    const master = step.state.peers.masterships.get(cluster)?.node
+    if (master === undefined || !step.state.peers.links.has(master)) suspectCluster(step, cluster)
     return
   }
   switch (name) {
@@ -389,7 +378,7 @@ function timer(step: CurrentStep, name: Extract<NodeInput, { kind: 'timer' }>['n
       tend(step)
       return
     case 'lag':
-      step.state = { ...step.state, lagging: false }
+      endLag(step)
       fetchIfBehind(step)
       return
     case 'blocks':
@@ -404,5 +393,5 @@ function timer(step: CurrentStep, name: Extract<NodeInput, { kind: 'timer' }>['n
 }
 
 function isOwn(step: CurrentStep, node: NodeId): boolean {
-  return step.state.links.get(node) === step.state.config.election.cluster || step.state.election.peers.has(node)
+  return step.state.peers.links.get(node) === step.state.config.election.cluster || step.state.election.peers.has(node)
 }

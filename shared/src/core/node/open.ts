@@ -12,11 +12,13 @@ import type { GuardState } from '../guard/state.ts'
 import type { ChainState } from '../ledger/chain.ts'
 import type { HashFunction } from '../step.ts'
 import { NO_FACTS } from './facts.ts'
-import { UNDATED } from './heights/block-date.ts'
-import type { LoggedSignature, TransferMark } from './log/types.ts'
-import { NO_DELAYS } from './peers/types.ts'
+import { blankHeights } from './heights/types.ts'
+import type { DecidedHeight, KnownBody, LoggedAct, LoggedSignature, TransferMark } from './log/types.ts'
+import { BLANK_LOG } from './log/types.ts'
+import { BLANK_PEERS } from './peers/types.ts'
 import { storedNodes } from './restart/known-nodes.ts'
-import type { CoreNodeConfig, DecidedHeight, KnownBody, LoggedAct, NodeState } from './state.ts'
+import { blankResults } from './results/types.ts'
+import type { CoreNodeConfig, NodeState } from './state.ts'
 
 const NO_TOKEN = { generation: 0, epoch: 0 } as Token
 
@@ -84,15 +86,11 @@ export function openNode(
         break
     }
   }
-  const required = stored.required
   // EL5: only a node that has never known a token can be the founder who waits for the first grant.
   const challenges = stored.own === null ? stored.challenges : []
   return {
     config,
-    nonceSeed: '',
-    storedOwn: stored.own,
-    required,
-    election: { ...initialElection(config.election), challenges, earlierChallenges: challenges },
+    election: { ...initialElection(config.election), own: stored.own, challenges, earlierChallenges: challenges },
     guard: {
       policy: config.guard,
       token: stored.own?.token ?? NO_TOKEN,
@@ -103,52 +101,28 @@ export function openNode(
     },
     consensus: { kind: 'idle' },
     chain,
-    masterships: new Map(stored.masterships.map((mastership) => [mastership.cluster as ClusterId, mastership])),
-    superseded: [],
-    links: new Map(),
-    near: new Set(),
-    untold: new Set(),
-    restart: { kind: 'asking' },
-    nodes: storedNodes(stored, config.election.node),
-    keeping: null,
-    heights: new Map(),
-    bodies,
-    acts,
-    transferMarks,
-    decided,
-    executedAt,
-    releases: [],
-    signatures,
-    engineReady: config.engine !== true,
-    early: new Map(),
-    consensusTimers: new Map(),
-    delays: NO_DELAYS,
-    leaderless: new Set(),
-    claimants: new Map(),
-    catchUp: null,
-    askedElsewhere: null,
-    lagging: false,
-    fetchedUpTo: 0,
-    counters: { request: 0, relay: 0 },
-    dating: UNDATED,
-    heightSince: now,
-    unverified,
-    resync: stored.resyncNeeded ? stored.resyncWhy : null,
-    differing: null,
-    masterResult: null,
-    recovered: stored.recovered,
-    crossed: stored.crossed,
-    reshape: stored.reshape,
-    syncSetWord: null,
-    registryHeard: false,
+    results: blankResults(now),
+    peers: { ...BLANK_PEERS, masterships: new Map(stored.masterships.map((one) => [one.cluster as ClusterId, one])) },
     recovery: null,
-    outgoingTransfer: null,
-    heldTokens: new Map(),
-    tokenHeights,
-    heardAt: new Map(),
-    leadingSince: now,
-    backOffs: new Map(),
-    verifying: null,
+    log: {
+      ...BLANK_LOG,
+      bodies,
+      acts,
+      transferMarks,
+      decided,
+      executedAt,
+      signatures,
+      unverified,
+      tokenHeights,
+      required: stored.required,
+      reshape: stored.reshape,
+      resync: stored.resyncNeeded ? stored.resyncWhy : null,
+      recovered: stored.recovered,
+      crossed: stored.crossed,
+    },
+    restart: { phase: { kind: 'asking' }, nodes: storedNodes(stored, config.election.node) },
+    heights: blankHeights(now),
+    mastership: { engineReady: config.engine !== true },
   }
 }
 

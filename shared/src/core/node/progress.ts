@@ -20,7 +20,7 @@ export function noteArriving(step: CurrentStep, { peer, lane }: Extract<NodeInpu
   if (lane === 'background') {
     blocksArriving(step, peer)
     chainArriving(step, peer)
-  } else if (step.state.links.get(peer) === step.state.config.election.cluster) {
+  } else if (step.state.peers.links.get(peer) === step.state.config.election.cluster) {
     runGuard(step, { kind: 'arriving', peer })
   } else noteArrivingProposal(step, peer)
 }

@@ -86,8 +86,8 @@ export class Chain {
       this.#scene.breach('GU2 acknowledges only what is held', `${host.node} acknowledges height ${height}, ${where}`)
     }
     const stored = host.store.block(height)
-    const decided = host.state.decided.get(height)
-    const body = decided === undefined ? null : host.state.bodies.get(decided.certificate.block)?.block
+    const decided = host.state.log.decided.get(height)
+    const body = decided === undefined ? null : host.state.log.bodies.get(decided.certificate.block)?.block
     const { transactions } = stored !== null ? blockOf(stored.bytes) : (body ?? { transactions: [] })
     const opened = openTransactions(sha256, transactions)
     for (const { id } of opened.ok ? opened.value : []) {

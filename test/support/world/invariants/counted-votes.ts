@@ -20,7 +20,7 @@ export class CountedVotes {
 
   stepped(host: Host, before: NodeState, { vote }: Received, { state }: NodeStep): void {
     if (state.consensus === before.consensus) return
-    const known = before.masterships.get(vote.cluster)
+    const known = before.peers.masterships.get(vote.cluster)
     if (known === undefined || compareTokens(vote, known) >= 0) return
     const { grants } = this.#scene.authorities.get(vote.cluster)!
     const recovery = grants.find(

@@ -30,9 +30,10 @@ export class ForeignTokens {
       this.#learned.delete(host)
       return
     }
-    if (state.masterships === before.masterships) return
-    for (const [cluster, { generation, epoch }] of state.masterships) {
-      if (cluster === host.cluster || state.masterships.get(cluster) === before.masterships.get(cluster)) continue
+    if (state.peers.masterships === before.peers.masterships) return
+    for (const [cluster, { generation, epoch }] of state.peers.masterships) {
+      if (cluster === host.cluster || state.peers.masterships.get(cluster) === before.peers.masterships.get(cluster))
+        continue
       const learned = { index: last.index, cluster, token: { generation, epoch } }
       // Nothing was written for it, and everything written is held.
       if (before.guard.last.index === last.index && role.held >= last.index) {
@@ -67,7 +68,7 @@ export class ForeignTokens {
     for (const [cluster, { token, by }] of this.#known.get(host.cluster) ?? []) {
       // An older master that does not know of its successor may know less. A recovering one does not have the log.
       if (compareTokens(own, by) < 0 || isVoid(this.#scene, host.cluster, by)) continue
-      const knows = host.state.masterships.get(cluster)
+      const knows = host.state.peers.masterships.get(cluster)
       if (knows !== undefined && compareTokens(knows, token) >= 0) continue
       const what = `${host.node} acts without knowing token ${formatToken(token)} of ${cluster}, which its cluster knew`
       this.#scene.breach('NW1 foreign tokens survive a switch', what)

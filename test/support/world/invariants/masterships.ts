@@ -51,7 +51,7 @@ export class Masterships {
   /** A new master has on disk, or takes over, everything that a clean predecessor held. */
   #leads(host: Host, { state, write }: NodeStep): void {
     const claim = this.#held.of(host.cluster)
-    const mastership = state.masterships.get(host.cluster)
+    const mastership = state.peers.masterships.get(host.cluster)
     if (claim === undefined || mastership?.recovering === true) return
     if (compareTokens(claim.token, state.guard.token) >= 0 && !sameToken(claim.token, state.guard.token)) return
     // It may take over the missing entries and start to lead in one step.

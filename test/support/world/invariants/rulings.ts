@@ -48,7 +48,7 @@ export class Rulings {
     const { clock } = this.#scene.authorities.get(cluster)!
     if (input.kind === 'report' && step.rejected === undefined) {
       const { state, alive } = this.#scene.hosts.get(input.node)!
-      if (alive && state.resync === null) this.#reported.set(input.node, clock.now())
+      if (alive && state.log.resync === null) this.#reported.set(input.node, clock.now())
     }
     this.#marked(registry, input, step)
     if (input.kind === 'operator') this.#asked(cluster, input, step, clock.wall())

@@ -25,7 +25,7 @@ export class Tokens {
         this.#scene.breach('EL5 tokens never decrease', `${host.node} has forgotten token ${formatToken(promised)}`)
       }
     }
-    if (state.masterships !== before.masterships) this.#known(host, before, state)
+    if (state.peers.masterships !== before.peers.masterships) this.#known(host, before, state)
     const { guard } = state
     if (guard.role.kind === 'leading' && before.guard.role.kind !== 'leading') this.#leads(host, guard.token)
     for (const act of send) {
@@ -51,7 +51,7 @@ export class Tokens {
   /** A process must know the token that the previous one had on disk, unless the disk was emptied. */
   began(host: Host, remembered: Token | null): void {
     if (remembered === null || host.wiped) return
-    const own = host.state.election.own?.token ?? host.state.storedOwn?.token
+    const own = host.state.election.own?.token
     if (own === undefined || compareTokens(own, remembered) < 0) {
       this.#scene.breach(
         'EL5 tokens never decrease',
@@ -79,8 +79,8 @@ export class Tokens {
   }
 
   #known(host: Host, before: NodeState, state: NodeState): void {
-    for (const [cluster, known] of before.masterships) {
-      const now = state.masterships.get(cluster)
+    for (const [cluster, known] of before.peers.masterships) {
+      const now = state.peers.masterships.get(cluster)
       if (now !== undefined && compareTokens(now, known) >= 0) continue
       this.#scene.breach('NW1 known tokens never decrease', `${host.node} forgets ${formatToken(known)} of ${cluster}`)
     }

@@ -81,7 +81,7 @@ class Homing {
   }
 
   #linked(host: Host): readonly LinkedPeer[] {
-    return [...host.state.links.keys()].map((node) => {
+    return [...host.state.peers.links.keys()].map((node) => {
       const name = `${host.node} ${host.life} ${node} ${this.world.host(node).life}`
       const link = this.#links.get(name) ?? ({ node } as LinkedPeer)
       this.#links.set(name, link)
@@ -94,7 +94,7 @@ function alertsOf({ state }: Host, now: Instant): ReturnType<typeof reasonsOf> {
   const connected = { authorityConnected: true, authorityRefuses: null, revoked: null }
   return reasonsOf({
     state,
-    links: { isHeard: (peer) => state.links.has(peer) },
+    links: { isHeard: (peer) => state.peers.links.has(peer) },
     majority: null,
     now,
     wallNow: 0 as UnixMs,

@@ -31,7 +31,7 @@ test.each<[string, NodeState]>([
   ['the cluster is recovering', withView({ recovering: true })],
   ['a switchover is planned', withView({ switchover: { id: 's-1' } as never })],
   ['c1-n2 is stalled', withStandby({ stalled: true })],
-  ['the chain has stalled', { ...state, heightSince: (world.now - 30_001) as Instant }],
+  ['the chain has stalled', { ...state, heights: { ...state.heights, heightSince: (world.now - 30_001) as Instant } }],
 ])('[EL9] a master stays where it is while %s', (why, changed) => {
   expect(obstacleOf(changed, [], time)).toBe(why)
 })

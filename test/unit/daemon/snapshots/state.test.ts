@@ -155,9 +155,9 @@ function stateOf(of: ChainState): NodeState {
     chain: of,
     guard: { role: { kind: 'following' } },
     election: { view: {}, peers: new Map() },
-    heights: new Map([[DONOR, BLOCKS]]),
-    catchUp: null,
-    verifying: null,
+    peers: { heights: new Map([[DONOR, BLOCKS]]) },
+    log: { catchUp: null },
+    results: { verifying: null },
   } as unknown as NodeState
 }
 

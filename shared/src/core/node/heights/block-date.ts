@@ -8,10 +8,9 @@ import type { Proposal } from '../../consensus/messages.ts'
 import { type BlockRefusal, refuse } from '../../ledger/blocks/judgement.ts'
 import type { Block } from '../../ledger/types.ts'
 import type { CurrentStep } from '../current-step.ts'
+import { setHeights } from '../current-step.ts'
 import { type NodeState, tipHeight } from '../state.ts'
-import type { Dating } from './types.ts'
-
-export const UNDATED: Dating = { tried: null, refused: 0, resting: 0 }
+import { type Dating, UNDATED } from './types.ts'
 
 /** A correct clock is tried again after this many own blocks at the latest. */
 const RESTING_MAX = 1_024
@@ -35,19 +34,19 @@ export function dateOf(step: CurrentStep, clock: number): number {
   const { time } = step.state.chain.tip
   const dating = withOutcome(step)
   const rests = dating.resting > 0
-  step.state = { ...step.state, dating: rests ? { ...dating, resting: dating.resting - 1 } : dating }
+  setHeights(step, { dating: rests ? { ...dating, resting: dating.resting - 1 } : dating })
   return rests ? time : Math.max(clock, time)
 }
 
 /** Remembers an own block, to learn whether its date was accepted. */
 export function noteDated(step: CurrentStep, { hash, header }: Block): void {
   if (header.time <= step.state.chain.tip.time) return
-  step.state = { ...step.state, dating: { ...step.state.dating, tried: { height: header.height, block: hash } } }
+  setHeights(step, { dating: { ...step.state.heights.dating, tried: { height: header.height, block: hash } } })
 }
 
 function withOutcome({ state, context }: CurrentStep): Dating {
-  const { tried, refused } = state.dating
-  if (tried === null) return state.dating
+  const { tried, refused } = state.heights.dating
+  if (tried === null) return state.heights.dating
   if (tried.height <= tipHeight(state) && context.chain.block(tried.height)?.hash === tried.block) return UNDATED
   // Many things end a round, so one failure costs one date. A wrong clock fails again and again.
   return { tried: null, refused: refused + 1, resting: Math.min(2 ** refused, RESTING_MAX) }

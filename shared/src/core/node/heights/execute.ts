@@ -1,8 +1,8 @@
 /** Executes decided blocks. Every node of every cluster does this itself and gets the same result (GU4). */
+
 import { assert } from '../../../assert.ts'
 import { encodeCertificate } from '../../../codec/certificate.ts'
 import type { Height } from '../../../ids.ts'
-import { LIMITS } from '../../../limits.ts'
 import { openTransactions } from '../../ledger/blocks/open-transactions.ts'
 import { continuesChain } from '../../ledger/blocks/validate-block.ts'
 import { executeBlock } from '../../ledger/execution/execute-block.ts'
@@ -12,43 +12,37 @@ import type { HashFunction } from '../../step.ts'
 import { type CurrentStep, later } from '../current-step.ts'
 import type { NodeInput } from '../io.ts'
 import { catchUpAfterBlock } from '../log/catch-up.ts'
+import { compactLog } from '../log/compaction.ts'
 import { startCatchUp } from '../log/fetch-blocks.ts'
-import { keepBody } from '../log/interpret.ts'
-import { renewTokens } from '../log/log-entries.ts'
+import { forgetExecuted, keepBody, keepDecided } from '../log/interpret.ts'
 import { markResync } from '../log/resync.ts'
-import { runGuard } from '../log/run-guard.ts'
-import { renewSignature } from '../log/sign-for-engine.ts'
-import { firstSignature } from '../log/signatures.ts'
 import { dropNamed } from '../peers/superseded.ts'
 import { recoveryAdvanced } from '../recovery/recovery.ts'
 import { compareWithMaster } from '../results/other-than-master.ts'
 import { noteDiffering, sayResult } from '../results/results.ts'
 import { sayVerified } from '../results/verified.ts'
-import { type NodeState, tipHeight } from '../state.ts'
-import { startHeight } from './height.ts'
+import { tipHeight } from '../state.ts'
+import { dropEarly, startHeight } from './height.ts'
 
 /** Executes the block after the tip if it is decided, its body is here and its certificate is verified. Otherwise requests what is missing. */
 export function executeNext(step: CurrentStep): void {
   if (isBeyondRules(step.state.chain)) return
   const height = (tipHeight(step.state) + 1) as Height
-  const decided = step.state.decided.get(height)
+  const decided = step.state.log.decided.get(height)
   if (decided === undefined) {
     startHeight(step)
     catchUpAfterBlock(step)
     fillGap(step)
     return
   }
-  const body = step.state.bodies.get(decided.certificate.block)
+  const body = step.state.log.bodies.get(decided.certificate.block)
   if (body === undefined) {
     startCatchUp(step, height)
     return
   }
   if (!decided.certified) {
     if (decided.asked) return
-    step.state = {
-      ...step.state,
-      decided: new Map(step.state.decided).set(height, { ...decided, asked: true }),
-    }
+    keepDecided(step, { ...decided, asked: true })
     step.send.push({ kind: 'verifyCertificate', block: body.block, certificate: decided.certificate })
     return
   }
@@ -70,16 +64,9 @@ export function executeNext(step: CurrentStep): void {
   )
   step.write.push(...done.writes)
   learnFrom(step, block)
-  step.state = {
-    ...step.state,
-    chain: done.chain,
-    acts: step.state.acts.filter((act) => act.content.height > height),
-    bodies: new Map([...step.state.bodies].filter(([, known]) => known.block.header.height > height)),
-    decided: new Map([...step.state.decided].filter(([of]) => of > height)),
-    early: new Map([...step.state.early].filter(([of]) => of > height)),
-    executedAt:
-      decided.index === null ? step.state.executedAt : [...step.state.executedAt, { height, index: decided.index }],
-  }
+  step.state = { ...step.state, chain: done.chain }
+  forgetExecuted(step, height, decided.index)
+  dropEarly(step, height)
   dropNamed(step)
   step.events.push({ kind: 'executed', height, result: done.result })
   step.send.push({
@@ -96,20 +83,20 @@ export function executeNext(step: CurrentStep): void {
   startHeight(step)
   catchUpAfterBlock(step)
   compareWithMaster(step)
-  if (step.state.decided.has(height + 1)) later(step, { kind: 'execute' })
+  if (step.state.log.decided.has(height + 1)) later(step, { kind: 'execute' })
   else fillGap(step)
 }
 
 /** NW1: requests verification of credentials in the block that this node does not know yet. */
 function learnFrom(step: CurrentStep, block: Block): void {
-  const known = new Set([...step.state.masterships.values()].map(({ credential }) => credential.grant))
+  const known = new Set([...step.state.peers.masterships.values()].map(({ credential }) => credential.grant))
   const credentials = block.credentials.filter(({ grant }) => !known.has(grant))
   if (credentials.length > 0) step.send.push({ kind: 'verifyCredentials', credentials })
 }
 
 /** GU5: fetches the blocks up to the first decision in the log. The log has such a gap if its master had fetched those blocks. */
 function fillGap(step: CurrentStep): void {
-  const { decided, catchUp } = step.state
+  const { decided, catchUp } = step.state.log
   if (catchUp !== null || decided.size === 0) return
   startCatchUp(step, (Math.min(...decided.keys()) - 1) as Height)
 }
@@ -121,34 +108,9 @@ function openDecided(hash: HashFunction, block: Block): readonly SignedTransacti
   return opened.value
 }
 
-/** GU6: keeps the last LIMITS.logHeightsKept heights for followers that lag. Compacts only every few heights, to save work. */
-function compactLog(step: CurrentStep, height: Height): void {
-  const stride = LIMITS.logHeightsKept / 4
-  if (height % stride !== 0) return
-  const due = step.state.executedAt.filter((entry) => entry.height <= height - LIMITS.logHeightsKept)
-  if (due.length > 0) renewSignature(step, due.at(-1)!.index)
-  const needed = firstNeeded(step.state)
-  const old = due.filter(({ index }) => index < needed)
-  const newest = old.at(-1)
-  if (newest === undefined) return
-  renewTokens(step)
-  step.state = { ...step.state, executedAt: step.state.executedAt.filter((entry) => !old.includes(entry)) }
-  runGuard(step, { kind: 'compact', upTo: newest.index })
-}
-
-/**
- * The first log index that an unexecuted height still needs (GU7). It can lie below entries of executed heights, because fetched blocks are
- * logged late.
- */
-function firstNeeded(state: NodeState): number {
-  const { bodies, acts } = state
-  const logged = [...bodies.values()].map((body) => body.logged ?? Number.POSITIVE_INFINITY)
-  return Math.min(...logged, ...acts.map(({ index }) => index), firstSignature(state))
-}
-
 /** The driver has checked the certificate's signatures and the block's credentials. */
 export function receiveCertified(step: CurrentStep, input: Extract<NodeInput, { kind: 'certified' }>): void {
-  const decided = step.state.decided.get(input.height)
+  const decided = step.state.log.decided.get(input.height)
   if (decided === undefined || decided.certificate.block !== input.block) return
   if (!input.ok) {
     // The log has a decision without a valid certificate, so nothing in it can be trusted (EL6).
@@ -157,11 +119,8 @@ export function receiveCertified(step: CurrentStep, input: Extract<NodeInput, { 
     startCatchUp(step, input.height)
     return
   }
-  const body = step.state.bodies.get(input.block)
+  const body = step.state.log.bodies.get(input.block)
   if (body !== undefined) keepBody(step, { ...body, facts: input.facts })
-  step.state = {
-    ...step.state,
-    decided: new Map(step.state.decided).set(input.height, { ...decided, certified: true }),
-  }
+  keepDecided(step, { ...decided, certified: true })
   executeNext(step)
 }

@@ -16,7 +16,7 @@ import { type BlockJudgement, validateBlock } from '../../ledger/blocks/validate
 import { isBeyondRules } from '../../ledger/execution/rules-votes.ts'
 import type { Block, CommitCertificate, TokenEntry } from '../../ledger/types.ts'
 import { setTimer } from '../../step.ts'
-import { type CurrentStep, sendTo } from '../current-step.ts'
+import { type CurrentStep, sendTo, setHeights } from '../current-step.ts'
 import { type BlockFacts, coversCredentials, NO_FACTS, withKnown } from '../facts.ts'
 import type { NodeInput, SignedAct } from '../io.ts'
 import { keepBody } from '../log/interpret.ts'
@@ -42,12 +42,12 @@ export function startHeight(step: CurrentStep): void {
   const { state } = step
   const height = (tipHeight(state) + 1) as Height
   if (isBeyondRules(state.chain)) return
-  if (!isLeading(state) || state.decided.size > 0 || state.unverified.size > 0 || isReplaced(state)) return
+  if (!isLeading(state) || state.log.decided.size > 0 || state.log.unverified.size > 0 || isReplaced(state)) return
   if (state.consensus.kind !== 'idle' && state.consensus.height === height) return
   const entries = bindingActs(state)
     .filter((act) => act.content.height === height)
     .map((act) => act.content)
-  step.state = { ...step.state, heightSince: step.context.now }
+  setHeights(step, { heightSince: step.context.now })
   runConsensus(step, {
     kind: 'start',
     height,
@@ -62,7 +62,7 @@ export function startHeight(step: CurrentStep): void {
   step.send.push({ kind: 'heightStarted', height })
   replayEarly(step, height)
   // During a catch-up, messages of this height may have been too far ahead to be kept.
-  if (height - 1 <= state.fetchedUpTo) wantCurrentHeight(step)
+  if (height - 1 <= state.log.fetchedUpTo) wantCurrentHeight(step)
 }
 
 /** NW1, RC1: a block names a higher token of this cluster. Its grant is still being verified. */
@@ -72,18 +72,22 @@ function isReplaced({ chain, guard, config }: NodeState): boolean {
 }
 
 function replayEarly(step: CurrentStep, height: Height): void {
-  const messages = step.state.early.get(height) ?? []
-  const early = new Map([...step.state.early].filter(([of]) => of > height))
-  step.state = { ...step.state, early }
+  const messages = step.state.heights.early.get(height) ?? []
+  dropEarly(step, height)
   for (const message of messages) {
     if (message.kind === 'vote') receiveVote(step, message)
     if (message.kind === 'proposal') receiveProposal(step, message)
   }
 }
 
+export function dropEarly(step: CurrentStep, upTo: number): void {
+  setHeights(step, { early: new Map([...step.state.heights.early].filter(([height]) => height > upTo)) })
+}
+
 /** Stops consensus and its timers. */
 export function restOfConsensus(step: CurrentStep): void {
-  step.state = { ...step.state, consensus: { kind: 'idle' }, consensusTimers: new Map() }
+  step.state = { ...step.state, consensus: { kind: 'idle' } }
+  setHeights(step, { consensusTimers: new Map() })
   for (const kind of ['propose', 'prevote', 'precommit']) setTimer(step, `consensus:${kind}`, null)
 }
 
@@ -123,7 +127,7 @@ export function receiveProposal(step: CurrentStep, input: Extract<NodeInput, { k
     runConsensus(step, { kind: 'proposal', proposal, valid: false, tokens: null })
     return
   }
-  const known = step.state.bodies.get(block.hash)
+  const known = step.state.log.bodies.get(block.hash)
   keepBody(step, { block, facts, logged: known?.logged ?? null })
   const tokens = judged.tokens.entries
   runConsensus(step, { kind: 'proposal', proposal, valid: true, needsPolka: refusal !== null, tokens })
@@ -153,7 +157,7 @@ function judge(step: CurrentStep, block: Block, facts: BlockFacts): BlockJudgeme
 function knowsLess(state: NodeState, tokens: readonly TokenEntry[], height: Height): BlockRefusal | null {
   if (state.recovery !== null) return null
   for (const entry of tokens) {
-    const known = state.masterships.get(entry.cluster)
+    const known = state.peers.masterships.get(entry.cluster)
     if (entry.cluster === state.config.election.cluster || known?.recovering !== true) continue
     if (compareTokens(known, entry) > 0 && height > learnedAt(state, entry.cluster)) {
       return refuse('recovering', `cluster ${entry.cluster} is recovering under a higher token`)
@@ -180,9 +184,9 @@ function placeOf(step: CurrentStep, height: Height): 'past' | 'current' | 'early
 function keepEarly(step: CurrentStep, height: Height, message: NodeInput): void {
   const tip = tipHeight(step.state)
   if (height <= tip || height > tip + LIMITS.heightsAhead) return
-  const kept = step.state.early.get(height) ?? []
+  const kept = step.state.heights.early.get(height) ?? []
   if (kept.length >= step.state.config.clusters.length * 8) return
-  step.state = { ...step.state, early: new Map(step.state.early).set(height, [...kept, message]) }
+  setHeights(step, { early: new Map(step.state.heights.early).set(height, [...kept, message]) })
 }
 
 /** It is this cluster's turn: builds a block from the transactions and proposes it. */
@@ -196,7 +200,7 @@ export function receiveTransactions(step: CurrentStep, input: Extract<NodeInput,
     {
       proposer: state.config.election.cluster,
       transactions: input.transactions,
-      masterships: state.masterships.values(),
+      masterships: state.peers.masterships.values(),
       lastCommit: commitOfTip(step),
       time,
     },
@@ -231,13 +235,13 @@ export function receiveSigned(step: CurrentStep, signed: SignedAct): void {
     return
   }
   const { proposal } = signed
-  const body = step.state.bodies.get(proposal.block)
+  const body = step.state.log.bodies.get(proposal.block)
   if (body === undefined) return
   const message = { t: 'proposal', proposal, body: body.block.bytes } as const
   for (const to of masters) step.stream.push({ kind: 'peer', to, message })
   showPolka(step, proposal, masters)
   if (placeOf(step, proposal.height) !== 'current') return
-  const facts = withKnown(body.block, body.facts, step.state.masterships.values())
+  const facts = withKnown(body.block, body.facts, step.state.peers.masterships.values())
   keepBody(step, { ...body, facts })
   const covered = coversCredentials(body.block, facts)
   runConsensus(step, { kind: 'proposal', proposal, valid: true, tokens: covered ? tokensAfter(step, facts) : null })
@@ -247,12 +251,12 @@ export function receiveSigned(step: CurrentStep, signed: SignedAct): void {
 
 /** Completes this cluster's proposals of an earlier master's blocks, once the credentials in them are verified. */
 export function learnTables(step: CurrentStep, verified: readonly Mastership[]): void {
-  const { consensus, bodies, masterships } = step.state
+  const { consensus, log, peers } = step.state
   if (consensus.kind !== 'running') return
   for (const proposal of withoutTable(consensus.proposals)) {
-    const body = bodies.get(proposal.block)
+    const body = log.bodies.get(proposal.block)
     if (body === undefined) continue
-    const facts = withKnown(body.block, body.facts, [...masterships.values(), ...verified])
+    const facts = withKnown(body.block, body.facts, [...peers.masterships.values(), ...verified])
     if (!coversCredentials(body.block, facts)) continue
     keepBody(step, { ...body, facts })
     runConsensus(step, { kind: 'proposal', proposal, valid: true, tokens: tokensAfter(step, facts) })
@@ -282,9 +286,9 @@ export function suspectCluster(step: CurrentStep, cluster: ClusterId): void {
 
 /** RC2: only a recovering master may ask for a block when no transaction waits. */
 export function receiveWantBlock(step: CurrentStep, from: NodeId, height: number): void {
-  const { links, masterships, consensus } = step.state
-  const cluster = links.get(from)
-  const mastership = cluster === undefined ? undefined : masterships.get(cluster)
+  const { consensus, peers } = step.state
+  const cluster = peers.links.get(from)
+  const mastership = cluster === undefined ? undefined : peers.masterships.get(cluster)
   if (mastership?.node !== from || !mastership.recovering) return
   if (!isLeading(step.state) || height !== tipHeight(step.state) + 1 || consensus.kind !== 'waiting') return
   runConsensus(step, { kind: 'work' })

@@ -2,23 +2,25 @@
  * Clusters for whose proposal this master does not wait: their master is gone, or has let its last turn pass and has been silent since. Only what this
  * master has seen itself counts, so no member can take the turn of another one.
  */
+
 import type { ClusterId, NodeId } from '../../../ids.ts'
 import type { CurrentStep } from '../current-step.ts'
+import { setHeights } from '../current-step.ts'
 
 export function noteLeaderless(step: CurrentStep, cluster: ClusterId): void {
-  const { leaderless, config } = step.state
-  if (cluster === config.election.cluster || leaderless.has(cluster)) return
-  step.state = { ...step.state, leaderless: new Set(leaderless).add(cluster) }
+  const { config, heights } = step.state
+  if (cluster === config.election.cluster || heights.leaderless.has(cluster)) return
+  setHeights(step, { leaderless: new Set(heights.leaderless).add(cluster) })
 }
 
 /** A vote or proposal of `cluster` has arrived. Other masters repeat old ones, which prove nothing. */
 export function noteActing(step: CurrentStep, cluster: ClusterId, from: NodeId): void {
-  if (step.state.masterships.get(cluster)?.node === from) awaitTurnsOf(step, cluster)
+  if (step.state.peers.masterships.get(cluster)?.node === from) awaitTurnsOf(step, cluster)
 }
 
 export function awaitTurnsOf(step: CurrentStep, cluster: ClusterId): void {
-  if (!step.state.leaderless.has(cluster)) return
-  const leaderless = new Set(step.state.leaderless)
+  if (!step.state.heights.leaderless.has(cluster)) return
+  const leaderless = new Set(step.state.heights.leaderless)
   leaderless.delete(cluster)
-  step.state = { ...step.state, leaderless }
+  setHeights(step, { leaderless })
 }

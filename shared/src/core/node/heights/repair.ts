@@ -19,12 +19,12 @@ export const TEND_MS = 250 as Ms
 
 /** Asks the other masters about a height that takes long. Each new height restarts this timer. */
 export function repairHeight(step: CurrentStep): void {
-  const { consensus, heightSince } = step.state
+  const { consensus, heights } = step.state
   if (!isLeading(step.state)) return
   // An idle master also asks, but less often. Otherwise it would notice a missed decision only with the next block.
   setTimer(step, 'repair', consensus.kind === 'waiting' ? IDLE_REPAIR_MS : REPAIR_MS)
   const patience = fetchIfBehind(step) ? FETCH_MS : REPAIR_MS
-  if (step.context.now - heightSince >= patience) wantCurrentHeight(step)
+  if (step.context.now - heights.heightSince >= patience) wantCurrentHeight(step)
 }
 
 /** Does what becomes due by time alone, whether the chain has stalled or decides a block every 50 ms. */
@@ -38,15 +38,15 @@ export function tend(step: CurrentStep): void {
 
 /** GU5: fetches the missing blocks if a peer is known to have decided more. Returns whether one has. */
 export function fetchIfBehind(step: CurrentStep): boolean {
-  const ahead = Math.max(0, ...step.state.heights.values())
-  if (ahead <= tipHeight(step.state) || step.state.decided.has(tipHeight(step.state) + 1)) return false
-  if (step.state.catchUp === null && !awaitsProposal(step, ahead)) startCatchUp(step, ahead as Height)
+  const ahead = Math.max(0, ...step.state.peers.heights.values())
+  if (ahead <= tipHeight(step.state) || step.state.log.decided.has(tipHeight(step.state) + 1)) return false
+  if (step.state.log.catchUp === null && !awaitsProposal(step, ahead)) startCatchUp(step, ahead as Height)
   return true
 }
 
 /** FL2: votes pass proposals, so the others may have decided a block that is still arriving here. This master then decides it by those votes. */
 function awaitsProposal(step: CurrentStep, ahead: number): boolean {
-  const { delays } = step.state
+  const { delays } = step.state.peers
   if (ahead >= tipHeight(step.state) + LIMITS.heightsAhead) return false
   return extensionMs(step, delays.since, delays.arrivingAt) > 0
 }

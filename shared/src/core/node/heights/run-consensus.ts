@@ -11,6 +11,7 @@ import { applyMasterships } from '../../ledger/blocks/tokens.ts'
 import type { CommitCertificate } from '../../ledger/types.ts'
 import { reject, setTimer } from '../../step.ts'
 import type { CurrentStep } from '../current-step.ts'
+import { setHeights } from '../current-step.ts'
 import { coversCredentials } from '../facts.ts'
 import { logBody, logDecided, logPolka } from '../log/log-entries.ts'
 import { writeEntry } from '../log/run-guard.ts'
@@ -27,7 +28,7 @@ export function runConsensus(step: CurrentStep, input: ConsensusInput): void {
   step.events.push(...taken.events)
   for (const request of taken.send) serve(step, request)
   for (const event of taken.events) {
-    if (event.kind === 'roundEntered' && step.state.leaderless.has(event.proposer)) {
+    if (event.kind === 'roundEntered' && step.state.heights.leaderless.has(event.proposer)) {
       runConsensus(step, { kind: 'suspectProposer', cluster: event.proposer })
     }
     if (event.kind === 'timedOut' && event.timeout === 'propose') {
@@ -39,11 +40,11 @@ export function runConsensus(step: CurrentStep, input: ConsensusInput): void {
 
 /** Notes the round in which the timer was set, since the timeout belongs to that round. */
 function setConsensusTimer(step: CurrentStep, kind: TimeoutKind, after: Ms | null): void {
-  const consensusTimers = new Map(step.state.consensusTimers)
+  const consensusTimers = new Map(step.state.heights.consensusTimers)
   const consensus: ConsensusState = step.state.consensus
   if (after === null || consensus.kind !== 'running') consensusTimers.delete(kind)
   else consensusTimers.set(kind, { height: consensus.height, round: consensus.round, since: step.context.now })
-  step.state = { ...step.state, consensusTimers }
+  setHeights(step, { consensusTimers })
   setTimer(step, `consensus:${kind}`, after)
 }
 
@@ -85,7 +86,7 @@ function serve(step: CurrentStep, request: ConsensusRequest): void {
 }
 
 function decide(step: CurrentStep, request: Extract<ConsensusRequest, { kind: 'decide' }>): void {
-  const body = step.state.bodies.get(request.block)
+  const body = step.state.log.bodies.get(request.block)
   assert(body !== undefined, `block ${request.block} was decided, but its body is missing`)
   logDecided(step, certificateOf(step, request, request.votes), coversCredentials(body.block, body.facts))
   step.events.push({
@@ -103,11 +104,11 @@ function certificateOf(
   { height, round, block }: { height: CommitCertificate['height']; round: CommitCertificate['round']; block: Hash },
   votes: readonly Vote[],
 ): CommitCertificate {
-  const body = step.state.bodies.get(block)
+  const body = step.state.log.bodies.get(block)
   const applied = applyMasterships(step.context.hash, step.state.chain.tokens, body?.facts.masterships ?? [])
   assert(applied.ok, 'the masterships of a decided block fit the token table')
   const table = new Map(applied.value.entries.map((entry) => [entry.cluster, entry]))
-  const { masterships, superseded } = step.state
+  const { masterships, superseded } = step.state.peers
   const credentials = []
   for (const vote of votes) {
     const entry = table.get(vote.cluster)

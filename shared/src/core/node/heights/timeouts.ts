@@ -11,8 +11,8 @@ import { runConsensus } from './run-consensus.ts'
 
 /** The timer of a step has fired. */
 export function timeOut(step: CurrentStep, timeout: TimeoutKind): void {
-  const { consensus, consensusTimers } = step.state
-  const set = consensusTimers.get(timeout)
+  const { consensus, heights } = step.state
+  const set = heights.consensusTimers.get(timeout)
   if (set === undefined) return
   const { height, round, since } = set
   const awaited = consensus.kind === 'running' ? awaitedClusters(consensus, timeout) : []

@@ -7,6 +7,7 @@ import type { Instant, NodeId } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
 import type { GuardState } from '../../guard/state.ts'
 import type { CurrentStep } from '../current-step.ts'
+import { setLog } from '../current-step.ts'
 import type { BackOff } from './types.ts'
 
 /** Called after each step of the guard: starts the wait of nodes that left the sync set in that step, under the same token. */
@@ -20,10 +21,10 @@ export function noteRemovals(step: CurrentStep, before: GuardState): void {
 
 function backOff(step: CurrentStep, node: NodeId): void {
   const { now } = step.context
-  const known = step.state.backOffs.get(node)
+  const known = step.state.log.backOffs.get(node)
   const again = known !== undefined && now - known.leftAt < LIMITS.readdForgetMs
   const waitMs = again ? Math.min(known.waitMs * 2, LIMITS.readdMaxMs) : LIMITS.readdMinMs
-  step.state = { ...step.state, backOffs: new Map(step.state.backOffs).set(node, { leftAt: now, waitMs }) }
+  setLog(step, { backOffs: new Map(step.state.log.backOffs).set(node, { leftAt: now, waitMs }) })
 }
 
 export function waits(backOffs: ReadonlyMap<NodeId, BackOff>, node: NodeId, now: Instant): boolean {

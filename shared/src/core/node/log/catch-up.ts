@@ -4,14 +4,14 @@ import type { Height, NodeId } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
 import type { Blocks, GetBlocks, WantHeight } from '../../../protocol/peer.ts'
 import { setTimer } from '../../step.ts'
-import { type CurrentStep, later, sendTo } from '../current-step.ts'
+import { type CurrentStep, later, sendTo, setLog } from '../current-step.ts'
 import type { NodeInput } from '../io.ts'
 import { noteClaimant } from '../peers/claimants.ts'
 import { noteHeight } from '../peers/peer-heights.ts'
 import { resendHeight } from '../peers/show-height.ts'
 import { isLeading, tipHeight } from '../state.ts'
 import { askForBlocks, nearestPeers, noteAnswer } from './fetch-blocks.ts'
-import { keepBody } from './interpret.ts'
+import { keepBody, keepDecided } from './interpret.ts'
 import { logDecided } from './log-entries.ts'
 import { runGuard } from './run-guard.ts'
 
@@ -57,15 +57,12 @@ export function receiveBlocks(step: CurrentStep, input: Extract<NodeInput, { kin
   for (const { block, certificate, facts } of input.blocks) {
     const height = block.header.height
     // The fetched block replaces what the log says of the height, unless the certificate in the log is verified.
-    if (height <= tipHeight(step.state) || step.state.decided.get(height)?.certified === true) continue
-    step.state = { ...step.state, fetchedUpTo: height }
-    const known = step.state.bodies.get(block.hash)
+    if (height <= tipHeight(step.state) || step.state.log.decided.get(height)?.certified === true) continue
+    setLog(step, { fetchedUpTo: height })
+    const known = step.state.log.bodies.get(block.hash)
     keepBody(step, { block, facts, logged: known?.logged ?? null })
     if (isLeading(step.state)) logDecided(step, certificate, true)
-    else {
-      const entry = { index: null, certificate, certified: true, asked: false }
-      step.state = { ...step.state, decided: new Map(step.state.decided).set(height, entry) }
-    }
+    else keepDecided(step, { index: null, certificate, certified: true, asked: false })
   }
   if (input.blocks.length > 0) later(step, { kind: 'execute' })
   noteAnswer(step, input)
@@ -73,21 +70,21 @@ export function receiveBlocks(step: CurrentStep, input: Extract<NodeInput, { kin
 
 /** Called after each executed block: requests the next range, or ends the catch-up. */
 export function catchUpAfterBlock(step: CurrentStep): void {
-  const running = step.state.catchUp
+  const running = step.state.log.catchUp
   if (running === null) return
   const tip = tipHeight(step.state)
   if (tip >= running.target) {
-    step.state = { ...step.state, catchUp: null }
+    setLog(step, { catchUp: null })
     setTimer(step, 'blocks', null)
     if (running.base !== null) runGuard(step, { kind: 'rebase', base: running.base })
     return
   }
-  if (running.asked === null && !step.state.decided.has(tip + 1)) askForBlocks(step, running)
+  if (running.asked === null && !step.state.log.decided.has(tip + 1)) askForBlocks(step, running)
 }
 
 /** The peer did not answer in time: asks another one, nearest first. */
 export function catchUpTimeout(step: CurrentStep): void {
-  const running = step.state.catchUp
+  const running = step.state.log.catchUp
   if (running === null) return
   const failed = new Set(running.failed).add(running.peer)
   const left = nearestPeers(step, { ...running, failed }).length > 0

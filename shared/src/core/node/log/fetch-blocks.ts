@@ -4,9 +4,10 @@ import type { Height, Ms, NodeId } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
 import type { LogBase } from '../../../ports/node-store.ts'
 import { setTimer } from '../../step.ts'
-import { type CurrentStep, sendTo } from '../current-step.ts'
+import { type CurrentStep, sendTo, setLog } from '../current-step.ts'
 import type { NodeInput } from '../io.ts'
-import { type CatchUp, isLeading, tipHeight } from '../state.ts'
+import { isLeading, tipHeight } from '../state.ts'
+import type { CatchUp } from './types.ts'
 
 /** A peer of whose answer nothing has arrived for this long is passed over. */
 const ANSWER_MS = 1_000
@@ -19,14 +20,14 @@ type Goal = Pick<CatchUp, 'target' | 'base' | 'failed' | 'master'>
 
 /** Fetches blocks up to `target`. */
 export function startCatchUp(step: CurrentStep, target: Height): void {
-  const running = step.state.catchUp
+  const running = step.state.log.catchUp
   if ((running !== null && running.target >= target) || tipHeight(step.state) >= target) return
   aimAt(step, { base: null, master: null, failed: new Set(), ...running, target })
 }
 
 /** Fetches the blocks that the log of `master` no longer has. True if all are executed here, so that this log may begin at `base`. */
 export function catchUpToBase(step: CurrentStep, target: Height, base: LogBase, master: NodeId): boolean {
-  const running = step.state.catchUp
+  const running = step.state.log.catchUp
   if (running !== null && running.target >= target && running.base !== null) return false
   if (tipHeight(step.state) >= target) return true
   aimAt(step, { target, base, master, failed: running?.failed ?? new Set() })
@@ -35,25 +36,21 @@ export function catchUpToBase(step: CurrentStep, target: Height, base: LogBase, 
 
 /** FL2: blocks that were asked for, or wait to be executed, are not asked for again. */
 function aimAt(step: CurrentStep, goal: Goal): void {
-  const { catchUp: running, decided } = step.state
+  const { catchUp: running, decided } = step.state.log
   const isBusy = running?.asked !== null || decided.get(tipHeight(step.state) + 1)?.index === null
-  if (running !== null && isBusy) step.state = { ...step.state, catchUp: { ...running, ...goal } }
+  if (running !== null && isBusy) setLog(step, { catchUp: { ...running, ...goal } })
   else askForBlocks(step, goal)
 }
 
 export function askForBlocks(step: CurrentStep, goal: Goal): void {
-  const { counters, config } = step.state
+  const { config } = step.state
   const [peer] = nearestPeers(step, goal)
   setTimer(step, 'blocks', (peer === undefined ? ASK_AGAIN_MS : ANSWER_MS) as Ms)
-  const request = counters.request + 1
+  const request = step.state.log.requests + 1
   const from = (tipHeight(step.state) + 1) as Height
   const to = Math.min(goal.target, from + LIMITS.blockRange - 1) as Height
   const asked = peer === undefined ? null : { from, to, at: step.context.now }
-  step.state = {
-    ...step.state,
-    counters: { ...counters, request },
-    catchUp: { ...goal, request, peer: peer ?? config.election.node, asked },
-  }
+  setLog(step, { requests: request, catchUp: { ...goal, request, peer: peer ?? config.election.node, asked } })
   if (peer === undefined) return
   step.events.push({ kind: 'catching-up', from, to: goal.target, peer })
   sendTo(step, peer, { t: 'getBlocks', request, from, to })
@@ -61,7 +58,7 @@ export function askForBlocks(step: CurrentStep, goal: Goal): void {
 
 /** FL3: the answer of the peer that was asked is on its way. */
 export function blocksArriving(step: CurrentStep, peer: NodeId): void {
-  const running = step.state.catchUp
+  const running = step.state.log.catchUp
   if (running?.peer !== peer || running.asked === null) return
   // The chain may be waiting for the vote of a master.
   const mostMs = isLeading(step.state) ? LIMITS.delayedStepMs : LIMITS.fetchMs
@@ -70,7 +67,7 @@ export function blocksArriving(step: CurrentStep, peer: NodeId): void {
 
 /** A peer that was slow, or sent less than it could, lets the others have a turn. So no peer can hold up a catch-up by answering a little. */
 export function noteAnswer(step: CurrentStep, input: Extract<NodeInput, { kind: 'blocks' }>): void {
-  const running = step.state.catchUp
+  const running = step.state.log.catchUp
   if (running?.request !== input.request || running.peer !== input.from || running.asked === null) return
   const { from, to, at } = running.asked
   const tip = tipHeight(step.state)
@@ -83,7 +80,7 @@ export function noteAnswer(step: CurrentStep, input: Extract<NodeInput, { kind: 
     asked: null,
     failed: isGood ? running.failed : new Set(running.failed).add(input.from),
   }
-  step.state = { ...step.state, catchUp: answered }
+  setLog(step, { catchUp: answered })
   if (input.blocks.length === 0) askForBlocks(step, answered)
   else setTimer(step, 'blocks', ANSWER_MS as Ms)
 }
@@ -93,7 +90,8 @@ export function noteAnswer(step: CurrentStep, input: Extract<NodeInput, { kind: 
  * other clusters do not tell their heights. Those at this site are asked anyway when many blocks are missing.
  */
 export function nearestPeers(step: CurrentStep, { target, master, failed }: Goal): readonly NodeId[] {
-  const { links, near, heights, config } = step.state
+  const { config } = step.state
+  const { links, near, heights } = step.state.peers
   const next = tipHeight(step.state) + 1
   const hasNext = (node: NodeId) => node === master || (heights.get(node) ?? 0) >= next
   const isOwn = (node: NodeId) => links.get(node) === config.election.cluster

@@ -4,15 +4,16 @@ import { unreachable } from '../../../assert.ts'
 import { decodeBlock } from '../../../codec/block.ts'
 import { decodeCertificate } from '../../../codec/certificate.ts'
 import type { Credential } from '../../../crypto/statement-types.ts'
-import type { LogIndex } from '../../../ids.ts'
+import type { Height, Jws, LogIndex } from '../../../ids.ts'
 import type { EntryContent, TokenContent } from '../../guard/entry-content.ts'
 import type { LogEntry } from '../../guard/types.ts'
 import { reject } from '../../step.ts'
-import { type CurrentStep, later } from '../current-step.ts'
+import { type CurrentStep, later, setLog } from '../current-step.ts'
 import { NO_FACTS } from '../facts.ts'
-import { type KnownBody, tipHeight } from '../state.ts'
+import { tipHeight } from '../state.ts'
 import { compareDecided } from './given-up-chain.ts'
 import { keepSignature } from './signatures.ts'
+import type { DecidedHeight, KnownBody } from './types.ts'
 
 /** `from: 'own'`: this master has just written the entry, so its contents are already known and verified. */
 export function interpret(
@@ -28,7 +29,7 @@ export function interpret(
     case 'vote':
     case 'proposal':
     case 'polka':
-      if (content.height > tip) step.state = { ...step.state, acts: [...step.state.acts, { index, content }] }
+      if (content.height > tip) setLog(step, { acts: [...step.state.log.acts, { index, content }] })
       return
     case 'body': {
       if (from === 'own') return
@@ -38,7 +39,7 @@ export function interpret(
         return
       }
       if (block.value.header.height <= tip) return
-      const known = step.state.bodies.get(block.value.hash)
+      const known = step.state.log.bodies.get(block.value.hash)
       keepBody(step, { block: block.value, facts: known?.facts ?? NO_FACTS, logged: index })
       return
     }
@@ -51,17 +52,11 @@ export function interpret(
       }
       const height = certificate.value.height
       if (height <= tip) {
-        step.state = { ...step.state, executedAt: [...step.state.executedAt, { height, index }] }
+        setLog(step, { executedAt: [...step.state.log.executedAt, { height, index }] })
         compareDecided(step, certificate.value)
         return
       }
-      const decided = new Map(step.state.decided).set(height, {
-        index,
-        certificate: certificate.value,
-        certified: false,
-        asked: false,
-      })
-      step.state = { ...step.state, decided }
+      keepDecided(step, { index, certificate: certificate.value, certified: false, asked: false })
       later(step, { kind: 'execute' })
       return
     }
@@ -73,11 +68,8 @@ export function interpret(
     case 'legacy': {
       const { kind: _, ...mark } = content
       // Compacted marks are dropped: their acts belong to decided heights.
-      const transferMarks = step.state.transferMarks.filter((known) => known.index > step.state.guard.base.index)
-      step.state = {
-        ...step.state,
-        transferMarks: [...transferMarks, { ...mark, index, token }],
-      }
+      const transferMarks = step.state.log.transferMarks.filter((known) => known.index > step.state.guard.base.index)
+      setLog(step, { transferMarks: [...transferMarks, { ...mark, index, token }] })
       return
     }
     case 'signature':
@@ -90,30 +82,54 @@ export function interpret(
 
 /** RC1: the first entry of a token counts, whichever master wrote it. The heights of replaced tokens are dropped. */
 function keepTokenHeight(step: CurrentStep, { credential, height }: TokenContent): void {
-  const { tokenHeights, masterships } = step.state
-  if (tokenHeights.has(credential.grant)) return
-  const known = new Set([...masterships.values()].map((mastership) => mastership.credential.grant))
-  const kept = [...tokenHeights].filter(([grant]) => known.has(grant))
-  step.state = { ...step.state, tokenHeights: new Map([...kept, [credential.grant, height]]) }
+  const { log, peers } = step.state
+  if (log.tokenHeights.has(credential.grant)) return
+  const known = new Set([...peers.masterships.values()].map((mastership) => mastership.credential.grant))
+  const kept = [...log.tokenHeights].filter(([grant]) => known.has(grant))
+  setLog(step, { tokenHeights: new Map([...kept, [credential.grant, height]]) })
 }
 
 /** NW1: requests verification of a credential from this log, or from a transferred one, unless it is known already. */
 export function learnToken(step: CurrentStep, credential: Credential): void {
-  const { masterships, superseded, unverified } = step.state
-  for (const known of [...masterships.values(), ...superseded]) if (known.credential.grant === credential.grant) return
-  step.state = { ...step.state, unverified: new Map(unverified).set(credential.grant, credential) }
+  const { peers, log } = step.state
+  for (const known of [...peers.masterships.values(), ...peers.superseded])
+    if (known.credential.grant === credential.grant) return
+  setLog(step, { unverified: new Map(log.unverified).set(credential.grant, credential) })
   step.send.push({ kind: 'verifyCredentials', credentials: [credential] })
 }
 
+/** Removes credentials that are verified or have failed verification. When none is left, the height that waited for them starts. */
+export function verified(step: CurrentStep, grants: readonly Jws[]): void {
+  const { unverified } = step.state.log
+  if (!grants.some((grant) => unverified.has(grant))) return
+  const left = new Map([...unverified].filter(([grant]) => !grants.includes(grant)))
+  setLog(step, { unverified: left })
+  if (left.size === 0) later(step, { kind: 'execute' })
+}
+
+export function keepDecided(step: CurrentStep, entry: DecidedHeight): void {
+  setLog(step, { decided: new Map(step.state.log.decided).set(entry.certificate.height, entry) })
+}
+
 export function keepBody(step: CurrentStep, body: KnownBody): void {
-  step.state = { ...step.state, bodies: new Map(step.state.bodies).set(body.block.hash, body) }
+  setLog(step, { bodies: new Map(step.state.log.bodies).set(body.block.hash, body) })
+}
+
+/** The block of `height` is executed. `index`: the entry of its decision, if the log has one. */
+export function forgetExecuted(step: CurrentStep, height: Height, index: LogIndex | null): void {
+  const { acts, bodies, decided, executedAt } = step.state.log
+  setLog(step, {
+    acts: acts.filter((act) => act.content.height > height),
+    bodies: new Map([...bodies].filter(([, known]) => known.block.header.height > height)),
+    decided: new Map([...decided].filter(([of]) => of > height)),
+    executedAt: index === null ? executedAt : [...executedAt, { height, index }],
+  })
 }
 
 /** GU3: the entries above `after` were truncated. Removes from the state what they said. */
 export function forgetAfter(step: CurrentStep, after: LogIndex): void {
-  const { bodies, acts, transferMarks, decided, executedAt, signatures } = step.state
-  step.state = {
-    ...step.state,
+  const { bodies, acts, transferMarks, decided, executedAt, signatures } = step.state.log
+  setLog(step, {
     acts: acts.filter((act) => act.index <= after),
     transferMarks: transferMarks.filter(({ index }) => index <= after),
     signatures: signatures.filter(({ index }) => index <= after),
@@ -123,13 +139,12 @@ export function forgetAfter(step: CurrentStep, after: LogIndex): void {
         hash,
         body.logged !== null && body.logged > after ? { ...body, logged: null } : body,
       ]),
-    ),
-    // A decided block stays decided. It only loses its place in the log.
+    ), // A decided block stays decided. It only loses its place in the log.
     decided: new Map(
       [...decided].map(([height, entry]) => [
         height,
         entry.index !== null && entry.index > after ? { ...entry, index: null } : entry,
       ]),
     ),
-  }
+  })
 }

@@ -2,10 +2,12 @@
  * SP1: a master keeps a silent standby in its sync set until the masters of a quorum have answered. Without them it gains nothing by the removal,
  * and the standby may be the one that can continue.
  */
+
 import type { Instant, NodeId } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
 import { linkSilenceMs, patienceMs } from '../../waits.ts'
 import type { CurrentStep } from '../current-step.ts'
+import { setLog } from '../current-step.ts'
 import { askForActs, isQuorum } from '../peers/act-questions.ts'
 import { clusterLedBy } from '../peers/masters.ts'
 import { runGuard } from './run-guard.ts'
@@ -13,27 +15,27 @@ import type { Keeping } from './types.ts'
 
 /** Called after every input. The timer of the guard makes sure that there are inputs. */
 export function tendSilent(step: CurrentStep): void {
-  const { guard, keeping: before, election, recovery, masterships } = step.state
+  const { guard, election, recovery, log, peers } = step.state
   const { now } = step.context
   const silent = guard.role.kind === 'leading' ? guard.role.silent : []
   if (silent.length === 0) {
-    if (before !== null) step.state = { ...step.state, keeping: null }
+    if (log.keeping !== null) setLog(step, { keeping: null })
     return
   }
-  const known = before ?? begin(now)
+  const known = log.keeping ?? begin(now)
   // A recovering master does not vote, and asks the same question for another purpose (RC3).
   const heard = recovery === null ? askForActs(step, known) : null
   // The limit leaves the arbiter time to choose a side, once the silent links have closed. So time without the arbiter does not count.
   const since = election.authority.linkUp ? known.since : now
   const isReached = heard === null || (isQuorum(step.state, heard.answered) && now >= known.notBefore)
   if (isReached || now - since >= linkSilenceMs(step.state.config.genesis) + LIMITS.splitKeepMs) {
-    step.state = { ...step.state, keeping: null }
+    setLog(step, { keeping: null })
     runGuard(step, { kind: 'timer' }, { removesSilent: true })
     return
   }
   const isTold = known.isTold || now - since >= patienceMs(election.config)
-  const awaited = new Map([...masterships.values()].map(({ node }) => [node, known.awaited.get(node) ?? now]))
-  step.state = { ...step.state, keeping: { ...known, ...heard, since, awaited, isTold } }
+  const awaited = new Map([...peers.masterships.values()].map(({ node }) => [node, known.awaited.get(node) ?? now]))
+  setLog(step, { keeping: { ...known, ...heard, since, awaited, isTold } })
   if (isTold === known.isTold) return
   const clusters = step.state.config.clusters.filter(
     (one) => one !== election.config.cluster && !heard.answered.has(one),
@@ -43,14 +45,15 @@ export function tendSilent(step: CurrentStep): void {
 
 /** The master of another cluster has answered. An answer that comes after the wait has ended is ignored. */
 export function noteAnswer(step: CurrentStep, from: NodeId): void {
-  const { keeping, election } = step.state
+  const { election } = step.state
+  const { keeping } = step.state.log
   const { now } = step.context
   const cluster = clusterLedBy(step.state, from)
   if (keeping === null || cluster === null || keeping.answered.has(cluster)) return
   // A late answer shows that a cut was mended. Links then come back one after the other, so that of the standby gets time too.
   const isLate = now - (keeping.awaited.get(from) ?? now) >= patienceMs(election.config)
   const notBefore = isLate ? ((now + LIMITS.splitRelinkMs) as Instant) : keeping.notBefore
-  step.state = { ...step.state, keeping: { ...keeping, answered: new Set(keeping.answered).add(cluster), notBefore } }
+  setLog(step, { keeping: { ...keeping, answered: new Set(keeping.answered).add(cluster), notBefore } })
 }
 
 function begin(now: Instant): Keeping {

@@ -8,12 +8,12 @@ import type { CommitCertificate } from '../../ledger/types.ts'
 import { type CurrentStep, later } from '../current-step.ts'
 import { isNamed } from '../peers/superseded.ts'
 import { workingHeight } from '../recovery/epoch-ack.ts'
-import { keepBody } from './interpret.ts'
+import { keepBody, keepDecided } from './interpret.ts'
 import { writeEntry } from './run-guard.ts'
 
 /** GU7: the body is in the log before any act that names it. */
 export function logBody(step: CurrentStep, block: Hash): void {
-  const body = step.state.bodies.get(block)
+  const body = step.state.log.bodies.get(block)
   assert(body !== undefined, `GU7: an act names block ${block}, whose body is missing`)
   if (body.logged !== null) return
   const index = step.state.guard.last.index + 1
@@ -36,8 +36,7 @@ export function logDecided(step: CurrentStep, certificate: CommitCertificate, ce
     { kind: 'decided', certificate: encodeCertificate(certificate) },
     { kind: 'height', height: certificate.height },
   )
-  const entry = { index: index as never, certificate, certified, asked: false }
-  step.state = { ...step.state, decided: new Map(step.state.decided).set(certificate.height, entry) }
+  keepDecided(step, { index: index as never, certificate, certified, asked: false })
   later(step, { kind: 'execute' })
 }
 
@@ -47,7 +46,7 @@ export function logDecided(step: CurrentStep, certificate: CommitCertificate, ce
  */
 export function logToken(step: CurrentStep, { cluster, generation, epoch, recovering, credential }: Mastership): void {
   const release = recovering ? ({ kind: 'token', cluster, token: { generation, epoch } } as const) : null
-  const height = step.state.tokenHeights.get(credential.grant) ?? workingHeight(step.state)
+  const height = step.state.log.tokenHeights.get(credential.grant) ?? workingHeight(step.state)
   writeEntry(step, { kind: 'token', credential, height }, release)
 }
 
@@ -56,8 +55,8 @@ export function logToken(step: CurrentStep, { cluster, generation, epoch, recove
  * learns the other tokens from blocks.
  */
 export function renewTokens(step: CurrentStep): void {
-  const { masterships, config } = step.state
-  for (const [cluster, mastership] of masterships) {
+  const { config, peers } = step.state
+  for (const [cluster, mastership] of peers.masterships) {
     if (cluster !== config.election.cluster && !isNamed(step.state, mastership)) logToken(step, mastership)
   }
 }

@@ -7,7 +7,7 @@ import type { KnownSyncSet } from '../../../crypto/recorded-sync-set.ts'
 import type { RecordedSyncSet } from '../../../crypto/statement-types.ts'
 import { compareTokens, type NodeId, sameToken } from '../../../ids.ts'
 import type { RegistryView } from '../../../protocol/registry-view.ts'
-import { type CurrentStep, sendTo } from '../current-step.ts'
+import { type CurrentStep, sendTo, setLog } from '../current-step.ts'
 import { keepReshape } from './recorded-reshape.ts'
 import { runGuard } from './run-guard.ts'
 import { offerCandidates } from './sync-candidates.ts'
@@ -17,14 +17,14 @@ import { offerCandidates } from './sync-candidates.ts'
  * pass on from before does not count until a view of this session comes from a registry that is not frozen.
  */
 export function sessionOpened(step: CurrentStep): void {
-  step.state = { ...step.state, registryHeard: false }
+  setLog(step, { registryHeard: false })
 }
 
 /** A view from the arbiter itself. It contains all that the statement says. */
 export function heardRegistry(step: CurrentStep, view: RegistryView, syncSet: KnownSyncSet | undefined): void {
-  const { guard, registryHeard } = step.state
+  const { guard, log } = step.state
   const heard = view.frozen === null && view.generation === guard.token.generation
-  if (heard !== registryHeard) step.state = { ...step.state, registryHeard: heard }
+  if (heard !== log.registryHeard) setLog(step, { registryHeard: heard })
   if (syncSet !== undefined) keep(step, syncSet, null)
 }
 
@@ -38,14 +38,14 @@ export function learnSyncSet(step: CurrentStep, from: NodeId, syncSet: KnownSync
   const { generation, epoch, version, syncSet: nodes } = syncSet.recorded
   const recorded = { token: { generation, epoch }, version, syncSet: nodes }
   keepReshape(step, syncSet.reshape)
-  if (!step.state.registryHeard) return
+  if (!step.state.log.registryHeard) return
   runGuard(step, { kind: 'registry', ...recorded })
   offerCandidates(step)
 }
 
 /** Sends the newest statement to a peer of this cluster whose link has come up. */
 export function showSyncSet(step: CurrentStep, peer: NodeId): void {
-  const { syncSetWord } = step.state
+  const { syncSetWord } = step.state.log
   if (syncSetWord !== null) sendTo(step, peer, { t: 'syncSet', statement: syncSetWord.statement })
 }
 
@@ -54,21 +54,21 @@ export function showSyncSet(step: CurrentStep, peer: NodeId): void {
  * master may go on without the entries, and this node may follow it.
  */
 export function excuseRemoved(step: CurrentStep): void {
-  const { guard, syncSetWord, election, config } = step.state
+  const { guard, election, config, log } = step.state
   if (guard.role.kind !== 'following' || guard.role.contradicted !== true) return
   const view = election.view?.frozen === null ? election.view : null
-  const known = [view, syncSetWord?.recorded ?? null].filter((one) => one !== null && sameToken(one, guard.token))
+  const known = [view, log.syncSetWord?.recorded ?? null].filter((one) => one !== null && sameToken(one, guard.token))
   const newest = known.sort((a, b) => (b?.version ?? 0) - (a?.version ?? 0))[0]
   if (newest?.syncSet.includes(config.election.node) === false) runGuard(step, { kind: 'excused' })
 }
 
 /** Keeps the statement if it is new, and sends it once to all linked peers of the cluster except its sender. Returns whether it was new. */
 function keep(step: CurrentStep, syncSet: KnownSyncSet, from: NodeId | null): boolean {
-  const { syncSetWord, links, config } = step.state
-  if (syncSetWord !== null && order(syncSet.recorded, syncSetWord.recorded) <= 0) return false
-  step.state = { ...step.state, syncSetWord: syncSet }
+  const { config, log, peers } = step.state
+  if (log.syncSetWord !== null && order(syncSet.recorded, log.syncSetWord.recorded) <= 0) return false
+  setLog(step, { syncSetWord: syncSet })
   const message = { t: 'syncSet', statement: syncSet.statement } as const
-  for (const [peer, cluster] of links) {
+  for (const [peer, cluster] of peers.links) {
     if (cluster === config.election.cluster && peer !== from) sendTo(step, peer, message)
   }
   return true

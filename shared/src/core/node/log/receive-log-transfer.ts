@@ -14,7 +14,7 @@ import { NO_FACTS } from '../facts.ts'
 import { noteHeight } from '../peers/peer-heights.ts'
 import { bindingActs, covers, described, isWhole, logsRead } from '../recovery/binding-acts.ts'
 import { lastClean, marked } from '../recovery/ending.ts'
-import { releaseSender } from '../recovery/recovery.ts'
+import { expectTransfer, releaseSender } from '../recovery/recovery.ts'
 import { isLeading, type NodeState, tipHeight } from '../state.ts'
 import { keepBody, learnToken } from './interpret.ts'
 import { logDecided } from './log-entries.ts'
@@ -66,23 +66,13 @@ function receiveChunk(step: CurrentStep, from: NodeId, message: LogTransfer, cle
   if (before === undefined || before.end.hash !== message.after.hash) return
   const incoming = extended(step, before, message)
   if (incoming === null) {
-    expect(step, from, null)
+    expectTransfer(step, from, null)
     reject(step, { code: 'PEER_MALFORMED', why: `the log of ${from} cannot be taken over` })
     return
   }
-  expect(step, from, message.last ? null : incoming)
+  expectTransfer(step, from, message.last ? null : incoming)
   if (message.last) readLog(step, from, incoming.contents, clean)
   else sendTo(step, from, { t: 'legacyAck', token: message.token, index: incoming.end.index, done: false })
-}
-
-/** Several nodes may send their logs at once, each at its own pace. One does not restart the transfer of another. */
-function expect(step: CurrentStep, from: NodeId, incoming: IncomingTransfer | null): void {
-  const { recovery } = step.state
-  if (recovery === null) return
-  const left = new Map(recovery.incoming)
-  if (incoming === null) left.delete(from)
-  else left.set(from, incoming)
-  step.state = { ...step.state, recovery: { ...recovery, incoming: left } }
 }
 
 /** Null when the entries do not continue the log, or are too many or unreadable. */
@@ -178,7 +168,7 @@ function takeEntry(step: CurrentStep, content: EntryContent): void {
     case 'body': {
       const block = decodeBlock(step.context.hash, content.block)
       if (!block.ok || block.value.header.height <= tipHeight(step.state)) return
-      const known = step.state.bodies.get(block.value.hash)
+      const known = step.state.log.bodies.get(block.value.hash)
       if (known !== undefined && known.logged !== null) return
       const index = (step.state.guard.last.index + 1) as LogIndex
       writeEntry(step, content, null)
@@ -188,7 +178,8 @@ function takeEntry(step: CurrentStep, content: EntryContent): void {
     case 'decided': {
       const certificate = decodeCertificate(content.certificate)
       if (!certificate.ok || certificate.value.height <= tipHeight(step.state)) return
-      if (step.state.decided.has(certificate.value.height) || !step.state.bodies.has(certificate.value.block)) return
+      if (step.state.log.decided.has(certificate.value.height) || !step.state.log.bodies.has(certificate.value.block))
+        return
       logDecided(step, certificate.value, false)
       return
     }
@@ -203,7 +194,7 @@ function takeEntry(step: CurrentStep, content: EntryContent): void {
 /** Finds faults that would stop this process later: two different acts for one place, or an act without its block (GU7). */
 function contradiction(step: CurrentStep, contents: readonly EntryContent[]): string | null {
   const acts = new Map<string, string>()
-  const bodies = new Set<Hash>(step.state.bodies.keys())
+  const bodies = new Set<Hash>(step.state.log.bodies.keys())
   for (const content of contents) {
     if (content.kind === 'body') {
       const block = decodeBlock(step.context.hash, content.block)

@@ -2,11 +2,13 @@
  * RG8, ID4: the sync set rests on statements that masters have signed (`reshape`). This file keeps the newest one, shows it to the arbiter,
  * and checks grants and views against it.
  */
+
 import type { RecordedReshape } from '../../../crypto/recorded-sync-set.ts'
 import type { Credential, Mastership, Reshape } from '../../../crypto/statement-types.ts'
 import { compareTokens, formatToken, type Jws, type NodeId, sameToken } from '../../../ids.ts'
 import type { RegistryView } from '../../../protocol/registry-view.ts'
 import type { CurrentStep } from '../current-step.ts'
+import { setLog } from '../current-step.ts'
 import type { NodeState } from '../state.ts'
 
 /**
@@ -15,9 +17,9 @@ import type { NodeState } from '../state.ts'
  */
 export function keepReshape(step: CurrentStep, recorded: RecordedReshape | undefined): void {
   if (recorded === undefined) return
-  const known = step.state.reshape
+  const known = step.state.log.reshape
   if (known !== null && order(known.reshape, recorded.reshape) >= 0) return
-  step.state = { ...step.state, reshape: recorded }
+  setLog(step, { reshape: recorded })
   step.write.push({ kind: 'reshape', reshape: recorded })
 }
 
@@ -25,7 +27,7 @@ export function keepReshape(step: CurrentStep, recorded: RecordedReshape | undef
  * What this node shows the arbiter: the highest grant of its cluster, and the newest recorded reshape if it was made under that grant. A
  * node that must re-sync shows nothing: it may have lost its disk and know only what others have told it since (EL6).
  */
-export function shownBy({ config, masterships, reshape, resync }: NodeState): {
+export function shownBy({ config, peers: { masterships }, log: { reshape, resync } }: NodeState): {
   readonly credential: Credential | null
   readonly reshape: Jws | null
 } {
@@ -42,7 +44,10 @@ export function shownBy({ config, masterships, reshape, resync }: NodeState): {
  * Two cases cannot be checked here: a sync set that the arbiter itself has signed in a grant to another node, and one that a restore has
  * made (RG8).
  */
-export function doubtOf({ config, election, required, reshape }: NodeState, granted: Mastership): string | null {
+export function doubtOf(
+  { config, election, log: { required, reshape } }: NodeState,
+  granted: Mastership,
+): string | null {
   const { node } = config.election
   const { own, grant } = election
   if (granted.node !== node || granted.recovering || own === null) return null
@@ -62,12 +67,16 @@ export function doubtOf({ config, election, required, reshape }: NodeState, gran
  * has recovered the cluster. If the node stops before it leads, that statement must not count against its next grant.
  */
 export function dropOutdatedReshape(step: CurrentStep, granted: Mastership): void {
-  const { config, election, reshape } = step.state
-  if (granted.node !== config.election.node || reshape === null || reshape.reshape.syncSet.includes(granted.node))
+  const { config, election, log } = step.state
+  if (
+    granted.node !== config.election.node ||
+    log.reshape === null ||
+    log.reshape.reshape.syncSet.includes(granted.node)
+  )
     return
   if (election.role.kind === 'frozen' || (election.own !== null && compareTokens(granted, election.own.token) <= 0))
     return
-  step.state = { ...step.state, reshape: null }
+  setLog(step, { reshape: null })
   step.write.push({ kind: 'reshape', reshape: null })
 }
 
@@ -75,7 +84,7 @@ export function dropOutdatedReshape(step: CurrentStep, granted: Mastership): voi
  * ID4, RG4: whether a view may remove a node from this master's sync set. Views are not signed, so a removal needs this master's own
  * reshape. An arbiter of an earlier version sends no statements, and its views are accepted.
  */
-export function mayRemove({ guard, reshape }: NodeState, view: RegistryView): boolean {
+export function mayRemove({ guard, log: { reshape } }: NodeState, view: RegistryView): boolean {
   const { role } = guard
   if (role.kind !== 'leading' || !sameToken(view, guard.token) || view.reshape === undefined) return true
   // Such a view changes nothing.

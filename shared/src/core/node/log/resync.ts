@@ -1,19 +1,21 @@
 /** EL6: a node whose log is missing, damaged or wrong is not electable until it has re-synced. */
+
 import { sameToken } from '../../../ids.ts'
 import type { CurrentStep } from '../current-step.ts'
+import { setLog } from '../current-step.ts'
 import { isCurrent, type NodeState } from '../state.ts'
 
 /** Notes, also on disk, that this node must re-sync before it may be elected. */
 export function markResync(step: CurrentStep, why: string): void {
-  if (step.state.resync !== null) return
-  step.state = { ...step.state, resync: why }
+  if (step.state.log.resync !== null) return
+  setLog(step, { resync: why })
   step.write.push({ kind: 'resync', needed: true, why })
 }
 
 /** The log counts as complete from here on. */
 export function clearResync(step: CurrentStep): void {
-  if (step.state.resync === null) return
-  step.state = { ...step.state, resync: null }
+  if (step.state.log.resync === null) return
+  setLog(step, { resync: null })
   step.write.push({ kind: 'resync', needed: false, why: '' })
 }
 
@@ -22,8 +24,9 @@ export function clearResync(step: CurrentStep): void {
  * whose certificate it refuses, stays in `decided` (GU4).
  */
 export function endResync(step: CurrentStep): void {
-  const { resync, catchUp, decided, differing } = step.state
-  if (resync === null || catchUp !== null || decided.size > 0 || differing !== null) return
+  const { results } = step.state
+  const { resync, catchUp, decided } = step.state.log
+  if (resync === null || catchUp !== null || decided.size > 0 || results.differing !== null) return
   if (isCurrent(step.state) && hasLogOfMaster(step.state)) clearResync(step)
 }
 

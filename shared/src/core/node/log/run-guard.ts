@@ -8,12 +8,14 @@ import { guardStep } from '../../guard/machine.ts'
 import type { GuardInput, GuardSend } from '../../guard/machine-types.ts'
 import { reject } from '../../step.ts'
 import type { CurrentStep } from '../current-step.ts'
+import { setLog } from '../current-step.ts'
 import { acknowledgeEpoch } from '../recovery/epoch-ack.ts'
 import { recoveryHolds, transferHeld } from '../recovery/recovery.ts'
-import { isLeading, type Release } from '../state.ts'
+import { isLeading } from '../state.ts'
 import { noteRemovals } from './back-off.ts'
 import { catchUpToBase } from './fetch-blocks.ts'
 import { forgetAfter, interpret } from './interpret.ts'
+import type { Release } from './types.ts'
 
 /** Runs the guard and whatever follows from it in this step. Only `keep-standby.ts` lets it remove silent nodes (SP1). */
 export function runGuard(step: CurrentStep, input: GuardInput, { removesSilent = false } = {}): void {
@@ -30,8 +32,7 @@ export function runGuard(step: CurrentStep, input: GuardInput, { removesSilent =
   noteRemovals(step, before)
   reject(step, taken.rejected)
   step.write.push(...taken.write)
-  for (const write of taken.write)
-    if (write.kind === 'required') step.state = { ...step.state, required: write.required }
+  for (const write of taken.write) if (write.kind === 'required') setLog(step, { required: write.required })
   for (const send of taken.stream ?? []) if (send.kind === 'peer') step.stream.push(send)
   step.timers.push(...taken.timers)
   step.events.push(...taken.events)
@@ -42,7 +43,7 @@ export function runGuard(step: CurrentStep, input: GuardInput, { removesSilent =
 export function writeEntry(step: CurrentStep, content: EntryContent, release: Release['what'] | null): void {
   if (!isLeading(step.state)) return
   const index = (step.state.guard.last.index + 1) as LogIndex
-  if (release !== null) step.state = { ...step.state, releases: [...step.state.releases, { index, what: release }] }
+  if (release !== null) setLog(step, { releases: [...step.state.log.releases, { index, what: release }] })
   interpret(step, { index, token: step.state.guard.token }, content, 'own')
   runGuard(step, { kind: 'append', entryKind: content.kind, body: encodeContent(content) })
 }
@@ -51,7 +52,7 @@ function route(step: CurrentStep, send: GuardSend): void {
   switch (send.kind) {
     case 'peer':
       // RG2: this node may not be allowed to attach yet. The guard repeats the attach until the master answers.
-      if (send.message.t !== 'attach' || step.state.restart.kind !== 'asking') step.send.push(send)
+      if (send.message.t !== 'attach' || step.state.restart.phase.kind !== 'asking') step.send.push(send)
       return
     case 'reshape':
       step.send.push(send)
@@ -83,14 +84,14 @@ function route(step: CurrentStep, send: GuardSend): void {
 
 /** GU2: the only place where acts are released. */
 function releaseUpTo(step: CurrentStep, upTo: LogIndex): void {
-  const { releases } = step.state
+  const { releases } = step.state.log
   let count = 0
   for (const release of releases) {
     if (release.index > upTo) break
     count += 1
   }
   if (count === 0) return
-  step.state = { ...step.state, releases: releases.slice(count) }
+  setLog(step, { releases: releases.slice(count) })
   for (const { what } of releases.slice(0, count)) leave(step, what)
 }
 
@@ -105,7 +106,7 @@ function leave(step: CurrentStep, what: Release['what']): void {
       recoveryHolds(step, what.height)
       return
     case 'token':
-      step.state = { ...step.state, heldTokens: new Map(step.state.heldTokens).set(what.cluster, what.token) }
+      setLog(step, { heldTokens: new Map(step.state.log.heldTokens).set(what.cluster, what.token) })
       acknowledgeEpoch(step, what.cluster)
       return
     case 'legacy':

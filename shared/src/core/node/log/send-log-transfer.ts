@@ -11,18 +11,18 @@ import type { LogTransferAck } from '../../../protocol/peer.ts'
 import { positionAt } from '../../guard/log.ts'
 import { reject, setTimer } from '../../step.ts'
 import { patienceMs } from '../../waits.ts'
-import { type CurrentStep, sendTo } from '../current-step.ts'
+import { type CurrentStep, sendTo, setLog } from '../current-step.ts'
 import { type NodeState, tipHeight } from '../state.ts'
 import { runGuard } from './run-guard.ts'
 
 /** EL5, GU3: the guard promises the highest token at once, and follows its master as soon as this log may be cut. */
 export function followMaster(step: CurrentStep, own: OwnToken): void {
   const { state } = step
-  if (state.outgoingTransfer !== null && sameToken(state.outgoingTransfer.token, own.token)) return
-  if (state.outgoingTransfer !== null) endTransfer(step)
+  if (state.log.outgoingTransfer !== null && sameToken(state.log.outgoingTransfer.token, own.token)) return
+  if (state.log.outgoingTransfer !== null) endTransfer(step)
   if (!crosses(state, own.token)) runGuard(step, { kind: 'follow', token: own.token, master: own.node, across: false })
   else if (mustTransfer(state, own)) {
-    step.state = { ...step.state, outgoingTransfer: { token: own.token, master: own.node } }
+    setLog(step, { outgoingTransfer: { token: own.token, master: own.node } })
     runGuard(step, { kind: 'follow', token: own.token, master: null, across: true })
     offerLog(step)
   } else cross(step, own.token, own.node)
@@ -30,30 +30,30 @@ export function followMaster(step: CurrentStep, own: OwnToken): void {
 
 /** Whether a recovering grant lies between this log and that of the new master. A grant that this node has missed may have been one. */
 function crosses(state: NodeState, token: Token): boolean {
-  const { guard, crossed } = state
-  if (isRecovering(state, token) || (crossed !== null && sameToken(crossed, token))) return true
+  const { guard, log } = state
+  if (isRecovering(state, token) || (log.crossed !== null && sameToken(log.crossed, token))) return true
   // It was already crossing under an earlier token, and has not attached to that master yet.
   if (guard.role.kind === 'following' && guard.role.across && !guard.role.attached) return true
   if (compareTokens(token, guard.token) === 0) return false
   return token.generation !== guard.token.generation || token.epoch > guard.token.epoch + 1
 }
 
-function isRecovering({ masterships, config }: NodeState, token: Token): boolean {
+function isRecovering({ peers: { masterships }, config }: NodeState, token: Token): boolean {
   const mastership = masterships.get(config.election.cluster)
   return mastership !== undefined && sameToken(mastership, token) && mastership.recovering
 }
 
 /** An incomplete log proves nothing (EL6), and a log that has crossed was transferred before. */
 function mustTransfer(state: NodeState, { token, node }: OwnToken): boolean {
-  if (state.resync !== null || node === state.config.election.node || !isRecovering(state, token)) return false
-  return state.crossed === null || !sameToken(state.crossed, token)
+  if (state.log.resync !== null || node === state.config.election.node || !isRecovering(state, token)) return false
+  return state.log.crossed === null || !sameToken(state.log.crossed, token)
 }
 
 /** The mark is on disk before anything is cut. */
 function cross(step: CurrentStep, token: Token, master: NodeId): void {
-  const { crossed } = step.state
+  const { crossed } = step.state.log
   if (crossed === null || !sameToken(crossed, token)) {
-    step.state = { ...step.state, crossed: token }
+    setLog(step, { crossed: token })
     step.write.push({ kind: 'crossed', token })
   }
   runGuard(step, { kind: 'follow', token, master, across: true })
@@ -61,12 +61,13 @@ function cross(step: CurrentStep, token: Token, master: NodeId): void {
 
 /** Sends the log from its beginning: at first, on a new link, and when no answer has come. */
 export function offerLog(step: CurrentStep): void {
-  if (step.state.outgoingTransfer === null) return
+  if (step.state.log.outgoingTransfer === null) return
   sendChunk(step, step.state.guard.base.index, true)
 }
 
 function sendChunk(step: CurrentStep, after: LogIndex, first: boolean): void {
-  const { outgoingTransfer, guard, crossed, config } = step.state
+  const { guard, config } = step.state
+  const { outgoingTransfer, crossed } = step.state.log
   if (outgoingTransfer === null) return
   const { log } = step.context
   const position = positionAt(guard, log, after)
@@ -89,12 +90,13 @@ function sendChunk(step: CurrentStep, after: LogIndex, first: boolean): void {
 
 /** FL3: a chunk is still on its way, so it is not sent again. */
 export function transferMoves(step: CurrentStep, to: NodeId): void {
-  const { outgoingTransfer, config } = step.state
-  if (outgoingTransfer?.master === to) setTimer(step, 'legacy', patienceMs(config.election))
+  const { config, log } = step.state
+  if (log.outgoingTransfer?.master === to) setTimer(step, 'legacy', patienceMs(config.election))
 }
 
 export function receiveTransferAck(step: CurrentStep, from: NodeId, { token, index, done }: LogTransferAck): void {
-  const { outgoingTransfer, guard } = step.state
+  const { guard } = step.state
+  const { outgoingTransfer } = step.state.log
   if (outgoingTransfer === null || outgoingTransfer.master !== from || !sameToken(outgoingTransfer.token, token)) {
     reject(step, { code: 'PEER_UNEXPECTED', why: `${from} acknowledged a log that was not sent to it` })
     return
@@ -108,7 +110,7 @@ export function receiveTransferAck(step: CurrentStep, from: NodeId, { token, ind
   cross(step, token, from)
 }
 
-function endTransfer(step: CurrentStep): void {
-  step.state = { ...step.state, outgoingTransfer: null }
+export function endTransfer(step: CurrentStep): void {
+  setLog(step, { outgoingTransfer: null })
   setTimer(step, 'legacy', null)
 }

@@ -51,6 +51,6 @@ export function loseSignatures(step: CurrentStep): void {
 
 /** GU6: writes the newest signature again before heights above it are compacted, so that an idle engine does not hold up compaction. */
 export function renewSignature(step: CurrentStep, upTo: LogIndex): void {
-  const newest = step.state.signatures.at(-1)
+  const newest = step.state.log.signatures.at(-1)
   if (newest !== undefined && newest.index <= upTo) writeEntry(step, { kind: 'signature', state: newest.state }, null)
 }

@@ -3,25 +3,26 @@
 import type { LogIndex } from '../../../ids.ts'
 import { NOTHING_SIGNED, type SignState } from '../../signer/sign-rules.ts'
 import type { CurrentStep } from '../current-step.ts'
+import { setLog } from '../current-step.ts'
 import type { NodeState } from '../state.ts'
-import type { LoggedSignature } from './types.ts'
+import type { LoggedSignature, LogState } from './types.ts'
 
-export function signStateOf({ signatures }: Pick<NodeState, 'signatures'>): SignState {
-  return signatures.at(-1)?.state ?? NOTHING_SIGNED
+export function signStateOf({ log }: { readonly log: Pick<LogState, 'signatures'> }): SignState {
+  return log.signatures.at(-1)?.state ?? NOTHING_SIGNED
 }
 
 /** Entries up to the held one can no longer be truncated, so only the newest of them is kept. */
 export function keepSignature(step: CurrentStep, logged: LoggedSignature): void {
   const first = newestHeld(step.state)
-  const signatures = step.state.signatures.filter(({ index }) => first === null || index >= first)
-  step.state = { ...step.state, signatures: [...signatures, logged] }
+  const signatures = step.state.log.signatures.filter(({ index }) => first === null || index >= first)
+  setLog(step, { signatures: [...signatures, logged] })
 }
 
 /** The first entry that compaction must leave in the log (GU6). */
 export function firstSignature(state: NodeState): number {
-  return newestHeld(state) ?? state.signatures[0]?.index ?? Number.POSITIVE_INFINITY
+  return newestHeld(state) ?? state.log.signatures[0]?.index ?? Number.POSITIVE_INFINITY
 }
 
-function newestHeld({ signatures, guard }: NodeState): LogIndex | null {
+function newestHeld({ log: { signatures }, guard }: NodeState): LogIndex | null {
   return signatures.findLast(({ index }) => index <= guard.knownHeld)?.index ?? null
 }

@@ -45,7 +45,7 @@ function additionCandidates(state: NodeState, now: Instant): readonly NodeId[] {
       const registered = arbiterNodes.get(node)
       if (registered === undefined || registered.noFailover || view.bars.includes(node)) return false
       if (election.revoked.has(node)) return false
-      if (!stallsAlone(state) && waits(state.backOffs, node, now)) return false
+      if (!stallsAlone(state) && waits(state.log.backOffs, node, now)) return false
       return peer.linkUp && peer.heartbeat?.electable === true
     })
     .map(([node]) => node)

@@ -1,9 +1,16 @@
 /** The types of the state that a node keeps about its log. */
 
-import type { Height, Instant, LogIndex, NodeId, Token } from '../../../ids.ts'
+import type { KnownSyncSet, RecordedReshape } from '../../../crypto/recorded-sync-set.ts'
+import type { Credential } from '../../../crypto/statement-types.ts'
+import type { ClusterId, Hash, Height, Instant, Jws, LogIndex, NodeId, Token } from '../../../ids.ts'
+import type { LogBase } from '../../../ports/node-store.ts'
+import type { ActContent, PolkaContent } from '../../consensus/resume.ts'
 import type { EntryContent } from '../../guard/entry-content.ts'
-import type { LogPosition } from '../../guard/types.ts'
+import type { LogPosition, RequiredSet } from '../../guard/types.ts'
+import type { Block, CommitCertificate } from '../../ledger/types.ts'
 import type { SignState } from '../../signer/sign-rules.ts'
+import type { BlockFacts } from '../facts.ts'
+import type { UnsignedAct } from '../io.ts'
 import type { ActQuestions } from '../peers/types.ts'
 
 /** A `legacy` entry: the beginning or end of a transferred log (RC3). */
@@ -46,3 +53,119 @@ export interface Keeping extends ActQuestions {
   /** The event `standby-kept` was raised. */
   readonly isTold: boolean
 }
+
+/** A block of an undecided or unexecuted height. */
+export interface KnownBody {
+  readonly block: Block
+  readonly facts: BlockFacts
+  /** Its entry in the log; null if it has none. */
+  readonly logged: LogIndex | null
+}
+
+/** An act of this cluster in the log, or the prevotes that justify a lock (GU7). */
+export interface LoggedAct {
+  readonly index: LogIndex
+  readonly content: ActContent | PolkaContent
+}
+
+/** A decided height that is not executed yet. */
+export interface DecidedHeight {
+  /** Its entry in the log; null if the block was fetched. */
+  readonly index: LogIndex | null
+  readonly certificate: CommitCertificate
+  /** The signatures of the certificate are verified (GU4). */
+  readonly certified: boolean
+  /** The driver has been asked to verify them. */
+  readonly asked: boolean
+}
+
+/** What leaves the cluster when the log is held up to `index` (GU2). */
+export interface Release {
+  readonly index: LogIndex
+  readonly what:
+    | { readonly kind: 'act'; readonly act: UnsignedAct }
+    | { readonly kind: 'height'; readonly height: Height }
+    /** RC1: the acknowledgement of another cluster's recovering token. */
+    | { readonly kind: 'token'; readonly cluster: ClusterId; readonly token: Token }
+    /** RC3: the confirmation to `from` that its transferred log is held. */
+    | { readonly kind: 'legacy'; readonly from: NodeId }
+    /** SG1: the answer to an engine's request, to be signed with this date. */
+    | { readonly kind: 'signature'; readonly request: number; readonly date: Uint8Array }
+}
+
+/** GU5: a running catch-up by blocks. */
+export interface CatchUp {
+  readonly target: Height
+  /** The master's log base to continue from; null when only blocks are wanted. */
+  readonly base: LogBase | null
+  /** The master of that log, which has the blocks. */
+  readonly master: NodeId | null
+  readonly request: number
+  readonly peer: NodeId
+  /** The heights that were asked for, and when; null while no answer is awaited. */
+  readonly asked: { readonly from: Height; readonly to: Height; readonly at: Instant } | null
+  /** Peers that did not answer, or only slowly or in part. They are asked again only when no other peer is left. */
+  readonly failed: ReadonlySet<NodeId>
+}
+
+export interface LogState {
+  readonly bodies: ReadonlyMap<Hash, KnownBody>
+  readonly acts: readonly LoggedAct[]
+  /** In log order. */
+  readonly transferMarks: readonly TransferMark[]
+  /** By height, all above the tip. */
+  readonly decided: ReadonlyMap<number, DecidedHeight>
+  /** Log indices of executed heights, oldest first: what may be compacted (GU6). */
+  readonly executedAt: readonly { readonly height: Height; readonly index: LogIndex }[]
+  /** SG1: the newest held `signature` entry of the log, and those after it. */
+  readonly signatures: readonly LoggedSignature[]
+  /**
+   * Credentials from token entries in the log that are not verified yet, by grant (NW1, ID4). No height starts while there are any: a
+   * master must not judge blocks or count votes by tokens older than those that its cluster has acknowledged (RC1).
+   */
+  readonly unverified: ReadonlyMap<Jws, Credential>
+  /** By grant: the height that this cluster was working on when the token entered its log (RC1). */
+  readonly tokenHeights: ReadonlyMap<Jws, Height>
+  readonly releases: readonly Release[]
+  /** RC1: recovering tokens of other clusters whose entries are held here. */
+  readonly heldTokens: ReadonlyMap<ClusterId, Token>
+  /** The required set on disk: that of the last token under which this node led. */
+  readonly required: RequiredSet | null
+  /** On disk (RG8): the newest statement about the sync set that the registry has recorded. */
+  readonly reshape: RecordedReshape | null
+  /** The arbiter's newest signed statement of the sync set, passed on to peers that may not reach the arbiter (RG4); null before the first. */
+  readonly syncSetWord: KnownSyncSet | null
+  /** RG8: the latest view of this session has this token's generation and came from a registry that is not frozen. */
+  readonly registryHeard: boolean
+  /** SP1: set while this master keeps a silent standby. */
+  readonly keeping: Keeping | null
+  /** EL8: nodes that left the sync set, and how long they wait before they are offered again. */
+  readonly backOffs: ReadonlyMap<NodeId, BackOff>
+  /** EL6: why this node must re-sync before it may be elected; null when it need not. */
+  readonly resync: string | null
+  readonly catchUp: CatchUp | null
+  /** The highest height whose block was fetched. */
+  readonly fetchedUpTo: number
+  /** The number of the last request for blocks. */
+  readonly requests: number
+  /** RC3, on disk: the token whose recovery has ended. */
+  readonly recovered: Token | null
+  /** RC3, on disk: the newest token that this log has followed across a recovering grant. The log may have been cut for it. */
+  readonly crossed: Token | null
+  /** RC3: set while this node transfers its log to a recovering master. */
+  readonly outgoingTransfer: OutgoingTransfer | null
+}
+
+/** What a process does not find on its disk. */
+export const BLANK_LOG = {
+  releases: [],
+  heldTokens: new Map(),
+  syncSetWord: null,
+  registryHeard: false,
+  keeping: null,
+  backOffs: new Map(),
+  catchUp: null,
+  fetchedUpTo: 0,
+  requests: 0,
+  outgoingTransfer: null,
+} satisfies Partial<LogState>

@@ -1,18 +1,19 @@
 /** The masters of all clusters, as far as this node knows them (NW1, NW2). */
 
 import type { Credential, Grant, Mastership } from '../../../crypto/statement-types.ts'
-import { type ClusterId, compareTokens, type Jws, type NodeId, type Token } from '../../../ids.ts'
-import { type CurrentStep, later, sendTo } from '../current-step.ts'
+import { type ClusterId, compareTokens, type NodeId, type Token } from '../../../ids.ts'
+import { type CurrentStep, sendTo } from '../current-step.ts'
 import { learnTables } from '../heights/height.ts'
 import { awaitTurnsOf } from '../heights/lost-turns.ts'
 import { runConsensus } from '../heights/run-consensus.ts'
 import type { VerifiedGrant } from '../io.ts'
+import { verified } from '../log/interpret.ts'
 import { logToken } from '../log/log-entries.ts'
 import { doubtOf, dropOutdatedReshape } from '../log/recorded-reshape.ts'
 import { markResync } from '../log/resync.ts'
 import { wantedHeight } from '../peers/masters.ts'
 import { resendHeight } from '../peers/show-height.ts'
-import { keepSuperseded } from '../peers/superseded.ts'
+import { keepMastership, keepSuperseded } from '../peers/superseded.ts'
 import { acknowledgeEpoch } from '../recovery/epoch-ack.ts'
 import { isLeading } from '../state.ts'
 import { runElection } from './run-election.ts'
@@ -24,7 +25,7 @@ export function learnGrants(step: CurrentStep, grants: readonly VerifiedGrant[],
     grants.map(({ mastership }) => mastership.credential.grant),
   )
   for (const { mastership, grant } of grants) {
-    const known = step.state.masterships.get(mastership.cluster)
+    const known = step.state.peers.masterships.get(mastership.cluster)
     const order = known === undefined ? 1 : compareTokens(mastership, known)
     if (order > 0) adopt(step, mastership)
     else if (order < 0 && known !== undefined) {
@@ -59,11 +60,8 @@ export function learnGrants(step: CurrentStep, grants: readonly VerifiedGrant[],
 function adopt(step: CurrentStep, mastership: Mastership): void {
   const { cluster, node } = mastership
   const foreign = cluster !== step.state.config.election.cluster
-  const known = step.state.masterships.get(cluster)
-  step.state = { ...step.state, masterships: new Map(step.state.masterships).set(cluster, mastership) }
+  keepMastership(step, mastership)
   awaitTurnsOf(step, cluster)
-  if (known !== undefined) keepSuperseded(step, known)
-  step.write.push({ kind: 'mastership', mastership })
   step.events.push({ kind: 'mastership-known', cluster, token: tokenOf(mastership), node })
   if (!foreign || !isLeading(step.state)) return
   // The tokens a cluster knows of others survive its own switches as entries of its log (NW1).
@@ -82,25 +80,16 @@ function comeNew(step: CurrentStep, { node, nonce }: Grant): void {
   markResync(step, 'it has no log of its cluster yet')
 }
 
-/** Removes credentials that are verified or have failed verification. When none is left, the height that waited for them starts. */
-export function verified(step: CurrentStep, grants: readonly Jws[]): void {
-  const { unverified } = step.state
-  if (!grants.some((grant) => unverified.has(grant))) return
-  const left = new Map([...unverified].filter(([grant]) => !grants.includes(grant)))
-  step.state = { ...step.state, unverified: left }
-  if (left.size === 0) later(step, { kind: 'execute' })
-}
-
 function tokenOf(mastership: Mastership): Token {
   return { generation: mastership.generation, epoch: mastership.epoch }
 }
 
 /** The master of another cluster is new or linked again, so each side may have missed what the other sent. */
 export function greetMaster(step: CurrentStep, node: NodeId): void {
-  if (!isLeading(step.state) || !step.state.links.has(node)) return
+  if (!isLeading(step.state) || !step.state.peers.links.has(node)) return
   resendHeight(step, node, { has: [], others: 'votes' })
   sendTo(step, node, wantedHeight(step))
-  const cluster = step.state.links.get(node)
+  const cluster = step.state.peers.links.get(node)
   if (cluster !== undefined) acknowledgeEpoch(step, cluster)
 }
 

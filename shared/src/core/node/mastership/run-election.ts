@@ -42,15 +42,20 @@ export function pursueRestart(step: CurrentStep): void {
   if (differs(log, step.state.election.log)) runElection(step, { kind: 'logStatus', log })
 }
 
+export function noteEngine(step: CurrentStep, engineReady: boolean): void {
+  step.state = { ...step.state, mastership: { engineReady } }
+  runElection(step, { kind: 'logStatus', log: logStatus(step.state) })
+}
+
 export function logStatus(state: NodeState): LogStatus {
   const { role } = state.guard
   const lacks = lackedLogs(state)
   return {
     durableIndex: durableIndex(state.guard),
     height: tipHeight(state),
-    complete: state.resync === null,
+    complete: state.log.resync === null,
     ...(lagsBehind(state) ? { lags: true } : {}),
-    ...(state.engineReady ? {} : { engineBehind: true }),
+    ...(state.mastership.engineReady ? {} : { engineBehind: true }),
     ...(holdsBarrier(state.guard) ? { barrierHeld: true } : {}),
     cannotHoldSince: cannotHoldSince(state.guard),
     ...(isCurrent(state) ? {} : { restarted: { signs: state.config.signs === true } }),

@@ -17,7 +17,8 @@ const ASK_AGAIN_MS = 500
 
 /** Asks the masters that have not answered yet. */
 export function askForActs(step: CurrentStep, known: ActQuestions): Pick<ActQuestions, 'asked' | 'answered'> {
-  const { masterships, links, config, untold } = step.state
+  const { config } = step.state
+  const { masterships, links, untold } = step.state.peers
   const { now } = step.context
   const asked = new Map(known.asked)
   const answered = new Set(known.answered)

@@ -6,6 +6,7 @@
 import type { Instant, NodeId } from '../../../ids.ts'
 import { patienceMs } from '../../waits.ts'
 import type { CurrentStep } from '../current-step.ts'
+import { setPeers } from '../current-step.ts'
 import { isLeading, type NodeState } from '../state.ts'
 import { foreignMasters } from './masters.ts'
 
@@ -15,20 +16,21 @@ export function isClaiming({ election }: NodeState): boolean {
 
 /** False if the node is no claimant. A cluster has one at a time, so it can at most double what this master sends to it. */
 export function noteClaimant(step: CurrentStep, node: NodeId): boolean {
-  const { links, masterships, claimants, config } = step.state
+  const { config } = step.state
+  const { links, masterships, claimants } = step.state.peers
   const cluster = links.get(node)
   if (!isLeading(step.state) || cluster === undefined || cluster === config.election.cluster) return false
   if (masterships.get(cluster)?.node === node) return false
   const until = (step.context.now + patienceMs(config.election)) as Instant
-  step.state = { ...step.state, claimants: new Map(claimants).set(cluster, { node, until }) }
+  setPeers(step, { claimants: new Map(claimants).set(cluster, { node, until }) })
   return true
 }
 
 /** The nodes that get the acts of this master. */
 export function listeners(step: CurrentStep): readonly NodeId[] {
   const nodes = [...foreignMasters(step)]
-  for (const { node, until } of step.state.claimants.values()) {
-    if (step.context.now < until && step.state.links.has(node) && !nodes.includes(node)) nodes.push(node)
+  for (const { node, until } of step.state.peers.claimants.values()) {
+    if (step.context.now < until && step.state.peers.links.has(node) && !nodes.includes(node)) nodes.push(node)
   }
   return nodes
 }

@@ -1,6 +1,7 @@
 /** FL3: which clusters are late with their next act because a block is still crossing a link, to their master or from there to their standby. */
+
 import type { ClusterId, NodeId } from '../../../ids.ts'
-import { type CurrentStep, sendTo } from '../current-step.ts'
+import { type CurrentStep, sendTo, setPeers } from '../current-step.ts'
 import { isLeading, tipHeight } from '../state.ts'
 import { clusterLedBy, foreignMasters } from './masters.ts'
 
@@ -13,8 +14,8 @@ export function noteOwnDelay(step: CurrentStep): void {
   if (!isLeading(state)) return
   const { cluster, heartbeatMs } = state.config.election
   noteDelay(step, cluster)
-  if (context.now - state.delays.toldAt < REPEAT_HEARTBEATS * heartbeatMs) return
-  step.state = { ...step.state, delays: { ...step.state.delays, toldAt: context.now } }
+  if (context.now - state.peers.delays.toldAt < REPEAT_HEARTBEATS * heartbeatMs) return
+  setPeers(step, { delays: { ...step.state.peers.delays, toldAt: context.now } })
   const message = { t: 'delayed', height: tipHeight(state) + 1 } as const
   for (const master of foreignMasters(step)) sendTo(step, master, message)
 }
@@ -29,14 +30,15 @@ export function receiveDelayed(step: CurrentStep, from: NodeId, height: number):
 export function noteArrivingProposal(step: CurrentStep, from: NodeId): void {
   const cluster = clusterLedBy(step.state, from)
   if (cluster === null) return
-  step.state = { ...step.state, delays: { ...step.state.delays, arrivingAt: step.context.now } }
+  setPeers(step, { delays: { ...step.state.peers.delays, arrivingAt: step.context.now } })
   noteDelay(step, cluster)
   noteOwnDelay(step)
 }
 
 function noteDelay(step: CurrentStep, cluster: ClusterId): void {
-  const { delays, heightSince } = step.state
+  const { heights } = step.state
+  const { delays } = step.state.peers
   const { now } = step.context
-  const since = delays.since < heightSince ? now : delays.since
-  step.state = { ...step.state, delays: { ...delays, since, movedAt: new Map(delays.movedAt).set(cluster, now) } }
+  const since = delays.since < heights.heightSince ? now : delays.since
+  setPeers(step, { delays: { ...delays, since, movedAt: new Map(delays.movedAt).set(cluster, now) } })
 }

@@ -16,6 +16,6 @@ export function extensionMs({ state, context }: CurrentStep, since: Instant, mov
   return end - context.now
 }
 
-export function lastMoved({ delays }: NodeState, clusters: readonly ClusterId[]): Instant {
+export function lastMoved({ peers: { delays } }: NodeState, clusters: readonly ClusterId[]): Instant {
   return Math.max(NEVER, ...clusters.map((cluster) => delays.movedAt.get(cluster) ?? NEVER)) as Instant
 }

@@ -1,4 +1,5 @@
 /** The masters of the other clusters, and messages to all of them. */
+
 import type { ClusterId, Height, Instant, NodeId, Round } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
 import type { WantHeight } from '../../../protocol/peer.ts'
@@ -7,12 +8,12 @@ import { proposer } from '../../consensus/proposer.ts'
 import { allVotes } from '../../consensus/vote-keeper.ts'
 import { quorum } from '../../ledger/types.ts'
 import type { Report } from '../../registry/messages.ts'
-import { type CurrentStep, sendTo } from '../current-step.ts'
+import { type CurrentStep, sendTo, setPeers } from '../current-step.ts'
 import type { NodeState } from '../state.ts'
 import { extensionMs, lastMoved } from './extension.ts'
 
 /** The other cluster whose master this linked node is; null if it is none. */
-export function clusterLedBy({ links, masterships, config }: NodeState, node: NodeId): ClusterId | null {
+export function clusterLedBy({ peers: { links, masterships }, config }: NodeState, node: NodeId): ClusterId | null {
   const cluster = links.get(node)
   if (cluster === undefined || cluster === config.election.cluster) return null
   return masterships.get(cluster)?.node === node ? cluster : null
@@ -20,16 +21,20 @@ export function clusterLedBy({ links, masterships, config }: NodeState, node: No
 
 /** The linked masters of the other clusters. */
 export function foreignMasters(step: CurrentStep): readonly NodeId[] {
-  const { masterships, links, config } = step.state
+  const { config, peers } = step.state
   const masters: NodeId[] = []
-  for (const [cluster, mastership] of masterships) {
-    if (cluster !== config.election.cluster && links.has(mastership.node)) masters.push(mastership.node)
+  for (const [cluster, mastership] of peers.masterships) {
+    if (cluster !== config.election.cluster && peers.links.has(mastership.node)) masters.push(mastership.node)
   }
   return masters
 }
 
 /** SP2: a report names the links of this node only while one with a master, or with a node of its sync set, is missing. */
-export function reportedLinks({ masterships, links, election, config }: NodeState): Pick<Report, 'links' | 'stranded'> {
+export function reportedLinks({
+  peers: { masterships, links },
+  election,
+  config,
+}: NodeState): Pick<Report, 'links' | 'stranded'> {
   const isReached = (node: NodeId) => node === election.config.node || links.has(node)
   const masters = [...masterships.values()].map(({ node }) => node)
   if (masters.every(isReached) && (election.view?.syncSet ?? []).every(isReached)) return {}
@@ -59,17 +64,17 @@ export function wantedHeight(step: CurrentStep): WantHeight {
 function nextRelay(step: CurrentStep, { height, round }: WantHeight): NodeId | undefined {
   const { state } = step
   const turn = proposer(state.config.clusters, height as Height, round as Round)
-  const movedAt = Math.max(state.delays.arrivingAt, lastMoved(state, [turn])) as Instant
-  if (extensionMs(step, state.delays.since, movedAt) > 0) return undefined
-  const others = foreignMasters(step).filter((node) => state.links.get(node) !== turn)
-  const relay = state.counters.relay + 1
-  step.state = { ...state, counters: { ...state.counters, relay } }
-  return others[relay % others.length]
+  const movedAt = Math.max(state.peers.delays.arrivingAt, lastMoved(state, [turn])) as Instant
+  if (extensionMs(step, state.peers.delays.since, movedAt) > 0) return undefined
+  const others = foreignMasters(step).filter((node) => state.peers.links.get(node) !== turn)
+  const relays = state.peers.relays + 1
+  setPeers(step, { relays })
+  return others[relays % others.length]
 }
 
 /** Sends this node's own grant to every linked node (NW2). */
 export function informAll(step: CurrentStep): void {
-  const own = step.state.masterships.get(step.state.config.election.cluster)
+  const own = step.state.peers.masterships.get(step.state.config.election.cluster)
   if (own === undefined) return
-  for (const peer of step.state.links.keys()) sendTo(step, peer, { t: 'inform', credentials: [own.credential] })
+  for (const peer of step.state.peers.links.keys()) sendTo(step, peer, { t: 'inform', credentials: [own.credential] })
 }

@@ -18,7 +18,7 @@ import { supersededOf } from './superseded.ts'
  * there, and above it as proof of a lock (SPEC.md). In a certificate, a token must also not be below the block's own table (NW3).
  */
 export function mastershipOfVote(state: NodeState, vote: Vote): Mastership | null {
-  const known = state.masterships.get(vote.cluster)
+  const known = state.peers.masterships.get(vote.cluster)
   if (known === undefined) return null
   // The chain may name a higher token than the known one, whose credential is still being verified.
   const named = state.chain.tokens.entries.find(({ cluster }) => cluster === vote.cluster)
@@ -32,7 +32,7 @@ export function mastershipOfVote(state: NodeState, vote: Vote): Mastership | nul
 
 /** The mastership of a token, if this node can prove it, whether or not votes under that token still count (NW4). */
 export function mastershipOfToken(state: NodeState, cluster: ClusterId, token: Token): Mastership | null {
-  const known = state.masterships.get(cluster)
+  const known = state.peers.masterships.get(cluster)
   if (known === undefined) return null
   return [known, ...knownBefore(state, known)].find((one) => sameToken(one, token)) ?? null
 }
@@ -67,7 +67,7 @@ function provesLock({ consensus }: NodeState, { type, height, round, block }: Vo
 }
 
 /** RC1: the height that this cluster was working on when the known token of `cluster` entered its log; 0 if it is not in the log. */
-export function learnedAt({ masterships, tokenHeights }: NodeState, cluster: ClusterId): Height {
+export function learnedAt({ peers: { masterships }, log: { tokenHeights } }: NodeState, cluster: ClusterId): Height {
   const known = masterships.get(cluster)
   return (known === undefined ? 0 : (tokenHeights.get(known.credential.grant) ?? 0)) as Height
 }
@@ -76,7 +76,7 @@ export function learnedAt({ masterships, tokenHeights }: NodeState, cluster: Clu
 export function screenVote(step: CurrentStep, from: NodeId, vote: Vote, verified: boolean): boolean {
   if (!isLeading(step.state)) return false
   const counts = verified && mastershipOfVote(step.state, vote) !== null
-  if (!counts || step.state.links.get(from) === vote.cluster) answerLower(step, from, vote)
+  if (!counts || step.state.peers.links.get(from) === vote.cluster) answerLower(step, from, vote)
   if (!counts) refuseToken(step, vote)
   return counts
 }
@@ -84,7 +84,7 @@ export function screenVote(step: CurrentStep, from: NodeId, vote: Vote, verified
 /** Proposals count only under the highest known token of their cluster. */
 export function screenProposal(step: CurrentStep, from: NodeId, proposal: Proposal): boolean {
   if (!isLeading(step.state)) return false
-  const known = step.state.masterships.get(proposal.cluster)
+  const known = step.state.peers.masterships.get(proposal.cluster)
   if (known !== undefined && sameToken(proposal, known)) return true
   answerLower(step, from, proposal)
   refuseToken(step, proposal)
@@ -93,13 +93,13 @@ export function screenProposal(step: CurrentStep, from: NodeId, proposal: Propos
 
 /** A lower token is answered with the higher grant. */
 function answerLower(step: CurrentStep, from: NodeId, message: Vote | Proposal): void {
-  const known = step.state.masterships.get(message.cluster)
+  const known = step.state.peers.masterships.get(message.cluster)
   if (known === undefined || compareTokens(message, known) >= 0) return
   sendTo(step, from, { t: 'inform', credentials: [known.credential] })
 }
 
 function refuseToken(step: CurrentStep, message: Vote | Proposal): void {
-  const known = step.state.masterships.get(message.cluster)
+  const known = step.state.peers.masterships.get(message.cluster)
   const lower = known !== undefined && compareTokens(message, known) < 0
   reject(step, {
     code: lower ? 'LOWER_TOKEN' : 'PEER_UNEXPECTED',

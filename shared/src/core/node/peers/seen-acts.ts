@@ -18,7 +18,8 @@ interface SeenActs {
 
 /** Only the holder of its cluster's highest grant answers, whether it leads or is a returning master itself. */
 export function tellActs(step: CurrentStep, from: NodeId, height: number): void {
-  const { masterships, config, links } = step.state
+  const { config } = step.state
+  const { masterships, links } = step.state.peers
   const cluster = links.get(from)
   if (cluster === undefined || masterships.get(config.election.cluster)?.node !== config.election.node) return
   const seen = seenActs(step, cluster, height)
@@ -47,7 +48,7 @@ function seenActs(step: CurrentStep, cluster: ClusterId, above: number): SeenAct
     votes.push(...allVotes(consensus.votes))
     proposals.push(...allProposals(consensus.proposals))
   }
-  for (const message of [...state.early.values()].flat()) {
+  for (const message of [...state.heights.early.values()].flat()) {
     if (message.kind === 'vote' && message.verified !== false) votes.push(message.vote)
     if (message.kind === 'proposal') proposals.push(message.proposal)
   }
@@ -67,7 +68,7 @@ function certificates(step: CurrentStep, above: number): readonly CommitCertific
     const certificate = stored === null ? null : decodeCertificate(stored.certificate)
     if (certificate?.ok) found.push(certificate.value)
   }
-  const decided = [...step.state.decided.values()].filter(({ certified }) => certified)
+  const decided = [...step.state.log.decided.values()].filter(({ certified }) => certified)
   return [...found, ...decided.map(({ certificate }) => certificate)]
 }
 
@@ -75,7 +76,7 @@ function precommits({ height, round, block, votes }: CommitCertificate): readonl
   return votes.map((vote) => ({ ...vote, height, round, type: 'precommit', block }))
 }
 
-function polkas({ acts }: NodeState): readonly Vote[] {
+function polkas({ log: { acts } }: NodeState): readonly Vote[] {
   return acts.flatMap(({ content }) => {
     if (content.kind !== 'polka') return []
     const { height, round, block } = content
@@ -87,6 +88,6 @@ function polkas({ acts }: NodeState): readonly Vote[] {
 export function signerOf(state: NodeState, shown: readonly Mastership[], act: Vote | Proposal): Mastership | null {
   const { cluster } = state.config.election
   if (act.cluster !== cluster) return null
-  const known = [...shown, ...state.masterships.values()].filter((one) => one.cluster === cluster)
+  const known = [...shown, ...state.peers.masterships.values()].filter((one) => one.cluster === cluster)
   return known.sort((a, b) => compareTokens(b, a)).find((one) => sameToken(one, act)) ?? null
 }

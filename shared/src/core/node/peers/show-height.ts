@@ -15,14 +15,14 @@ export interface Wanted extends Pick<WantHeight, 'has'> {
 
 /** FL2: sends `to` the acts of the running height that it lacks. `to` is a new master, or has asked for them. */
 export function resendHeight(step: CurrentStep, to: NodeId, { has, others }: Wanted): void {
-  const { consensus, bodies, links, masterships, config } = step.state
-  if (!isLeading(step.state) || !links.has(to)) return
+  const { consensus, config, log, peers } = step.state
+  if (!isLeading(step.state) || !peers.links.has(to)) return
   if (consensus.kind !== 'running' && consensus.kind !== 'decided') return
   const known = new Set(has)
   const lacks = (act: Vote | Proposal) => known.size === 0 || !known.has(step.context.hash(act.signature))
   const isOwn = (act: Vote | Proposal) => act.cluster === config.election.cluster
   for (const proposal of allProposals(consensus.proposals)) {
-    const [body, proposer] = [bodies.get(proposal.block), masterships.get(proposal.cluster)]
+    const [body, proposer] = [log.bodies.get(proposal.block), peers.masterships.get(proposal.cluster)]
     // NW3: under a replaced token, the receiver would refuse the proposal and ask for it again.
     if (body === undefined || proposer === undefined || !sameToken(proposer, proposal)) continue
     if ((isOwn(proposal) || others === 'all') && lacks(proposal)) {

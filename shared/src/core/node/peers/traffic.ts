@@ -57,7 +57,7 @@ export function trafficOf(
  * @param windowOf the window of the link with a node; null without a link or without flow control
  */
 export function proposedBytes(
-  { guard, masterships, config }: NodeState,
+  { guard, config, peers: { masterships } }: NodeState,
   windowOf: (node: NodeId) => number | null,
 ): number {
   const masters = [...masterships.values()].filter(({ cluster }) => cluster !== config.election.cluster)

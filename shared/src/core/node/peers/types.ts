@@ -1,4 +1,5 @@
 /** The types of the state that a node keeps about its peers. */
+import type { Mastership } from '../../../crypto/statement-types.ts'
 import type { ClusterId, Height, Instant, NodeId } from '../../../ids.ts'
 import type { Proposal, Vote } from '../../consensus/messages.ts'
 
@@ -25,7 +26,6 @@ export interface Delays {
 }
 
 export const NEVER = Number.NEGATIVE_INFINITY as Instant
-export const NO_DELAYS: Delays = { movedAt: new Map(), since: NEVER, arrivingAt: NEVER, toldAt: NEVER }
 
 /** A node of another cluster that is not its master, and has asked for the running height. */
 export interface Claimant {
@@ -44,4 +44,42 @@ export interface ActQuestions {
 /** The acts of this cluster that the other clusters have seen, above the tip at that time. */
 export interface Witnesses extends ActQuestions {
   readonly seen: readonly (Vote | Proposal)[]
+}
+
+export interface PeersState {
+  /** The highest mastership known of each cluster (NW1). */
+  readonly masterships: ReadonlyMap<ClusterId, Mastership>
+  /** Replaced masterships, kept while votes under them may still count (`superseded.ts`). */
+  readonly superseded: readonly Mastership[]
+  /** The cluster of each peer whose link is up. */
+  readonly links: ReadonlyMap<NodeId, ClusterId>
+  /** The linked peers at the site of this node. A catch-up asks them first (GU5). */
+  readonly near: ReadonlySet<NodeId>
+  /** Masters of other clusters whose program is too old to answer `wantActs` (RG2, PV2). */
+  readonly untold: ReadonlySet<NodeId>
+  /** The highest height each peer is known to have decided. */
+  readonly heights: ReadonlyMap<NodeId, number>
+  /** The `lag` timer is running, because a peer has decided a height that this master has not. */
+  readonly lagging: boolean
+  readonly delays: Delays
+  /** The last claimant of each other cluster (GU7). */
+  readonly claimants: ReadonlyMap<ClusterId, Claimant>
+  /** RG6: the last request for blocks to another cluster, while this node has no master to re-sync from. */
+  readonly askedElsewhere: AskedElsewhere | null
+  /** FL2: how often a master was asked for the proposals of others. */
+  readonly relays: number
+}
+
+export const BLANK_PEERS: PeersState = {
+  masterships: new Map(),
+  superseded: [],
+  links: new Map(),
+  near: new Set(),
+  untold: new Set(),
+  heights: new Map(),
+  lagging: false,
+  delays: { movedAt: new Map(), since: NEVER, arrivingAt: NEVER, toldAt: NEVER },
+  claimants: new Map(),
+  askedElsewhere: null,
+  relays: 0,
 }

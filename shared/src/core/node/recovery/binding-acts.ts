@@ -5,8 +5,8 @@ import type { LastClean } from '../../../protocol/registry-view.ts'
 import type { Proposal, Vote } from '../../consensus/messages.ts'
 import type { ActContent } from '../../consensus/resume.ts'
 import type { EntryContent } from '../../guard/entry-content.ts'
-import type { TransferMark } from '../log/types.ts'
-import { type LoggedAct, type NodeState, tipHeight } from '../state.ts'
+import type { LoggedAct, TransferMark } from '../log/types.ts'
+import { type NodeState, tipHeight } from '../state.ts'
 import type { LogOrigin } from './types.ts'
 
 /** True if nothing was cut from the log or written to it since the last clean epoch. An empty log proves nothing. */
@@ -19,14 +19,14 @@ export function isWhole({ crossed, lastToken }: LogOrigin, clean: LastClean): bo
  * The end marks of the logs that masters of this recovery have read, oldest first. The acts of the last one include those of all others. Only a
  * follower can have a beginning without an end, and then the acts of the earlier logs are replaced by a part of them.
  */
-export function logsRead({ transferMarks }: NodeState, clean: LastClean): readonly TransferMark[] {
+export function logsRead({ log: { transferMarks } }: NodeState, clean: LastClean): readonly TransferMark[] {
   const marks = transferMarks.filter(({ token }) => compareTokens(token, clean.token) > 0)
   const unfinished = marks.findLastIndex(({ part }, at) => part === 'begin' && marks[at + 1]?.part !== 'end')
   return marks.slice(unfinished + 1).filter(({ part }) => part === 'end')
 }
 
 /** The acts that bind this cluster. A transferred log replaces all acts before it. */
-export function bindingActs({ acts, transferMarks }: NodeState): readonly LoggedAct[] {
+export function bindingActs({ log: { acts, transferMarks } }: NodeState): readonly LoggedAct[] {
   const begin = transferMarks.findLast(({ part }) => part === 'begin')
   return begin === undefined ? acts : acts.filter(({ index }) => index > begin.index)
 }

@@ -71,7 +71,7 @@ export function mayFallBack({ config }: NodeState): boolean {
 
 /** Whether the time for the fallback runs: a log is at hand, and this master would see it if the chain went on. */
 export function awaitsFallback(state: NodeState, now: Instant): boolean {
-  const { masterships, links } = state
+  const { masterships, links } = state.peers
   const linked = [...masterships.values()].filter(({ node }) => links.has(node)).map(({ cluster }) => cluster)
   const seesChain = isQuorum(state, new Set(linked.filter((cluster) => cluster !== state.config.election.cluster)))
   if (!mayFallBack(state) || !seesChain || decidedElsewhere(state) > tipHeight(state)) return false

@@ -8,22 +8,22 @@ import { isLeading, type NodeState, tipHeight } from '../state.ts'
  * had voted.
  */
 export function acknowledgeEpoch(step: CurrentStep, cluster: ClusterId): void {
-  const { masterships, heldTokens, recovery, links } = step.state
-  const mastership = masterships.get(cluster)
-  const held = heldTokens.get(cluster)
+  const { recovery, peers, log } = step.state
+  const mastership = peers.masterships.get(cluster)
+  const held = log.heldTokens.get(cluster)
   if (!isLeading(step.state) || recovery !== null || mastership === undefined || held === undefined) return
-  if (!mastership.recovering || !sameToken(mastership, held) || !links.has(mastership.node)) return
+  if (!mastership.recovering || !sameToken(mastership, held) || !peers.links.has(mastership.node)) return
   sendTo(step, mastership.node, { t: 'epochAck', cluster, token: held, height: workingHeight(step.state) })
 }
 
 export function acknowledgeEpochs(step: CurrentStep): void {
-  for (const cluster of step.state.heldTokens.keys()) acknowledgeEpoch(step, cluster)
+  for (const cluster of step.state.log.heldTokens.keys()) acknowledgeEpoch(step, cluster)
 }
 
 /** The highest height at which this cluster may have voted. */
 export function workingHeight(state: NodeState): Height {
   let height = tipHeight(state) + 1
-  for (const decided of state.decided.keys()) height = Math.max(height, decided + 1)
-  for (const { content } of state.acts) height = Math.max(height, content.height)
+  for (const decided of state.log.decided.keys()) height = Math.max(height, decided + 1)
+  for (const { content } of state.log.acts) height = Math.max(height, content.height)
   return height as Height
 }

@@ -3,27 +3,29 @@
  * this is enough.
  */
 
-import { type Height, type Instant, type LogIndex, type NodeId, sameToken } from '../../../ids.ts'
+import { type Height, type LogIndex, type NodeId, sameToken } from '../../../ids.ts'
 import type { EpochAck } from '../../../protocol/peer.ts'
 import { NO_TOKEN } from '../../election/known.ts'
 import { quorum } from '../../ledger/types.ts'
 import { reject } from '../../step.ts'
-import { type CurrentStep, sendTo } from '../current-step.ts'
+import { type CurrentStep, sendTo, setRecovery } from '../current-step.ts'
 import type { NodeInput } from '../io.ts'
+import type { IncomingTransfer } from '../log/types.ts'
 import { askWitnesses, hasAnswers, hearActs, noWitnesses } from '../peers/act-questions.ts'
 import { foreignMasters } from '../peers/masters.ts'
 import { type NodeState, tipHeight } from '../state.ts'
 import { awaitsFallback, heldLog, recoveredBy } from './ending.ts'
-import type { Recovery } from './types.ts'
 
 /** The end of the recovery is reported again after this long, until the registry shows it. */
 const SAY_AGAIN_MS = 1_000
 
-export function blankRecovery(state: NodeState, now: Instant): Recovery {
+export function beginRecovery(step: CurrentStep): void {
+  const { state } = step
+  const { now } = step.context
   // EL6: the rest of a damaged log proves as little as an empty one.
-  const lastToken = state.resync === null ? state.guard.last.token : NO_TOKEN
-  const origin = { crossed: state.crossed, lastToken }
-  return {
+  const lastToken = state.log.resync === null ? state.guard.last.token : NO_TOKEN
+  const origin = { crossed: state.log.crossed, lastToken }
+  setRecovery(step, {
     acks: new Map(),
     horizon: null,
     heldHeight: 0,
@@ -33,15 +35,19 @@ export function blankRecovery(state: NodeState, now: Instant): Recovery {
     saidAt: null,
     stillSince: now,
     quietSince: now,
-  }
+  })
+}
+
+export function dropRecovery(step: CurrentStep): void {
+  setRecovery(step, null)
 }
 
 /** RC1: accepts an acknowledgement only from the master with the highest known token of its cluster. A later one never lowers the height. */
 export function receiveEpochAck(step: CurrentStep, from: NodeId, { cluster, token, height }: EpochAck): void {
-  const { recovery, guard, config, links, masterships } = step.state
-  const sender = links.get(from)
+  const { recovery, guard, config, peers } = step.state
+  const sender = peers.links.get(from)
   if (recovery === null || cluster !== config.election.cluster || !sameToken(token, guard.token)) return
-  if (sender === undefined || sender === cluster || masterships.get(sender)?.node !== from) {
+  if (sender === undefined || sender === cluster || peers.masterships.get(sender)?.node !== from) {
     reject(step, {
       code: 'PEER_UNEXPECTED',
       why: `${from} acknowledged an epoch but is not the master of another cluster`,
@@ -50,7 +56,7 @@ export function receiveEpochAck(step: CurrentStep, from: NodeId, { cluster, toke
   }
   const known = recovery.acks.get(sender) ?? 0
   if (recovery.horizon !== null || height <= known) return
-  step.state = { ...step.state, recovery: { ...recovery, acks: new Map(recovery.acks).set(sender, height) } }
+  setRecovery(step, { ...recovery, acks: new Map(recovery.acks).set(sender, height) })
   settleHorizon(step)
 }
 
@@ -58,7 +64,7 @@ export function receiveEpochAck(step: CurrentStep, from: NodeId, { cluster, toke
 export function recoveryAdvanced(step: CurrentStep): void {
   const { recovery } = step.state
   if (recovery === null) return
-  step.state = { ...step.state, recovery: { ...recovery, stillSince: step.context.now, quietSince: step.context.now } }
+  setRecovery(step, { ...recovery, stillSince: step.context.now, quietSince: step.context.now })
   settleHorizon(step)
 }
 
@@ -66,7 +72,7 @@ export function recoveryAdvanced(step: CurrentStep): void {
 export function recoveryHolds(step: CurrentStep, height: Height): void {
   const { recovery } = step.state
   if (recovery === null || height <= recovery.heldHeight) return
-  step.state = { ...step.state, recovery: { ...recovery, heldHeight: height } }
+  setRecovery(step, { ...recovery, heldHeight: height })
   sayRecovered(step)
 }
 
@@ -77,7 +83,7 @@ function settleHorizon(step: CurrentStep): void {
   const heights = countedAcks(step.state)
   if (heights.length < quorum(config.clusters.length)) return
   const horizon = Math.max(...heights) as Height
-  step.state = { ...step.state, recovery: { ...recovery, horizon } }
+  setRecovery(step, { ...recovery, horizon })
   step.events.push({ kind: 'recovery-horizon', token: step.state.guard.token, height: horizon })
   sayRecovered(step)
 }
@@ -94,13 +100,13 @@ function askForWitnesses(step: CurrentStep): void {
   if (recovery === null || heldLog(step.state) === null) return
   const known = recovery.witnesses ?? noWitnesses(now)
   const witnesses = hasAnswers(step.state, now, known) ? known : askWitnesses(step, known)
-  step.state = { ...step.state, recovery: { ...recovery, witnesses } }
+  setRecovery(step, { ...recovery, witnesses })
 }
 
 export function hearWitness(step: CurrentStep, input: Extract<NodeInput, { kind: 'acts' }>): void {
   const { recovery } = step.state
   if (recovery === null || recovery.witnesses === null) return
-  step.state = { ...step.state, recovery: { ...recovery, witnesses: hearActs(step.state, recovery.witnesses, input) } }
+  setRecovery(step, { ...recovery, witnesses: hearActs(step.state, recovery.witnesses, input) })
   sayRecovered(step)
 }
 
@@ -110,7 +116,7 @@ export function sayRecovered(step: CurrentStep): void {
   const by = recoveredBy(step.state, step.context.now)
   if (recovery === null || by === null || !election.authority.linkUp) return
   if (recovery.saidAt !== null && step.context.now - recovery.saidAt < SAY_AGAIN_MS) return
-  step.state = { ...step.state, recovery: { ...recovery, saidAt: step.context.now } }
+  setRecovery(step, { ...recovery, saidAt: step.context.now })
   step.send.push({ kind: 'recovered', token: guard.token, by })
   if (by.kind === 'log' && by.missing !== undefined) {
     step.events.push({ kind: 'recovery-fallback', token: guard.token, missing: by.missing })
@@ -119,17 +125,17 @@ export function sayRecovered(step: CurrentStep): void {
 
 /** Called periodically: asks for missing acknowledgements and blocks, and raises the alert of RC4. */
 export function tendRecovery(step: CurrentStep): void {
-  const { recovery, masterships, config, links, consensus } = step.state
+  const { recovery, config, consensus, peers } = step.state
   if (recovery === null) return
   const fallsBack = awaitsFallback(step.state, step.context.now)
-  if (!fallsBack) step.state = { ...step.state, recovery: { ...recovery, stillSince: step.context.now } }
+  if (!fallsBack) setRecovery(step, { ...recovery, stillSince: step.context.now })
   sayRecovered(step)
   const tip = tipHeight(step.state)
-  const own = masterships.get(config.election.cluster)
+  const own = peers.masterships.get(config.election.cluster)
   if (recovery.horizon === null && own !== undefined) {
     // A master that holds this token answers with its acknowledgement.
     for (const node of foreignMasters(step)) {
-      const cluster = links.get(node)
+      const cluster = peers.links.get(node)
       if (cluster === undefined || recovery.acks.has(cluster)) continue
       sendTo(step, node, { t: 'inform', credentials: [own.credential] })
     }
@@ -145,7 +151,7 @@ export function tendRecovery(step: CurrentStep): void {
 function raiseAlert(step: CurrentStep): void {
   const { recovery, config, guard } = step.state
   if (recovery === null || step.context.now - recovery.quietSince < config.election.recoverAfterMs) return
-  step.state = { ...step.state, recovery: { ...recovery, quietSince: step.context.now } }
+  setRecovery(step, { ...recovery, quietSince: step.context.now })
   const missing = config.clusters.filter(
     (cluster) => cluster !== config.election.cluster && !recovery.acks.has(cluster),
   )
@@ -162,4 +168,14 @@ export function releaseSender(step: CurrentStep, to: NodeId): void {
 export function transferHeld(step: CurrentStep, from: NodeId): void {
   releaseSender(step, from)
   sayRecovered(step)
+}
+
+/** Several nodes may send their logs at once, each at its own pace. One does not restart the transfer of another. */
+export function expectTransfer(step: CurrentStep, from: NodeId, incoming: IncomingTransfer | null): void {
+  const { recovery } = step.state
+  if (recovery === null) return
+  const left = new Map(recovery.incoming)
+  if (incoming === null) left.delete(from)
+  else left.set(from, incoming)
+  setRecovery(step, { ...recovery, incoming: left })
 }

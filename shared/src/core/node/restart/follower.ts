@@ -1,6 +1,8 @@
 /** RG2: the phases of a restarted follower. */
+
 import { compareTokens, type NodeId, sameToken } from '../../../ids.ts'
 import type { CurrentStep } from '../current-step.ts'
+import { setRestart } from '../current-step.ts'
 import { hasLogOfMaster } from '../log/resync.ts'
 import { runGuard } from '../log/run-guard.ts'
 import { unheardNodes } from './known-nodes.ts'
@@ -11,17 +13,17 @@ import type { Restart } from './types.ts'
  * token, and so does one of the other nodes. A node that has lost its log may have lost their names too, so it believes only the arbiter.
  */
 export function awaitToken(step: CurrentStep, phase: Restart): Restart {
-  const { election, guard, resync, nodes } = step.state
+  const { election, guard, log, restart } = step.state
   const { view, own, authority } = election
   if (own === null) return phase
   // MJ1: without a session, a view is only what some arbiter node knows.
   const isToldByArbiter = authority.linkUp && view?.frozen === null && compareTokens(view, guard.token) <= 0
-  const isToldByAll = resync === null && nodes.length > 0 && unheardNodes(step.state).length === 0
+  const isToldByAll = log.resync === null && restart.nodes.length > 0 && unheardNodes(step.state).length === 0
   if (!isToldByArbiter && !isToldByAll) return phase
   // The guard's attach leaves only in a later phase.
-  step.state = { ...step.state, restart: { kind: 'attaching' } }
+  setRestart(step, { phase: { kind: 'attaching' } })
   runGuard(step, { kind: 'timer' })
-  return step.state.restart
+  return step.state.restart.phase
 }
 
 /**

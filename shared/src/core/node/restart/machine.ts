@@ -2,8 +2,10 @@
  * RG2: a disk may be an older copy of itself. So a process that has only its disk may drop no node: it reads every log that counts, or its
  * cluster recovers. This machine takes a process from its start until it is current. SPEC.md has the argument.
  */
+
 import { assert } from '../../../assert.ts'
 import type { CurrentStep } from '../current-step.ts'
+import { setRestart } from '../current-step.ts'
 import { awaitStream, awaitToken, copyLog } from './follower.ts'
 import { beginReading, checkActs, executeBlocks, hearWitness, readLogs } from './master.ts'
 import type { Restart, RestartInput, Verdict } from './types.ts'
@@ -40,10 +42,10 @@ const TRANSITIONS: { readonly [Phase in PhaseName]: { readonly [Name in InputNam
 
 /** Only `look` can give a verdict. It goes on until a phase has to wait. */
 export function runRestart(step: CurrentStep, input: RestartInput): Verdict | null {
-  const phase = step.state.restart
+  const { phase } = step.state.restart
   const cell = TRANSITIONS[phase.kind][input.kind] as Cell<PhaseName, InputName>
   const next = cell(step, phase, input)
   if (next.kind === 'lead' || next.kind === 'giveUp') return next
-  if (next !== phase) step.state = { ...step.state, restart: next }
+  if (next !== phase) setRestart(step, { phase: next })
   return input.kind === 'look' && next.kind !== phase.kind ? runRestart(step, input) : null
 }

@@ -25,8 +25,8 @@ export function beginReading(step: CurrentStep, _: Restart, { required, unguarde
 }
 
 /** The logs that this master must read, or else recover. */
-export function lackedLogs({ restart, guard }: NodeState): readonly NodeId[] {
-  return restart.kind === 'reading' && !restart.unguarded ? awaited(guard) : []
+export function lackedLogs({ restart: { phase }, guard }: NodeState): readonly NodeId[] {
+  return phase.kind === 'reading' && !phase.unguarded ? awaited(guard) : []
 }
 
 /** No time ends this phase, unless the arbiter is too old to grant a recovery. */
@@ -65,14 +65,14 @@ export function executeBlocks(step: CurrentStep, phase: Phase<'executing'>): Res
 }
 
 /** Decided heights are executed first. Acts at those heights bind nothing any more, and may come from a predecessor without a log (RC3). */
-function isSettled({ decided, unverified, resync }: NodeState): boolean {
+function isSettled({ log: { decided, unverified, resync } }: NodeState): boolean {
   return decided.size === 0 && unverified.size === 0 && resync === null
 }
 
 function waits(step: CurrentStep, phase: Returning): Restart | Verdict {
-  const { guard, config, resync } = step.state
+  const { guard, config, log } = step.state
   const { now } = step.context
-  if (resync !== null) return { kind: 'giveUp', why: resync }
+  if (log.resync !== null) return { kind: 'giveUp', why: log.resync }
   if (now - phase.toldAt < TELL_MS) return phase
   const clusters = silentClusters(config, phase)
   step.events.push({ kind: 'return-waits', token: guard.token, logs: awaited(guard), clusters })
@@ -90,11 +90,11 @@ function missingAct(state: NodeState, seen: readonly (Vote | Proposal)[]): Vote 
   const tip = tipHeight(state)
   const since = logBegins(state)
   const binds = (act: Vote | Proposal) => act.height > tip && (since === null || compareTokens(act, since) >= 0)
-  return seen.find((act) => binds(act) && !isLogged(state.acts, act))
+  return seen.find((act) => binds(act) && !isLogged(state.log.acts, act))
 }
 
 /** RC2: the newest token at which this log began without the entries of earlier masters; null if it has them all. */
-function logBegins({ masterships, config, crossed, recovered }: NodeState): Token | null {
+function logBegins({ peers: { masterships }, config, log: { crossed, recovered } }: NodeState): Token | null {
   const own = masterships.get(config.election.cluster)
   const tokens = [crossed, recovered, own?.recovering ? own : null].filter((token) => token !== null)
   return tokens.sort((a, b) => compareTokens(b, a))[0] ?? null

@@ -38,3 +38,9 @@ export type RestartInput =
 
 /** What a returning master must do now. */
 export type Verdict = { readonly kind: 'lead' } | { readonly kind: 'giveUp'; readonly why: string }
+
+export interface RestartState {
+  readonly phase: Restart
+  /** RG2, on disk: the other nodes of this cluster. */
+  readonly nodes: readonly NodeId[]
+}

@@ -1,6 +1,8 @@
 /** RG6: how long ago this master heard a vote or proposal of each other cluster. Its reports to the directory contain these times. */
+
 import type { ClusterId, NodeId } from '../../../ids.ts'
 import type { CurrentStep } from '../current-step.ts'
+import { setResults } from '../current-step.ts'
 import type { NodeState } from '../state.ts'
 
 /** Times are updated at most this often: votes come by the thousand, and silence is measured in seconds. */
@@ -11,15 +13,15 @@ const RESOLUTION_MS = 100
  * height takes, and those prove nothing about the cluster.
  */
 export function noteHeard(step: CurrentStep, cluster: ClusterId, from: NodeId, fresh: boolean): void {
-  const { heardAt, masterships } = step.state
-  if (step.context.now - (heardAt.get(cluster) ?? Number.NEGATIVE_INFINITY) < RESOLUTION_MS) return
-  if (!fresh && masterships.get(cluster)?.node !== from) return
-  step.state = { ...step.state, heardAt: new Map(heardAt).set(cluster, step.context.now) }
+  const { results, peers } = step.state
+  if (step.context.now - (results.heardAt.get(cluster) ?? Number.NEGATIVE_INFINITY) < RESOLUTION_MS) return
+  if (!fresh && peers.masterships.get(cluster)?.node !== from) return
+  setResults(step, { heardAt: new Map(results.heardAt).set(cluster, step.context.now) })
 }
 
 /** Silence in ms. A cluster that was never heard counts as silent since this node began to lead. */
 export function heardOf(
-  { config, heardAt, leadingSince }: NodeState,
+  { config, results: { heardAt, leadingSince } }: NodeState,
   now: number,
 ): readonly { readonly cluster: ClusterId; readonly forMs: number }[] {
   return config.clusters

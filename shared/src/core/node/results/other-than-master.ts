@@ -2,13 +2,14 @@
  * GU4, within a cluster: the master tells its followers its result of each height. A follower with a different result reports that and
  * stays electable, since only certificates show which result is the network's.
  */
+
 import type { Hash, Height, NodeId } from '../../../ids.ts'
-import { type CurrentStep, sendTo } from '../current-step.ts'
+import { type CurrentStep, sendTo, setResults } from '../current-step.ts'
 import { isLeading, tipHeight } from '../state.ts'
 
 export function tellResult(step: CurrentStep, height: Height, result: Hash): void {
-  const { links, config } = step.state
-  for (const [peer, cluster] of links) {
+  const { config, peers } = step.state
+  for (const [peer, cluster] of peers.links) {
     if (cluster === config.election.cluster) sendTo(step, peer, { t: 'executed', height, result })
   }
 }
@@ -21,15 +22,16 @@ export function hearResult(
 ): void {
   const { role } = step.state.guard
   if (role.kind !== 'following' || role.master !== from || height < tipHeight(step.state)) return
-  step.state = { ...step.state, masterResult: { height, result } }
+  setResults(step, { masterResult: { height, result } })
   compareWithMaster(step)
 }
 
 /** Called when a result of the master arrives and when this node has executed a height. Compares once both have happened. */
 export function compareWithMaster(step: CurrentStep): void {
-  const { masterResult, chain } = step.state
+  const { chain } = step.state
+  const { masterResult } = step.state.results
   if (masterResult === null || masterResult.height > tipHeight(step.state)) return
-  step.state = { ...step.state, masterResult: null }
+  setResults(step, { masterResult: null })
   const { height, result } = masterResult
   if (isLeading(step.state) || height < tipHeight(step.state) || result === chain.tip.result) return
   step.events.push({ kind: 'differs-from-master', height, own: chain.tip.result, master: result })

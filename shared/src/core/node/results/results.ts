@@ -1,10 +1,12 @@
 /** A master reports its result of each height (NW4, NW5), or that it has none because its chain differs from the network's (GU4). */
+
 import type { Hash, Height } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
 import type { MissedRun } from '../../audit/types.ts'
 import { silentClusters } from '../../consensus/vote-keeper.ts'
 import { faultsTolerated } from '../../ledger/types.ts'
 import type { CurrentStep } from '../current-step.ts'
+import { setResults } from '../current-step.ts'
 import { isLeading, type NodeState } from '../state.ts'
 import { tellResult } from './other-than-master.ts'
 
@@ -18,7 +20,7 @@ export function sayResult(step: CurrentStep, height: Height, block: Hash, result
   step.send.push({ kind: 'result', entry: { height, block, result }, missed: missedAt(step.state, height) })
 }
 
-function missedAt({ consensus, masterships }: NodeState, height: Height): readonly MissedRun[] {
+function missedAt({ consensus, peers: { masterships } }: NodeState, height: Height): readonly MissedRun[] {
   if (consensus.kind !== 'decided' || consensus.height !== height) return []
   return silentClusters(consensus.votes).flatMap((cluster) => {
     const mastership = masterships.get(cluster)
@@ -33,22 +35,32 @@ function missedAt({ consensus, masterships }: NodeState, height: Height): readon
  * was known already: peers may send the block again and again.
  */
 export function noteDiffering(step: CurrentStep, height: Height): boolean {
-  if (step.state.differing?.at === height) return false
-  step.state = { ...step.state, differing: { at: height, told: (height - 1) as Height } }
+  if (step.state.results.differing?.at === height) return false
+  setResults(step, { differing: { at: height, told: (height - 1) as Height } })
   if (isLeading(step.state)) sayNone(step, height)
   return true
 }
 
+/** RC4: this follower has a block at `height` that the network has given up. It has no result to report for that height. */
+export function noteGivenUp(step: CurrentStep, height: Height): void {
+  setResults(step, { differing: { at: height, told: height } })
+}
+
+/** A new master finds a difference again, and has heard no cluster yet. */
+export function resetResults(step: CurrentStep): void {
+  setResults(step, { differing: null, heardAt: new Map(), leadingSince: step.context.now })
+}
+
 /** Reports each further height that the network decides, since this master has no result for it. */
 export function sayDiffering(step: CurrentStep): void {
-  if (step.state.differing !== null && isLeading(step.state)) sayNone(step, decidedElsewhere(step.state))
+  if (step.state.results.differing !== null && isLeading(step.state)) sayNone(step, decidedElsewhere(step.state))
 }
 
 function sayNone(step: CurrentStep, upTo: Height): void {
-  const { differing } = step.state
+  const { differing } = step.state.results
   if (differing === null || upTo <= differing.told) return
   const { told } = differing
-  step.state = { ...step.state, differing: { ...differing, told: upTo } }
+  setResults(step, { differing: { ...differing, told: upTo } })
   for (let height = Math.max(told + 1, upTo - LIMITS.resultsPerReport + 1); height <= upTo; height++) {
     step.send.push({ kind: 'result', entry: { height: height as Height, block: null, result: null }, missed: [] })
   }
@@ -58,7 +70,7 @@ function sayNone(step: CurrentStep, upTo: Height): void {
  * The height that masters of more than f other clusters have decided. So f lying masters cannot make this node report heights that do not
  * exist.
  */
-export function decidedElsewhere({ masterships, heights, config }: NodeState): Height {
+export function decidedElsewhere({ peers: { masterships, heights }, config }: NodeState): Height {
   const { cluster: own } = config.election
   const known = [...masterships.values()].flatMap(({ cluster, node }) =>
     cluster === own ? [] : [heights.get(node) ?? 0],

@@ -1,8 +1,27 @@
 /** The types of the state that a node keeps about the results of its blocks. */
-import type { Height, Instant } from '../../../ids.ts'
+import type { ClusterId, Hash, Height, Instant } from '../../../ids.ts'
 
 export interface Verifying {
   /** The tip when the bar became known. */
   readonly since: Height
   readonly saidAt: Instant | null
+}
+
+export interface ResultsState {
+  /**
+   * GU4: `at` is the first height whose certified block does not continue this node's chain. Up to `told`, this node has reported as master
+   * that it has no result. Null: no difference is known.
+   */
+  readonly differing: { readonly at: Height; readonly told: Height } | null
+  /** The result that this cluster's master has announced for a height that this node has not executed yet (GU4). */
+  readonly masterResult: { readonly height: Height; readonly result: Hash } | null
+  /** RG9: set while this node is barred and has yet to prove that its results match the network's. */
+  readonly verifying: Verifying | null
+  /** RG6: when each other cluster was last heard. One that was never heard counts from `leadingSince`. */
+  readonly heardAt: ReadonlyMap<ClusterId, Instant>
+  readonly leadingSince: Instant
+}
+
+export function blankResults(now: Instant): ResultsState {
+  return { differing: null, masterResult: null, verifying: null, heardAt: new Map(), leadingSince: now }
 }

@@ -1,7 +1,9 @@
 /** RG9: a barred node reports that its results match the network's; then its bar may end. */
+
 import { sameToken } from '../../../ids.ts'
 import type { RegistryView } from '../../../protocol/registry-view.ts'
 import type { CurrentStep } from '../current-step.ts'
+import { setResults } from '../current-step.ts'
 import { isLeading, type NodeState, tipHeight } from '../state.ts'
 
 const SAY_AGAIN_MS = 1_000
@@ -11,17 +13,18 @@ export function noteBar(step: CurrentStep, { bars, quarantine = [] }: RegistryVi
   const { node } = step.state.config.election
   const known = quarantine.some((barred) => barred.node === node && barred.verified !== null)
   const barred = bars.includes(node) && !known
-  if (barred === (step.state.verifying !== null)) return
-  step.state = { ...step.state, verifying: barred ? { since: tipHeight(step.state), saidAt: null } : null }
+  if (barred === (step.state.results.verifying !== null)) return
+  setResults(step, { verifying: barred ? { since: tipHeight(step.state), saidAt: null } : null })
 }
 
 /** Repeated, at most once a second, until the registry shows that the bar is lifted. */
 export function sayVerified(step: CurrentStep): void {
-  const { verifying, election } = step.state
+  const { election } = step.state
+  const { verifying } = step.state.results
   const { own } = election
   if (verifying === null || own === null || !isVerified(step.state) || !election.authority.linkUp) return
   if (verifying.saidAt !== null && step.context.now - verifying.saidAt < SAY_AGAIN_MS) return
-  step.state = { ...step.state, verifying: { ...verifying, saidAt: step.context.now } }
+  setResults(step, { verifying: { ...verifying, saidAt: step.context.now } })
   step.send.push({ kind: 'verified', token: own.token, height: tipHeight(step.state) })
 }
 
@@ -30,11 +33,12 @@ export function sayVerified(step: CurrentStep): void {
  * That block's header names the result of the block before it, so all earlier results match the network's (GU4).
  */
 function isVerified(state: NodeState): boolean {
-  const { verifying, election, guard, resync, catchUp, decided, config } = state
+  const { election, guard, config, results } = state
+  const { resync, catchUp, decided } = state.log
   const { view, own } = election
-  if (verifying === null || view === null || own === null || isLeading(state) || !sameToken(view, own.token))
+  if (results.verifying === null || view === null || own === null || isLeading(state) || !sameToken(view, own.token))
     return false
   if (view.orders.some(({ node }) => node === config.election.node)) return false
   if (guard.role.kind !== 'following' || !guard.role.attached || resync !== null || catchUp !== null) return false
-  return decided.size === 0 && tipHeight(state) > verifying.since
+  return decided.size === 0 && tipHeight(state) > results.verifying.since
 }

@@ -1,0 +1,75 @@
+/** What the log needs when this node becomes master, ends its recovery, or steps down. */
+
+import { assert } from '../../../assert.ts'
+import type { Height, LogIndex, Token } from '../../../ids.ts'
+import { LIMITS } from '../../../limits.ts'
+import type { CurrentStep } from '../current-step.ts'
+import { setLog } from '../current-step.ts'
+import { isNamed } from '../peers/superseded.ts'
+import { type NodeState, tipHeight } from '../state.ts'
+import { logDecided, logToken } from './log-entries.ts'
+import { writeEntry } from './run-guard.ts'
+
+/** Decided heights in the log are held once the barrier after them is. Then clients that ask again may be answered (GU2). */
+export function releaseDecided(step: CurrentStep): void {
+  const { guard, log } = step.state
+  const index = (guard.last.index + 1) as LogIndex
+  const logged = [...log.decided].filter(([, entry]) => entry.index !== null).map(([height]) => height)
+  const executed = loggedHeight(step.state)
+  const heights = [...(executed ? [executed] : []), ...logged.sort((a, b) => a - b)] as Height[]
+  setLog(step, { releases: heights.map((height) => ({ index, what: { kind: 'height', height } })) })
+}
+
+/**
+ * NW1: logs the tokens of other clusters that this node learned while it followed, before any act. After a restart it logs only those
+ * that no block names, since it may have learned them while it waited, and recovering ones, to learn when they are held (RC1).
+ */
+export function logTokens(step: CurrentStep, resumed: boolean): void {
+  const { config, peers } = step.state
+  for (const [cluster, mastership] of peers.masterships) {
+    if (cluster === config.election.cluster) continue
+    if (!resumed || mastership.recovering || !isNamed(step.state, mastership)) logToken(step, mastership)
+  }
+}
+
+/**
+ * Logs the blocks that this node fetched while it followed, executed or not. The required set must hold them before any client is told of
+ * them (GU1, GU2).
+ */
+export function logFetched(step: CurrentStep): void {
+  const tip = tipHeight(step.state)
+  const logged = loggedHeight(step.state)
+  const first = logged === null ? tip : Math.max(logged + 1, tip - LIMITS.blockRange + 1)
+  for (let height = first; height <= tip; height++) logExecuted(step, height as Height)
+  const { decided, bodies } = step.state.log
+  const fetched = [...decided.values()].filter(
+    ({ index, certificate }) => index === null && bodies.has(certificate.block),
+  )
+  for (const { certificate, certified } of fetched.sort((a, b) => a.certificate.height - b.certificate.height)) {
+    logDecided(step, certificate, certified)
+  }
+}
+
+/** The highest executed height whose decision is in the log; null if a log that begins at a later base does not show it. */
+function loggedHeight({ log: { executedAt }, guard }: NodeState): number | null {
+  return executedAt.at(-1)?.height ?? (guard.base.index === 0 ? 0 : null)
+}
+
+function logExecuted(step: CurrentStep, height: Height): void {
+  const stored = step.context.chain.block(height)
+  assert(stored !== null, `block ${height} is on the chain`)
+  writeEntry(step, { kind: 'body', block: stored.bytes }, null)
+  const index = (step.state.guard.last.index + 1) as LogIndex
+  writeEntry(step, { kind: 'decided', certificate: stored.certificate }, { kind: 'height', height })
+  setLog(step, { executedAt: [...step.state.log.executedAt, { height, index }] })
+}
+
+/** RC3: the grant on disk still says `recovering`, so the end is stored beside it. */
+export function keepRecovered(step: CurrentStep, token: Token): void {
+  setLog(step, { recovered: token })
+  step.write.push({ kind: 'recovered', token })
+}
+
+export function dropReleases(step: CurrentStep): void {
+  setLog(step, { releases: [], heldTokens: new Map() })
+}

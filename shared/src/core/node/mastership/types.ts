@@ -1,0 +1,5 @@
+/** The state that a node keeps beside that of its election. */
+export interface MastershipState {
+  /** SG4: the foreign engine of this node is in step with its chain. True without such an engine. */
+  readonly engineReady: boolean
+}

@@ -1,0 +1,17 @@
+/** The peers whose link is up. */
+
+import type { CurrentStep } from '../current-step.ts'
+import { setPeers } from '../current-step.ts'
+import type { NodeInput } from '../io.ts'
+
+export function noteLink(step: CurrentStep, input: Extract<NodeInput, { kind: 'link' }>): void {
+  const { peers, config } = step.state
+  const { peer, cluster } = input
+  const [links, near, untold] = [new Map(peers.links), new Set(peers.near), new Set(peers.untold)]
+  if (input.up) {
+    links.set(peer, cluster)
+    if (input.site === config.election.site) near.add(peer)
+    if (input.untold === true && cluster !== config.election.cluster) untold.add(peer)
+  } else for (const known of [links, near, untold]) known.delete(peer)
+  setPeers(step, { links, near, untold })
+}
