@@ -53,12 +53,12 @@ export function becomesWhole(world: World, clients: Clients, spec: RunSpec): Liv
     [...heightsOf(world, awaited)].every(([cluster, height]) => height >= (before.get(cluster) ?? 0) + 2)
   const broke = () => world.watch.hasVerdict
   const healedAt = world.now
-  const waits = () => alone || waitsForAnOperator(world, spec, healedAt)
+  const waits = () => alone || waitsForAnOperator(world, spec, away, healedAt)
   tidyUp(world)
   if (spec.signsEveryMs !== undefined) world.after(spec.recoverAfterMs, () => confirmFencing(world, spec))
   const withinMs = goesOnWithinMs(damage, circumstancesOf(world, spec))
   const progresses = runs(world, withinMs, () => broke() || goesOn() || waits())
-  if (!progresses && waitsForAnOperator(world, spec, healedAt, true)) {
+  if (!progresses && waitsForAnOperator(world, spec, away, healedAt, true)) {
     return { stuck: null, timing: { damage, goesOnMs: null, wholeMs: null } }
   }
   if (!progresses) {
@@ -94,17 +94,19 @@ export function neverFounded(world: World): Stuck {
 }
 
 /**
- * RC4: with f = 0, or when more than f clusters are faulty or recovering, too few are left to acknowledge. Then only an
- * operator can end the wait, at a risk that would break invariants. What is required is the alert of every recovering
+ * RC4: with f = 0, or when more than f clusters are faulty or recovering, too few are left to acknowledge. Without a
+ * fallback (RC3), only an operator can then end the wait, at a risk that would break invariants. What is required is the alert of every recovering
  * master. Nothing is required of lying clusters.
  * @param late the time limit is over, so a recovering cluster may also be without a master: liars can deny its silence (RG6)
  */
-function waitsForAnOperator(world: World, spec: RunSpec, since: number, late = false): boolean {
+function waitsForAnOperator(world: World, spec: RunSpec, away: Away, since: number, late = false): boolean {
   const recovering = clustersOf(world).filter((cluster) => {
     const { registry } = world.authorities.get(cluster)!.state
-    return !isTraitor(world, cluster) && registry.status === 'founded' && registry.recovery !== null
+    if (isTraitor(world, cluster) || away.clusters.has(cluster)) return false
+    return registry.status === 'founded' && registry.recovery !== null
   })
-  if (recovering.length === 0 || recovering.length + liars(world) <= faultsTolerated(spec.clusters)) return false
+  const faulty = recovering.length + liars(world) + away.clusters.size
+  if (recovering.length === 0 || faulty <= faultsTolerated(spec.clusters)) return false
   return recovering.every((cluster) => {
     const master = world.masterOf(cluster)
     if (master === null) return late

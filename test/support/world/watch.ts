@@ -144,7 +144,7 @@ export class Watch {
     this.#foreign.stepped(host, before, step.state)
     this.#masterships.stepped(host, before, step)
     if (input.kind === 'vote') this.#counted.stepped(host, before, input, step)
-    for (const send of step.send) this.#ends.sends(host, send)
+    this.#ends.stepped(host, step)
     if (step.events.length > 0) this.#recoveries.stepped(host, step)
   }
 

@@ -2,7 +2,8 @@
  * RC3: what the log of a master has when its recovery ends. After the logs of all nodes of the mark, it has every signed act above its tip. After a
  * fallback it may lack some, and that is the only excuse for a contradiction.
  */
-import type { NodeSend, UnsignedAct } from '@baton/shared/core/node/io'
+import type { NodeStep } from '@baton/shared/core/node/current-step'
+import type { UnsignedAct } from '@baton/shared/core/node/io'
 import type { RecoveredBy, RegistryInput } from '@baton/shared/core/registry/messages'
 import type { Registry } from '@baton/shared/core/registry/types'
 import { type ClusterId, compareTokens, formatToken, sameToken, type Token } from '@baton/shared/ids'
@@ -42,10 +43,13 @@ export class RecoveryEnds {
     else owed.push(act)
   }
 
-  sends({ cluster, disk, state }: Host, send: NodeSend): void {
-    if (send.kind !== 'recovered' || send.by.kind !== 'log') return
+  /** The writes of the step are not on the disk yet. They are when its request leaves. */
+  stepped({ cluster, disk }: Host, { state, write, send: sent }: NodeStep): void {
+    const send = sent.findLast((one) => one.kind === 'recovered')
+    if (send?.by.kind !== 'log') return
+    const written = write.flatMap((one) => (one.kind === 'entry' ? [one.entry] : []))
     const acts = new Set<string>()
-    for (const entry of disk.entries) {
+    for (const entry of [...disk.entries, ...written]) {
       const content = entry.kind === 'vote' || entry.kind === 'proposal' ? contentOf(entry) : null
       if (content?.kind === 'vote') acts.add(textOf(describeVote(cluster, content)))
       if (content?.kind === 'proposal') acts.add(textOf(describeProposal(cluster, content)))
