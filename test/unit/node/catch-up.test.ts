@@ -1,22 +1,16 @@
 import { beginStep } from '@baton/shared/core/node/current-step'
-import type { NodeContext } from '@baton/shared/core/node/io'
 import { forgetAfter } from '@baton/shared/core/node/log/interpret'
 import { nodeStep } from '@baton/shared/core/node/machine'
 import type { NodeState } from '@baton/shared/core/node/state'
-import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { Height, Instant, LogIndex, NodeId } from '@baton/shared/ids'
 import type { Blocks } from '@baton/shared/protocol/peer'
 import { expect, test } from 'vitest'
 import { agree, describeWorld, violations } from '../../support/world/checks.ts'
+import { contextOf } from '../../support/world/context.ts'
 import type { Host } from '../../support/world/host.ts'
 import { settledWorld, submitsUntilAcknowledged } from '../../support/world/settled.ts'
 import { certifiedBlocks } from '../../support/world/verification.ts'
 import type { World } from '../../support/world/world.ts'
-
-function contextOf(world: World, host: Host): NodeContext {
-  const { store } = host
-  return { now: world.now, hash: sha256, log: store, chain: store, application: world.application }
-}
 
 /** The blocks that `from` has and `to` lacks. */
 function blocksFor(from: Host, to: Host): Blocks {

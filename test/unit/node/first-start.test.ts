@@ -17,7 +17,7 @@ const STARTED_APART_MS = 6_000
 
 type Accident = Mishap | 'founder restarts' | 'authorities restart'
 
-function comesUp(world: World): void {
+function comesUp(world: World, foundersRestart = false): void {
   const clusters = world.genesis.clusters.map(({ cluster }) => cluster)
   const up = () =>
     clusters.every((cluster) => {
@@ -26,8 +26,12 @@ function comesUp(world: World): void {
     })
   expect(world.run(COMES_UP_WITHIN_MS, up), describeWorld(world)).toBe(true)
   expect(world.watch.breaches).toEqual([])
-  // RG2: each cluster has only its first grant.
-  for (const { grants } of world.authorities.values()) expect(grants.map(({ epoch }) => epoch)).toEqual([1])
+  // RG2: a founder that restarts may need a second epoch. Nobody else gets one, and no cluster recovers.
+  for (const { cluster, founder } of world.genesis.clusters) {
+    const { grants } = world.authorities.get(cluster)!
+    const epochs = foundersRestart && grants.length > 1 ? [1, 2] : [1]
+    expect(grants).toMatchObject(epochs.map((epoch) => ({ epoch, node: founder, recovering: false })))
+  }
 }
 
 function restart(world: World, { node }: Host): void {
@@ -67,7 +71,7 @@ describe('the first sessions of a network', () => {
         for (let clusters = times(1, CLUSTERS); clusters <= CLUSTERS; clusters++) {
           const world = new World({ clusters: CLUSTERS, nodes: 2, seed: clusters, codec: false })
           breakAt(world, step, accident, clusters)
-          comesUp(world)
+          comesUp(world, accident === 'founder restarts')
         }
       },
     )
@@ -85,7 +89,7 @@ test('[RG2 NW2] founders that get their grants late, and have missed the broadca
   world.run(2 * AWAY_MS)
   world.setEdgeAdversity(FAITHFUL)
   world.mendEdge()
-  comesUp(world)
+  comesUp(world, true)
 })
 
 describe('a cluster with arbiter nodes', () => {
@@ -99,7 +103,7 @@ describe('a cluster with arbiter nodes', () => {
           for (const { cluster, founder } of world.genesis.clusters.slice(0, clusters)) {
             breakArbiterNodes(world, cluster, step, accident === 'lost' ? null : world.host(founder))
           }
-          comesUp(world)
+          comesUp(world, accident === 'founder restarts')
         }
       }
     },

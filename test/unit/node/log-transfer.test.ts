@@ -1,11 +1,13 @@
+import { encodeContent } from '@baton/shared/codec/entry-content'
 import { nodeStep } from '@baton/shared/core/node/machine'
 import { bindingActs, isWhole, logsRead } from '@baton/shared/core/node/recovery/binding-acts'
+import { missingLogs } from '@baton/shared/core/node/recovery/ending'
 import type { NodeState } from '@baton/shared/core/node/state'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import { type Height, type NodeId, sameToken, type Token } from '@baton/shared/ids'
+import { type Height, type LogIndex, type NodeId, sameToken, type Token } from '@baton/shared/ids'
 import type { LogTransfer } from '@baton/shared/protocol/peer'
 import { expect, test } from 'vitest'
 import { describeWorld } from '../../support/world/checks.ts'
+import { contextOf } from '../../support/world/context.ts'
 import type { Host } from '../../support/world/host.ts'
 import {
   actsUnder,
@@ -66,7 +68,7 @@ function unseenPrecommit(): {
 }
 
 test.each(['c1-n1', 'c1-n2'])(
-  '[RC3 GU7] %s returns: its precommit, which no other cluster has seen, binds the new master',
+  '[RC3 GU7] only %s returns: its precommit, which no other cluster has seen, binds the new master after the fallback',
   (node) => {
     const { world, height, block } = unseenPrecommit()
     const host = recovers(world, 'c1-n3')
@@ -77,6 +79,7 @@ test.each(['c1-n1', 'c1-n2'])(
     recoveryEnds(world, host, 5_000)
     expect(eventsOf(host, 'legacy-taken').map(({ from }) => from)).toEqual([node])
     expect(eventsOf(world.host(node), 'legacy-handed-over').length).toBe(1)
+    expect(world.watch.fallbacks).toBe(1)
     expect(
       world.run(5_000, () => host.state.chain.tip.height >= height),
       describeWorld(world),
@@ -89,8 +92,8 @@ test.each(['c1-n1', 'c1-n2'])(
 )
 
 test.each([
-  { first: 'c1-n1', second: 'c1-n2', taken: ['c1-n1', 'c1-n2'] },
-  { first: 'c1-n2', second: 'c1-n1', taken: ['c1-n2'] },
+  { first: 'c1-n1', second: 'c1-n2' },
+  { first: 'c1-n2', second: 'c1-n1' },
 ])('[RC3 RG2] $first returns before $second: the log with more acts binds, not that of the old disk', (order) => {
   const { world, height, block, oldDisk } = unseenPrecommit()
   world.host('c1-n1').putBack(oldDisk)
@@ -100,7 +103,7 @@ test.each([
   world.run(800)
   world.start(order.second)
   recoveryEnds(world, host, 5_000)
-  expect(eventsOf(host, 'legacy-taken').map(({ from }) => from)).toEqual(order.taken)
+  expect(eventsOf(host, 'legacy-taken').map(({ from }) => from)).toEqual([order.first, order.second])
   decides(world, host, height, block)
 })
 
@@ -117,7 +120,9 @@ test('[RC3 RG2] a recovering master of the last clean sync set keeps its own act
   decides(world, host, height, block)
 })
 
+/** The recovery has ended by all logs, and the block of the unseen precommit is decided. */
 function decides(world: World, host: Host, height: Height, block: string): void {
+  expect(world.watch.fallbacks).toBe(0)
   expect(
     world.run(5_000, () => host.state.chain.tip.height >= height),
     describeWorld(world),
@@ -127,20 +132,22 @@ function decides(world: World, host: Host, height: Height, block: string): void 
   allIsWell(world)
 }
 
-test('[RC3] a node of the last clean sync set that becomes the recovering master itself has everything that it needs', () => {
+test('[RC3] a node of the last clean sync set that becomes the recovering master itself lacks only the log of the other one', () => {
   const { world, height, block } = unseenPrecommit()
   recovers(world, 'c1-n3')
   world.kill('c1-n3')
   // It is outside the sync set by now, so it must wait for recoverAfter like any other node, and learn of the grant.
   world.start('c1-n2')
   const host = recovers(world, 'c1-n2')
-  // It waits twice `suspectAfter` for the log of the old master.
-  recoveryEnds(world, host, 2_000)
+  world.run(2_000)
+  expect(missingLogs(host.state)).toEqual(['c1-n1'])
+  world.start('c1-n1')
+  recoveryEnds(world, host, 1_000)
   expect(epochOf(world, 'c1')).toBe(3)
   decides(world, host, height, block)
 })
 
-test('[RC3] the transferred entries are in the log, so the end of recovery can be reported after a restart', () => {
+test('[RC3 RG2] a log that was read stays read after a restart of the recovering master', () => {
   const { world, height, block } = unseenPrecommit()
   const host = recovers(world, 'c1-n3')
   world.run(1_000)
@@ -149,7 +156,15 @@ test('[RC3] the transferred entries are in the log, so the end of recovery can b
   world.kill(host.node)
   world.kill('c1-n1')
   world.start(host.node)
-  recoveryEnds(world, host, 5_000)
+  world.run(1_000)
+  expect(missingLogs(host.state)).toEqual(['c1-n2'])
+  world.start('c1-n2')
+  recoveryEnds(world, host, 1_000)
+  world.run(20)
+  // A follower dates each mark by its entry. So the marks of one recovery never count for a later one.
+  const { state } = world.host('c1-n2')
+  const readAfter = (clean: number) => logsRead(state, { token: epoch(clean), syncSet: [] }).map(({ from }) => from)
+  expect([readAfter(1), readAfter(2), readAfter(3)]).toEqual([['c1-n1', 'c1-n2'], ['c1-n2'], []])
   decides(world, host, height, block)
 })
 
@@ -264,10 +279,7 @@ test('[RC3] only a complete log of a node of the last clean sync set counts', ()
     const input = { kind: 'peer', from: from as NodeId, message: { ...message, ...change } } as const
     const { links } = host.state.peers
     const state = { ...host.state, peers: { ...host.state.peers, links: new Map(links).set(input.from, host.cluster) } }
-    const { store } = host
-    const { now, application } = world
-    const context = { now, hash: sha256, log: store, chain: store, application }
-    const { events, send } = nodeStep(state, input, context)
+    const { events, send } = nodeStep(state, input, contextOf(world, host))
     const taken = events.some((event) => event.kind === 'legacy-taken')
     const released = send.some((one) => one.kind === 'peer' && one.message.t === 'legacyAck' && one.message.done)
     return { taken, released }
@@ -284,9 +296,7 @@ test('[RC3] two nodes transfer their logs at the same time without restarting ea
   const { world } = unseenPrecommit()
   const host = recovers(world, 'c1-n3')
   world.run(500)
-  const { store } = host
-  const { now, application } = world
-  const context = { now, hash: sha256, log: store, chain: store, application }
+  const context = contextOf(world, host)
   const links = new Map(host.state.peers.links)
     .set('c1-n1' as NodeId, host.cluster)
     .set('c1-n2' as NodeId, host.cluster)
@@ -314,6 +324,36 @@ test('[RC3] two nodes transfer their logs at the same time without restarting ea
   expect(show('c1-n1' as NodeId, 'first')).toBe(false)
   expect(show('c1-n2' as NodeId, 'first')).toBe(false)
   expect(show('c1-n1' as NodeId, 'last')).toBe(true)
+})
+
+test('[RC3] of two logs that each have an act which the other lacks, the second is not taken and stays missing', () => {
+  const { world, height } = unseenPrecommit()
+  const host = recovers(world, 'c1-n3')
+  world.run(500)
+  const show = (state: NodeState, from: NodeId, ...rounds: number[]) => {
+    const { last, token } = state.guard
+    const entries = rounds.map((round, at) => {
+      const body = encodeContent({ kind: 'vote', height, round: round as never, type: 'prevote', block: null })
+      const index = (last.index + 1 + at) as LogIndex
+      return { index, token: epoch(1), kind: 'vote', body, previous: last.hash, hash: last.hash }
+    })
+    const offer = { t: 'legacy', token, crossed: null, lastToken: epoch(1), height: height - 1, after: last }
+    const message = { ...offer, entries, first: true, last: true } as LogTransfer
+    const linked = nodeStep(
+      state,
+      { kind: 'link', peer: from, cluster: host.cluster, up: true },
+      contextOf(world, host),
+    )
+    return nodeStep(linked.state, { kind: 'peer', from, message }, contextOf(world, host)).state
+  }
+  const first = show(host.state, 'c1-n1' as NodeId, 5, 6)
+  const second = (...rounds: number[]) => {
+    const state = show(first, 'c1-n2' as NodeId, ...rounds)
+    return { missing: missingLogs(state), binding: bindingActs(state).map(({ content }) => content.round) }
+  }
+  expect(second(5)).toEqual({ missing: [], binding: [5, 6] })
+  expect(second(5, 6, 7)).toEqual({ missing: [], binding: [5, 6, 7] })
+  expect(second(5, 7)).toEqual({ missing: ['c1-n2'], binding: [5, 6] })
 })
 
 function epoch(number: number): Token {

@@ -234,21 +234,22 @@ describe('a cluster whose nodes must all re-sync', () => {
 })
 
 describe('a node with a complete log comes first', () => {
-  test('[RG6 EL6] a standby that was down for less than recoverAfter takes over cleanly', () => {
+  test.each([
+    ['is frozen', 'takes over cleanly', 'freeze', 'thaw', false],
+    ['is down', 'recovers with its own log', 'kill', 'start', true],
+  ] as const)('[RG6 EL6 RG2] a standby that %s for less than recoverAfter %s', (_, __, leave, comeBack, recovering) => {
     const world = smallWorld({ clusters: 4, nodes: 2 })
-    world.kill('c1-n2')
+    world[leave]('c1-n2')
     world.kill('c1-n1')
     world.wipe('c1-n1')
     world.start('c1-n1')
     world.run(RECOVER_AFTER - 500)
     expect(world.masterOf('c1')).toBeNull()
-    world.start('c1-n2')
+    world[comeBack]('c1-n2')
     const standby = world.host('c1-n2')
-    expect(
-      world.run(3 * RECOVER_AFTER, () => isLeading(standby.state)),
-      describeWorld(world),
-    ).toBe(true)
-    expect(standby.state.recovery).toBeNull()
+    recoveryEnds(world, standby, 3 * RECOVER_AFTER)
+    const { grants } = world.authorities.get(standby.cluster)!
+    expect(grants.slice(1)).toMatchObject([{ node: standby.node, recovering }])
     allIsWell(world)
   })
 

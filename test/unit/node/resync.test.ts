@@ -1,25 +1,19 @@
-import type { NodeContext } from '@baton/shared/core/node/io'
 import { nodeStep } from '@baton/shared/core/node/machine'
 import type { NodeState } from '@baton/shared/core/node/state'
-import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { ClusterId, Height, LogIndex } from '@baton/shared/ids'
 import { expect, test } from 'vitest'
 import { describeWorld, lost, unsettled, violations } from '../../support/world/checks.ts'
-import type { Host } from '../../support/world/host.ts'
+import { contextOf } from '../../support/world/context.ts'
+import { recovers, recoveryEnds, worldToRecover } from '../../support/world/recovering.ts'
 import { settledWorld, submitsUntilAcknowledged, syncSetOf } from '../../support/world/settled.ts'
 import { certifiedBlocks } from '../../support/world/verification.ts'
 import type { World } from '../../support/world/world.ts'
 
-function contextOf(world: World, host: Host): NodeContext {
-  const { store } = host
-  return { now: world.now, hash: sha256, log: store, chain: store, application: world.application }
-}
-
 /** A follower that must re-sync gets an empty message of its master's stream. */
-function greeted(world: World, change: Partial<NodeState>, held: number): NodeState {
+function greeted(world: World, change: Partial<NodeState>): NodeState {
   const host = world.host('c1-n3')
   const { token, last } = host.state.guard
-  const message = { t: 'append', token, after: last, entries: [], held: held as LogIndex } as const
+  const message = { t: 'append', token, after: last, entries: [], held: last.index } as const
   const from = world.host('c1-n1').node
   return nodeStep(
     { ...host.state, ...change, log: { ...(change.log ?? host.state.log), resync: 'as a test' } },
@@ -32,14 +26,15 @@ test('[EL6] a node that follows the stream and has everything held has re-synced
   const world = settledWorld()
   submitsUntilAcknowledged(world, 2)
   world.run(500)
-  expect(greeted(world, {}, world.host('c1-n3').state.guard.last.index).log.resync).toBe(null)
+  expect(greeted(world, {}).log.resync).toBe(null)
 })
 
-test('[EL6] a node that lacks a held entry has not re-synced', () => {
+test('[EL6 RG2] a node that has not heard its master since the stream began has not re-synced', () => {
   const world = settledWorld()
   submitsUntilAcknowledged(world, 2)
   world.run(500)
-  expect(greeted(world, {}, world.host('c1-n3').state.guard.last.index + 1).log.resync).toBe('as a test')
+  const restart = { ...world.host('c1-n3').state.restart, phase: { kind: 'attaching' } } as const
+  expect(greeted(world, { restart }).log.resync).toBe('as a test')
 })
 
 test('[EL6 GU4] a node that cannot execute the decided blocks has not re-synced, even if it follows', () => {
@@ -50,7 +45,7 @@ test('[EL6 GU4] a node that cannot execute the decided blocks has not re-synced,
   const height = (host.state.chain.tip.height + 1) as Height
   const certificate = { height, round: 0 as never, block: 'f'.repeat(64) as never, votes: [], credentials: [] }
   const decided = new Map([[height as number, { index: null, certificate, certified: false, asked: true }]])
-  expect(greeted(world, { log: { ...host.state.log, decided } }, 0).log.resync).toBe('as a test')
+  expect(greeted(world, { log: { ...host.state.log, decided } }).log.resync).toBe('as a test')
 })
 
 test('[EL6 GU4] a node whose master logs an invalid certificate is not electable, and says why', () => {
@@ -191,12 +186,11 @@ test('[EL6] a node with fewer entries than its master reports for itself has not
   const [master] = [...election.peers].filter(([node]) => node === 'c1-n1')
   const heartbeat = { ...master![1].heartbeat!, durableIndex: (master![1].heartbeat!.durableIndex + 300) as LogIndex }
   const peers = new Map(election.peers).set(master![0], { ...master![1], heartbeat })
-  expect(greeted(world, { election: { ...election, peers } }, 0).log.resync).toBe('as a test')
+  expect(greeted(world, { election: { ...election, peers } }).log.resync).toBe('as a test')
 })
 
 test('[EL6, RG2, GU1] an emptied disk is not a second disk for an old master that comes back, because it may have followed a later one', () => {
-  const world = settledWorld({ clusters: 1 })
-  submitsUntilAcknowledged(world, 5)
+  const world = worldToRecover({ clusters: 1 })
   const [, heir] = syncSetOf(world, 'c1')
   const third = world.nodesOf('c1' as ClusterId).find(({ node }) => node !== 'c1-n1' && node !== heir)!.node
   world.kill('c1-n1')
@@ -210,13 +204,14 @@ test('[EL6, RG2, GU1] an emptied disk is not a second disk for an old master tha
   world.wipe(heir!)
   world.start(heir!)
   world.start('c1-n1')
-  // It leads under its old token, as its disk allows, but must not hold anything.
   world.run(5_000)
   expect(violations(world)).toEqual([])
   expect(world.authorities.get('c1' as ClusterId)!.state.registry).toMatchObject({ epoch: 2, master: heir })
 
   world.mendEdge()
   world.start(third)
+  // Every node has restarted, and the log of the heir is missing.
+  recoveryEnds(world, recovers(world, third))
   expect(
     world.run(30_000, () => unsettled(world).length === 0),
     describeWorld(world),

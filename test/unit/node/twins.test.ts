@@ -9,13 +9,23 @@ import { World } from '../../support/world/world.ts'
 
 const reachesSecond = ({ place, cluster }: Host) => place.endsWith("'") || cluster === 'c2'
 
+/** Each copy leads again when the other clusters have answered it. */
+function bothLead(world: World, first: Host): void {
+  const second = world.twins.make(first, () => true)
+  expect(world.run(2_000, () => isLeading(second.state))).toBe(true)
+  world.twins.route(first, () => false)
+  expect(world.run(2_000, () => isLeading(first.state))).toBe(true)
+}
+
 /** c1 and c2 do not reach each other. c1 reaches the first copy of each twin, c2 the second. */
 function apart(liars: readonly string[]): World {
   const world = new World({ clusters: 4, nodes: 1, heartbeatBlockMs: 500, commitMs: 5, jitterMs: 5 })
   const masters = () => world.genesis.clusters.every(({ cluster }) => world.masterOf(cluster) !== null)
   expect(world.run(5_000, masters), describeWorld(world)).toBe(true)
   world.run(1_000)
-  for (const cluster of liars) world.twins.make(world.host(`${cluster}-n1`), reachesSecond)
+  // RG2: with an arbiter, the claim of one copy would end the mastership of the other.
+  world.cutEdge()
+  for (const cluster of liars) bothLead(world, world.host(`${cluster}-n1`))
   // Twins that were made earlier do not know the second copies of later ones.
   for (const cluster of liars) world.twins.route(world.host(`${cluster}-n1`), reachesSecond)
   world.cut('c1-n1', 'c2-n1')

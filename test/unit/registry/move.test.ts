@@ -43,6 +43,7 @@ test.each<[string, (cluster: RegistryUnderTest) => unknown]>([
   ['the master reports a link to the standby', (cluster) => cluster.report(A, { links: [B], stranded: true })],
   ['the master reaches a quorum', (cluster) => cluster.report(A, { links: [C] })],
   ['the standby has lost its log', (cluster) => cluster.report(B, { links: [], complete: false })],
+  ['the standby has restarted', (cluster) => cluster.report(B, { links: [], restarted: true })],
   ['the session of the standby has closed', (cluster) => cluster.close(B)],
   ['the reports are old', (cluster) => Object.assign(cluster, { now: cluster.now + 2_000 })],
   ['the standby was removed', (cluster) => cluster.reshape([A])],
