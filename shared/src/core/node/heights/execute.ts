@@ -18,9 +18,7 @@ import { forgetExecuted, keepBody, keepDecided } from '../log/interpret.ts'
 import { markResync } from '../log/resync.ts'
 import { dropNamed } from '../peers/superseded.ts'
 import { recoveryAdvanced } from '../recovery/recovery.ts'
-import { compareWithMaster } from '../results/other-than-master.ts'
 import { noteDiffering, sayResult } from '../results/results.ts'
-import { sayVerified } from '../results/verified.ts'
 import { tipHeight } from '../state.ts'
 import { dropEarly, startHeight } from './height.ts'
 
@@ -79,10 +77,8 @@ export function executeNext(step: CurrentStep): void {
   sayResult(step, height, block.hash, done.result)
   compactLog(step, height)
   recoveryAdvanced(step)
-  sayVerified(step)
   startHeight(step)
   catchUpAfterBlock(step)
-  compareWithMaster(step)
   if (step.state.log.decided.has(height + 1)) later(step, { kind: 'execute' })
   else fillGap(step)
 }

@@ -5,17 +5,14 @@ import { LIMITS } from '../../../limits.ts'
 import { setTimer } from '../../step.ts'
 import type { CurrentStep } from '../current-step.ts'
 import { startCatchUp } from '../log/fetch-blocks.ts'
-import { offerCandidates } from '../log/sync-candidates.ts'
 import { extensionMs } from '../peers/extension.ts'
 import { wantCurrentHeight } from '../peers/masters.ts'
-import { tendRecovery } from '../recovery/recovery.ts'
 import { isLeading, tipHeight } from '../state.ts'
 import { REPAIR_MS } from './height.ts'
 
 const IDLE_REPAIR_MS = 1_000 as Ms
 /** How long this master waits for blocks that a peer claims to have decided, before it asks the others. The peer may be lying. */
 const FETCH_MS = 1_000 as Ms
-export const TEND_MS = 250 as Ms
 
 /** Asks the other masters about a height that takes long. Each new height restarts this timer. */
 export function repairHeight(step: CurrentStep): void {
@@ -25,15 +22,6 @@ export function repairHeight(step: CurrentStep): void {
   setTimer(step, 'repair', consensus.kind === 'waiting' ? IDLE_REPAIR_MS : REPAIR_MS)
   const patience = fetchIfBehind(step) ? FETCH_MS : REPAIR_MS
   if (step.context.now - heights.heightSince >= patience) wantCurrentHeight(step)
-}
-
-/** Does what becomes due by time alone, whether the chain has stalled or decides a block every 50 ms. */
-export function tend(step: CurrentStep): void {
-  if (!isLeading(step.state)) return
-  setTimer(step, 'tend', TEND_MS)
-  tendRecovery(step)
-  // EL8: the wait of a removed node may be over.
-  offerCandidates(step)
 }
 
 /** GU5: fetches the missing blocks if a peer is known to have decided more. Returns whether one has. */

@@ -13,7 +13,7 @@ import { clusterLedBy } from '../peers/masters.ts'
 import { runGuard } from './run-guard.ts'
 import type { Keeping } from './types.ts'
 
-/** Called after every input. The timer of the guard makes sure that there are inputs. */
+/** The timer of the guard makes sure that there are steps while a standby is silent. */
 export function tendSilent(step: CurrentStep): void {
   const { guard, election, recovery, log, peers } = step.state
   const { now } = step.context

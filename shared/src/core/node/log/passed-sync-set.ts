@@ -10,7 +10,6 @@ import type { RegistryView } from '../../../protocol/registry-view.ts'
 import { type CurrentStep, sendTo, setLog } from '../current-step.ts'
 import { keepReshape } from './recorded-reshape.ts'
 import { runGuard } from './run-guard.ts'
-import { offerCandidates } from './sync-candidates.ts'
 
 /**
  * RG8: a session has opened, and this node has shown its statements. The registry may have been restored and rely on them. So what peers
@@ -38,9 +37,7 @@ export function learnSyncSet(step: CurrentStep, from: NodeId, syncSet: KnownSync
   const { generation, epoch, version, syncSet: nodes } = syncSet.recorded
   const recorded = { token: { generation, epoch }, version, syncSet: nodes }
   keepReshape(step, syncSet.reshape)
-  if (!step.state.log.registryHeard) return
-  runGuard(step, { kind: 'registry', ...recorded })
-  offerCandidates(step)
+  if (step.state.log.registryHeard) runGuard(step, { kind: 'registry', ...recorded })
 }
 
 /** Sends the newest statement to a peer of this cluster whose link has come up. */

@@ -50,7 +50,7 @@ export function receiveTransfer(step: CurrentStep, from: NodeId, message: LogTra
   receiveChunk(step, from, message, clean)
 }
 
-/** Called after every step. If the log of this master counts, it is the first one read, as soon as the registry has said so. */
+/** If the log of this master counts, it is the first one read, as soon as the registry has said so. */
 export function readOwnLog(step: CurrentStep): void {
   const { recovery, config } = step.state
   const clean = recovery === null ? null : lastClean(step.state)

@@ -7,9 +7,11 @@ import type { RecordedReshape } from '../../../crypto/recorded-sync-set.ts'
 import type { Credential, Mastership, Reshape } from '../../../crypto/statement-types.ts'
 import { compareTokens, formatToken, type Jws, type NodeId, sameToken } from '../../../ids.ts'
 import type { RegistryView } from '../../../protocol/registry-view.ts'
+import { reject } from '../../step.ts'
 import type { CurrentStep } from '../current-step.ts'
 import { setLog } from '../current-step.ts'
 import type { NodeState } from '../state.ts'
+import { runGuard } from './run-guard.ts'
 
 /**
  * Keeps a reshape that the registry has recorded, before its sync set counts. A master that goes on without a node must be able to prove
@@ -80,11 +82,25 @@ export function dropOutdatedReshape(step: CurrentStep, granted: Mastership): voi
   step.write.push({ kind: 'reshape', reshape: null })
 }
 
+/** RG4: tells the guard the sync set of a view. */
+export function followSyncSet(step: CurrentStep, view: RegistryView): void {
+  // RG8: a frozen registry may have lost its latest changes, such as an addition that this master waits for. It reuses their version
+  // numbers, so a higher version proves nothing.
+  if (view.frozen !== null) return
+  const { generation, epoch, version, syncSet } = view
+  if (mayRemove(step.state, view)) {
+    runGuard(step, { kind: 'registry', token: { generation, epoch }, version, syncSet })
+    return
+  }
+  step.events.push({ kind: 'sync-set-unproven', version, syncSet })
+  reject(step, { code: 'STATEMENT_INVALID', why: 'the registry shows a removal that this master has not signed' })
+}
+
 /**
  * ID4, RG4: whether a view may remove a node from this master's sync set. Views are not signed, so a removal needs this master's own
  * reshape. An arbiter of an earlier version sends no statements, and its views are accepted.
  */
-export function mayRemove({ guard, log: { reshape } }: NodeState, view: RegistryView): boolean {
+function mayRemove({ guard, log: { reshape } }: NodeState, view: RegistryView): boolean {
   const { role } = guard
   if (role.kind !== 'leading' || !sameToken(view, guard.token) || view.reshape === undefined) return true
   // Such a view changes nothing.

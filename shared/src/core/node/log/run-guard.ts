@@ -10,7 +10,7 @@ import { reject } from '../../step.ts'
 import type { CurrentStep } from '../current-step.ts'
 import { setLog } from '../current-step.ts'
 import { acknowledgeEpoch } from '../recovery/epoch-ack.ts'
-import { recoveryHolds, transferHeld } from '../recovery/recovery.ts'
+import { recoveryHolds, releaseSender } from '../recovery/recovery.ts'
 import { isLeading } from '../state.ts'
 import { noteRemovals } from './back-off.ts'
 import { catchUpToBase } from './fetch-blocks.ts'
@@ -110,7 +110,7 @@ function leave(step: CurrentStep, what: Release['what']): void {
       acknowledgeEpoch(step, what.cluster)
       return
     case 'legacy':
-      transferHeld(step, what.from)
+      releaseSender(step, what.from)
       return
     case 'signature':
       step.send.push({ kind: 'signature', token, request: what.request, date: what.date })

@@ -2,14 +2,14 @@
 import type { Instant, NodeId } from '../../../ids.ts'
 import type { CurrentStep } from '../current-step.ts'
 import { homeSite } from '../home.ts'
-import { isLeading, type NodeState } from '../state.ts'
+import type { NodeState } from '../state.ts'
 import { waits } from './back-off.ts'
 import { runGuard } from './run-guard.ts'
 
 /** Tells the guard when the list has changed. */
 export function offerCandidates(step: CurrentStep): void {
   const role = step.state.guard.role
-  if (role.kind !== 'leading' || !isLeading(step.state)) return
+  if (role.kind !== 'leading') return
   const nodes = additionCandidates(step.state, step.context.now)
   if (nodes.length === role.candidates.length && nodes.every((node, place) => node === role.candidates[place])) return
   runGuard(step, { kind: 'candidates', nodes })

@@ -7,7 +7,6 @@ import type { KnownGrant } from '../../election/types.ts'
 import { setTimer } from '../../step.ts'
 import { type CurrentStep, later } from '../current-step.ts'
 import { dropEarly, REPAIR_MS, restOfConsensus, startHeight } from '../heights/height.ts'
-import { TEND_MS } from '../heights/repair.ts'
 import { dropReleases, keepRecovered, logFetched, logTokens, releaseDecided } from '../log/promotion.ts'
 import { clearResync } from '../log/resync.ts'
 import { runGuard } from '../log/run-guard.ts'
@@ -15,7 +14,7 @@ import { endTransfer } from '../log/send-log-transfer.ts'
 import { loseSignatures } from '../log/sign-for-engine.ts'
 import { informAll, wantCurrentHeight } from '../peers/masters.ts'
 import { acknowledgeEpochs } from '../recovery/epoch-ack.ts'
-import { beginRecovery, dropRecovery, sayRecovered } from '../recovery/recovery.ts'
+import { beginRecovery, dropRecovery } from '../recovery/recovery.ts'
 import { everyNode } from '../restart/known-nodes.ts'
 import { runRestart } from '../restart/machine.ts'
 import { resetResults } from '../results/results.ts'
@@ -84,7 +83,6 @@ export function endLeading(step: CurrentStep, token: Token, why: string): void {
   dropEarly(step, Number.POSITIVE_INFINITY)
   dropRecovery(step)
   setTimer(step, 'repair', null)
-  setTimer(step, 'tend', null)
   setTimer(step, 'heartbeatBlock', null)
   setTimer(step, 'guard', null)
   step.events.push({ kind: 'stepped-down', token, why })
@@ -102,8 +100,6 @@ function announce(step: CurrentStep, token: Token, resumed: boolean): void {
   startHeight(step)
   wantCurrentHeight(step)
   setTimer(step, 'repair', REPAIR_MS)
-  setTimer(step, 'tend', TEND_MS)
-  sayRecovered(step)
 }
 
 /** Barriers of different processes must differ even under one token: see `TailSpan`. */

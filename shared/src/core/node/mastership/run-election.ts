@@ -1,7 +1,7 @@
 /** Runs the election, and starts or ends the leadership of this node as it decides. */
 
 import { unreachable } from '../../../assert.ts'
-import { compareTokens, type Instant } from '../../../ids.ts'
+import { compareTokens, type Instant, sameToken } from '../../../ids.ts'
 import type { ElectionInput } from '../../election/inputs.ts'
 import { electionStep } from '../../election/machine.ts'
 import type { ElectionSend } from '../../election/outputs.ts'
@@ -27,9 +27,17 @@ export function runElection(step: CurrentStep, input: ElectionInput): void {
   followOwnToken(step)
 }
 
-/** RG2: called after every step. Takes a restarted process to its next phase, and lets the election act on that. */
+export function startElection(step: CurrentStep, nonceSeed: string): void {
+  const { own, config } = step.state.election
+  const { required, resync } = step.state.log
+  // RG2: this node resumes as master only with a complete log and the required set of the highest token it knows.
+  const resume =
+    own?.node === config.node && required !== null && sameToken(required.token, own.token) && resync === null
+  runElection(step, { kind: 'started', own, resume, nonceSeed, log: logStatus(step.state) })
+}
+
+/** RG2: takes a restarted process to its next phase, and lets it lead or give up. */
 export function pursueRestart(step: CurrentStep): void {
-  if (isCurrent(step.state) && step.state.election.log.restarted === undefined) return
   const verdict = runRestart(step, { kind: 'look' })
   if (verdict?.kind === 'lead') leadAgain(step)
   if (verdict?.kind === 'giveUp') {
@@ -38,16 +46,18 @@ export function pursueRestart(step: CurrentStep): void {
     markResync(step, verdict.why)
     runElection(step, { kind: 'logLost' })
   }
+}
+
+export function tellLogStatus(step: CurrentStep): void {
   const log = logStatus(step.state)
   if (differs(log, step.state.election.log)) runElection(step, { kind: 'logStatus', log })
 }
 
 export function noteEngine(step: CurrentStep, engineReady: boolean): void {
   step.state = { ...step.state, mastership: { engineReady } }
-  runElection(step, { kind: 'logStatus', log: logStatus(step.state) })
 }
 
-export function logStatus(state: NodeState): LogStatus {
+function logStatus(state: NodeState): LogStatus {
   const { role } = state.guard
   const lacks = lackedLogs(state)
   return {

@@ -4,7 +4,6 @@ import type { Ms, NodeId } from '../../../ids.ts'
 import { setTimer } from '../../step.ts'
 import type { CurrentStep } from '../current-step.ts'
 import { setPeers } from '../current-step.ts'
-import { sayDiffering } from '../results/results.ts'
 import { isLeading, tipHeight } from '../state.ts'
 
 const LAG_MS = 20
@@ -12,7 +11,6 @@ const LAG_MS = 20
 export function noteHeight(step: CurrentStep, peer: NodeId, height: number): void {
   if ((step.state.peers.heights.get(peer) ?? -1) >= height) return
   setPeers(step, { heights: new Map(step.state.peers.heights).set(peer, height) })
-  sayDiffering(step)
   if (height <= tipHeight(step.state) || !isLeading(step.state) || step.state.peers.lagging) return
   // A peer has decided a height that this master has not. Usually this master decides it a moment later; if not, it fetches the block.
   setPeers(step, { lagging: true })

@@ -18,7 +18,8 @@ export function recoveredBy(state: NodeState, now: Instant): RecoveredBy | null 
   const tip = tipHeight(state)
   const { horizon, heldHeight, stillSince } = recovery
   if (horizon !== null && tip > horizon && heldHeight > horizon) return { kind: 'height', height: tip }
-  const isDue = now - Math.max(stillSince, election.awakeSince) >= config.election.recoverAfterMs
+  // Up to the last tick only: after a stall of this process, other inputs may come before the election has noticed it.
+  const isDue = election.lastTickAt - Math.max(stillSince, election.awakeSince) >= config.election.recoverAfterMs
   return log !== null && isDue && awaitsFallback(state, now) ? { kind: 'log', from: log.from, missing } : null
 }
 

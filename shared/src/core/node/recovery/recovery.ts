@@ -3,11 +3,12 @@
  * this is enough.
  */
 
+import type { Ms } from '../../../ids.ts'
 import { type Height, type LogIndex, type NodeId, sameToken } from '../../../ids.ts'
 import type { EpochAck } from '../../../protocol/peer.ts'
 import { NO_TOKEN } from '../../election/known.ts'
 import { quorum } from '../../ledger/types.ts'
-import { reject } from '../../step.ts'
+import { reject, setTimer } from '../../step.ts'
 import { type CurrentStep, sendTo, setRecovery } from '../current-step.ts'
 import type { NodeInput } from '../io.ts'
 import type { IncomingTransfer } from '../log/types.ts'
@@ -18,6 +19,7 @@ import { awaitsFallback, heldLog, recoveredBy } from './ending.ts'
 
 /** The end of the recovery is reported again after this long, until the registry shows it. */
 const SAY_AGAIN_MS = 1_000
+const TEND_MS = 250 as Ms
 
 export function beginRecovery(step: CurrentStep): void {
   const { state } = step
@@ -36,10 +38,12 @@ export function beginRecovery(step: CurrentStep): void {
     stillSince: now,
     quietSince: now,
   })
+  setTimer(step, 'tend', TEND_MS)
 }
 
 export function dropRecovery(step: CurrentStep): void {
   setRecovery(step, null)
+  setTimer(step, 'tend', null)
 }
 
 /** RC1: accepts an acknowledgement only from the master with the highest known token of its cluster. A later one never lowers the height. */
@@ -73,7 +77,6 @@ export function recoveryHolds(step: CurrentStep, height: Height): void {
   const { recovery } = step.state
   if (recovery === null || height <= recovery.heldHeight) return
   setRecovery(step, { ...recovery, heldHeight: height })
-  sayRecovered(step)
 }
 
 /** RC1: H is the highest acknowledged height, once the heights of more than two thirds of all clusters count. */
@@ -85,7 +88,6 @@ function settleHorizon(step: CurrentStep): void {
   const horizon = Math.max(...heights) as Height
   setRecovery(step, { ...recovery, horizon })
   step.events.push({ kind: 'recovery-horizon', token: step.state.guard.token, height: horizon })
-  sayRecovered(step)
 }
 
 /** An acknowledged height counts once this node has executed the one below. So no master can name a height that the chain has not reached. */
@@ -107,7 +109,6 @@ export function hearWitness(step: CurrentStep, input: Extract<NodeInput, { kind:
   const { recovery } = step.state
   if (recovery === null || recovery.witnesses === null) return
   setRecovery(step, { ...recovery, witnesses: hearActs(step.state, recovery.witnesses, input) })
-  sayRecovered(step)
 }
 
 export function sayRecovered(step: CurrentStep): void {
@@ -127,9 +128,9 @@ export function sayRecovered(step: CurrentStep): void {
 export function tendRecovery(step: CurrentStep): void {
   const { recovery, config, consensus, peers } = step.state
   if (recovery === null) return
+  setTimer(step, 'tend', TEND_MS)
   const fallsBack = awaitsFallback(step.state, step.context.now)
   if (!fallsBack) setRecovery(step, { ...recovery, stillSince: step.context.now })
-  sayRecovered(step)
   const tip = tipHeight(step.state)
   const own = peers.masterships.get(config.election.cluster)
   if (recovery.horizon === null && own !== undefined) {
@@ -162,12 +163,6 @@ function raiseAlert(step: CurrentStep): void {
 export function releaseSender(step: CurrentStep, to: NodeId): void {
   if (to === step.state.config.election.node) return
   sendTo(step, to, { t: 'legacyAck', token: step.state.guard.token, index: 0 as LogIndex, done: true })
-}
-
-/** GU1: the transferred log is held. */
-export function transferHeld(step: CurrentStep, from: NodeId): void {
-  releaseSender(step, from)
-  sayRecovered(step)
 }
 
 /** Several nodes may send their logs at once, each at its own pace. One does not restart the transfer of another. */

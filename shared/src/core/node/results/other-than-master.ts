@@ -23,10 +23,9 @@ export function hearResult(
   const { role } = step.state.guard
   if (role.kind !== 'following' || role.master !== from || height < tipHeight(step.state)) return
   setResults(step, { masterResult: { height, result } })
-  compareWithMaster(step)
 }
 
-/** Called when a result of the master arrives and when this node has executed a height. Compares once both have happened. */
+/** Compares once the master's result has arrived and this node has executed that height. */
 export function compareWithMaster(step: CurrentStep): void {
   const { chain } = step.state
   const { masterResult } = step.state.results

@@ -1,0 +1,51 @@
+/**
+ * What follows from the state of a node, whichever input has changed it. It is part of the step, so its writes are in the commit of their cause.
+ * Each call returns at once when it has nothing to do, or else is made only if what it reads has changed.
+ */
+import type { CurrentStep } from './current-step.ts'
+import { tendSilent } from './log/keep-standby.ts'
+import { excuseRemoved } from './log/passed-sync-set.ts'
+import { readOwnLog } from './log/receive-log-transfer.ts'
+import { endResync } from './log/resync.ts'
+import { offerCandidates } from './log/sync-candidates.ts'
+import { pursueRestart, tellLogStatus } from './mastership/run-election.ts'
+import { sayRecovered } from './recovery/recovery.ts'
+import { keepNodes } from './restart/known-nodes.ts'
+import { compareWithMaster } from './results/other-than-master.ts'
+import { sayDiffering } from './results/results.ts'
+import { sayVerified } from './results/verified.ts'
+import type { NodeState } from './state.ts'
+
+export function afterStep(step: CurrentStep, before: NodeState): void {
+  // First what this node is. A restarted process asks the nodes that it knows, and only a current one ends its re-sync.
+  if (hasNewMembers(before, step.state)) keepNodes(step)
+  excuseRemoved(step)
+  pursueRestart(step)
+  endResync(step)
+  if (hasUrgentStatus(before, step.state)) tellLogStatus(step)
+
+  // Then what a master does, since it may have begun or ended to lead above. The candidates decide which standby is kept (SP1).
+  readOwnLog(step)
+  if (mayHaveNewCandidates(before, step.state)) offerCandidates(step)
+  tendSilent(step)
+
+  // Last the reports, which describe the state that the step leaves.
+  sayRecovered(step)
+  sayVerified(step)
+  sayDiffering(step)
+  compareWithMaster(step)
+}
+
+function hasNewMembers({ election: before }: NodeState, { election }: NodeState): boolean {
+  return election.view !== before.view || election.revoked !== before.revoked
+}
+
+/** The election acts at once on these parts of the log status. It gets the others, which change with every entry, before its next input. */
+function hasUrgentStatus(before: NodeState, { election, log, mastership }: NodeState): boolean {
+  return election.log.restarted !== undefined || log.resync !== before.log.resync || mastership !== before.mastership
+}
+
+/** The election changes with each of its ticks, so the end of a wait (EL8) is noticed too. */
+function mayHaveNewCandidates(before: NodeState, { election, log }: NodeState): boolean {
+  return election !== before.election || log.required !== before.log.required
+}
