@@ -79,7 +79,7 @@ export async function opened() {
     config,
     identity: { keys: NODE, certificateJws: own.jws },
     notices,
-    state: () => ({ masterships, election: { view: { orders } } }),
+    state: () => ({ peers: { masterships }, election: { view: { orders } } }),
     enqueue: (input: NodeInput) => void fed.push(input),
     authority: () => ({ tellNotices: (fresh: readonly Jws[]) => void told.push(fresh), learnAgain: () => {} }),
     links: () => links,
