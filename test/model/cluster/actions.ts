@@ -14,7 +14,11 @@ export function foundCluster(): Cluster {
   const none = { wire: new Map(), requests: [], arrivals: 0, broken: [], truth: { from: 1, hashes: [] } }
   let cluster: Cluster = { registry, places, views: [view], ...none }
   const { token, version, syncSet } = view
-  cluster = runGuard(cluster, a, { kind: 'lead', token, syncSet, version, nonce: nonceOf(a, 1) })
+  cluster = runGuard(cluster, a, {
+    kind: 'lead',
+    required: { token, syncSet, version, pending: [] },
+    nonce: nonceOf(a, 1),
+  })
   for (const node of [b, c])
     cluster = lose(runGuard(cluster, node, { kind: 'follow', token, master: a, across: false }), node, a)
   return cluster
@@ -30,7 +34,11 @@ export function learn(cluster: Cluster, node: NodeId, view: View): Cluster {
   const own = { token, node: master }
   const promised = withPlace(cluster, node, { live: { ...at.live, own, crossed } })
   if (isOwn(node, at, view))
-    return runGuard(promised, node, { kind: 'lead', token, syncSet, version, nonce: view.nonce })
+    return runGuard(promised, node, {
+      kind: 'lead',
+      required: { token, syncSet, version, pending: [] },
+      nonce: view.nonce,
+    })
   return runGuard(promised, node, { kind: 'follow', token, master: owes ? null : master, across: cuts })
 }
 
@@ -119,7 +127,7 @@ export function restart(cluster: Cluster, node: NodeId): Cluster {
   const { own, required, crossed } = disk
   const up = withPlace(cluster, node, { running: true, life: life + 1, guard: openGuard(policyOf(node), disk) })
   if (own.node === node && required !== null && sameToken(required.token, own.token)) {
-    const resumed = runGuard(up, node, { kind: 'resume', required, nonce: nonceOf(node, life + 1) })
+    const resumed = runGuard(up, node, { kind: 'lead', required, nonce: nonceOf(node, life + 1) })
     return required.pending.length === 0 ? resumed : runGuard(resumed, node, { kind: 'authorityUp' })
   }
   const across = crossed !== null && sameToken(crossed, own.token)

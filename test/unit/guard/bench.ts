@@ -104,7 +104,8 @@ export class GuardBench {
 
   lead(node: NodeId, epoch: number, syncSet: NodeId[], version = epoch * 10): GuardStep {
     const nonce = `${node}/${epoch}`
-    return this.step(node, { kind: 'lead', token: token(epoch), syncSet, version: version as Version, nonce })
+    const required = { token: token(epoch), syncSet, version: version as Version, pending: [] }
+    return this.step(node, { kind: 'lead', required, nonce })
   }
 
   follow(node: NodeId, epoch: number, master: NodeId | null, across = false): GuardStep {
@@ -139,7 +140,7 @@ export class GuardBench {
   resume(node: NodeId): GuardStep {
     const place = this.place(node)
     place.lives += 1
-    return this.step(node, { kind: 'resume', required: place.disk.required!, nonce: `${node} again ${place.lives}` })
+    return this.step(node, { kind: 'lead', required: place.disk.required!, nonce: `${node} again ${place.lives}` })
   }
 
   link(a: NodeId, b: NodeId): void {

@@ -208,7 +208,7 @@ describe('a master that has resumed with every node', () => {
     bench.step(A, { kind: 'return', required: EVERY_NODE })
     expect(awaitedAfterMeeting(bench, B)).toEqual([C])
     expect(awaitedAfterMeeting(bench, C)).toEqual([])
-    bench.step(A, { kind: 'resume', required: EVERY_NODE, nonce: 'again' })
+    bench.step(A, { kind: 'lead', required: EVERY_NODE, nonce: 'again' })
     bench.pump()
     return bench
   }

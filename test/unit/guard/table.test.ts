@@ -10,8 +10,7 @@ type Name = GuardInput['kind']
 
 /** One input of each kind, with a token that every role of the bench accepts. */
 const INPUTS: { readonly [N in Name]: Extract<GuardInput, { readonly kind: N }> } = {
-  lead: { kind: 'lead', token: token(2), syncSet: [A], version: 20 as never, nonce: 'second' },
-  resume: { kind: 'resume', required: required(1, 10, [A]), nonce: 'again' },
+  lead: { kind: 'lead', required: required(2, 20, [A]), nonce: 'second' },
   return: { kind: 'return', required: required(1, 10, [A, C]) },
   excused: { kind: 'excused' },
   follow: { kind: 'follow', token: token(2), master: B, across: false },
@@ -37,10 +36,10 @@ const INPUTS: { readonly [N in Name]: Extract<GuardInput, { readonly kind: N }> 
 
 /** The new role, for inputs that change it. */
 const LEADS_TO: { readonly [R in Role]: { readonly [N in Name]?: Role } } = {
-  following: { lead: 'leading', resume: 'leading', return: 'returning', seal: 'sealed' },
-  returning: { lead: 'leading', resume: 'leading', follow: 'following', seal: 'sealed' },
+  following: { lead: 'leading', return: 'returning', seal: 'sealed' },
+  returning: { lead: 'leading', follow: 'following', seal: 'sealed' },
   leading: { follow: 'following', return: 'returning', seal: 'sealed' },
-  sealed: { lead: 'leading', resume: 'leading', return: 'returning', follow: 'following' },
+  sealed: { lead: 'leading', return: 'returning', follow: 'following' },
 }
 
 function inRole(role: Role): GuardBench {

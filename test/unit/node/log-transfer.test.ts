@@ -1,9 +1,10 @@
 import { encodeContent } from '@baton/shared/codec/entry-content'
 import { nodeStep } from '@baton/shared/core/node/machine'
+import { learnedAt } from '@baton/shared/core/node/peers/screen'
 import { bindingActs, isWhole, logsRead } from '@baton/shared/core/node/recovery/binding-acts'
 import { missingLogs } from '@baton/shared/core/node/recovery/ending'
 import type { NodeState } from '@baton/shared/core/node/state'
-import { type Height, type LogIndex, type NodeId, sameToken, type Token } from '@baton/shared/ids'
+import { type ClusterId, type Height, type LogIndex, type NodeId, sameToken, type Token } from '@baton/shared/ids'
 import type { LogTransfer } from '@baton/shared/protocol/peer'
 import { expect, test } from 'vitest'
 import { describeWorld } from '../../support/world/checks.ts'
@@ -21,7 +22,7 @@ import {
   untilTurnOfC1,
   worldToRecover,
 } from '../../support/world/recovering.ts'
-import { epochOf } from '../../support/world/settled.ts'
+import { epochOf, submitsUntilAcknowledged } from '../../support/world/settled.ts'
 import type { World } from '../../support/world/world.ts'
 
 /** The block that c1 precommits at `height` according to this node's log; null when there is none. */
@@ -118,6 +119,23 @@ test('[RC3 RG2] a recovering master of the last clean sync set keeps its own act
   recoveryEnds(world, host, 5_000)
   expect(eventsOf(host, 'legacy-taken').map(({ from }) => from)).toEqual(['c1-n1'])
   decides(world, host, height, block)
+})
+
+test('[RC3 RC1] the recovering token of another cluster keeps the height with which the transferred logs recorded it', () => {
+  const world = worldToRecover()
+  loseSyncSet(world, 'c2')
+  recoveryEnds(world, recovers(world, 'c2-n3'))
+  const acknowledged = learnedAt(world.host('c1-n1').state, 'c2' as ClusterId)
+  submitsUntilAcknowledged(world, 1)
+  killCluster(world, 'c1')
+  killCluster(world, 'c4')
+  world.wipe('c1-n3')
+  world.start('c1-n3')
+  const host = recovers(world, 'c1-n3')
+  expect(learnedAt(host.state, 'c2' as ClusterId)).toBeGreaterThan(acknowledged)
+  startCluster(world, 'c1')
+  recoveryEnds(world, host)
+  expect(learnedAt(host.state, 'c2' as ClusterId)).toBe(acknowledged)
 })
 
 /** The recovery has ended by all logs, and the block of the unseen precommit is decided. */

@@ -66,7 +66,7 @@ export type ElectionInput =
   /** The session with the arbiter is open (`welcome` has arrived). Fed before the view and grant that came with it. */
   | { readonly kind: 'authorityUp' }
   | { readonly kind: 'authorityDown' }
-  /** ID8: all nodes of this cluster that are known to have a revoked key. Replaces the previous list. */
+  /** ID8: all nodes of this cluster that are known to have a revoked key. Fed after the start and after every change. */
   | { readonly kind: 'revoked'; readonly nodes: readonly NodeId[] }
   /** A hint from the arbiter: its session with `node` has closed. */
   | { readonly kind: 'sessionClosed'; readonly node: NodeId }
@@ -79,8 +79,7 @@ export type ElectionInput =
   | { readonly kind: 'logLost' }
   /** A stall of this length of the event loop or the disk, over or still going (EL2). */
   | { readonly kind: 'stalled'; readonly ms: number }
-  /** Resign in favor of `to`; null: of the best candidate. `leaving`: the process ends afterwards. */
-  /** `why` is for people; default: as requested. */
+  /** Resign in favor of `to`; null: of the best candidate. `leaving`: the process ends afterwards. `why` is for people. */
   | { readonly kind: 'resign'; readonly to: NodeId | null; readonly leaving: boolean; readonly why?: string }
   /** The guard releases nothing more under this token. */
   | { readonly kind: 'sealed'; readonly token: Token }

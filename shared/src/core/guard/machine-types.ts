@@ -6,16 +6,8 @@ import type { GuardState } from './state.ts'
 import type { EntryKind, GuardMessage, LogEntry, RequiredSet } from './types.ts'
 
 export type GuardInput =
-  /** This node became master by a grant (GU3: the log begins with a barrier). `nonce` is unique to this process. */
-  | {
-      readonly kind: 'lead'
-      readonly token: Token
-      readonly syncSet: readonly NodeId[]
-      readonly version: Version
-      readonly nonce: string
-    }
-  /** RG2: a returning master has read the logs of `required`, and leads. */
-  | { readonly kind: 'resume'; readonly required: RequiredSet; readonly nonce: string }
+  /** This node leads under the token of `required` (GU3: the log begins with a barrier). `nonce` is unique to this process. */
+  | { readonly kind: 'lead'; readonly required: RequiredSet; readonly nonce: string }
   /** RG2: this node holds the token and must see the logs of the required set before it leads. */
   | { readonly kind: 'return'; readonly required: RequiredSet }
   /** GU3: the registry has removed this node from the sync set, so its master may go on without entries that only this log has. */

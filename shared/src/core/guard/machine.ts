@@ -3,7 +3,7 @@
  * entries and says when they are held. On a follower it stores the master's entries and acknowledges them.
  */
 import { assert, unreachable } from '../../assert.ts'
-import { compareTokens, type LogIndex, sameToken } from '../../ids.ts'
+import { compareTokens, type LogIndex } from '../../ids.ts'
 import { stepOf, unchanged } from '../step.ts'
 import { awaitEntries, excuse, rebase, receiveAppend, receiveBehind, seekMaster, showLog } from './following.ts'
 import { requiredOthers } from './held.ts'
@@ -39,7 +39,6 @@ type Cell<Name extends InputName> = (state: GuardState, input: Input<Name>, cont
 /** Inputs that are handled alike in every role. */
 const IN_ANY_ROLE = {
   lead,
-  resume,
   return: (state: GuardState, input: Input<'return'>, context: GuardContext) =>
     startReturning(state, input.required, context),
   follow,
@@ -146,14 +145,8 @@ function loseMaster(state: GuardState, { peer }: Input<'linkDown'> | Input<'dead
   return unchanged({ ...state, role: { ...role, attached: false } })
 }
 
-function lead(state: GuardState, input: Input<'lead'>, context: GuardContext): GuardStep {
-  const { token, version, syncSet, nonce } = input
-  assert(compareTokens(token, state.token) >= 0, 'a grant below the promised token reached the guard')
-  return startLeading(state, { token, version, syncSet, pending: [] }, nonce, context)
-}
-
-function resume(state: GuardState, { required, nonce }: Input<'resume'>, context: GuardContext): GuardStep {
-  assert(sameToken(required.token, state.token), 'RG2: resuming needs the required set of the promised token')
+function lead(state: GuardState, { required, nonce }: Input<'lead'>, context: GuardContext): GuardStep {
+  assert(compareTokens(required.token, state.token) >= 0, 'a grant below the promised token reached the guard')
   return startLeading(state, required, nonce, context)
 }
 

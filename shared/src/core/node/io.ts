@@ -5,8 +5,7 @@
 
 import type { KnownSyncSet, RecordedReshape } from '../../crypto/recorded-sync-set.ts'
 import type { Claim, Credential, Grant, Mastership, Resignation } from '../../crypto/statement-types.ts'
-import type { ErrorCode } from '../../errors.ts'
-import type { ClusterId, Hash, Height, Jws, NodeId, Round, SiteId, Token, Version } from '../../ids.ts'
+import type { ClusterId, Hash, Height, NodeId, Round, SiteId, Token, Version } from '../../ids.ts'
 import type { ChainReader, LogReader } from '../../ports/node-store.ts'
 import type { ToAuthority } from '../../protocol/control.ts'
 import type { Lane } from '../../protocol/flow.ts'
@@ -15,6 +14,7 @@ import type { RegistryView } from '../../protocol/registry-view.ts'
 import type { MissedRun, ResultEntry } from '../audit/types.ts'
 import type { Proposal, Vote } from '../consensus/messages.ts'
 import type { ConsensusEvent } from '../consensus/types.ts'
+import type { ElectionInput } from '../election/inputs.ts'
 import type { ElectionEvent } from '../election/outputs.ts'
 import type { GuardEvent } from '../guard/machine-types.ts'
 import type { Application } from '../ledger/application.ts'
@@ -69,7 +69,11 @@ export type PlainPeerMessage = Extract<
   }
 >
 
+type ElectionOnly = FromArbiter | 'revoked' | 'stalled' | 'handover' | 'resign' | 'resignationSigned'
+type FromArbiter = 'challenged' | 'heardByAuthority' | 'wantReport' | 'sessionClosed'
+
 export type NodeInput =
+  | Extract<ElectionInput, { readonly kind: ElectionOnly }>
   /** First input after `openNode`. `nonceSeed` is random and unique per process start (EL5). */
   | { readonly kind: 'start'; readonly nonceSeed: string }
   /** `untold`: the program of this peer is too old to say which acts it has seen (`ACTS_SINCE`). */
@@ -115,16 +119,6 @@ export type NodeInput =
     }
   /** Credentials that failed verification. Heights no longer wait for them. */
   | { readonly kind: 'unverifiable'; readonly credentials: readonly Credential[] }
-  /** A verified resignation in favor of this node, signed by `from` (clean switch). */
-  | {
-      readonly kind: 'handover'
-      readonly from: NodeId
-      readonly token: Token
-      readonly to: NodeId
-      readonly resignation: Jws
-    }
-  /** The arbiter asks this node to prove its identity. The node replies with `answerChallenge` (EL5). */
-  | { readonly kind: 'challenged'; readonly challenge: string }
   | { readonly kind: 'authority'; readonly up: boolean }
   /**
    * A view of the registry. The driver has already fed the grant inside as `granted`. `reshape` and `syncSet` are the statements inside,
@@ -138,11 +132,6 @@ export type NodeInput =
     }
   /** RG4: the arbiter's statement of this cluster's sync set, verified, as a peer passed it on. */
   | { readonly kind: 'syncSet'; readonly from: NodeId; readonly syncSet: KnownSyncSet }
-  | { readonly kind: 'heardByAuthority'; readonly report: number; readonly version: Version }
-  /** ID8: the nodes of this cluster whose keys are revoked. Fed after `start` and after every change. */
-  | { readonly kind: 'revoked'; readonly nodes: readonly NodeId[] }
-  | { readonly kind: 'sessionClosed'; readonly node: NodeId }
-  | { readonly kind: 'wantReport' }
   | {
       readonly kind: 'claimReply'
       readonly request: number
@@ -172,7 +161,6 @@ export type NodeInput =
     }
   /** SG4: whether the foreign engine of this node is in step with its chain. */
   | { readonly kind: 'engine'; readonly ready: boolean }
-  | { readonly kind: 'resignationSigned'; readonly token: Token; readonly resignation: Jws }
   /** Answer to `verifyCertificate`. */
   | {
       readonly kind: 'certified'
@@ -191,21 +179,9 @@ export type NodeInput =
     }
   /** Self-input: execute the next decided block. */
   | { readonly kind: 'execute' }
-  /** EL2: the event loop or the disk stalled for this long. */
-  | { readonly kind: 'stalled'; readonly ms: number }
-  /** `why` is for people; default: as requested. */
-  | { readonly kind: 'resign'; readonly to: NodeId | null; readonly leaving: boolean; readonly why?: string }
   | { readonly kind: 'timer'; readonly name: NodeTimer }
 
-export type ClaimOutcome =
-  | { readonly ok: true; readonly state: RegistryView }
-  | {
-      readonly ok: false
-      readonly code: ErrorCode
-      readonly why: string
-      readonly retryAfterMs: number | null
-      readonly state: RegistryView | null
-    }
+export type ClaimOutcome = Extract<ElectionInput, { readonly kind: 'claimReply' }>['outcome']
 
 export type NodeSend =
   | { readonly kind: 'peer'; readonly to: NodeId; readonly message: PeerMessage }

@@ -4,8 +4,9 @@ import { decodeCertificate } from '../../codec/certificate.ts'
 import { decodeContent } from '../../codec/entry-content.ts'
 import type { Credential } from '../../crypto/statement-types.ts'
 import { BatonError } from '../../errors.ts'
-import type { ClusterId, Hash, Height, Instant, Jws, LogIndex, Token } from '../../ids.ts'
+import type { ClusterId, Hash, Height, Instant, Jws, LogIndex } from '../../ids.ts'
 import type { StoredNode } from '../../ports/node-store.ts'
+import { NO_TOKEN } from '../election/known.ts'
 import { initialElection } from '../election/machine.ts'
 import { extend } from '../guard/log.ts'
 import type { GuardState } from '../guard/state.ts'
@@ -13,14 +14,19 @@ import type { ChainState } from '../ledger/chain.ts'
 import type { HashFunction } from '../step.ts'
 import { NO_FACTS } from './facts.ts'
 import { blankHeights } from './heights/types.ts'
-import type { DecidedHeight, KnownBody, LoggedAct, LoggedSignature, TransferMark } from './log/types.ts'
-import { BLANK_LOG } from './log/types.ts'
+import { lowersHeight } from './log/interpret.ts'
+import {
+  BLANK_LOG,
+  type DecidedHeight,
+  type KnownBody,
+  type LoggedAct,
+  type LoggedSignature,
+  type TransferMark,
+} from './log/types.ts'
 import { BLANK_PEERS } from './peers/types.ts'
 import { storedNodes } from './restart/known-nodes.ts'
 import { blankResults } from './results/types.ts'
 import type { CoreNodeConfig, NodeState } from './state.ts'
-
-const NO_TOKEN = { generation: 0, epoch: 0 } as Token
 
 /** Sends nothing: the driver feeds `start` next. Throws `STORAGE_DAMAGED` on a log entry that cannot be decoded. */
 export function openNode(
@@ -70,7 +76,7 @@ export function openNode(
       }
       case 'token': {
         const { credential, height } = content.value
-        if (!tokenHeights.has(credential.grant)) tokenHeights.set(credential.grant, height)
+        if (lowersHeight({ tokenHeights }, content.value)) tokenHeights.set(credential.grant, height)
         if (!verified.has(credential.grant)) unverified.set(credential.grant, credential)
         break
       }

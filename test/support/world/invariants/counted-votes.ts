@@ -46,10 +46,9 @@ function isOfNamedPolka({ consensus }: NodeState, vote: Received['vote']): boole
 
 /** Infinite when the log does not contain the token: it is compacted, or not on disk yet. */
 function learnedAt({ disk }: Host, { credential }: Mastership): number {
-  for (const entry of disk.entries) {
-    if (entry.kind !== 'token') continue
-    const content = contentOf(entry)
-    if (content.kind === 'token' && content.credential.grant === credential.grant) return content.height
-  }
-  return Number.POSITIVE_INFINITY
+  const heights = disk.entries.flatMap((entry) => {
+    const content = entry.kind === 'token' ? contentOf(entry) : null
+    return content?.kind === 'token' && content.credential.grant === credential.grant ? [content.height] : []
+  })
+  return Math.min(...heights)
 }

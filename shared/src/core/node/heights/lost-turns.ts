@@ -4,8 +4,7 @@
  */
 
 import type { ClusterId, NodeId } from '../../../ids.ts'
-import type { CurrentStep } from '../current-step.ts'
-import { setHeights } from '../current-step.ts'
+import { type CurrentStep, setHeights } from '../current-step.ts'
 
 export function noteLeaderless(step: CurrentStep, cluster: ClusterId): void {
   const { config, heights } = step.state

@@ -6,8 +6,7 @@
 import type { Instant, NodeId } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
 import type { GuardState } from '../../guard/state.ts'
-import type { CurrentStep } from '../current-step.ts'
-import { setLog } from '../current-step.ts'
+import { type CurrentStep, setLog } from '../current-step.ts'
 import type { BackOff } from './types.ts'
 
 /** Called after each step of the guard: starts the wait of nodes that left the sync set in that step, under the same token. */

@@ -2,10 +2,9 @@
 
 import type { Height } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
-import type { CurrentStep } from '../current-step.ts'
-import { setLog } from '../current-step.ts'
+import { type CurrentStep, setLog } from '../current-step.ts'
 import type { NodeState } from '../state.ts'
-import { renewTokens } from './log-entries.ts'
+import { logTokens } from './log-entries.ts'
 import { runGuard } from './run-guard.ts'
 import { renewSignature } from './sign-for-engine.ts'
 import { firstSignature } from './signatures.ts'
@@ -20,7 +19,7 @@ export function compactLog(step: CurrentStep, height: Height): void {
   const old = due.filter(({ index }) => index < needed)
   const newest = old.at(-1)
   if (newest === undefined) return
-  renewTokens(step)
+  logTokens(step)
   setLog(step, { executedAt: step.state.log.executedAt.filter((entry) => !old.includes(entry)) })
   runGuard(step, { kind: 'compact', upTo: newest.index })
 }

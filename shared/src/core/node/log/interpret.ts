@@ -13,7 +13,7 @@ import { NO_FACTS } from '../facts.ts'
 import { tipHeight } from '../state.ts'
 import { compareDecided } from './given-up-chain.ts'
 import { keepSignature } from './signatures.ts'
-import type { DecidedHeight, KnownBody } from './types.ts'
+import type { DecidedHeight, KnownBody, LogState } from './types.ts'
 
 /** `from: 'own'`: this master has just written the entry, so its contents are already known and verified. */
 export function interpret(
@@ -80,13 +80,17 @@ export function interpret(
   }
 }
 
-/** RC1: the first entry of a token counts, whichever master wrote it. The heights of replaced tokens are dropped. */
-function keepTokenHeight(step: CurrentStep, { credential, height }: TokenContent): void {
+/** RC1: the lowest height of a token counts, whichever master wrote it. The heights of replaced tokens are dropped. */
+function keepTokenHeight(step: CurrentStep, content: TokenContent): void {
   const { log, peers } = step.state
-  if (log.tokenHeights.has(credential.grant)) return
+  if (!lowersHeight(log, content)) return
   const known = new Set([...peers.masterships.values()].map((mastership) => mastership.credential.grant))
-  const kept = [...log.tokenHeights].filter(([grant]) => known.has(grant))
-  setLog(step, { tokenHeights: new Map([...kept, [credential.grant, height]]) })
+  const kept = [...log.tokenHeights].filter(([grant]) => known.has(grant) || log.unverified.has(grant))
+  setLog(step, { tokenHeights: new Map([...kept, [content.credential.grant, content.height]]) })
+}
+
+export function lowersHeight({ tokenHeights }: Pick<LogState, 'tokenHeights'>, entry: TokenContent): boolean {
+  return entry.height < (tokenHeights.get(entry.credential.grant) ?? Number.POSITIVE_INFINITY)
 }
 
 /** NW1: requests verification of a credential from this log, or from a transferred one, unless it is known already. */
@@ -139,7 +143,8 @@ export function forgetAfter(step: CurrentStep, after: LogIndex): void {
         hash,
         body.logged !== null && body.logged > after ? { ...body, logged: null } : body,
       ]),
-    ), // A decided block stays decided. It only loses its place in the log.
+    ),
+    // A decided block stays decided. It only loses its place in the log.
     decided: new Map(
       [...decided].map(([height, entry]) => [
         height,

@@ -6,8 +6,7 @@
 import type { Instant, NodeId } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
 import { linkSilenceMs, patienceMs } from '../../waits.ts'
-import type { CurrentStep } from '../current-step.ts'
-import { setLog } from '../current-step.ts'
+import { type CurrentStep, setLog } from '../current-step.ts'
 import { askForActs, isQuorum } from '../peers/act-questions.ts'
 import { clusterLedBy } from '../peers/masters.ts'
 import { runGuard } from './run-guard.ts'
@@ -35,7 +34,7 @@ export function tendSilent(step: CurrentStep): void {
   }
   const isTold = known.isTold || now - since >= patienceMs(election.config)
   const awaited = new Map([...peers.masterships.values()].map(({ node }) => [node, known.awaited.get(node) ?? now]))
-  setLog(step, { keeping: { ...known, ...heard, since, awaited, isTold } })
+  setLog(step, { keeping: { ...heard, since, awaited, isTold } })
   if (isTold === known.isTold) return
   const clusters = step.state.config.clusters.filter(
     (one) => one !== election.config.cluster && !heard.answered.has(one),

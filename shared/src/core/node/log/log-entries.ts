@@ -51,12 +51,13 @@ export function logToken(step: CurrentStep, { cluster, generation, epoch, recove
 }
 
 /**
- * NW1: before a compaction, writes the tokens that no block names yet into the log again. A follower whose log begins after the compaction
- * learns the other tokens from blocks.
+ * NW1: logs the tokens that no block names yet, at a promotion and before a compaction. Followers learn the others from blocks. A recovering
+ * token is also logged until it is held under this master, who must acknowledge it again (RC1).
  */
-export function renewTokens(step: CurrentStep): void {
-  const { config, peers } = step.state
+export function logTokens(step: CurrentStep): void {
+  const { config, peers, log } = step.state
   for (const [cluster, mastership] of peers.masterships) {
-    if (cluster !== config.election.cluster && !isNamed(step.state, mastership)) logToken(step, mastership)
+    const isDue = !isNamed(step.state, mastership) || (mastership.recovering && !log.heldTokens.has(cluster))
+    if (isDue && cluster !== config.election.cluster) logToken(step, mastership)
   }
 }

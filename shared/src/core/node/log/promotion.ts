@@ -3,11 +3,9 @@
 import { assert } from '../../../assert.ts'
 import type { Height, LogIndex, Token } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
-import type { CurrentStep } from '../current-step.ts'
-import { setLog } from '../current-step.ts'
-import { isNamed } from '../peers/superseded.ts'
+import { type CurrentStep, setLog } from '../current-step.ts'
 import { type NodeState, tipHeight } from '../state.ts'
-import { logDecided, logToken } from './log-entries.ts'
+import { logDecided } from './log-entries.ts'
 import { writeEntry } from './run-guard.ts'
 
 /** Decided heights in the log are held once the barrier after them is. Then clients that ask again may be answered (GU2). */
@@ -18,18 +16,6 @@ export function releaseDecided(step: CurrentStep): void {
   const executed = loggedHeight(step.state)
   const heights = [...(executed ? [executed] : []), ...logged.sort((a, b) => a - b)] as Height[]
   setLog(step, { releases: heights.map((height) => ({ index, what: { kind: 'height', height } })) })
-}
-
-/**
- * NW1: logs the tokens of other clusters that this node learned while it followed, before any act. After a restart it logs only those
- * that no block names, since it may have learned them while it waited, and recovering ones, to learn when they are held (RC1).
- */
-export function logTokens(step: CurrentStep, resumed: boolean): void {
-  const { config, peers } = step.state
-  for (const [cluster, mastership] of peers.masterships) {
-    if (cluster === config.election.cluster) continue
-    if (!resumed || mastership.recovering || !isNamed(step.state, mastership)) logToken(step, mastership)
-  }
 }
 
 /**

@@ -3,7 +3,7 @@
 import { decodeBlock } from '../../../codec/block.ts'
 import { decodeCertificate } from '../../../codec/certificate.ts'
 import { decodeContent } from '../../../codec/entry-content.ts'
-import { type Hash, type LogIndex, type NodeId, sameToken } from '../../../ids.ts'
+import { type Hash, type NodeId, sameToken } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
 import type { LogTransfer } from '../../../protocol/peer.ts'
 import type { LastClean } from '../../../protocol/registry-view.ts'
@@ -16,8 +16,8 @@ import { bindingActs, covers, described, isWhole, logsRead } from '../recovery/b
 import { lastClean, marked } from '../recovery/ending.ts'
 import { expectTransfer, releaseSender } from '../recovery/recovery.ts'
 import { isLeading, type NodeState, tipHeight } from '../state.ts'
-import { keepBody, learnToken } from './interpret.ts'
-import { logDecided } from './log-entries.ts'
+import { keepBody, learnToken, lowersHeight } from './interpret.ts'
+import { logBody, logDecided } from './log-entries.ts'
 import { writeEntry } from './run-guard.ts'
 import type { IncomingTransfer } from './types.ts'
 
@@ -141,7 +141,8 @@ function takeOver(step: CurrentStep, from: NodeId, contents: readonly EntryConte
   }
   const mark = { kind: 'legacy', from, height: tipHeight(step.state) } as const
   writeEntry(step, { ...mark, part: 'begin' }, null)
-  for (const content of contents) takeEntry(step, content)
+  // The tip may have risen since the first chunk.
+  for (const content of contents) if (isOfUse(step, content)) takeEntry(step, content)
   writeEntry(step, { ...mark, part: 'end' }, { kind: 'legacy', from })
   const isOwn = from === step.state.config.election.node
   if (!isOwn) step.events.push({ kind: 'legacy-taken', from, records: contents.length })
@@ -159,36 +160,21 @@ function isOnlyDisk({ guard: { role, policy } }: NodeState): boolean {
 }
 
 function takeEntry(step: CurrentStep, content: EntryContent): void {
-  switch (content.kind) {
-    case 'vote':
-    case 'proposal':
-    case 'polka':
-      if (content.height > tipHeight(step.state)) writeEntry(step, content, null)
-      return
-    case 'body': {
-      const block = decodeBlock(step.context.hash, content.block)
-      if (!block.ok || block.value.header.height <= tipHeight(step.state)) return
-      const known = step.state.log.bodies.get(block.value.hash)
-      if (known !== undefined && known.logged !== null) return
-      const index = (step.state.guard.last.index + 1) as LogIndex
-      writeEntry(step, content, null)
-      keepBody(step, { block: block.value, facts: known?.facts ?? NO_FACTS, logged: index })
-      return
-    }
-    case 'decided': {
-      const certificate = decodeCertificate(content.certificate)
-      if (!certificate.ok || certificate.value.height <= tipHeight(step.state)) return
-      if (step.state.log.decided.has(certificate.value.height) || !step.state.log.bodies.has(certificate.value.block))
-        return
-      logDecided(step, certificate.value, false)
-      return
-    }
-    case 'token':
-      learnToken(step, content.credential)
-      return
-    default:
-      return
-  }
+  const { bodies, decided } = step.state.log
+  if (content.kind === 'body') {
+    const block = decodeBlock(step.context.hash, content.block)
+    if (!block.ok) return
+    if (!bodies.has(block.value.hash)) keepBody(step, { block: block.value, facts: NO_FACTS, logged: null })
+    logBody(step, block.value.hash)
+  } else if (content.kind === 'decided') {
+    const certificate = decodeCertificate(content.certificate)
+    const isNew = certificate.ok && !decided.has(certificate.value.height) && bodies.has(certificate.value.block)
+    if (isNew) logDecided(step, certificate.value, false)
+  } else if (content.kind === 'token') {
+    learnToken(step, content.credential)
+    // RC1: the cluster may have acknowledged the token with that height.
+    if (lowersHeight(step.state.log, content)) writeEntry(step, content, null)
+  } else writeEntry(step, content, null)
 }
 
 /** Finds faults that would stop this process later: two different acts for one place, or an act without its block (GU7). */

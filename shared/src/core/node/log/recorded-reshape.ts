@@ -8,8 +8,7 @@ import type { Credential, Mastership, Reshape } from '../../../crypto/statement-
 import { compareTokens, formatToken, type Jws, type NodeId, sameToken } from '../../../ids.ts'
 import type { RegistryView } from '../../../protocol/registry-view.ts'
 import { reject } from '../../step.ts'
-import type { CurrentStep } from '../current-step.ts'
-import { setLog } from '../current-step.ts'
+import { type CurrentStep, setLog } from '../current-step.ts'
 import type { NodeState } from '../state.ts'
 import { runGuard } from './run-guard.ts'
 

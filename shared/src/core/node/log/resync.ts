@@ -1,8 +1,7 @@
 /** EL6: a node whose log is missing, damaged or wrong is not electable until it has re-synced. */
 
 import { sameToken } from '../../../ids.ts'
-import type { CurrentStep } from '../current-step.ts'
-import { setLog } from '../current-step.ts'
+import { type CurrentStep, setLog } from '../current-step.ts'
 import { isCurrent, type NodeState } from '../state.ts'
 
 /** Notes, also on disk, that this node must re-sync before it may be elected. */

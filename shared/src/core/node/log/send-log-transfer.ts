@@ -3,8 +3,7 @@
  * log be cut. The node has promised the new token by then, so it no longer helps to hold anything under the old one.
  */
 
-import type { LogIndex, NodeId, Token } from '../../../ids.ts'
-import { compareTokens, sameToken } from '../../../ids.ts'
+import { compareTokens, type LogIndex, type NodeId, sameToken, type Token } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
 import type { OwnToken } from '../../../ports/node-store.ts'
 import type { LogTransferAck } from '../../../protocol/peer.ts'

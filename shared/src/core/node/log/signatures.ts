@@ -2,8 +2,7 @@
 
 import type { LogIndex } from '../../../ids.ts'
 import { NOTHING_SIGNED, type SignState } from '../../signer/sign-rules.ts'
-import type { CurrentStep } from '../current-step.ts'
-import { setLog } from '../current-step.ts'
+import { type CurrentStep, setLog } from '../current-step.ts'
 import type { NodeState } from '../state.ts'
 import type { LoggedSignature, LogState } from './types.ts'
 

@@ -4,10 +4,12 @@ import { assert } from '../../../assert.ts'
 import { sameToken, type Token } from '../../../ids.ts'
 import { RECOVER_MARK } from '../../election/known.ts'
 import type { KnownGrant } from '../../election/types.ts'
+import type { RequiredSet } from '../../guard/types.ts'
 import { setTimer } from '../../step.ts'
 import { type CurrentStep, later } from '../current-step.ts'
 import { dropEarly, REPAIR_MS, restOfConsensus, startHeight } from '../heights/height.ts'
-import { dropReleases, keepRecovered, logFetched, logTokens, releaseDecided } from '../log/promotion.ts'
+import { logTokens } from '../log/log-entries.ts'
+import { dropReleases, keepRecovered, logFetched, releaseDecided } from '../log/promotion.ts'
 import { clearResync } from '../log/resync.ts'
 import { runGuard } from '../log/run-guard.ts'
 import { endTransfer } from '../log/send-log-transfer.ts'
@@ -23,18 +25,15 @@ import { isCurrent, isLeading, tipHeight } from '../state.ts'
 /** A grant made this process master. Its log is authoritative from here on (GU3), unless it may come from an old disk (RG2). */
 export function beginLeading(step: CurrentStep, { mastership, syncSet, version, nonce }: KnownGrant): void {
   const token = { generation: mastership.generation, epoch: mastership.epoch }
+  const required = { token, version, syncSet, pending: [] }
   // Nothing was held before the first grant, and a recovering master believes no log.
-  if (!isCurrent(step.state) && token.epoch > 1 && !mastership.recovering) {
-    const required = { token, version, syncSet, pending: [] }
-    runRestart(step, { kind: 'return', required, unguarded: nonce.endsWith(RECOVER_MARK) })
-    // It waits for the other masters, and they may wait for it. Links that are open already have not carried this grant (NW2).
-    informAll(step)
+  if (isCurrent(step.state) || token.epoch === 1 || mastership.recovering) {
+    lead(step, required, mastership.recovering)
     return
   }
-  startAsMaster(step, mastership.recovering, token)
-  runGuard(step, { kind: 'lead', token, syncSet, version, nonce: processNonce(step, token) })
-  if (mastership.recovering) loseSignatures(step)
-  announce(step, token, false)
+  runRestart(step, { kind: 'return', required, unguarded: nonce.endsWith(RECOVER_MARK) })
+  // It waits for the other masters, and they may wait for it. Links that are open already have not carried this grant (NW2).
+  informAll(step)
 }
 
 /** RG2: this process has found a mastership on its disk, and no higher token. */
@@ -48,25 +47,37 @@ export function resumeLeading(step: CurrentStep): void {
 export function leadAgain(step: CurrentStep): void {
   const { guard, config, peers, log } = step.state
   assert(guard.role.kind === 'returning', 'RG2: only a returning master leads again')
-  const { required } = guard.role
-  const { token } = required
   // A grant on disk may say `recovering`. That the recovery has ended is stored separately.
   const known = peers.masterships.get(config.election.cluster)
-  const ended = log.recovered !== null && sameToken(log.recovered, token)
-  startAsMaster(step, known !== undefined && sameToken(known, token) && known.recovering && !ended, token)
-  runGuard(step, { kind: 'resume', required, nonce: processNonce(step, token) })
-  announce(step, token, required.everyNode === true)
+  const ended = log.recovered !== null && sameToken(log.recovered, guard.token)
+  lead(step, guard.role.required, known?.recovering === true && sameToken(known, guard.token) && !ended)
 }
 
-function startAsMaster(step: CurrentStep, recovering: boolean, token: Token): void {
-  if (recovering) beginRecovery(step)
+function lead(step: CurrentStep, required: RequiredSet, recovering: boolean): void {
+  const { token, everyNode: resumed = false } = required
+  const { config, nonceSeed } = step.state.election
+  if (recovering) {
+    beginRecovery(step, token)
+    // RG6: there is no node to re-sync from. `recovery.origin` keeps this log from ending the recovery.
+    clearResync(step)
+  }
   resetResults(step)
-  // RG6: a recovering master has no node to re-sync from. `recovery.origin` keeps its log from ending the recovery.
-  if (recovering) clearResync(step)
   runRestart(step, { kind: 'led' })
   endTransfer(step)
-  if (recovering) step.events.push({ kind: 'recovery-began', token, height: tipHeight(step.state) })
   releaseDecided(step)
+  // Barriers of different processes must differ even under one token: see `TailSpan`.
+  runGuard(step, { kind: 'lead', required, nonce: `${config.node}/${nonceSeed}/${token.generation}.${token.epoch}` })
+  if (recovering && !resumed) loseSignatures(step)
+  step.events.push({ kind: 'promoted', token, height: tipHeight(step.state), resumed })
+  step.send.push({ kind: 'mastership', master: true, token })
+  informAll(step)
+  logTokens(step)
+  logFetched(step)
+  // Decided heights in the log are executed first; then the next height starts.
+  later(step, { kind: 'execute' })
+  startHeight(step)
+  wantCurrentHeight(step)
+  setTimer(step, 'repair', REPAIR_MS)
 }
 
 /** Nothing is signed or released after this returns. */
@@ -89,24 +100,6 @@ export function endLeading(step: CurrentStep, token: Token, why: string): void {
   step.send.push({ kind: 'mastership', master: false, token })
 }
 
-function announce(step: CurrentStep, token: Token, resumed: boolean): void {
-  step.events.push({ kind: 'promoted', token, height: tipHeight(step.state), resumed })
-  step.send.push({ kind: 'mastership', master: true, token })
-  informAll(step)
-  logTokens(step, resumed)
-  logFetched(step)
-  // Decided heights in the log are executed first; then the next height starts.
-  later(step, { kind: 'execute' })
-  startHeight(step)
-  wantCurrentHeight(step)
-  setTimer(step, 'repair', REPAIR_MS)
-}
-
-/** Barriers of different processes must differ even under one token: see `TailSpan`. */
-function processNonce(step: CurrentStep, token: Token): string {
-  return `${step.state.config.election.node}/${step.state.election.nonceSeed}/${token.generation}.${token.epoch}`
-}
-
 /**
  * RC3: the registry shows the end of the recovery. From the height after the tip on, this cluster votes again, based on the acts in its
  * log.
@@ -114,7 +107,7 @@ function processNonce(step: CurrentStep, token: Token): string {
 export function endRecovery(step: CurrentStep, view: { readonly recovering: boolean } & Token): void {
   const { recovery, guard } = step.state
   if (recovery === null || view.recovering || !sameToken(view, guard.token)) return
-  const token = { generation: guard.token.generation, epoch: guard.token.epoch }
+  const { token } = guard
   dropRecovery(step)
   keepRecovered(step, token)
   step.events.push({ kind: 'recovery-ended', token, height: tipHeight(step.state) })

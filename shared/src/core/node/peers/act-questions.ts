@@ -16,7 +16,7 @@ import type { ActQuestions, Witnesses } from './types.ts'
 const ASK_AGAIN_MS = 500
 
 /** Asks the masters that have not answered yet. */
-export function askForActs(step: CurrentStep, known: ActQuestions): Pick<ActQuestions, 'asked' | 'answered'> {
+export function askForActs<Known extends ActQuestions>(step: CurrentStep, known: Known): Known {
   const { config } = step.state
   const { masterships, links, untold } = step.state.peers
   const { now } = step.context
@@ -31,15 +31,11 @@ export function askForActs(step: CurrentStep, known: ActQuestions): Pick<ActQues
       sendTo(step, node, { t: 'wantActs', height: tipHeight(step.state) })
     }
   }
-  return { asked, answered }
+  return { ...known, asked, answered }
 }
 
 export function noWitnesses(now: Instant): Witnesses {
   return { since: now, asked: new Map(), answered: new Set(), seen: [] }
-}
-
-export function askWitnesses(step: CurrentStep, known: Witnesses): Witnesses {
-  return { ...known, ...askForActs(step, known) }
 }
 
 /** Takes in the first answer of each cluster's master. The driver has verified the signatures of the acts. */
@@ -53,11 +49,7 @@ export function hearActs(state: NodeState, known: Witnesses, input: Extract<Node
  * True if all clusters have answered, or more than two thirds have and `patience` has passed. The others get that time because one of
  * them may be the only one that has seen an act.
  */
-export function hasAnswers(
-  state: NodeState,
-  now: Instant,
-  { since, answered }: Pick<ActQuestions, 'since' | 'answered'>,
-): boolean {
+export function hasAnswers(state: NodeState, now: Instant, { since, answered }: ActQuestions): boolean {
   const { clusters, election } = state.config
   return 1 + answered.size === clusters.length || (now - since >= patienceMs(election) && isQuorum(state, answered))
 }

@@ -5,8 +5,7 @@
 
 import type { Instant, NodeId } from '../../../ids.ts'
 import { patienceMs } from '../../waits.ts'
-import type { CurrentStep } from '../current-step.ts'
-import { setPeers } from '../current-step.ts'
+import { type CurrentStep, setPeers } from '../current-step.ts'
 import { isLeading, type NodeState } from '../state.ts'
 import { foreignMasters } from './masters.ts'
 

@@ -1,7 +1,6 @@
 /** The peers whose link is up. */
 
-import type { CurrentStep } from '../current-step.ts'
-import { setPeers } from '../current-step.ts'
+import { type CurrentStep, setPeers } from '../current-step.ts'
 import type { NodeInput } from '../io.ts'
 
 export function noteLink(step: CurrentStep, input: Extract<NodeInput, { kind: 'link' }>): void {

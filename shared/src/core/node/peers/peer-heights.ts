@@ -2,8 +2,7 @@
 
 import type { Ms, NodeId } from '../../../ids.ts'
 import { setTimer } from '../../step.ts'
-import type { CurrentStep } from '../current-step.ts'
-import { setPeers } from '../current-step.ts'
+import { type CurrentStep, setPeers } from '../current-step.ts'
 import { isLeading, tipHeight } from '../state.ts'
 
 const LAG_MS = 20

@@ -3,8 +3,7 @@
  * this is enough.
  */
 
-import type { Ms } from '../../../ids.ts'
-import { type Height, type LogIndex, type NodeId, sameToken } from '../../../ids.ts'
+import { type Height, type LogIndex, type Ms, type NodeId, sameToken, type Token } from '../../../ids.ts'
 import type { EpochAck } from '../../../protocol/peer.ts'
 import { NO_TOKEN } from '../../election/known.ts'
 import { quorum } from '../../ledger/types.ts'
@@ -12,8 +11,8 @@ import { reject, setTimer } from '../../step.ts'
 import { type CurrentStep, sendTo, setRecovery } from '../current-step.ts'
 import type { NodeInput } from '../io.ts'
 import type { IncomingTransfer } from '../log/types.ts'
-import { askWitnesses, hasAnswers, hearActs, noWitnesses } from '../peers/act-questions.ts'
-import { foreignMasters } from '../peers/masters.ts'
+import { askForActs, hasAnswers, hearActs, noWitnesses } from '../peers/act-questions.ts'
+import { clusterLedBy, foreignMasters } from '../peers/masters.ts'
 import { type NodeState, tipHeight } from '../state.ts'
 import { awaitsFallback, heldLog, recoveredBy } from './ending.ts'
 
@@ -21,7 +20,7 @@ import { awaitsFallback, heldLog, recoveredBy } from './ending.ts'
 const SAY_AGAIN_MS = 1_000
 const TEND_MS = 250 as Ms
 
-export function beginRecovery(step: CurrentStep): void {
+export function beginRecovery(step: CurrentStep, token: Token): void {
   const { state } = step
   const { now } = step.context
   // EL6: the rest of a damaged log proves as little as an empty one.
@@ -39,6 +38,7 @@ export function beginRecovery(step: CurrentStep): void {
     quietSince: now,
   })
   setTimer(step, 'tend', TEND_MS)
+  step.events.push({ kind: 'recovery-began', token, height: tipHeight(state) })
 }
 
 export function dropRecovery(step: CurrentStep): void {
@@ -48,10 +48,10 @@ export function dropRecovery(step: CurrentStep): void {
 
 /** RC1: accepts an acknowledgement only from the master with the highest known token of its cluster. A later one never lowers the height. */
 export function receiveEpochAck(step: CurrentStep, from: NodeId, { cluster, token, height }: EpochAck): void {
-  const { recovery, guard, config, peers } = step.state
-  const sender = peers.links.get(from)
+  const { recovery, guard, config } = step.state
+  const sender = clusterLedBy(step.state, from)
   if (recovery === null || cluster !== config.election.cluster || !sameToken(token, guard.token)) return
-  if (sender === undefined || sender === cluster || peers.masterships.get(sender)?.node !== from) {
+  if (sender === null) {
     reject(step, {
       code: 'PEER_UNEXPECTED',
       why: `${from} acknowledged an epoch but is not the master of another cluster`,
@@ -101,7 +101,7 @@ function askForWitnesses(step: CurrentStep): void {
   const { now } = step.context
   if (recovery === null || heldLog(step.state) === null) return
   const known = recovery.witnesses ?? noWitnesses(now)
-  const witnesses = hasAnswers(step.state, now, known) ? known : askWitnesses(step, known)
+  const witnesses = hasAnswers(step.state, now, known) ? known : askForActs(step, known)
   setRecovery(step, { ...recovery, witnesses })
 }
 

@@ -1,8 +1,7 @@
 /** RG2: the phases of a restarted follower. */
 
 import { compareTokens, type NodeId, sameToken } from '../../../ids.ts'
-import type { CurrentStep } from '../current-step.ts'
-import { setRestart } from '../current-step.ts'
+import { type CurrentStep, setRestart } from '../current-step.ts'
 import { hasLogOfMaster } from '../log/resync.ts'
 import { runGuard } from '../log/run-guard.ts'
 import { unheardNodes } from './known-nodes.ts'

@@ -3,8 +3,7 @@
 import { compareTokens, type NodeId } from '../../../ids.ts'
 import type { StoredNode } from '../../../ports/node-store.ts'
 import type { RequiredSet } from '../../guard/types.ts'
-import type { CurrentStep } from '../current-step.ts'
-import { setRestart } from '../current-step.ts'
+import { type CurrentStep, setRestart } from '../current-step.ts'
 import type { NodeState } from '../state.ts'
 
 /** A data folder from before 0.3.0 has no list. It names its master, and the sync set if the node has led. */

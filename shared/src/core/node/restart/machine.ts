@@ -4,8 +4,7 @@
  */
 
 import { assert } from '../../../assert.ts'
-import type { CurrentStep } from '../current-step.ts'
-import { setRestart } from '../current-step.ts'
+import { type CurrentStep, setRestart } from '../current-step.ts'
 import { awaitStream, awaitToken, copyLog } from './follower.ts'
 import { beginReading, checkActs, executeBlocks, hearWitness, readLogs } from './master.ts'
 import type { Restart, RestartInput, Verdict } from './types.ts'

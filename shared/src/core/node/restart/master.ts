@@ -6,7 +6,7 @@ import { patienceMs } from '../../waits.ts'
 import type { CurrentStep } from '../current-step.ts'
 import { startCatchUp } from '../log/fetch-blocks.ts'
 import { runGuard } from '../log/run-guard.ts'
-import { askWitnesses, hasAnswers, hearActs, noWitnesses } from '../peers/act-questions.ts'
+import { askForActs, hasAnswers, hearActs, noWitnesses } from '../peers/act-questions.ts'
 import { isLogged } from '../recovery/binding-acts.ts'
 import { decidedElsewhere } from '../results/results.ts'
 import { type NodeState, tipHeight } from '../state.ts'
@@ -35,8 +35,8 @@ export function readLogs(step: CurrentStep, phase: Phase<'reading'>): Restart | 
   const { now } = step.context
   const missing = awaited(guard)
   const isLate = guard.role.kind === 'returning' && now - guard.role.since >= patienceMs(config.election)
-  if (missing.length > 0 && !(phase.unguarded && isLate)) return waits(step, phase)
-  if (!isSettled(step.state)) return waits(step, phase)
+  const isRead = missing.length === 0 || (phase.unguarded && isLate)
+  if (!isRead || !isSettled(step.state)) return waits(step, phase)
   if (missing.length > 0) step.events.push({ kind: 'recovery-fallback', token: guard.token, missing })
   return { kind: 'checking', witnesses: noWitnesses(now), toldAt: phase.toldAt }
 }
@@ -47,7 +47,7 @@ export function hearWitness({ state }: CurrentStep, phase: Phase<'checking'>, in
 
 /** No guarantee rests on this phase. It catches most cases in which every disk of the sync set is old. */
 export function checkActs(step: CurrentStep, phase: Phase<'checking'>): Restart | Verdict {
-  const witnesses = askWitnesses(step, phase.witnesses)
+  const witnesses = askForActs(step, phase.witnesses)
   const { state } = step
   if (!isSettled(state) || !hasAnswers(state, step.context.now, witnesses)) return waits(step, { ...phase, witnesses })
   const missing = missingAct(state, witnesses.seen)

@@ -1,8 +1,7 @@
 /** RG6: how long ago this master heard a vote or proposal of each other cluster. Its reports to the directory contain these times. */
 
 import type { ClusterId, NodeId } from '../../../ids.ts'
-import type { CurrentStep } from '../current-step.ts'
-import { setResults } from '../current-step.ts'
+import { type CurrentStep, setResults } from '../current-step.ts'
 import type { NodeState } from '../state.ts'
 
 /** Times are updated at most this often: votes come by the thousand, and silence is measured in seconds. */

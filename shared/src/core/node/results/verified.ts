@@ -2,8 +2,7 @@
 
 import { sameToken } from '../../../ids.ts'
 import type { RegistryView } from '../../../protocol/registry-view.ts'
-import type { CurrentStep } from '../current-step.ts'
-import { setResults } from '../current-step.ts'
+import { type CurrentStep, setResults } from '../current-step.ts'
 import { isLeading, type NodeState, tipHeight } from '../state.ts'
 
 const SAY_AGAIN_MS = 1_000
