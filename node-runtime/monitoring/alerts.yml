@@ -4,7 +4,7 @@ groups:
   - name: baton-node
     rules:
       - alert: BatonNodeAlert
-        expr: max by (instance, code) (baton_alert{cluster="",code!~"timing-tight|split|cut-off"}) == 1
+        expr: max by (instance, code) (baton_alert{cluster="",code!~"timing-tight|split|cut-off|recovery-fallback|needs-every-node"}) == 1
         labels: { severity: page }
         annotations:
           summary: "{{ $labels.instance }} reports the alert {{ $labels.code }}"
@@ -15,6 +15,19 @@ groups:
         annotations:
           summary: "two processes run with the key of one node, reported by {{ $labels.instance }}: the later one is refused, the chain continues"
           remedy: "the log of {{ $labels.instance }} names both hosts: stop the copy. If nobody made a copy, the key is stolen: baton node revoke"
+      - alert: BatonRecoveryFallback
+        expr: max by (instance) (baton_alert{cluster="",code="recovery-fallback"}) == 1
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.instance }} has ended a recovery without some logs, because the chain stood still: with an old disk it may contradict a vote"
+          remedy: "check whether a disk of its cluster was put back to a snapshot or backup. If one was, tell the other members"
+      - alert: BatonNeedsEveryNode
+        expr: max by (instance) (baton_alert{cluster="",code="needs-every-node"}) == 1
+        for: 1m
+        labels: { severity: warn }
+        annotations:
+          summary: "{{ $labels.instance }} is master, and has restarted without its arbiter: if any node of its cluster stops, the cluster does not vote"
+          remedy: "stop no node of that cluster, and bring the arbiter back"
       - alert: BatonNetworkSplit
         expr: max by (instance) (baton_alert{cluster="",code=~"split|cut-off"}) == 1
         labels: { severity: page }
@@ -34,7 +47,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: "{{ $labels.instance }} is master, but its sync set does not acknowledge its records: its cluster does not vote"
-          remedy: "check the links and disks of its standbys; with durability = required the cluster waits until a standby is back"
+          remedy: "baton status names the nodes that it waits for: check their links and disks; with durability = required the cluster waits until a standby is back"
       - alert: BatonChainStands
         expr: increase(baton_height[5m]) == 0
         labels: { severity: page }
@@ -134,7 +147,7 @@ groups:
         for: 2m
         labels: { severity: page }
         annotations:
-          summary: "{{ $labels.cluster }} has lost its log and does not vote until it has recovered"
+          summary: "{{ $labels.cluster }} lacks a log and does not vote until it has recovered"
           remedy: "baton explain {{ $labels.cluster }} shows what the recovery waits for"
       - alert: BatonOrderWaits
         expr: baton_cluster_orders > 0
@@ -161,5 +174,5 @@ groups:
         expr: increase(baton_cluster_epoch[1h]) > 4
         labels: { severity: warn }
         annotations:
-          summary: "{{ $labels.cluster }} has changed its master {{ $value }} times within an hour"
+          summary: "{{ $labels.cluster }} has begun {{ $value }} epochs within an hour: its master changes or restarts often"
           remedy: "baton events {{ $labels.cluster }} shows the reason of each switch"

@@ -98,6 +98,44 @@ tests:
               summary: "c1-n2:7101 reports that the network is split: nodes run, but do not reach each other"
               remedy: "baton status says whether and where the chain continues: mend the connection between the sites"
 
+  - name: a fallback pages at once, and says what to check
+    interval: 15s
+    input_series:
+      - series: baton_alert{job="baton",instance="c1-n1:7101",code="recovery-fallback"}
+        values: 0x2 1x4
+    alert_rule_test:
+      - eval_time: 45s
+        alertname: BatonNodeAlert
+      - eval_time: 45s
+        alertname: BatonRecoveryFallback
+        exp_alerts:
+          - exp_labels: { severity: page, instance: "c1-n1:7101" }
+            exp_annotations:
+              summary: "c1-n1:7101 has ended a recovery without some logs, because the chain stood still: with an old disk it may contradict a vote"
+              remedy: "check whether a disk of its cluster was put back to a snapshot or backup. If one was, tell the other members"
+
+  - name: a restart with a short recovery pages nobody, and a master that needs every node only warns
+    interval: 15s
+    input_series:
+      - series: baton_cluster_recovering{job="baton-clusters",instance="baton.example.org:443",network="trade",cluster="c1"}
+        values: 0 1 1 0x10
+      - series: baton_alert{job="baton-clusters",instance="baton.example.org:443",network="trade",cluster="c1",code="recovering"}
+        values: _ 1 1 stale
+      - series: baton_alert{job="baton",instance="c2-n1:7101",code="needs-every-node"}
+        values: 1x10
+    alert_rule_test:
+      - eval_time: 30s
+        alertname: BatonRecovering
+      - eval_time: 30s
+        alertname: BatonNodeAlert
+      - eval_time: 2m
+        alertname: BatonNeedsEveryNode
+        exp_alerts:
+          - exp_labels: { severity: warn, instance: "c2-n1:7101" }
+            exp_annotations:
+              summary: "c2-n1:7101 is master, and has restarted without its arbiter: if any node of its cluster stops, the cluster does not vote"
+              remedy: "stop no node of that cluster, and bring the arbiter back"
+
   - name: timings that are too tight warn, and page nobody
     interval: 15s
     input_series:

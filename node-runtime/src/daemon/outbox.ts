@@ -1,4 +1,5 @@
 /** Carries out the outputs of the node's machine. The driver calls it in the order of core/step.ts. */
+
 import { proposalSignBytes, voteSignBytes } from '@baton/shared/codec/vote'
 import { NO_FACTS } from '@baton/shared/core/node/facts'
 import type { NodeSend, UnsignedAct, VerifiedGrant } from '@baton/shared/core/node/io'
@@ -6,7 +7,7 @@ import { proposedBytes } from '@baton/shared/core/node/peers/traffic'
 import type { NodeState } from '@baton/shared/core/node/state'
 import type { Credential } from '@baton/shared/crypto/statement-types'
 import { signStatement } from '@baton/shared/crypto/statements'
-import type { NetworkId, Token, UnixMs } from '@baton/shared/ids'
+import type { Instant, NetworkId, Token, UnixMs } from '@baton/shared/ids'
 import type { PeerLinks } from '@baton/shared/ports/peer-links'
 import type { Signer } from '@baton/shared/ports/signing'
 import type { Metrics } from '../adapters/metrics.ts'
@@ -16,6 +17,7 @@ import type { Driver } from './driver.ts'
 import type { EnginePart } from './parts/engine.ts'
 import type { PeerInbox } from './peers/peer-inbox.ts'
 import type { PeerWire } from './peers/peer-wire.ts'
+import { waitOf } from './status/wait.ts'
 import type { BlockFiller } from './transactions/block-filler.ts'
 import type { Gossip } from './transactions/gossip.ts'
 import type { Mempool } from './transactions/mempool.ts'
@@ -25,6 +27,7 @@ import type { Credentials } from './verification/credentials.ts'
 
 export interface OutboxPorts {
   readonly state: () => NodeState
+  readonly now: () => Instant
   readonly network: NetworkId
   readonly privateKey: Parameters<typeof signStatement>[2]
   readonly links: PeerLinks
@@ -69,7 +72,7 @@ export class Outbox {
         void links.probe(send.peer).then((result) => driver.enqueue({ kind: 'probed', peer: send.peer, result }))
         return
       case 'report':
-        arbiter.report(send.message)
+        arbiter.report({ ...send.message, waits: waitOf(state(), this.#ports.now()) ?? undefined })
         return
       case 'answerChallenge':
         arbiter.answerChallenge(send.challenge)

@@ -1,6 +1,7 @@
 /** What one cluster does after a loss, if the other clusters are in reach. */
 import { patienceMs } from '../core/waits.ts'
 import type { ClusterId, NodeId } from '../ids.ts'
+import { holdsVote } from '../protocol/wait.ts'
 import { type ClusterFacts, knowsRegistry, type NodeFacts, namesOf, type Overview, reachEachOther } from './overview.ts'
 
 export interface Loss {
@@ -23,6 +24,7 @@ export type StopReason =
   | 'paused'
   | 'no-candidate'
   | 'standby-required'
+  | 'master-waits'
   | 'needs-fencing'
   | 'recovery-needs-chain'
   | 'cut-off'
@@ -30,12 +32,22 @@ export type StopReason =
 
 export interface ClusterOutcome {
   readonly cluster: ClusterId
-  /** `moves`: to the side that the control plane chooses (SP2). */
-  readonly outcome: 'unaffected' | 'drops-standby' | 'fails-over' | 'moves' | 'recovers' | 'stops' | 'unknown'
+  /** `moves`: to the side that the control plane chooses (SP2). `falls-back`: the chain needs the vote of a recovering cluster (RC3). */
+  readonly outcome:
+    | 'unaffected'
+    | 'drops-standby'
+    | 'fails-over'
+    | 'moves'
+    | 'recovers'
+    | 'falls-back'
+    | 'stops'
+    | 'unknown'
   /** The master afterwards. Of several equal candidates, any may win (EL4). */
   readonly master: NodeId | null
   /** How long the cluster does not vote; for a recovery, the shortest time. Null: it stops, or nobody knows. */
   readonly silentMs: number | null
+  /** Of a recovery with a log at hand: when it ends if the chain stands still. */
+  readonly fallbackMs?: number
   readonly reasons: readonly StopReason[]
 }
 
@@ -63,6 +75,8 @@ export function clusterOutcome(overview: Overview, facts: ClusterFacts, loss: Lo
   const left = nodes.filter((node) => isLeft(node, loss))
   const running = left.find(({ role }) => role === 'master')
   if (left.length === 0) return stopped(cluster, ['no-node'])
+  const waits = running?.waits
+  if (waits !== undefined && waits.kind !== 'recovery' && holdsVote(waits)) return stopped(cluster, ['master-waits'])
   if (!knowsRegistry(facts)) {
     const isWhole = nodes.every((node) => isLeft({ ...node, up: true }, loss))
     const isCalm = isWhole && (overview.split?.state ?? 'continues') === 'continues'
@@ -79,16 +93,18 @@ export function clusterOutcome(overview: Overview, facts: ClusterFacts, loss: Lo
       : 2 * around(node).filter((other) => arbiters.includes(other.node)).length > arbiters.length
   // Arbiter nodes decide without the control plane (MJ1). RG3: a standby without a height has not reported since the authority started.
   const electable = left.filter(({ obstacles, height }) =>
-    obstacles.every((one) => one === 'no-session' && (arbiters !== null || height !== null)),
+    obstacles.every((one) => one === 'restarted' || (one === 'no-session' && (arbiters !== null || height !== null))),
   )
-  const standbys = electable.filter(({ role }) => role === 'standby')
+  const standbys = electable.filter((node) => node.role === 'standby' && !hasRestarted(node))
+  const restarted = electable.find((node) => node.role === 'standby' && hasRestarted(node))
   const heir = standbys.find(hasArbiter)
   // A master that loses its standby and its arbiter stalls, and is replaced like a lost one.
   const master = heir !== undefined && losesStandby(running) && !hasArbiter(running) ? undefined : running
-  const next = master ?? heir ?? standbys[0] ?? electable[0]
-  const needsArbiter = master === undefined || losesStandby(master)
+  const next = master ?? heir ?? standbys[0] ?? restarted ?? electable[0]
+  const losesNode = waits?.kind === 'every-node' && nodes.some((node) => node.up && !around(master).includes(node))
+  const needsArbiter = master === undefined || losesStandby(master) || losesNode
   const lacksArbiter = needsArbiter && !hasArbiter(next)
-  const recovers = next?.role === 'ordinary'
+  const recovers = next !== undefined && (next.role === 'ordinary' || next === restarted)
   const hasStandby = around(next).some((node) => node !== next && (node.role === 'standby' || electable.includes(node)))
   const reasons = namesOf({
     'no-control-plane': lacksArbiter && arbiters === null,
@@ -97,15 +113,19 @@ export function clusterOutcome(overview: Overview, facts: ClusterFacts, loss: Lo
     paused: master === undefined && facts.pause !== null,
     'no-candidate': next === undefined,
     'standby-required': policy.durability === 'required' && !hasStandby,
-    'needs-fencing': recovers && policy.recovery === 'operator',
+    'needs-fencing': recovers && (next.waits?.recovery ?? policy.recovery) !== 'automatic',
   })
   if (next === undefined || reasons.length > 0) return stopped(cluster, reasons)
-  if (recovers) return goesOn('recovers', next, policy.recoverAfterMs)
   const switchMs = master === undefined ? Math.max(policy.masterTtlMs, facts.graceMs) : 0
+  if (next === restarted) return { ...goesOn('recovers', next, switchMs), fallbackMs: switchMs + policy.recoverAfterMs }
+  if (recovers) return goesOn('recovers', next, policy.recoverAfterMs)
   const dropMs = arbiters !== null || hasSession(next) ? patienceMs(policy) : 2 * policy.masterTtlMs
   const drops = losesStandby(next)
   const silentMs = switchMs + (drops ? dropMs : 0)
-  if (facts.recovering) return goesOn('recovers', next, silentMs)
+  if (facts.recovering) {
+    const fallback = waits?.fallbackMs === undefined ? {} : { fallbackMs: silentMs + waits.fallbackMs }
+    return { ...goesOn('recovers', next, silentMs), ...fallback }
+  }
   return goesOn(master === undefined ? 'fails-over' : drops ? 'drops-standby' : 'unaffected', next, silentMs)
 }
 
@@ -119,6 +139,10 @@ function reachesControlPlane({ controlPlaneUp, clusters }: Overview, from: NodeF
   const carries = (node: NodeFacts) =>
     isLeft(node, loss) && hasSession(node) && (from === undefined || stayLinked(from, node, loss))
   return controlPlaneUp && !loss.controlPlane && clusters.some(({ nodes }) => nodes.some(carries))
+}
+
+function hasRestarted({ obstacles }: NodeFacts): boolean {
+  return obstacles.includes('restarted')
 }
 
 function hasSession({ obstacles }: NodeFacts): boolean {

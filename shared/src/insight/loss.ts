@@ -32,7 +32,7 @@ export interface LossExplanation {
 }
 
 export function explainLoss(overview: Overview, loss: Loss): LossExplanation {
-  const each = acrossCuts(overview, loss)
+  const each = withFallbacks(acrossCuts(overview, loss))
   const needed = quorum(each.length)
   // RC1: a recovery ends only if the other clusters have a quorum, so it cannot end a stall.
   const returns = each.flatMap(({ outcome, silentMs }) => (outcome === 'recovers' ? [] : (silentMs ?? [])))
@@ -41,7 +41,9 @@ export function explainLoss(overview: Overview, loss: Loss): LossExplanation {
   const stallMs = expectedMs === 0 && overview.chain?.stands === true ? null : expectedMs
   const stops = returns.length + each.filter(({ outcome }) => outcome === 'unknown').length < needed
   const clusters = each.map((one) =>
-    stops && one.outcome === 'recovers' ? stopped(one.cluster, ['recovery-needs-chain']) : one,
+    stops && (one.outcome === 'recovers' || one.outcome === 'falls-back')
+      ? stopped(one.cluster, ['recovery-needs-chain'])
+      : one,
   )
   const atOnce = clusters.filter(({ outcome }) => outcome === 'unaffected').length
   const after = clusters.filter(({ silentMs }) => silentMs !== null).length
@@ -51,6 +53,15 @@ export function explainLoss(overview: Overview, loss: Loss): LossExplanation {
   )
   const side = stallMs === null ? [] : sitesOf(masters)
   return { clusters, votes: { total: clusters.length, needed, atOnce, after }, chain, stallMs, side }
+}
+
+/** RC3: if too few clusters vote for a recovery to end by height, those with a log at hand go on with it. */
+function withFallbacks(each: readonly ClusterOutcome[]): readonly ClusterOutcome[] {
+  const voting = each.filter(({ outcome }) => outcome !== 'recovers' && outcome !== 'stops')
+  if (voting.length >= quorum(each.length)) return each
+  return each.map(({ fallbackMs, ...one }) =>
+    fallbackMs === undefined ? one : { ...one, outcome: 'falls-back', silentMs: fallbackMs },
+  )
 }
 
 /** The outcome of each cluster. If masters do not reach each other, only those vote that are on the side which the directory will choose (SP2). */

@@ -4,14 +4,19 @@ import type { ClusterPolicy, GenesisCluster } from '../genesis.ts'
 import type { ClusterId, NetworkId, NodeId, SiteId, UnixMs, Version } from '../ids.ts'
 import type { OrderView, PauseView, QuarantineView, RegistryView, SwitchoverView } from '../protocol/registry-view.ts'
 import type { Split } from '../protocol/split.ts'
+import type { Wait } from '../protocol/wait.ts'
 
-/** Why a node cannot become master. `unelectable`: the node says so, without a reason. `no-session`: it needs a carrier (RG12). */
+/**
+ * Why a node cannot become master. `unelectable`: the node says so, without a reason. `no-session`: it needs a carrier (RG12).
+ * `restarted`: it could take over only by a recovery (RG2).
+ */
 export type Obstacle =
   | 'barred'
   | 'no-failover'
   | 'revoked'
   | 'expired'
   | 'log-incomplete'
+  | 'restarted'
   | 'no-session'
   | 'unelectable'
 
@@ -32,6 +37,8 @@ export interface NodeFacts {
   readonly lag: number | null
   readonly obstacles: readonly Obstacle[]
   readonly bar: QuarantineView | null
+  /** What it says that it waits for after a restart, or in a recovery. */
+  readonly waits?: Wait | undefined
   /** Reasons and warnings of its `/health`, if the node itself was asked. */
   readonly health: readonly { readonly code: string; readonly why: string }[]
 }
@@ -141,7 +148,10 @@ export function sitesOf(nodes: readonly NodeFacts[]): readonly SiteId[] {
   return [...new Set(nodes.flatMap(({ site }) => site ?? []))].sort()
 }
 
-export type SeenNode = Pick<NodeFacts, 'up' | 'unheardMs' | 'links' | 'height' | 'lag' | 'obstacles' | 'health'>
+export type SeenNode = Pick<
+  NodeFacts,
+  'up' | 'unheardMs' | 'links' | 'height' | 'lag' | 'obstacles' | 'waits' | 'health'
+>
 
 /** The facts that a registry has. @param see what the caller hears of each node */
 export function registryFacts(

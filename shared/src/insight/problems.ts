@@ -1,6 +1,8 @@
 /** What is wrong in a network, as codes, the worst first. */
+import { waitLine } from '../core/registry/operators/explain-wait.ts'
 import type { ClusterId } from '../ids.ts'
 import { LIMITS } from '../limits.ts'
+import { holdsVote } from '../protocol/wait.ts'
 import { type ClusterOutcome, NO_LOSS, withoutMaster } from './cluster-outcome.ts'
 import { explainLoss } from './loss.ts'
 import { type ClusterFacts, knowsRegistry, type NodeFacts, namesOf, type Overview, reachEachOther } from './overview.ts'
@@ -12,6 +14,7 @@ const BROKEN = [
   'split-stalls',
   'chain-stands',
   'no-master',
+  'master-waits',
   'master-down',
   'master-cut-off',
   'not-voting',
@@ -25,6 +28,7 @@ const AT_RISK = [
   'frozen',
   'order-waits',
   'paused',
+  'node-waits',
   'no-failover',
   'node-down',
   'node-cut-off',
@@ -60,6 +64,8 @@ const SAID_ELSEWHERE = [
   'cut-off',
   'side-lost',
 ]
+
+const SAID_BY_WAIT = ['restarted', 'returning', 'needs-every-node', 'stalled']
 
 const OF_SPLIT = { continues: 'split', stalls: 'split-stalls', stops: 'split-stops', 'side-lost': 'side-lost' } as const
 
@@ -101,22 +107,37 @@ function missesMaster({ nodes }: ClusterFacts, node: NodeFacts): boolean {
   return node.up && master !== undefined && !reachEachOther(master, node)
 }
 
+function hasRunningMaster({ nodes }: ClusterFacts): boolean {
+  return nodes.some(({ role, up }) => role === 'master' && up)
+}
+
 function ofCluster(overview: Overview, facts: ClusterFacts, now: ClusterOutcome): readonly Problem[] {
   const { cluster, nodes, pause, frozen, orders, recovering } = facts
   if (facts.source === 'nobody') return [problem('cluster-unknown', cluster, cluster)]
   if (facts.master === null) return [problem('no-master', cluster, cluster)]
-  const isLed = nodes.some(({ role, up }) => role === 'master' && up)
+  const isLed = hasRunningMaster(facts)
   const { outcome, reasons } = withoutMaster(overview, facts)
-  const isExplained = !isLed || recovering || pause !== null || frozen !== null || reasons.includes('no-control-plane')
+  const master = nodes.find(({ role }) => role === 'master')
+  // Without a master, the cluster waits for whatever its restarted standby does.
+  const waiting = isLed ? master : nodes.find(({ role, waits }) => role === 'standby' && waits !== undefined)
+  const wait = waiting?.waits === undefined ? null : waitLine(waiting.waits, waiting.node, cluster)
+  const isWaiting = now.reasons.includes('master-waits')
+  const isExplained =
+    !isLed || isWaiting || recovering || pause !== null || frozen !== null || reasons.includes('no-control-plane')
   const details: { [Code in ProblemCode]?: string | null | undefined } = {
     paused: pause && `${pause.by}: ${pause.why}`,
     frozen,
     'order-waits': orders[0]?.why,
+    'master-waits': wait,
+    'master-down': wait,
+    recovering: wait,
   }
   return namesOf({
+    'master-waits': isWaiting,
     'master-down': !isLed,
     'master-cut-off': isLed && now.reasons.includes('cut-off'),
-    'not-voting': isLed && !recovering && now.reasons.some((one) => one !== 'cut-off' && one !== 'no-side'),
+    'not-voting':
+      isLed && !recovering && !isWaiting && now.reasons.some((one) => one !== 'cut-off' && one !== 'no-side'),
     recovering,
     frozen: frozen !== null,
     'order-waits': orders.length > 0,
@@ -127,10 +148,11 @@ function ofCluster(overview: Overview, facts: ClusterFacts, now: ClusterOutcome)
 
 function ofNode({ controlPlaneUp, chain, split }: Overview, of: ClusterFacts, facts: NodeFacts): readonly Problem[] {
   const { cluster } = of
-  const { node, role, up, bar, obstacles, health } = facts
+  const { node, role, up, bar, obstacles, waits, health } = facts
   // The registry keeps nodes that were taken out of service.
   if (!up && (bar?.evicted === true || obstacles.includes('revoked'))) return []
   const codes = namesOf({
+    'node-waits': waits !== undefined && !holdsVote(waits) && !(role === 'standby' && !hasRunningMaster(of)),
     'node-down': !up && role !== 'master',
     'node-cut-off': missesMaster(of, facts) && !split,
     'node-barred': obstacles.includes('barred'),
@@ -141,9 +163,13 @@ function ofNode({ controlPlaneUp, chain, split }: Overview, of: ClusterFacts, fa
     'no-quorum': chain?.stands === true,
     'not-following': missesMaster(of, facts),
   })
-  const own = health.filter(({ code }) => !SAID_ELSEWHERE.includes(code) && !ofNetwork.includes(code))
+  const said = [...SAID_ELSEWHERE, ...ofNetwork, ...(waits === undefined ? [] : SAID_BY_WAIT)]
+  const own = health.filter(({ code }) => !said.includes(code))
+  const details = { 'node-barred': bar?.why, 'node-waits': waits && waitLine(waits, node, cluster) }
   return [
-    ...codes.map((code) => problem(code, cluster, node, code === 'node-barred' ? bar?.why : null)),
+    ...codes.map((code) =>
+      problem(code, cluster, node, code === 'node-barred' || code === 'node-waits' ? details[code] : null),
+    ),
     ...own.map(({ code, why }) => problem('node-unhealthy', cluster, node, `${code}: ${why}`)),
   ]
 }

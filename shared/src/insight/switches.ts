@@ -1,7 +1,8 @@
 /** The changes of master of a cluster, read from its event log (RG11). */
+import { RECOVERS_AFTER_RESTART } from '../core/registry/eligibility/restarted.ts'
 import type { ChainedEvent } from '../core/registry/event-chain.ts'
 import type { RegistryEvent, RegistryEventKind } from '../core/registry/messages.ts'
-import type { ClaimEvidence } from '../crypto/statement-types.ts'
+import type { Claim, ClaimEvidence } from '../crypto/statement-types.ts'
 import type { UnixMs } from '../ids.ts'
 
 /** The control plane adds to a grant how long the cluster was without a master, if it has seen that. */
@@ -15,7 +16,10 @@ export interface Switch {
   /** Null for the founder, and when the grant before is too far back in the log. */
   readonly from: string | null
   readonly to: string
-  readonly cause: ClaimEvidence['kind'] | 'founded' | 'split'
+  /** `restarted`: the master has begun a new epoch after a restart. `restart-recovery`: a restarted node went on without a log (RG2). */
+  readonly cause: ClaimEvidence['kind'] | 'founded' | 'split' | 'restarted' | 'restart-recovery'
+  /** RC3: the recovery ended without some logs. */
+  readonly fallback: boolean
   /** The operator who asked for it. */
   readonly by: string | null
   /** The reason of the operator or of the order; otherwise that of the arbiter. */
@@ -33,6 +37,7 @@ export const SWITCH_EVENTS: readonly RegistryEventKind[] = [
   'switchover-due',
   'side-chosen',
   'recovery-ended',
+  'recovery-fallback',
 ]
 
 /** Both are newest first. */
@@ -49,8 +54,12 @@ export function switchesIn(events: readonly ChainedEvent[]): readonly Switch[] {
     const by = asked === undefined || isSplit || asked.evidence?.kind === 'order' ? null : asked.who
     const from = earlier.find(({ event }) => event === 'granted')?.who ?? null
     const untilGrant = grant.outageMs ?? (isSplit ? null : claimedOutage(given))
-    const votesAt =
-      given?.kind === 'lost' ? log.slice(0, index).findLast(({ event }) => event === 'recovery-ended')?.at : at
+    const claim = evidence?.kind === 'claim' ? evidence.claim : null
+    const cause = isSplit ? 'split' : causeOf(given, claim, grant.why)
+    const recovers = cause === 'lost' || cause === 'restart-recovery'
+    const later = recovers ? log.slice(0, index).reverse() : []
+    const end = later.find(({ event }) => event === 'recovery-ended' || event === 'recovery-fallback')
+    const votesAt = recovers ? end?.at : at
     const outageMs = untilGrant === null || votesAt === undefined ? null : untilGrant + votesAt - at
     return [
       {
@@ -59,13 +68,22 @@ export function switchesIn(events: readonly ChainedEvent[]): readonly Switch[] {
         epoch: after.epoch,
         from,
         to,
-        cause: isSplit ? 'split' : (given?.kind ?? 'founded'),
+        cause,
+        fallback: end?.event === 'recovery-fallback',
         by,
         why: (asked ?? grant).why,
         outageMs,
       },
     ]
   })
+}
+
+function causeOf(given: ClaimEvidence | null, claim: Pick<Claim, 'restarted'> | null, why: string): Switch['cause'] {
+  if (given === null) return 'founded'
+  if (claim?.restarted !== true || given.kind === 'lost') return given.kind
+  // The arbiter also grants a recovery that the claim has not asked for (EL6), and only its reason shows that.
+  if (why.includes(RECOVERS_AFTER_RESTART)) return 'restart-recovery'
+  return given.kind === 'own' ? 'restarted' : given.kind
 }
 
 function claimedOutage(given: ClaimEvidence | null): number | null {

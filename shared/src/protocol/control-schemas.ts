@@ -1,4 +1,5 @@
 /** zod schemas of the control link. Every frame is checked here before it is used. */
+
 import { z } from 'zod'
 import type { OperatorAction, Outcome, RegistryEvent } from '../core/registry/messages.ts'
 import { credential } from '../crypto/statement-schemas.ts'
@@ -10,6 +11,7 @@ import { LIMITS } from '../limits.ts'
 import { failure, type Result } from '../result.ts'
 import type { FromAuthority, ToAuthority } from './control.ts'
 import { RESULT_CHARACTERS } from './engine-report.ts'
+import { WAIT_KINDS } from './wait.ts'
 
 const noticesSchema = z.object({ t: z.literal('notices'), notices: z.array(id.jws).max(LIMITS.noticesPerFrame) })
 
@@ -170,6 +172,18 @@ export const fromAuthoritySchema = z.discriminatedUnion('t', [
   noticesSchema,
 ])
 
+const waitSchema = z.object({
+  kind: z.enum(WAIT_KINDS),
+  on: id.nodeIds,
+  away: id.nodeIds,
+  clusters: z.array(id.clusterId).max(LIMITS.clusters).optional(),
+  arbiter: z.boolean(),
+  recovery: z.enum(['automatic', 'operator', 'signer']),
+  height: id.count.optional(),
+  fallbackMs: id.count.optional(),
+  isNeeded: z.boolean().optional(),
+})
+
 /** A node's report to its arbiter, whichever kind that is (RG3). */
 export const reportSchema = z.object({
   report: id.count,
@@ -189,6 +203,8 @@ export const reportSchema = z.object({
     .max(LIMITS.clusters * LIMITS.nodesPerCluster)
     .optional(),
   stranded: z.boolean().optional(),
+  // A newer node may know another kind of wait. Its report must still count.
+  waits: waitSchema.optional().catch(undefined),
 })
 
 const recoveredBySchema = z.discriminatedUnion('kind', [

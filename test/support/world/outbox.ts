@@ -4,8 +4,9 @@ import { NO_FACTS } from '@baton/shared/core/node/facts'
 import type { NodeSend } from '@baton/shared/core/node/io'
 import { proposedBytes } from '@baton/shared/core/node/peers/traffic'
 import type { SignRequest } from '@baton/shared/core/signer/sign-rules'
-import type { NodeId } from '@baton/shared/ids'
+import type { Instant, NodeId } from '@baton/shared/ids'
 import type { PeerMessage } from '@baton/shared/protocol/peer'
+import { waitOf } from '../../../node-runtime/src/daemon/status/wait.ts'
 import type { WorldDirectory } from './directory.ts'
 import type { Edge } from './edge.ts'
 import type { Host } from './host.ts'
@@ -99,7 +100,7 @@ export class Outbox {
         return
       }
       case 'report':
-        edge.report(host, send.message)
+        edge.report(host, { ...send.message, waits: waitOf(host.state, host.clock.now() as Instant) ?? undefined })
         return
       case 'answerChallenge':
         edge.answerChallenge(host, send.challenge)

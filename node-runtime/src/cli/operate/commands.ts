@@ -68,9 +68,9 @@ export function addEvictAndClear(parent: Command): void {
 }
 
 function addRecovery(program: Command): void {
-  const recovery = program.command('recovery').description('recover a cluster that has lost its master and its standby')
+  const recovery = program.command('recovery').description('recover a cluster that has lost nodes of its sync set')
   asOperation(recovery.command('confirm-fenced'))
-    .description('confirm that the hosts of the lost master and standby are switched off or disconnected')
+    .description('confirm that the lost hosts of the sync set are switched off or disconnected')
     .argument('<cluster>')
     .option(...YES)
     .action(guarded(async (cluster, options) => (await import('./recovery.ts')).confirmFenced(cluster, options)))

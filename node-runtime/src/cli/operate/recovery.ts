@@ -1,10 +1,10 @@
-/** `baton recovery`: for a cluster that has lost its master and its standby. */
+/** `baton recovery`: for a cluster that has lost its master and its standby, or has restarted without one of them. */
 import { connected } from '../operator-connection.ts'
 import { connectAndPerform, type OperationOptions, perform } from './perform.ts'
 
 /** RG6. */
 export async function confirmFenced(cluster: string, options: OperationOptions): Promise<void> {
-  const danger = `You confirm that no host of the old sync set of ${cluster} can still sign. If one can, it may contradict the cluster.`
+  const danger = `You confirm that no lost host of the sync set of ${cluster} can still sign. If one can, it may contradict the cluster.`
   await connectAndPerform(options, { name: 'confirm-fenced', cluster, danger })
 }
 
@@ -19,6 +19,6 @@ export async function allowDataLoss(node: string, options: OperationOptions): Pr
 
 /** RC4. */
 export async function endRecovery(cluster: string, options: OperationOptions): Promise<void> {
-  const danger = `${cluster} will vote at once, although not all clusters know its new master. If the old one still runs, votes may conflict.`
+  const danger = `${cluster} will vote at once, although not all clusters know its new master. If the old one still runs, or the new one has an old disk, votes may conflict.`
   await connectAndPerform(options, { name: 'end-recovery', cluster, danger })
 }

@@ -17,8 +17,10 @@ export function mergeOverviews(seen: readonly Overview[]): Overview {
     const nodes = best.nodes.map((facts): NodeFacts => {
       const own = all.find(({ node }) => node === facts.node)?.facts.nodes.find(({ node }) => node === facts.node)
       if (own === undefined) return facts
-      const obstacles =
-        facts.obstacles.length === 0 ? own.obstacles.filter((one) => one === 'unelectable') : facts.obstacles
+      // Only the node itself knows why its heartbeats call it unelectable.
+      const isUntold = facts.obstacles.every((one) => one === 'unelectable')
+      const itsOwn = own.obstacles.filter((one) => one === 'unelectable' || one === 'restarted')
+      const obstacles = isUntold && itsOwn.length > 0 ? itsOwn : facts.obstacles
       return {
         ...facts,
         up: true,
@@ -26,6 +28,7 @@ export function mergeOverviews(seen: readonly Overview[]): Overview {
         height: own.height ?? facts.height,
         lag: own.lag ?? facts.lag,
         obstacles,
+        waits: own.waits,
         health: own.health,
       }
     })

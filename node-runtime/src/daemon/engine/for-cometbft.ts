@@ -56,7 +56,14 @@ export function engineForCometbft(config: CometbftConfig, ports: CometbftPorts):
     chain: () => engine.signed(),
   })
   let isPromoted = false
+  let promotions = 0
+  /** CometBFT asks for each vote once. So a request that this master's own new epoch has cut off is judged again, under that epoch. */
   const ask = async (request: SignRequest): Promise<SignAnswer> => {
+    const before = promotions
+    const answer = await askOnce(request)
+    return !answer.signs && isPromoted && promotions !== before ? askOnce(request) : answer
+  }
+  const askOnce = async (request: SignRequest): Promise<SignAnswer> => {
     await awaitTakeover(state, ports.now)
     // The state shows a mastership before its commit has ended.
     if (!isPromoted) await ports.committed()
@@ -119,6 +126,7 @@ export function engineForCometbft(config: CometbftConfig, ports: CometbftPorts):
     chain: () => engine.chain(),
     promote() {
       isPromoted = true
+      promotions += 1
       past.mastershipBegan()
       engine.promote()
     },

@@ -95,7 +95,7 @@ export class GoingHome {
       afterMs: config.homeAfterMs,
       cluster: config.cluster,
       clusters: config.genesis.clusters.map(({ cluster }) => cluster),
-      grants: new Map([...state.peers.masterships].map(([cluster, { credential }]) => [cluster, credential.grant])),
+      masters: new Map([...state.peers.masterships].map(([cluster, { node }]) => [cluster, node])),
       links: new Map(links.open().flatMap((link) => (there.has(link.node) ? [[link.node, link]] : []))),
       heir: away ? heirAt(state, home) : null,
       obstacle: away ? obstacleOf(state, alerts(), time) : null,

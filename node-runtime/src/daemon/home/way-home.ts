@@ -15,8 +15,8 @@ export interface Sight {
   readonly cluster: ClusterId
   /** All clusters, in the order of genesis. */
   readonly clusters: readonly ClusterId[]
-  /** The grant of each cluster's master. */
-  readonly grants: ReadonlyMap<ClusterId, string>
+  /** The master of each cluster. Its own new epoch, as after a restart, is no change of master. */
+  readonly masters: ReadonlyMap<ClusterId, NodeId>
   /** The links with the nodes of this cluster at its home site. A node that was away has a new one. */
   readonly links: ReadonlyMap<NodeId, object>
   /** The standby at home that could take over; null: there is none, or this node is not a master away from home. */
@@ -26,7 +26,7 @@ export interface Sight {
 }
 
 /** What a node remembers from one sight to the next. */
-export interface Memory extends Pick<Sight, 'grants' | 'links' | 'heir'> {
+export interface Memory extends Pick<Sight, 'masters' | 'links' | 'heir'> {
   /** Since when there was no obstacle, and this cluster and its home site were the same. */
   readonly calmSince: Instant
   /** When this node saw its cluster change its master, oldest first. */
@@ -42,9 +42,9 @@ const SWITCHES_MAX = 24
 /** A slot takes a minute. A cluster asks in the first half of its slot, so its switch has ended, or was dropped, before the next slot. */
 const SLOTS_PER_WAIT = 5
 
-export function firstSight(sight: Pick<Sight, 'now' | 'grants' | 'links' | 'heir'>): Memory {
-  const { now, grants, links, heir } = sight
-  return { grants, links, heir, calmSince: now, switches: [], lastSwitchAt: null, sentHere: false }
+export function firstSight(sight: Pick<Sight, 'now' | 'masters' | 'links' | 'heir'>): Memory {
+  const { now, masters, links, heir } = sight
+  return { masters, links, heir, calmSince: now, switches: [], lastSwitchAt: null, sentHere: false }
 }
 
 /** `goes`: the node that must take over now; null: the master stays. */
@@ -60,14 +60,14 @@ export function wayHome(before: Memory, sight: Sight): { readonly memory: Memory
 }
 
 function remember(before: Memory, sight: Sight): Memory {
-  const { now, cluster, grants, links, heir, obstacle } = sight
-  const switched = [...grants].filter(([of, grant]) => before.grants.has(of) && before.grants.get(of) !== grant)
+  const { now, cluster, masters, links, heir, obstacle } = sight
+  const switched = [...masters].filter(([of, master]) => before.masters.has(of) && before.masters.get(of) !== master)
   const own = switched.some(([of]) => of === cluster)
   const moved = !sameLinks(before.links, links)
   const calm = obstacle === null && !own && !moved && before.heir === heir
   const recent = before.switches.filter((at) => now - at < LIMITS.homeForgetMs)
   return {
-    grants,
+    masters,
     links,
     heir,
     calmSince: calm ? before.calmSince : now,

@@ -70,7 +70,9 @@ export function enginePart(base: Base, needs: EngineNeeds): EnginePart | null {
     take(send) {
       if (send.kind !== 'mastership') signing?.take(send)
       else if (send.master) engine.promote()
-      else engine.demote()
+      // A master that is granted its own next epoch leads again in the same step, and its chain need not notice. But a signer must answer the
+      // requests of the old epoch.
+      else if (signing !== null || !isLeading(state())) engine.demote()
     },
   }
 }

@@ -1,6 +1,7 @@
 /** The node's machine: the driver that runs it, the outbox that carries out its outputs, and the detection of stalls. */
 
 import { openNode } from '@baton/shared/core/node/open'
+import { isLeading } from '@baton/shared/core/node/state'
 import { patienceMs } from '@baton/shared/core/waits'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import { nodeSigner } from '../../adapters/signer.ts'
@@ -43,6 +44,7 @@ export function machinePart(base: Base, needs: MachineNeeds): MachinePart {
   const { links, wire, blocks, inbox } = needs.peers
   const outbox = new Outbox({
     state: () => driver.state,
+    now: clock.now,
     network: config.genesis.network,
     privateKey: identity.keys.privateKey,
     links,
@@ -62,7 +64,9 @@ export function machinePart(base: Base, needs: MachineNeeds): MachinePart {
     engine,
     fetchesBlocks,
   })
-  const driver: Driver = new Driver(openNode(core, underThisKey(store.load(), identity), chain, sha256, clock.now()), {
+  const stored = underThisKey(store.load(), identity)
+  let master = stored.own?.node
+  const driver: Driver = new Driver(openNode(core, stored, chain, sha256, clock.now()), {
     now: clock.now,
     hash: sha256,
     store,
@@ -73,7 +77,12 @@ export function machinePart(base: Base, needs: MachineNeeds): MachinePart {
     executed: (transactions, ms) => mempool.executed(transactions, ms),
     observe: (event) => {
       countEvent(metrics, event)
-      logEvent(log, event)
+      // A master that is granted its own next epoch steps down and is promoted in one step. That is no switch.
+      if (event.kind !== 'stepped-down' || !isLeading(driver.state)) logEvent(log, event)
+      if (event.kind === 'tokenSeen' && event.own.node !== master) {
+        master = event.own.node
+        metrics.add('baton_switches_total', 1)
+      }
       observe(event)
       findings.observe(event)
       if (event.kind === 'mastership-known') {

@@ -3,7 +3,7 @@ import { unreachable } from '@baton/shared/assert'
 import type { ConsensusEvent } from '@baton/shared/core/consensus/types'
 import type { ElectionEvent } from '@baton/shared/core/election/outputs'
 import type { NodeEvent } from '@baton/shared/core/node/io'
-import { formatToken } from '@baton/shared/ids'
+import { formatToken, type NodeId } from '@baton/shared/ids'
 import type { Log } from '@baton/shared/ports/log'
 
 type Level = 'debug' | 'info' | 'warn' | 'error'
@@ -45,7 +45,7 @@ export function describe(event: NodeEvent): Line {
         ...(logs.length === 0 ? [] : [`the log of ${logs.join(', ')}`]),
         ...(clusters.length === 0 ? [] : [`an answer from ${clusters.join(', ')}`]),
       ]
-      const sentence = `this node is master with epoch ${formatToken(token)}, but does not vote yet: it waits for ${waits.join(' and ')}`
+      const sentence = `this node is master with epoch ${formatToken(token)}, but does not vote yet: it waits for ${waits.join(' and ') || 'blocks'}`
       return line('warn', 'return-waits', { ...token, logs, clusters }, sentence)
     }
     case 'standby-kept': {
@@ -107,7 +107,7 @@ export function describe(event: NodeEvent): Line {
         'warn',
         'recovery-began',
         { ...token, height },
-        `this master is recovering, epoch ${formatToken(token)}: it does not vote yet, because it lacks the log of the last master`,
+        `this master is recovering, epoch ${formatToken(token)}: it does not vote yet, because it may lack votes of the previous master`,
       )
     }
     case 'recovery-horizon': {
@@ -130,8 +130,7 @@ export function describe(event: NodeEvent): Line {
     }
     case 'recovery-fallback': {
       const { token, missing } = event
-      const sentence = `this master goes on without the log of ${missing.join(', ')}. If its own log is from an old disk, it may contradict a vote`
-      return line('error', 'recovery-fallback', { ...token, missing }, sentence)
+      return line('error', 'recovery-fallback', { ...token, missing }, explainFallback(missing))
     }
     case 'recovery-stuck': {
       const { token, height, missing } = event
@@ -143,7 +142,7 @@ export function describe(event: NodeEvent): Line {
         'error',
         'recovery-stuck',
         { ...token, height, missing },
-        `this master is recovering, and the chain is stopped at height ${height}: ${who}. Only an operator can end this: run baton explain`,
+        `this master is recovering, and the chain is stopped at height ${height}: ${who}. This does not end by itself: run baton explain`,
       )
     }
     case 'legacy-taken':
@@ -248,6 +247,14 @@ export function describe(event: NodeEvent): Line {
     default:
       return describeElection(event)
   }
+}
+
+/** RC3. */
+export function explainFallback(missing: readonly NodeId[]): string {
+  return (
+    `this master goes on without the whole log of ${missing.join(', ')}. Check whether a disk of this cluster was put back to a snapshot or ` +
+    'backup. If none was, no harm is done. If one was, the member may contradict a vote: tell the other members'
+  )
 }
 
 function describeElection(event: ElectionEvent): Line {

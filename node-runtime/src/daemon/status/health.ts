@@ -1,16 +1,17 @@
 /** Everything that is wrong with a node now, as codes and sentences: for `/health`, and for alerts. */
 import { unheldFor } from '@baton/shared/core/guard/held'
-import { awaited } from '@baton/shared/core/guard/returning'
-import { silentClusters } from '@baton/shared/core/node/restart/master'
 import { isLeading, type NodeState } from '@baton/shared/core/node/state'
+import { waitLine } from '@baton/shared/core/registry/operators/explain-wait'
 import type { Revocation } from '@baton/shared/crypto/statement-types'
 import type { ClusterId, Instant, NodeId, UnixMs } from '@baton/shared/ids'
 import type { PauseView, QuarantineView } from '@baton/shared/protocol/registry-view'
 import type { Split } from '@baton/shared/protocol/split'
+import { holdsVote, type Wait } from '@baton/shared/protocol/wait'
 import type { Health } from '../../api/node-service.ts'
 import { describeLostSide, describeSplit } from '../../text/split.ts'
 import { rulesAlert } from '../host/known-rules.ts'
 import { type HeardLinks, isMasterUnheard, whyNoQuorum } from './cut-off.ts'
+import { lateNodes, needsEveryNode, waitOf } from './wait.ts'
 
 export interface Reason {
   readonly code: ReasonCode
@@ -30,6 +31,8 @@ export type ReasonCode =
   | 'no-standby'
   | 'recovering'
   | 'returning'
+  | 'restarted'
+  | 'needs-every-node'
   | 'cluster-frozen'
   | 'certificate-expires'
   | 'revoked'
@@ -48,6 +51,7 @@ export type ReasonCode =
   | 'paused'
   // From events: they last for a while after each one.
   | 'recovery-stuck'
+  | 'recovery-fallback'
   | 'differs-from-network'
   | 'differs-from-master'
   | 'log-damaged'
@@ -69,6 +73,8 @@ const WARNINGS: ReadonlySet<ReasonCode> = new Set([
   'program-old',
   'paused',
   'signed-twice',
+  'needs-every-node',
+  'recovery-fallback',
 ])
 
 /** Their remedies are wrong once the control plane has named the cause. */
@@ -134,7 +140,7 @@ export function reasonsOf(ports: HealthPorts): readonly Reason[] {
 function ownReasons(ports: HealthPorts): readonly Reason[] {
   const { state, majority, now, patienceMs, certificateAlert, revokedMaster, chainAlert } = ports
   const reasons: Reason[] = []
-  const { election, guard, recovery, config, log } = state
+  const { election, guard, config, log } = state
   const { view } = election
   const self = config.election.node
   const say = (code: ReasonCode, why: string) => reasons.push({ code, why })
@@ -159,14 +165,12 @@ function ownReasons(ports: HealthPorts): readonly Reason[] {
     say('authority-down', `${what}: ${then}`)
   }
   if (log.resync !== null) say('resync', log.resync)
-  if (unheldFor(guard, now) >= patienceMs)
-    say(
-      'stalled',
-      state.log.keeping?.isTold === true
-        ? KEEPS_STANDBY
-        : 'the sync set does not confirm new log entries, so this master cannot vote',
-    )
-  if (guard.role.kind === 'following' && (!guard.role.attached || isMasterUnheard(state, now))) {
+  const wait = waitOf(state, now)
+  const waits = wait === null ? null : reasonOfWait(wait, config.election.cluster)
+  if (waits !== null) reasons.push(waits)
+  if (unheldFor(guard, now) >= patienceMs && waits?.code !== 'stalled') say('stalled', explainStall(state, now))
+  const isAsking = wait?.kind === 'token' || wait?.kind === 'grant'
+  if (guard.role.kind === 'following' && !isAsking && (!guard.role.attached || isMasterUnheard(state, now))) {
     say('not-following', 'this node does not receive its master’s log')
   }
   if (election.role.kind === 'frozen') {
@@ -183,9 +187,6 @@ function ownReasons(ports: HealthPorts): readonly Reason[] {
   if (guard.role.kind === 'leading' && guard.policy.syncReplicas > 0 && guard.role.required.syncSet.length === 1) {
     say('no-standby', 'this master is alone in its sync set: no node can take over without data loss')
   }
-  if (guard.role.kind === 'returning' && now - guard.role.since >= patienceMs) say('returning', returnWaits(state))
-  if (recovery !== null)
-    say('recovering', 'this master is recovering: it does not vote yet, because it lacks the log of the last master')
   if (view !== null && view.frozen !== null) say('cluster-frozen', view.frozen)
   const pause = view?.pause ?? null
   if (pause !== null && ports.wallNow < pause.until) say('paused', explainPause(pause, config.election.cluster))
@@ -205,9 +206,31 @@ function ownReasons(ports: HealthPorts): readonly Reason[] {
   return reasons
 }
 
-/** SP1. */
-const KEEPS_STANDBY =
-  'this master hears neither its standby nor enough other masters, so it cannot vote. It keeps the standby, in case the network is split'
+const CODE_OF_WAIT: Readonly<Record<Wait['kind'], ReasonCode>> = {
+  token: 'restarted',
+  master: 'restarted',
+  grant: 'returning',
+  logs: 'returning',
+  answers: 'returning',
+  blocks: 'returning',
+  'every-node': 'needs-every-node',
+  recovery: 'recovering',
+}
+
+function reasonOfWait(wait: Wait, cluster: ClusterId): Reason {
+  const code = wait.kind === 'every-node' && holdsVote(wait) ? 'stalled' : CODE_OF_WAIT[wait.kind]
+  return { code, why: waitLine(wait, code === 'restarted' ? 'this node' : 'this master', cluster) }
+}
+
+function explainStall(state: NodeState, now: Instant): string {
+  // SP1.
+  if (state.log.keeping?.isTold === true) {
+    return 'this master hears neither its standby nor enough other masters, so it cannot vote. It keeps the standby, in case the network is split'
+  }
+  const late = lateNodes(state, now)
+  const whom = late.length === 0 ? '' : `: it waits for ${late.join(', ')}`
+  return `the sync set does not confirm new log entries, so this master cannot vote${whom}`
+}
 
 /** RG10. */
 function explainPause({ by, why, until }: PauseView, cluster: ClusterId): string {
@@ -220,17 +243,11 @@ function explainRevoked(why: string): string {
   return `this node is revoked: ${why}. ${effect}. If this is a mistake, give it a new key (baton key rotate, baton node certify, baton key install)`
 }
 
-/** RG2: what a returning master waits for. */
-function returnWaits({ guard, restart, config }: NodeState): string {
-  const logs = awaited(guard)
-  const silent = silentClusters(config, restart.phase)
-  const waits = [
-    ...(logs.length === 0 ? [] : [`the log of ${logs.join(', ')}`]),
-    ...(silent.length === 0
-      ? []
-      : [`answers from more than two thirds of the clusters (none yet from ${silent.join(', ')})`]),
-  ]
-  return `this master does not vote yet, because it may have an old disk: it waits for ${waits.join(', and for ')}`
+/** The recorded sync set, as far as this node knows it. */
+export function syncSetOf(state: NodeState): readonly NodeId[] {
+  const { role } = state.guard
+  if (role.kind === 'leading' && !needsEveryNode(state)) return role.required.syncSet
+  return state.election.view?.syncSet ?? []
 }
 
 /** Why this node may not be elected (RG9); null when it is not barred. */

@@ -1,9 +1,11 @@
 /** Which members do not vote, and why, as far as one node can see it. */
 import type { RunningState } from '@baton/shared/core/consensus/types'
+import { awaited } from '@baton/shared/core/guard/returning'
 import { faultsTolerated, quorum } from '@baton/shared/core/ledger/types'
 import { isLeading, type NodeState } from '@baton/shared/core/node/state'
 import type { ClusterId } from '@baton/shared/ids'
 import type { MissingVote } from '../../api/node-service.ts'
+import { needsEveryNode } from './wait.ts'
 
 /**
  * A master sees the votes of the running height. Other nodes see only links and grants, so they name a recovering member only if the silent ones do
@@ -57,13 +59,18 @@ function absence(state: NodeState, cluster: ClusterId): string | null {
     : 'has no node in reach'
 }
 
-function ownTrouble({ config, guard, recovery }: NodeState, cluster: ClusterId): string | null {
+function ownTrouble(state: NodeState, cluster: ClusterId): string | null {
+  const { config, guard, recovery } = state
   if (cluster !== config.election.cluster) return null
   if (recovery !== null) return 'recovers'
-  if (guard.role.kind === 'returning') return 'has a returning master, which waits for answers'
-  return guard.role.kind === 'leading' && guard.role.unheldSince !== null
-    ? 'waits for its standby, which does not acknowledge log entries'
-    : null
+  if (guard.role.kind === 'returning') {
+    const logs = awaited(guard).join(', ')
+    return `has a restarted master, which waits for ${logs === '' ? 'other clusters' : `the log of ${logs}`}`
+  }
+  if (guard.role.kind !== 'leading' || guard.role.unheldSince === null) return null
+  return needsEveryNode(state)
+    ? 'has a restarted master, which waits for every node of its cluster'
+    : 'waits for its standby, which does not acknowledge log entries'
 }
 
 function recovery({ peers: { masterships } }: NodeState, cluster: ClusterId): string | null {

@@ -3,7 +3,7 @@
 import { unheldFor } from '@baton/shared/core/guard/held'
 import { durableIndex } from '@baton/shared/core/guard/state'
 import type { NodeEvent } from '@baton/shared/core/node/io'
-import { isLeading, type NodeState, tipHeight } from '@baton/shared/core/node/state'
+import { isCurrent, isLeading, type NodeState, tipHeight } from '@baton/shared/core/node/state'
 import { patienceMs } from '@baton/shared/core/waits'
 import { ERROR_CODES, type ErrorCode, type ErrorOwner } from '@baton/shared/errors'
 import type { ClusterId } from '@baton/shared/ids'
@@ -15,7 +15,7 @@ import type { DiskRoomWatch } from '../host/disk-room.ts'
 import type { Membership } from '../membership/membership.ts'
 import type { Mempool } from '../transactions/mempool.ts'
 import type { DistanceWatch } from './distance-watch.ts'
-import { quarantineOf } from './health.ts'
+import { quarantineOf, syncSetOf } from './health.ts'
 
 /** Who has to act on an input that the machine rejects, and on a submission that is refused. */
 const REJECTED: readonly ErrorOwner[] = ['peer', 'fenced']
@@ -31,7 +31,8 @@ export function startMetrics(version: string, clusters: readonly ClusterId[]): M
   for (const outcome of ['sent', 'refused']) metrics.add('baton_claims_total', 0, { outcome })
   for (const outcome of ['acknowledged', ...codesOf(REFUSED)]) metrics.add('baton_submissions_total', 0, { outcome })
   for (const code of codesOf(REJECTED)) metrics.add('baton_rejected_inputs_total', 0, { code })
-  for (const code of ['identity-in-use', 'split', 'cut-off', 'timing-tight']) metrics.set('baton_alert', 0, { code })
+  for (const code of ['identity-in-use', 'recovery-fallback', 'split', 'cut-off', 'timing-tight'])
+    metrics.set('baton_alert', 0, { code })
   return metrics
 }
 
@@ -40,7 +41,6 @@ function codesOf(owners: readonly ErrorOwner[]): readonly ErrorCode[] {
 }
 
 export function countEvent(metrics: Metrics, event: NodeEvent): void {
-  if (event.kind === 'tokenSeen') metrics.add('baton_switches_total', 1)
   if (event.kind === 'claimSent') metrics.add('baton_claims_total', 1, { outcome: 'sent' })
   if (event.kind === 'claimRefused') metrics.add('baton_claims_total', 1, { outcome: 'refused' })
   if (event.kind === 'roundEntered') metrics.add('baton_rounds_total', 1)
@@ -78,12 +78,11 @@ function refreshGauges(
   metrics.set('baton_role', 1, { role: isLeading(state) ? 'master' : election.role.kind })
   metrics.set('baton_generation', token?.generation ?? 0)
   metrics.set('baton_epoch', token?.epoch ?? 0)
-  metrics.set('baton_electable', state.log.resync === null && quarantineOf(state) === null ? 1 : 0)
+  metrics.set('baton_electable', isCurrent(state) && state.log.resync === null && quarantineOf(state) === null ? 1 : 0)
   metrics.set('baton_stalled', unheldFor(guard, election.lastTickAt) > patienceMs(election.config) ? 1 : 0)
   metrics.set('baton_log_durable_index', durableIndex(guard))
   metrics.set('baton_log_held_index', guard.role.kind === 'leading' ? guard.role.held : guard.knownHeld)
-  const syncSet = guard.role.kind === 'leading' ? guard.role.required.syncSet : (election.view?.syncSet ?? [])
-  metrics.set('baton_sync_set_nodes', syncSet.length)
+  metrics.set('baton_sync_set_nodes', syncSetOf(state).length)
   metrics.set('baton_height', tipHeight(state))
   metrics.set('baton_mempool_transactions', mempool.size)
   metrics.set('baton_mempool_bytes', mempool.bytes)

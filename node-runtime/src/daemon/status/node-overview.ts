@@ -14,6 +14,7 @@ import {
   unknownCluster,
 } from '@baton/shared/insight/overview'
 import type { NodeServicePorts } from './node-service.ts'
+import { waitOf } from './wait.ts'
 
 export function nodeOverview(ports: NodeServicePorts): Overview {
   const { config } = ports
@@ -25,8 +26,9 @@ export function nodeOverview(ports: NodeServicePorts): Overview {
   const split = ports.split() ?? null
   const beyond = split === null || split.state === 'side-lost' ? [] : split.running
   const links = ports.links.open().map(({ node }) => node)
+  const waits = waitOf(state, ports.now()) ?? undefined
   const withLinks = (facts: NodeFacts): NodeFacts =>
-    facts.node === config.node ? { ...facts, links } : { ...facts, up: facts.up || beyond.includes(facts.node) }
+    facts.node === config.node ? { ...facts, links, waits } : { ...facts, up: facts.up || beyond.includes(facts.node) }
   const clusters = config.genesis.clusters.map((known): ClusterFacts => {
     if (known.cluster === config.cluster && view !== null) {
       const own = registryFacts(view, { now: at, since: grantedAt(view.credential) }, (node) => see(ports, state, node))
@@ -63,8 +65,11 @@ function see({ config, now, reasons }: NodeServicePorts, state: NodeState, node:
   const up = isSelf || (peer?.linkUp === true && now() - (peer.heardAt ?? -Infinity) < election.config.masterTtlMs)
   const height = isSelf ? tipHeight(state) : (peer?.heartbeat?.height ?? null)
   const top = Math.max(tipHeight(state), ...[...election.peers.values()].map(({ heartbeat }) => heartbeat?.height ?? 0))
-  const unelectable = isSelf ? !electable(election) : up && peer?.heartbeat?.electable === false
-  const obstacles = namesOf({ revoked: election.revoked.has(node), unelectable })
+  const { restarted: isNew, ...log } = election.log
+  const restarted = isSelf && isNew !== undefined && election.own?.node !== node
+  // A restart is an obstacle of its own. A heartbeat does not tell the two apart.
+  const unelectable = isSelf ? !electable({ ...election, log }) : up && peer?.heartbeat?.electable === false
+  const obstacles = namesOf({ revoked: election.revoked.has(node), restarted, unelectable })
   return { up, height, lag: up && height !== null ? top - height : null, obstacles, health: isSelf ? reasons() : [] }
 }
 

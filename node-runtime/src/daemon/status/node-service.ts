@@ -5,7 +5,7 @@ import { durableIndex } from '@baton/shared/core/guard/state'
 import type { Application } from '@baton/shared/core/ledger/application'
 import { KNOWN_RULES, rulesAt } from '@baton/shared/core/ledger/execution/rules-votes'
 import { answerYielding } from '@baton/shared/core/ledger/proofs/queries'
-import { isLeading, type NodeState, tipHeight } from '@baton/shared/core/node/state'
+import { isCurrent, isLeading, type NodeState, tipHeight } from '@baton/shared/core/node/state'
 import type { HashFunction } from '@baton/shared/core/step'
 import { patienceMs } from '@baton/shared/core/waits'
 import { BatonError } from '@baton/shared/errors'
@@ -21,7 +21,7 @@ import type { NodeNotices } from '../../identity/node-notices.ts'
 import type { Greetings } from '../peers/greetings.ts'
 import type { Mempool } from '../transactions/mempool.ts'
 import { isCutOff } from './cut-off.ts'
-import { healthOf, quarantineOf, type Reason } from './health.ts'
+import { healthOf, quarantineOf, type Reason, syncSetOf } from './health.ts'
 import { knownMasters } from './known-masters.ts'
 import { nodeOverview, siteOf } from './node-overview.ts'
 
@@ -68,7 +68,8 @@ export function nodeService(ports: NodeServicePorts): NodeService {
   function role(): NodeRole {
     const { kind } = state().election.role
     if (isLeading(state())) return 'master'
-    if (kind === 'starting') return 'starting'
+    // A restarted master holds its token, but does not lead yet (RG2).
+    if (kind === 'starting' || kind === 'master') return 'starting'
     if (kind === 'stopped') return 'stopped'
     return isStandby() ? 'standby' : 'ordinary'
   }
@@ -94,7 +95,6 @@ export function nodeService(ports: NodeServicePorts): NodeService {
     const { tip } = chain
     const linked = ports.links.open().map(({ node }) => node)
     const unreached = [...ports.peers().keys()].filter((node) => !ports.links.isHeard(node))
-    const syncSet = guard.role.kind === 'leading' ? guard.role.required.syncSet : (election.view?.syncSet ?? [])
     return {
       network: config.genesis.network,
       cluster: config.cluster,
@@ -105,7 +105,7 @@ export function nodeService(ports: NodeServicePorts): NodeService {
       generation: token?.generation ?? (0 as never),
       epoch: token?.epoch ?? (0 as never),
       master: master(),
-      syncSet,
+      syncSet: syncSetOf(state()),
       height: tip.height,
       blockHash: tip.height === 0 ? null : tip.hash,
       chain: ports.progress(),
@@ -120,7 +120,8 @@ export function nodeService(ports: NodeServicePorts): NodeService {
       },
       durableIndex: durableIndex(guard),
       heldIndex: guard.role.kind === 'leading' ? guard.role.held : guard.knownHeld,
-      electable: state().log.resync === null && !config.noFailover && quarantineOf(state()) === null,
+      electable:
+        isCurrent(state()) && state().log.resync === null && !config.noFailover && quarantineOf(state()) === null,
       quarantine: quarantineOf(state()),
       stalled: isStalled(),
       resync: state().log.resync,

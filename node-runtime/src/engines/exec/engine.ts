@@ -43,7 +43,7 @@ export class ExecEngine implements ChainEngine {
   }
 
   promote(): void {
-    this.#become(true)
+    if (!this.#isMaster) this.#become(true)
   }
 
   demote(): void {

@@ -72,7 +72,7 @@ export function activeAlerts(
     active.push({ code: 'order-waits', why })
   }
   if (registry.recovery !== null) {
-    const why = `${registry.master} lacks the log of the previous master and does not vote yet. See: baton explain ${registry.cluster}`
+    const why = `${registry.master} may lack votes of the previous master, and does not vote yet. See: baton explain ${registry.cluster}`
     active.push({ code: 'recovering', why })
   }
   if (!couldFailOver) active.push({ code: 'no-failover', why: lines[0] ?? '' })

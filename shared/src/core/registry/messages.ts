@@ -18,6 +18,7 @@ import type {
 } from '../../ids.ts'
 import type { EngineReport } from '../../protocol/engine-report.ts'
 import type { OrderView, SwitchoverView } from '../../protocol/registry-view.ts'
+import type { Wait } from '../../protocol/wait.ts'
 import type { Move } from '../split/witness.ts'
 import type { Moment, Step } from '../step.ts'
 import type { Acknowledged, Created, ForeignSilence, RegisteredNode, RegistryState, StoredGrant } from './types.ts'
@@ -55,6 +56,8 @@ export interface Report {
   readonly links?: readonly NodeId[] | undefined
   /** SP2: with `links`, from a master that is linked with the masters of no quorum. */
   readonly stranded?: boolean | undefined
+  /** Added by the driver, for operators. Older arbiters ignore it. */
+  readonly waits?: Wait | undefined
   /** Only from a node with a foreign engine. Older authorities ignore it. */
   readonly engine?: EngineReport | undefined
 }

@@ -1,4 +1,5 @@
 /** State of one cluster's mastership: the registry, which the authority stores, and the hearing, which it keeps in memory only. */
+
 import type { Grant, NodeCertificate, Reshape } from '../../crypto/statement-types.ts'
 import type { ClusterPolicy } from '../../genesis.ts'
 import type {
@@ -22,6 +23,7 @@ import type {
   QuarantineView,
   SwitchoverView,
 } from '../../protocol/registry-view.ts'
+import type { Wait } from '../../protocol/wait.ts'
 
 /** A registered node. Its certificate was verified up to the cluster's owner key when the node opened a session. */
 export interface RegisteredNode extends NodeView, Pick<NodeCertificate, 'key' | 'expiresAt'> {
@@ -168,6 +170,8 @@ export interface HeardReport {
   readonly resyncs: boolean
   /** RG2: the node reports that its process is not current. */
   readonly restarted: boolean
+  /** As in the report. */
+  readonly waits?: Wait | undefined
   /** When `acknowledged` was last written to disk. */
   readonly writtenAt: Instant
 }

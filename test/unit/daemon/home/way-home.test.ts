@@ -13,7 +13,7 @@ class Master {
   readonly cluster: ClusterId
   now = 0
   seen: Partial<Sight> = {}
-  grants = new Map(CLUSTERS.map((cluster) => [cluster, 'first']))
+  masters = new Map(CLUSTERS.map((cluster) => [cluster, 'first' as NodeId]))
   memory: Memory
 
   constructor(cluster = CLUSTERS[0]!) {
@@ -28,7 +28,7 @@ class Master {
       afterMs: LIMITS.homeAfterMs,
       cluster: this.cluster,
       clusters: CLUSTERS,
-      grants: new Map(this.grants),
+      masters: new Map(this.masters),
       links: new Map([[AT_HOME, LINK]]),
       heir: AT_HOME,
       obstacle: null,
@@ -54,7 +54,7 @@ class Master {
   }
 
   switched(cluster: ClusterId): void {
-    this.grants.set(cluster, `${cluster} at ${this.now}`)
+    this.masters.set(cluster, `${cluster} at ${this.now}` as NodeId)
     this.look()
   }
 }
@@ -119,7 +119,7 @@ describe('one cluster at a time', () => {
         if (master.look() === null) continue
         went.push(second)
         master.seen = { heir: null }
-        for (const other of masters) other.grants.set(master.cluster, 'at home')
+        for (const other of masters) other.masters.set(master.cluster, 'at home' as NodeId)
       }
     }
     expect(went).toHaveLength(CLUSTERS.length)

@@ -50,6 +50,10 @@ function wayOut(cluster: string, answers: readonly Answer[], isCarried: boolean)
   if (answers.some(({ health }) => problemsOf(health).some(({ code }) => code === 'paused'))) {
     return `Switches are paused: run baton resume ${cluster}, and a standby takes over`
   }
+  const waiting = ['returning', 'restarted'].flatMap((wanted) =>
+    answers.filter(({ health }) => health.reasons.some(({ code }) => code === wanted)),
+  )
+  if (waiting[0] !== undefined) return `${waiting[0].status.node} has restarted: its line below says what it waits for`
   const cutOff = answers.find(
     ({ status }) => status.arbiter?.inReach === false && !(isCarried && status.arbiter.kind === 'edge'),
   )

@@ -17,6 +17,9 @@ const CUT_OFF =
 const CUT_OFF_SITE =
   'The nodes that answer reach too few masters, and the control plane has not told them why. Perhaps only they are cut off, and the chain moves without them: run baton status at another site too.'
 
+/** Problems whose code does not say what ends them. */
+const EXPLAINED = ['quarantined', 'restarted', 'returning', 'recovering', 'stalled']
+
 export interface View {
   readonly lines: readonly string[]
   /** Nodes whose silence is an error. */
@@ -29,17 +32,16 @@ export async function viewNodes(urls: readonly string[], json: boolean): Promise
   const told = await Promise.all(urls.map((url) => askNode(url, credentials)))
   const silent = told.filter(({ answer }) => answer === null)
   if (json) return { lines: told.map((one) => JSON.stringify(toJson(one))), silent }
-  // Why a node is barred, and what ends the bar (RG9).
-  const bars = told.flatMap(({ answer }) => {
-    const why = answer?.health.reasons.find(({ code }) => code === 'quarantined')?.why
-    return why === undefined ? [] : [`${answer?.status.node}: ${why}`]
+  const explained = told.flatMap(({ answer }) => {
+    const reasons = answer?.health.reasons.filter(({ code }) => EXPLAINED.includes(code)) ?? []
+    return reasons.map(({ why }) => `${answer?.status.node}: ${why}`)
   })
   const chain = chainOf(told.flatMap(({ answer }) => answer?.status ?? []))
   const split = splitIn(
     told.flatMap(({ answer }) => (answer === null ? [] : [{ node: answer.status.node, answer, linked: null }])),
   )
   const last = split !== null ? splitLines(split) : chain === null ? [] : [chainLine(chain, Date.now())]
-  return { lines: [nodeTable(told), ...bars, ...last], silent }
+  return { lines: [nodeTable(told), ...explained, ...last], silent }
 }
 
 export async function viewNetwork(surveyor: Surveyor, start: Start, json: boolean): Promise<View> {

@@ -152,15 +152,15 @@ function Switches({ seen, facts: { cluster, lastEvent } }: Shown) {
       ) : (
         <Table
           heads={[words.time, words.epoch, texts.change, texts.cause, words.reason, texts.outage]}
-          rows={value.switches.map(({ seq, at, epoch, from, to, cause, by, why, outageMs }) => [
+          rows={value.switches.map(({ seq, at, epoch, from, to, cause, fallback, by, why, outageMs }) => [
             seq,
             time(at),
             epoch,
             <span key="change" class="name">
-              {from && `${from} → `}
+              {from && from !== to && `${from} → `}
               {to}
             </span>,
-            causes[cause] ?? cause,
+            `${causes[cause] ?? cause}${fallback ? words.separator + texts.fallback : ''}`,
             <Said key="why" text={by === null ? why : `${by}: ${why}`} />,
             <span key="outage" class="name">
               {cause === 'founded'

@@ -14,6 +14,7 @@ const TONES: Record<ClusterOutcome['outcome'], Tone> = {
   'fails-over': 'good',
   moves: 'warn',
   recovers: 'warn',
+  'falls-back': 'warn',
   stops: 'bad',
   unknown: 'plain',
 }

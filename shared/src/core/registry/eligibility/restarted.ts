@@ -6,6 +6,9 @@ import type { FoundedRegistry, Hearing } from '../types.ts'
 import { logRefusal, refusal, saysItMustResync } from './electable.ts'
 import { heirs } from './heirs.ts'
 
+/** Ends the reason of such a grant in the event log. */
+export const RECOVERS_AFTER_RESTART = 'it has restarted, and may lack entries of the sync set'
+
 /** Whether the claim asks for a recovery, or needs one because its process has come back with less log than it had acknowledged (EL6). */
 export function needsRecovery(registry: FoundedRegistry, hearing: Hearing, claim: Claim): boolean {
   if (saysItMustResync(hearing, claim.node)) return false

@@ -8,7 +8,7 @@ import { graceRefusal, masterSessionHasClosed, silenceRefusal } from '../eligibi
 import { heirs, rescuers } from '../eligibility/heirs.ts'
 import { pauseRefusal } from '../eligibility/pause.ts'
 import { recoveryRefusal } from '../eligibility/recovery.ts'
-import { needsRecovery, restartRefusal } from '../eligibility/restarted.ts'
+import { needsRecovery, RECOVERS_AFTER_RESTART, restartRefusal } from '../eligibility/restarted.ts'
 import { settlingRefusal } from '../eligibility/switches.ts'
 import type { Refusal, RegistryContext } from '../messages.ts'
 import type { FoundedRegistry, Hearing, RegisteredNode } from '../types.ts'
@@ -74,7 +74,7 @@ function judgeCase(
   if (wrong !== null) return wrong
   const why = free(registry, hearing, claim, resignation, context)
   if (typeof why !== 'string') return why
-  return { recovering, why: recovering ? `${why}; it has restarted, and may lack entries of the sync set` : why }
+  return { recovering, why: recovering ? `${why}; ${RECOVERS_AFTER_RESTART}` : why }
 }
 
 /** RG6: grants a refused claim if an operator has accepted the loss of data for this node. The claim must still have `lost` evidence. */

@@ -1,13 +1,17 @@
-/** Explains to operators what a cluster that lost its logs, or that is recovering, waits for, and what they can do (RG6, RC4). */
+/** Explains to operators what a cluster waits for that has restarted, has lost its logs or is recovering, and what they can do (RG2, RG6, RC4). */
+import type { Wait } from '../../../protocol/wait.ts'
 import { electableStandbys, logIsShort } from '../eligibility/electable.ts'
 import { recoveryRefusal } from '../eligibility/recovery.ts'
 import type { RegistryContext } from '../messages.ts'
 import type { FoundedRegistry, Hearing } from '../types.ts'
+import { explainWait } from './explain-wait.ts'
+import { reportedWait } from './presence.ts'
 
 /** Empty while the master has a complete log, or a connected standby can take over. */
 export function lostLogLines(registry: FoundedRegistry, hearing: Hearing, context: RegistryContext): readonly string[] {
   const { cluster, master, members: nodes, policy } = registry
-  if (!logIsShort(hearing, master)) return []
+  // A master that reads the logs of other nodes may yet get back what its disk lacks.
+  if (!logIsShort(hearing, master) || reportedWait(registry, hearing, master, context.now) !== null) return []
   const here = (node: string) => [...hearing.sessions].some(([open, { state }]) => open === node && state === 'open')
   const standbys = electableStandbys(registry, hearing, context.wallClock)
   if (standbys.some(here)) return []
@@ -25,15 +29,25 @@ export function lostLogLines(registry: FoundedRegistry, hearing: Hearing, contex
   ]
 }
 
-export function recoveringLines({ cluster, master, recovery }: FoundedRegistry): readonly string[] {
-  if (recovery === null) return []
-  const { syncSet } = recovery.lastClean
-  const others = syncSet.filter((node) => node !== master)
-  const disks = others.length === 0 ? '' : `, or ${others.join(' or ')} with the old disk`
-  return [
-    `The cluster is recovering: ${master} lacks the log of the previous master, and does not vote until the other clusters have passed ` +
-      'every height at which that master may have voted. While the chain advances, this ends by itself.',
-    `If the chain has stalled, too few other clusters vote. Start the clusters that are down${disks}. If that is impossible, switch off ` +
-      `every old host and disk of ${cluster} that could still vote, then run: baton recovery end ${cluster}`,
-  ]
+/** What the master waits for, then what its standbys do. An ordinary node matters only while it holds the master up. */
+export function waitLines(registry: FoundedRegistry, hearing: Hearing, { now }: RegistryContext): readonly string[] {
+  const { cluster, master, syncSet } = registry
+  const ofMaster = reportedWait(registry, hearing, master, now) ?? recordedRecovery(registry)
+  const others = [...registry.members.keys()].filter((node) => {
+    return node !== master && (syncSet.includes(node) || ofMaster?.on.includes(node))
+  })
+  const waits = others.map((node) => [node, reportedWait(registry, hearing, node, now)] as const)
+  return [[master, ofMaster] as const, ...waits].flatMap(([node, wait]) => {
+    if (wait === null) return []
+    const { what, ends } = explainWait(wait, node, cluster)
+    return [what, ...ends]
+  })
+}
+
+/** For a master that is silent, or from before 0.3.0. Which logs it has read is not known. */
+function recordedRecovery({ master, recovery, policy }: FoundedRegistry): Wait | null {
+  if (recovery === null) return null
+  const { syncSet, short = [] } = recovery.lastClean
+  const away = [...syncSet, ...short].filter((node) => node !== master)
+  return { kind: 'recovery', on: away, away, arbiter: true, recovery: policy.recovery }
 }

@@ -1,7 +1,8 @@
 /** Explains to operators whether the cluster could fail over now, to which node, and what is missing. Decides nothing. */
 import { formatToken, type Instant, type NodeId } from '../../../ids.ts'
+import { holdsVote } from '../../../protocol/wait.ts'
 import { areLinked } from '../../split/sides.ts'
-import { electionRefusal, logIsShort } from '../eligibility/electable.ts'
+import { electionRefusal, hasRestarted, logIsShort } from '../eligibility/electable.ts'
 import { whyFrozen } from '../eligibility/freeze.ts'
 import { masterLastHeard } from '../eligibility/hearing.ts'
 import { pauseAt } from '../eligibility/pause.ts'
@@ -10,8 +11,8 @@ import { heirOf } from '../grants/switchover.ts'
 import type { RegistryContext } from '../messages.ts'
 import { freshReport } from '../nodes/cut.ts'
 import { type Created, type FoundedRegistry, type Hearing, type RegistryState, tokenOf } from '../types.ts'
-import { lostLogLines, recoveringLines } from './explain-recovery.ts'
-import { heardInSessionAt, silentAfterMs, standbyLastHeard } from './presence.ts'
+import { lostLogLines, waitLines } from './explain-recovery.ts'
+import { heardInSessionAt, reportedWait, silentAfterMs, standbyLastHeard } from './presence.ts'
 
 export interface CandidateView {
   readonly node: NodeId
@@ -35,6 +36,7 @@ export interface Explanation {
   readonly listenedMs: number
 }
 
+const RESTARTED = 'it has restarted, so it needs the whole log of a leading master first, or a recovery'
 const ONLY_CARRIED = 'it runs, but does not reach the arbiter: check its network'
 
 export function explain({ registry, hearing }: RegistryState, context: RegistryContext): Explanation {
@@ -52,11 +54,13 @@ export function explain({ registry, hearing }: RegistryState, context: RegistryC
   const to = blocked.length === 0 ? (able?.node ?? null) : null
   const heard = masterLastHeard(registry, hearing)
   const masterHeardMs = heard === null ? null : Math.round(context.now - heard)
+  const wait = reportedWait(registry, hearing, registry.master, context.now)
   return {
     couldFailOver: to !== null,
     to,
     lines: [
-      ...verdict(registry, to, candidates, blocked, masterHeardMs),
+      ...verdict(registry, to, candidates, blocked, masterHeardMs, wait !== null && holdsVote(wait)),
+      ...waitLines(registry, hearing, context),
       ...cutLines(registry, hearing, context),
       ...lostLogLines(registry, hearing, context),
       ...restoreLines(registry),
@@ -143,6 +147,7 @@ function candidatesOf(
     if (refusal !== null) missing.push(refusal.why)
     if (logIsShort(hearing, node)) missing.push('its log is incomplete until it has re-synced')
     const absent = absenceOf(registry, hearing, node, now)
+    if (inSyncSet && absent === null && hasRestarted(hearing, node)) missing.push(RESTARTED)
     if (absent !== null) {
       missing.push(
         mayBeCarried(registry, hearing, node, now) ? ONLY_CARRIED : `${absent}: start it or check its network`,
@@ -183,24 +188,27 @@ function blockers(registry: FoundedRegistry, hearing: Hearing, { now, wallClock 
 }
 
 function verdict(
-  { master, policy }: FoundedRegistry,
+  { cluster, master, policy }: FoundedRegistry,
   to: NodeId | null,
   candidates: readonly CandidateView[],
   blocked: readonly string[],
   heardMs: number | null,
+  isWaiting: boolean,
 ): readonly string[] {
   if (to !== null) {
+    if (isWaiting) return [`Yes: if ${master} dies, ${to} takes over. But ${cluster} does not vote now.`]
     const silent = span(policy.masterTtlMs)
     return [`Yes: if ${master} dies, ${to} takes over at once; if ${master} only stops responding, within ${silent}.`]
   }
   const carried = candidates.find(isOnlyCarried)
-  if (carried !== undefined && blocked.length === 0) {
+  if (carried !== undefined && blocked.length === 0 && !isWaiting) {
     return [
       `PERHAPS: if ${master} died now, ${carried.node} would take over only if another node carries its claim to the arbiter.`,
     ]
   }
   const isAnyReady = candidates.some(({ missing }) => missing.length === 0)
   const reasons = [...blocked, ...(isAnyReady ? [] : ['no standby is ready'])]
+  if (isWaiting) return [`NO: ${cluster} does not vote now, and no other node can take over: ${reasons.join('; ')}.`]
   if (heardMs !== null && heardMs > policy.masterTtlMs) {
     // It may still run and vote, cut off from the arbiter only.
     const now = 'Unless it still runs, the cluster does not vote.'
@@ -246,9 +254,8 @@ function activeOperations(registry: FoundedRegistry, hearing: Hearing, context: 
     const when = switchover.due ? 'is in progress' : `starts in ${span(inMs)}`
     lines.push(`A switchover to ${switchover.to ?? 'the best standby'} ${when} (${switchover.by}: ${switchover.why}).`)
   }
-  lines.push(...recoveringLines(registry))
   if (dataLoss !== null) lines.push(`${dataLoss.by} has allowed ${dataLoss.node} to take over even if data is lost.`)
-  if (fenced !== null) lines.push(`${fenced.by} has confirmed that the hosts of ${master} are fenced.`)
+  if (fenced !== null) lines.push(`${fenced.by} has confirmed that the lost hosts of the sync set are fenced.`)
   if (syncSet.length === 1 && !logIsShort(hearing, master)) {
     const missing = recoveryRefusal(registry, hearing, context)
     const now = missing === null ? ' The cluster may be recovered now.' : ` Now ${missing.why}.`

@@ -1,6 +1,8 @@
 /** Whether a node counts as running, for operators. The session of a lost host stays open, so its reports count. Decides nothing. */
-import type { NodeId } from '../../../ids.ts'
+import { type Instant, type NodeId, sameToken } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
+import type { Wait } from '../../../protocol/wait.ts'
+import { freshReport } from '../nodes/cut.ts'
 import type { FoundedRegistry, Hearing } from '../types.ts'
 
 /** When the node itself was last heard; null without a session. */
@@ -18,6 +20,13 @@ export function standbyLastHeard(
   const report = hearing.reports.get(master)
   const ageMs = syncSet.includes(node) ? (report?.heardSyncSetMs ?? Infinity) : Infinity
   return report !== undefined && ageMs < policy.suspectAfterMs ? report.at - ageMs : null
+}
+
+/** What a running node says that it waits for. */
+export function reportedWait(registry: FoundedRegistry, hearing: Hearing, node: NodeId, now: Instant): Wait | null {
+  const report = freshReport(registry, hearing, node, now)
+  // Under a lower token the wait is over: the node only has to hear of the grant.
+  return report !== null && sameToken(report.token, registry.lastGrant) ? (report.waits ?? null) : null
 }
 
 export function silentAfterMs({ policy }: FoundedRegistry): number {

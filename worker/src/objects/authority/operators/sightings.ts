@@ -1,9 +1,14 @@
 /** What people want to know from the reports of nodes, and the registry does not keep: heights, lag, and how long a master was missing. In memory only. */
-import { logIsShort } from '@baton/shared/core/registry/eligibility/electable'
+import { hasRestarted, logIsShort } from '@baton/shared/core/registry/eligibility/electable'
 import { masterLastHeard } from '@baton/shared/core/registry/eligibility/hearing'
 import type { RegistryEvent } from '@baton/shared/core/registry/messages'
 import { freshReport } from '@baton/shared/core/registry/nodes/cut'
-import { heardInSessionAt, silentAfterMs, standbyLastHeard } from '@baton/shared/core/registry/operators/presence'
+import {
+  heardInSessionAt,
+  reportedWait,
+  silentAfterMs,
+  standbyLastHeard,
+} from '@baton/shared/core/registry/operators/presence'
 import type { FoundedRegistry, Hearing, RegistryState } from '@baton/shared/core/registry/types'
 import { patienceMs } from '@baton/shared/core/waits'
 import type { Instant, NodeId } from '@baton/shared/ids'
@@ -57,6 +62,7 @@ export class Sightings {
       revoked: registered?.revoked === true,
       expired: registered !== undefined && this.#clock.wallNow() >= registered.expiresAt,
       'log-incomplete': logIsShort(hearing, node),
+      restarted: node !== registry.master && hasRestarted(hearing, node),
       'no-session': session?.state !== 'open',
       unelectable: engineProblem !== null,
     })
@@ -70,7 +76,17 @@ export class Sightings {
     ]
     // Nodes before 0.3.0 name no round trip, and never name their links.
     const told = report === null || (report.links ?? report.roundTripMs) === null ? {} : { links: report.links ?? null }
-    return { up, unheardMs: Math.round(now - lastSign), ...told, height, lag: up ? lag : null, obstacles, health }
+    const waits = reportedWait(registry, hearing, node, now) ?? undefined
+    return {
+      up,
+      unheardMs: Math.round(now - lastSign),
+      ...told,
+      waits,
+      height,
+      lag: up ? lag : null,
+      obstacles,
+      health,
+    }
   }
 
   /** Adds to a grant the time since the last sign of life of the old master. Other events stay as they are. */

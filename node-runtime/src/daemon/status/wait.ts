@@ -1,0 +1,84 @@
+/** What a restarted node or a recovering master waits for, for its health and for its reports to the arbiter. */
+import { requiredOthers, unheldFor } from '@baton/shared/core/guard/held'
+import { awaited } from '@baton/shared/core/guard/returning'
+import { faultsTolerated } from '@baton/shared/core/ledger/types'
+import { awaitsFallback, mayFallBack, missingLogs } from '@baton/shared/core/node/recovery/ending'
+import { unheardNodes } from '@baton/shared/core/node/restart/known-nodes'
+import { silentClusters } from '@baton/shared/core/node/restart/master'
+import type { NodeState } from '@baton/shared/core/node/state'
+import { patienceMs } from '@baton/shared/core/waits'
+import type { Instant, NodeId } from '@baton/shared/ids'
+import type { Wait } from '@baton/shared/protocol/wait'
+
+type Found = Omit<Wait, 'arbiter' | 'recovery'>
+
+export function waitOf(state: NodeState, now: Instant): Wait | null {
+  const found = state.recovery === null ? ofRestart(state, now) : ofRecovery(state, state.recovery, now)
+  if (found === null) return null
+  const { election, config } = state
+  const arbiter = election.authority.linkUp && election.view?.frozen === null
+  const recovery = config.signs === true ? 'signer' : mayFallBack(state) ? 'automatic' : 'operator'
+  return { ...found, arbiter, recovery }
+}
+
+/** Whether this master leads under the token of an earlier process. Its required set is then not the recorded sync set. */
+export function needsEveryNode({ guard: { role } }: NodeState): boolean {
+  return role.kind === 'leading' && role.required.everyNode === true
+}
+
+/** The required nodes that have not acknowledged the oldest entry that this master has waited for too long. */
+export function lateNodes({ guard, config }: NodeState, now: Instant): readonly NodeId[] {
+  const { role, policy } = guard
+  if (role.kind !== 'leading' || unheldFor(guard, now) < patienceMs(config.election)) return []
+  const oldest = Math.max(role.held + 1, role.barrier)
+  return requiredOthers(policy, role).filter((node) => (role.followers.get(node)?.acked.index ?? 0) < oldest)
+}
+
+function ofRestart(state: NodeState, now: Instant): Found | null {
+  const { restart, guard, config } = state
+  switch (restart.kind) {
+    case 'asking':
+    case 'attaching':
+    case 'copying':
+      return ofFollower(state)
+    case 'reading':
+      return forNodes('logs', state, awaited(guard))
+    case 'checking':
+      return { kind: 'answers', on: [], away: [], clusters: silentClusters(config, restart) }
+    case 'executing':
+      return { kind: 'blocks', on: [], away: [], height: restart.height }
+    case 'current':
+      return needsEveryNode(state) ? forNodes('every-node', state, lateNodes(state, now)) : null
+  }
+}
+
+/** A node that must re-sync says that instead, unless it cannot even begin. An ordinary node that copies its log holds nothing up. */
+function ofFollower(state: NodeState): Found | null {
+  const { restart, election } = state
+  const { resync } = state.log
+  const { own, view, config } = election
+  if (own === null) return null
+  if (own.node === config.node) return resync === null ? forNodes('grant', state, []) : null
+  if (restart.kind === 'asking') return forNodes('token', state, resync === null ? unheardNodes(state) : [])
+  const isOrdinary = view !== null && !view.syncSet.includes(config.node)
+  return resync !== null || isOrdinary ? null : forNodes('master', state, [own.node])
+}
+
+function ofRecovery(
+  state: NodeState,
+  { horizon, stillSince }: NonNullable<NodeState['recovery']>,
+  now: Instant,
+): Found {
+  const { election, config } = state
+  const leftMs = Math.max(stillSince, election.awakeSince) + config.election.recoverAfterMs - now
+  return {
+    ...forNodes('recovery', state, missingLogs(state)),
+    ...(horizon === null ? {} : { height: horizon + 1 }),
+    ...(awaitsFallback(state, now) ? { fallbackMs: Math.max(0, Math.ceil(leftMs)) } : {}),
+    ...(faultsTolerated(config.clusters.length) === 0 ? { isNeeded: true } : {}),
+  }
+}
+
+function forNodes(kind: Wait['kind'], { peers: { links }, config }: NodeState, on: readonly NodeId[]): Found {
+  return { kind, on, away: on.filter((node) => node !== config.election.node && !links.has(node)) }
+}
