@@ -1,8 +1,7 @@
 /** What is wrong in a network, as codes, the worst first. */
-import { waitLine } from '../core/registry/operators/explain-wait.ts'
+import { holdsVote, waitLine } from '../core/registry/operators/explain-wait.ts'
 import type { ClusterId } from '../ids.ts'
 import { LIMITS } from '../limits.ts'
-import { holdsVote } from '../protocol/wait.ts'
 import { type ClusterOutcome, NO_LOSS, withoutMaster } from './cluster-outcome.ts'
 import { explainLoss } from './loss.ts'
 import { type ClusterFacts, knowsRegistry, type NodeFacts, namesOf, type Overview, reachEachOther } from './overview.ts'

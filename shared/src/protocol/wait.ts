@@ -37,8 +37,3 @@ export interface Wait {
   /** The chain cannot advance without this cluster, so no height ends its recovery. */
   readonly isNeeded?: boolean | undefined
 }
-
-/** Whether the cluster does not vote because its master waits for this. */
-export function holdsVote({ kind, on }: Wait): boolean {
-  return kind === 'every-node' ? on.length > 0 : kind !== 'token' && kind !== 'master'
-}

@@ -223,6 +223,7 @@ c1-n1  no link with site y (c1-n2): check`)
     expect(stdout).toBe(`CLUSTER  NODE         SITE  ROLE     EPOCH  HEIGHT  SYNC SET  HEALTH
 c1       c1-n2        x     standby  1      7       c1-n2     stalled
 -        127.0.0.1:1  -     silent   -      -       -         no answer
+c1-n2: its disk is slow
 The chain moves: height 7, last block 0.4 s ago.
 `)
   })

@@ -99,6 +99,65 @@ test('[RC3] the outage of a recovery lasts until its end', () => {
   expect([log, log.slice(1)].map((events) => switchesIn(events)[0]!.outageMs)).toEqual([30_700, null])
 })
 
+describe('after a restart', () => {
+  const waits = (kind: string, on: string[], more = {}) => {
+    return { waits: { kind, on, away: on, arbiter: true, recovery: 'automatic', ...more } }
+  }
+  const restarted = (master: string, more = {}) => ({ obstacles: ['restarted'], ...waits('master', [master], more) })
+  const said = ({ clusters: [c1], chain, stallMs }: ReturnType<typeof lose>) =>
+    [c1!.outcome, ...c1!.reasons, chain, stallMs].join(' ').trim()
+
+  test.each<[string, string[], Record<string, object>, string]>([
+    ['a standby can only recover', ['c1-n1'], { 'c1-n2': restarted('c1-n1') }, 'recovers continues 0'],
+    [
+      'it falls back if the chain needs its vote',
+      ['c1-n1', 'c2-n1', 'c2-n2', 'c2-n3'],
+      { 'c1-n2': restarted('c1-n1') },
+      'falls-back stalls 31000',
+    ],
+    [
+      'an ordinary node has no log to fall back on',
+      ['c1-n1', 'c1-n2', 'c2-n1', 'c2-n2', 'c2-n3'],
+      { 'c1-n3': restarted('c1-n1') },
+      'stops recovery-needs-chain stops',
+    ],
+    [
+      'a signer waits for an operator',
+      ['c1-n1'],
+      { 'c1-n2': restarted('c1-n1', { recovery: 'signer' }) },
+      'stops needs-fencing continues 0',
+    ],
+    ['a master that waits does not vote', [], { 'c1-n1': waits('logs', ['c1-n2']) }, 'stops master-waits continues 0'],
+    [
+      'a master that needs every node stops with an ordinary one',
+      ['c1-n3'],
+      { c1: { frozen: 'old copy' }, 'c1-n1': waits('every-node', []) },
+      'stops frozen continues 0',
+    ],
+    [
+      'a running recovery ends when its master says so',
+      ['c2-n1', 'c2-n2', 'c2-n3'],
+      { c1: { recovering: true }, 'c1-n1': waits('recovery', ['c1-n2'], { fallbackMs: 7_000 }) },
+      'falls-back stalls 7000',
+    ],
+  ])('[RG2, RC3] %s', (_, nodes, changes, expected) => {
+    expect(said(lose({ nodes }, changes))).toBe(expected)
+  })
+
+  test('[RG2] the problems name the node that is waited for, once', () => {
+    const told = (changes: Record<string, object>) => problemsOf(overviewOf(changes))
+    const health = [{ code: 'returning', why: '' }]
+    expect(told({ 'c1-n1': { ...waits('logs', ['c1-n2']), health }, 'c1-n2': { up: false } })).toMatchObject([
+      { code: 'master-waits', broken: true, detail: expect.stringContaining('Start c1-n2') },
+      { code: 'node-down' },
+    ])
+    expect(told({ 'c1-n1': { up: false }, 'c1-n2': restarted('c1-n1', { recovery: 'operator' }) })).toMatchObject([
+      { code: 'master-down', detail: expect.stringContaining('baton recovery confirm-fenced c1') },
+    ])
+    expect(told({ 'c1-n2': restarted('c1-n1') }).map(({ code }) => code)).toEqual(['node-waits', 'no-failover'])
+  })
+})
+
 test('merged, each cluster is as its arbiter has it, and a node that answers is up', () => {
   const health = [{ code: 'authority-down', why: '' }]
   const central = overviewOf({ c1: OWN_ARBITER, 'c2-n2': { up: false, obstacles: ['no-session'] } })

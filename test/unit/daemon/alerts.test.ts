@@ -4,7 +4,7 @@ import type { AlertMessage } from '@baton/shared/protocol/alert'
 import { describe, expect, test } from 'vitest'
 import { createMetrics } from '../../../node-runtime/src/adapters/metrics.ts'
 import { Alerts } from '../../../node-runtime/src/daemon/status/alerts.ts'
-import type { Reason } from '../../../node-runtime/src/daemon/status/health.ts'
+import { healthOf, type Reason } from '../../../node-runtime/src/daemon/status/health.ts'
 
 const QUARANTINED: Reason = { code: 'quarantined', why: 'barred from election by order o-1' }
 
@@ -26,7 +26,7 @@ class Stage {
       now: () => this.now as Instant,
       wallNow: () => this.now as UnixMs,
       metrics: this.metrics,
-      log: { error: say, info: say } as unknown as Log,
+      log: { error: say, warn: say, info: say } as unknown as Log,
       post: (message) => this.posted.push(message),
     })
   }
@@ -57,6 +57,25 @@ describe('an alert', () => {
     expect(await stage.gauge('quarantined')).toBe('0')
     expect(stage.posted.map(({ raised }) => raised)).toEqual([true, false])
     expect(new Set(stage.posted.map(({ id }) => id)).size).toBe(2)
+  })
+
+  test('[RG2] is not raised for a recovery that ends soon, which is only logged', () => {
+    const stage = new Stage()
+    stage.reasons = [{ code: 'recovering', why: 'it lacks the log of c1-n2' }]
+    stage.look(25_000)
+    expect([stage.logged, stage.posted]).toEqual([['recovery-waits'], []])
+    stage.look(5_000)
+    expect(stage.posted).toMatchObject([{ code: 'recovering', raised: true }])
+  })
+
+  test('[RC3] is raised at once for a fallback, says what to check, and leaves the master to its load balancer', async () => {
+    const stage = new Stage()
+    stage.alerts.observe({ kind: 'recovery-fallback', token: { generation: 0, epoch: 2 }, missing: ['c1-n2'] } as never)
+    const why = expect.stringMatching(/log of c1-n2\. Check whether a disk/)
+    expect(stage.posted).toMatchObject([{ code: 'recovery-fallback', raised: true, why }])
+    stage.look(60_000)
+    expect(await stage.gauge('recovery-fallback')).toBe('1')
+    expect(healthOf(stage.alerts.reasons())).toMatchObject({ healthy: true, warnings: [{ code: 'recovery-fallback' }] })
   })
 
   test('is not raised for a pause, which an operator wanted, although /health shows it', () => {

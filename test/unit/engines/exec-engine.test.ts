@@ -59,6 +59,17 @@ test('[SG5] a node that starts leaves the chain, and joins it as master after it
   await expect.poll(changes).toEqual(['demote', 'fence', 'promote', 'demote'])
 })
 
+test('[SG5, RG2] a new epoch of the same master does not end a running command', async () => {
+  says('promote', 'until test -f go; do sleep 0.02; done')
+  engine.promote()
+  engine.start()
+  await expect.poll(changes).toEqual(['fence', 'promote'])
+  engine.promote()
+  writeFileSync(join(folder, 'go'), '')
+  await expect.poll(() => engine.behind()).toBeNull()
+  expect(changes()).toEqual(['fence', 'promote'])
+})
+
 test('[SG5] nothing is promoted before the proof, and the proof is asked for again', async () => {
   writeFileSync(join(folder, 'no-fence'), '')
   engine.promote()

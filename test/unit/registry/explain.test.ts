@@ -107,7 +107,7 @@ describe('the explanation', () => {
     lost.operator({ act: 'allow-data-loss', node: C })
     expect(told(lost).text).toContain('ann has allowed c1-c to take over even if data is lost')
     lost.claim(C, LOST)
-    expect(told(lost).text).toContain('The cluster is recovering')
+    expect(told(lost).text).toContain('c1-c is recovering and does not vote')
     expect(told(lost).alerts).toEqual(['recovering', 'no-failover'])
   })
 
@@ -132,7 +132,7 @@ describe('the explanation', () => {
     const cluster = lostCluster()
     cluster.claim(C, LOST)
     const { text } = told(cluster)
-    expect(text).toContain('Start the clusters that are down, or c1-a or c1-b with the old disk.')
+    expect(text).toContain('Start c1-a, c1-b: an intact disk ends the recovery at once.')
     expect(text).toContain('baton recovery end c1')
   })
 

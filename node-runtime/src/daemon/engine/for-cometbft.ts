@@ -55,20 +55,12 @@ export function engineForCometbft(config: CometbftConfig, ports: CometbftPorts):
     behind: () => engine.behind(),
     chain: () => engine.signed(),
   })
-  let isPromoted = false
-  let promotions = 0
-  /** CometBFT asks for each vote once. So a request that this master's own new epoch has cut off is judged again, under that epoch. */
   const ask = async (request: SignRequest): Promise<SignAnswer> => {
-    const before = promotions
-    const answer = await askOnce(request)
-    return !answer.signs && isPromoted && promotions !== before ? askOnce(request) : answer
-  }
-  const askOnce = async (request: SignRequest): Promise<SignAnswer> => {
     await awaitTakeover(state, ports.now)
     // The state shows a mastership before its commit has ended.
-    if (!isPromoted) await ports.committed()
+    if (!requests.isMaster) await ports.committed()
     // Not left to the machine, which may be master by its next step, before the chain was checked (SG3).
-    if (!isPromoted) return { signs: false, why: 'this node is not master', last: signStateOf(state()).last }
+    if (!requests.isMaster) return { signs: false, why: 'this node is not master', last: signStateOf(state()).last }
     const before = past.objection
     const objection = await past.check(request)
     if (objection !== null && before === null) {
@@ -81,7 +73,7 @@ export function engineForCometbft(config: CometbftConfig, ports: CometbftPorts):
     config,
     keyFile: file,
     dataFolder,
-    ask,
+    ask: (request) => requests.acrossEpochs(() => ask(request)),
     asked(_request, answer, ms) {
       metrics.add('baton_signatures_total', 1, { outcome: answer.signs ? 'signed' : 'refused' })
       if (answer.signs) metrics.observe('baton_signature_seconds', ms / 1_000)
@@ -125,13 +117,11 @@ export function engineForCometbft(config: CometbftConfig, ports: CometbftPorts):
     behind: () => engine.behind(),
     chain: () => engine.chain(),
     promote() {
-      isPromoted = true
-      promotions += 1
+      requests.mastershipBegan()
       past.mastershipBegan()
       engine.promote()
     },
     demote() {
-      isPromoted = false
       requests.mastershipEnded()
       engine.demote()
     },

@@ -7,9 +7,23 @@ export class SignRequests {
   readonly #enqueue: (input: NodeInput) => void
   readonly #waiting = new Map<number, (answer: SignAnswer) => void>()
   #requests = 0
+  /** The number of the running mastership of this process; null while it is not master. */
+  #mastership: number | null = null
+  #masterships = 0
 
   constructor(enqueue: (input: NodeInput) => void) {
     this.#enqueue = enqueue
+  }
+
+  get isMaster(): boolean {
+    return this.#mastership !== null
+  }
+
+  /** CometBFT asks for each vote once. So a request that this master's own new epoch has cut off (RG2, RG8) is judged again, under that epoch. */
+  async acrossEpochs(ask: () => Promise<SignAnswer>): Promise<SignAnswer> {
+    const before = this.#mastership
+    const answer = await ask()
+    return !answer.signs && before !== null && this.isMaster && this.#mastership !== before ? ask() : answer
   }
 
   /** Resolves when the log entry of the signature is held, or with the refusal. */
@@ -29,8 +43,14 @@ export class SignRequests {
     this.#waiting.delete(send.request)
   }
 
+  mastershipBegan(): void {
+    this.#masterships += 1
+    this.#mastership = this.#masterships
+  }
+
   /** Log entries that were not held yet will not be answered any more. */
   mastershipEnded(): void {
+    this.#mastership = null
     for (const answer of this.#waiting.values()) {
       answer({ signs: false, why: 'this node is no longer master', last: null })
     }

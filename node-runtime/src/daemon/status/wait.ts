@@ -35,8 +35,9 @@ export function lateNodes({ guard, config }: NodeState, now: Instant): readonly 
 }
 
 function ofRestart(state: NodeState, now: Instant): Found | null {
-  const { restart, guard, config } = state
-  switch (restart.kind) {
+  const { guard, config } = state
+  const { phase } = state.restart
+  switch (phase.kind) {
     case 'asking':
     case 'attaching':
     case 'copying':
@@ -44,9 +45,9 @@ function ofRestart(state: NodeState, now: Instant): Found | null {
     case 'reading':
       return forNodes('logs', state, awaited(guard))
     case 'checking':
-      return { kind: 'answers', on: [], away: [], clusters: silentClusters(config, restart) }
+      return { kind: 'answers', on: [], away: [], clusters: silentClusters(config, phase) }
     case 'executing':
-      return { kind: 'blocks', on: [], away: [], height: restart.height }
+      return { kind: 'blocks', on: [], away: [], height: phase.height }
     case 'current':
       return needsEveryNode(state) ? forNodes('every-node', state, lateNodes(state, now)) : null
   }
@@ -59,7 +60,7 @@ function ofFollower(state: NodeState): Found | null {
   const { own, view, config } = election
   if (own === null) return null
   if (own.node === config.node) return resync === null ? forNodes('grant', state, []) : null
-  if (restart.kind === 'asking') return forNodes('token', state, resync === null ? unheardNodes(state) : [])
+  if (restart.phase.kind === 'asking') return forNodes('token', state, resync === null ? unheardNodes(state) : [])
   const isOrdinary = view !== null && !view.syncSet.includes(config.node)
   return resync !== null || isOrdinary ? null : forNodes('master', state, [own.node])
 }

@@ -158,6 +158,26 @@ test(
   TIMEOUT_MS,
 )
 
+test(
+  '[EL9, RG2] restarts of a master are no changes of master, and do not lengthen the wait of its successor',
+  () => {
+    const world = settledWorld({ nodes: 2, codec: false })
+    const homing = new Homing(world)
+    homing.run(200, () => false)
+    for (const epoch of [2, 3, 4, 5]) {
+      world.kill('c1-n1')
+      world.start('c1-n1')
+      homing.run(400, () => false)
+      expect([world.masterOf('c1')?.node, epochOf(world, 'c1')]).toEqual(['c1-n1', epoch])
+    }
+    world.kill('c1-n1')
+    expect(homing.run(10_000, () => world.masterOf('c1')?.node === 'c1-n2')).toBe(true)
+    world.start('c1-n1')
+    expect(homing.run(3 * AFTER_MS, () => homing.went.length > 0)).toBe(true)
+  },
+  TIMEOUT_MS,
+)
+
 test('[EL4, EL9] a master away from home takes a node of its home site as standby, although another one was announced', () => {
   const world = settledWorld({ layout: 'four-company' })
   const homing = new Homing(world)

@@ -8,7 +8,13 @@ export interface WaitWords {
   readonly ends: readonly string[]
 }
 
-const ARBITER = 'bring the arbiter back, or end its freeze'
+const ARBITER = 'bring the arbiter back (if its registry is frozen, end the freeze)'
+const SIGNER = 'baton cometbft confirm-fenced --config baton.toml'
+
+/** Whether the cluster does not vote because its master waits for this. */
+export function holdsVote({ kind, on }: Wait): boolean {
+  return kind === 'every-node' ? on.length > 0 : kind !== 'token' && kind !== 'master'
+}
 
 /** @param who the node that waits */
 export function explainWait(wait: Wait, who: string, cluster: string): WaitWords {
@@ -86,8 +92,6 @@ function without(wait: Wait, cluster: string): readonly string[] {
   const off = `To go on without ${wait.on.join(', ')}, make sure that no process runs there any more`
   return [...linked(wait), ...start, `${off}, and run: ${commands.join('; ')}`]
 }
-
-const SIGNER = 'baton cometbft confirm-fenced --config baton.toml'
 
 function recoveryEnds(wait: Wait, cluster: string): readonly string[] {
   const { on, away, height, fallbackMs, isNeeded = false } = wait

@@ -1,6 +1,5 @@
 /** Explains to operators whether the cluster could fail over now, to which node, and what is missing. Decides nothing. */
 import { formatToken, type Instant, type NodeId } from '../../../ids.ts'
-import { holdsVote } from '../../../protocol/wait.ts'
 import { areLinked } from '../../split/sides.ts'
 import { electionRefusal, hasRestarted, logIsShort } from '../eligibility/electable.ts'
 import { whyFrozen } from '../eligibility/freeze.ts'
@@ -12,6 +11,7 @@ import type { RegistryContext } from '../messages.ts'
 import { freshReport } from '../nodes/cut.ts'
 import { type Created, type FoundedRegistry, type Hearing, type RegistryState, tokenOf } from '../types.ts'
 import { lostLogLines, waitLines } from './explain-recovery.ts'
+import { holdsVote } from './explain-wait.ts'
 import { heardInSessionAt, reportedWait, silentAfterMs, standbyLastHeard } from './presence.ts'
 
 export interface CandidateView {

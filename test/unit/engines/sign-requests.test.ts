@@ -1,0 +1,30 @@
+import { NO_TOKEN } from '@baton/shared/core/election/known'
+import type { NodeInput } from '@baton/shared/core/node/io'
+import type { SignRequest } from '@baton/shared/core/signer/sign-rules'
+import { expect, test } from 'vitest'
+import { SignRequests } from '../../../node-runtime/src/daemon/engine/sign-requests.ts'
+
+/** A master with one request that waits for its log entry. */
+function waiting() {
+  const inputs: NodeInput[] = []
+  const requests = new SignRequests((input) => inputs.push(input))
+  requests.mastershipBegan()
+  const answer = requests.acrossEpochs(() => requests.sign({ height: 7 } as SignRequest))
+  return { inputs, requests, answer }
+}
+
+test('[SG1, RG2] a request that the new epoch of the same master cuts off goes to the machine again', async () => {
+  const { inputs, requests, answer } = waiting()
+  requests.mastershipEnded()
+  requests.mastershipBegan()
+  await expect.poll(() => inputs.length).toBe(2)
+  requests.take({ kind: 'signature', token: NO_TOKEN, request: 2, date: new Uint8Array(0) })
+  expect(await answer).toMatchObject({ signs: true })
+})
+
+test('[SG1] a deposed master refuses the requests that wait', async () => {
+  const { inputs, requests, answer } = waiting()
+  requests.mastershipEnded()
+  expect(await answer).toMatchObject({ signs: false })
+  expect(inputs).toHaveLength(1)
+})
