@@ -2,7 +2,7 @@
 import { RECOVERS_AFTER_RESTART } from '../core/registry/eligibility/restarted.ts'
 import type { ChainedEvent } from '../core/registry/event-chain.ts'
 import type { RegistryEvent, RegistryEventKind } from '../core/registry/messages.ts'
-import type { Claim, ClaimEvidence } from '../crypto/statement-types.ts'
+import type { ClaimEvidence } from '../crypto/statement-types.ts'
 import type { UnixMs } from '../ids.ts'
 
 /** The control plane adds to a grant how long the cluster was without a master, if it has seen that. */
@@ -16,8 +16,8 @@ export interface Switch {
   /** Null for the founder, and when the grant before is too far back in the log. */
   readonly from: string | null
   readonly to: string
-  /** `restarted`: the master has begun a new epoch after a restart. `restart-recovery`: a restarted node went on without a log (RG2). */
-  readonly cause: ClaimEvidence['kind'] | 'founded' | 'split' | 'restarted' | 'restart-recovery'
+  /** `restart-recovery`: a restarted node went on without a log (RG2). */
+  readonly cause: ClaimEvidence['kind'] | 'founded' | 'split' | 'restart-recovery'
   /** RC3: the recovery ended without some logs. */
   readonly fallback: boolean
   /** The operator who asked for it. */
@@ -54,8 +54,7 @@ export function switchesIn(events: readonly ChainedEvent[]): readonly Switch[] {
     const by = asked === undefined || isSplit || asked.evidence?.kind === 'order' ? null : asked.who
     const from = earlier.find(({ event }) => event === 'granted')?.who ?? null
     const untilGrant = grant.outageMs ?? (isSplit ? null : claimedOutage(given))
-    const claim = evidence?.kind === 'claim' ? evidence.claim : null
-    const cause = isSplit ? 'split' : causeOf(given, claim, grant.why)
+    const cause = isSplit ? 'split' : causeOf(given, grant.why)
     const recovers = cause === 'lost' || cause === 'restart-recovery'
     const later = recovers ? log.slice(0, index).reverse() : []
     const end = later.find(({ event }) => event === 'recovery-ended' || event === 'recovery-fallback')
@@ -78,12 +77,10 @@ export function switchesIn(events: readonly ChainedEvent[]): readonly Switch[] {
   })
 }
 
-function causeOf(given: ClaimEvidence | null, claim: Pick<Claim, 'restarted'> | null, why: string): Switch['cause'] {
+/** The arbiter also grants a recovery that the claim has not asked for (EL6), and only its reason shows that. */
+function causeOf(given: ClaimEvidence | null, why: string): Switch['cause'] {
   if (given === null) return 'founded'
-  if (claim?.restarted !== true || given.kind === 'lost') return given.kind
-  // The arbiter also grants a recovery that the claim has not asked for (EL6), and only its reason shows that.
-  if (why.includes(RECOVERS_AFTER_RESTART)) return 'restart-recovery'
-  return given.kind === 'own' ? 'restarted' : given.kind
+  return why.endsWith(RECOVERS_AFTER_RESTART) ? 'restart-recovery' : given.kind
 }
 
 function claimedOutage(given: ClaimEvidence | null): number | null {

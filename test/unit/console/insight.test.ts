@@ -88,6 +88,7 @@ test.each([
 test('[RC3] the outage of a recovery lasts until its end', () => {
   const granted = {
     event: 'granted',
+    why: 'no node of the sync set was heard',
     who: 'c1-n3',
     after: {},
     evidence: { kind: 'claim', given: { kind: 'lost', forMs: 30_000 } },

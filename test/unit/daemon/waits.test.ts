@@ -136,7 +136,7 @@ test('[RC2] a recovery names the missing log and the block that ends it, and rai
   const host = recovers(world, 'c1-n1')
   expect(world.run(2_000, () => told(world).text.includes('with block'))).toBe(true)
   const last = Number(/with block (\d+)/.exec(told(world).text)![1])
-  expect(health(world, 'c1-n1').recovering).toContain('lacks the whole log of c1-n2. Start c1-n2')
+  expect(health(world, 'c1-n1').recovering).toContain('votes that c1-n2 had logged. Start c1-n2')
   recoveryEnds(world, host)
   expect(host.state.chain.tip.height).toBe(last)
   expect(eventsIn(world).flatMap((event) => alertOf(event) ?? [])).toEqual([])
@@ -159,7 +159,7 @@ test('[RG2] a routine restart leaves no problem and no alert, and is listed as w
   const world = restarted(['c1-n1', 'c1-n2', 'c1-n3'])
   expect(world.nodesOf('c1').map(({ node }) => health(world, node))).toEqual([{}, {}, {}])
   expect(told(world)).toMatchObject({ couldFailOver: true, alerts: [] })
-  expect(lastSwitch(world)).toMatchObject({ epoch: 2, from: 'c1-n1', to: 'c1-n1', cause: 'restarted' })
+  expect(lastSwitch(world)).toMatchObject({ epoch: 2, from: 'c1-n1', to: 'c1-n1', cause: 'own' })
 })
 
 test('[PV2] a report with a wait of a later version still counts', () => {

@@ -197,7 +197,6 @@ export const switchesSchema = z
           'planned',
           'split',
           'lost',
-          'restarted',
           'restart-recovery',
         ]),
         fallback: z.boolean().openapi({ description: 'The recovery ended without some logs.' }),

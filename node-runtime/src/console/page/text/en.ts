@@ -223,12 +223,11 @@ export const en = {
     refused: 'the master’s process died',
     silence: 'the master fell silent',
     resigned: 'the master resigned',
-    own: 'the master began a new epoch',
+    own: 'the same master began a new epoch, as after a restart',
     ordered: 'ordered',
     planned: 'planned',
     split: 'the network was split',
     lost: 'recovery: master and standby were lost',
-    restarted: 'the master restarted',
     'restart-recovery': 'recovery: the node restarted, and a log was missing',
   },
   operations: {

@@ -223,12 +223,11 @@ export const zh: Dictionary = {
     refused: '主节点进程退出',
     silence: '主节点失去响应',
     resigned: '主节点主动让位',
-    own: '主节点开始新纪元',
+    own: '主节点开始新纪元（例如重启之后）',
     ordered: '按指令切换',
     planned: '计划内切换',
     split: '网络分区',
     lost: '恢复：主备节点均已丢失',
-    restarted: '主节点已重启',
     'restart-recovery': '恢复：节点重启后缺少日志',
   },
   operations: {

@@ -53,7 +53,7 @@ export function explainWait(wait: Wait, who: string, cluster: string): WaitWords
       return { what: `${needs}: it cannot vote without ${on}.`, ends: [...linked(wait), startOr(wait, ARBITER)] }
     }
     case 'recovery': {
-      const lacks = on === '' ? 'it may lack votes of the previous master' : `it lacks the whole log of ${on}`
+      const lacks = `it may lack votes ${on === '' ? 'of the previous master' : `that ${on} had logged`}`
       return { what: `${who} is recovering and does not vote: ${lacks}.`, ends: recoveryEnds(wait, cluster) }
     }
   }

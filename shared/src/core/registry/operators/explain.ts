@@ -145,9 +145,9 @@ function candidatesOf(
     if (!inSyncSet) missing.push('it is not in the sync set, so its log may lack entries')
     const refusal = electionRefusal(registry, registered, wallClock)
     if (refusal !== null) missing.push(refusal.why)
-    if (logIsShort(hearing, node)) missing.push('its log is incomplete until it has re-synced')
     const absent = absenceOf(registry, hearing, node, now)
-    if (inSyncSet && absent === null && hasRestarted(hearing, node)) missing.push(RESTARTED)
+    if (logIsShort(hearing, node)) missing.push('its log is incomplete until it has re-synced')
+    else if (inSyncSet && absent === null && hasRestarted(hearing, node)) missing.push(RESTARTED)
     if (absent !== null) {
       missing.push(
         mayBeCarried(registry, hearing, node, now) ? ONLY_CARRIED : `${absent}: start it or check its network`,
