@@ -13,7 +13,7 @@ import { orderAgainstMaster } from './operators.ts'
 import type { Fault, Stage } from './stage.ts'
 
 export function mayBeOld(stage: Stage, host: Host): boolean {
-  return !host.traitor && !host.miscounts && mayForget(stage, host)
+  return !host.traitor && !host.hasMiscounted && mayForget(stage, host)
 }
 
 /** Restarts the host at once, on `copy`. */

@@ -58,6 +58,8 @@ export class Host {
   traitor = false
   /** The process computes wrong results and reports them, so its disk says nothing about the right chain. */
   miscounts = false
+  /** Then a copy of its disk may have wrong results too. */
+  hasMiscounted = false
   /** Replaces the application of a node or cluster that computes wrong results. */
   ownApplication: Application | null = null
   /** Which commits fail: only the next one, or all while the disk is full. */

@@ -325,6 +325,7 @@ export class World {
   miscount(node: string, application: Application): void {
     const host = this.host(node)
     host.miscounts = true
+    host.hasMiscounted = true
     host.ownApplication = application
   }
 

@@ -20,7 +20,18 @@ export function learn(step: CurrentStep, decided: Accepted): void {
   if (known !== null && !isAbove(decided.ballot, known.ballot)) return
   if (step.state.votingStatus.kind !== 'asking') hold(step, decided)
   setState(step, { decided, counter: Math.max(step.state.counter, decided.ballot.counter) })
-  step.send.push({ kind: 'decided', decided })
+  if (step.state.hasRead) step.send.push({ kind: 'decided', decided })
+}
+
+/**
+ * A proposal of this process has ended with this value. Only from the first one on does the node hear of values: one that a peer knows may be
+ * outdated, and a restarted node would take its token for the highest (RG2).
+ */
+export function learnFromMajority(step: CurrentStep, decided: Accepted): void {
+  learn(step, decided)
+  if (step.state.hasRead) return
+  setState(step, { hasRead: true })
+  step.send.push({ kind: 'decided', decided: step.state.decided ?? decided })
 }
 
 export function hold(step: CurrentStep, decided: Accepted): void {

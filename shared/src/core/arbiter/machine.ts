@@ -32,6 +32,7 @@ export function startArbiter(config: ArbiterConfig, seat: Seat, life: string, st
     votingStatus: { kind: 'asking', told: new Map() },
     toldBy: new Set(),
     decided: null,
+    hasRead: false,
     proven: null,
     hearing: { since: startedAt, reports: new Map(), links: new Map(), grantedAt: null, foreignSilence: null },
     askedAt: null,

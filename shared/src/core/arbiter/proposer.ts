@@ -14,7 +14,7 @@ import { compareBallots, majorityOf } from './ballot.ts'
 import type { CurrentStep } from './current-step.ts'
 import { passOn, tell, tellOthers } from './current-step.ts'
 import { hearTogether, isFrozen } from './hearing.ts'
-import { isContradicted, learn } from './learner.ts'
+import { isContradicted, learnFromMajority } from './learner.ts'
 import type { ArbiterMessage } from './messages.ts'
 import { beginAnew, goOnFrom, isBehind } from './overtaken.ts'
 import { askMs, roundMs } from './pace.ts'
@@ -101,7 +101,7 @@ function decide(step: CurrentStep, proposal: In<'preparing'>, basis: Basis): voi
   const writes = taken.write.some(({ kind }) => kind !== 'acknowledged')
   if (!writes && !changed && known !== null && basis.decided && isProven(known.value)) {
     passOn(step, send, events)
-    learn(step, known)
+    learnFromMajority(step, known)
     done(step)
     return
   }
@@ -223,7 +223,7 @@ export function onAccepted(step: CurrentStep, from: NodeId, { ballot, signature 
   const signed = new Map([...signatures].flatMap(([node, text]) => (text === null ? [] : [[node, text] as const])))
   const proof = sign === null ? value.proof : step.context.prove(sign, signed)
   const decided: Accepted = { ballot, value: { ...value, proof } }
-  learn(step, decided)
+  learnFromMajority(step, decided)
   passOn(step, send, events)
   tellOthers(step, { m: 'decided', decided })
   done(step)

@@ -56,7 +56,7 @@ export function attend(step: CurrentStep): void {
   const known = registry.members.get(self.node)
   if (known === undefined || !sameRegistration(known, self))
     onAsk(step, { kind: 'memberSeen', member: self, nonce: life })
-  else if (isBehind(registry, proven)) onAsk(step, null)
+  else if (!step.state.hasRead || isBehind(registry, proven)) onAsk(step, null)
   else if (registry.status === 'founded' && registry.master === self.node && isAwaited(registry)) {
     onAsk(step, { kind: 'tick' })
   }

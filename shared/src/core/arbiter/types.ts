@@ -129,6 +129,8 @@ export interface ArbiterState {
   readonly toldBy: ReadonlySet<NodeId>
   /** The newest decided value that this process knows. */
   readonly decided: Accepted | null
+  /** A proposal of this process has ended, so `decided` is not older than the process. */
+  readonly hasRead: boolean
   /** The highest proven grant of this cluster that this process has received. The disks of all arbiter nodes may have lost it. */
   readonly proven: ProvenGrant | null
   readonly hearing: ArbiterHearing

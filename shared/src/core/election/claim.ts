@@ -84,9 +84,12 @@ function evidence(why: Suspicion, now: Instant): ClaimEvidence {
 export function onClaimReply(step: CurrentStep, { request, outcome }: Input<'claimReply'>): void {
   const before = registry(step.state)
   if (outcome.state !== null) adoptView(step, outcome.state)
-  const { role, config } = step.state
-  if (role.kind !== 'claiming' || role.request !== request || outcome.ok) return
+  const { role, config, renewal } = step.state
+  const isOpen = role.kind === 'claiming' ? role.request === request : renewal?.request === request
+  if (!isOpen || outcome.ok) return
   step.events.push({ kind: 'claimRefused', request, code: outcome.code, why: outcome.why })
+  // A master repeats its claim by itself (`renewal.ts`).
+  if (role.kind !== 'claiming') return
 
   const asked = outcome.retryAfterMs ?? config.heartbeatMs
   switch (outcome.code) {

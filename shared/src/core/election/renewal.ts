@@ -1,5 +1,4 @@
 /** A master that claims its own next token, and stays master meanwhile: after a restart (RG2), and after a restore of the registry (RG8). */
-import type { Instant } from '../../ids.ts'
 import { setState } from '../step.ts'
 import { askFor, makeClaim } from './claim.ts'
 import { become, type CurrentStep } from './current-step.ts'
@@ -25,7 +24,7 @@ export function renewToken(step: CurrentStep): void {
   const claim = makeClaim(state, known, { kind: 'own' }, now, lacksLog)
   const isRepeat = renewal?.claim.nonce === claim.nonce && renewal.claim.version === claim.version
   if (isRepeat && now - renewal.at < config.masterTtlMs) return
-  setState(step, { renewal: { at: now as Instant, claim } })
+  setState(step, { renewal: { at: now, request: state.counters.request, claim } })
   askFor(step, claim)
 }
 

@@ -190,7 +190,7 @@ export interface ElectionState {
   /** EL2: when the last stall ended, if this master has not looked for a higher token since; else null. */
   readonly unsureSince: Instant | null
   /** The last claim of this master for its own next token. */
-  readonly renewal: { readonly at: Instant; readonly claim: Claim } | null
+  readonly renewal: { readonly at: Instant; readonly request: number; readonly claim: Claim } | null
   /** Numbers of the next report, request to the arbiter and pre-vote round. */
   readonly counters: { readonly report: number; readonly request: number; readonly attempt: number }
 }

@@ -13,10 +13,9 @@ import type { Restart } from './types.ts'
  */
 export function awaitToken(step: CurrentStep, phase: Restart): Restart {
   const { election, guard, log, restart } = step.state
-  const { view, own, authority } = election
+  const { view, own } = election
   if (own === null) return phase
-  // MJ1: without a session, a view is only what some arbiter node knows.
-  const isToldByArbiter = authority.linkUp && view?.frozen === null && compareTokens(view, guard.token) <= 0
+  const isToldByArbiter = view?.frozen === null && compareTokens(view, guard.token) <= 0
   const isToldByAll = log.resync === null && restart.nodes.length > 0 && unheardNodes(step.state).length === 0
   if (!isToldByArbiter && !isToldByAll) return phase
   // The guard's attach leaves only in a later phase.
