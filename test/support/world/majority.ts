@@ -3,8 +3,10 @@
  * in each host, over the links between hosts. The control plane only delivers orders and news of votes in other
  * clusters.
  */
+
 import { whatToSign } from '@baton/shared/core/arbiter/acceptor'
 import { hearTogether } from '@baton/shared/core/arbiter/hearing'
+import { valueToShow } from '@baton/shared/core/arbiter/learner'
 import { NO_SEAT } from '@baton/shared/core/arbiter/machine'
 import type { ArbiterInput, ArbiterMessage, ArbiterSend, ArbiterStep } from '@baton/shared/core/arbiter/messages'
 import { basisOf } from '@baton/shared/core/arbiter/quorum'
@@ -375,7 +377,7 @@ export class WorldMajority implements WorldAuthority {
 
   #reply({ host, state }: ArbiterNode, send: RegistrySend): void {
     if (send.kind !== 'reply' || send.to.request === NO_REQUEST) return
-    const decided = state?.decided ?? null
+    const decided = state === null ? null : valueToShow(state)
     const view = decided === null ? null : viewOfDecided(decided)
     const reshape = view === null ? undefined : this.#reshapeIn(view)
     const { request } = send.to

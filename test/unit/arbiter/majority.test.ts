@@ -151,8 +151,9 @@ describe('the rules of the registry, applied by arbiter nodes', () => {
     nodes.report(B)
     nodes.report(C)
     nodes.deliver()
+    // Both read from a majority after their start, so one of them has to try again.
     const request = nodes.claim(B, SILENCE)
-    nodes.deliver()
+    nodes.advance(200)
     expect(nodes.outcomes.get(request)).toMatchObject({ ok: false, code: 'STARTUP_GRACE' })
   })
 

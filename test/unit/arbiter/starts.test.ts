@@ -55,7 +55,8 @@ describe('an arbiter node that starts', () => {
     const { promised, accepted } = nodes.disks.get(B)!
     nodes.putBack(C, copies.get(C)!)
     nodes.deliver()
-    expect(nodes.disks.get(C)).toEqual({ promised, accepted })
+    // Its first proposal is above what it has taken over.
+    expect(nodes.disks.get(C)).toEqual({ promised: { counter: promised!.counter + 1, node: C }, accepted })
     expect(accepted!.value.registry).toMatchObject({ epoch: 2, master: B })
   })
 

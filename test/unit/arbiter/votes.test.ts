@@ -184,7 +184,8 @@ describe('an arbiter node that has lost its disk', () => {
     nodes.letters.splice(0)
     nodes.wipe(B)
     nodes.advance(1_000)
-    expect(nodes.disks.get(B)!.promised).toEqual(ballot)
+    // Its first proposal is above what it has taken over.
+    expect(nodes.disks.get(B)!.promised).toEqual({ counter: ballot.counter + 1, node: B })
     expect(nodes.disks.get(B)!.accepted).not.toBeNull()
   })
 

@@ -2,6 +2,7 @@
  * Connects the node with the arbiter machine that runs in it (MJ1). What the node asks of its arbiter goes to that machine, and decisions come back
  * as if an authority had sent them. Signatures of peers are verified here, before the machine sees them.
  */
+import { valueToShow } from '@baton/shared/core/arbiter/learner'
 import type { ArbiterEvent, ArbiterMessage, ArbiterSend } from '@baton/shared/core/arbiter/messages'
 import type { Accepted, ArbiterConfig, RegisterValue } from '@baton/shared/core/arbiter/types'
 import type { NodeInput } from '@baton/shared/core/node/io'
@@ -365,7 +366,7 @@ export class ArbiterNode implements Arbiter, ArbiterNodeHandler {
     if (reply === null) return
     const { to, outcome } = reply
     if (to.channel === CLAIM) {
-      const { decided } = this.#driver.state
+      const decided = valueToShow(this.#driver.state)
       const view = decided === null ? null : viewOfDecided(decided)
       this.#next(() => this.#claimReply(to.request, outcome, view))
     } else if (to.channel === EDGE) this.#ports.mirror.answer(to.request, outcome)

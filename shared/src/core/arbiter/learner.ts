@@ -7,7 +7,7 @@ import type { CurrentStep } from './current-step.ts'
 import { keepSeat, tell } from './current-step.ts'
 import type { ArbiterMessage } from './messages.ts'
 import { contradiction } from './objection.ts'
-import type { Accepted } from './types.ts'
+import type { Accepted, ArbiterState } from './types.ts'
 
 type Message<Name extends ArbiterMessage['m']> = Extract<ArbiterMessage, { readonly m: Name }>
 
@@ -23,10 +23,12 @@ export function learn(step: CurrentStep, decided: Accepted): void {
   if (step.state.hasRead) step.send.push({ kind: 'decided', decided })
 }
 
-/**
- * A proposal of this process has ended with this value. Only from the first one on does the node hear of values: one that a peer knows may be
- * outdated, and a restarted node would take its token for the highest (RG2).
- */
+/** The value that the node may be shown. Before the first read it is only what some peer knows, and a restarted node would believe it (RG2). */
+export function valueToShow({ hasRead, decided }: ArbiterState): Accepted | null {
+  return hasRead ? decided : null
+}
+
+/** A proposal of this process has ended with this value. */
 export function learnFromMajority(step: CurrentStep, decided: Accepted): void {
   learn(step, decided)
   if (step.state.hasRead) return
