@@ -1,4 +1,5 @@
 /** What an arbiter node does after a start before it votes. Its disk may be an older copy, and it cannot tell from the disk itself. */
+import { valueToShow } from '@baton/shared/core/arbiter/learner'
 import type { Seat } from '@baton/shared/core/arbiter/types'
 import type { NodeId } from '@baton/shared/ids'
 import { describe, expect, test } from 'vitest'
@@ -32,6 +33,21 @@ function agreeOn(nodes: ArbiterNodes, names: readonly NodeId[], registry: object
 }
 
 describe('an arbiter node that starts', () => {
+  test('[MJ1, RG2] shows its node nothing before it has read from a majority, also if a peer tells it an older decision', () => {
+    const { nodes } = afterFailover()
+    nodes.cut(C)
+    nodes.restart(B)
+    nodes.told.splice(0)
+    const decided = nodes.states.get(A)!.decided!
+    nodes.feed(B, { kind: 'message', from: A, message: { m: 'decided', decided } })
+    expect(nodes.known(B)).toMatchObject({ epoch: 1 })
+    expect([nodes.told, valueToShow(nodes.states.get(B)!)]).toEqual([[], null])
+    nodes.mend(C)
+    nodes.advance(1_000)
+    const shown = nodes.told.filter(({ node }) => node === B)
+    expect(shown[0]?.decided.value.registry).toMatchObject({ epoch: 2 })
+  })
+
   test('[MJ1] does not vote until a majority, including itself, has reported what it holds', () => {
     const nodes = foundedNodes()
     nodes.restart(C)

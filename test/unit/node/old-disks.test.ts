@@ -23,10 +23,9 @@ interface Cast {
   readonly replay: (host: Host, from: number, forMs: number) => void
 }
 
-function castOf(seed: number, clusters: number, nodes: number, signs: boolean, majorities = 0): Cast {
+function castOf(seed: number, clusters: number, nodes: number, signs: boolean): Cast {
   const policy = { recoverAfterMs: RECOVER_AFTER }
-  const links = { jitterMs: 1, commitMs: 0.2, codec: false }
-  const world = settledWorld({ seed, clusters, nodes, signs, majorities, policy, ...links })
+  const world = settledWorld({ seed, clusters, nodes, signs, jitterMs: 1, commitMs: 0.2, codec: false, policy })
   new Clients(world, new Random(seed * 16 + 4), 120).start()
   const engines = signs ? new Engines(world, new Random(seed * 16 + 7), 15) : null
   engines?.start()
@@ -128,11 +127,4 @@ describe.each([
       expect(wentOn, describeWorld(world)).toBe(true)
     }
   })
-})
-
-test('[RG2 MJ1] a node that is put back does not believe the view of an arbiter node that was cut off', () => {
-  const cast = castOf(1, 4, 3, true, 1)
-  forgottenPromise(cast)
-  cast.world.run(3_000)
-  expect(violations(cast.world)).toEqual([])
 })
