@@ -1,7 +1,7 @@
 /** The control plane: unreachable for one node or for all, restarted, running twice, slow, or losing and duplicating messages. */
 import type { Fault } from './stage.ts'
 
-const FAITHFUL = { loss: 0, duplication: 0, slowness: 1 } as const
+export const FAITHFUL = { loss: 0, duplication: 0, slowness: 1 } as const
 
 export const edgeFaults = {
   cutEdge: {

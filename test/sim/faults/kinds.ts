@@ -8,14 +8,15 @@ import { lateCopyFaults } from './late-copies.ts'
 import { linkFaults, silentLinkFaults } from './links.ts'
 import { lostDiskFaults } from './lost-disks.ts'
 import { narrowWireFaults } from './narrow-wires.ts'
+import { oldCopyFaults } from './old-copies.ts'
 import { oldDiskFaults, oldMemberFaults, oldStandbyFaults } from './old-disks.ts'
 import { oldLogFaults } from './old-logs.ts'
 import { oldMasterFaults } from './old-masters.ts'
-import { operatorFaults } from './operators.ts'
+import { fencingFaults, operatorFaults } from './operators.ts'
 import { processFaults } from './processes.ts'
 import { putBackSeatFaults } from './put-back-seats.ts'
 import { recoveryFaults } from './recoveries.ts'
-import { restartFaults } from './restarts.ts'
+import { lastDiskFaults, restartFaults } from './restarts.ts'
 import { revocationFaults } from './revocations.ts'
 import { rivalFaults } from './rivals.ts'
 import { sequenceFaults } from './sequences.ts'
@@ -54,6 +55,9 @@ const LATER = {
   ...silentLinkFaults,
   ...narrowWireFaults,
   ...restartFaults,
+  ...oldCopyFaults,
+  ...lastDiskFaults,
+  ...fencingFaults,
 }
 
 export type FaultKind = keyof typeof FIRST | keyof typeof LATER
@@ -64,4 +68,5 @@ export const DRAWN_APART: ReadonlySet<string> = new Set(Object.keys(LATER))
 export const NEVER_DRAWN: ReadonlySet<FaultKind> = new Set([
   ...(Object.keys(theftFaults) as (keyof typeof theftFaults)[]),
   ...(Object.keys(oldMemberFaults) as (keyof typeof oldMemberFaults)[]),
+  ...(Object.keys(lastDiskFaults) as (keyof typeof lastDiskFaults)[]),
 ])

@@ -1,7 +1,6 @@
 /** Claims, reshapes and registry views arrive a second time, later, when the registry may have changed. */
+import { FAITHFUL } from './edges.ts'
 import type { Fault } from './stage.ts'
-
-const FAITHFUL = { loss: 0, duplication: 0, slowness: 1 } as const
 
 export const lateCopyFaults = {
   lateCopies: {

@@ -154,6 +154,18 @@ export function cutAll(stage: Stage, pairs: readonly Pair[], forMs: number): voi
   mendAfter(stage, pairs, forMs)
 }
 
+/** Cuts a host off from all others and from the control plane. Returns a function that ends this before `forMs`. */
+export function cutOff(stage: Stage, host: Host, forMs: number): () => void {
+  const { world } = stage
+  const others = stage.hosts.filter((other) => other !== host)
+  for (const { node } of others) world.cut(host.node, node)
+  world.cutEdge(host.node)
+  return stage.during(forMs, () => {
+    for (const { node } of others) world.mend(host.node, node)
+    world.mendEdge(host.node)
+  })
+}
+
 function mendAfter(stage: Stage, pairs: readonly Pair[], forMs: number): void {
   stage.during(forMs, () => {
     for (const [a, b] of pairs) stage.world.mend(a, b)

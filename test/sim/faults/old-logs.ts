@@ -1,49 +1,77 @@
-/** RC3: an old disk in a recovery. */
+/** RC3: an old disk in a recovery. A master signs unseen, and its whole sync set dies. Its standby is put back to before those acts. */
+import type { Host } from '../../support/world/host.ts'
+import type { Random } from '../../support/world/random.ts'
 import { masterAndStandby, syncSetOf } from './cast.ts'
-import { cutAll } from './links.ts'
+import { cutAll, cutOff } from './links.ts'
 import { mayBeOld } from './old-disks.ts'
-import type { Fault } from './stage.ts'
+import type { Fault, Stage } from './stage.ts'
 
 const RECOVERS_WITHIN_MS = 12_000
 
+interface Recovery {
+  readonly master: Host
+  readonly standby: Host
+  readonly recovering: Host
+  /** Starts the rest of the sync set. */
+  readonly startAll: () => void
+}
+
 export const oldLogFaults = {
-  /** A master acts unseen, and its whole sync set dies. During the recovery the standby comes back first, on a disk from before those acts. */
+  /** The standby comes back first. */
   oldLogFirst: {
     weight: 0.1,
     strike: (stage, random) => {
-      const { world, hosts } = stage
-      const cast = masterAndStandby(stage, random)
-      if (cast === null || stage.strikes.has('oldLogFirst')) return null
-      const { master, standby } = cast
-      const syncSet = syncSetOf(stage, master.cluster)
-      if (syncSet.length === world.nodesOf(master.cluster).length) return null
-      const copy = standby.disk.copy()
-      const [ageMs, laterMs] = [random.between(100, 400), random.between(5, 400)]
-      const foreign = hosts.filter(({ cluster }) => cluster !== master.cluster)
-      cutAll(
-        stage,
-        foreign.map(({ node }) => [master.node, node]),
-        ageMs + 1,
-      )
-      stage.soon(ageMs, () => {
-        if (!mayBeOld(stage, standby)) return
-        for (const node of syncSet) world.kill(node)
-        standby.putBack(copy)
-        const startAll = () => {
-          for (const node of syncSet) world.start(node)
-        }
-        stage.during(RECOVERS_WITHIN_MS, startAll)
-        stage.once(
-          () => world.masterOf(master.cluster) !== null,
-          10,
-          RECOVERS_WITHIN_MS,
-          () => {
-            world.start(standby.node)
-            stage.soon(laterMs, startAll)
-          },
-        )
+      const laterMs = random.between(5, 400)
+      return loseSyncSet(stage, random, ({ standby, startAll }) => {
+        stage.world.start(standby.node)
+        stage.soon(laterMs, startAll)
       })
-      return `${syncSet.join(' ')} in ${ageMs.toFixed(0)} ms; ${standby.node} comes back ${laterMs.toFixed(0)} ms earlier, in its current state`
     },
   },
+  /** The old master comes back first. Just when its log is cut, the recovering master vanishes with the only copy. */
+  goodLogCut: {
+    weight: 0.05,
+    strike: (stage, random) =>
+      loseSyncSet(stage, random, ({ master, recovering, startAll }) => {
+        const last = master.disk.entries.at(-1) ?? master.disk.base
+        const isCut = () => !master.has(last.index, last.hash)
+        stage.world.start(master.node)
+        stage.once(isCut, 0.1, 2_000, () => {
+          cutOff(stage, recovering, RECOVERS_WITHIN_MS)
+          startAll()
+        })
+      }),
+  },
 } satisfies Record<string, Fault>
+
+/** Calls `comeBack` when a node outside the sync set has begun to recover the cluster. */
+function loseSyncSet(stage: Stage, random: Random, comeBack: (recovery: Recovery) => void): string | null {
+  const { world, hosts } = stage
+  const cast = masterAndStandby(stage, random)
+  if (cast === null) return null
+  const { master, standby } = cast
+  const syncSet = syncSetOf(stage, master.cluster)
+  if (syncSet.length === world.nodesOf(master.cluster).length) return null
+  const copy = standby.disk.copy()
+  const ageMs = random.between(100, 400)
+  const foreign = hosts
+    .filter(({ cluster }) => cluster !== master.cluster)
+    .map(({ node }) => [master.node, node] as const)
+  cutAll(stage, foreign, ageMs + 1)
+  stage.soon(ageMs, () => {
+    if (!mayBeOld(stage, standby)) return
+    for (const node of syncSet) world.kill(node)
+    standby.putBack(copy)
+    const startAll = stage.during(RECOVERS_WITHIN_MS, () => {
+      for (const node of syncSet) world.start(node)
+    })
+    const recovering = () => world.masterOf(master.cluster)
+    stage.once(
+      () => recovering() !== null,
+      10,
+      RECOVERS_WITHIN_MS,
+      () => comeBack({ ...cast, recovering: recovering()!, startAll }),
+    )
+  })
+  return `${syncSet.join(' ')} die in ${ageMs.toFixed(0)} ms, and ${standby.node} is put back to its current state`
+}

@@ -16,6 +16,19 @@ export function orderAgainstMaster(stage: Stage, cluster: ClusterId): NodeId | n
   return master
 }
 
+export const fencingFaults = {
+  /** RG2: lets a cluster that signs for an engine recover. It then signs nothing until it is told its place (SG3), so the word need not be true. */
+  confirmFenced: {
+    weight: 0.2,
+    strike: (stage, random) => {
+      const { cluster } = stage.victim(random)
+      if (stage.world.engines === null || stage.world.masterOf(cluster) !== null) return null
+      stage.world.authorities.get(cluster)!.operate({ act: 'confirm-fenced' })
+      return cluster
+    },
+  },
+} satisfies Record<string, Fault>
+
 export const operatorFaults = {
   order: {
     weight: 0.15,

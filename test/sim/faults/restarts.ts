@@ -1,12 +1,14 @@
 /** Restarts after which the node that has every held entry is out of reach, or comes late (RG2). */
+import { isCurrent } from '@baton/shared/core/node/state'
 import type { Host } from '../../support/world/host.ts'
 import { masterAndStandby, syncSetOf } from './cast.ts'
-import { cutAll } from './links.ts'
+import { FAITHFUL } from './edges.ts'
+import { cutAll, cutOff } from './links.ts'
 import { mayBeOld, restartOn } from './old-disks.ts'
 import type { Fault, Stage } from './stage.ts'
 
-/** Time for a standby to take over and to add a third node. */
-const TAKES_OVER_WITHIN_MS = 8_000
+/** Time for a master to remove a node and to request an addition, over a slow session. */
+const ADDS_WITHIN_MS = 4_000
 
 export const restartFaults = {
   /** Master or standby comes back on an old disk, while the other one is dead or cut off. */
@@ -25,38 +27,35 @@ export const restartFaults = {
       stage.soon(ageMs, () => {
         if (!other.alive || !mayBeOld(stage, old)) return
         if (dies) stage.kill(other, awayMs)
-        else isolate(stage, other, awayMs)
+        else cutOff(stage, other, awayMs)
         restartOn(stage, old, copy)
       })
       const away = `${other.node} is then ${dies ? 'dead' : 'cut off'} for ${awayMs.toFixed(0)} ms`
       return `${old.node}, to its current state, in ${ageMs.toFixed(0)} ms; ${away}`
     },
   },
-  /** A standby takes over and adds a third node. It comes back on a disk from before its grant, and reaches only the old master, which knows of nothing. */
-  forgottenPromise: {
+  /** A standby comes back on an old disk, and its master is cut off as soon as it is current. The arbiter has no later report of its log. */
+  putBackThenFailover: {
     weight: 0.1,
     strike: (stage, random) => {
-      const { world } = stage
       const cast = masterAndStandby(stage, random)
-      if (cast === null || world.nodesOf(cast.master.cluster).length < 3) return null
+      if (cast === null) return null
       const { master, standby } = cast
-      const [leadsMs, apartMs] = [random.between(20, 500), random.between(300, 3_000)]
-      const reconnect = isolate(stage, master, TAKES_OVER_WITHIN_MS)
-      stage.soon(random.between(1, 100), () => {
-        const copy = standby.disk.copy()
-        const hasTakenOver = () =>
-          world.masterOf(master.cluster) === standby && syncSetOf(stage, master.cluster).length > 1
-        const forget = () => {
-          if (mayBeOld(stage, standby)) {
-            isolate(stage, standby, apartMs)
-            world.mend(standby.node, master.node)
-            restartOn(stage, standby, copy)
-          }
-          stage.soon(apartMs, reconnect)
-        }
-        stage.once(hasTakenOver, 5, TAKES_OVER_WITHIN_MS, () => stage.soon(leadsMs, forget))
+      const copy = standby.disk.copy()
+      const [ageMs, awayMs] = [random.between(200, 2_000), random.between(1_500, 3_000)]
+      stage.world.cutEdge(standby.node)
+      stage.during(ageMs, () => stage.world.mendEdge(standby.node))
+      stage.soon(ageMs, () => {
+        if (!mayBeOld(stage, standby)) return
+        restartOn(stage, standby, copy)
+        stage.once(
+          () => isCurrent(standby.state),
+          0.2,
+          1_000,
+          () => cutOff(stage, master, awayMs),
+        )
       })
-      return `${master.node} is cut off; ${standby.node} takes over, and is put back ${leadsMs.toFixed(0)} ms later`
+      return `${standby.node}, to its current state, in ${ageMs.toFixed(0)} ms; then ${master.node} is cut off`
     },
   },
   /** All hosts of the network, or of several clusters, lose power at once. Some boot late, and one may boot from an old disk. */
@@ -85,21 +84,61 @@ export const restartFaults = {
       return `${clusters.join(' ')} in ${afterMs.toFixed(0)} ms${more}`
     },
   },
+  /** A master requests an addition and restarts. The request arrives only when the next process leads, and the added node has fallen behind. */
+  outlivedRequest: {
+    weight: 0.1,
+    strike: (stage, random) => {
+      const { world } = stage
+      const cast = masterAndStandby(stage, random)
+      if (cast === null || !stage.mayFail(cast.standby)) return null
+      const { master, standby } = cast
+      const awayMs = random.between(500, 2_000)
+      const added = () => (master.alive ? master.disk.required?.pending[0] : undefined)
+      const restart = (node: string) => {
+        quicken()
+        if (!stage.mayFail(master)) return
+        stage.kill(master, 0)
+        const leads = () => world.masterOf(master.cluster) === master
+        stage.once(leads, 1, 1_000, () => cutAll(stage, [[master.node, world.host(node).node]], awayMs))
+      }
+      stage.kill(standby, random.between(5, 100))
+      world.setEdgeAdversity({ ...FAITHFUL, slowness: random.pick([100, 300]) })
+      const quicken = stage.during(ADDS_WITHIN_MS, () => world.setEdgeAdversity(FAITHFUL))
+      const isAdding = () => added() !== undefined
+      stage.once(isAdding, 1, ADDS_WITHIN_MS, () => {
+        const node = added()!
+        stage.soon(random.between(0, 30), () => restart(node))
+      })
+      return `${standby.node} restarts, and ${master.node} too while it adds a node over a slow session`
+    },
+  },
+} satisfies Record<string, Fault>
+
+/** Breaks the assumption on purpose: the member can only recover, and with f = 0 may need an operator. */
+export const lastDiskFaults = {
+  /** The master signs unseen and loses its disk, and its standby comes back on an old one. */
+  oldAndEmptied: {
+    weight: 0.2,
+    strike: (stage, random) => {
+      const { world } = stage
+      const cast = masterAndStandby(stage, random)
+      if (cast === null || syncSetOf(stage, cast.master.cluster).length > 2) return null
+      const { master, standby } = cast
+      const copy = standby.disk.copy()
+      const ageMs = random.between(100, 400)
+      cutFrom(stage, master, ({ cluster }) => cluster !== master.cluster, ageMs + 1)
+      stage.soon(ageMs, () => {
+        if (world.masterOf(master.cluster) !== master || !mayBeOld(stage, standby)) return
+        stage.kill(master, 0)
+        world.wipe(master.node)
+        restartOn(stage, standby, copy)
+      })
+      return `${master.node} is emptied, and ${standby.node} is put back to its current state, in ${ageMs.toFixed(0)} ms`
+    },
+  },
 } satisfies Record<string, Fault>
 
 function cutFrom(stage: Stage, host: Host, chosen: (other: Host) => boolean, forMs: number): void {
   const pairs = stage.hosts.filter(chosen).map(({ node }) => [host.node, node] as const)
   cutAll(stage, pairs, forMs)
-}
-
-/** Cuts a host off from all others and from the control plane. Returns a function that ends this before `forMs`. */
-function isolate(stage: Stage, host: Host, forMs: number): () => void {
-  const { world } = stage
-  const others = stage.hosts.filter((other) => other !== host)
-  for (const { node } of others) world.cut(host.node, node)
-  world.cutEdge(host.node)
-  return stage.during(forMs, () => {
-    for (const { node } of others) world.mend(host.node, node)
-    world.mendEdge(host.node)
-  })
 }

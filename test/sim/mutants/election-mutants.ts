@@ -13,7 +13,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     'duplicate-grant-honoured',
     'any copy of a grant that names this node makes it master, also after a restart',
     'election/mastership.ts',
-    'return asked !== null && grant.nonce === asked.nonce && compareTokens(tokenOf(grant), asked.token) === 0',
+    'return asked !== null && isAsked(state, grant.nonce) && compareTokens(tokenOf(grant), asked.token) === 0',
     "return role.kind !== 'master'",
   ),
   mutant(
@@ -27,19 +27,11 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     '  if (order < 0) adopt(step, seen, grant)',
   ),
   mutant(
-    'resumes-without-required-set',
-    'a restarted master uses the sync set of its grant instead of the one on its disk',
-    'node/mastership/leadership.ts',
-    "runGuard(step, { kind: 'resume', required, nonce: processNonce(step, required.token) })",
-    `const alone = { ...required, syncSet: [step.state.config.election.node], pending: [] }
-  runGuard(step, { kind: 'resume', required: alone, nonce: processNonce(step, required.token) })`,
-  ),
-  mutant(
     'empty-disk-is-whole',
     'a node with an empty disk takes its log for complete',
     'node/mastership/mastership.ts',
-    '  if (own !== null) return\n  if (node ===',
-    '  if (own !== null || challenges !== null) return\n  if (node ===',
+    "markResync(step, 'it has no log of its cluster yet')",
+    '',
   ),
   mutant(
     'resync-not-persisted',
@@ -87,7 +79,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     'whole-too-early',
     'a re-syncing node reports its log as complete as soon as it follows',
     'node/log/resync.ts',
-    'return guard.last.index >= said.durableIndex && guard.last.index >= held',
-    'return guard.last.index <= held + said.durableIndex',
+    'guard.last.index >= said.durableIndex',
+    'true',
   ),
 ]

@@ -42,8 +42,8 @@ export const GUARD_MUTANTS: readonly Mutant[] = [
     'acknowledged-before-sync',
     'a follower acknowledges entries before they are on disk',
     'node/log/run-guard.ts',
-    "if (send.message.t !== 'attach' || mayAttach(step.state)) step.send.push(send)",
-    "if (send.message.t !== 'attach' || mayAttach(step.state)) step.stream.push(send)",
+    "!== 'asking') step.send.push(send)",
+    "!== 'asking') step.stream.push(send)",
   ),
   mutant(
     'body-missing',
@@ -85,7 +85,7 @@ export const GUARD_MUTANTS: readonly Mutant[] = [
     'older-view-counts',
     'an older state of the registry replaces a newer one',
     'guard/leading.ts',
-    'if (!sameToken(shown.token, state.token) || shown.version <= required.version) return unchanged(state)',
-    'if (!sameToken(shown.token, state.token) || shown.version === required.version) return unchanged(state)',
+    'shown.version > required.version',
+    'shown.version !== required.version',
   ),
 ]

@@ -31,8 +31,8 @@ const REVOCATION: readonly Mutant[] = [
   mutant(
     'revocation-not-heard',
     'a node ignores a revocation',
-    'election/machine.ts',
-    'setState(step, { revoked: new Set(input.nodes) })',
+    'election/renewal.ts',
+    'setState(step, { revoked: new Set(nodes) })',
     'setState(step, { revoked: new Set() })',
     REVOKED,
   ),

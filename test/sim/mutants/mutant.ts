@@ -22,6 +22,10 @@ export interface Wanted {
   readonly safetyMs?: number
   /** A low load, for defects that show only while few blocks are decided. */
   readonly loadEveryMs?: number
+  /** Few entries in a message, for defects that show only while a part of a log has arrived. */
+  readonly appendEntries?: number
+  /** For defects that show only with foreign engines, or only without. */
+  readonly engines?: boolean
 }
 
 export function mutant(

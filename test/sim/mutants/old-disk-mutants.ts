@@ -1,97 +1,288 @@
-/** Defects of a returning master with an older copy of its disk (RG2, GU3). */
+/** Defects of a restarted process, whose disk may be an older copy (RG2), and of the recovery that it asks for (RC3). */
 import type { FaultKind } from '../faults/kinds.ts'
-import { type Mutant, mutant } from './mutant.ts'
+import { type Mutant, mutant, type Wanted } from './mutant.ts'
 
-const ONE: readonly FaultKind[] = ['putBackAlone']
-const ALL: readonly FaultKind[] = ['putBackMember']
-const wants = { focus: ONE, network: [4, 2], safetyMs: 8_000, loadEveryMs: 20 } as const
-const ofArbiterNode = { ...wants, focus: ALL } as const
-const ORDERED: readonly FaultKind[] = ['putBackOrdered']
-const ofStandby = { ...wants, focus: ORDERED, network: [4, 3] } as const
-/** The chain of three clusters waits for the recovering one, so only a log ends its recovery. */
-const ofRecovery = { ...wants, focus: ['oldLogFirst'], network: [3, 3], safetyMs: 12_000 } as const
+/** In a network of one cluster, no other cluster can tell a master what it has signed. */
+function under(fault: FaultKind, nodes: number, more: Partial<Wanted> = {}): Wanted {
+  return { focus: [fault], network: [1, nodes], safetyMs: 8_000, loadEveryMs: 20, engines: false, ...more }
+}
 
-export const OLD_DISK_MUTANTS: readonly Mutant[] = [
+const FOLLOWER = 'node/restart/follower.ts'
+const MASTER = 'node/restart/master.ts'
+const KNOWN = 'node/restart/known-nodes.ts'
+const GUARD = 'guard/returning.ts'
+const ENDING = 'node/recovery/ending.ts'
+const AWAITS_LOGS = 'missing.length > 0 && !(phase.unguarded && isLate)'
+
+const START: readonly Mutant[] = [
   mutant(
-    'comes-back-at-once',
-    'a returning master leads right away, relying only on its own disk',
-    'node/mastership/leadership.ts',
-    'if (step.state.current) leadAgain(step, true)',
-    'if (required !== null) leadAgain(step, true)',
-    wants,
+    'stored-token-believed',
+    'a restarted follower attaches under the token on its disk',
+    FOLLOWER,
+    '!isToldByArbiter && !isToldByAll',
+    'false',
+    under('forgottenPromise', 3),
   ),
   mutant(
-    'logs-not-seen',
-    'a returning master does not wait for the logs of its sync set',
-    'node/mastership/pursue-return.ts',
-    'const complete = hasSeenLogs(guard) && (late || hasSeenPeers(step.state))',
-    'const complete = true',
-    wants,
+    'only-linked-nodes-asked',
+    'a restarted follower believes the nodes that it reaches that there is no higher token',
+    KNOWN,
+    '[...nodes, ...linked]',
+    'linked.length > 0 ? linked : nodes',
+    under('forgottenPromise', 3),
+  ),
+  mutant(
+    'nodes-not-stored',
+    'a node does not store which nodes its cluster has',
+    KNOWN,
+    "step.write.push({ kind: 'nodes', nodes })",
+    '',
+    under('forgottenPromise', 3),
+  ),
+  mutant(
+    'emptied-node-believes-peers',
+    'a node with an empty disk attaches without the word of its arbiter',
+    FOLLOWER,
+    'log.resync === null && restart.nodes.length > 0 && ',
+    '',
+    under('forgottenPromise', 3),
+  ),
+  mutant(
+    'current-from-the-first-chunk',
+    'a standby on an old disk counts as current before it has the whole log of its master',
+    FOLLOWER,
+    '&& hasLogOfMaster(state)',
+    '',
+    under('putBackThenFailover', 2, { appendEntries: 2 }),
+  ),
+]
+
+const RESUME: readonly Mutant[] = [
+  mutant(
+    'sync-set-from-the-disk',
+    'a restarted master needs only the sync set on its disk',
+    KNOWN,
+    '[...syncSet, ...pending, ...nodes]',
+    '[...syncSet, ...pending]',
+    under('forgottenSyncSet', 3),
+  ),
+  {
+    name: 'sync-set-from-a-view',
+    what: 'a restarted master takes its sync set from a view and keeps its epoch, although an earlier request may still arrive',
+    patches: [
+      {
+        file: 'shared/src/core/election/renewal.ts',
+        find: 'log.resumed !== true && log.lacks === undefined',
+        replace: 'log.lacks === undefined',
+      },
+      {
+        file: 'shared/src/core/election/renewal.ts',
+        find: ': log.resumed !== true && !isRestored',
+        replace: ': !isRestored',
+      },
+      {
+        file: 'shared/src/core/guard/leading.ts',
+        find: 'if (!isNewer || required.everyNode)',
+        replace: 'if (!isNewer && !(required.everyNode && sameToken(shown.token, state.token)))',
+      },
+    ],
+    wants: under('outlivedRequest', 3),
+  },
+]
+
+const GUARD_FILE = `shared/src/core/${GUARD}`
+const FINDS_COMMON = { file: GUARD_FILE, find: 'import { isHere }', replace: 'import { commonPosition, isHere }' }
+const COMMON = 'commonPosition(state, context.log, attach)'
+const DIFFERENT_LOGS = under('forgottenTruncation', 2, { safetyMs: 12_000, loadEveryMs: 100 })
+
+const READ: readonly Mutant[] = [
+  mutant(
+    'logs-not-read',
+    'a returning master does not wait for the logs of its required set',
+    MASTER,
+    AWAITS_LOGS,
+    'false',
+    under('putBackAlone', 2),
+  ),
+  mutant(
+    'time-ends-the-wait',
+    'a returning master leads without a log that it has lacked for some time',
+    MASTER,
+    AWAITS_LOGS,
+    'missing.length > 0 && !isLate',
+    under('putBackUnseen', 2),
   ),
   mutant(
     'first-chunk-only',
     'a returning master takes the first part of a longer log for all of it',
-    'guard/returning.ts',
-    'const step = message.last ? noteShown(next, role, from, end, context) : ask(next, from, end)',
-    'const step = noteShown(next, role, from, end, context)',
-    wants,
-  ),
-  mutant(
-    'long-log-not-awaited',
-    'a returning master leads after its usual wait although parts of a longer log still arrive',
-    'guard/returning.ts',
-    'role: { ...role, since: context.now } }',
-    'role }',
-    { ...ofStandby, network: [4, 2] },
-  ),
-  mutant(
-    'closed-link-ends-the-wait',
-    'a returning master leads at once when the link to a node closes that has not shown its log',
-    'node/mastership/returning.ts',
-    'new Set(returning.unlinked).add(peer)',
-    'new Set<NodeId>()',
-    { ...ofStandby, focus: ['putBackOrderedCut'], network: [4, 2] },
+    GUARD,
+    'message.last ? noteShown(',
+    'true ? noteShown(',
+    under('putBackAlone', 2, { appendEntries: 2 }),
   ),
   mutant(
     'longer-log-passed-over',
-    'a master does not take over the entries that only its standby has',
-    'guard/returning.ts',
-    'return ask(state, from, common)\n',
-    'return noteShown(state, role, from, common, context)\n',
-    wants,
+    'a returning master does not take over the entries that only its standby has',
+    GUARD,
+    '? ask(state, from, last) :',
+    '? noteShown(state, role, from, null) :',
+    under('putBackAlone', 2),
+  ),
+  {
+    name: 'different-log-counts',
+    what: 'a returning master takes a log that does not continue its own for read',
+    patches: [
+      FINDS_COMMON,
+      {
+        file: GUARD_FILE,
+        find: 'if (isOlder) return',
+        replace: `if (isOlder || ${COMMON}?.index !== last.index) return`,
+      },
+      // EL6 mostly sees that this disk is old, and the cluster then recovers. No guarantee rests on that.
+      {
+        file: 'shared/src/core/registry/eligibility/electable.ts',
+        find: 'export function logRefusal(registry: FoundedRegistry, hearing: Hearing, claim: Claim): Refusal | null {',
+        replace: `export function logRefusal(registry: FoundedRegistry, hearing: Hearing, claim: Claim): Refusal | null {
+  if (claim.restarted === true) return null`,
+      },
+    ],
+    wants: DIFFERENT_LOGS,
+  },
+  {
+    name: 'different-log-wins',
+    what: 'a returning master cuts its own log for one that differs',
+    patches: [
+      FINDS_COMMON,
+      {
+        file: GUARD_FILE,
+        find: 'end.index > last.index ? ask(state, from, last)',
+        replace: `true ? ask(state, from, ${COMMON} ?? last)`,
+      },
+      { file: GUARD_FILE, find: " || merged.writes.some(({ kind }) => kind === 'truncate')", replace: '' },
+    ],
+    wants: DIFFERENT_LOGS,
+  },
+  mutant(
+    'newer-log-taken-for-older',
+    'a returning master takes every log that ends below its base for an older one, also one that a recovery has begun',
+    GUARD,
+    'compareTokens(span.token, base.token) <= 0',
+    'true',
+    under('forgottenRecovery', 2, { network: [4, 2], safetyMs: 20_000 }),
   ),
   mutant(
     'others-not-believed',
     'a returning master continues although other clusters have seen acts that its log lacks',
-    'node/mastership/pursue-return.ts',
-    'return returning?.seen.find((act) => binds(act) && !isLogged(acts, act)) ?? null',
-    'return returning?.seen.find((act) => binds(act) && !isLogged(acts, act) && act.height < 0) ?? null',
-    ofArbiterNode,
+    MASTER,
+    'if (missing === undefined) return',
+    'if (true) return',
+    under('putBackMember', 2, { network: [4, 2] }),
+  ),
+]
+
+const RECOVER: readonly Mutant[] = [
+  mutant(
+    'restarted-standby-claims-clean',
+    'a standby that is not current asks for a clean grant',
+    'election/claim.ts',
+    'makeClaim(state, known, why, now, dropsMaster)',
+    'makeClaim(state, known, why, now, false)',
+    under('putBackUnseen', 2),
   ),
   mutant(
-    'whole-from-the-first-chunk',
-    'a standby on an old disk counts as one that has followed its master before it has the whole log again',
-    'node/log/resync.ts',
-    '  const { current, resync, catchUp, decided } = step.state\n',
-    `  const { role } = step.state.guard
-  if (role.kind === 'following' && role.attached) step.state = { ...step.state, current: true }
-  const { current, resync, catchUp, decided } = step.state\n`,
-    ofStandby,
+    'recover-granted-as-clean',
+    'the registry answers a claim with `recover` with a clean grant',
+    'registry/grants/claim.ts',
+    'return { recovering, why: recovering ?',
+    'return { recovering: false, why: recovering ?',
+    under('putBackUnseen', 2),
+  ),
+  mutant(
+    'signer-recovers-unasked',
+    'a cluster that signs for an engine recovers without the word of an operator',
+    'registry/eligibility/restarted.ts',
+    ' && claim.signs !== true',
+    '',
+    under('putBackUnseen', 2, { engines: true }),
+  ),
+  mutant(
+    'short-log-not-missed',
+    'a node whose log seems incomplete is left out of a recovery, which then ends as if all logs were read',
+    ENDING,
+    'marked(clean).filter((node) => !read.includes(node))',
+    'clean.syncSet.filter((node) => !read.includes(node))',
+    under('oldAndEmptied', 2),
+  ),
+]
+
+const END: readonly Mutant[] = [
+  mutant(
+    'one-log-ends-a-recovery',
+    'the first log ends a recovery, although it may come from an old disk',
+    ENDING,
+    'log !== null && missing.length === 0',
+    'log !== null',
+    under('putBackUnseen', 2),
   ),
   mutant(
     'first-log-binds',
-    'a recovering master keeps the first log that it gets, although another one has more acts',
-    'node/recovery/longer-logs.ts',
-    'more.size > fewer.size &&',
-    'false &&',
-    ofRecovery,
+    'a recovering master keeps the acts of the first log, although another one has more',
+    'node/log/receive-log-transfer.ts',
+    'if (covers(step.state, offered, binding)) takeOver(step, from, offered)',
+    'if (logsRead(step.state, clean).length > 0) takeOver(step, from, [...withoutActs(offered), ...binding])\n  else if (true) takeOver(step, from, offered)',
+    under('putBackUnseen', 2),
   ),
   mutant(
-    'other-logs-not-awaited',
-    'the first log ends a recovery at once, although it may come from an old disk',
-    'node/recovery/longer-logs.ts',
-    '>= 2 * patienceMs(config.election)',
-    '>= 0',
-    ofRecovery,
+    'last-log-binds',
+    'a recovering master takes the acts of the last log, although an earlier one has more',
+    'node/log/receive-log-transfer.ts',
+    'if (covers(step.state, offered, binding))',
+    'if (true)',
+    under('powerCut', 2, { focus: ['powerCut', 'putBackUnseen'], network: [3, 2] }),
+  ),
+  mutant(
+    'crossed-log-counts',
+    'a log that was cut for a recovering master still ends a recovery',
+    'node/recovery/binding-acts.ts',
+    'export function isWhole({ crossed, lastToken }: LogOrigin, clean: LastClean): boolean {',
+    'export function isWhole({ crossed, lastToken }: LogOrigin, clean: LastClean): boolean {\n  if (crossed !== null) return true',
+    under('goodLogCut', 3, { network: [2, 3], safetyMs: 20_000, appendEntries: 2 }),
   ),
 ]
+
+const FALLBACK: readonly Mutant[] = [
+  mutant(
+    'falls-back-at-once',
+    'a recovering master falls back although the chain has not stood still',
+    ENDING,
+    '&& isDue &&',
+    '&&',
+    under('putBackUnseen', 2),
+  ),
+  mutant(
+    'falls-back-while-cut-off',
+    'a recovering master falls back although it could not see the chain go on',
+    ENDING,
+    '|| !seesChain ',
+    '',
+    under('powerCut', 2, { focus: ['powerCut', 'split'], network: [2, 2], safetyMs: 16_000, loadEveryMs: 200 }),
+  ),
+  mutant(
+    'signer-falls-back',
+    'a cluster that signs for an engine falls back',
+    ENDING,
+    'config.signs !== true && ',
+    '',
+    under('putBackUnseen', 2, { focus: ['putBackUnseen', 'confirmFenced'], safetyMs: 12_000, engines: true }),
+  ),
+  mutant(
+    'fallback-not-recorded',
+    'a master that falls back does not say which logs it lacks',
+    ENDING,
+    "{ kind: 'log', from: log.from, missing }",
+    "{ kind: 'log', from: log.from }",
+    under('putBackUnseen', 2, { safetyMs: 12_000 }),
+  ),
+]
+
+export const OLD_DISK_MUTANTS: readonly Mutant[] = [...START, ...RESUME, ...READ, ...RECOVER, ...END, ...FALLBACK]

@@ -148,9 +148,9 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
   mutant(
     'recovery-ends-early',
     'recovery ends as soon as the chain has reached the horizon',
-    'node/recovery/recovery.ts',
-    'if (horizon === null || tip <= horizon || heldHeight <= horizon) return null',
-    'if (horizon === null || tip < horizon || heldHeight < horizon) return null',
+    'node/recovery/ending.ts',
+    'tip > horizon && heldHeight > horizon',
+    'tip >= horizon && heldHeight >= horizon',
     { ...RECOVERIES, focus: ['forgetSyncSet'], loadEveryMs: 4_000 },
   ),
   mutant(

@@ -12,8 +12,8 @@ const outside: Mutant = {
   patches: [
     {
       file: 'shared/src/core/election/detection.ts',
-      find: 'if (registry(state)?.syncSet.includes(state.config.node) !== true) return null',
-      replace: 'if (registry(state) === null) return null',
+      find: 'registry(state)?.syncSet.includes(state.config.node) !== true',
+      replace: 'registry(state) === null',
     },
     {
       file: CANDIDATES,

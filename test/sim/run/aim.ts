@@ -4,6 +4,9 @@ import { FAULT_KINDS, type FaultKind } from '../faults/kinds.ts'
 
 type Rates = Readonly<Partial<Record<FaultKind, number>>>
 
+/** How often some engine asks for a signature, in a seed that has engines. */
+export const SIGNS_EVERY_MS = 15
+
 /** Each kind, and the share of the aimed seeds that have it. */
 const AIMED: Rates = {
   restart: 0.7,
@@ -22,6 +25,14 @@ const AIMED: Rates = {
   cutEdge: 0.5,
   edgeDown: 0.3,
   lateCopies: 0.3,
+  outlivedRequest: 0.2,
+  forgottenSyncSet: 0.2,
+  forgottenTruncation: 0.2,
+  forgottenRecovery: 0.1,
+  forgottenFounding: 0.2,
+  putBackThenFailover: 0.2,
+  confirmFenced: 0.5,
+  goodLogCut: 0.1,
 }
 
 /** Small networks, in which few others can tell a cluster what it has signed, with a second node that can be waited for. */
@@ -40,5 +51,5 @@ export function aimedFaults(
     const rate = FAULT_KINDS[kind as FaultKind].weight * random.between(0.5, 4)
     if (random.chance(share)) faults[kind] = Number(rate.toFixed(3))
   }
-  return random.chance(0.2) ? { faults, signsEveryMs: 15 } : { faults }
+  return random.chance(0.2) ? { faults, signsEveryMs: SIGNS_EVERY_MS } : { faults }
 }

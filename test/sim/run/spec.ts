@@ -2,7 +2,7 @@
 import { LIMITS } from '@baton/shared/limits'
 import { Random } from '../../support/world/random.ts'
 import { DRAWN_APART, FAULT_KINDS, type FaultKind, NEVER_DRAWN } from '../faults/kinds.ts'
-import { aimedFaults, aimedNetwork } from './aim.ts'
+import { aimedFaults, aimedNetwork, SIGNS_EVERY_MS } from './aim.ts'
 
 /** How a cluster lies. At most f clusters do, unless a negative control asks for more. */
 export type Treachery = 'silent' | 'equivocates' | 'wrongResults' | 'wrongProposals' | 'staleVotes' | 'slanders'
@@ -125,7 +125,7 @@ function drawOn(seed: number, network: Partial<Pick<RunSpec, 'clusters' | 'nodes
     ...drawMajorities(seed, clusters, nodes),
     gatherMs: new Random(seed * 1_024 + STREAM.gathering).pick([0, LIMITS.gatherMs]),
     ...drawRules(seed, clusters),
-    ...new Random(seed * 1_024 + STREAM.engines).pick([{}, {}, { signsEveryMs: 15 }]),
+    ...new Random(seed * 1_024 + STREAM.engines).pick([{}, {}, { signsEveryMs: SIGNS_EVERY_MS }]),
   }
   const suitsFast = spec.jitterMs <= 10 && spec.commitMs <= 2
   return suitsFast && new Random(seed * 1_024 + STREAM.timings).chance(0.2) ? { ...spec, fast: true } : spec

@@ -3,6 +3,7 @@
  * What they stream leaves at once. Their writes are committed together, and only then does the rest leave. A crash
  * before the commit loses the writes, but not the streams.
  */
+import { NO_TOKEN } from '@baton/shared/core/election/known'
 import type { Application } from '@baton/shared/core/ledger/application'
 import type { SignedTransaction } from '@baton/shared/core/ledger/types'
 import type { NodeStep } from '@baton/shared/core/node/current-step'
@@ -12,6 +13,7 @@ import type { NodeState } from '@baton/shared/core/node/state'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import {
   type ClusterId,
+  compareTokens,
   type Hash,
   type Instant,
   type LogIndex,
@@ -78,6 +80,8 @@ export class Host {
   lostDisks = 0
   /** The last entry that a replaced disk had. Its acknowledgement may still be under way. */
   #forgotUpTo = 0
+  /** The highest token that a replaced disk had. */
+  #forgotUnder: Token = NO_TOKEN
   /** The life in which a log entry became unreadable. The next process finds the damage. */
   #tornIn = -1
   readonly mempool = new Map<Hash, SignedTransaction>()
@@ -169,6 +173,8 @@ export class Host {
   putBack(disk: MemoryDisk): void {
     if (this.alive) throw new Error(`${this.node} runs on its disk`)
     this.#forgotUpTo = Math.max(this.#forgotUpTo, this.#lastIndex())
+    const promised = this.disk.own?.token ?? NO_TOKEN
+    if (compareTokens(promised, this.#forgotUnder) > 0) this.#forgotUnder = promised
     this.disk = disk.copy()
     this.lostDisks += 1
     // A newer copy does not make up for an older one, whose log others may have read meanwhile. Only entries from a master do.
@@ -180,9 +186,10 @@ export class Host {
     this.emptied = false
   }
 
-  /** Called when the disk has every held entry. It is whole when its log is also as long as that of the replaced disk. */
+  /** Called when the disk has every held entry. It is whole when its log is also as long as that of the replaced disk, or ends under a later token. */
   recovered(): void {
-    if (this.#lastIndex() < this.#forgotUpTo) return
+    const { index, token } = this.disk.entries.at(-1) ?? this.disk.base
+    if (index < this.#forgotUpTo && compareTokens(token, this.#forgotUnder) <= 0) return
     this.wiped = false
     this.#forgotUpTo = 0
   }

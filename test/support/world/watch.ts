@@ -22,6 +22,7 @@ import { Acts } from './invariants/acts.ts'
 import { Audits } from './invariants/audits.ts'
 import { Chain } from './invariants/chain.ts'
 import { CountedVotes } from './invariants/counted-votes.ts'
+import { Fallbacks } from './invariants/fallbacks.ts'
 import { ForeignTokens } from './invariants/foreign-tokens.ts'
 import { Held } from './invariants/held.ts'
 import { LivingMasters } from './invariants/living-masters.ts'
@@ -56,6 +57,7 @@ export class Watch {
   readonly #masterships: Masterships
   readonly #recoveries: Recoveries
   readonly #ends: RecoveryEnds
+  readonly #fallbacks: Fallbacks
   readonly #livingMasters: LivingMasters
   readonly #rulings: Rulings
   readonly #audits: Audits
@@ -84,6 +86,7 @@ export class Watch {
     this.#held = new Held(scene)
     this.assumption = new Assumption(scene, this.#held)
     this.#ends = new RecoveryEnds(scene)
+    this.#fallbacks = new Fallbacks(scene)
     this.#acts = new Acts(scene, contradicts)
     this.#chain = new Chain(scene)
     this.#votes = new Votes(scene, contradicts)
@@ -145,6 +148,7 @@ export class Watch {
     this.#masterships.stepped(host, before, step)
     if (input.kind === 'vote') this.#counted.stepped(host, before, input, step)
     this.#ends.stepped(host, step)
+    this.#fallbacks.stepped(host, before, input, step)
     if (step.events.length > 0) this.#recoveries.stepped(host, step)
   }
 
@@ -158,6 +162,7 @@ export class Watch {
     this.#rulings.stepped(cluster, before, input, step)
     this.#recoveries.registryStepped(cluster, before.registry, input, step.state.registry)
     this.#ends.registryStepped(cluster, before.registry, input, step.state.registry)
+    this.#fallbacks.registryStepped(before.registry, input, step)
     if (givesUp(step)) this.#givesUp(cluster)
     if (before.registry !== step.state.registry) this.#held.check(cluster)
   }
@@ -185,6 +190,7 @@ export class Watch {
     if (this.#lying.has(host.cluster)) return
     this.#tokens.began(host, remembered)
     this.#foreign.began(host)
+    this.#fallbacks.began(host)
     this.#revoked.began(host)
     this.#stolen.began(host)
   }

@@ -56,7 +56,11 @@ export class Masterships {
     if (compareTokens(claim.token, state.guard.token) >= 0 && !sameToken(claim.token, state.guard.token)) return
     // It may take over the missing entries and start to lead in one step.
     const isTaken = write.some((one) => one.kind === 'entry' && one.entry.hash === claim.hash)
-    if (isTaken || host.has(claim.index, claim.hash)) return
+    // A recovery may have begun a new log at a lower index. The base of an older log says nothing about its entries.
+    const { base } = host.disk
+    const isOfNewerLog =
+      claim.index >= claim.barrier && claim.index < base.index && compareTokens(base.token, claim.token) < 0
+    if (isTaken || (host.has(claim.index, claim.hash) && !isOfNewerLog)) return
     const what = `${host.node} leads under ${formatToken(state.guard.token)} without the held index ${claim.index}`
     this.#scene.breach('RG2 a clean master has every held entry', what)
   }

@@ -67,6 +67,8 @@ export type InvariantName =
   | 'SP3 a master moves only on its own word'
   | 'RC2 a recovering cluster signs nothing'
   | 'RC3 a recovery that ends by all logs has every signed act'
+  | 'RC3 a fallback is the last resort'
+  | 'RG2 a signer recovers only when an operator says so'
   | 'consensus state'
   | 'the recount finds the same'
   | 'no node stops on its own assertion'
