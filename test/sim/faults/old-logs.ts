@@ -54,10 +54,8 @@ function loseSyncSet(stage: Stage, random: Random, comeBack: (recovery: Recovery
   if (syncSet.length === world.nodesOf(master.cluster).length) return null
   const copy = standby.disk.copy()
   const ageMs = random.between(100, 400)
-  const foreign = hosts
-    .filter(({ cluster }) => cluster !== master.cluster)
-    .map(({ node }) => [master.node, node] as const)
-  cutAll(stage, foreign, ageMs + 1)
+  const outside = hosts.filter(({ node }) => !syncSet.includes(node)).map(({ node }) => [master.node, node] as const)
+  cutAll(stage, outside, ageMs + 1)
   stage.soon(ageMs, () => {
     if (!mayBeOld(stage, standby)) return
     for (const node of syncSet) world.kill(node)

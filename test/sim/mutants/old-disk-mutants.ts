@@ -12,7 +12,6 @@ const MASTER = 'node/restart/master.ts'
 const KNOWN = 'node/restart/known-nodes.ts'
 const GUARD = 'guard/returning.ts'
 const ENDING = 'node/recovery/ending.ts'
-const AWAITS_LOGS = 'missing.length > 0 && !(phase.unguarded && isLate)'
 
 const START: readonly Mutant[] = [
   mutant(
@@ -100,16 +99,16 @@ const READ: readonly Mutant[] = [
     'logs-not-read',
     'a returning master does not wait for the logs of its required set',
     MASTER,
-    AWAITS_LOGS,
-    'false',
+    'missing.length === 0',
+    'true',
     under('putBackAlone', 2),
   ),
   mutant(
     'time-ends-the-wait',
     'a returning master leads without a log that it has lacked for some time',
     MASTER,
-    AWAITS_LOGS,
-    'missing.length > 0 && !isLate',
+    'phase.unguarded && isLate',
+    'isLate',
     under('putBackUnseen', 2),
   ),
   mutant(
