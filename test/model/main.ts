@@ -82,10 +82,10 @@ const seed = Number(values.seed)
 
 if (wanted('spec') || wanted('replay')) {
   for (const model of MODELS) {
-    const runs = runSpec(model)
+    const runs = await runSpec(model)
     if (wanted('spec')) {
       judgeRuns(model, runs)
-      breakMutants(model)
+      await breakMutants(model)
     }
     if (wanted('replay')) replayTraces(model, runs)
   }
@@ -93,18 +93,19 @@ if (wanted('spec') || wanted('replay')) {
 if (wanted('search')) runSearches()
 process.exitCode = reporter.end()
 
-function runSpec({ runs, invariants, witnesses }: Model): readonly Simulated[] {
+async function runSpec({ runs, invariants, witnesses }: Model): Promise<readonly Simulated[]> {
   const { spec } = reporter.report
   const start = performance.now()
-  const all = runs.map((run) => {
+  const all: Simulated[] = []
+  for (const run of runs) {
     const samples = values.samples === undefined ? run.samples : Number(values.samples)
     const traces = Math.min(run.traces, samples)
-    const simulated = simulate({ ...run, samples, traces, seed, invariants, witnesses })
+    const simulated = await simulate({ ...run, samples, traces, seed, invariants, witnesses })
     spec.samples += simulated.samples
     spec.states += simulated.states
     reporter.say(`  ${run.name}: ${simulated.samples} samples, ${simulated.states} states`)
-    return simulated
-  })
+    all.push(simulated)
+  }
   spec.seconds += secondsSince(start)
   reporter.say(`spec: ${spec.samples} samples, ${spec.states} states, ${spec.seconds} s`)
   return all
@@ -125,15 +126,16 @@ function judgeRuns({ runs, invariants, witnesses }: Model, simulated: readonly S
   }
 }
 
-function breakMutants({ spec, mutants, invariants, witnesses }: Model): void {
+async function breakMutants({ spec, mutants, witnesses }: Model): Promise<void> {
   for (const { name, defect, start, step, steps, breaks } of mutants) {
     const init = `begin(${start}("${name}"), "")`
     const size = { samples: MUTANT_SAMPLES, steps, seed: MUTANT_SEED, traces: 0 }
-    const { broken, samples } = simulate({ spec, init, step, ...size, invariants, witnesses: witnesses.slice(0, 1) })
-    const caught = broken.some((invariant) => breaks.some((one) => one === invariant))
+    // Quint says how many samples it has drawn only if it counts a witness.
+    const checked = { invariants: breaks, witnesses: witnesses.slice(0, 1) }
+    const { broken, samples } = await simulate({ spec, init, step, ...size, ...checked })
     const how =
       broken.length === 0 ? `not found in ${samples} samples` : `broke ${broken.join(', ')} in sample ${samples}`
-    reporter.check(`mutant ${name}`, caught, `${how} (${defect})`)
+    reporter.check(`mutant ${name}`, broken.length > 0, `${how} (${defect})`)
   }
 }
 

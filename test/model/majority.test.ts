@@ -33,9 +33,10 @@ describe('a trace of the register', () => {
 
   test.each(REGISTER_RUNS.map((run) => [run.name, run] as const))(
     '[MJ1] leaves the real arbiter nodes in the same state after every step, and differs when a disk is empty: %s',
-    (_, run) => {
+    async (_, run) => {
       const size = { samples, traces: samples, steps: 30, seed: 1 }
-      const traces = simulate({ ...run, ...size, invariants: [], witnesses: [] }).traces.map(readRegisterTrace)
+      const simulated = await simulate({ ...run, ...size, invariants: [], witnesses: [] })
+      const traces = simulated.traces.map(readRegisterTrace)
       expect(traces).toHaveLength(samples)
       for (const trace of traces) {
         expect(replayRegister(trace)).toEqual({ steps: trace.states.length, difference: null })

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { crash } from './cluster/actions.ts'
+import { crash, leadAfterReading } from './cluster/restarts.ts'
 import { type Cluster, NODES, place, withPlace } from './cluster/types.ts'
 import type { Trace } from './replay/itf.ts'
 import { kept } from './replay/kept.ts'
@@ -14,7 +14,7 @@ import { INVARIANTS, MUTANTS, RUNS, WITNESSES } from './spec/runs.ts'
 
 const FOLDER = join(import.meta.dirname, 'traces')
 const traces = readdirSync(FOLDER).map((file) => [file, kept(readFileSync(join(FOLDER, file), 'utf8'))] as const)
-const spec = ['state', 'registry', 'guard', 'recovery', 'baton']
+const spec = ['state', 'registry', 'guard', 'restart', 'recovery', 'starts', 'baton']
   .map((name) => readFileSync(join(import.meta.dirname, 'spec', `${name}.qnt`), 'utf8'))
   .join('\n')
 
@@ -61,6 +61,14 @@ describe('the search', () => {
     expect(states).toBeGreaterThan(4_000)
   }, 60_000)
 
+  test('finds a returning master that leads before it has read the log of its standby', () => {
+    const { violation } = search({ ...bounds, starts: ['masterPutBack'] }, leadUnread)
+    expect(violation?.broken).toEqual([
+      'GU1: a may be elected but lacks held entries',
+      'RG2: a leads without held entries',
+    ])
+  })
+
   test.each([
     ['a clean grant outside the sync set', 'RG2: a clean grant outside the sync set', cleanOutside],
     [
@@ -79,6 +87,11 @@ describe('the search', () => {
     60_000,
   )
 })
+
+function leadUnread(cluster: Cluster): Cluster {
+  const { running, guard } = place(cluster, NODES[0])
+  return running && guard.role.kind === 'returning' ? leadAfterReading(cluster, NODES[0]) : cluster
+}
 
 function cleanOutside(cluster: Cluster): Cluster {
   const views = cluster.views.map((view) => ({ ...view, recovering: false, lastClean: null }))

@@ -1,7 +1,7 @@
-/** What the nodes do around their guards: they learn of grants and versions, die, and come back (EL5, RG2, RC3). */
+/** What the nodes do around their guards: they learn of grants and versions, and claim (EL5, RG2, RC3). */
 import type { Claim } from '@baton/shared/crypto/statement-types'
 import { compareTokens, type NodeId, sameToken, type Token } from '@baton/shared/ids'
-import { breakLink, emptyPlace, lose, openGuard, policyOf, runGuard } from './guards.ts'
+import { emptyPlace, lose, runGuard } from './guards.ts'
 import { founded, foundRegistry, viewOf } from './registry.ts'
 import { type Cluster, NODES, nonceOf, type Place, place, type View, withPlace } from './types.ts'
 
@@ -11,14 +11,10 @@ export function foundCluster(): Cluster {
   const view = viewOf(founded(registry))
   const [a, b, c] = NODES
   const places = new Map(NODES.map((node) => [node, emptyPlace(node, a, view.token)]))
-  const none = { wire: new Map(), requests: [], arrivals: 0, broken: [], truth: { from: 1, hashes: [] } }
-  let cluster: Cluster = { registry, places, views: [view], ...none }
-  const { token, version, syncSet } = view
-  cluster = runGuard(cluster, a, {
-    kind: 'lead',
-    required: { token, syncSet, version, pending: [] },
-    nonce: nonceOf(a, 1),
-  })
+  const none = { wire: new Map(), requests: [], copies: new Map(), arrivals: 0, broken: [] }
+  let cluster: Cluster = { registry, places, views: [view], truth: { from: 1, hashes: [] }, ...none }
+  const { token } = view
+  cluster = takeGrant(withPlace(cluster, a, { phase: 'current' }), a, view)
   for (const node of [b, c])
     cluster = lose(runGuard(cluster, node, { kind: 'follow', token, master: a, across: false }), node, a)
   return cluster
@@ -27,19 +23,21 @@ export function foundCluster(): Cluster {
 /** EL5: the node learns of a grant of a higher epoch, and writes it to disk before anything else happens. */
 export function learn(cluster: Cluster, node: NodeId, view: View): Cluster {
   const at = place(cluster, node)
-  const { token, master, syncSet, version } = view
+  const { token, master } = view
   const cuts = crosses(cluster, node, at, view)
   const owes = view.recovering && master !== node
   const crossed = cuts && !owes && !isOwn(node, at, view) ? token : at.live.crossed
   const own = { token, node: master }
   const promised = withPlace(cluster, node, { live: { ...at.live, own, crossed } })
-  if (isOwn(node, at, view))
-    return runGuard(promised, node, {
-      kind: 'lead',
-      required: { token, syncSet, version, pending: [] },
-      nonce: view.nonce,
-    })
+  if (isOwn(node, at, view)) return takeGrant(runGuard(promised, node, { kind: 'seal' }), node, view)
   return runGuard(promised, node, { kind: 'follow', token, master: owes ? null : master, across: cuts })
+}
+
+/** RG2: a process that is not current reads the logs of the sync set first, unless it recovers. */
+function takeGrant(cluster: Cluster, node: NodeId, { token, version, syncSet, nonce, recovering }: View): Cluster {
+  const required = { token, version, syncSet, pending: [] }
+  const leads = recovering || place(cluster, node).phase === 'current'
+  return runGuard(cluster, node, leads ? { kind: 'lead', required, nonce } : { kind: 'return', required })
 }
 
 /** Only the process that claimed becomes master. */
@@ -92,45 +90,39 @@ export function hear(cluster: Cluster, node: NodeId, view: View): Cluster {
   return runGuard(cluster, node, { kind: 'registry', token, version, syncSet })
 }
 
-/** A claim for the epoch after the one that the node promised, based on a version that it knows. */
-export function claimOf(cluster: Cluster, node: NodeId, view: View): Claim {
+/**
+ * Sends a claim for the epoch after the one that the node promised, based on a version that it knows. RG2: a standby that is not current
+ * asks for a recovery, and so does such a master if it `lacksLog`.
+ */
+export function claim(cluster: Cluster, node: NodeId, view: View, lacksLog = false): Cluster {
+  const { life, phase } = place(cluster, node)
   const evidence =
     view.master === node
       ? ({ kind: 'own' } as const)
       : view.syncSet.includes(node)
         ? ({ kind: 'silence', forMs: 1_000 } as const)
         : ({ kind: 'lost', forMs: 1_000 } as const)
-  return {
+  const restarted = phase !== 'current'
+  const made: Claim = {
     network: 'testnet',
     cluster: 'c1',
     generation: view.token.generation,
     epoch: view.token.epoch + 1,
     version: view.version,
     node,
-    nonce: nonceOf(node, place(cluster, node).life),
+    nonce: nonceOf(node, life),
     evidence,
     durableIndex: 0,
     coming: null,
+    restarted,
+    recover: restarted && (evidence.kind === 'silence' || (evidence.kind === 'own' && lacksLog)),
   } as never
+  return { ...cluster, requests: [...cluster.requests, { kind: 'claim', claim: made }] }
 }
 
-/** The process dies, loses what it has not synced, and its links break. */
-export function crash(cluster: Cluster, node: NodeId): Cluster {
-  let after = withPlace(cluster, node, { running: false, live: place(cluster, node).disk, waiting: [] })
-  for (const peer of NODES) if (peer !== node) after = breakLink(after, node, peer)
-  return after
-}
-
-/** RG2: a master continues if its disk has its required set and no higher token. Otherwise the node follows the master that it promised. */
-export function restart(cluster: Cluster, node: NodeId): Cluster {
-  const { disk, life } = place(cluster, node)
-  const { own, required, crossed } = disk
-  const up = withPlace(cluster, node, { running: true, life: life + 1, guard: openGuard(policyOf(node), disk) })
-  if (own.node === node && required !== null && sameToken(required.token, own.token)) {
-    const resumed = runGuard(up, node, { kind: 'lead', required, nonce: nonceOf(node, life + 1) })
-    return required.pending.length === 0 ? resumed : runGuard(resumed, node, { kind: 'authorityUp' })
-  }
-  const across = crossed !== null && sameToken(crossed, own.token)
-  const master = owesItsLog(up, node) ? null : own.node
-  return runGuard(up, node, { kind: 'follow', token: own.token, master, across })
+/** RC3: the master of the newest view reports that its recovery has ended. */
+export function reportEnd(cluster: Cluster, by: 'log' | 'height'): Cluster {
+  const { master: node, token, lastClean } = cluster.views.at(-1)!
+  const proof = by === 'log' ? { kind: by, from: lastClean!.syncSet[0]! } : { kind: by, height: 2 }
+  return { ...cluster, requests: [...cluster.requests, { kind: 'recovered', node, token, by: proof }] }
 }

@@ -23,9 +23,17 @@ export function runGuard(cluster: Cluster, node: NodeId, input: GuardInput, comm
     guard: step.state,
     live: applyWrites(at.live, step.write),
     waiting: [...at.waiting, ...step.send],
+    ...(isCurrent(cluster, step.state) ? { phase: 'current', old: false } : {}),
   })
   for (const send of step.stream ?? []) after = leave(after, node, send)
   return commit ? commitPlace(after, node) : hold(after, node)
+}
+
+/** RG2: this guard leads, or has the whole log of a master that leads. */
+function isCurrent(cluster: Cluster, { role, last }: GuardState): boolean {
+  if (role.kind !== 'following' || !role.attached || role.master === null) return role.kind === 'leading'
+  const master = place(cluster, role.master)
+  return isLeading(master) && master.guard.last.hash === last.hash
 }
 
 /** Syncs the disk once, then sends everything that waited for it. */
@@ -41,6 +49,7 @@ function leave(cluster: Cluster, node: NodeId, send: GuardSend): Cluster {
     case 'peer': {
       // The receiving process does not run.
       if (!place(cluster, send.to).running) return cluster
+      if (send.message.t === 'attach' && place(cluster, node).phase === 'asking') return cluster
       const key = `${node}>${send.to}`
       const queue = cluster.wire.get(key) ?? []
       return { ...cluster, wire: new Map(cluster.wire).set(key, [...queue, send.message]) }
@@ -72,7 +81,8 @@ export function policyOf(self: NodeId): GuardPolicy {
 
 export function emptyPlace(self: NodeId, founder: NodeId, promised: Token): Place {
   const disk: Disk = { own: { token: promised, node: founder }, required: null, crossed: null, entries: [] }
-  return { running: true, life: 1, guard: openGuard(policyOf(self), disk), live: disk, disk, waiting: [] }
+  const guard = openGuard(policyOf(self), disk)
+  return { running: true, life: 1, phase: 'copying', old: false, guard, live: disk, disk, waiting: [] }
 }
 
 /** Delivers the oldest message from one node to another. */
@@ -81,6 +91,8 @@ export function deliver(cluster: Cluster, from: NodeId, to: NodeId): Cluster {
   const [message, ...rest] = cluster.wire.get(key) ?? []
   if (message === undefined) throw new Error(`nothing on the way from ${from} to ${to}`)
   const taken = { ...cluster, wire: new Map(cluster.wire).set(key, rest) }
+  // RG2: entries that answer the attach of an earlier process do not reach the guard.
+  if (message.t === 'append' && place(cluster, to).phase === 'asking') return taken
   return runGuard(taken, to, { kind: 'message', from, message })
 }
 
@@ -108,10 +120,6 @@ export function breakLink(cluster: Cluster, one: NodeId, other: NodeId): Cluster
     if (place(after, at).running) after = runGuard(after, at, { kind: 'linkDown', peer })
   }
   return lose(after, one, other)
-}
-
-export function leads(cluster: Cluster, node: NodeId): boolean {
-  return isLeading(place(cluster, node))
 }
 
 function readerOf({ entries }: Disk): LogReader {

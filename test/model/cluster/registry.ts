@@ -11,7 +11,7 @@ import {
 } from '@baton/shared/core/registry/types'
 import { type ClusterPolicy, POLICY_DEFAULTS } from '@baton/shared/genesis'
 import type { ClusterId, Instant, NetworkId, NodeId, UnixMs } from '@baton/shared/ids'
-import { type Cluster, NODES, type Request, type View } from './types.ts'
+import { type Cluster, NODES, place, type Request, type View } from './types.ts'
 
 export const FROM = { channel: 'model', request: 1 }
 export const NAMES = { network: 'testnet' as NetworkId, cluster: 'c1' as ClusterId }
@@ -44,35 +44,39 @@ export function foundRegistry(): RegistryState {
     send({ kind: 'memberSeen', member: registrationOf(node), nonce: `${node}/1` })
     send({ kind: 'sessionOpened', node, session: node })
   }
-  for (const node of NODES) send(reportOf(state, node))
+  for (const node of NODES) send(reportOf(state, node, false))
   return state
 }
 
-/** A claim or a reshape arrives. The registry has just heard the nodes in `heard`, and no other node for longer than `recoverAfter` (RG6). */
+/** A request arrives. The registry has just heard the nodes in `heard`, and no other node for longer than `recoverAfter` (RG6). */
 export function arrive(cluster: Cluster, request: Request, heard: readonly NodeId[]): Cluster {
   const now = nowOf(cluster) as Instant
   let { registry } = cluster
   const wallClock = now as number as UnixMs
   const silence = { kind: 'foreignSilence', reporters: 3, clusters: 4, silentForMs: 60_000 } as const
   registry = registryStep(registry, silence, { now, wallClock }).state
-  for (const node of heard) registry = registryStep(registry, reportOf(registry, node), { now, wallClock }).state
-  const input: RegistryInput =
-    request.kind === 'claim'
-      ? { kind: 'claim', from: FROM, claim: request.claim, resignation: null }
-      : { kind: 'reshape', from: FROM, reshape: request.reshape, statement: 'signed.by.master' as never }
-  return record({ ...cluster, registry, requests: cluster.requests.filter((one) => one !== request) }, input, now)
+  for (const node of heard) {
+    const report = reportOf(registry, node, place(cluster, node).phase !== 'current')
+    registry = registryStep(registry, report, { now, wallClock }).state
+  }
+  const requests = cluster.requests.filter((one) => one !== request)
+  return record({ ...cluster, registry, requests }, inputOf(request), now)
 }
 
-/** RC3: the master reports that its recovery has ended. */
-export function endRecovery(cluster: Cluster, by: Extract<RegistryInput, { kind: 'recovered' }>['by']): Cluster {
-  const registry = founded(cluster.registry)
-  const input: RegistryInput = { kind: 'recovered', from: FROM, node: registry.master, token: tokenOf(registry), by }
-  return record(cluster, input, nowOf(cluster) as Instant)
+function inputOf(request: Request): RegistryInput {
+  switch (request.kind) {
+    case 'claim':
+      return { ...request, from: FROM, resignation: null }
+    case 'reshape':
+      return { ...request, from: FROM, statement: 'signed.by.master' as never }
+    case 'recovered':
+      return { ...request, from: FROM }
+  }
 }
 
-/** More than `recoverAfter` lies between any two arrivals. */
+/** Between any two arrivals lies more than `recoverAfter`, and more than the time for which a report is fresh. */
 function nowOf({ arrivals }: Cluster): number {
-  return (arrivals + 1) * 1_000
+  return (arrivals + 1) * 10_000
 }
 
 function record(cluster: Cluster, input: RegistryInput, now: Instant): Cluster {
@@ -84,8 +88,8 @@ function record(cluster: Cluster, input: RegistryInput, now: Instant): Cluster {
   const after = { ...cluster, registry: taken.state, broken, arrivals: cluster.arrivals + 1 }
   if (last !== undefined && registry.version === last.version) return after
   const view = viewOf(registry)
-  const outside = last !== undefined && view.master !== last.master && !last.syncSet.includes(view.master)
-  const truth = outside && view.recovering ? { from: view.token.epoch, hashes: [] } : cluster.truth
+  const isGrant = last !== undefined && view.token.epoch !== last.token.epoch
+  const truth = isGrant && view.recovering ? { from: view.token.epoch, hashes: [] } : cluster.truth
   return { ...after, views: [...cluster.views, view], truth }
 }
 
@@ -103,10 +107,17 @@ export function viewOf(registry: FoundedRegistry): View {
 }
 
 /** EL6 is left out: no node reports that its log was ever longer than empty. */
-function reportOf(state: RegistryState, node: NodeId): RegistryInput {
+function reportOf(state: RegistryState, node: NodeId, restarted: boolean): RegistryInput {
   const registry = founded(state)
   const role = registry.master === node ? ('master' as const) : ('follower' as const)
-  const said = { report: 1, token: tokenOf(registry), role, stalled: false, height: 0 }
+  const said = {
+    report: 1,
+    token: tokenOf(registry),
+    role,
+    stalled: false,
+    height: 0,
+    ...(restarted ? { restarted } : {}),
+  }
   const report = { ...said, durableIndex: 0 as never, heardMasterMs: null, heardSyncSetMs: null }
   return { kind: 'report', node, session: node, report }
 }

@@ -8,12 +8,13 @@ function heldHashes(at: Place): readonly Hash[] {
   return at.disk.entries.slice(0, at.guard.role.held).map((entry) => entry.hash)
 }
 
-/** Remembers the newly held entries of a master. */
+/** Remembers the newly held entries of a master, from its barrier on. */
 export function hold(cluster: Cluster, node: NodeId): Cluster {
   const at = place(cluster, node)
   const { truth } = cluster
   if (!isLeading(at) || at.guard.token.epoch < truth.from || at.guard.role.kind !== 'leading') return cluster
   const length = Math.min(at.guard.role.held, at.disk.entries.length)
+  if (length < at.guard.role.barrier) return cluster
   const shared = Math.min(length, truth.hashes.length)
   if (shared > 0 && at.disk.entries[shared - 1]!.hash !== truth.hashes[shared - 1]) {
     const why = `GU1: ${node} holds a different entry ${shared} than was held before`

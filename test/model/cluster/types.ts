@@ -2,6 +2,7 @@
 import type { GuardSend } from '@baton/shared/core/guard/machine-types'
 import type { GuardState } from '@baton/shared/core/guard/state'
 import type { LogEntry, RequiredSet } from '@baton/shared/core/guard/types'
+import type { RecoveredBy } from '@baton/shared/core/registry/messages'
 import type { RegistryState } from '@baton/shared/core/registry/types'
 import type { Claim, Reshape } from '@baton/shared/crypto/statement-types'
 import type { Hash, NodeId, Token, Version } from '@baton/shared/ids'
@@ -24,6 +25,10 @@ export interface Place {
   readonly running: boolean
   /** Number of the process. It is part of its nonces. */
   readonly life: number
+  /** RG2: a process asks for the highest token before it attaches, and is current once it has led or copied a master's whole log. */
+  readonly phase: 'asking' | 'copying' | 'current'
+  /** The disk was put back, and no process has been current since. */
+  readonly old: boolean
   readonly guard: GuardState
   /** What the machine has written (`live`), and the synced part of it (`disk`). */
   readonly live: Disk
@@ -46,6 +51,7 @@ export interface View {
 export type Request =
   | { readonly kind: 'claim'; readonly claim: Claim }
   | { readonly kind: 'reshape'; readonly reshape: Reshape }
+  | { readonly kind: 'recovered'; readonly node: NodeId; readonly token: Token; readonly by: RecoveredBy }
 
 /** The longest run of entries that was ever held under a mastership since `from`, as hashes from first to last. */
 export interface Truth {
@@ -61,6 +67,8 @@ export interface Cluster {
   readonly requests: readonly Request[]
   /** Every state of the registry so far, oldest first. A node may hear of any of them, even late. */
   readonly views: readonly View[]
+  /** Snapshots of disks, by their number. */
+  readonly copies: ReadonlyMap<number, { readonly node: NodeId; readonly disk: Disk }>
   readonly truth: Truth
   /** Number of requests that have arrived. It is the registry's clock, which only determines which nodes were heard recently. */
   readonly arrivals: number

@@ -1,12 +1,15 @@
 /** The abstraction function: translates a state of the real machines into that of the spec (`state.qnt`). */
-import { decodeContent } from '@baton/shared/codec/entry-content'
-import type { LogEntry } from '@baton/shared/core/guard/types'
+import type { GuardState } from '@baton/shared/core/guard/state'
+import type { NodeId } from '@baton/shared/ids'
 import { type Cluster, NODES, type Place, place, type Request, type View } from '../cluster/types.ts'
-import { heightOfDecided, voteValue } from './entries.ts'
-import { type SpecEntry, type SpecHost, type SpecRequest, type SpecState, type SpecView, sorted } from './itf.ts'
+import { entriesOf, lifeOf } from './entries.ts'
+import { type SpecHost, type SpecRequest, type SpecState, type SpecView, sorted } from './itf.ts'
+
+/** `read`: the nodes whose logs a returning master has read. */
+type ComparedHost = Omit<SpecHost, 'had'> & { readonly read: readonly string[] }
 
 export type Compared = Pick<SpecState, 'views' | 'requests'> & {
-  readonly hosts: Readonly<Record<string, Omit<SpecHost, 'handed'>>>
+  readonly hosts: Readonly<Record<string, ComparedHost>>
 }
 
 export function abstractOf(cluster: Cluster): Compared {
@@ -21,15 +24,18 @@ export function abstractOf(cluster: Cluster): Compared {
 export function comparedOf({ views, requests, hosts }: SpecState): Compared {
   const kept = Object.entries(hosts).map(([node, host]) => {
     const { promised, holder, crossed, log, synced, required, role, life, known, held, acked, asked, suspects } = host
-    const rest = { required, role, life, known, held, acked, asked, suspects }
+    const { had, current, everyNode } = host
+    const read = role === 'returning' ? NODES.filter((peer) => had[peer]! >= 0) : []
+    const rest = { required, role, life, known, held, acked, asked, suspects, current, everyNode, read }
     return [node, { promised, holder, crossed, log, synced, ...rest }] as const
   })
   return { views, requests, hosts: Object.fromEntries(kept) }
 }
 
-function hostOf(at: Place): Omit<SpecHost, 'handed'> {
+function hostOf(at: Place): ComparedHost {
   const { guard, live, disk, life } = at
   const leading = at.running && guard.role.kind === 'leading' ? guard.role : null
+  const returning = at.running && guard.role.kind === 'returning' ? guard.role : null
   const { required } = live
   return {
     promised: live.own.token.epoch,
@@ -47,26 +53,18 @@ function hostOf(at: Place): Omit<SpecHost, 'handed'> {
     life,
     known: at.running ? guard.knownHeld : 0,
     held: leading?.held ?? 0,
-    acked: Object.fromEntries(NODES.map((node) => [node, leading?.followers.get(node)?.acked.index ?? -1])),
+    acked: Object.fromEntries(NODES.map((node) => [node, at.running ? ackedBy(guard, node) : -1])),
     asked: leading?.reshaping?.kind === 'asked' ? sorted(leading.reshaping.syncSet) : [],
     suspects: sorted([...(leading?.suspects ?? [])]),
+    current: at.phase === 'current',
+    everyNode: (leading ?? returning)?.required.everyNode === true,
+    read: NODES.filter((node) => returning?.shown.has(node)),
   }
 }
 
-/** The life of an entry's author is that of the preceding barrier. */
-function entriesOf(entries: readonly LogEntry[]): readonly SpecEntry[] {
-  let life = 0
-  return entries.map((entry) => {
-    const { epoch } = entry.token
-    const content = decodeContent(entry.kind, entry.body)
-    if (!content.ok) throw new Error(`entry ${entry.index} cannot be read`)
-    const { value } = content
-    if (value.kind === 'barrier') life = lifeOf(value.process)
-    const written = { kind: entry.kind, epoch, life }
-    if (value.kind === 'vote') return { ...written, height: value.height, value: voteValue(value.block) }
-    if (value.kind === 'decided') return { ...written, height: heightOfDecided(value.certificate), value: 0 }
-    return { ...written, height: 0, value: 0 }
-  })
+function ackedBy({ role }: GuardState, node: NodeId): number {
+  if (role.kind === 'returning') return role.shown.get(node)?.index ?? -1
+  return role.kind === 'leading' ? (role.followers.get(node)?.acked.index ?? -1) : -1
 }
 
 function viewOf({ token, version, master, nonce, syncSet, recovering, lastClean }: View): SpecView {
@@ -82,16 +80,19 @@ function viewOf({ token, version, master, nonce, syncSet, recovering, lastClean 
 }
 
 export function requestOf(request: Request): SpecRequest {
-  if (request.kind === 'claim') {
-    const { epoch, version, node, nonce, evidence } = request.claim
-    return { kind: evidence.kind, epoch, version, node, life: lifeOf(nonce), syncSet: [] }
+  const blank = { version: 0, life: 0, syncSet: [], recover: false }
+  switch (request.kind) {
+    case 'claim': {
+      const { epoch, version, node, nonce, evidence, recover } = request.claim
+      return { ...blank, kind: evidence.kind, epoch, version, node, life: lifeOf(nonce), recover: recover === true }
+    }
+    case 'reshape': {
+      const { epoch, version, node, syncSet } = request.reshape
+      return { ...blank, kind: 'reshape', epoch, version, node, syncSet: sorted(syncSet) }
+    }
+    case 'recovered':
+      return { ...blank, kind: 'recovered', epoch: request.token.epoch, node: request.node }
   }
-  const { epoch, version, node, syncSet } = request.reshape
-  return { kind: 'reshape', epoch, version, node, life: 0, syncSet: sorted(syncSet) }
-}
-
-function lifeOf(nonce: string): number {
-  return Number(nonce.split('/')[1])
 }
 
 function distinct(requests: readonly SpecRequest[]): readonly SpecRequest[] {

@@ -1,26 +1,31 @@
-/** Converts the entries of a trace into real log entries and back. */
-import { encodeContent } from '@baton/shared/codec/entry-content'
+/** Converts the entries of a trace into real log entries and back. The guard reads no body but a barrier's, so the others are a few bytes. */
+import { decodeContent } from '@baton/shared/codec/entry-content'
 import type { GuardInput } from '@baton/shared/core/guard/machine-types'
-import type { Hash, Height, Round } from '@baton/shared/ids'
+import type { LogEntry } from '@baton/shared/core/guard/types'
+import type { SpecEntry } from './itf.ts'
 
-type Append = Extract<GuardInput, { kind: 'append' }>
+type Written = Pick<SpecEntry, 'kind' | 'height'> & Partial<Pick<SpecEntry, 'value' | 'from'>>
 
-/** The value of a vote is the first digit of its block hash. */
-export function voteFor(height: number, value: number): Append {
-  const block = `${value}`.padEnd(64, '0') as Hash
-  const vote = { kind: 'vote', height: height as Height, round: 0 as Round, type: 'precommit', block } as const
-  return { kind: 'append', entryKind: 'vote', body: encodeContent(vote) }
+export function append({ kind, height, value = 0, from = '' }: Written): Extract<GuardInput, { kind: 'append' }> {
+  const entryKind = kind === 'vote' || kind === 'decided' ? kind : 'legacy'
+  return { kind: 'append', entryKind, body: Uint8Array.of(height, value, ...Buffer.from(from)) }
 }
 
-export function voteValue(block: Hash | null): number {
-  return block === null ? 0 : Number(block[0])
+/** The life of an entry's author is that of the preceding barrier. */
+export function entriesOf(entries: readonly LogEntry[]): readonly SpecEntry[] {
+  let life = 0
+  return entries.map(({ kind, token: { epoch }, body, index }) => {
+    if (kind !== 'barrier') {
+      const from = Buffer.from(body.subarray(2)).toString()
+      return { kind: kind === 'legacy' ? 'read' : kind, epoch, life, height: body[0]!, value: body[1]!, from }
+    }
+    const content = decodeContent(kind, body)
+    if (!content.ok || content.value.kind !== 'barrier') throw new Error(`entry ${index} cannot be read`)
+    life = lifeOf(content.value.process)
+    return { kind, epoch, life, height: 0, value: 0, from: '' }
+  })
 }
 
-/** The guard does not read certificates, so one byte with the height is enough. */
-export function decided(height: number): Append {
-  return { kind: 'append', entryKind: 'decided', body: Uint8Array.of(height) }
-}
-
-export function heightOfDecided(certificate: Uint8Array): number {
-  return certificate[0] ?? 0
+export function lifeOf(nonce: string): number {
+  return Number(nonce.split('/')[1])
 }

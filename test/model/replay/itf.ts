@@ -9,6 +9,7 @@ export interface SpecEntry {
   readonly life: number
   readonly height: number
   readonly value: number
+  readonly from: string
 }
 
 export interface SpecView {
@@ -28,6 +29,7 @@ export interface SpecRequest {
   readonly node: string
   readonly life: number
   readonly syncSet: readonly string[]
+  readonly recover: boolean
 }
 
 export interface SpecHost {
@@ -49,7 +51,9 @@ export interface SpecHost {
   readonly acked: Readonly<Record<string, number>>
   readonly asked: readonly string[]
   readonly suspects: readonly string[]
-  readonly handed: readonly string[]
+  readonly had: Readonly<Record<string, number>>
+  readonly current: boolean
+  readonly everyNode: boolean
 }
 
 /** The part of `State` in `state.qnt` that is compared or needed. A trace contains the other fields too. */

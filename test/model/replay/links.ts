@@ -1,11 +1,23 @@
 /** Steps that involve two nodes. A link is up exactly when the spec says so. */
 import type { NodeId } from '@baton/shared/ids'
-import { deliverAll, lose, runGuard } from '../cluster/guards.ts'
+import { breakLink, deliverAll, lose, runGuard } from '../cluster/guards.ts'
+import { remind } from '../cluster/restarts.ts'
 import { type Cluster, NODES } from '../cluster/types.ts'
 
 /** The link of a follower to its master comes up, and the follower shows its log. */
 export function attach(cluster: Cluster, node: NodeId, master: NodeId): Cluster {
-  return deliverAll(runGuard(lose(cluster, node, master), node, { kind: 'linkUp', peer: master }), node, master)
+  const linked = runGuard(remind(lose(cluster, node, master), node), node, { kind: 'linkUp', peer: master })
+  return deliverAll(linked, node, master)
+}
+
+/** The same for a returning master, which may ask for the entries that it lacks. */
+export function show(cluster: Cluster, node: NodeId, master: NodeId): Cluster {
+  return exchange(attach(breakLink(cluster, node, master), node, master), node, master)
+}
+
+/** Delivers what the master has sent to the follower, and then the answers. */
+export function exchange(cluster: Cluster, node: NodeId, master: NodeId): Cluster {
+  return deliverAll(deliverAll(cluster, master, node), node, master)
 }
 
 /** The candidate is offered once, so that the guard adds no further node by itself. */

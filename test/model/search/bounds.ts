@@ -13,7 +13,7 @@ export interface Bounds {
 }
 
 export const DEFAULT_BOUNDS: Bounds = {
-  starts: ['founded', 'withStandby', 'additionAsked', 'predecessorUnseen'],
+  starts: ['founded', 'withStandby', 'additionAsked', 'predecessorUnseen', 'masterPutBack', 'promiseForgotten'],
   depth: 8,
   epochs: 3,
   faults: 2,

@@ -12,6 +12,7 @@ import {
   type Request,
   type View,
 } from '../cluster/types.ts'
+import { requestOf } from '../replay/abstract.ts'
 import type { Spent } from './bounds.ts'
 
 /** 96 bits of a hash. Among ten million states, the chance of a collision is below one in 10^14. */
@@ -34,16 +35,17 @@ function logText(entries: readonly LogEntry[]): string {
   return entries.length === 0 ? '-' : entries.at(-1)!.hash.slice(0, 24)
 }
 
-function placeText({ running, life, guard, live, disk, waiting }: Place): string {
-  const common = `${life}${diskText(disk)}`
+function placeText({ running, life, phase, old, guard, live, disk, waiting }: Place): string {
+  const common = `${life}${phase}${old ? 'o' : ''}${diskText(disk)}`
   if (!running) return `down${common}`
   const parts = [common, live === disk ? '=' : diskText(live), tokenText(guard.token), guard.knownHeld, waiting.length]
   const { role } = guard
   if (role.kind === 'following') parts.push('f', role.master ?? '-', role.attached ? 1 : 0, role.across ? 1 : 0)
   else if (role.kind === 'sealed') parts.push('s')
-  // Masters of the model continue at once. The wait before that belongs to the node (`core/node/mastership/returning.ts`).
-  else if (role.kind === 'returning') parts.push('r', requiredText(role.required))
-  else {
+  else if (role.kind === 'returning') {
+    const ends = NODES.map((node) => (role.shown.has(node) ? (role.shown.get(node)?.index ?? 'x') : '-'))
+    parts.push('r', requiredText(role.required), ...ends)
+  } else {
     parts.push(
       'l',
       role.held,
@@ -72,7 +74,7 @@ function diskText({ own, required, crossed, entries }: Disk): string {
 
 function requiredText(required: RequiredSet | null): string {
   if (required === null) return '-'
-  return `${tokenText(required.token)}v${required.version}${setText(required.syncSet)}+${setText(required.pending)}`
+  return `${tokenText(required.token)}v${required.version}${setText(required.syncSet)}+${setText(required.pending)}${required.everyNode ? '*' : ''}`
 }
 
 function reshapingText(
@@ -94,18 +96,15 @@ function messageText(message: PeerMessage): string {
     case 'behind':
       return `${t}${tokenText(token)}`
     case 'showLog':
-    case 'logShown':
       return `${t}${tokenText(token)}${message.after.hash.slice(0, 12)}`
+    case 'logShown':
+      return `${t}${tokenText(token)}${message.after.hash.slice(0, 12)}${logText(message.entries)}`
   }
 }
 
 function requestText(request: Request): string {
-  if (request.kind === 'reshape') {
-    const { epoch, version, node, syncSet } = request.reshape
-    return `r${epoch}v${version}${node}${setText(syncSet)}`
-  }
-  const { epoch, version, nonce, evidence } = request.claim
-  return `c${epoch}v${version}${nonce}${evidence.kind}`
+  const { kind, epoch, version, node, life, syncSet, recover } = requestOf(request)
+  return `${kind}${epoch}v${version}${node}${life}{${syncSet.join('')}}${recover ? 'r' : ''}`
 }
 
 function viewText({ token, version, master, nonce, syncSet, recovering, lastClean }: View): string {

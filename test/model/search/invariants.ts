@@ -50,15 +50,23 @@ function requiredCovers(cluster: Cluster): readonly string[] {
   return missing.map((node) => `RG4: ${last.master} does not require ${node}, which may be elected`)
 }
 
-/** GU1: every electable node has everything that was ever held. */
+/**
+ * GU1: every electable node has everything that was ever held, unless its disk is old. RG2: one of them has it in any case, and so has
+ * a master that leads.
+ */
 function heldEverywhere(cluster: Cluster): readonly string[] {
   const { hashes } = cluster.truth
-  const end = hashes.at(-1)
-  if (end === undefined) return []
-  return cluster.views
-    .at(-1)!
-    .syncSet.filter((node) => place(cluster, node).disk.entries[hashes.length - 1]?.hash !== end)
+  const { syncSet, master, token } = cluster.views.at(-1)!
+  const lacking = syncSet.filter((node) => place(cluster, node).disk.entries[hashes.length - 1]?.hash !== hashes.at(-1))
+  const broken = lacking
+    .filter((node) => !place(cluster, node).old)
     .map((node) => `GU1: ${node} may be elected but lacks held entries`)
+  if (lacking.length === syncSet.length) broken.push('RG2: no node of the sync set has the held entries')
+  const at = place(cluster, master)
+  if (isLeading(at) && sameToken(at.guard.token, token) && lacking.includes(master)) {
+    broken.push(`RG2: ${master} leads without held entries`)
+  }
+  return broken
 }
 
 /** EL5, RG8: the tokens on disks, in guards and in grants never decrease. */

@@ -1,10 +1,13 @@
 /** Everything that can happen next to a cluster of real machines. */
+import { awaited } from '@baton/shared/core/guard/returning'
 import type { NodeId } from '@baton/shared/ids'
-import { claimOf, crash, cross, hear, news, owesItsLog, restart } from '../cluster/actions.ts'
+import { claim, cross, hear, news, owesItsLog, reportEnd } from '../cluster/actions.ts'
 import { breakLink, commitPlace, deliver, runGuard } from '../cluster/guards.ts'
-import { arrive, endRecovery } from '../cluster/registry.ts'
+import { arrive } from '../cluster/registry.ts'
+import { crash, leadAfterReading, remind, restart } from '../cluster/restarts.ts'
 import { type Cluster, isLeading, NODES, place } from '../cluster/types.ts'
-import { voteFor } from '../replay/entries.ts'
+import { requestOf } from '../replay/abstract.ts'
+import { append } from '../replay/entries.ts'
 import type { Bounds, Spent } from './bounds.ts'
 
 export interface Move {
@@ -27,12 +30,11 @@ export function movesOf(cluster: Cluster, spent: Spent, bounds: Bounds): readonl
     may(`link ${from}-${to} breaks`, (now) => relink(breakLink(now, from, to), from, to), 'faults')
   }
   for (const [at, request] of cluster.requests.entries()) {
-    const what = request.kind === 'claim' ? `claim of ${request.claim.node}` : `reshape of ${request.reshape.node}`
+    const { kind, node } = requestOf(request)
     // No node was heard recently, so the registry makes even the riskiest allowed grant.
-    may(`${what} arrives`, (now) => arrive(now, now.requests[at]!, []))
+    may(`request ${kind} of ${node} arrives`, (now) => arrive(now, now.requests[at]!, []))
   }
-  const last = cluster.views.at(-1)!
-  if (last.recovering) may('the end of recovery is recorded', (now) => endRecovery(now, { kind: 'height', height: 2 }))
+  if (cluster.views.at(-1)!.recovering) may('the end of recovery is recorded', endRecovery)
   return moves
 }
 
@@ -44,18 +46,38 @@ function nodeMoves(cluster: Cluster, node: NodeId, bounds: Bounds, spent: Spent,
     may(`${node} starts again`, (now) => restart(now, node))
     return
   }
-  may(`${node} crashes`, (now) => crash(now, node), 'faults')
+  may(`${node} crashes`, (now) => crashSeen(now, node), 'faults')
   for (const view of news(cluster, node)) {
     may(`${node} hears ${view.token.epoch}/${view.version}`, (now) => hear(now, node, view))
   }
-  if (seeksItsMaster(cluster, node)) may(`${node} asks to be attached`, (now) => runGuard(now, node, { kind: 'timer' }))
+  if (seeksItsMaster(cluster, node) && knowsItsToken(cluster, node)) {
+    may(`${node} asks to be attached`, (now) => runGuard(remind(now, node), node, { kind: 'timer' }))
+  }
   if (isLeading(at)) leadingMoves(cluster, node, spent, may)
   else if (owesItsLog(cluster, node)) may(`${node} has shown its log`, (now) => cross(now, node))
-  if (isLeading(at) || at.guard.token.epoch >= bounds.epochs) return
+  if (at.guard.role.kind === 'returning' && awaited(at.guard).length === 0) {
+    may(`${node} leads`, (now) => leadAfterReading(now, node))
+  }
+  if (at.guard.token.epoch < bounds.epochs) claimMoves(cluster, node, may)
+}
+
+/** RG2: a master claims only if it has resumed its epoch, or if it lacks a log. */
+function claimMoves(cluster: Cluster, node: NodeId, may: May): void {
+  const { guard } = place(cluster, node)
+  const { role, token } = guard
   const claiming = cluster.requests.some((one) => one.kind === 'claim' && one.claim.node === node)
-  const known = cluster.views.findLast((view) => view.token.epoch === at.guard.token.epoch)
+  const known = cluster.views.findLast((view) => view.token.epoch === token.epoch)
   if (claiming || known === undefined) return
-  may(`${node} claims`, (now) => claimed(now, node, known), 'claims')
+  if (!('required' in role) || role.required.everyNode)
+    may(`${node} claims`, (now) => claim(now, node, known), 'claims')
+  if (awaited(guard).length > 0) may(`${node} asks for a recovery`, (now) => claim(now, node, known, true), 'claims')
+}
+
+/** RG2: the node has been told its token, or the arbiter or all other nodes can tell it now. */
+function knowsItsToken(cluster: Cluster, node: NodeId): boolean {
+  const { phase, guard } = place(cluster, node)
+  if (phase !== 'asking' || cluster.views.at(-1)!.token.epoch === guard.token.epoch) return true
+  return [...cluster.places.values()].every((at) => at.running && at.guard.token.epoch <= guard.token.epoch)
 }
 
 /** The node is not attached, its master runs, and its last request was lost or answered. */
@@ -69,7 +91,7 @@ function seeksItsMaster(cluster: Cluster, node: NodeId): boolean {
 function leadingMoves(cluster: Cluster, node: NodeId, spent: Spent, may: May): void {
   const at = place(cluster, node)
   const height = spent.records + 1
-  may(`${node} writes`, (now) => runGuard(now, node, voteFor(height, 1), false), 'records')
+  may(`${node} writes`, (now) => runGuard(now, node, append({ kind: 'vote', height, value: 1 }), false), 'records')
   if (at.waiting.length > 0 || at.live !== at.disk) may(`${node} syncs`, (now) => commitPlace(now, node))
   if (at.guard.role.kind !== 'leading') return
   const { required, suspects } = at.guard.role
@@ -87,8 +109,15 @@ function leadingMoves(cluster: Cluster, node: NodeId, spent: Spent, may: May): v
   }
 }
 
-function claimed(cluster: Cluster, node: NodeId, known: Cluster['views'][number]): Cluster {
-  return { ...cluster, requests: [...cluster.requests, { kind: 'claim', claim: claimOf(cluster, node, known) }] }
+/** All other nodes notice at once. */
+function crashSeen(cluster: Cluster, node: NodeId): Cluster {
+  const others = NODES.filter((peer) => peer !== node)
+  return others.reduce((rest, peer) => breakLink(rest, node, peer), crash(cluster, node))
+}
+
+function endRecovery(cluster: Cluster): Cluster {
+  const reported = reportEnd(cluster, 'height')
+  return arrive(reported, reported.requests.at(-1)!, [])
 }
 
 /** The link comes up again at once, and the follower attaches again. */

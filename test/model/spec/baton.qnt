@@ -1,88 +1,23 @@
 // -*- mode: Bluespec; -*-
-/// Registry, sync set, guard and recovery of one cluster as one state machine: what can happen, what must hold, what must be reachable.
+/// Registry, sync set, guard, restart and recovery of one cluster as one state machine: what can happen, what must hold, what must be reachable.
 module baton {
   import state.* from "./state"
   import registry.* from "./registry"
   import guard.* from "./guard"
+  import restart.* from "./restart"
   import recovery.* from "./recovery"
+  import starts.* from "./starts"
 
   var s: State
   /// The last step: the name of an action, its nodes, a number, and the decided request. The replay reads it.
   type Step = { name: str, node: Node, peer: Node, number: int, request: Request }
   var last: Step
 
-  pure val NO_REQUEST: Request = { kind: "", epoch: 0, version: 0, node: "", life: 0, syncSet: Set() }
+  pure val NO_REQUEST: Request = { kind: "", epoch: 0, version: 0, node: "", life: 0, syncSet: Set(), recover: false }
   pure def named(name: str, node: Node, peer: Node, number: int): Step =
     { name: name, node: node, peer: peer, number: number, request: NO_REQUEST }
 
   // ---- Initial states ----
-
-  pure def newHost(promised: int): Host = {
-    promised: promised, holder: "a", marked: false, crossed: 0, log: [], synced: 0,
-    required: { epoch: 0, version: 0, syncSet: Set(), pending: Set() },
-    role: "following", life: 1, known: 0, held: 0, acked: nobody(-1), told: nobody(0), asked: Set(), suspects: Set(),
-    handed: Set(), handedAt: 0
-  }
-
-  /// Version 4: three nodes, then the founder's grant. The founder leads alone. The others know of the grant and are not attached.
-  pure def founded(mutant: str): State = {
-    val blank = {
-      mutant: mutant,
-      views: [{ epoch: 1, version: 4, master: "a", life: 1, syncSet: Set("a"), recovering: false, lastClean: NO_CLEAN }],
-      hosts: NODES.mapBy(_ => newHost(1)), requests: Set(), acks: Set(), online: NODES, crashes: 0,
-      peers: CLUSTERS.mapBy(_ => { knows: 0, said: 0 }), chain: [], forming: -1, released: Set(), truth: [], truthFrom: 1
-    }
-    lead(blank, "a", newHost(1), { epoch: 1, version: 4, syncSet: Set("a"), pending: Set() })
-  }
-
-  /// `b` has become the standby: attached, caught up, added, recorded, shown.
-  pure def withStandby(mutant: str): State = {
-    val attached = attach(founded(mutant), "b", "a")
-    val caughtUp = replicate(attached, "b", "a")
-    val asked = add(acknowledge(caughtUp, { from: "b", to: "a", epoch: 1, length: 1 }), "b", "a")
-    val recorded = asked.requests.fold(asked, (rest, r) => decide(rest, r))
-    shown(recorded, "a", now(recorded))
-  }
-
-  /// `a` was the whole sync set. `c` has recovered the cluster and made `b` its standby. `a` still runs, cut off from them.
-  pure def predecessorUnseen(mutant: str): State = {
-    val granted = decide({ ...founded(mutant), online: Set("b", "c") },
-      { kind: "lost", epoch: 2, version: 4, node: "c", life: 1, syncSet: Set() })
-    val led = learn(learn(granted, "c", now(granted)), "b", now(granted))
-    val caughtUp = replicate(attach(handOver(led, "b", "c"), "b", "c"), "b", "c")
-    val asked = add(acknowledge(caughtUp, { from: "b", to: "c", epoch: 2, length: 1 }), "b", "c")
-    val recorded = asked.requests.fold(asked, (rest, r) => decide(rest, r))
-    shown(recorded, "c", now(recorded))
-  }
-
-  /// The same, but the others cast their votes for block 1 before they acknowledged epoch 2, and counted them
-  /// afterwards. So H is 1, and the old master has voted at H+1.
-  pure def predecessorAhead(mutant: str): State = {
-    val agreed = agree(predecessorUnseen(mutant), "c2")
-    val decided = certify(CLUSTERS.fold(agreed, (rest, q) => acknowledgeEpoch(rest, q, 2)))
-    val there = advance(decided, "a")
-    val voted = write(there, "a", entry(there.hosts.get("a"), "vote", 2, 1))
-    speak(place(voted, "a", settled(voted.hosts.get("a"))), "a")
-  }
-
-  /// Then the block of H+1 is decided as well. `c` knows of it, but its standby does not yet.
-  pure def blockUnheld(mutant: str): State = {
-    val decided = certify(agree(predecessorAhead(mutant), "c2"))
-    advance(advance(decided, "c"), "c")
-  }
-
-  /// The old master that is ahead has heard of epoch 2, and has not yet shown its log when recovery ends without it.
-  pure def predecessorOwes(mutant: str): State = {
-    val ahead = predecessorAhead(mutant)
-    learn(ahead, "a", grantOf(ahead, 2))
-  }
-
-  /// The sync set {a, b} is cut off from the registry, and `c` claims because the sync set is lost. `a` may still run.
-  pure def syncSetLost(mutant: str): State = {
-    val cut = { ...withStandby(mutant), online: Set("c") }
-    val granted = decide(cut, { kind: "lost", epoch: 2, version: 5, node: "c", life: 1, syncSet: Set() })
-    learn(granted, "c", now(granted))
-  }
 
   action begin(from: State, name: str): bool = all { s' = from, last' = named(name, "", "", 0) }
   action init = any { begin(founded(""), "founded"), begin(withStandby(""), "withStandby") }
@@ -92,26 +27,39 @@ module baton {
     begin(predecessorOwes(""), "predecessorOwes"),
     begin(blockUnheld(""), "blockUnheld")
   }
+  action copied = any {
+    begin(bothCopied(""), "bothCopied"),
+    begin(copiedAlone(""), "copiedAlone"),
+    begin(additionOutlives(""), "additionOutlives"),
+    begin(copiedBeforeItsGrant(""), "copiedBeforeItsGrant"),
+    begin(copiedWithItsBarrier(""), "copiedWithItsBarrier"),
+    begin(oldLogReadFirst(""), "oldLogReadFirst"),
+    begin(endOnItsWay(""), "endOnItsWay"),
+    begin(recoveryPutBack(""), "recoveryPutBack"),
+    begin(ackOnItsWay(""), "ackOnItsWay")
+  }
+  action prepared = any { copied, copied, copied, ahead }
 
   // ---- What can happen ----
 
   action does(after: State, what: Step): bool = all { s' = after, last' = what }
 
-  pure def kindOf(n: Node, v: View): str =
-    if (v.master == n) "own" else if (v.syncSet.contains(n)) "silence" else "lost"
-  /// A node that does not lead asks for the next epoch, based on what it knows of the registry, which may be outdated.
-  action claiming(kinds: Set[str]): bool = {
-    nondet n = NODES.filter(n => s.hosts.get(n).role == "following" and s.hosts.get(n).promised < EPOCHS).oneOf()
-    nondet v = viewsOf(s).filter(v => v.epoch == s.hosts.get(n).promised and kinds.contains(kindOf(n, v))).oneOf()
-    val r = { kind: kindOf(n, v), epoch: v.epoch + 1, version: v.version, node: n, life: s.hosts.get(n).life, syncSet: Set() }
-    all {
-      s.requests.size() < REQUESTS,
-      not(s.requests.contains(r)),
-      s' = { ...s, requests: s.requests.union(Set(r)) },
-      last' = { ...named("runForElection", n, "", 0), request: r }
-    }
+  action sends(r: Request, name: str, number: int): bool =
+    does({ ...s, requests: s.requests.union(Set(r)) }, { ...named(name, r.node, "", number), request: r })
+
+  /// A node asks for the next epoch. A leading master does so only if it has resumed its epoch.
+  pure def mayClaim(h: Host): bool = h.promised < EPOCHS and (h.role == "following" or returns(h) or h.everyNode)
+  /// `views`: what it may know of the registry. `recovers`: whether a master that is not current asks for a recovery.
+  action claiming(views: Set[View], kinds: Set[str], recovers: Set[bool]): bool = {
+    nondet n = NODES.filter(n => mayClaim(s.hosts.get(n))).oneOf()
+    nondet v = views.filter(v => v.epoch == s.hosts.get(n).promised).oneOf()
+    nondet recover = recovers.oneOf()
+    val r = claimOf(s, n, v, recover)
+    all { kinds.contains(r.kind), s.requests.size() < REQUESTS, not(s.requests.contains(r)), sends(r, "runForElection", 0) }
   }
-  action runForElection = claiming(Set("own", "silence", "lost"))
+  /// A claim of a node of the sync set that knows the newest version.
+  action succeeding = claiming(Set(now(s)), Set("own", "silence"), Set(false))
+  action runForElection = claiming(viewsOf(s), Set("own", "silence", "lost"), Bool)
 
   action arrive = {
     nondet r = s.requests.oneOf()
@@ -125,31 +73,63 @@ module baton {
       runs(h),
       or {
         v.epoch > h.promised and v == grantOf(st, v.epoch),
-        v.epoch == h.promised and leads(h) and v.version > h.required.version
+        v.epoch == h.promised and isMaster(h) and v.version > h.required.version and not(h.everyNode),
+        v == now(st) and v.epoch == h.promised and h.everyNode
       },
       h.log.length() < LOG
     })
   }
-  action hear = {
-    nondet n = NODES.filter(n => news(s, n) != Set()).oneOf()
+  action hearing(nodes: Set[Node]): bool = {
+    nondet n = nodes.filter(n => news(s, n) != Set()).oneOf()
     nondet v = news(s, n).oneOf()
     does(if (v.epoch > s.hosts.get(n).promised) learn(s, n, v) else shown(s, n, v), named("hear", n, "", v.version))
   }
+  action hear = hearing(NODES)
+
+  /// A restarted follower hears the arbiter or other nodes, and none of them names a higher epoch.
+  val unsure = NODES.filter(n => s.hosts.get(n).role == "following" and not(knowsItsEpoch(s, s.hosts.get(n))))
+  action askingArbiter = {
+    nondet n = unsure.filter(n => s.hosts.get(n).promised == now(s).epoch).oneOf()
+    does(remind(s, n, NODES), named("remind", n, "", 0))
+  }
+  action askingPeer = {
+    nondet n = unsure.oneOf()
+    nondet peer = NODES.exclude(s.hosts.get(n).heard)
+      .filter(o => runs(s.hosts.get(o)) and s.hosts.get(o).promised <= s.hosts.get(n).promised).oneOf()
+    does(remind(s, n, Set(peer)), named("remind", n, peer, 0))
+  }
 
   /// Pairs of a follower and its master at one epoch.
-  pure def pairs(st: State): Set[(Node, Node)] = tuples(NODES, NODES).filter(((n, m)) => and {
-    n != m, leads(st.hosts.get(m)), st.hosts.get(n).role == "following", st.hosts.get(n).holder == m,
-    st.hosts.get(n).promised == st.hosts.get(m).promised
-  })
-  pure def attached(st: State, n: Node, m: Node): bool = st.hosts.get(m).acked.get(n) >= 0
+  pure def followers(st: State): Set[(Node, Node)] =
+    NODES.map(n => (n, st.hosts.get(n).holder)).filter(((n, m)) => and {
+      st.hosts.get(n).role == "following", isMaster(st.hosts.get(m)), st.hosts.get(n).promised == st.hosts.get(m).promised
+    })
+  /// Those whose master leads.
+  pure def pairs(st: State): Set[(Node, Node)] = followers(st).filter(((_, m)) => leads(st.hosts.get(m)))
 
-  pure def mayAttach(st: State, n: Node, m: Node): bool = not(attached(st, n, m)) and not(owesItsLog(st, n, st.hosts.get(n)))
+  pure def mayAttach(st: State, n: Node): bool = {
+    val h = st.hosts.get(n)
+    not(h.linked) and knowsItsEpoch(st, h) and not(owesItsLog(st, n, h))
+  }
   action attaching = {
-    nondet p = pairs(s).filter(((n, m)) => mayAttach(s, n, m)).oneOf()
+    nondet p = pairs(s).filter(((n, _)) => mayAttach(s, n)).oneOf()
     does(attach(s, p._1, p._2), named("attach", p._1, p._2, 0))
   }
+  action showing = {
+    nondet p = followers(s).filter(((n, m)) => returns(s.hosts.get(m)) and mayAttach(s, n)).oneOf()
+    does(show(s, p._1, p._2), named("show", p._1, p._2, 0))
+  }
+  action leading = {
+    nondet n = NODES.filter(n => and {
+      returns(s.hosts.get(n)), awaited(n, s.hosts.get(n)) == Set(), s.hosts.get(n).log.length() < LOG
+    }).oneOf()
+    does(leadAfterReading(s, n), named("lead", n, "", 0))
+  }
   action replicating = {
-    nondet p = pairs(s).filter(((n, m)) => attached(s, n, m) and s.hosts.get(n).log != s.hosts.get(m).log).oneOf()
+    nondet p = pairs(s).filter(((n, m)) => {
+      val h = s.hosts.get(n)
+      h.linked and (h.log != s.hosts.get(m).log or not(h.current))
+    }).oneOf()
     does(replicate(s, p._1, p._2), named("replicate", p._1, p._2, 0))
   }
   action acknowledging = {
@@ -171,29 +151,30 @@ module baton {
   }
   action committing = {
     nondet n = NODES.filter(n => leads(s.hosts.get(n)) and s.hosts.get(n).synced < s.hosts.get(n).log.length()).oneOf()
-    does(place(s, n, settled(s.hosts.get(n))), named("commit", n, "", 0))
+    does(commit(s, n), named("commit", n, "", 0))
   }
   action speaking = {
     nondet n = NODES.filter(n => sayable(s.hosts.get(n)) > 0 and speak(s, n).released != s.released).oneOf()
     does(speak(s, n), named("speak", n, "", sayable(s.hosts.get(n))))
   }
 
+  /// The master may not know yet that the follower has died.
   action adding = {
-    nondet p = pairs(s).filter(((n, m)) => {
+    nondet p = tuples(NODES, NODES).filter(((n, m)) => {
       val h = s.hosts.get(m)
-      h.asked == Set() and h.suspects == Set() and not(h.required.syncSet.contains(n)) and attached(s, n, m) and
-        (if (s.mutant == "addedBeforeItHasTheLog") true else h.acked.get(n) == h.log.length())
+      leads(h) and mayReshape(h) and not(h.required.syncSet.contains(n)) and h.acked.get(n) >= 0 and
+        (s.mutant == "addedBeforeItHasTheLog" or h.acked.get(n) == h.log.length())
     }).oneOf()
     does(add(s, p._1, p._2), named("add", p._1, p._2, 0))
   }
   action removing = {
-    nondet m = NODES.filter(m => leads(s.hosts.get(m)) and s.hosts.get(m).asked == Set()).oneOf()
-    nondet n = s.hosts.get(m).required.syncSet.exclude(Set(m)).oneOf()
+    nondet m = NODES.filter(m => isMaster(s.hosts.get(m)) and s.hosts.get(m).asked == Set()).oneOf()
+    nondet n = others(m, s.hosts.get(m)).exclude(s.hosts.get(m).suspects).oneOf()
     does(remove(s, n, m), named("remove", n, m, 0))
   }
 
   action breaking = {
-    nondet p = pairs(s).filter(((n, m)) => attached(s, n, m)).oneOf()
+    nondet p = tuples(NODES, NODES).filter(((n, m)) => s.hosts.get(m).acked.get(n) >= 0).oneOf()
     does(break(s, p._1, p._2), named("break", p._1, p._2, 0))
   }
   action crashing = {
@@ -201,8 +182,18 @@ module baton {
     does(crash(s, n), named("crash", n, "", 0))
   }
   action restarting = {
-    nondet n = NODES.filter(n => not(runs(s.hosts.get(n))) and s.hosts.get(n).log.length() < LOG).oneOf()
-    does(restart(s, n), named("restart", n, "", 0))
+    nondet n = NODES.filter(n => not(runs(s.hosts.get(n)))).oneOf()
+    does(start(s, n), named("restart", n, "", 0))
+  }
+  action copying = {
+    nondet n = NODES.filter(_ => s.putBacks.length() < PUT_BACKS).oneOf()
+    nondet slot = SLOTS.oneOf()
+    does(snapshot(s, n, slot), named("snapshot", n, "", slot))
+  }
+  /// A copy that equals its disk would only be a crash.
+  action puttingBack = {
+    nondet c = s.copies.filter(c => { ...c.host, life: 0 } != { ...dead(s.hosts.get(c.node)), life: 0 }).oneOf()
+    all { s.putBacks.length() < PUT_BACKS, mayPutBack(s, c), does(putBack(s, c), named("putBack", c.node, "", c.slot)) }
   }
   action cutting = {
     nondet n = s.online.oneOf()
@@ -235,30 +226,58 @@ module baton {
   }
   action endingRecovery = {
     nondet n = NODES.filter(n => mayEnd(s, n)).oneOf()
-    does(endRecovery(s), named("endRecovery", n, "", if (endsByLog(s.hosts.get(n))) 1 else 0))
+    sends(endOf(s, n), "endRecovery", if (endsByLogs(s, s.hosts.get(n))) 1 else 0)
+  }
+
+  /// Makes an action rarer than the others.
+  action oneIn(count: int): bool = {
+    nondet drawn = 1.to(count).oneOf()
+    drawn == 1
   }
 
   action step = any {
-    runForElection, arrive, hear, attaching, replicating, acknowledging, voting, committing, speaking, adding, removing, breaking,
-    crashing, restarting, cutting, connecting, acknowledgingEpoch, agreeing, certifying, advancing, handingOver, endingRecovery
+    runForElection, arrive, hear, askingArbiter, askingPeer, attaching, showing, leading, replicating, acknowledging, voting, committing,
+    speaking, adding, removing, breaking, crashing, restarting, all { oneIn(3), any { copying, puttingBack } }, cutting, connecting,
+    acknowledgingEpoch, agreeing, certifying, advancing, handingOver, endingRecovery
   }
 
-  /// The part of `step` in which a recovering cluster meets its old master. The founder does not hear of its successors
-  /// while it leads, and no other node claims before recovery has ended.
+  // ---- Parts of `step`, in which rare states are less rare ----
+
+  /// A recovering cluster meets its old master. The founder does not hear of its successors while it leads, and no other
+  /// node claims before recovery has ended.
   action unseen = any {
-    {
-      nondet n = NODES.filter(n => (n != "a" or not(leads(s.hosts.get("a")))) and news(s, n) != Set()).oneOf()
-      nondet v = news(s, n).oneOf()
-      does(if (v.epoch > s.hosts.get(n).promised) learn(s, n, v) else shown(s, n, v), named("hear", n, "", v.version))
-    },
+    hearing(NODES.filter(n => n != "a" or not(leads(s.hosts.get("a"))))),
     replicating, acknowledging, voting, voting, committing, speaking, speaking, acknowledgingEpoch, agreeing, certifying, advancing, advancing,
-    endingRecovery, all { not(now(s).recovering), any { runForElection, arrive } }
+    endingRecovery, arrive, all { not(now(s).recovering), succeeding }
   }
 
-  /// The part of `step` in which the sync set is never lost: switches, crashes, and changes of the sync set.
+  /// The sync set is never lost: switches, crashes, and changes of the sync set.
   action switching = any {
-    claiming(Set("own", "silence")), arrive, hear, attaching, replicating, acknowledging, voting, committing, speaking, adding, removing,
-    breaking, crashing, restarting
+    claiming(viewsOf(s), Set("own", "silence"), Set(false)), arrive, hear, askingArbiter, attaching, showing, leading, replicating, acknowledging, voting, committing,
+    speaking, adding, removing, breaking, crashing, restarting
+  }
+
+  /// What brings a restarted node to its next vote, as far as it needs only the other nodes.
+  action comingBack = any {
+    restarting, askingPeer, attaching, showing, leading, replicating, acknowledging, voting, committing, speaking, handingOver, endingRecovery
+  }
+  /// One disk is put back soon, and further ones rarely.
+  action seldomPuttingBack = all { any { s.putBacks == [], oneIn(12) }, puttingBack }
+
+  /// No node reaches the arbiter.
+  action withoutArbiter = any { seldomPuttingBack, comingBack, comingBack }
+
+  /// The nodes of the sync set reach the arbiter, but not each other.
+  action apart = any {
+    seldomPuttingBack, restarting, all { s.requests == Set(), succeeding }, arrive, hearing(now(s).syncSet), leading,
+    all { oneIn(2), removing }, acknowledging, voting, committing, speaking, advancing, endingRecovery
+  }
+
+  /// Faults are rare, so that the cluster has time to return. The chain stands still, so only logs end a recovery.
+  action restoring = any {
+    all { oneIn(4), any { puttingBack, puttingBack, copying, crashing, runForElection, removing, cutting } },
+    all { NODES.forall(n => not(leads(s.hosts.get(n))) or s.hosts.get(n).everyNode), oneIn(2), runForElection },
+    arrive, hear, askingArbiter, adding, comingBack, comingBack, comingBack
   }
 
   // ---- What must hold ----
@@ -289,12 +308,16 @@ module baton {
   /// RG4: the required set of a master includes every node that the registry may elect.
   val requiredCoversRecorded = NODES.forall(n => {
     val h = s.hosts.get(n)
-    leads(h) and now(s).epoch == h.promised implies now(s).syncSet.subseteq(h.required.syncSet.union(h.required.pending))
+    leads(h) and now(s).epoch == h.promised implies now(s).syncSet.subseteq(others(n, h).union(Set(n)))
   })
-  /// GU1: everything held is on the disk of every electable node.
-  val heldIsOnEveryElectableNode = now(s).syncSet.forall(n => {
+  /// GU1: everything held is on the disk of every electable node, unless that disk was put back and its node is not current again.
+  val heldIsOnEveryElectableNode = now(s).syncSet.exclude(s.old).forall(n => keeps(s, Set(n), s.truth))
+  /// RG2: the disk that a put-back has spared stays in the sync set.
+  val heldStaysInTheSyncSet = keeps(s, now(s).syncSet, s.truth)
+  /// RG2: the master of the newest epoch leads only with everything that was held.
+  val masterHasWhatIsHeld = NODES.forall(n => {
     val h = s.hosts.get(n)
-    isPrefix(s.truth, prefix(h.log, h.synced))
+    leads(h) and h.promised == now(s).epoch implies isPrefix(s.truth, h.log)
   })
   /// GU1, GU3: a switch loses nothing that was held: what a master holds agrees with what was held before.
   val heldIsNeverLost = NODES.forall(n => {
@@ -330,12 +353,42 @@ module baton {
   val staleRequest = s.requests.exists(r => r.version < now(s).version)
   /// Recovery has ended by height, and the cluster votes again.
   val votesAfterRecovery = viewsOf(s).exists(v => v.recovering and s.released.exists(r => r.epoch >= v.epoch))
-  /// Recovery ends early, by a log of the last clean sync set.
-  val endsByHandedLog = last.name == "endRecovery" and last.number == 1
+  /// Recovery ends early, by the logs of the mark.
+  val endsByAllLogs = last.name == "endRecovery" and last.number == 1
   val endsByTheHeight = last.name == "endRecovery" and last.number == 0
   /// The old master still votes after the recovering master was granted.
   val predecessorVotesUnseen =
     now(s).recovering and s.released.exists(v => v.epoch < now(s).epoch and v.height == s.chain.length() + 1 and s.chain.length() > 0)
   /// The recovering cluster switches again and keeps the recovering mark.
   val secondRecoveringEpoch = now(s).recovering and viewsOf(s).exists(v => v.recovering and v.epoch < now(s).epoch)
+  /// A vote is released with the help of a disk that was put back.
+  val votesAfterPutBack = last.name == "speak" and
+    s.putBacks.select(n => n == last.node or others(last.node, s.hosts.get(last.node)).contains(n)) != []
+  /// A resumed master releases a vote with every node, before it has the next epoch.
+  val votesWithEveryNode = last.name == "speak" and s.hosts.get(last.node).everyNode
+  /// The disk of a returning master lacks held entries that a follower has.
+  val readsWhatItLacks = followers(s).exists(((n, m)) =>
+    returns(s.hosts.get(m)) and not(keeps(s, Set(m), s.truth)) and keeps(s, Set(n), s.truth))
+  /// A returning master refuses a log of its required set, because neither log continues the other.
+  val logIsNotShown = last.name == "show" and awaited(last.peer, s.hosts.get(last.peer)).contains(last.node)
+  /// A follower that has forgotten its promise could attach to the old master.
+  val promiseForgotten = pairs(s).exists(((n, _)) => unsure.contains(n) and s.old.contains(n) and s.hosts.get(n).promised < now(s).epoch)
+  /// A node that is not current gets a recovering grant, although it is in the sync set.
+  val restartRecovers = last.name == "arrive" and last.request.recover and now(s).master == last.node and now(s).recovering
+  /// A recovery ends by logs of which the first lacks a vote that a later one has.
+  val endsWithAnOldLog = endsByAllLogs and {
+    val read = s.hosts.get(last.node).log.select(e => e.kind == "read" and e.epoch > now(s).lastClean.epoch)
+    read[0].value == 0 and read[read.length() - 1].value != 0
+  }
+  /// A recovery ends by a log that an earlier master has read.
+  val endsByInheritedLog = endsByAllLogs and
+    s.hosts.get(last.node).log.select(e => e.kind == "read" and e.epoch > now(s).lastClean.epoch)[0].epoch < now(s).epoch
+  /// The registry grants a claim whose process has died.
+  val claimOutlives = last.name == "arrive" and now(s).master == last.node and now(s).epoch == last.request.epoch and
+    now(s).life == last.request.life and s.hosts.get(last.node).life > last.request.life
+  /// The registry records a reshape while the next process of its master runs.
+  val reshapeOutlives = last.name == "arrive" and last.request.kind == "reshape" and s.hosts.get(last.node).everyNode and
+    now(s).version == last.request.version + 1 and now(s).syncSet == last.request.syncSet and now(s).epoch == last.request.epoch
+  /// Two disks are old at once.
+  val twoOldDisks = s.old.size() >= 2
 }

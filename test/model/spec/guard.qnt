@@ -1,14 +1,14 @@
 // -*- mode: Bluespec; -*-
-/// The guards of the nodes (GU1–GU3, RG4, EL5). Each function is one step of the real machine, or a few in a row.
+/// The guards of the nodes (GU1–GU3, RG2, RG4, EL5). Each function is one step of the real machine, or a few in a row.
 module guard {
   import state.* from "./state"
 
   pure def entry(h: Host, kind: str, height: int, value: int): Entry =
-    { kind: kind, epoch: h.promised, life: h.life, height: height, value: value }
+    { kind: kind, epoch: h.promised, life: h.life, height: height, value: value, from: "" }
 
   /// Every node except the master whose disk must store an entry.
   pure def others(n: Node, h: Host): Set[Node] =
-    h.required.syncSet.union(h.required.pending).exclude(Set(n))
+    (if (h.everyNode) NODES else h.required.syncSet.union(h.required.pending)).exclude(Set(n))
 
   /// Where the current mastership of this process begins in its log.
   pure def barrier(h: Host): int =
@@ -29,22 +29,41 @@ module guard {
   pure def place(s: State, n: Node, h: Host): State = {
     val held = if (leads(h)) heldBy(n, h) else h.held
     val after = { ...h, held: held, known: max(h.known, held) }
-    val counts = leads(h) and h.promised >= s.truthFrom and sure(after).length() > s.truth.length()
-    { ...s, hosts: s.hosts.set(n, after), truth: if (counts) sure(after) else s.truth }
+    val safe = if (leads(h)) secured(after) else []
+    val isTruth = h.promised >= s.truthFrom and safe.length() > s.truth.length()
+    val isFormer = h.promised >= s.formerFrom and h.promised <= now(s).lastClean.epoch and safe.length() > s.former.length()
+    { ...s, hosts: s.hosts.set(n, after), truth: if (isTruth) safe else s.truth, former: if (isFormer) safe else s.former,
+      old: if (h.current) s.old.exclude(Set(n)) else s.old }
   }
 
   /// Every step except writing an entry starts with the node's log synced.
   pure def settled(h: Host): Host = { ...h, synced: h.log.length() }
 
+  pure def commit(s: State, n: Node): State = place(s, n, settled(s.hosts.get(n)))
+
   pure def nobody(number: int): Node -> int = NODES.mapBy(_ => number)
 
-  /// GU3: a mastership begins with its barrier. RG4: its required set is on disk first.
-  pure def lead(s: State, n: Node, h: Host, required: Required): State = {
-    val opened = { ...h, log: h.log.append(entry(h, "barrier", 0, 0)), role: "leading", held: h.known, required: required,
-      acked: nobody(-1), told: nobody(0), suspects: Set(), handed: Set(), handedAt: 0,
-      asked: if (required.pending == Set()) Set() else required.syncSet.union(required.pending) }
-    val led = place(s, n, settled(opened))
-    if (opened.asked == Set()) led else ask(led, n)
+  /// GU3: a mastership begins with its barrier. Nodes whose logs were shown to end where this one ends follow at once.
+  pure def lead(s: State, n: Node, h: Host): State = {
+    val acked = NODES.mapBy(o => if (h.acked.get(o) == h.log.length()) h.log.length() else -1)
+    place(s, n, settled({ ...h, log: h.log.append(entry(h, "barrier", 0, 0)), role: "leading", current: true, held: h.known,
+      acked: acked, had: acked }))
+  }
+
+  /// RC3: the log of a node of the mark counts if nothing of it has been given up since the last clean epoch.
+  pure def counts(grant: View, n: Node, h: Host): bool =
+    grant.lastClean.syncSet.contains(n) and max(lastEpoch(h.log), h.crossed) <= grant.lastClean.epoch
+
+  /// RC3: the entry that says that the log of `from` is read.
+  pure def readEntry(h: Host, from: Node, value: int): Entry = { ...entry(h, "read", tip(h.log) + 1, value), from: from }
+
+  /// RG2: a process that is not current reads first. A recovering master leads at once, and its own log is the first
+  /// that it reads. RG4: the required set is on disk before anything counts.
+  pure def takeGrant(s: State, n: Node, old: Host, v: View): State = {
+    val h = { ...idle(old), required: { epoch: v.epoch, version: v.version, syncSet: v.syncSet, pending: Set() } }
+    if (counts(v, n, h)) commit(write(lead(s, n, h), n, readEntry(h, n, voteAt(h.log, tip(h.log) + 1))), n)
+    else if (h.current or v.recovering) lead(s, n, h)
+    else place(s, n, { ...h, role: "returning" })
   }
 
   /// True when a recovering grant lies between the two logs, or a missed grant that may have been a recovering one.
@@ -58,34 +77,40 @@ module guard {
   pure def learn(s: State, n: Node, v: View): State = {
     val old = settled(s.hosts.get(n))
     val h = { ...old, promised: v.epoch, holder: v.master, marked: v.recovering }
-    if (v.master == n and v.life == h.life)
-      lead(s, n, h, { epoch: v.epoch, version: v.version, syncSet: v.syncSet, pending: Set() })
+    if (v.master == n and v.life == h.life) takeGrant(s, n, h, v)
     else {
       val cuts = crosses(s, n, old, v) and (v.master == n or not(v.recovering))
       place(s, n, idle({ ...h, role: "following", crossed: if (cuts) v.epoch else h.crossed, known: if (cuts) 0 else h.known }))
     }
   }
 
-  /// Clears the state of a mastership.
-  pure def idle(h: Host): Host = { ...h, held: 0, acked: nobody(-1), told: nobody(0), asked: Set(), suspects: Set(),
-    handed: Set(), handedAt: 0 }
+  /// Clears what belongs to one epoch.
+  pure def idle(h: Host): Host = { ...h, linked: false, held: 0, acked: nobody(-1), had: nobody(-1), told: nobody(0),
+    asked: Set(), suspects: Set(), everyNode: false }
 
-  /// RG4: a higher version at this epoch answers the last request. If a suspected node is still in the sync set, its
-  /// removal is requested again.
+  /// RG4: a higher version at this epoch answers the last request. RG2: it does not change what a resumed master
+  /// requires, since a request of an earlier process may still arrive.
   pure def shown(s: State, n: Node, v: View): State = {
-    val h = settled(s.hosts.get(n))
-    val suspects = h.suspects.intersect(v.syncSet)
-    val leaving = suspects != Set()
-    val after = { ...h, required: { epoch: v.epoch, version: v.version, syncSet: v.syncSet, pending: Set() },
-      suspects: suspects, marked: v.recovering, asked: if (leaving) v.syncSet.exclude(suspects) else Set() }
-    val seen = place(s, n, after)
-    if (leaving) ask(seen, n) else seen
+    val h = { ...settled(s.hosts.get(n)), marked: v.recovering }
+    if (h.everyNode and s.mutant != "syncSetFromView") place(s, n, h)
+    else dropSuspects(place(s, n, { ...h, suspects: h.suspects.intersect(v.syncSet), asked: Set(), everyNode: false,
+      required: { epoch: v.epoch, version: v.version, syncSet: v.syncSet, pending: Set() } }), n)
   }
 
-  pure def ask(s: State, n: Node): State = {
+  /// RG4: a master makes one request at a time, and a resumed one makes none.
+  pure def mayReshape(h: Host): bool = h.asked == Set() and not(h.everyNode)
+
+  /// Requests the removal of the suspected nodes of the sync set.
+  pure def dropSuspects(s: State, n: Node): State = {
     val h = s.hosts.get(n)
-    { ...s, requests: s.requests.union(Set({
-      kind: "reshape", epoch: h.promised, version: h.required.version, node: n, life: 0, syncSet: h.asked })) }
+    val staying = h.required.syncSet.exclude(h.suspects)
+    if (mayReshape(h) and staying != h.required.syncSet) ask(s, n, staying) else s
+  }
+
+  pure def ask(s: State, n: Node, syncSet: Set[Node]): State = {
+    val h = s.hosts.get(n)
+    { ...s, hosts: s.hosts.set(n, { ...h, asked: syncSet }), requests: s.requests.union(Set({
+      kind: "reshape", epoch: h.promised, version: h.required.version, node: n, life: 0, syncSet: syncSet, recover: false })) }
   }
 
   /// Writes and streams an entry. It is synced on this disk only with the next step.
@@ -95,45 +120,55 @@ module guard {
       told: NODES.mapBy(o => if (h.acked.get(o) >= 0) max(h.told.get(o), toTell(h)) else 0) })
   }
 
-  /// A follower shows its log, and its master finds where the two logs diverge. The follower is no longer suspected.
+  /// A follower shows its log, and its master finds where the two logs diverge. A required follower is suspected exactly
+  /// if it lacks entries that it had before.
   pure def attach(s: State, n: Node, m: Node): State = {
-    val shared = common(s.hosts.get(m).log, s.hosts.get(n).log)
-    val h = settled(s.hosts.get(m))
-    val known = { ...h, acked: h.acked.set(n, shared), suspects: h.suspects.exclude(Set(n)) }
-    place(unlinked(s, n, m), m, { ...known, told: known.told.set(n, toTell(known)) })
+    val free = unlinked(s, n, m)
+    val h = settled(free.hosts.get(m))
+    val shared = common(h.log, s.hosts.get(n).log)
+    val suspects = if (not(others(m, h).contains(n))) h.suspects
+      else if (shared < h.had.get(n)) h.suspects.union(Set(n)) else h.suspects.exclude(Set(n))
+    val known = { ...h, acked: h.acked.set(n, shared), had: h.had.set(n, shared), suspects: suspects }
+    val linked = { ...free, hosts: free.hosts.setBy(n, f => { ...f, linked: true }) }
+    dropSuspects(place(linked, m, { ...known, told: known.told.set(n, toTell(known)) }), m)
   }
 
   /// The stream arrives: the follower's log becomes equal to its master's, and anything else in it is dropped (GU3).
   pure def replicate(s: State, n: Node, m: Node): State = {
     val h = s.hosts.get(n)
     val log = s.hosts.get(m).log
-    val got = settled({ ...h, log: log, known: max(h.known, s.hosts.get(m).told.get(n)) })
+    val got = settled({ ...h, log: log, current: true, known: max(h.known, s.hosts.get(m).told.get(n)) })
     val unseen = s.acks.filter(a => a.from != n or a.to != m)
-    { ...s, hosts: s.hosts.set(n, got),
+    { ...place(s, n, got),
       acks: unseen.union(Set({ from: n, to: m, epoch: h.promised, length: log.length() })) }
   }
 
   /// The acknowledgement arrives. The master has synced the acknowledged entries itself.
   pure def acknowledge(s: State, a: Ack): State = {
     val h = settled(s.hosts.get(a.to))
-    place({ ...s, acks: s.acks.exclude(Set(a)) }, a.to, { ...h, acked: h.acked.set(a.from, a.length) })
+    place({ ...s, acks: s.acks.exclude(Set(a)) }, a.to,
+      { ...h, acked: h.acked.set(a.from, a.length), had: h.had.set(a.from, a.length) })
   }
 
   /// RG4: a node that has the whole log counts from here on, before the registry knows of it.
   pure def add(s: State, n: Node, m: Node): State = {
     val h = settled(s.hosts.get(m))
     val pending = if (s.mutant == "additionCountsWhenRecorded") Set() else Set(n)
-    ask(place(s, m, { ...h, required: { ...h.required, pending: pending },
-      asked: h.required.syncSet.union(Set(n)) }), m)
+    ask(place(s, m, { ...h, required: { ...h.required, pending: pending } }), m, h.required.syncSet.union(Set(n)))
   }
 
-  /// RG4: requests the removal of a dead node. It still counts until a higher version shows it outside the sync set.
+  /// RG4: a master that leads requests the removal of a dead node. It still counts until a higher version shows it outside
+  /// the sync set. RG2: a returning master goes on waiting for it.
   pure def remove(s: State, n: Node, m: Node): State = {
     val free = break(s, n, m)
-    val h = settled(free.hosts.get(m))
-    val staying = h.required.syncSet.exclude(Set(n))
-    val required = if (s.mutant == "removalCountsWhenAsked") { ...h.required, syncSet: staying } else h.required
-    ask(place(free, m, { ...h, required: required, suspects: Set(n), asked: staying }), m)
+    val h = free.hosts.get(m)
+    if (returns(h) and s.mutant != "removalWhileReturning") free
+    else {
+      val asked = dropSuspects(place(free, m, { ...h, suspects: h.suspects.union(Set(n)) }), m)
+      val after = asked.hosts.get(m)
+      if (s.mutant != "removalCountsWhenAsked" or h.everyNode) asked
+      else place(asked, m, { ...after, required: { ...after.required, syncSet: after.asked } })
+    }
   }
 
   /// The link between two nodes breaks, and both notice. Messages in transit are lost, and the follower has to attach again.
@@ -151,23 +186,9 @@ module guard {
       hosts: s.hosts.keys().mapBy(n => {
         val h = s.hosts.get(n)
         if (not(pair.contains(n))) h
-        else { ...h, acked: NODES.mapBy(o => if (pair.contains(o)) -1 else h.acked.get(o)),
+        else { ...h, linked: h.linked and not(pair.contains(h.holder)),
+          acked: NODES.mapBy(o => if (pair.contains(o)) -1 else h.acked.get(o)),
           told: NODES.mapBy(o => if (pair.contains(o)) 0 else h.told.get(o)) }
       }) }
-  }
-
-  /// The process dies and loses the entries that it has not synced.
-  pure def crash(s: State, n: Node): State = {
-    val h = s.hosts.get(n)
-    val dead = idle({ ...h, role: "down", log: prefix(h.log, h.synced), known: 0 })
-    val down = { ...s, crashes: s.crashes + 1, online: s.online.exclude(Set(n)), hosts: s.hosts.set(n, dead) }
-    NODES.exclude(Set(n)).fold(down, (rest, o) => break(rest, n, o))
-  }
-
-  /// RG2: a master continues with the required set on its disk, and repeats the request for its pending addition.
-  pure def restart(s: State, n: Node): State = {
-    val h = { ...s.hosts.get(n), life: s.hosts.get(n).life + 1 }
-    if (h.holder == n and h.required.epoch == h.promised) lead(s, n, h, h.required)
-    else { ...s, hosts: s.hosts.set(n, { ...h, role: "following" }) }
   }
 }

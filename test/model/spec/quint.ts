@@ -1,11 +1,16 @@
-/** Runs the TypeScript simulator of Quint. The other backends need downloads. */
-import { spawnSync } from 'node:child_process'
+/**
+ * Runs the TypeScript simulator of Quint. The other backends need downloads. The command `quint run` takes seconds to parse and type-check a
+ * spec, so its stages are called from here, and those two only once.
+ */
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { stripVTControlCharacters } from 'node:util'
+import { load, parse, runSimulator, typecheck } from '@informalsystems/quint/dist/src/cliCommands.js'
 
-const ROOT = join(import.meta.dirname, '../../..')
-const QUINT = join(ROOT, 'node_modules/@informalsystems/quint/dist/src/cli.js')
+type Checked = Parameters<typeof runSimulator>[0]
+
+const checked = new Map<Spec, Checked>()
 
 /** Name of a module, which is also the name of its file. */
 export type Spec = 'baton' | 'majority'
@@ -34,10 +39,12 @@ export interface Simulated {
 }
 
 /** Throws with Quint's output when Quint neither finished nor found a broken invariant. */
-export function simulate(simulation: Simulation): Simulated {
+export async function simulate(simulation: Simulation): Promise<Simulated> {
+  const spec = checked.get(simulation.spec) ?? (await check(simulation.spec))
+  checked.set(simulation.spec, spec)
   const folder = mkdtempSync(join(tmpdir(), 'baton-model-'))
   try {
-    const said = quint(argumentsOf(simulation, folder))
+    const said = await outputOf({ ...spec, args: { ...spec.args, ...argumentsOf(simulation, folder) } })
     const traces = readdirSync(folder)
       .sort()
       .map((file) => readFileSync(join(folder, file), 'utf8'))
@@ -47,22 +54,35 @@ export function simulate(simulation: Simulation): Simulated {
   }
 }
 
-function argumentsOf(simulation: Simulation, folder: string): readonly string[] {
-  const { spec, init, step, samples, steps, seed, invariants, witnesses, traces } = simulation
-  const kept = traces > 0 ? ['--n-traces', `${traces}`, '--out-itf', join(folder, 'trace-{seq}.itf.json')] : []
-  const checked = [
-    ...(invariants.length > 0 ? ['--invariants', ...invariants] : []),
-    ...(witnesses.length > 0 ? ['--witnesses', ...witnesses] : []),
-  ]
-  const size = ['--max-samples', `${samples}`, '--max-steps', `${steps}`, '--seed', `${seed}`]
-  const from = [`--main=${spec}`, '--backend=typescript', '--verbosity=2', '--init', init, '--step', step]
-  return ['run', join(import.meta.dirname, `${spec}.qnt`), ...from, ...size, ...checked, ...kept]
+async function check(spec: Spec): Promise<Checked> {
+  const loaded = await load({ input: join(import.meta.dirname, `${spec}.qnt`), main: spec })
+  const result = await (await loaded.asyncChain(parse)).asyncChain(typecheck)
+  if (result.isLeft()) throw new Error(`${spec}.qnt: ${result.value.msg}. \`quint typecheck\` says where.`)
+  return result.unwrap()
 }
 
-function quint(args: readonly string[]): string {
-  const run = spawnSync(process.execPath, [QUINT, ...args], { encoding: 'utf8', maxBuffer: 1 << 28 })
-  if (run.error !== undefined) throw run.error
-  return `${run.stdout}${run.stderr}`
+/** The flags of `quint run`. */
+function argumentsOf({ init, step, samples, steps, seed, invariants, witnesses, traces }: Simulation, folder: string) {
+  const size = { maxSamples: samples, maxSteps: steps, seed: BigInt(seed), nTraces: Math.max(1, traces) }
+  const kept = traces > 0 ? { outItf: join(folder, 'trace-{seq}.itf.json') } : {}
+  return { backend: 'typescript', verbosity: 2, init, step, invariants, witnesses, ...size, ...kept }
+}
+
+/** The simulator returns only its errors. It logs its results, and writes the states of a history straight to stdout. */
+async function outputOf(run: Checked): Promise<string> {
+  const lines: string[] = []
+  const { log } = console
+  const { write } = process.stdout
+  console.log = (line = '') => lines.push(line)
+  process.stdout.write = () => true
+  try {
+    const result = await runSimulator(run)
+    if (result.isLeft()) lines.push(...result.value.stage.errors.map(({ explanation }) => explanation))
+  } finally {
+    console.log = log
+    process.stdout.write = write
+  }
+  return stripVTControlCharacters(lines.join('\n'))
 }
 
 function readOutput(said: string, simulation: Simulation): Omit<Simulated, 'traces'> {
@@ -76,6 +96,8 @@ function readOutput(said: string, simulation: Simulation): Omit<Simulated, 'trac
   }
   const average = Number(/average=([\d.]+)/.exec(said)?.[1] ?? 0)
   const samples = explored ?? simulation.samples
-  const broken = [...said.matchAll(/^\s*❌ (\w+)/gm)].map(([, name]) => name!)
+  const named = [...said.matchAll(/^\s*❌ (\w+)/gm)].map(([, name]) => name!)
+  // Quint names the broken invariants only if it checks more than one.
+  const broken = named.length > 0 ? named : simulation.invariants
   return { samples, states: Math.round(samples * average), broken: sound ? [] : broken, witnessed }
 }

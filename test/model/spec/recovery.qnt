@@ -4,7 +4,6 @@
 module recovery {
   import state.* from "./state"
   import guard.* from "./guard"
-  import registry.* from "./registry"
 
   /// RC1: the masters of all three others have acknowledged the epoch (more than two thirds of four, not counting this one).
   pure def acknowledgedByAll(s: State, epoch: int): bool = CLUSTERS.forall(q => s.peers.get(q).knows == epoch)
@@ -41,54 +40,57 @@ module recovery {
     val height = tip(h.log) + 1
     if (s.chain[height - 1] > h.promised)
       place(s, n, idle({ ...h, role: "sealed" }))
-    else {
-      val written = write({ ...s, hosts: s.hosts.set(n, h) }, n, entry(h, "decided", height, 0))
-      place(written, n, settled(written.hosts.get(n)))
-    }
+    else commit(write(commit(s, n), n, entry(h, "decided", height, 0)), n)
   }
 
-  /// RC3: the entries that a log of the last clean sync set has and the recovering master's lacks, with only the last vote of each height.
-  pure def lacking(s: State, from: Node, n: Node): List[Entry] = {
-    val mine = s.hosts.get(n)
+  /// RC3: the nodes whose logs were read in this recovery, by this master or an earlier one.
+  pure def readIn(log: List[Entry], mark: { epoch: int, syncSet: Set[Node] }): Set[Node] =
+    log.foldl(Set(), (read, e) => if (e.kind == "read" and e.epoch > mark.epoch) read.union(Set(e.from)) else read)
+
+  /// RC3: the master takes the decided heights that it lacks. Above them, the vote of the log that has one binds. If two
+  /// logs have different votes, the second one counts as missing.
+  pure def readLog(s: State, from: Node, n: Node): State = {
     val theirs = s.hosts.get(from).log
-    theirs.foldl([], (found, e) =>
-      if (e.height <= tip(mine.log) or e.kind == "barrier") found
-      else if (e.kind == "vote" and (voteAt(theirs, e.height) != e.value or voteAt(mine.log, e.height) == e.value)) found
-      else if (e.kind == "decided" and e.height <= tip(found.foldl(mine.log, (log, f) => log.append(f)))) found
-      else found.append(entry(mine, e.kind, e.height, e.value)))
+    val caughtUp = theirs.foldl(s, (rest, e) => {
+      val h = rest.hosts.get(n)
+      if (e.kind == "decided" and e.height > tip(h.log)) commit(write(rest, n, entry(h, "decided", e.height, 0)), n) else rest
+    })
+    val h = caughtUp.hosts.get(n)
+    val offered = voteAt(theirs, tip(h.log) + 1)
+    val binding = if (readIn(h.log, grantOf(s, h.promised).lastClean) == Set()) 0 else voteAt(h.log, tip(h.log) + 1)
+    if (offered != 0 and binding != 0 and offered != binding) caughtUp
+    else commit(write(caughtUp, n, readEntry(h, from, max(offered, binding))), n)
   }
 
-  /// RC3: the node belongs to the last clean sync set, and its log is complete: nothing of it has been given up since.
-  pure def isCustodian(s: State, from: Node, n: Node): bool = {
-    val grant = grantOf(s, s.hosts.get(n).promised)
-    val h = s.hosts.get(from)
-    grant.lastClean.syncSet.contains(from) and max(lastEpoch(h.log), h.crossed) <= grant.lastClean.epoch
-  }
-
-  /// RC3: the log is shown to the recovering master, which takes over what it lacks. Only then may the log be cut.
+  /// RC3: the log is offered to the recovering master, which reads it if it counts. Only then may the log be cut.
   pure def handOver(s: State, from: Node, n: Node): State = {
-    val h = settled(s.hosts.get(n))
-    val takes = h.marked and isCustodian(s, from, n)
-    val lacked = if (takes) lacking(s, from, n) else []
-    val written = lacked.foldl({ ...s, hosts: s.hosts.set(n, h) }, (rest, e) => write(rest, n, e))
-    val got = settled(written.hosts.get(n))
-    val kept = if (takes) { ...got, handed: h.handed.union(Set(from)), handedAt: got.log.length() } else got
-    val shown = place(written, n, kept)
+    val h = s.hosts.get(n)
+    val grant = grantOf(s, h.promised)
+    val reads = h.marked and counts(grant, from, s.hosts.get(from)) and not(readIn(h.log, grant.lastClean).contains(from))
+    val shown = if (reads) readLog(commit(s, n), from, n) else commit(s, n)
     { ...shown, hosts: shown.hosts.setBy(from, f => { ...f, crossed: f.promised, known: 0 }) }
   }
 
   /// RC3: recovery ends by height when the block of H+1 is known and held. A successor then works at H+2 or above.
   pure def endsByHeight(s: State, h: Host): bool = and {
     acknowledgedByAll(s, h.promised),
-    tip(if (s.mutant == "endBeforeHeld") h.log else sure(h)) >= horizon(s) + (if (s.mutant == "votesAtNextHeight") 0 else 1)
+    tip(if (s.mutant == "endBeforeHeld") h.log else secured(h)) >= horizon(s) + (if (s.mutant == "votesAtNextHeight") 0 else 1)
   }
-  /// RC3: recovery ends by log when everything that was transferred is held.
-  pure def endsByLog(h: Host): bool = h.handedAt > 0 and sure(h).length() >= h.handedAt
+
+  /// RC3: recovery ends by logs when those of all nodes of the mark are read, and this master holds what they had.
+  pure def endsByLogs(s: State, h: Host): bool = {
+    val mark = now(s).lastClean
+    val read = readIn(if (s.mutant == "endBeforeBarrierHeld") sure(h) else secured(h), mark)
+    if (s.mutant == "oneLogEndsRecovery") read != Set() else read == mark.syncSet
+  }
+
+  pure def endOf(s: State, n: Node): Request =
+    { kind: "recovered", epoch: s.hosts.get(n).promised, version: 0, node: n, life: 0, syncSet: Set(), recover: false }
 
   pure def mayEnd(s: State, n: Node): bool = {
     val h = s.hosts.get(n)
-    leads(h) and now(s).recovering and now(s).epoch == h.promised and now(s).master == n and
-      (endsByHeight(s, h) or endsByLog(h))
+    leads(h) and now(s).recovering and now(s).epoch == h.promised and not(s.requests.contains(endOf(s, n))) and
+      (endsByHeight(s, h) or endsByLogs(s, h))
   }
 
   /// GU2, RC2: the vote that a master may release at its height: it must be held, and the master not recovering. 0 when there is none.
@@ -97,6 +99,6 @@ module recovery {
 
   pure def speak(s: State, n: Node): State = {
     val h = s.hosts.get(n)
-    { ...s, released: s.released.union(Set({ epoch: h.promised, height: tip(h.log) + 1, value: sayable(h) })) }
+    { ...s, released: s.released.union(Set({ epoch: h.promised, life: h.life, height: tip(h.log) + 1, value: sayable(h) })) }
   }
 }

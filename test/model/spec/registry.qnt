@@ -1,5 +1,5 @@
 // -*- mode: Bluespec; -*-
-/// The decisions of the registry (RG1, RG2, RG4, RG6). Time is left out: a claim may come whenever the master is not heard.
+/// The decisions of the registry (RG1, RG2, RG4, RG6, RC3). Time is left out: a claim may come whenever the master is not heard.
 module registry {
   import state.* from "./state"
 
@@ -11,16 +11,23 @@ module registry {
   /// RG6: no node of the sync set has a session here. That other clusters receive no votes is left out, because it proves nothing.
   pure def isLost(s: State): bool = now(s).syncSet.intersect(s.online) == Set()
 
+  /// A standby that is current and has a session here. It can take over without a recovery.
+  pure def hasHeir(s: State, claimant: Node): bool =
+    now(s).syncSet.exclude(Set(claimant, now(s).master)).exists(n => s.online.contains(n) and s.hosts.get(n).current)
+
   pure def granted(s: State, r: Request): bool = and {
     inTime(now(s), r),
     if (now(s).syncSet.contains(r.node)) r.kind != "lost"
-    else r.kind == "lost" and isLost(s)
+    else r.kind == "lost" and isLost(s),
+    not(r.recover and hasHeir(s, r.node))
   }
+
+  /// RG2: a clean grant removes the old master from the sync set and keeps the rest.
+  pure def afterSwitch(v: View, claimant: Node): Set[Node] = v.syncSet.exclude(Set(v.master)).union(Set(claimant))
 
   pure def grant(s: State, r: Request): State = {
     val v = now(s)
-    val clean = v.syncSet.contains(r.node)
-    val others = v.syncSet.exclude(Set(v.master)).union(Set(r.node))
+    val clean = v.syncSet.contains(r.node) and not(r.recover)
     val marked = if (s.mutant == "markLostAtNextClaim" and clean) false else v.recovering or not(clean)
     val recovering = if (s.mutant == "grantOutsideAsClean") v.recovering else marked
     val begins = recovering and not(v.recovering)
@@ -28,14 +35,17 @@ module registry {
       ...s,
       views: s.views.append({
         epoch: r.epoch, version: v.version + 1, master: r.node, life: r.life,
-        syncSet: if (clean or not(recovering)) others else Set(r.node),
+        syncSet: if (clean or not(recovering)) afterSwitch(v, r.node) else Set(r.node),
         recovering: recovering,
         lastClean: if (not(recovering)) NO_CLEAN
           else if (begins) { epoch: v.epoch, syncSet: v.syncSet } else v.lastClean
       }),
-      // Only here are held entries given up, because the nodes that have them are lost.
-      truth: if (recovering and not(clean)) [] else s.truth,
-      truthFrom: if (recovering and not(clean)) r.epoch else s.truthFrom
+      // Held entries are given up here, because each recovering master ends the recovery by a proof of its own.
+      truth: if (recovering) [] else s.truth,
+      truthFrom: if (recovering) r.epoch else s.truthFrom,
+      former: if (begins) s.truth else s.former,
+      formerFrom: if (begins) s.truthFrom else s.formerFrom,
+      intact: if (begins) v.syncSet.exclude(s.old) else s.intact
     }
   }
 
@@ -45,17 +55,18 @@ module registry {
     v.master == r.node and v.epoch == r.epoch and v.version == r.version and v.syncSet != r.syncSet
   }
 
+  /// RC3: the end of a recovery must come from the master at its epoch. It names no version.
+  pure def recovered(s: State, r: Request): bool =
+    now(s).recovering and now(s).master == r.node and now(s).epoch == r.epoch
+
+  pure def record(s: State, v: View): State = { ...s, views: s.views.append({ ...v, version: v.version + 1 }) }
+
   pure def decide(s: State, r: Request): State = {
     val rest = { ...s, requests: s.requests.exclude(Set(r)) }
     if (r.kind == "reshape") {
-      if (not(reshaped(s, r))) rest
-      else { ...rest, views: s.views.append({ ...now(s), version: now(s).version + 1, syncSet: r.syncSet }) }
+      if (reshaped(s, r)) record(rest, { ...now(s), syncSet: r.syncSet }) else rest
+    } else if (r.kind == "recovered") {
+      if (recovered(s, r)) record(rest, { ...now(s), recovering: false, lastClean: NO_CLEAN }) else rest
     } else if (granted(s, r)) grant(rest, r) else rest
   }
-
-  /// RC3: the master reports at its epoch that its recovery has ended.
-  pure def endRecovery(s: State): State =
-    { ...s, views: s.views.append({
-        ...now(s), version: now(s).version + 1, recovering: false, lastClean: NO_CLEAN
-    }) }
 }

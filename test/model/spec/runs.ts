@@ -11,6 +11,8 @@ export const INVARIANTS = [
   'theMarkStays',
   'requiredCoversRecorded',
   'heldIsOnEveryElectableNode',
+  'heldStaysInTheSyncSet',
+  'masterHasWhatIsHeld',
   'heldIsNeverLost',
   'noTruncationBelowHeld',
   'noTwoVotesAtOneHeight',
@@ -25,10 +27,21 @@ export const WITNESSES = [
   'unheldIsDropped',
   'staleRequest',
   'votesAfterRecovery',
-  'endsByHandedLog',
+  'endsByAllLogs',
   'endsByTheHeight',
   'predecessorVotesUnseen',
   'secondRecoveringEpoch',
+  'votesAfterPutBack',
+  'votesWithEveryNode',
+  'readsWhatItLacks',
+  'logIsNotShown',
+  'promiseForgotten',
+  'restartRecovers',
+  'endsWithAnOldLog',
+  'endsByInheritedLog',
+  'claimOutlives',
+  'reshapeOutlives',
+  'twoOldDisks',
 ] as const
 
 export interface SpecRun {
@@ -48,6 +61,17 @@ export const RUNS: readonly SpecRun[] = [
   { spec: 'baton', name: 'switches', init: 'init', step: 'switching', samples: 80, steps: 60, traces: 40 },
   { spec: 'baton', name: 'the sync set lost', init: 'lost', step: 'step', samples: 60, steps: 60, traces: 40 },
   { spec: 'baton', name: 'an unseen predecessor', init: 'ahead', step: 'unseen', samples: 100, steps: 30, traces: 40 },
+  { spec: 'baton', name: 'old disks', init: 'copied', step: 'restoring', samples: 140, steps: 50, traces: 60 },
+  {
+    spec: 'baton',
+    name: 'old disks without arbiter',
+    init: 'copied',
+    step: 'withoutArbiter',
+    samples: 200,
+    steps: 25,
+    traces: 20,
+  },
+  { spec: 'baton', name: 'nodes apart', init: 'prepared', step: 'apart', samples: 300, steps: 25, traces: 20 },
 ]
 
 export interface Mutant<Name extends string = Invariant> {
@@ -116,7 +140,7 @@ export const MUTANTS: readonly Mutant[] = [
     defect:
       'RC3: the end of recovery is recorded before the block of H+1 is held, so that a successor may work below it',
     start: 'blockUnheld',
-    step: 'unseen',
+    step: 'apart',
     steps: 30,
     breaks: ['noTwoVotesAtOneHeight'],
   },
@@ -129,6 +153,88 @@ export const MUTANTS: readonly Mutant[] = [
     steps: 30,
     breaks: ['noTruncationBelowHeld'],
   },
+  {
+    name: 'cleanGrantAfterRestart',
+    defect: 'RG2: a restarted standby gets a clean grant',
+    start: 'bothCopied',
+    step: 'apart',
+    steps: 25,
+    breaks: ['noTwoVotesAtOneHeight'],
+  },
+  {
+    name: 'removalWhileReturning',
+    defect: 'RG2: a returning master removes a node that has not shown its log',
+    start: 'bothCopied',
+    step: 'apart',
+    steps: 25,
+    breaks: ['noTwoVotesAtOneHeight'],
+  },
+  {
+    name: 'syncSetFromDisk',
+    defect: 'RG2: a restarted master requires only the sync set on its disk',
+    start: 'copiedAlone',
+    step: 'withoutArbiter',
+    steps: 25,
+    breaks: ['noTwoVotesAtOneHeight'],
+  },
+  {
+    name: 'syncSetFromView',
+    defect:
+      'RG2: a restarted master takes its sync set from a view, while a request of its earlier process is on its way',
+    start: 'additionOutlives',
+    step: 'apart',
+    steps: 25,
+    breaks: ['noTwoVotesAtOneHeight'],
+  },
+  {
+    name: 'followerBelievesItsDisk',
+    defect: 'RG2: a restarted follower attaches to the master of the epoch on its disk',
+    start: 'copiedBeforeItsGrant',
+    step: 'withoutArbiter',
+    steps: 25,
+    breaks: ['noTwoVotesAtOneHeight'],
+  },
+  {
+    name: 'oneLogEndsRecovery',
+    defect: 'RC3: the first whole log of the mark ends a recovery',
+    start: 'bothCopied',
+    step: 'apart',
+    steps: 25,
+    breaks: ['noTwoVotesAtOneHeight'],
+  },
+  {
+    name: 'higherTokenWins',
+    defect: 'RG2: of two logs that differ, a returning master takes the one that ends in the higher epoch',
+    start: 'copiedWithItsBarrier',
+    step: 'restoring',
+    steps: 50,
+    breaks: ['noTwoVotesAtOneHeight'],
+  },
+  {
+    name: 'endBeforeBarrierHeld',
+    defect: 'RC3: a master ends a recovery by the logs that its predecessor has read, before its own barrier is held',
+    start: 'recoveryPutBack',
+    step: 'apart',
+    steps: 25,
+    breaks: ['noTwoVotesAtOneHeight'],
+  },
+  {
+    name: 'endingNotSpared',
+    defect: 'the assumption: a put-back spares only the mark, although the end of the recovery is on its way',
+    start: 'endOnItsWay',
+    step: 'apart',
+    steps: 25,
+    breaks: ['noTwoVotesAtOneHeight'],
+  },
+  {
+    name: 'acknowledgedNotSpared',
+    defect:
+      'the assumption: a put-back spares only what is held, not what the master will hold when an acknowledgement arrives',
+    start: 'ackOnItsWay',
+    step: 'apart',
+    steps: 25,
+    breaks: ['noTwoVotesAtOneHeight'],
+  },
 ]
 
-export const MUTANT_SAMPLES = 300
+export const MUTANT_SAMPLES = 1_000

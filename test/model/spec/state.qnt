@@ -5,9 +5,9 @@ module state {
   type Cluster = str
 
   /// One entry of a node's log. `barrier` opens a mastership, `vote` is the cluster's vote at a height, `decided` says
-  /// that this height is certified. `life` distinguishes the processes of one node: two of them never write the same
-  /// entry.
-  type Entry = { kind: str, epoch: int, life: int, height: int, value: int }
+  /// that this height is certified. `read` says that a recovering master has read the log of the node `from`, and which
+  /// vote binds since then (0 for none). `life` distinguishes the processes of one node: two of them never write the same entry.
+  type Entry = { kind: str, epoch: int, life: int, height: int, value: int, from: Node }
 
   /// What the registry recorded at one version. `life` is that of the claiming process and stands for the nonce of its claim (EL5).
   type View = {
@@ -15,9 +15,10 @@ module state {
     recovering: bool, lastClean: { epoch: int, syncSet: Set[Node] }
   }
 
-  /// A claim (`silence`, `own`, `lost`) or a `reshape` on its way to the registry. `epoch` is the requested epoch, or
-  /// the sender's own for a reshape.
-  type Request = { kind: str, epoch: int, version: int, node: Node, life: int, syncSet: Set[Node] }
+  /// A claim (`silence`, `own`, `lost`), a `reshape` or the end of a recovery (`recovered`) on its way to the registry.
+  /// It may arrive after its process has died. `epoch` is the requested epoch for a claim, and otherwise the sender's own.
+  /// `recover`: the claimant asks for a recovering grant.
+  type Request = { kind: str, epoch: int, version: int, node: Node, life: int, syncSet: Set[Node], recover: bool }
 
   /// An acknowledgement on its way from a follower to its master.
   type Ack = { from: Node, to: Node, epoch: int, length: int }
@@ -29,17 +30,24 @@ module state {
     // On disk. `synced`: the number of synced log entries. Later entries are lost with the process. `crossed`: the
     // recovering epoch, or a later one, to whose master this log has been given up (RC3).
     promised: int, holder: Node, marked: bool, crossed: int, log: List[Entry], synced: int, required: Required,
-    // In memory. `acked`: per follower, -1 when it is not attached. `told`: how far the stream has told each follower that the log is held.
-    role: str, life: int, known: int, held: int, acked: Node -> int, told: Node -> int,
-    asked: Set[Node], suspects: Set[Node],
-    // Recovery: which nodes have transferred their log to this process, and how long its own log was then.
-    handed: Set[Node], handedAt: int
+    // In memory. `current`: this process has led, or has had the whole log of a leading master. `heard`: the nodes that
+    // have named no higher epoch to this process. `linked`: it is attached to its master.
+    role: str, life: int, known: int, current: bool, heard: Set[Node], linked: bool,
+    // A master, per follower. `acked`: -1 when it is not attached. `had`: what it last showed or acknowledged, -1 when
+    // nothing. `told`: how far the stream has told it that the log is held.
+    held: int, acked: Node -> int, had: Node -> int, told: Node -> int, asked: Set[Node], suspects: Set[Node],
+    // A master that has resumed its epoch after a restart requires every node.
+    everyNode: bool
   }
+
+  /// A snapshot of a node's disk, as the node is after a crash. `slot` is its number.
+  type Copy = { slot: int, node: Node, host: Host }
 
   /// Another cluster: the highest recovering epoch that it has acknowledged, and its working height at that time.
   type Peer = { knows: int, said: int }
 
-  type Vote = { epoch: int, height: int, value: int }
+  /// `life` is that of the process that has released it.
+  type Vote = { epoch: int, life: int, height: int, value: int }
 
   type State = {
     mutant: str,
@@ -50,6 +58,11 @@ module state {
     // Nodes with an open session to the registry.
     online: Set[Node],
     crashes: int,
+    copies: Set[Copy],
+    // The node of each put-back so far.
+    putBacks: List[Node],
+    // Nodes whose disk was put back, until they are current again.
+    old: Set[Node],
     peers: Cluster -> Peer,
     // For each decided height, the epoch of this cluster in its header.
     chain: List[int],
@@ -57,18 +70,25 @@ module state {
     forming: int,
     // Votes that have left the cluster.
     released: Set[Vote],
-    // The longest prefix ever held under a mastership since `truthFrom`, the last epoch granted outside the sync set.
+    // The longest prefix ever held under a mastership since `truthFrom`, the last recovering epoch.
     truth: List[Entry],
-    truthFrom: int
+    truthFrom: int,
+    // During a recovery: the same for the masterships before it. The last of them may still run.
+    former: List[Entry],
+    formerFrom: int,
+    // During a recovery: the nodes of the mark whose disks were not old when it began, and were not put back since.
+    intact: Set[Node]
   }
 
   pure val NODES: Set[Node] = Set("a", "b", "c")
   pure val CLUSTERS: Set[Cluster] = Set("c2", "c3", "c4")
   pure val VALUES = Set(1, 2)
-  pure val EPOCHS = 4
+  pure val EPOCHS = 5
   pure val CRASHES = 2
+  pure val SLOTS = Set(1, 2)
+  pure val PUT_BACKS = 3
   pure val HEIGHTS = 4
-  pure val LOG = 14
+  pure val LOG = 16
   pure val REQUESTS = 3
 
   pure def min(a: int, b: int): int = if (a < b) a else b
@@ -88,16 +108,25 @@ module state {
     log.foldl(0, (most, e) => if (e.kind == "decided") max(most, e.height) else most)
   /// The vote of a log at a height. The last one written counts; 0 when there is none.
   pure def voteAt(log: List[Entry], height: int): int =
-    log.foldl(0, (vote, e) => if (e.kind == "vote" and e.height == height) e.value else vote)
+    log.foldl(0, (vote, e) => if (e.height == height and e.kind != "decided") e.value else vote)
   pure def lastEpoch(log: List[Entry]): int =
     if (log.length() == 0) 0 else log[log.length() - 1].epoch
 
   pure def now(s: State): View = s.views[s.views.length() - 1]
   pure def viewsOf(s: State): Set[View] = s.views.indices().map(i => s.views[i])
   pure def leads(h: Host): bool = h.role == "leading"
+  /// A master that is not current reads the logs of its required set before it leads.
+  pure def returns(h: Host): bool = h.role == "returning"
+  pure def isMaster(h: Host): bool = leads(h) or returns(h)
   pure def runs(h: Host): bool = h.role != "down"
+  pure def onDisk(h: Host): List[Entry] = prefix(h.log, h.synced)
   /// Entries that are held and on this node's own disk, so that they may have left the cluster.
   pure def sure(h: Host): List[Entry] = prefix(h.log, min(h.held, h.synced))
+  /// The same once the barrier of this mastership is held. Before that, a master only knows what was held under its predecessors.
+  pure def secured(h: Host): List[Entry] = {
+    val end = min(h.held, h.synced)
+    if (end > 0 and h.log[end - 1].epoch == h.promised and h.log[end - 1].life == h.life) prefix(h.log, end) else []
+  }
   /// The grant that started an epoch.
   pure def grantOf(s: State, epoch: int): View =
     s.views.foldl(s.views[0], (found, v) =>
