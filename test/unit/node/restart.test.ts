@@ -11,7 +11,7 @@ import type { Height, NodeId, Version } from '@baton/shared/ids'
 import { describe, expect, test } from 'vitest'
 import { contextOf } from '../../support/world/context.ts'
 import type { Host } from '../../support/world/host.ts'
-import { allIsWell, eventsOf, killCluster, worldToRecover } from '../../support/world/recovering.ts'
+import { allIsWell, eventsOf, killCluster, operate, worldToRecover } from '../../support/world/recovering.ts'
 import { epochOf, submitsUntilAcknowledged, syncSetOf } from '../../support/world/settled.ts'
 import type { World } from '../../support/world/world.ts'
 
@@ -126,6 +126,19 @@ describe('a restarted master', () => {
     for (const node of [N1, N2]) world.start(node)
     expect(leadsSoon(world, world.host(N1))).toBe(true)
     expect(world.authorities.get(world.host(N1).cluster)!.grants.slice(1)).toMatchObject([{ recovering: false }])
+  })
+
+  test('[RG2 RG1] leads with the version that the registry has reached during its wait', () => {
+    const world = worldToRecover({ clusters: 2, nodes: 1, codec: false })
+    world.cut(N1, 'c2-n1')
+    const master = restart(world, N1)
+    world.run(1_000)
+    const granted = master.state.election.grant!.version
+    operate(world, 'c1', { act: 'order', id: 'raises the version', node: N1 })
+    world.run(100)
+    world.mend(N1, 'c2-n1')
+    expect(leadsSoon(world, master)).toBe(true)
+    expect(master.disk.required?.version).toBe(granted + 1)
   })
 
   test('[RG2 RG3] that cannot read the log of its current standby is replaced by it, without a recovery', () => {

@@ -10,6 +10,7 @@ import { type CurrentStep, later } from '../current-step.ts'
 import { dropEarly, REPAIR_MS, restOfConsensus, startHeight } from '../heights/height.ts'
 import { logTokens } from '../log/log-entries.ts'
 import { dropReleases, keepRecovered, logFetched, releaseDecided } from '../log/promotion.ts'
+import { followSyncSet } from '../log/recorded-reshape.ts'
 import { clearResync } from '../log/resync.ts'
 import { runGuard } from '../log/run-guard.ts'
 import { endTransfer } from '../log/send-log-transfer.ts'
@@ -45,12 +46,14 @@ export function resumeLeading(step: CurrentStep): void {
 
 /** RG2: a returning master has read every log that counts. */
 export function leadAgain(step: CurrentStep): void {
-  const { guard, config, peers, log } = step.state
+  const { guard, config, election, peers, log } = step.state
   assert(guard.role.kind === 'returning', 'RG2: only a returning master leads again')
   // A grant on disk may say `recovering`. That the recovery has ended is stored separately.
   const known = peers.masterships.get(config.election.cluster)
   const ended = log.recovered !== null && sameToken(log.recovered, guard.token)
   lead(step, guard.role.required, known?.recovering === true && sameToken(known, guard.token) && !ended)
+  // The registry may have changed during the wait, and a request must name its version (RG1).
+  if (election.view !== null) followSyncSet(step, election.view)
 }
 
 function lead(step: CurrentStep, required: RequiredSet, recovering: boolean): void {
