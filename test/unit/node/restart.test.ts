@@ -129,12 +129,12 @@ describe('a restarted master', () => {
   })
 
   test('[RG2 RG1] leads with the version that the registry has reached during its wait', () => {
-    const world = worldToRecover({ clusters: 2, nodes: 1, codec: false })
+    const world = worldToRecover({ clusters: 2, nodes: 3, codec: false })
     world.cut(N1, 'c2-n1')
     const master = restart(world, N1)
     world.run(1_000)
     const granted = master.state.election.grant!.version
-    operate(world, 'c1', { act: 'order', id: 'raises the version', node: N1 })
+    operate(world, 'c1', { act: 'order', id: 'raises the version', node: N3 })
     world.run(100)
     world.mend(N1, 'c2-n1')
     expect(leadsSoon(world, master)).toBe(true)
