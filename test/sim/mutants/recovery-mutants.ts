@@ -133,7 +133,7 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
     'old-votes-after-an-acknowledgement',
     'votes from before a recovering epoch count above the height at which that epoch became known',
     'node/peers/screen.ts',
-    'if (known.recovering) return vote.height <= learnedAt(state, vote.cluster) || provesLock(state, vote)',
+    'if (known.recovering) return vote.height <= learnedAt(state, vote.cluster)',
     'if (known.recovering) return true',
     LATE_VOTES,
   ),

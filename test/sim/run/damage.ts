@@ -85,6 +85,12 @@ export function goesOnWithinMs(damage: Damage, { policy, round, stallMs, streamM
 /** A block, its proposal, own votes and the decision. In addition, there are tokens of other clusters. */
 const ENTRIES_OF_A_HEIGHT = 5
 
+/**
+ * FL1: on a new link the window starts small, and doubles with each round trip. A block with a burst in it needs seven of these on each of
+ * three links: to the proposer's standby, to the other masters, and to their standbys.
+ */
+const ROUND_TRIPS_OF_A_BURST = 3 * 7
+
 type Stream = Pick<RunSpec, 'jitterMs' | 'appendEntries'>
 
 /** The longer a network was stuck, the longer its round timeouts are. A running commit cannot be shortened. */
@@ -99,7 +105,7 @@ export function circumstancesOf(world: World, { jitterMs, appendEntries }: Strea
     round: Math.max(0, ...rounds),
     stallMs: Math.max(0, ...stalls),
     // Each message waits for the answer to the one before.
-    streamMs: 2 * jitterMs * messages,
+    streamMs: 2 * jitterMs * (messages + (world.wire === null ? 0 : ROUND_TRIPS_OF_A_BURST)),
   }
 }
 

@@ -1,11 +1,14 @@
 import { decodeCertificate } from '@baton/shared/codec/certificate'
 import { decodeContent } from '@baton/shared/codec/entry-content'
+import { beginStep } from '@baton/shared/core/node/current-step'
 import { mastershipOfVote } from '@baton/shared/core/node/peers/screen'
+import { keepMastership } from '@baton/shared/core/node/peers/superseded'
 import type { ClusterId, Epoch, Generation, Height, NodeId, Round } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import { expect, test } from 'vitest'
 import { tellRejected } from '../../../node-runtime/src/daemon/peers/rejected-inputs.ts'
 import { describeWorld, violations } from '../../support/world/checks.ts'
+import { contextOf } from '../../support/world/context.ts'
 import { contentOf } from '../../support/world/decoded.ts'
 import type { Host } from '../../support/world/host.ts'
 import { epochOf, settledWorld, submitsUntilAcknowledged, syncSetOf } from '../../support/world/settled.ts'
@@ -266,6 +269,30 @@ test('[NW3 GU7] votes under the tokens before a clean one also count for a maste
     world.run(5_000, () => signers()[1] !== undefined),
     describeWorld(world),
   ).toBe(true)
+})
+
+test('[NW3 GU7] a lock can be proved after more epochs of a voter than a node keeps', () => {
+  const world = settledWorld()
+  submitsUntilAcknowledged(world, 1)
+  for (const cluster of ['c1', 'c4']) for (const { node } of world.nodesOf(cluster)) world.kill(node)
+  world.submit('c3-n1', 'waits')
+  world.run(200)
+  const host = world.host('c3-n1')
+  const { consensus, log, peers } = host.state
+  if (consensus.kind !== 'running') throw new Error('no height runs')
+  const [round, kept] = [...consensus.proposals][0]!
+  const { height, block } = kept.first.proposal
+  const under = (epoch: number) => ({ ...peers.masterships.get(C2)!, epoch: epoch as Epoch })
+  const vote = { ...under(2), height, round, type: 'prevote', block, signature: new Uint8Array(64) } as const
+  const polka = { index: host.state.guard.last.index, content: { kind: 'polka', ...vote, votes: [vote] } } as const
+  const step = beginStep({ ...host.state, log: { ...log, acts: [polka] } }, contextOf(world, host))
+  for (let epoch = 2; epoch < 2 * LIMITS.supersededTokens; epoch++) keepMastership(step, under(epoch))
+  expect(step.state.peers.superseded).toHaveLength(LIMITS.supersededTokens)
+  expect(mastershipOfVote(step.state, vote)).toBeNull()
+
+  const again = { ...kept, first: { ...kept.first, proposal: { ...kept.first.proposal, validRound: round } } }
+  const proposals = new Map(consensus.proposals).set((round + 1) as Round, again)
+  expect(mastershipOfVote({ ...step.state, consensus: { ...consensus, proposals } }, vote)).toEqual(under(2))
 })
 
 test('[NW3] a master that missed a token learns of it from the node that shows votes from before it', () => {

@@ -28,7 +28,7 @@ export class CountedVotes {
     )
     // RC1: old votes stay valid up to the height at which the host's own log recorded the recovering token.
     if (recovery === undefined || (known.recovering && vote.height <= learnedAt(host, known))) return
-    if (known.recovering && isOfNamedPolka(before, vote)) return
+    if (isOfNamedPolka(before, vote)) return
     const what = `${host.node} counts a vote of ${vote.cluster} under ${formatToken(vote)} at ${vote.height}`
     this.#scene.breach(
       'NW3 a vote from before a recovery does not count',

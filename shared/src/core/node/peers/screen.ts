@@ -15,7 +15,7 @@ import { supersededOf } from './superseded.ts'
  * The highest known token of a cluster counts. Lower tokens count in two cases, because another cluster may have locked a block on such a
  * vote, and could not prove its lock if the vote were refused here. Tokens before a *clean* one count, since its master has all their acts
  * (GU7). Tokens before a *recovering* one count up to the height at which this cluster learned of it, since the recovering master is silent
- * there, and above it as proof of a lock (SPEC.md). In a certificate, a token must also not be below the block's own table (NW3).
+ * there. As proof of a lock, a prevote counts whichever tokens have followed (SPEC.md). In a certificate, a token must also not be below the block's own table (NW3).
  */
 export function mastershipOfVote(state: NodeState, vote: Vote): Mastership | null {
   const known = state.peers.masterships.get(vote.cluster)
@@ -26,7 +26,8 @@ export function mastershipOfVote(state: NodeState, vote: Vote): Mastership | nul
   const order = compareTokens(vote, known)
   if (order >= 0) return order === 0 ? known : null
   const older = knownBefore(state, known)
-  if (!leadsTo(state, vote, [known, ...older.filter((one) => compareTokens(one, vote) > 0)])) return null
+  const later = older.filter((one) => compareTokens(one, vote) > 0)
+  if (!leadsTo(state, vote, [known, ...later]) && !provesLock(state, vote)) return null
   return older.find((one) => sameToken(one, vote)) ?? null
 }
 
@@ -52,13 +53,13 @@ function knownBefore(state: NodeState, known: Mastership): readonly Mastership[]
  */
 function leadsTo(state: NodeState, vote: Vote, later: readonly [Mastership, ...Mastership[]]): boolean {
   const [known] = later
-  if (known.recovering) return vote.height <= learnedAt(state, vote.cluster) || provesLock(state, vote)
+  if (known.recovering) return vote.height <= learnedAt(state, vote.cluster)
   if (later.some(({ recovering }) => recovering)) return false
   return known.epoch - vote.epoch === later.length
 }
 
 /**
- * RC1: whether the vote belongs to the polka that a proposal names. A cluster that was ahead when it learned of the recovering token may have
+ * RC1: whether the vote belongs to the polka that a proposal names. A cluster that was ahead, or knew fewer tokens then, may have
  * locked that block, and the height ends only if the others can join it.
  */
 function provesLock({ consensus }: NodeState, { type, height, round, block }: Vote): boolean {

@@ -4,13 +4,13 @@
  */
 
 import type { Mastership } from '../../../crypto/statement-types.ts'
-import { type ClusterId, compareTokens, type NodeId, sameToken } from '../../../ids.ts'
+import { type ClusterId, compareTokens, type NodeId, sameToken, type Token } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
 import type { Vote } from '../../consensus/messages.ts'
 import { type CurrentStep, sendTo, setPeers } from '../current-step.ts'
 import type { NodeState } from '../state.ts'
 
-/** The replaced masterships of one cluster, in the order of their tokens. */
+/** The replaced masterships of one cluster, the one that was heard of last at the end. */
 export function supersededOf({ peers: { superseded } }: NodeState, cluster: ClusterId): readonly Mastership[] {
   return superseded.filter((one) => one.cluster === cluster)
 }
@@ -23,13 +23,18 @@ export function keepMastership(step: CurrentStep, mastership: Mastership): void 
   step.write.push({ kind: 'mastership', mastership })
 }
 
+/** Above the limit, the one that was not heard of for longest goes, unless a lock of this cluster rests on it. */
 export function keepSuperseded(step: CurrentStep, mastership: Mastership): void {
-  const { superseded } = step.state.peers
-  const ofCluster = supersededOf(step.state, mastership.cluster)
-  if (isNamed(step.state, mastership) || ofCluster.some((one) => sameToken(one, mastership))) return
-  const kept = [...ofCluster, mastership].sort(compareTokens).slice(-LIMITS.supersededTokens)
-  const others = superseded.filter(({ cluster }) => cluster !== mastership.cluster)
-  setPeers(step, { superseded: [...others, ...kept] })
+  if (isNamed(step.state, mastership)) return
+  const { peers, log } = step.state
+  const isOf = (one: Mastership, other: Token & { cluster: ClusterId }) =>
+    one.cluster === other.cluster && sameToken(one, other)
+  const locks = log.acts.flatMap(({ content }) => (content.kind === 'polka' ? content.votes : []))
+  const before = supersededOf(step.state, mastership.cluster).filter((one) => !isOf(one, mastership))
+  const isFull = before.length >= LIMITS.supersededTokens
+  const dropped = isFull ? before.find((one) => !locks.some((vote) => isOf(one, vote))) : undefined
+  const kept = peers.superseded.filter((one) => one !== dropped && !isOf(one, mastership))
+  setPeers(step, { superseded: [...kept, mastership] })
 }
 
 /** Called when a block was executed: votes of later heights do not count under tokens below those that the block names. */
