@@ -15,7 +15,15 @@ import { compileCacheEnvironment, fillCompileCache } from './compile-cache.ts'
 import { freePorts } from './free-ports.ts'
 import { heartbeatGapMs, type MachineFigures, MachineWatch } from './machine-watch.ts'
 import { type LoggedEvent, NodeProcess } from './node-process.ts'
-import { agreedHeight, type ClusterView, clusterViews, readStatus, readStatuses, type Statuses } from './node-status.ts'
+import {
+  agreedHeight,
+  type ClusterView,
+  clusterViews,
+  hasLog,
+  readStatus,
+  readStatuses,
+  type Statuses,
+} from './node-status.ts'
 import { SiteLink } from './site-link.ts'
 import type { ClusterEpoch } from './timeline.ts'
 import { Timeline } from './timeline.ts'
@@ -288,9 +296,8 @@ export class DemoNetwork {
       const statuses = await this.statuses()
       const views = clusterViews(this.files.nodes, statuses)
       return (
-        [...statuses.values()].every(
-          (status) => status !== null && status.height >= height && status.resync === null,
-        ) && views.every((view) => this.#hasStandby(view))
+        [...statuses.values()].every((status) => status !== null && status.height >= height && hasLog(status)) &&
+        views.every((view) => this.#hasStandby(view))
       )
     })
   }

@@ -21,6 +21,11 @@ export async function readStatuses(nodes: readonly NodeFiles[]): Promise<Statuse
   return new Map(await Promise.all(nodes.map(async (node) => [node.node, await readStatus(node)] as const)))
 }
 
+/** Whether the node has the log of its master. A node that has just started may be in the sync set before that, and cannot take over cleanly (RG2). */
+export function hasLog({ resync, electable, quarantine }: NodeStatus): boolean {
+  return resync === null && (electable || quarantine !== null)
+}
+
 export interface ClusterView {
   readonly cluster: string
   /** The highest epoch that a node reports, and its master; null while no node reports to be master. */

@@ -17,6 +17,7 @@ import {
   agreedHeight,
   type ClusterView,
   clusterViews,
+  hasLog,
   readStatus,
   readStatuses,
 } from '../../../node-runtime/src/local-network/node-status.ts'
@@ -267,7 +268,7 @@ export class E2eNetwork {
       const statuses = await readStatuses(this.files.nodes)
       const dead = this.nodes.find(({ running, frozen }) => !running && !frozen)
       if (dead !== undefined) throw this.#failure(dead.files.node)
-      const ready = [...statuses.values()].every((status) => status !== null && status.resync === null)
+      const ready = [...statuses.values()].every((status) => status !== null && hasLog(status))
       const views = clusterViews(this.files.nodes, statuses)
       const complete = ({ cluster, master, syncSet }: ClusterView) => {
         const size = this.files.nodes.filter((node) => node.cluster === cluster).length

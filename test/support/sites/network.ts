@@ -10,7 +10,12 @@ import type { Judgement } from '../../../node-runtime/src/local-network/checker/
 import { compileCacheEnvironment, fillCompileCache } from '../../../node-runtime/src/local-network/compile-cache.ts'
 import type { Submit } from '../../../node-runtime/src/local-network/load/load.ts'
 import { participants } from '../../../node-runtime/src/local-network/load/participants.ts'
-import { agreedHeight, clusterViews, readStatuses } from '../../../node-runtime/src/local-network/node-status.ts'
+import {
+  agreedHeight,
+  clusterViews,
+  hasLog,
+  readStatuses,
+} from '../../../node-runtime/src/local-network/node-status.ts'
 import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
 import { addressesFrom } from '../../../node-runtime/src/network/addresses.ts'
 import { createNetwork, type NetworkFiles, type NodeFiles } from '../../../node-runtime/src/network/init.ts'
@@ -128,7 +133,7 @@ export class SitesNetwork {
         (one) =>
           one !== null &&
           one.height >= height &&
-          one.resync === null &&
+          hasLog(one) &&
           one.arbiter.inReach &&
           one.peers.connected === nodes.length - 1,
       )
