@@ -110,10 +110,10 @@ test('[SG2] the next master votes for no other block than the one that its prede
   withheld = { from: height, step: 'precommit' }
   await withTransactions(waitFor(`a precommit at height ${height}`, WAIT_MS, () => lockOf(next)?.height === height))
 
+  // Only the engine of the standby starts again: a standby that has restarted would wait for its master (RG2).
+  network.node(next).freeze()
   await network.node(old.name).kill()
-  killEngine(network.node(old.name).files.dataFolder)
-  network.signal(next, 'SIGTERM')
-  await network.ended(next)
+  for (const { files } of network.nodes) killEngine(files.dataFolder)
   await Promise.all(PLAIN.map((name) => chain.end(name)))
   for (const signer of signers) signer.stop()
   for (const name of [next, ...PLAIN]) forgetVotes(name)
@@ -122,7 +122,7 @@ test('[SG2] the next master votes for no other block than the one that its prede
   withheld = { from: height, step: 'proposal' }
   waitInRounds('500ms')
   startPlain()
-  network.start(next)
+  network.node(next).thaw()
   const abstains = () => network.logOf(next).includes(ABSTAINS)
   await withTransactions(
     waitFor('a vote that the next master does not give', WAIT_MS, abstains).then(() => {

@@ -44,7 +44,7 @@ test('[RG2, RG3, GU2] an outage of the control plane changes nothing, and a mast
     expect((await network.status(files.node))?.authority.connected, files.node).toBe(false)
   }
 
-  // A restart needs no arbiter: the node finds its required set on its disk and continues (RG2).
+  // A restart needs no arbiter: the node continues with every node of its cluster (RG2).
   const restarted = await network.master('c1')
   await network.node(restarted.name).kill()
   network.start(restarted.name)
@@ -72,7 +72,10 @@ test('[RG2, RG3, GU2] an outage of the control plane changes nothing, and a mast
   network.start(lost.name)
   await network.whole()
   await load.more(PER_SECOND)
-  expect(await network.epochs(), network.electionOf('c2')).toEqual({ ...epochs, c2: lost.epoch + 1 })
+  // The restarted master has claimed the next epoch, now that it reaches its arbiter (RG2).
+  expect(await network.master('c1', restarted.epoch + 1)).toMatchObject({ name: restarted.name })
+  const after = { c1: restarted.epoch + 1, c2: lost.epoch + 1 }
+  expect(await network.epochs(), network.electionOf('c2')).toEqual({ ...epochs, ...after })
   expect(await load.judge()).toMatchObject(NOTHING_WRONG)
   expect(load.failures).toEqual([])
 })

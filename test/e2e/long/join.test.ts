@@ -133,9 +133,10 @@ describe('a node that joins a running network', () => {
     network.start(before.name)
     const after = await network.master('c1', before.epoch + 1)
     expect(after.name).toBe(before.name)
+    // The master recovers, and the log of the other node ends that (RC3).
+    network.start(other)
     const load = await SteadyLoad.start(network, { perSecond: PER_SECOND, nodes: [before.name] })
     await load.more(PER_SECOND)
-    network.start(other)
     await waitFor('the other node to be its standby', STEP_MS_MAX, async () => {
       return (await network.status(before.name))?.syncSet.includes(other as never)
     })
