@@ -2,12 +2,10 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { AuthorityClient } from '../../../node-runtime/src/client/authority-client.ts'
-import { signOperatorToken } from '../../../node-runtime/src/identity/operator-token.ts'
-import { ownerSigner } from '../../../node-runtime/src/identity/owner-signer.ts'
 import { CometbftChain } from '../../../node-runtime/src/local-network/cometbft/chain.ts'
 import { freePorts } from '../../../node-runtime/src/local-network/free-ports.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
+import { askArbiter } from '../../support/e2e/operator.ts'
 import { proveDoubleVote } from '../../support/engines/double-vote.ts'
 import { enginesReady } from '../../support/engines/ready.ts'
 import { WrongApplication } from '../../support/engines/wrong-application.ts'
@@ -48,12 +46,7 @@ const SOON = { timeout: 60_000, interval: 500 }
 
 /** What `baton explain` prints. */
 async function explained(): Promise<string> {
-  const { genesis, owners } = network.files
-  const issuedAt = Date.now()
-  const viewer = { cluster: 'c1', name: 'test', role: 'viewer', issuedAt, expiresAt: issuedAt + 600_000 } as const
-  const { token } = await signOperatorToken(genesis, viewer, await ownerSigner({ ownerKey: owners[0]!.keyFile }))
-  const client = new AuthorityClient({ url: network.authorityUrl, network: genesis.network, token })
-  return (await client.explain('c1').finally(() => client.close())).lines.join('\n')
+  return (await askArbiter(network, 'c1', (arbiter) => arbiter.explain('c1'))).lines.join('\n')
 }
 
 test('[SG4] a master whose application computes a wrong result is replaced, and the validator votes on', {

@@ -1,10 +1,10 @@
 /** The masters run the chain alone, as the chosen side of a split does, and are then lost for good. */
-import { join } from 'node:path'
 import { LIMITS } from '@baton/shared/limits'
 import { expect, onTestFinished, test } from 'vitest'
 import { generateKeyPair } from '../../../node-runtime/src/client/index.ts'
 import { baton } from '../../support/e2e/command.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
+import { operate } from '../../support/e2e/operator.ts'
 
 const CLUSTERS = ['c1', 'c2']
 const SLOWLY = { timeout: 60_000, interval: 500 }
@@ -12,33 +12,8 @@ const SLOWLY = { timeout: 60_000, interval: 500 }
 test('[RG6, RC4, CLI9] baton recovery continue lets the other side go on, and the lost nodes return only by a rebuild', async () => {
   const network = await E2eNetwork.start({ clusters: [2, 2], preset: 'metro', policy: { recoverAfterMs: 5_000 } })
   onTestFinished(() => network.stop())
-  const { owners, genesisFile } = network.files
-  const tokenOf = (cluster: string) => join(network.folder, `${cluster}.token`)
-  for (const { cluster, keyFile } of owners) {
-    const who = ['--cluster', cluster, '--role', 'owner', '--name', 'Ann', '--expires', '1h']
-    await baton(
-      'operator',
-      'create',
-      ...who,
-      '--owner-key',
-      keyFile,
-      '--genesis',
-      genesisFile,
-      '--out',
-      tokenOf(cluster),
-    )
-  }
   const goOn = (cluster: string, ...options: string[]) =>
-    baton(
-      'recovery',
-      'continue',
-      cluster,
-      ...options,
-      '--authority-url',
-      network.authorityUrl,
-      '--token',
-      tokenOf(cluster),
-    )
+    operate(network, cluster, 'recovery', 'continue', cluster, ...options)
   const pair = await generateKeyPair()
   const write = (nodes: string[], key: string) => network.client(nodes).execute(pair, { kind: 'put', key, value: 'v' })
   const lost = await Promise.all(CLUSTERS.map(async (cluster) => (await network.master(cluster)).name))

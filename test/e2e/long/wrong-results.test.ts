@@ -1,7 +1,3 @@
-import { readFileSync } from 'node:fs'
-import { importPrivatePem } from '@baton/shared/crypto/keys'
-import { signStatement } from '@baton/shared/crypto/statements'
-import type { ClusterId, UnixMs } from '@baton/shared/ids'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
 import {
@@ -11,6 +7,7 @@ import {
 } from '../../../node-runtime/src/local-network/wrong-application.ts'
 import { NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
+import { tokenOf } from '../../support/e2e/operator.ts'
 
 const PER_SECOND = 60
 const FOUND_MS_MAX = 30_000
@@ -39,7 +36,7 @@ describe('a master whose application computes wrong results', () => {
         installFaultyApplication(nodes.find(({ founder, cluster }) => founder && cluster === 'c1')!)
       },
     })
-    token = await viewerToken(network)
+    token = await tokenOf(network, 'c1', 'viewer')
   })
   afterAll(() => network?.stop())
 
@@ -108,19 +105,4 @@ describe('a master whose application computes wrong results', () => {
 
 function healthy(network: E2eNetwork, wrong: string): readonly string[] {
   return network.nodes.map(({ files }) => files.node as string).filter((node) => node !== wrong)
-}
-
-async function viewerToken({ files }: E2eNetwork): Promise<string> {
-  const { keyFile } = files.owners.find(({ cluster }) => cluster === 'c1')!
-  const owner = await importPrivatePem(readFileSync(keyFile, 'utf8'))
-  if (!owner.ok) throw new Error(owner.why)
-  const claims = {
-    network: files.genesis.network,
-    cluster: 'c1' as ClusterId,
-    name: 'test',
-    role: 'viewer',
-    id: 'test',
-  } as const
-  const [issuedAt, expiresAt] = [0 as UnixMs, 4_102_444_800_000 as UnixMs]
-  return signStatement('operatorToken', { ...claims, issuedAt, expiresAt }, owner.value.privateKey)
 }
