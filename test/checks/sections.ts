@@ -78,6 +78,7 @@ export function fullParts(seed: number): readonly Section[] {
       files: long('manual', 'one-machine', 'samples', 'systemd-unit', 'control-plane'),
     },
     { name: 'sites', needs: ['iproute2', 'socat'], files: long('sites') },
+    { name: 'restarts', files: long('restarts*', 'old-disk', 'mixed-versions') },
     {
       name: 'operations',
       files: long('*-keys', '*operators', 'join', 'restore', 'home'),

@@ -16,10 +16,20 @@ export interface Wire {
   delay(ms: number): void
   /** As a firewall that loses its table: nothing passes on the present connections, and new ones work. */
   forget(): void
+  /** Ends the present connections at both sides. */
+  reset(): void
+  close(): void
 }
 
 /** It is closed when the test ends. @param bytesPerSecond of each connection and direction */
-export async function openWire(port: number, bytesPerSecond = Number.POSITIVE_INFINITY): Promise<Wire> {
+export async function openWire(port: number, bytesPerSecond?: number): Promise<Wire> {
+  const wire = await layWire(port, bytesPerSecond)
+  onTestFinished(() => wire.close())
+  return wire
+}
+
+/** For several tests: the caller closes it. */
+export async function layWire(port: number, bytesPerSecond = Number.POSITIVE_INFINITY): Promise<Wire> {
   const sockets = new Set<Socket>()
   /** Sockets whose bytes and whose end are not passed on. */
   const lost = new Set<Socket>()
@@ -51,10 +61,10 @@ export async function openWire(port: number, bytesPerSecond = Number.POSITIVE_IN
     carry(far, near, 'back')
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
-  onTestFinished(() => {
-    server.close()
+  function reset(): void {
     for (const socket of sockets) socket.destroy()
-  })
+    sockets.clear()
+  }
   return {
     address: `127.0.0.1:${(server.address() as AddressInfo).port}`,
     cut(...directions) {
@@ -68,6 +78,11 @@ export async function openWire(port: number, bytesPerSecond = Number.POSITIVE_IN
     },
     forget() {
       for (const socket of sockets) lost.add(socket)
+    },
+    reset,
+    close() {
+      server.close()
+      reset()
     },
   }
 }

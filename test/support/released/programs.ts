@@ -5,7 +5,7 @@ import { expect } from 'vitest'
 import type { NetworkFiles } from '../../../node-runtime/src/network/init.ts'
 import { E2eNetwork, type E2eOptions } from '../e2e/network.ts'
 import { readPacked } from './packed.ts'
-import { type Release, releasedPath } from './releases.ts'
+import { RELEASES, type Release, releasedPath } from './releases.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')
 
@@ -21,31 +21,37 @@ export interface ReleasedNetwork {
   readonly network: E2eNetwork
   /** Stops the node as systemd does, starts the present program, and waits until the network is whole again. */
   upgradeNode(node: string): Promise<void>
-  /** Replaces the Worker as `wrangler deploy` does: the databases stay, and the nodes open new sessions. */
-  upgradeControlPlane(): Promise<void>
+  /** Replaces the Worker as `wrangler deploy` does: the databases stay, and the nodes open new sessions. @param to default: the present version */
+  upgradeControlPlane(to?: Release): Promise<void>
 }
 
-/** All nodes and the control plane begin with the programs of the release. */
-export async function startReleasedNetwork(
-  release: Release,
-  options: Pick<E2eOptions, 'clusters' | 'majorities'>,
-): Promise<ReleasedNetwork> {
-  const isFirst = release.version === '0.1.0'
+export interface ReleasedOptions
+  extends Pick<E2eOptions, 'clusters' | 'majorities' | 'policy' | 'prepare' | 'release'> {
+  /** The release that a node begins with, or null for the present version. Default: that of the control plane. */
+  readonly releaseOf?: (node: string) => Release | null
+}
+
+/** The control plane begins with the program of the release, and the network has the files of that release. */
+export async function startReleasedNetwork(release: Release, options: ReleasedOptions): Promise<ReleasedNetwork> {
+  const { releaseOf = () => release, prepare } = options
   const upgraded = new Set<string>()
-  let program: string | undefined
-  let worker: string | undefined
+  let folder: string
+  let deployed: Release | undefined = release
   const network = await E2eNetwork.start({
     ...options,
     preset: 'metro',
-    ...(isFirst ? { rules: 1 } : {}),
-    prepare(files) {
-      if (isFirst) removeApiNames(files)
-      program = unpackRun(release, join(files.folder, 'released'))
-      worker = join(files.folder, 'released/worker.js')
-      writeFileSync(worker, readPacked(releasedPath(release, 'worker.js')) + (isFirst ? DEPLOY_WITH_VARIABLES : ''))
+    ...(isFirst(release) ? { rules: 1 } : {}),
+    async prepare(files) {
+      if (isFirst(release)) removeApiNames(files)
+      folder = join(files.folder, 'released')
+      unpack(folder)
+      await prepare?.(files)
     },
-    programOf: (node) => (upgraded.has(node) ? undefined : program),
-    workerOf: () => worker,
+    programOf(node) {
+      const its = upgraded.has(node) ? null : releaseOf(node)
+      return its === null ? undefined : programIn(folder, its)
+    },
+    workerOf: () => deployed && workerIn(folder, deployed),
   })
   return {
     network,
@@ -56,21 +62,27 @@ export async function startReleasedNetwork(
       network.start(node)
       await network.whole()
     },
-    async upgradeControlPlane() {
-      worker = undefined
+    async upgradeControlPlane(to) {
+      deployed = to
       await network.killAuthority()
       await network.startAuthority()
     },
   }
 }
 
-/** The program finds the packages that it uses as the sources do: first those of the runtime, then those of the root. Returns its path. */
-function unpackRun(release: Release, folder: string): string {
+const isFirst = ({ version }: Release) => version === '0.1.0'
+const programIn = (folder: string, { commit }: Release) => join(folder, `node-runtime/run-${commit}.mjs`)
+const workerIn = (folder: string, { commit }: Release) => join(folder, `worker-${commit}.js`)
+
+/** A program finds the packages that it uses as the sources do: first those of the runtime, then those of the root. */
+function unpack(folder: string): void {
   mkdirSync(join(folder, 'node-runtime'), { recursive: true })
   for (const path of ['node_modules', 'node-runtime/node_modules']) symlinkSync(join(ROOT, path), join(folder, path))
-  const program = join(folder, 'node-runtime/run.mjs')
-  writeFileSync(program, readPacked(releasedPath(release, 'run.js')))
-  return program
+  for (const release of RELEASES) {
+    writeFileSync(programIn(folder, release), readPacked(releasedPath(release, 'run.js')))
+    const worker = readPacked(releasedPath(release, 'worker.js'))
+    writeFileSync(workerIn(folder, release), worker + (isFirst(release) ? DEPLOY_WITH_VARIABLES : ''))
+  }
 }
 
 /** 0.1.0 does not know this setting. */

@@ -1,0 +1,75 @@
+/** The only validator of its chain: whatever an engine gets signed is a block, and no other validator corrects it. */
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { CometbftChain } from '../../../node-runtime/src/local-network/cometbft/chain.ts'
+import { SignedPlaces } from '../../../node-runtime/src/local-network/cometbft/signatures.ts'
+import { E2eNetwork } from '../../support/e2e/network.ts'
+import { SCENES } from '../../support/e2e/old-disk.ts'
+import { Wiring } from '../../support/e2e/wiring.ts'
+import { enginesReady } from '../../support/engines/ready.ts'
+
+const [wiring, engineWiring] = [new Wiring(), new Wiring()]
+let network: E2eNetwork
+let chain: CometbftChain
+
+beforeAll(async () => {
+  network = await E2eNetwork.start({
+    clusters: [3],
+    preset: 'metro',
+    async prepare(files) {
+      chain = await CometbftChain.create(join(files.folder, 'chain'), { c1: files.nodes.map(({ node }) => node) })
+      for (const node of files.nodes) chain.giveTo(node)
+      await wiring.betweenNodes(files)
+      await wiring.toControlPlane(files)
+      await wireEngines()
+    },
+    release() {
+      chain?.stop()
+      wiring.close()
+      engineWiring.close()
+    },
+  })
+})
+afterAll(() => network?.stop())
+
+async function wireEngines(): Promise<void> {
+  for (const home of chain.homes) {
+    // Otherwise the engines tell each other their own addresses.
+    chain.configure(home, { pex: false })
+    // Otherwise an engine that is behind gets old blocks no faster than new ones are decided.
+    const quickly = { peer_gossip_sleep_duration: '10ms', peer_query_maj23_sleep_duration: '100ms' }
+    chain.configure(home, { ...quickly, flush_throttle_timeout: '10ms' })
+    const file = join(home.folder, 'config/config.toml')
+    const peers = /^persistent_peers = "(.*)"$/m.exec(readFileSync(file, 'utf8'))![1]!.split(',')
+    for (const [at, { name }] of chain.homes.filter((other) => other !== home).entries()) {
+      await engineWiring.lay([home.name, name], file, peers[at]!.split('@')[1]!)
+    }
+  }
+}
+
+async function signsMore(node: string): Promise<number> {
+  return chain.reaches(node, (await chain.reaches(node, 1)) + 3)
+}
+
+async function blockAt(node: string, height: number): Promise<unknown> {
+  await chain.reaches(node, height)
+  const answer = await fetch(`${chain.home(node).rpc}/block?height=${height}`)
+  return ((await answer.json()) as { result: { block_id: unknown } }).result.block_id
+}
+
+test.each(Object.entries(SCENES))('[RG2, SG1] %s: nothing is signed twice, and the chain goes on', async (_, scene) => {
+  await enginesReady(network)
+  const dataFolders = network.files.nodes.map(({ dataFolder }) => dataFolder)
+  const signed = new SignedPlaces('c1', dataFolders)
+  await scene({ network, wiring, engineWiring, promises: (node) => signsMore(node).then(() => signed.look()) })
+  signed.look()
+  expect(signed.twice).toEqual([])
+  await enginesReady(network)
+  const height = await signsMore((await network.master('c1')).name)
+  const blocks = await Promise.all(chain.homes.map(({ name }) => blockAt(name, height)))
+  expect(blocks).toEqual([blocks[0], blocks[0], blocks[0]])
+  signed.look()
+  expect(signed.twice).toEqual([])
+  expect(await chain.evidence('c1-n1', height)).toEqual([])
+})
