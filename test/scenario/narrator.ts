@@ -6,7 +6,7 @@ import type { NodeEvent, NodeInput } from '@baton/shared/core/node/io'
 import type { NodeState } from '@baton/shared/core/node/state'
 import type { RegistryEvent, RegistryInput, RegistryStep } from '@baton/shared/core/registry/messages'
 import type { RegistryState } from '@baton/shared/core/registry/types'
-import { describe } from '../../node-runtime/src/daemon/status/event-log.ts'
+import { describe, misleads } from '../../node-runtime/src/daemon/status/event-log.ts'
 import type { WorldAuthority } from '../support/world/authority.ts'
 import type { Host } from '../support/world/host.ts'
 import type { WorldObserver } from '../support/world/observer.ts'
@@ -46,7 +46,7 @@ export class Narrator implements WorldObserver {
   stepped(host: Host, _before: NodeState, input: NodeInput, { state, events, rejected }: NodeStep): void {
     this.#height = Math.max(this.#height, state.chain.tip.height)
     if (!this.watched.has(host.cluster)) return
-    for (const event of events) this.#nodeSays(host, event)
+    for (const event of events) if (!misleads(event, state)) this.#nodeSays(host, event)
     if (input.kind === 'resign' && rejected !== undefined) this.#tell(host.node, `does not hand over: ${rejected.why}`)
   }
 

@@ -26,7 +26,7 @@ class Stage {
       now: () => this.now as Instant,
       wallNow: () => this.now as UnixMs,
       metrics: this.metrics,
-      log: { error: say, warn: say, info: say } as unknown as Log,
+      log: { error: say, info: say } as unknown as Log,
       post: (message) => this.posted.push(message),
     })
   }
@@ -57,15 +57,6 @@ describe('an alert', () => {
     expect(await stage.gauge('quarantined')).toBe('0')
     expect(stage.posted.map(({ raised }) => raised)).toEqual([true, false])
     expect(new Set(stage.posted.map(({ id }) => id)).size).toBe(2)
-  })
-
-  test('[RG2] is not raised for a recovery that ends soon, which is only logged', () => {
-    const stage = new Stage()
-    stage.reasons = [{ code: 'recovering', why: 'it lacks the log of c1-n2' }]
-    stage.look(25_000)
-    expect([stage.logged, stage.posted]).toEqual([['recovery-waits'], []])
-    stage.look(5_000)
-    expect(stage.posted).toMatchObject([{ code: 'recovering', raised: true }])
   })
 
   test('[RC3] is raised at once for a fallback, says what to check, and leaves the master to its load balancer', async () => {

@@ -1,7 +1,6 @@
 /** The node's machine: the driver that runs it, the outbox that carries out its outputs, and the detection of stalls. */
 
 import { openNode } from '@baton/shared/core/node/open'
-import { isLeading } from '@baton/shared/core/node/state'
 import { patienceMs } from '@baton/shared/core/waits'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import { nodeSigner } from '../../adapters/signer.ts'
@@ -11,7 +10,7 @@ import { rulesEnd } from '../host/known-rules.ts'
 import { underThisKey } from '../host/under-this-key.ts'
 import { Outbox, type OutboxPorts } from '../outbox.ts'
 import { tellRejected } from '../peers/rejected-inputs.ts'
-import { logEvent } from '../status/event-log.ts'
+import { logEvent, misleads } from '../status/event-log.ts'
 import { countEvent } from '../status/node-metrics.ts'
 import type { Base } from './base.ts'
 import type { ControlPart } from './control.ts'
@@ -77,8 +76,7 @@ export function machinePart(base: Base, needs: MachineNeeds): MachinePart {
     executed: (transactions, ms) => mempool.executed(transactions, ms),
     observe: (event) => {
       countEvent(metrics, event)
-      // A master that is granted its own next epoch steps down and is promoted in one step. That is no switch.
-      if (event.kind !== 'stepped-down' || !isLeading(driver.state)) logEvent(log, event)
+      if (!misleads(event, driver.state)) logEvent(log, event)
       if (event.kind === 'tokenSeen' && event.own.node !== master) {
         master = event.own.node
         metrics.add('baton_switches_total', 1)

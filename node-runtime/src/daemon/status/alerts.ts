@@ -25,8 +25,6 @@ export interface AlertsPorts {
 
 /** A problem raises an alert only after this time, so that a link that breaks for a moment does not. */
 const RAISE_AFTER_MS = 3_000
-/** A restart may be followed by a recovery, which on an idle chain takes two blocks. Until this time it is only logged. */
-const RECOVERY_MS = 30_000
 /** An alert from an event lasts this long after the last such event. */
 const LATCHED_MS = 600_000
 const LOOK_MS = 1_000
@@ -38,8 +36,6 @@ export class Alerts {
   readonly #raised = new Map<ReasonCode, string>()
   #timer: NodeJS.Timeout | null = null
   #count = 0
-  /** The beginning of the last recovery that was logged. */
-  #noted: Instant | null = null
 
   constructor(ports: AlertsPorts) {
     this.#ports = ports
@@ -83,15 +79,9 @@ export class Alerts {
     for (const [code, why] of active) {
       const since = this.#since.get(code) ?? now
       this.#since.set(code, since)
-      if (now - since >= (code === 'recovering' ? RECOVERY_MS : RAISE_AFTER_MS)) this.#raise({ code, why })
-      else if (now - since >= RAISE_AFTER_MS && this.#noted !== since) this.#note(why, since)
+      if (now - since >= RAISE_AFTER_MS) this.#raise({ code, why })
     }
     for (const [code, why] of [...this.#raised]) if (!active.has(code)) this.#clear({ code, why })
-  }
-
-  #note(why: string, since: Instant): void {
-    this.#noted = since
-    this.#ports.log.warn({ event: 'recovery-waits', why }, why)
   }
 
   #raise({ code, why }: Reason): void {

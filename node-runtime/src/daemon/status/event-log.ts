@@ -3,8 +3,10 @@ import { unreachable } from '@baton/shared/assert'
 import type { ConsensusEvent } from '@baton/shared/core/consensus/types'
 import type { ElectionEvent } from '@baton/shared/core/election/outputs'
 import type { NodeEvent } from '@baton/shared/core/node/io'
+import { isLeading, type NodeState } from '@baton/shared/core/node/state'
 import { formatToken, type NodeId } from '@baton/shared/ids'
 import type { Log } from '@baton/shared/ports/log'
+import { needsEveryNode } from './wait.ts'
 
 type Level = 'debug' | 'info' | 'warn' | 'error'
 
@@ -29,6 +31,15 @@ const STEPPED_DOWN: Readonly<Record<string, string>> = {
 export function logEvent(log: Log, event: NodeEvent): void {
   const { level, name, fields, sentence } = describe(event)
   log[level]({ event: name, ...fields }, sentence)
+}
+
+/**
+ * RG2: whether the line of an event would be untrue after a restart. A master that is granted its own next epoch steps down and leads again in one
+ * step. Before that, its required set is no sync set, and no node leaves it. @param state after the step
+ */
+export function misleads({ kind }: NodeEvent, state: NodeState): boolean {
+  if (kind === 'stepped-down') return isLeading(state)
+  return (kind === 'guard-leading' || kind === 'guard-suspect') && needsEveryNode(state)
 }
 
 /** The log line of an event; `event` in it is the name that dashboards and tests look for. */

@@ -149,7 +149,9 @@ function ownReasons(ports: HealthPorts): readonly Reason[] {
   if (chainAlert !== null && ports.revoked === null) say('chain-stands', chainAlert)
   const untold = ports.split === undefined ? '. Only the control plane can tell which, and it has not' : ''
   if (noQuorum !== null && ports.revoked === null) say('no-quorum', `${noQuorum}${untold}`)
-  const meanwhile = chainAlert === null && noQuorum === null ? 'the chain continues, but a failover' : 'a failover'
+  const wait = waitOf(state, now)
+  const continues = chainAlert === null && noQuorum === null && wait === null
+  const meanwhile = continues ? 'the chain continues, but a failover' : 'a failover'
   if (majority?.up === false) say('no-majority', `${majority.why}: ${meanwhile} has to wait`)
   if (election.own === null) say('no-master', 'no master of this cluster is known yet')
   if (ports.revoked !== null) say('revoked', explainRevoked(ports.revoked))
@@ -165,7 +167,6 @@ function ownReasons(ports: HealthPorts): readonly Reason[] {
     say('authority-down', `${what}: ${then}`)
   }
   if (log.resync !== null) say('resync', log.resync)
-  const wait = waitOf(state, now)
   const waits = wait === null ? null : reasonOfWait(wait, config.election.cluster)
   if (waits !== null) reasons.push(waits)
   if (unheldFor(guard, now) >= patienceMs && waits?.code !== 'stalled') say('stalled', explainStall(state, now))

@@ -1,0 +1,58 @@
+/** What an operator sees of a restarted cluster that waits, in Chromium and from the commands, and that the printed commands end the wait. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { signOperatorToken } from '../../node-runtime/src/identity/operator-token.ts'
+import { DemoNetwork } from '../../node-runtime/src/local-network/network.ts'
+import { baton } from '../support/e2e/command.ts'
+import { card, expectAccessible, go, launch, open, press, shows, verdict } from './browser.ts'
+
+const WAITS = /waits for the log of c1-n2\.\sStart c1-n2.*baton recovery confirm-fenced c1/s
+
+test('[RG2, RC4] console, status and explain name the node that a restarted master waits for, and the commands that end the wait', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'baton-console-'))
+  const policy = { recovery: 'operator' } as const
+  const options = { folder, clusters: 1, nodesPerCluster: 2, preset: 'wan', policy, onDeath: () => {} } as const
+  const [network, browser] = await Promise.all([DemoNetwork.create(options), launch()])
+  onTestFinished(async () => {
+    await Promise.all([browser.close(), network.stop()])
+    rmSync(folder, { recursive: true, force: true })
+  })
+  await network.start()
+  const operator = {
+    cluster: 'c1',
+    name: 'Ann',
+    role: 'owner' as const,
+    issuedAt: Date.now(),
+    expiresAt: Date.now() + 3_600_000,
+  }
+  const { token } = await signOperatorToken(network.files.genesis, operator, await network.owner('c1'))
+  const tokenFile = join(folder, 'ann.token')
+  writeFileSync(tokenFile, token, { mode: 0o600 })
+  const asAnn = async (...words: string[]) =>
+    (await baton(...words, '--authority-url', network.authorityUrl, '--token', tokenFile)).output
+  const page = await open(browser, network.authorityUrl)
+  await page.locator('input[name=token]').fill(token)
+  await press(page, 'Sign in')
+  await card(page, 'Clusters and sites').waitFor()
+
+  const master = network.nodes[0]!
+  await Promise.all(network.nodes.map((node) => node.kill()))
+  master.start()
+  await shows(verdict(page), /^The master of c1 has restarted, and does not vote yet\./)
+  await shows(verdict(page), WAITS)
+  await expectAccessible(page, 'now-restart')
+  const status = async () => (await baton('status', '--url', master.files.apiAddress)).output
+  await expect.poll(status).toMatch(WAITS)
+  expect(await asAnn('explain', 'c1')).toMatch(WAITS)
+  const ofNode = await open(browser, `http://${master.files.apiAddress}/`, { locale: 'zh-CN' })
+  await shows(verdict(ofNode), 'c1 的主节点已重启')
+
+  await asAnn('recovery', 'confirm-fenced', 'c1', '--yes')
+  await shows(page.locator('main'), /c1 is recovering.*The chain needs this vote.*baton recovery end c1/)
+  await asAnn('recovery', 'end', 'c1', '--yes')
+  await expect.poll(status).toMatch(/c1-n1 +x +master .* no-standby\n/)
+  await go(page, 'cluster?name=c1')
+  await shows(card(page, 'Switches'), 'recovery: the node restarted, and a log was missing')
+})
