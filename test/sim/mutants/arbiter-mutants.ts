@@ -68,6 +68,14 @@ const DEFECTS: readonly Mutant[] = [
     'if (accepted === null || newest !== null) continue',
     { focus: ['seatPutBack', 'rivals', 'cut'], network: [1, 3] },
   ),
+  mutant(
+    'stored-view-shown',
+    'a restarted arbiter node shows the view on its disk before it has read from a majority',
+    'arbiter/machine.ts',
+    'hasRead: false',
+    'hasRead: true',
+    { focus: ['forgottenPromise'], network: [1, 3], safetyMs: 16_000, commitMs: 15 },
+  ),
 ]
 
 export const ARBITER_MUTANTS: readonly Mutant[] = DEFECTS.map((defect) => ({ ...defect, ofArbiterNodes: true }))

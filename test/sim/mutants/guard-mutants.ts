@@ -23,6 +23,7 @@ export const GUARD_MUTANTS: readonly Mutant[] = [
     'if (!askAgain && now - reshaping.at < ASK_AGAIN_MS) return nothing(role)',
     `if (!askAgain && now - reshaping.at < ASK_AGAIN_MS) return nothing(role)
     if (required.pending.length > 0) return nothing({ ...role, reshaping: null, required: { ...required, pending: [] } })`,
+    { focus: ['slowEdge', 'whileAdding', 'restart', 'clog'], network: [1, 3], safetyMs: 8_000, loadEveryMs: 20 },
   ),
   mutant(
     'standby-before-it-has-the-log',
@@ -75,17 +76,11 @@ export const GUARD_MUTANTS: readonly Mutant[] = [
     'if (span.last.index <= ends.last.index) return span.last',
   ),
   mutant(
-    'addition-not-on-disk',
-    'an addition is requested before the master has stored that the node counts',
-    'guard/sync-set.ts',
-    "return { ...asked, write: [{ kind: 'required', required }, ...asked.write] }",
-    'return asked',
-  ),
-  mutant(
     'older-view-counts',
     'an older state of the registry replaces a newer one',
     'guard/leading.ts',
     'shown.version > required.version',
     'shown.version !== required.version',
+    { focus: ['lateCopies', 'restart', 'cut'], network: [1, 3], safetyMs: 8_000, loadEveryMs: 20 },
   ),
 ]

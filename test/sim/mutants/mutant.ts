@@ -22,6 +22,8 @@ export interface Wanted {
   readonly safetyMs?: number
   /** A low load, for defects that show only while few blocks are decided. */
   readonly loadEveryMs?: number
+  /** The longest commit, for defects that show only while a slow disk writes. */
+  readonly commitMs?: number
   /** Few entries in a message, for defects that show only while a part of a log has arrived. */
   readonly appendEntries?: number
   /** For defects that show only with foreign engines, or only without. */

@@ -87,6 +87,17 @@ const RESUME: readonly Mutant[] = [
     ],
     wants: under('outlivedRequest', 3),
   },
+  {
+    ...mutant(
+      'revoked-master-resumes',
+      'a restarted master whose key is revoked stays master, although it can get no grant',
+      'election/renewal.ts',
+      'if (log.resumed !== true && log.restarted === undefined) return',
+      'if (true) return',
+      under('revoke', 3, { focus: ['revoke', 'restart', 'kill'], safetyMs: 4_000, loadEveryMs: 200 }),
+    ),
+    stalls: true,
+  },
 ]
 
 const GUARD_FILE = `shared/src/core/${GUARD}`

@@ -14,6 +14,7 @@ export interface Overrides {
   readonly safetyMs?: number
   readonly loadEveryMs?: number
   readonly appendEntries?: number
+  readonly commitMs?: number
   readonly network?: readonly [clusters: number, nodes: number] | undefined
   readonly engines?: boolean
   readonly traitors?: RunSpec['traitors']
