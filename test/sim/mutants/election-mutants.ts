@@ -1,5 +1,5 @@
 /** Defects of tokens, of elections, and of what survives a restart. */
-import { type Mutant, mutant } from './mutant.ts'
+import { type Mutant, mutant, withLengthUnknown } from './mutant.ts'
 
 export const ELECTION_MUTANTS: readonly Mutant[] = [
   mutant(
@@ -26,19 +26,25 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
   }`,
     '  if (order < 0) adopt(step, seen, grant)',
   ),
-  mutant(
-    'empty-disk-is-whole',
-    'a node with an empty disk takes its log for complete',
-    'node/mastership/mastership.ts',
-    "markResync(step, 'it has no log of its cluster yet')",
-    '',
+  withLengthUnknown(
+    mutant(
+      'empty-disk-is-whole',
+      'a node with an empty disk takes its log for complete',
+      'node/mastership/mastership.ts',
+      "markResync(step, 'it has no log of its cluster yet')",
+      '',
+      { focus: ['loseEveryDisk'], network: [4, 1], safetyMs: 6_000, loadEveryMs: 200 },
+    ),
   ),
-  mutant(
-    'resync-not-persisted',
-    'a restart forgets that the node must re-sync',
-    'node/log/resync.ts',
-    "  step.write.push({ kind: 'resync', needed: true, why })\n",
-    '',
+  withLengthUnknown(
+    mutant(
+      'resync-not-persisted',
+      'a restart forgets that the node must re-sync',
+      'node/log/resync.ts',
+      "  step.write.push({ kind: 'resync', needed: true, why })\n",
+      '',
+      { focus: ['loseEveryDisk', 'restart'], network: [4, 1], safetyMs: 6_000, loadEveryMs: 200 },
+    ),
   ),
   mutant(
     'seal-forgotten',

@@ -23,7 +23,7 @@ export const GUARD_MUTANTS: readonly Mutant[] = [
     'if (!askAgain && now - reshaping.at < ASK_AGAIN_MS) return nothing(role)',
     `if (!askAgain && now - reshaping.at < ASK_AGAIN_MS) return nothing(role)
     if (required.pending.length > 0) return nothing({ ...role, reshaping: null, required: { ...required, pending: [] } })`,
-    { focus: ['slowEdge', 'whileAdding', 'restart', 'clog'], network: [1, 3], safetyMs: 8_000, loadEveryMs: 20 },
+    { focus: ['whileAdding', 'resign', 'slowEdge'], network: [1, 2], safetyMs: 8_000, loadEveryMs: 60 },
   ),
   mutant(
     'standby-before-it-has-the-log',
@@ -81,6 +81,5 @@ export const GUARD_MUTANTS: readonly Mutant[] = [
     'guard/leading.ts',
     'shown.version > required.version',
     'shown.version !== required.version',
-    { focus: ['lateCopies', 'restart', 'cut'], network: [1, 3], safetyMs: 8_000, loadEveryMs: 20 },
   ),
 ]

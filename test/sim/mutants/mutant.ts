@@ -41,3 +41,17 @@ export function mutant(
   const patches = [{ file: `shared/src/core/${file}`, find, replace }]
   return wants === undefined ? { name, what, patches } : { name, what, patches, wants }
 }
+
+/**
+ * No defect: an arbiter that does not know how long the log of a restarted node was, as after a restore. No guarantee rests on that length (EL6), but
+ * it hides most defects that need a shorter log.
+ */
+export const LENGTH_UNKNOWN: Patch = {
+  file: 'shared/src/core/registry/eligibility/electable.ts',
+  find: 'if (claim.durableIndex >= seen.durableIndex) return null',
+  replace: 'if (claim.restarted === true || claim.durableIndex >= seen.durableIndex) return null',
+}
+
+export function withLengthUnknown(defect: Mutant): Mutant {
+  return { ...defect, patches: [...defect.patches, LENGTH_UNKNOWN] }
+}

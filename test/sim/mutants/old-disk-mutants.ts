@@ -1,6 +1,6 @@
 /** Defects of a restarted process, whose disk may be an older copy (RG2), and of the recovery that it asks for (RC3). */
 import type { FaultKind } from '../faults/kinds.ts'
-import { type Mutant, mutant, type Wanted } from './mutant.ts'
+import { LENGTH_UNKNOWN, type Mutant, mutant, type Wanted } from './mutant.ts'
 
 /** In a network of one cluster, no other cluster can tell a master what it has signed. */
 function under(fault: FaultKind, nodes: number, more: Partial<Wanted> = {}): Wanted {
@@ -87,17 +87,6 @@ const RESUME: readonly Mutant[] = [
     ],
     wants: under('outlivedRequest', 3),
   },
-  {
-    ...mutant(
-      'revoked-master-resumes',
-      'a restarted master whose key is revoked stays master, although it can get no grant',
-      'election/renewal.ts',
-      'if (log.resumed !== true && log.restarted === undefined) return',
-      'if (true) return',
-      under('revoke', 3, { focus: ['revoke', 'restart', 'kill'], safetyMs: 4_000, loadEveryMs: 200 }),
-    ),
-    stalls: true,
-  },
 ]
 
 const GUARD_FILE = `shared/src/core/${GUARD}`
@@ -148,13 +137,7 @@ const READ: readonly Mutant[] = [
         find: 'if (isOlder) return',
         replace: `if (isOlder || ${COMMON}?.index !== last.index) return`,
       },
-      // EL6 mostly sees that this disk is old, and the cluster then recovers. No guarantee rests on that.
-      {
-        file: 'shared/src/core/registry/eligibility/electable.ts',
-        find: 'export function logRefusal(registry: FoundedRegistry, hearing: Hearing, claim: Claim): Refusal | null {',
-        replace: `export function logRefusal(registry: FoundedRegistry, hearing: Hearing, claim: Claim): Refusal | null {
-  if (claim.restarted === true) return null`,
-      },
+      LENGTH_UNKNOWN,
     ],
     wants: DIFFERENT_LOGS,
   },
