@@ -253,8 +253,8 @@ module baton {
 
   /// The sync set is never lost: switches, crashes, and changes of the sync set.
   action switching = any {
-    claiming(viewsOf(s), Set("own", "silence"), Set(false)), arrive, hear, askingArbiter, attaching, showing, leading, replicating, acknowledging, voting, committing,
-    speaking, adding, removing, breaking, crashing, restarting
+    claiming(viewsOf(s), Set("own", "silence"), Set(false)), arrive, hear, askingArbiter, attaching, showing, leading,
+    replicating, acknowledging, voting, committing, speaking, adding, removing, breaking, crashing, restarting
   }
 
   /// What brings a restarted node to its next vote, as far as it needs only the other nodes.

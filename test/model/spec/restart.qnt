@@ -67,10 +67,11 @@ module restart {
     }
   }
 
-  /// What a recovering master has held may be lost here.
+  /// What a recovering master has held may be lost here, unless that master still runs.
   pure def putBack(s: State, c: Copy): State = {
     val after = withCopy(s, c)
-    if (now(s).recovering and not(sparesSyncSets(s, after))) { ...after, truth: [] } else after
+    if (not(now(s).recovering) or sparesSyncSets(s, after)) after
+    else NODES.fold({ ...after, truth: [] }, (rest, n) => place(rest, n, rest.hosts.get(n)))
   }
 
   // ---- The new process ----

@@ -197,7 +197,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'oneLogEndsRecovery',
     defect: 'RC3: the first whole log of the mark ends a recovery',
-    start: 'bothCopied',
+    start: 'oldLogReadFirst',
     step: 'apart',
     steps: 25,
     breaks: ['noTwoVotesAtOneHeight'],
