@@ -128,3 +128,30 @@ describe.each([
     }
   })
 })
+
+test('[RC3] if the only good disk stays away and the chain stands still, the cluster falls back, and may contradict itself', () => {
+  const { world, master, standby } = castOf(1, 1, 2, false)
+  const copy = master.disk.copy()
+  // EL6: a log that the arbiter knows to be short ends no recovery.
+  world.cutEdge(master.node)
+  world.run(400)
+  world.kill(standby.node)
+  restartOn(world, master, copy)
+  world.mendEdge(master.node)
+  expect(world.run(RECOVER_AFTER, () => world.watch.hasVerdict)).toBe(false)
+  expect(world.run(RECOVER_AFTER, () => world.watch.hasVerdict)).toBe(true)
+  expect(world.watch.fallbacks).toBe(1)
+  expect(world.watch.excused?.invariant).toBe('NW3 no two acts for one height, round and type')
+  expect(world.watch.breaches).toEqual([])
+})
+
+test('the simulator does not take the last good disk of a sync set', () => {
+  const { world, master, standby } = castOf(1, 1, 2, false)
+  const copy = standby.disk.copy()
+  world.run(500)
+  isolate(world, standby)
+  restartOn(world, standby, copy)
+  expect(world.watch.assumption.allowsLossOf(master)).toBe(false)
+  reconnect(world, standby)
+  expect(world.run(2_000, () => world.watch.assumption.allowsLossOf(master))).toBe(true)
+})
