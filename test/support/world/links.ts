@@ -232,9 +232,14 @@ export class Links {
     if (!outOfOrder) link.arrival[end] = at
     const { life } = receiver
     const arrive = () => {
-      const isTakenLate = link.isLate && receiver.life === life && this.#linkOf(from, receiver.node) === undefined
-      if (!link.open && !isTakenLate) return
-      if (this.#isClogged(from.node, receiver.node)) link.waiting[end].push(arrive)
+      const isClogged = this.#isClogged(from.node, receiver.node)
+      if (!link.open && link.isLate) {
+        // A stream has no gaps: after the first message that is lost, none arrives.
+        const isUnbroken = !isClogged && link.waiting[end].length === 0
+        link.isLate = isUnbroken && receiver.life === life && this.#linkOf(from, receiver.node) === undefined
+      }
+      if (!link.open && !link.isLate) return
+      if (isClogged) link.waiting[end].push(arrive)
       else if (receiver.alive) arrived(receiver)
     }
     schedule.after(at - schedule.now, arrive)
