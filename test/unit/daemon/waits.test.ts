@@ -102,8 +102,8 @@ test('[RG2] a resumed master warns that it needs every node, names the ordinary 
   expect(world.run(10_000, () => Object.keys(health(world, 'c1-n1')).length === 0)).toBe(true)
 })
 
-test('[RG2] the master of a signer names its standby and the three commands, in their order, and so does the arbiter', () => {
-  const world = restarted(['c1-n1'], { signs: true, clusters: 1, nodes: 2 })
+test('[RG2] the master of a signer names its standby, not the ordinary node, and the three commands, in their order, and so does the arbiter', () => {
+  const world = restarted(['c1-n1'], { signs: true, clusters: 1 })
   const words =
     /log of c1-n2\.\sStart c1-n2.*baton recovery confirm-fenced c1.*baton recovery end c1.*baton cometbft confirm-fenced/s
   expect(health(world, 'c1-n1').returning).toMatch(words)

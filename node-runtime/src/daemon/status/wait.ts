@@ -15,10 +15,8 @@ type Found = Omit<Wait, 'arbiter' | 'recovery'>
 export function waitOf(state: NodeState, now: Instant): Wait | null {
   const found = state.recovery === null ? ofRestart(state, now) : ofRecovery(state, state.recovery, now)
   if (found === null) return null
-  const { election, config } = state
-  const arbiter = election.authority.linkUp && election.view?.frozen === null
-  const recovery = config.signs === true ? 'signer' : mayFallBack(state) ? 'automatic' : 'operator'
-  return { ...found, arbiter, recovery }
+  const recovery = state.config.signs === true ? 'signer' : mayFallBack(state) ? 'automatic' : 'operator'
+  return { ...found, arbiter: hasArbiter(state), recovery }
 }
 
 /** Whether this master leads under the token of an earlier process. Its required set is then not the recorded sync set. */
@@ -35,7 +33,7 @@ export function lateNodes({ guard, config }: NodeState, now: Instant): readonly 
 }
 
 function ofRestart(state: NodeState, now: Instant): Found | null {
-  const { guard, config } = state
+  const { config } = state
   const { phase } = state.restart
   switch (phase.kind) {
     case 'asking':
@@ -43,7 +41,7 @@ function ofRestart(state: NodeState, now: Instant): Found | null {
     case 'copying':
       return ofFollower(state)
     case 'reading':
-      return forNodes('logs', state, awaited(guard))
+      return forNodes('logs', state, neededLogs(state))
     case 'checking':
       return { kind: 'answers', on: [], away: [], clusters: silentClusters(config, phase) }
     case 'executing':
@@ -51,6 +49,17 @@ function ofRestart(state: NodeState, now: Instant): Found | null {
     case 'current':
       return needsEveryNode(state) ? forNodes('every-node', state, lateNodes(state, now)) : null
   }
+}
+
+function hasArbiter({ election }: NodeState): boolean {
+  return election.authority.linkUp && election.view?.frozen === null
+}
+
+/** A resumed master reads the logs of all nodes. But with an arbiter, those of the sync set are enough for its next epoch. */
+function neededLogs(state: NodeState): readonly NodeId[] {
+  const all = awaited(state.guard)
+  const ofSyncSet = all.filter((node) => state.election.view?.syncSet.includes(node))
+  return hasArbiter(state) && ofSyncSet.length > 0 ? ofSyncSet : all
 }
 
 /** A node that must re-sync says that instead, unless it cannot even begin. An ordinary node that copies its log holds nothing up. */

@@ -18,6 +18,7 @@ export function ClusterLink({ name }: { name: string }) {
 export function NodeState({ cluster, facts }: { cluster: ClusterFacts; facts: NodeFacts }) {
   const { now, obstacles } = t()
   if (!facts.up) return <Mark tone="bad">{now.down}</Mark>
+  if (facts.waits !== undefined) return <Mark tone="warn">{now.waits}</Mark>
   if (isCutOff(cluster, facts)) return <Mark tone="bad">{now.cutOff}</Mark>
   const state = facts.lag === null ? now.up : facts.lag === 0 ? now.inStep : now.lag(facts.lag)
   if (facts.obstacles.includes('barred'))

@@ -107,6 +107,7 @@ export const en = {
     since: (at: string) => `since ${at}`,
     down: 'down',
     up: 'running',
+    waits: 'waits',
     inStep: 'in step',
     lag: (blocks: number) => `lag ${blocks}`,
     inEffect: 'Paused, planned, ordered, barred',

@@ -109,6 +109,7 @@ export const zh: Dictionary = {
     since: (at) => `自 ${at} 起`,
     down: '离线',
     up: '运行中',
+    waits: '等待中',
     inStep: '已同步',
     lag: (blocks) => `落后 ${blocks} 块`,
     inEffect: '暂停、计划、指令与禁选',
