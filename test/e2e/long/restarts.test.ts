@@ -90,6 +90,8 @@ test('[RG2] without the control plane, the masters resume after a power cut, and
     await acknowledgedHeight(network, [master])
     expect(await network.master(cluster)).toEqual({ name: master, epoch })
   }
+  // Its own arbiter is back, so this cluster has a new epoch at once.
+  await acknowledgedHeight(network, [(await network.master('c4', roles.c4.epoch + 1)).name])
   await network.startAuthority()
   for (const cluster of SERVED) {
     const { master, epoch } = roles[cluster]
