@@ -8,7 +8,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { BatonClient } from '../../../node-runtime/src/client/baton-client.ts'
 import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
 import { baton } from '../../support/e2e/command.ts'
-import { NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'
+import { acknowledgedHeight, NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 
 const PER_SECOND = 30
@@ -120,10 +120,11 @@ test('[ID1, ID8, NW1] the authority’s key is replaced under load: both keys ar
   await network.whole()
   const end = await change(2, [next], [old])
   await network.killAuthority()
-  await network.startAuthority({ keyFile: nextFile, changes: [...window, ...end] })
-  // After the window, a cluster that was completely down continues with the grant that the retired key signed.
+  // After the window, a cluster that was completely down continues with the grant that the retired key signed, until it reaches its arbiter.
   await network.node('c3-n1').kill()
   network.start('c3-n1')
+  await acknowledgedHeight(network, ['c3-n1'])
+  await network.startAuthority({ keyFile: nextFile, changes: [...window, ...end] })
   await network.whole()
   expect(await signedBy(await failover(), next)).toBe(true)
   await network.whole()
