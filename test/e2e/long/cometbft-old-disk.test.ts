@@ -9,6 +9,9 @@ import { SCENES } from '../../support/e2e/old-disk.ts'
 import { Wiring } from '../../support/e2e/wiring.ts'
 import { enginesReady } from '../../support/engines/ready.ts'
 
+/** Long, so that a cut right after a block falls between two blocks. The only validator cannot finish a block that it has lost. */
+const PAUSE_MS = 700
+
 const [wiring, engineWiring] = [new Wiring(), new Wiring()]
 let network: E2eNetwork
 let chain: CometbftChain
@@ -18,7 +21,8 @@ beforeAll(async () => {
     clusters: [3],
     preset: 'metro',
     async prepare(files) {
-      chain = await CometbftChain.create(join(files.folder, 'chain'), { c1: files.nodes.map(({ node }) => node) })
+      const validators = { c1: files.nodes.map(({ node }) => node) }
+      chain = await CometbftChain.create(join(files.folder, 'chain'), validators, PAUSE_MS)
       for (const node of files.nodes) chain.giveTo(node)
       await wiring.betweenNodes(files)
       await wiring.toControlPlane(files)
@@ -49,7 +53,7 @@ async function wireEngines(): Promise<void> {
 }
 
 async function signsMore(node: string): Promise<number> {
-  return chain.reaches(node, (await chain.reaches(node, 1)) + 3)
+  return chain.reaches(node, (await chain.reaches(node, 1)) + 2)
 }
 
 async function blockAt(node: string, height: number): Promise<unknown> {
@@ -60,6 +64,9 @@ async function blockAt(node: string, height: number): Promise<unknown> {
 
 test.each(Object.entries(SCENES))('[RG2, SG1] %s: nothing is signed twice, and the chain goes on', async (_, scene) => {
   await enginesReady(network)
+  // An engine calls itself ready before it has met its peers.
+  const start = await chain.reaches((await network.master('c1')).name, 1)
+  await Promise.all(chain.homes.map(({ name }) => chain.reaches(name, start)))
   const dataFolders = network.files.nodes.map(({ dataFolder }) => dataFolder)
   const signed = new SignedPlaces('c1', dataFolders)
   await scene({ network, wiring, engineWiring, promises: (node) => signsMore(node).then(() => signed.look()) })

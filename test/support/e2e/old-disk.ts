@@ -52,6 +52,7 @@ export const SCENES = {
   async 'a standby that has taken over is put back to before its grant, and meets only the old master'(stage: Stage) {
     const { network, wiring } = stage
     const { master, standby, epoch } = await rolesIn(network, 'c1')
+    await stage.promises(master)
     wiring.cut(master)
     const putBack = snapshot(network, standby)
     expect(await network.master('c1', epoch + 1)).toMatchObject({ name: standby })
