@@ -17,7 +17,7 @@ interface Link {
   readonly ends: readonly [Host, Host]
   open: boolean
   /** It has closed, and the ends still take what was in transit, as a daemon does that is busy with an earlier message. */
-  isLate?: true
+  isLate?: boolean
   /** When the last message of each end arrives. The next one never arrives earlier. */
   readonly arrival: [number, number]
   /** Messages that wait while a direction is clogged, by the end that sent them. */

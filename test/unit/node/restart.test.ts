@@ -7,11 +7,20 @@ import { runRestart } from '@baton/shared/core/node/restart/machine'
 import type { Restart, RestartInput } from '@baton/shared/core/node/restart/types'
 import { isCurrent, isLeading } from '@baton/shared/core/node/state'
 import { patienceMs } from '@baton/shared/core/waits'
-import type { Height, NodeId, Version } from '@baton/shared/ids'
+import type { Height, NodeId, UnixMs, Version } from '@baton/shared/ids'
 import { describe, expect, test } from 'vitest'
+import { describeWorld } from '../../support/world/checks.ts'
 import { contextOf } from '../../support/world/context.ts'
 import type { Host } from '../../support/world/host.ts'
-import { allIsWell, eventsOf, killCluster, operate, worldToRecover } from '../../support/world/recovering.ts'
+import { clusterRecovers, loseDisks } from '../../support/world/lost-disks.ts'
+import {
+  allIsWell,
+  eventsOf,
+  killCluster,
+  operate,
+  recoveryEnds,
+  worldToRecover,
+} from '../../support/world/recovering.ts'
 import { epochOf, submitsUntilAcknowledged, syncSetOf } from '../../support/world/settled.ts'
 import type { World } from '../../support/world/world.ts'
 
@@ -139,6 +148,27 @@ describe('a restarted master', () => {
     world.mend(N1, 'c2-n1')
     expect(leadsSoon(world, master)).toBe(true)
     expect(master.disk.required?.version).toBe(granted + 1)
+  })
+
+  test('[RG2 GU3] on a disk from before a recovery follows the log that began then, at a lower index', () => {
+    const world = worldToRecover({ nodes: 2, codec: false })
+    while (world.host(N1).disk.base.index < 100) submitsUntilAcknowledged(world, 1)
+    const copies = new Map(world.nodesOf('c1').map((host) => [host, host.disk.copy()]))
+    loseDisks(world, 'c1')
+    const master = clusterRecovers(world, 'c1')
+    recoveryEnds(world, master)
+    allIsWell(world)
+    const [standby] = world.nodesOf('c1').filter((host) => host !== master)
+    // The standby must not take over before the old disk has had a clean grant.
+    operate(world, 'c1', { act: 'pause', until: (standby!.clock.wall() + 3_000) as UnixMs })
+    restart(world, master.node, (host) => host.putBack(copies.get(host)!))
+    world.run(300)
+    operate(world, 'c1', { act: 'resume' })
+    expect(
+      world.run(5_000, () => isLeading(standby!.state)),
+      describeWorld(world),
+    ).toBe(true)
+    allIsWell(world)
   })
 
   test('[RG2 RG3] that cannot read the log of its current standby is replaced by it, without a recovery', () => {

@@ -30,7 +30,9 @@ export function followMaster(step: CurrentStep, own: OwnToken): void {
 /** Whether a recovering grant lies between this log and that of the new master. A grant that this node has missed may have been one. */
 function crosses(state: NodeState, token: Token): boolean {
   const { guard, log } = state
-  if (isRecovering(state, token) || (log.crossed !== null && sameToken(log.crossed, token))) return true
+  if (isRecovering(state, token)) return true
+  // A log that has crossed is still the one from before, until it has an entry of that token or a later one.
+  if (log.crossed !== null && compareTokens(guard.last.token, log.crossed) < 0) return true
   // It was already crossing under an earlier token, and has not attached to that master yet.
   if (guard.role.kind === 'following' && guard.role.across && !guard.role.attached) return true
   if (compareTokens(token, guard.token) === 0) return false
