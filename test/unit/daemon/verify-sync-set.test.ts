@@ -65,12 +65,14 @@ function inbox() {
   const refused: string[] = []
   const state = {
     config: { election: { cluster: C1 } },
-    links: new Map([
-      [C1B, C1],
-      ['c2-a' as NodeId, C2],
-    ]),
-    masterships: new Map([[C1, master]]),
-    syncSetWord: null as KnownSyncSet | null,
+    peers: {
+      links: new Map([
+        [C1B, C1],
+        ['c2-a' as NodeId, C2],
+      ]),
+      masterships: new Map([[C1, master]]),
+    },
+    log: { syncSetWord: null as KnownSyncSet | null },
   }
   const ports = {
     state: () => state,
@@ -90,7 +92,7 @@ test('[RG4] a peer of the same cluster passes it on to the node once; forged one
   receive(C1B, statement)
   await expect.poll(() => fed).toMatchObject([{ kind: 'syncSet', from: C1B, syncSet: { statement } }])
   const [first] = fed
-  if (first?.kind === 'syncSet') state.syncSetWord = first.syncSet
+  if (first?.kind === 'syncSet') state.log.syncSetWord = first.syncSet
   receive(C1B, statement)
   receive('c2-a' as NodeId, await signed({ version: 8 as Version }))
   receive(C1B, await signed({ version: 9 as Version }, OUTSIDER))

@@ -31,7 +31,7 @@ export function startMetrics(version: string, clusters: readonly ClusterId[]): M
   for (const outcome of ['sent', 'refused']) metrics.add('baton_claims_total', 0, { outcome })
   for (const outcome of ['acknowledged', ...codesOf(REFUSED)]) metrics.add('baton_submissions_total', 0, { outcome })
   for (const code of codesOf(REJECTED)) metrics.add('baton_rejected_inputs_total', 0, { code })
-  for (const code of ['identity-in-use', 'recovery-fallback', 'split', 'cut-off', 'timing-tight'])
+  for (const code of ['identity-in-use', 'recovery-fallback', 'needs-every-node', 'split', 'cut-off', 'timing-tight'])
     metrics.set('baton_alert', 0, { code })
   return metrics
 }
