@@ -19,7 +19,7 @@ import { WayToAuthority } from '../support/connections/way-to-authority.ts'
 
 const WITHIN_MS = 60_000
 
-test('[EL5 RG2] a founder that is killed before its first grant reaches it accepts that grant after a restart', async () => {
+test('[EL5 RG2] a founder that is killed before its first grant reaches it becomes master after a restart, without a recovery', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'baton-first-grant-'))
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
   const [authorityPort, wayPort, ...ports] = (await freePorts(4)) as [number, number, number, number]
@@ -69,6 +69,7 @@ test('[EL5 RG2] a founder that is killed before its first grant reaches it accep
     const said = await readStatus(founder!)
     return said?.role === 'master' ? said : undefined
   })
-  expect(status).toMatchObject({ epoch: 1, resync: null })
-  expect(await recorded()).toMatchObject({ epoch: 1, master: founder!.node })
+  // The grant repeats a challenge of the earlier process, so this one claims the next epoch.
+  expect(status).toMatchObject({ epoch: 2, resync: null })
+  expect(await recorded()).toMatchObject({ epoch: 2, master: founder!.node, recovering: false })
 })
