@@ -28,7 +28,7 @@ export function keepNodes(step: CurrentStep): void {
   step.write.push({ kind: 'nodes', nodes })
 }
 
-/** The required set of a master that resumes by its disk. That disk may not know the sync set, but the sync set is among these nodes. */
+/** The required set of a master that resumes by its disk. It contains the sync set, unless a node has joined since that disk was copied. */
 export function everyNode(
   { restart: { nodes } }: NodeState,
   { token, version, syncSet, pending }: RequiredSet,
