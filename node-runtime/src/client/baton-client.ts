@@ -1,15 +1,12 @@
 import { encodeCanonical } from '@baton/shared/codec/cbor'
-import type { OpenedHeader } from '@baton/shared/core/ledger/proofs/decided-header'
-import type { Trust } from '@baton/shared/crypto/authority-keys'
 import type { KeyPair } from '@baton/shared/crypto/keys'
 import { BatonError, isErrorCode } from '@baton/shared/errors'
 import type { Genesis } from '@baton/shared/genesis'
-import type { Hash, Height, NetworkId } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+import type { Hash, NetworkId } from '@baton/shared/ids'
 import type { Health, NodeStatus, QueryAnswer, Search, Submitted } from '../api/node-service.ts'
 import type { AnyAction } from './action.ts'
 import { type BlockPage, type BlockRange, rangePath, type ShownBlock } from './block-range.ts'
-import { CallTime } from './call-time.ts'
+import { type CallOptions, CallTime } from './call-time.ts'
 import { type ChainFacts, factsOf, type SignOptions, transactionFor } from './chain-facts.ts'
 import { Choice, type Route } from './choice.ts'
 import { Discovery } from './discovery.ts'
@@ -17,14 +14,14 @@ import { type ClientTls, Endpoint, type EndpointRequest, isCutShort } from './en
 import { type Hedging, hedged } from './hedge.ts'
 import { type KnownMaster, KnownNetwork } from './known-network.ts'
 import { normalizeUrl } from './node-url.ts'
-import { notProven, openHeader, readHeader } from './open-header.ts'
-import { type ProvenTransaction, verifyProof } from './proof.ts'
-import { type ProvenAnswer, provableAnswer, provenAnswer } from './proven-answer.ts'
-import { type ProvenBlock, verifyBlock, verifyBlocks } from './proven-block.ts'
-import { newestVersion, type ProvenHistory, type ProvenVersion, provenVersion } from './proven-history.ts'
+import type { ProvenTransaction } from './proof.ts'
+import { type ProvenAnswer, queryPath } from './proven-answer.ts'
+import type { ProvenBlock } from './proven-block.ts'
+import type { ProvenHistory } from './proven-history.ts'
+import { ProvenReads } from './proven-reads.ts'
 import { retryableCode, worthRetrying } from './retry.ts'
-import { type NamedNode, nodesNamedIn, saidByNode } from './said-masters.ts'
-import { isFoundBy, type PageOptions, type ProvenPage, searchPath, stateIn, type TransactionPage } from './search.ts'
+import { type NamedNode, nodesNamedIn } from './said-masters.ts'
+import { type PageOptions, type ProvenPage, searchPath, stateIn, type TransactionPage } from './search.ts'
 import { type ReadyTransaction, signTransaction } from './sign.ts'
 
 export interface BatonClientOptions {
@@ -51,20 +48,11 @@ export interface BatonClientOptions {
   readonly retryForMs?: number
 }
 
-export interface CallOptions {
-  /** Replaces the value of the client. */
-  readonly retryForMs?: number
-  /** Ends the call with the reason of the signal. The outcome of a transaction is then unknown. */
-  readonly signal?: AbortSignal
-}
-
 /** The result of one transaction of a batch. If it was refused, `error` is the error of the node. */
 export type BatchResult =
   | { readonly ok: true; readonly value: Submitted }
   | { readonly ok: false; readonly error: BatonError }
 
-/** Each costs the node as much as reading its block. */
-const PROOFS_AT_ONCE = 8
 const PAUSE_MS = { first: 20, most: 500 }
 const ATTEMPT_MS = 5_000
 const RETRY_FOR_MS = 30_000
@@ -81,6 +69,7 @@ export class BatonClient {
   readonly #choice: Choice
   readonly #discovery: Discovery | null
   readonly #edge: Endpoint | null
+  readonly #proven: ProvenReads
   readonly #attemptMs: number
   readonly #retryForMs: number
   readonly #genesis: Genesis | null
@@ -113,6 +102,10 @@ export class BatonClient {
     const { refreshMs = REFRESH_MS } = options
     const nodes = () => this.#choice.all
     this.#discovery = route === 'masters' ? new Discovery({ known: this.#known, nodes, edge, refreshMs }) : null
+    this.#proven = new ProvenReads(this.#known, {
+      timeOf: (call) => this.#timeOf(call),
+      get: (path, time, read) => this.#call({ method: 'GET', path }, time, read),
+    })
   }
 
   /** Route `masters`: the known masters, after a search if one is due. Empty when no node answers. */
@@ -220,40 +213,8 @@ export class BatonClient {
    * Returns a transaction with a proof that was verified from genesis. Asks one node after the other until one can prove it.
    * @throws BatonError BAD_REQUEST without `genesis`; NOT_FOUND; PROOF_INVALID when no node could prove it in time
    */
-  async provenTransaction(id: Hash, options?: CallOptions): Promise<ProvenTransaction> {
-    const request: EndpointRequest = { method: 'GET', path: `/v1/transactions/${id}` }
-    return this.#verified(request, this.#timeOf(options), (trust, answer) => verifyProof(trust, id, answer))
-  }
-
-  /** Asks one node after the other, until the answer of one can be verified from genesis. */
-  async #verified<Proven>(
-    request: EndpointRequest,
-    time: CallTime,
-    verify: (trust: Trust, answer: unknown) => Promise<Proven>,
-  ): Promise<Proven> {
-    const { trust } = this.#known
-    if (trust === null) {
-      throw new BatonError('BAD_REQUEST', 'a proof can only be verified with the genesis document', {
-        remedy: 'give `genesis` to the client',
-      })
-    }
-    return this.#call(request, time, (answer) => this.#verify(trust, answer, time, verify))
-  }
-
-  async #verify<Proven>(
-    trust: Trust,
-    answer: unknown,
-    time: CallTime,
-    verify: (trust: Trust, answer: unknown) => Promise<Proven>,
-  ): Promise<Proven> {
-    try {
-      return await verify(trust, answer)
-    } catch (error) {
-      // Keys may have been replaced since genesis by notices that this client does not know yet (ID1).
-      const said = await this.#call({ method: 'GET', path: '/v1/masters' }, time.forOneAttempt()).catch(() => null)
-      if (said === null || !(await this.#known.learnNotices(saidByNode(said).notices))) throw error
-      return verify(trust, answer)
-    }
+  provenTransaction(id: Hash, options?: CallOptions): Promise<ProvenTransaction> {
+    return this.#proven.transaction(id, options)
   }
 
   /**
@@ -273,11 +234,9 @@ export class BatonClient {
 
   async #stateAt(endpoint: Endpoint, id: Hash, options: CallOptions) {
     const { signal } = options
-    const { trust } = this.#known
     try {
       const answer = await endpoint.request({ method: 'GET', path: `/v1/transactions/${id}`, signal })
-      if (trust !== null)
-        await this.#verify(trust, answer, this.#timeOf(options), (by, said) => verifyProof(by, id, said))
+      if (this.#genesis !== null) await this.#proven.transactionIn(answer, id, options)
       return 'decided'
     } catch (error) {
       signal?.throwIfAborted()
@@ -296,24 +255,13 @@ export class BatonClient {
    * (`provenBlocks`), or compare the pages of several members.
    * @throws BatonError as `provenTransaction`
    */
-  async provenTransactions(search: Search, options: PageOptions & CallOptions = {}): Promise<ProvenPage> {
-    const page = await this.transactions(search, options)
-    const proven: ProvenTransaction[] = []
-    for (let at = 0; at < page.transactions.length; at += PROOFS_AT_ONCE) {
-      const some = page.transactions.slice(at, at + PROOFS_AT_ONCE)
-      proven.push(...(await Promise.all(some.map(({ id }) => this.provenTransaction(id, options)))))
-    }
-    const other = proven.find(({ transaction }) => transaction === null || !isFoundBy(search, transaction))
-    if (other !== undefined) throw notProven(`transaction ${other.id} is not what was searched for`)
-    return { ...page, transactions: proven }
+  provenTransactions(search: Search, options: PageOptions & CallOptions = {}): Promise<ProvenPage> {
+    return this.#proven.transactions(search, options)
   }
 
   /** A block, verified from genesis. @throws BatonError as `provenTransaction` */
   provenBlock(height: number, options?: CallOptions): Promise<ProvenBlock> {
-    const request: EndpointRequest = { method: 'GET', path: `/v1/blocks/${height}` }
-    return this.#verified(request, this.#timeOf(options), (trust, answer) =>
-      verifyBlock(trust, height as Height, answer),
-    )
+    return this.#proven.block(height, options)
   }
 
   /**
@@ -321,11 +269,8 @@ export class BatonClient {
    * begins; null after `to`, which is the last block of the node by default.
    * @throws BatonError as `provenTransaction`
    */
-  provenBlocks({ from, to }: BlockRange, options?: CallOptions): Promise<BlockPage<ProvenBlock>> {
-    const request: EndpointRequest = { method: 'GET', path: rangePath({ from, to }) }
-    return this.#verified(request, this.#timeOf(options), (trust, answer) =>
-      verifyBlocks(trust, from as Height, answer),
-    )
+  provenBlocks(range: BlockRange, options?: CallOptions): Promise<BlockPage<ProvenBlock>> {
+    return this.#proven.blocks(range, options)
   }
 
   /** The same as one node says. Nothing is verified. */
@@ -338,19 +283,8 @@ export class BatonClient {
    * @param options `from`: `next` of the page before
    * @throws BatonError as `provenQuery`
    */
-  async provenHistory(key: string, options: CallOptions & { readonly from?: Hash } = {}): Promise<ProvenHistory> {
-    const versions: ProvenVersion[] = []
-    let next = options.from ?? newestVersion(key, await this.provenQuery(`record/${key}`, options))
-    while (next !== null && versions.length < LIMITS.historyVersions) {
-      const id: Hash = next
-      const request: EndpointRequest = { method: 'GET', path: `/v1/transactions/${id}` }
-      const version = await this.#verified(request, this.#timeOf(options), async (trust, answer) =>
-        provenVersion(key, await verifyProof(trust, id, answer), (made) => this.provenTransaction(made, options)),
-      )
-      versions.push(version)
-      next = version.previous
-    }
-    return { versions, next }
+  provenHistory(key: string, options: CallOptions & { readonly from?: Hash } = {}): Promise<ProvenHistory> {
+    return this.#proven.history(key, options)
   }
 
   /** The answer of one node, with proof, block header and certificate. Nothing is verified. @throws BatonError NOT_FOUND */
@@ -373,29 +307,8 @@ export class BatonClient {
    * `heartbeatBlockMs` of genesis on an idle chain.
    * @throws BatonError BAD_REQUEST without `genesis`; NOT_FOUND when there is no next block in time; PROOF_INVALID
    */
-  async provenQuery(path: string, options: CallOptions = {}): Promise<ProvenAnswer> {
-    const time = this.#timeOf(options)
-    const answer = (await this.#call({ method: 'GET', path: queryPath(path) }, time)) as QueryAnswer
-    // Before the wait: an answer without a proof never gets one.
-    provableAnswer(answer)
-    for (;;) {
-      try {
-        const { header } = await this.#provenHeader((answer.height + 1) as Height, time)
-        return provenAnswer(answer, header.result)
-      } catch (error) {
-        const isEarly = error instanceof BatonError && error.code === 'NOT_FOUND'
-        if (!isEarly || !(await time.pause(PAUSE_MS.most))) throw error
-      }
-    }
-  }
-
-  #provenHeader(height: Height, time: CallTime): Promise<OpenedHeader> {
-    const request: EndpointRequest = { method: 'GET', path: `/v1/blocks/${height}/header` }
-    return this.#verified(request, time, async (trust, answer) => {
-      const opened = await openHeader(trust, readHeader(answer))
-      if (opened.header.height !== height) throw notProven(`it has the header of height ${opened.header.height}`)
-      return opened
-    })
+  provenQuery(path: string, options?: CallOptions): Promise<ProvenAnswer> {
+    return this.#proven.query(path, options)
   }
 
   /** The status of the first node that answers. */
@@ -479,10 +392,6 @@ export class BatonClient {
     endpoint.silence.failed()
     return true
   }
-}
-
-function queryPath(path: string): string {
-  return `/v1/query?path=${encodeURIComponent(path)}`
 }
 
 function isUnauthenticated(error: unknown): boolean {

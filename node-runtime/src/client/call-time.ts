@@ -4,6 +4,13 @@ import { isCutShort } from './endpoint.ts'
 /** No attempt begins with less time than this. */
 const ATTEMPT_MIN_MS = 20
 
+export interface CallOptions {
+  /** Replaces the value of the client. */
+  readonly retryForMs?: number
+  /** Ends the call with the reason of the signal. The outcome of a transaction is then unknown. */
+  readonly signal?: AbortSignal
+}
+
 export class CallTime {
   readonly signal: AbortSignal | undefined
   readonly #began = performance.now()

@@ -68,3 +68,7 @@ export function provenAnswer(answer: QueryAnswer, result: Hash): ProvenAnswer {
   const { path, height, proof, value } = read
   return { path, height, key: proof.key, stored: proof.value, value }
 }
+
+export function queryPath(path: string): string {
+  return `/v1/query?path=${encodeURIComponent(path)}`
+}
