@@ -54,7 +54,7 @@ export const genesisSchema = z.strictObject({
   createdAt: z.iso.datetime(),
   authorityKeys: z.array(id.publicKey).min(1).max(8),
   application: z.string().min(1).max(64),
-  rules: z.literal(2).optional(),
+  rules: z.literal([2, 3]).optional(),
   settings: z.partialRecord(z.enum(SETTINGS), z.int().nonnegative()).optional(),
   heartbeatBlockMs: milliseconds,
   clusters: z.array(genesisClusterSchema).min(1).max(LIMITS.clusters),
@@ -85,7 +85,8 @@ export function clusterOf<Cluster extends GenesisCluster>(
 
 function contradiction(genesis: Genesis): string | null {
   const { clusters, authorityKeys } = genesis
-  if (genesis.settings !== undefined && genesis.rules === undefined) return 'settings of the ledger need "rules": 2'
+  if (genesis.settings !== undefined && genesis.rules === undefined)
+    return 'settings of the ledger need "rules": 2 or 3'
   const cluster = firstRepeated(clusters.map((candidate) => candidate.cluster))
   if (cluster !== null) return `cluster ${cluster} occurs twice`
   const founder = firstRepeated(clusters.map((candidate) => candidate.founder))

@@ -11,8 +11,8 @@ export interface Genesis {
   /** Keys whose grants are accepted. */
   readonly authorityKeys: readonly PublicKey[]
   readonly application: string
-  /** The version of the rules from the first block on (LE19). Missing: 1. Programs of release 6bc14a0 refuse the field, because they know only version 1. */
-  readonly rules?: 2 | undefined
+  /** The version of the rules from the first block on (LE19). Missing: 1. A program refuses a genesis with a version that it does not know. */
+  readonly rules?: 2 | 3 | undefined
   /** Settings of the ledger with which the network begins (LE18). Missing values have defaults. */
   readonly settings?: { readonly [Name in SettingName]?: number } | undefined
   readonly heartbeatBlockMs: number

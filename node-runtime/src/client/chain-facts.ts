@@ -1,4 +1,5 @@
 /** What a client must know of a chain to sign for it, and which format of transactions follows from it. */
+import { needsVersion3 } from '@baton/shared/core/ledger/owned/needs-version-3'
 import type { OwnedAction } from '@baton/shared/core/ledger/owned/types'
 import type { Action, AnyTransaction } from '@baton/shared/core/ledger/types'
 import { sha256 } from '@baton/shared/crypto/hash-node'
@@ -48,6 +49,10 @@ function formatFor({ rules }: Pick<ChainFacts, 'rules'>, actions: readonly AnyAc
   if (needsFormat1(actions)) {
     if (actions.length === 1) return success(1)
     return failure('BAD_REQUEST', 'a transfer or mint must be the only action of its transaction: use pay or issue')
+  }
+  const early = rules < 3 ? needsVersion3(actions) : null
+  if (early !== null) {
+    return failure('BAD_REQUEST', `the network has version ${rules} of the ledger rules, and ${early} needs version 3`)
   }
   if (rules >= 2) return success(2)
   if (fitsFormat1(actions)) return success(1)

@@ -1,5 +1,6 @@
 import { join, resolve } from 'node:path'
 import { RECORDS_AND_TRANSFERS } from '@baton/shared/core/ledger/built-in/records-and-transfers'
+import { KNOWN_RULES, type RulesVersion } from '@baton/shared/core/ledger/execution/rules-votes'
 import { exportPrivateJwk, exportPrivatePem, generateKeyPair, type KeyPair } from '@baton/shared/crypto/keys'
 import { signStatement } from '@baton/shared/crypto/statements'
 import { BatonError } from '@baton/shared/errors'
@@ -37,8 +38,8 @@ export interface NetworkOptions {
   readonly heartbeatBlockMs?: number
   /** SP2: where the chain continues in a split, if both sides could. The site of a node. */
   readonly preferredSite?: string
-  /** LE19: the ledger rules with which the network begins. 1: programs of 0.1.0 can join. Default: 2. */
-  readonly rules?: 1 | 2
+  /** LE19: the ledger rules with which the network begins. 1: programs of 0.1.0 can join; 2: those of 0.2.0. Default: the newest. */
+  readonly rules?: RulesVersion
   /** NW5: how errors of masters count. Values that are not given have their defaults. */
   readonly audit?: GenesisAudit
   /** Settings of the ledger (LE18). */
@@ -164,6 +165,7 @@ function describe(
   owners: readonly KeyPair[],
   now: number,
 ): Genesis {
+  const { rules = KNOWN_RULES } = options
   const timing = TIMING_PRESETS[options.preset ?? 'lan']
   const masterTtlMs = options.policy?.masterTtlMs ?? timing.masterTtlMs
   return {
@@ -172,7 +174,7 @@ function describe(
     createdAt: new Date(now).toISOString(),
     authorityKeys: [authority.publicKey],
     application: RECORDS_AND_TRANSFERS,
-    ...(options.rules === 1 ? {} : { rules: 2 }),
+    ...(rules === 1 ? {} : { rules }),
     heartbeatBlockMs: options.heartbeatBlockMs ?? 10_000,
     ...(options.preferredSite === undefined ? {} : { preferredSite: options.preferredSite as SiteId }),
     ...(options.audit === undefined ? {} : { audit: options.audit }),

@@ -1,3 +1,4 @@
+import { KNOWN_RULES } from '@baton/shared/core/ledger/execution/rules-votes'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { BatonClient } from '../../../node-runtime/src/client/baton-client.ts'
 import { loadKey, type Signer, signPut } from '../../../node-runtime/src/client/index.ts'
@@ -28,7 +29,8 @@ test('[LE19] a node says that its program will be too old, ends before the first
       return { cluster, signer: { network: network.files.genesis.network, pair: await loadKey(keyFile) } }
     }),
   )
-  for (const { cluster, signer } of owners) await put(client, signer, `rules/3/${cluster}`, String(from))
+  for (const { cluster, signer } of owners)
+    await put(client, signer, `rules/${KNOWN_RULES + 1}/${cluster}`, String(from))
   const nodes = network.files.nodes.map(({ node }) => node)
   for (const node of nodes) {
     const health = await waitFor(`the alert of ${node}`, 20_000, async () => {

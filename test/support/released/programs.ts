@@ -40,7 +40,7 @@ export async function startReleasedNetwork(release: Release, options: ReleasedOp
   const network = await E2eNetwork.start({
     ...options,
     preset: 'metro',
-    ...(isFirst(release) ? { rules: 1 } : {}),
+    rules: isFirst(release) ? 1 : 2,
     async prepare(files) {
       if (isFirst(release)) removeApiNames(files)
       folder = join(files.folder, 'released')

@@ -43,15 +43,16 @@ describe('creating a network', { timeout: TIMEOUT_MS }, () => {
     }
   })
 
-  it('[LE19] begins with version 2 of the ledger rules, or on request with version 1, which programs of 0.1.0 know', async () => {
+  it('[LE19] begins with version 3 of the ledger rules, or on request with one that older programs know', async () => {
     const clusters = planLayout({ layout: 'two-company', nodesPerCluster: 1 })
     const addressOf = addressesFrom('127.0.0.1', 7100, clusters)
     const plan = { network: 'trade', clusters, addressOf, authorityUrl: 'http://a:1' }
-    const written = async (out: string, options: { readonly rules?: 1 }) => {
+    const written = async (out: string, options: { readonly rules?: 1 | 2 }) => {
       const { genesisFile } = await createNetwork({ ...plan, ...options, out: join(folder, out) })
       return JSON.parse(readFileSync(genesisFile, 'utf8'))
     }
-    expect(await written('new', {})).toHaveProperty('rules', 2)
+    expect(await written('new', {})).toHaveProperty('rules', 3)
+    expect(await written('before', { rules: 2 })).toHaveProperty('rules', 2)
     expect(await written('old', { rules: 1 })).not.toHaveProperty('rules')
   })
 

@@ -9,6 +9,7 @@ import type { VerifiedBlock } from '@baton/shared/core/ledger/blocks/validate-bl
 import { RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-and-transfers'
 import { type ChainState, genesisChain } from '@baton/shared/core/ledger/chain'
 import { type ExecutedBlock, executeBlock } from '@baton/shared/core/ledger/execution/execute-block'
+import type { RulesVersion } from '@baton/shared/core/ledger/execution/rules-votes'
 import type { OwnedAction } from '@baton/shared/core/ledger/owned/types'
 import { loadChain } from '@baton/shared/core/ledger/state/stored-chain'
 import type { Action, CommitCertificate, SignedTransaction } from '@baton/shared/core/ledger/types'
@@ -130,9 +131,9 @@ export class Ledger {
   lastCommit: CommitCertificate | null = null
   readonly application: Application
 
-  readonly #rules: 1 | 2
+  readonly #rules: RulesVersion
 
-  constructor(application: Application = APPLICATION, buckets = BUCKETS, rules: 1 | 2 = 1) {
+  constructor(application: Application = APPLICATION, buckets = BUCKETS, rules: RulesVersion = 1) {
     this.application = application
     this.#rules = rules
     this.chain = genesisChain(sha256, { ...ORIGIN, application, buckets, rules })

@@ -1,5 +1,5 @@
 import { RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-and-transfers'
-import { isBeyondRules, unknownRules } from '@baton/shared/core/ledger/execution/rules-votes'
+import { isBeyondRules, KNOWN_RULES, unknownRules } from '@baton/shared/core/ledger/execution/rules-votes'
 import type { Action } from '@baton/shared/core/ledger/types'
 import type { PublicKey } from '@baton/shared/ids'
 import fc from 'fast-check'
@@ -7,12 +7,13 @@ import { expect, test } from 'vitest'
 import { seedOr } from '../../checks/seed.ts'
 import { ALICE, CLUSTERS, Ledger, ORIGIN, publicKey, put, replaceMinter, signed } from './ledger-network.ts'
 
+const UNKNOWN = KNOWN_RULES + 1
 const OWNERS = [...ORIGIN.owners.keys()]
 const application = new RecordsAndTransfers({
   clusters: CLUSTERS.map((cluster, i) => ({ cluster, ownerKeys: [OWNERS[i]!] })) as never,
 })
 const network = () => new Ledger(application)
-const vote = (cluster: number, height: number | string, version = 3) =>
+const vote = (cluster: number, height: number | string, version = UNKNOWN) =>
   put(`rules/${version}/${CLUSTERS[cluster]}`, String(height))
 const send = (ledger: Ledger, sender: PublicKey, action: Action) => ledger.run(signed(sender, action))
 
@@ -22,7 +23,7 @@ test('[LE19] new rules apply from the height that more than two thirds of the me
   send(ledger, OWNERS[2]!, vote(2, 51))
   expect(unknownRules(ledger.chain.votes)).toBeNull()
   send(ledger, OWNERS[3]!, vote(3, 50))
-  expect(unknownRules(ledger.chain.votes)).toEqual({ version: 3, from: 50 })
+  expect(unknownRules(ledger.chain.votes)).toEqual({ version: UNKNOWN, from: 50 })
 })
 
 test('[LE19] only a key that mints for the member has its vote', () => {
@@ -34,7 +35,7 @@ test('[LE19] only a key that mints for the member has its vote', () => {
   send(ledger, OWNERS[2]!, vote(2, 50))
   expect(unknownRules(ledger.chain.votes)).toBeNull()
   send(ledger, ALICE, vote(2, 50))
-  expect(unknownRules(ledger.chain.votes)).toEqual({ version: 3, from: 50 })
+  expect(unknownRules(ledger.chain.votes)).toEqual({ version: UNKNOWN, from: 50 })
 })
 
 test('[LE19] a vote can be changed and withdrawn until the members agree; then nothing changes the height', () => {
@@ -45,7 +46,7 @@ test('[LE19] a vote can be changed and withdrawn until the members agree; then n
   expect(unknownRules(ledger.chain.votes)).toBeNull()
   send(ledger, OWNERS[1]!, vote(1, 50))
   for (const member of [0, 1, 2, 3]) send(ledger, OWNERS[member]!, vote(member, 90))
-  expect(unknownRules(ledger.chain.votes)).toEqual({ version: 3, from: 50 })
+  expect(unknownRules(ledger.chain.votes)).toEqual({ version: UNKNOWN, from: 50 })
 })
 
 test('[LE19] a height that is already reached does not count, because its block was executed under the old rules', () => {

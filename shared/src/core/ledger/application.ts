@@ -47,8 +47,14 @@ export type ExecutionOutcome =
   | { readonly ok: true; readonly writes: readonly StateWrite[]; readonly data?: unknown }
   | ApplicationFailure
 
+/** The state after the last executed block. */
+export interface TipView extends StateView {
+  /** The version of the ledger rules for the next block. Missing: 1. */
+  readonly rules?: number
+}
+
 /** What a query may read: the state and the executed transactions. */
-export interface QueryView extends StateView {
+export interface QueryView extends TipView {
   executed(id: Hash): { readonly transaction: AnyTransaction; readonly receipt: Receipt } | null
 }
 
@@ -68,7 +74,7 @@ export interface Application {
    */
   readonly snapshot: string
   /** Refuses a transaction that cannot succeed any more, before it enters the mempool. May accept too much, and changes nothing. */
-  check(transaction: TransactionPart, view: StateView): CheckResult
+  check(transaction: TransactionPart, view: TipView): CheckResult
   /**
    * Executes a transaction. All its writes take effect, or none if it fails. An exception gives a failed receipt. A transaction of format 2 is executed
    * action by action, and again all writes take effect, or none.

@@ -5,7 +5,7 @@ import { type ClusterId, HASH_PATTERN, type Hash, type Height, type NetworkId, t
 import type { HashFunction } from '../step.ts'
 import type { Application } from './application.ts'
 import { genesisTokens, type TokenTable } from './blocks/tokens.ts'
-import { genesisVotes, type RulesVotes } from './execution/rules-votes.ts'
+import { genesisVotes, type RulesVersion, type RulesVotes } from './execution/rules-votes.ts'
 import { createStateTree, DEFAULT_BUCKETS, type StateTree, stateRoot } from './state/state-tree.ts'
 
 /** The parts that are hashed to the result hash of a height, so that each of them can be proven against it. */
@@ -53,7 +53,7 @@ export interface ChainOrigin {
   readonly owners: ReadonlyMap<PublicKey, ClusterId>
   readonly application: Application
   /** The version of the rules with which the network begins. Default: 1. */
-  readonly rules?: 1 | 2 | undefined
+  readonly rules?: RulesVersion | undefined
   /** Number of buckets of the state tree: a power of 16, and the same on all nodes of a network. */
   readonly buckets?: number
 }

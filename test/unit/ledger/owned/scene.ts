@@ -1,4 +1,4 @@
-/** A ledger of three members under version 2 of the rules, without a chain. */
+/** A ledger of three members under version 2 or 3 of the ledger rules, without a chain. */
 
 import { encodeTransaction } from '@baton/shared/codec/transaction'
 import type { StateView } from '@baton/shared/core/ledger/application'
@@ -30,15 +30,18 @@ const NO_VOTES = { votes: genesisVotes(new Map(), 2) }
 export class Scene {
   readonly state = new Map<string, Uint8Array>()
   readonly view: StateView = { get: (key) => this.state.get(key) ?? null }
+  /** The version in force. A test raises it as a vote would. */
+  rules: 2 | 3
   height = 1
   time = 0
   bytes = 200
   readonly #ledger: RecordsAndTransfers
   #count = 0
 
-  constructor(settings: NonNullable<Genesis['settings']> = {}) {
+  constructor(settings: NonNullable<Genesis['settings']> = {}, rules: 2 | 3 = 2) {
+    this.rules = rules
     const clusters = MEMBERS.map((cluster, i) => ({ cluster, ownerKeys: [OWNERS[i]!] })) as never
-    this.#ledger = new RecordsAndTransfers({ rules: 2, settings, clusters })
+    this.#ledger = new RecordsAndTransfers({ rules, settings, clusters })
   }
 
   /** Executes a transaction of format 2 in a block of its own. */
@@ -58,7 +61,7 @@ export class Scene {
     const id = sha256(encodeTransaction(transaction))
     const state = new BlockState({ stateValue: (key) => this.state.get(key) ?? null }, NO_VOTES)
     const signed = { id, transaction, signature: new Uint8Array(64), bytes: new Uint8Array(this.bytes) }
-    const context = { id, height: this.height++ as Height, index: 0, time: this.time, rules: 2 }
+    const context = { id, height: this.height++ as Height, index: 0, time: this.time, rules: this.rules }
     const { receipt } = executeTransaction(signed, context, state, this.#ledger)
     for (const [key, value] of state.changes()) {
       if (value === null) this.state.delete(key)

@@ -16,9 +16,10 @@ const EARLIER_BLOCKS = 50
 /** @throws BatonError BAD_REQUEST. `yes` accepts a height that is close, but not one that is over */
 export function checkHeight(version: number, at: number, yes: boolean, status: NodeStatus): void {
   const { height, rules = OLD_PROGRAM } = status
-  const agreed = rules.from[version]
+  // A later version includes this one.
+  const agreed = Object.entries(rules.from).find(([of, from]) => +of === version || (+of > version && from <= at))
   if (agreed !== undefined) {
-    throw new BatonError('BAD_REQUEST', `the members have agreed on version ${version} from height ${agreed} on`, {
+    throw new BatonError('BAD_REQUEST', `the members have agreed on version ${agreed[0]} from height ${agreed[1]} on`, {
       remedy: 'nothing is left to do: what was agreed cannot be changed',
     })
   }

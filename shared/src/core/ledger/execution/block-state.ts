@@ -1,15 +1,20 @@
 /** The state while a block is executed: the stored state, with the writes of the block's transactions so far. */
 
-import type { ClusterId, PublicKey } from '../../../ids.ts'
+import type { ClusterId, Height, PublicKey } from '../../../ids.ts'
 import type { ChainReader } from '../../../ports/node-store.ts'
-import type { StateView, StateWrite } from '../application.ts'
+import type { StateView, StateWrite, TipView } from '../application.ts'
 import type { ChainState } from '../chain.ts'
 import { SYSTEM_PREFIX } from '../types.ts'
 import { readCreator } from './earlier-records.ts'
+import { rulesAt } from './rules-votes.ts'
 
 /** The stored state after the last executed block. */
-export function storedState(reader: Pick<ChainReader, 'stateValue'>, chain: Pick<ChainState, 'votes'>): StateView {
+export function storedState(
+  reader: Pick<ChainReader, 'stateValue'>,
+  chain: Pick<ChainState, 'votes' | 'tip'>,
+): TipView {
   return {
+    rules: rulesAt(chain.votes, (chain.tip.height + 1) as Height),
     get: (key) => (key.startsWith(SYSTEM_PREFIX) ? null : reader.stateValue(key)),
     creator: (record) => readCreator(record, (key) => reader.stateValue(key)),
     mintsFor: (key) => chain.votes.minters.get(key) ?? null,

@@ -16,6 +16,7 @@ import { writtenBy } from '../built-in/records.ts'
 import type { ChainState } from '../chain.ts'
 import { damaged, storedField } from '../state/stored-field.ts'
 import { encodeIds, IDS_PREFIX, idsKey } from './executed-ids.ts'
+import { beginOf } from './rules-votes.ts'
 
 export const CREATOR_PREFIX = 'sys/creator/'
 /** The last block that was looked at. */
@@ -48,16 +49,16 @@ export function isSelfContained(
   { tip, votes }: { readonly tip: { readonly height: Height }; readonly votes: Pick<ChainState['votes'], 'from'> },
   reader: Pick<ChainReader, 'stateValue'>,
 ): boolean {
-  const start = votes.from.get(2)
-  if (start === undefined || tip.height < start) return false
+  const start = beginOf(votes, 2)
+  if (start === null || tip.height < start) return false
   return start === 1 || readJoined(reader) === null
 }
 
 /** The part of this work that the next block does. */
 export function earlierRecords(chain: ChainState, hash: HashFunction, reader: ChainReader): EarlierRecords {
-  const start = chain.votes.from.get(2)
+  const start = beginOf(chain.votes, 2)
   const next = chain.tip.height + 1
-  if (start === undefined || start === 1) return NONE
+  if (start === null || start === 1) return NONE
   if (next > start) return join(reader)
   // The height itself needs all of them. A node that was upgraded long before has few left.
   const most = next === start ? Number.POSITIVE_INFINITY : LIMITS.earlierTransactions

@@ -20,7 +20,9 @@ import { damaged, storedField } from '../state/stored-field.ts'
 import { actionsOf, quorum, type Receipt, type SignedTransaction, SYSTEM_PREFIX } from '../types.ts'
 
 /** The newest version of the rules that this program executes. */
-export const KNOWN_RULES = 2
+export const KNOWN_RULES = 3
+/** A version that this program executes. */
+export type RulesVersion = 1 | 2 | 3
 
 const RULES_KEY = `${SYSTEM_PREFIX}rules`
 export const VOTES_KEY = `${SYSTEM_PREFIX}votes`
@@ -53,8 +55,15 @@ export function isBeyondRules(chain: {
 }
 
 /** @param rules the version with which the network begins */
-export function genesisVotes(owners: ReadonlyMap<PublicKey, ClusterId>, rules: 1 | 2): RulesVotes {
-  return { minters: owners, named: new Map(), from: new Map(rules === 2 ? [[2, 1 as Height]] : []) }
+export function genesisVotes(owners: ReadonlyMap<PublicKey, ClusterId>, rules: RulesVersion): RulesVotes {
+  const from = VERSIONS.filter((version) => version <= rules).map((version) => [version, 1 as Height] as const)
+  return { minters: owners, named: new Map(), from: new Map(from) }
+}
+
+/** The first height with this version or a later one, which includes it: the members can skip a version. Null: they have agreed on none. */
+export function beginOf({ from }: Pick<RulesVotes, 'from'>, version: number): Height | null {
+  const heights = [...from].filter(([agreed]) => agreed >= version).map(([, first]) => first)
+  return heights.length === 0 ? null : (Math.min(...heights) as Height)
 }
 
 /** The version of the rules that is in force at a height. */
@@ -133,7 +142,7 @@ export function voteChanges(
   votes: RulesVotes,
   height: Height,
 ): readonly (readonly [key: string, value: Uint8Array])[] {
-  return votes === before && votes.from.get(2) !== height ? [] : [[VOTES_KEY, encodeVotes(height, votes)]]
+  return votes === before && beginOf(votes, 2) !== height ? [] : [[VOTES_KEY, encodeVotes(height, votes)]]
 }
 
 export function writeVotes(before: RulesVotes, votes: RulesVotes, height: Height): readonly LedgerWrite[] {

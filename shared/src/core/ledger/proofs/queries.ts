@@ -71,7 +71,11 @@ export function verifyAnswer(hash: HashFunction, result: Hash, proof: AnswerProo
   )
 }
 
-export function queryView(hash: HashFunction, reader: ChainReader, chain: Pick<ChainState, 'votes'>): QueryView {
+export function queryView(
+  hash: HashFunction,
+  reader: ChainReader,
+  chain: Pick<ChainState, 'votes' | 'tip'>,
+): QueryView {
   return {
     ...storedState(reader, chain),
     executed: (id) => {

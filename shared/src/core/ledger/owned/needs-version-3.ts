@@ -1,0 +1,43 @@
+/**
+ * LE21: what a transaction may contain only from version 3 of the ledger rules on. Programs that know only version 2 cannot decode it, so it must never
+ * be in a block that they execute. Mempools, proposers, validators and clients all ask here.
+ */
+import { unreachable } from '../../../assert.ts'
+import type { Action } from '../types.ts'
+import type { OwnedAction } from './types.ts'
+
+/** Names the first action or field that needs version 3, such as `the action freeze`. Null: version 2 has all of it. */
+export function needsVersion3(actions: readonly (Action | OwnedAction)[]): string | null {
+  for (const action of actions) {
+    const part = newPartOf(action)
+    if (part !== null) return part
+  }
+  return null
+}
+
+function newPartOf(action: Action | OwnedAction): string | null {
+  switch (action.kind) {
+    case 'propose':
+      return needsVersion3(action.actions)
+    case 'put':
+    case 'transfer':
+    case 'mint':
+    case 'give':
+    case 'countersign':
+    case 'require':
+    case 'pay':
+    case 'asset':
+    case 'issue':
+    case 'redeem':
+    case 'admit':
+    case 'expel':
+    case 'replace-minter':
+    case 'reserve':
+    case 'set':
+    case 'approve':
+    case 'withdraw':
+      return null
+    default:
+      return unreachable(action)
+  }
+}

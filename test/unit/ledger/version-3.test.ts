@@ -1,0 +1,44 @@
+/** Version 3 of the ledger rules on a chain: from genesis on, and from a height on. */
+import { RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-and-transfers'
+import { isSelfContained } from '@baton/shared/core/ledger/execution/earlier-records'
+import { type RulesVersion, rulesAt, VOTES_KEY } from '@baton/shared/core/ledger/execution/rules-votes'
+import { queryView } from '@baton/shared/core/ledger/proofs/queries'
+import { sha256 } from '@baton/shared/crypto/hash-node'
+import type { Height } from '@baton/shared/ids'
+import { expect, test } from 'vitest'
+import { ALICE, BOB, CLUSTERS, Ledger, ORIGIN, put, signed } from './ledger-network.ts'
+
+const OWNERS = [...ORIGIN.owners.keys()]
+const clusters = CLUSTERS.map((cluster, i) => ({ cluster, ownerKeys: [OWNERS[i]!] })) as never
+const network = (rules: RulesVersion) =>
+  new Ledger(new RecordsAndTransfers({ clusters, rules: rules === 1 ? undefined : rules }), undefined, rules)
+const votes = (version: number, height: number) =>
+  OWNERS.map((owner, i) => signed(owner, put(`rules/${version}/${CLUSTERS[i]}`, String(height))))
+
+test('[LE19] a network that begins with version 3 has it in its first block, and tells the application', () => {
+  const ledger = network(3)
+  expect(rulesAt(ledger.chain.votes, 1 as Height)).toBe(3)
+  expect(queryView(sha256, ledger.store, ledger.chain).rules).toBe(3)
+  ledger.run()
+  expect(isSelfContained(ledger.chain, ledger.store)).toBe(true)
+})
+
+test.each([
+  ['only for 3', { 3: 5 }, [1, 3, 3, 3]],
+  ['for 2 and a later 3', { 2: 5, 3: 7 }, [1, 2, 2, 3]],
+  ['for both at one height', { 2: 5, 3: 5 }, [1, 3, 3, 3]],
+  ['for 3 and a later 2', { 2: 7, 3: 5 }, [1, 3, 3, 3]],
+])('[LE19] a network of version 1 that votes %s has all that version 2 prepares', (_, heights, versions) => {
+  const ledger = network(1)
+  ledger.run(signed(ALICE, put('early', '1')))
+  ledger.run(...Object.entries(heights).flatMap(([version, height]) => votes(Number(version), height)))
+  expect([4, 5, 6, 7].map((height) => rulesAt(ledger.chain.votes, height as Height))).toEqual(versions)
+  ledger.run()
+  ledger.run(signed(ALICE, put('late', '1')))
+  const writes = [BOB, ALICE].flatMap((key) => ['early', 'late'].map((record) => signed(key, put(record, '2'))))
+  expect(ledger.run(...writes).receipts.map(({ ok }) => ok)).toEqual([false, false, true, true])
+  expect(ledger.store.stateValue(VOTES_KEY)).not.toBeNull()
+  for (let i = 0; i < 3; i++) ledger.run()
+  expect(isSelfContained(ledger.chain, ledger.store)).toBe(true)
+  expect(ledger.reloaded().tip).toEqual(ledger.chain.tip)
+})
