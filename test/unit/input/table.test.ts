@@ -5,9 +5,9 @@ import { LIMITS } from '@baton/shared/limits'
 import fc from 'fast-check'
 import { afterAll, describe, expect, test } from 'vitest'
 import { readLine } from '../../../node-runtime/src/cli/chain/submit/prepare-line.ts'
-import { type Mapping, readMapping, recordMapping } from '../../../node-runtime/src/input/csv/mapping.ts'
-import { TableSplitter } from '../../../node-runtime/src/input/csv/split-table.ts'
 import { countLines, readLines } from '../../../node-runtime/src/input/lines.ts'
+import { type Mapping, readMapping, recordMapping } from '../../../node-runtime/src/input/table/mapping.ts'
+import { TableSplitter } from '../../../node-runtime/src/input/table/split-table.ts'
 import { seedOr } from '../../checks/seed.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'baton-table-'))

@@ -3,9 +3,8 @@ import { BatonError } from '@baton/shared/errors'
 import type { PublicKey } from '@baton/shared/ids'
 import { BatonClient } from '../../client/baton-client.ts'
 import { loadKey } from '../../identity/load-key.ts'
-import { type Mapping, readMapping, recordMapping } from '../../input/csv/mapping.ts'
 import { type InputLine, nameOf } from '../../input/input-line.ts'
-import { countLines, type InputOptions, readLines } from '../../input/lines.ts'
+import { type InputOptions, readLines } from '../../input/lines.ts'
 import { OrderedDispatch } from '../../input/ordered-dispatch.ts'
 import type { OutputOptions } from '../../program/command-io.ts'
 import { EXIT_STATUS } from '../../program/exit-status.ts'
@@ -14,6 +13,7 @@ import { nodeUrls } from '../node-urls.ts'
 import { stopSignal } from '../stop-signal.ts'
 import { watchChain, withChain } from './submit/chain-notice.ts'
 import { type LineGroup, LineGroups } from './submit/group-lines.ts'
+import { checkInput, inputOf, type ReadingOptions } from './submit/input.ts'
 import { ordersOf, readLine } from './submit/prepare-line.ts'
 import { preview } from './submit/preview.ts'
 import { drawProgress } from './submit/progress-bar.ts'
@@ -24,17 +24,12 @@ import { Slots } from './submit/slots.ts'
 import { summarize, type Tally } from './submit/tally.ts'
 import { withPauses } from './submit/with-pauses.ts'
 
-export interface SubmitOptions extends OutputOptions {
+export interface SubmitOptions extends OutputOptions, ReadingOptions {
   readonly url?: readonly string[]
   readonly key?: string
   readonly concurrency: number
   /** The most lines that share a transaction. */
   readonly perTransaction: number
-  /** Standard name. */
-  readonly encoding?: string
-  /** For a table: the key of the record that a row writes, or the file of a mapping. */
-  readonly record?: string
-  readonly mapping?: string
   readonly preview?: boolean
   readonly resume?: string
   readonly restart?: boolean
@@ -48,18 +43,16 @@ export interface SubmitOptions extends OutputOptions {
  * @throws BatonError CONFIG_UNREADABLE, IDENTITY_INVALID, BAD_REQUEST (a line to sign and no key, a table without a mapping), UNREACHABLE …
  */
 export async function submit(file: string, options: SubmitOptions): Promise<void> {
-  const input: InputOptions = { encoding: options.encoding, mapping: mappingOf(options) }
-  if (options.preview) {
-    if ((await preview(file, { ...input, json: options.json === true })) > 0) process.exitCode = EXIT_STATUS.client
-    return
-  }
-  const tally: Tally = { total: await countLines(file, input), skipped: 0, executed: 0, refused: 0, failed: 0 }
+  if (options.preview) return preview(file, options)
+  const reading = inputOf(options)
   const client = new BatonClient({
     ...apiCredentials(),
     urls: nodeUrls(options.url),
     connections: options.concurrency,
     retryForMs: options.retryFor * 1_000,
   })
+  const { total, input } = await checkInput(file, reading, client)
+  const tally: Tally = { total, skipped: 0, executed: 0, refused: 0, failed: 0 }
   let progress: Progress | undefined
   const stopped = stopSignal()
   stopped.addEventListener('abort', () => {
@@ -164,17 +157,6 @@ function endedBy(line: InputLine, file: string): BatonError {
       remedy: `correct it and ${file === '-' ? 'submit the rest from there on' : 'run the same command again, which continues there'}; --preview lists all wrong lines`,
     },
   )
-}
-
-/** Null when the user gave none. @throws BatonError BAD_REQUEST, CONFIG_UNREADABLE */
-function mappingOf({ record, mapping }: SubmitOptions): Mapping | null {
-  if (record !== undefined && mapping !== undefined) {
-    throw new BatonError('BAD_REQUEST', '--record and --mapping both say what a row writes', {
-      remedy: 'give only --mapping, with the key in its file: {"put":{"key":"receivable/{Invoice no.}"}}',
-    })
-  }
-  if (record !== undefined) return recordMapping(record)
-  return mapping === undefined ? null : readMapping(mapping)
 }
 
 function progressFor(file: string, { resume, restart = false }: SubmitOptions, beginning: Beginning): Progress {

@@ -1,10 +1,12 @@
 /** Shows what a file would submit. It needs no network and no key, and signs nothing. */
 import { hash } from 'node:crypto'
 import { LIMITS } from '@baton/shared/limits'
-import { Survey } from '../../../input/csv/survey.ts'
 import { type InputLine, nameOf } from '../../../input/input-line.ts'
 import { type InputOptions, readLines } from '../../../input/lines.ts'
+import { Survey } from '../../../input/table/survey.ts'
 import { type OutputOptions, print, printJson } from '../../../program/command-io.ts'
+import { EXIT_STATUS } from '../../../program/exit-status.ts'
+import { inputOf, type ReadingOptions } from './input.ts'
 import { type LineContent, readLine } from './prepare-line.ts'
 import { format } from './tally.ts'
 
@@ -32,12 +34,12 @@ interface Findings {
   readonly wrong: { readonly count: number; readonly listed: readonly Wrong[] }
 }
 
-/** @returns the number of wrong lines. @throws BatonError like `readLines` */
-export async function preview(file: string, options: InputOptions & OutputOptions): Promise<number> {
-  const findings = await examine(file, options)
+/** Sets the exit status when a line is wrong. @throws BatonError like `readLines` */
+export async function preview(file: string, options: ReadingOptions & OutputOptions): Promise<void> {
+  const findings = await examine(file, inputOf(options))
   if (options.json) printJson(asJson(file, findings))
   else print(asText(file, findings))
-  return findings.wrong.count
+  if (findings.wrong.count > 0) process.exitCode = EXIT_STATUS.client
 }
 
 async function examine(file: string, options: InputOptions): Promise<Findings> {
