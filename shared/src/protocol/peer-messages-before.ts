@@ -4,11 +4,12 @@
  */
 
 import type { PeerMessage } from './peer.ts'
-import type { PeerFormats } from './peer-messages-codec.ts'
+import { BARE_HEARTBEAT, type PeerFormats } from './peer-messages-codec.ts'
 
 export const PEER_MESSAGES_BEFORE: { readonly [version: number]: FormatsBefore } = {
   6: {
     delayed: null,
+    heartbeat: BARE_HEARTBEAT,
     wantHeight: {
       number: 13,
       write: (m) => [m.height, m.round],

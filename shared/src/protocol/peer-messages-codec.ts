@@ -21,6 +21,33 @@ const PROGRAM_CHARACTERS = 64
 
 export type PeerFormats = { readonly [T in PeerMessage['t']]: MessageFormat<Message<T>> }
 
+/** A heartbeat without `nodes`, as versions before 7 have it. */
+export const BARE_HEARTBEAT: PeerFormats['heartbeat'] = {
+  number: 2,
+  write: (m) => [
+    ...part.writeToken(m.token),
+    ROLES.indexOf(m.role),
+    m.stalled,
+    m.durableIndex,
+    m.height,
+    m.heardMasterMs,
+    m.priority,
+    m.electable,
+  ],
+  read: (f) => ({
+    t: 'heartbeat',
+    token: f.token(),
+    role: f.indexOf(ROLES),
+    stalled: f.boolean(),
+    durableIndex: f.logIndex(),
+    height: f.count(),
+    heardMasterMs: f.nullable(() => f.count()),
+    priority: f.integer(Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER),
+    electable: f.boolean(),
+    nodes: [],
+  }),
+}
+
 export const PEER_MESSAGES: PeerFormats = {
   hello: {
     number: 1,
@@ -43,27 +70,8 @@ export const PEER_MESSAGES: PeerFormats = {
   },
   heartbeat: {
     number: 2,
-    write: (m) => [
-      ...part.writeToken(m.token),
-      ROLES.indexOf(m.role),
-      m.stalled,
-      m.durableIndex,
-      m.height,
-      m.heardMasterMs,
-      m.priority,
-      m.electable,
-    ],
-    read: (f) => ({
-      t: 'heartbeat',
-      token: f.token(),
-      role: f.indexOf(ROLES),
-      stalled: f.boolean(),
-      durableIndex: f.logIndex(),
-      height: f.count(),
-      heardMasterMs: f.nullable(() => f.count()),
-      priority: f.integer(Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER),
-      electable: f.boolean(),
-    }),
+    write: (m) => [...BARE_HEARTBEAT.write(m), m.nodes.slice(0, LIMITS.nodesPerCluster)],
+    read: (f) => ({ ...BARE_HEARTBEAT.read(f), nodes: f.list(LIMITS.nodesPerCluster, (item) => item.node()) }),
   },
   preVote: {
     number: 3,

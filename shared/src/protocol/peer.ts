@@ -10,7 +10,7 @@ import type { ClusterId, Hash, Height, Jws, LogIndex, NodeId, Token } from '../i
 /**
  * 5: Baton 0.1.0.
  * 6: adds `showLog`, `logShown`, `wantActs`, `acts`, `wantState`, `statePage`, `wantEngineKey` and `engineKey`.
- * 7: Baton 0.3.0. Frames travel in the packets of `flow.ts`; adds `delayed`, and two fields of `wantHeight`.
+ * 7: Baton 0.3.0. Frames travel in the packets of `flow.ts`; adds `delayed`, two fields of `wantHeight`, and `nodes` in `heartbeat`.
  */
 export const PEER_PROTOCOL = { min: 5, max: 7 } as const
 /** The first version with `acts` (RG2). */
@@ -50,6 +50,8 @@ export interface Heartbeat {
   readonly priority: number
   /** False when the node is barred, has `noFailover`, or has an incomplete log (EL4, EL6). */
   readonly electable: boolean
+  /** RG2: the other nodes of the cluster that the sender has stored. */
+  readonly nodes: readonly NodeId[]
 }
 
 /** GU4: the master's result of a height, sent to the nodes of its cluster. */

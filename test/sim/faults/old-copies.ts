@@ -1,6 +1,7 @@
 /** Disks that are put back to before a change of their cluster: a grant, another sync set, a recovery, its founding (RG2). */
 import { MemoryDisk } from '../../support/memory-store.ts'
 import type { Host } from '../../support/world/host.ts'
+import type { Random } from '../../support/world/random.ts'
 import { masterAndStandby, syncSetOf } from './cast.ts'
 import { cutAll, cutOff } from './links.ts'
 import { mayBeOld, restartOn } from './old-disks.ts'
@@ -17,8 +18,8 @@ export const oldCopyFaults = {
     weight: 0.1,
     strike: (stage, random) => {
       const { world } = stage
-      const cast = masterAndStandby(stage, random)
-      if (cast === null || world.nodesOf(cast.master.cluster).length < 3) return null
+      const cast = withThirdNode(stage, random)
+      if (cast === null) return null
       const { master, standby } = cast
       const [leadsMs, apartMs] = [random.between(20, 500), random.between(300, 3_000)]
       const reconnect = cutOff(stage, master, CHANGES_WITHIN_MS)
@@ -41,15 +42,16 @@ export const oldCopyFaults = {
       return `${master.node} is cut off; ${standby.node} takes over, and loses its disk ${leadsMs.toFixed(0)} ms later`
     },
   },
-  /** A master replaces its standby. It comes back without its arbiter, on a disk that names the former one. */
+  /** A master replaces its standby. It comes back without its arbiter, on a disk that names the former one, and maybe no other node. */
   forgottenSyncSet: {
     weight: 0.1,
     strike: (stage, random) => {
       const { world } = stage
-      const cast = masterAndStandby(stage, random)
-      if (cast === null || world.nodesOf(cast.master.cluster).length < 3) return null
+      const cast = withThirdNode(stage, random)
+      if (cast === null) return null
       const { master, standby } = cast
       const copy = master.disk.copy()
+      if (random.chance(0.4)) copy.nodes = [standby.node]
       const [leadsMs, apartMs] = [random.between(20, 300), random.between(300, 3_000)]
       const reconnect = cutOff(stage, standby, CHANGES_WITHIN_MS)
       const forget = () => {
@@ -124,6 +126,12 @@ export const oldCopyFaults = {
     },
   },
 } satisfies Record<string, Fault>
+
+/** A master and its standby, in a cluster with a node that can replace either. */
+function withThirdNode(stage: Stage, random: Random): ReturnType<typeof masterAndStandby> {
+  const cast = masterAndStandby(stage, random)
+  return cast !== null && stage.world.nodesOf(cast.master.cluster).length >= 3 ? cast : null
+}
 
 function leadsWithStandby(stage: Stage, host: Host): boolean {
   const syncSet = syncSetOf(stage, host.cluster)

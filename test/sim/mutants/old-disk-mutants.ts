@@ -10,6 +10,7 @@ function under(fault: FaultKind, nodes: number, more: Partial<Wanted> = {}): Wan
 const FOLLOWER = 'node/restart/follower.ts'
 const MASTER = 'node/restart/master.ts'
 const KNOWN = 'node/restart/known-nodes.ts'
+const KNOWN_FILE = `shared/src/core/${KNOWN}`
 const GUARD = 'guard/returning.ts'
 const ENDING = 'node/recovery/ending.ts'
 
@@ -26,18 +27,19 @@ const START: readonly Mutant[] = [
     'only-linked-nodes-asked',
     'a restarted follower believes the nodes that it reaches that there is no higher token',
     KNOWN,
-    '[...nodes, ...linked]',
-    'linked.length > 0 ? linked : nodes',
+    '[...knownNodes(state), ...linked]',
+    'linked.length > 0 ? linked : knownNodes(state)',
     under('forgottenPromise', 3),
   ),
-  mutant(
-    'nodes-not-stored',
-    'a node does not store which nodes its cluster has',
-    KNOWN,
-    "step.write.push({ kind: 'nodes', nodes })",
-    '',
-    under('forgottenPromise', 3),
-  ),
+  {
+    name: 'nodes-not-stored',
+    what: 'a node neither stores which nodes its cluster has, nor tells its peers',
+    patches: [
+      { file: KNOWN_FILE, find: "step.write.push({ kind: 'nodes', nodes })", replace: '' },
+      { file: 'shared/src/core/election/reporting.ts', find: 'state.log.nodes ?? []', replace: '[]' },
+    ],
+    wants: under('forgottenPromise', 3),
+  },
   mutant(
     'emptied-node-believes-peers',
     'a node with an empty disk attaches without the word of its arbiter',
@@ -56,28 +58,36 @@ const START: readonly Mutant[] = [
   ),
 ]
 
+const NO_FURTHER_NODES = {
+  file: KNOWN_FILE,
+  find: 'return knownNodes(state).some((node) => !role.required.syncSet.includes(node))',
+  replace: 'return false',
+}
+
 const RESUME: readonly Mutant[] = [
-  mutant(
-    'sync-set-from-the-disk',
-    'a restarted master needs only the sync set on its disk',
-    KNOWN,
-    '[...syncSet, ...pending, ...nodes]',
-    '[...syncSet, ...pending]',
-    under('forgottenSyncSet', 3),
-  ),
+  {
+    name: 'sync-set-from-the-disk',
+    what: 'a restarted master needs only the sync set on its disk',
+    patches: [
+      { file: KNOWN_FILE, find: '...pending, ...knownNodes(state)]', replace: '...pending]' },
+      NO_FURTHER_NODES,
+    ],
+    wants: under('forgottenSyncSet', 3),
+  },
+  {
+    name: 'later-nodes-not-required',
+    what: 'a master on a disk from before a node joined does not require that node, although its peers name it',
+    patches: [NO_FURTHER_NODES],
+    wants: under('forgottenSyncSet', 3),
+  },
   {
     name: 'sync-set-from-a-view',
     what: 'a restarted master takes its sync set from a view and keeps its epoch, although an earlier request may still arrive',
     patches: [
       {
         file: 'shared/src/core/election/renewal.ts',
-        find: 'log.resumed !== true && log.lacks === undefined',
-        replace: 'log.lacks === undefined',
-      },
-      {
-        file: 'shared/src/core/election/renewal.ts',
-        find: ': log.resumed !== true && !isRestored',
-        replace: ': !isRestored',
+        find: 'log.resumed === true || isRestored',
+        replace: 'isRestored',
       },
       {
         file: 'shared/src/core/guard/leading.ts',

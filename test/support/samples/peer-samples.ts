@@ -38,6 +38,7 @@ export const PEER_SAMPLES: { readonly [T in PeerMessage['t']]: Extract<PeerMessa
     heardMasterMs: null,
     priority: -5,
     electable: true,
+    nodes: [],
   },
   preVote: { t: 'preVote', token, attempt: 2, durableIndex: 41 as LogIndex, lost: false },
   preVoteAnswer: { t: 'preVoteAnswer', token, attempt: 2, granted: false, why: 'the master is heard' },

@@ -51,6 +51,7 @@ export const PEER_ARBITRARIES: { readonly [T in PeerMessage['t']]: Arbitrary<Of<
     heardMasterMs: fc.option(count),
     priority: fc.maxSafeInteger(),
     electable: fc.boolean(),
+    nodes: fc.array(name, { maxLength: 5 }),
   }),
   preVote: any<Of<'preVote'>>({
     t: fc.constant('preVote'),

@@ -93,6 +93,7 @@ export function heartbeatOf(more: Partial<Heartbeat> = {}): Heartbeat {
     heardMasterMs: 10,
     priority: 1,
     electable: true,
+    nodes: [],
     ...more,
   }
 }

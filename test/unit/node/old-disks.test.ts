@@ -1,4 +1,5 @@
 /** RG2: one old disk leads to no second signature, for however long the node that has everything is away. */
+import { isLeading } from '@baton/shared/core/node/state'
 import { describe, expect, test } from 'vitest'
 import { times } from '../../checks/long.ts'
 import type { MemoryDisk } from '../../support/memory-store.ts'
@@ -87,6 +88,26 @@ function oldMaster(cast: Cast): void {
   world.start(standby.node)
 }
 
+/** The copy is from before the third node joined. Only the former standby can name that node, which has replaced it. */
+function forgottenNode(cast: Cast): void {
+  const { world, master, standby } = cast
+  const copy = Object.assign(master.disk.copy(), { nodes: [standby.node] })
+  const third = world.nodesOf('c1').find((host) => host !== master && host !== standby)!
+  isolate(world, standby)
+  const isReplaced = () => syncSetOf(world, 'c1').includes(third.node) && !syncSetOf(world, 'c1').includes(standby.node)
+  expect(world.run(8_000, isReplaced), describeWorld(world)).toBe(true)
+  const height = signUnseen(cast)
+  isolate(world, third)
+  world.cutEdge()
+  restartOn(world, master, copy)
+  for (const { node } of world.hosts.values())
+    if (node !== master.node && node !== third.node) world.mend(master.node, node)
+  cast.replay(master, height, AWAY_MS)
+  expect(isLeading(master.state), describeWorld(world)).toBe(false)
+  world.mendEdge()
+  for (const host of [standby, third]) reconnect(world, host)
+}
+
 function forgottenPromise({ world, master, standby, replay }: Cast): void {
   isolate(world, master)
   world.run(100)
@@ -111,6 +132,7 @@ describe.each([
   test.each([
     ['the standby is put back while the master is cut off', 2, oldStandby],
     ['the master is put back while the standby is dead', 2, oldMaster],
+    ['the master is put back to before its standby joined', 3, forgottenNode],
     ['a standby that has taken over is put back, and reaches only the old master', 3, forgottenPromise],
   ])('[RG2 RC3 SG1] nothing is signed twice, and the cluster goes on: %s', (_, nodes, play) => {
     for (let seed = 1; seed <= times(12, 2); seed++) {

@@ -1,5 +1,5 @@
 /** The current master and the registry, from the newest source that this node has. */
-import { compareTokens, type Epoch, type Generation, type Instant, type Token } from '../../ids.ts'
+import { compareTokens, type Epoch, type Generation, type Instant, type NodeId, type Token } from '../../ids.ts'
 import type { RegistryView } from '../../protocol/registry-view.ts'
 import type { ElectionState, KnownRegistry } from './types.ts'
 
@@ -56,6 +56,14 @@ function isAt(view: RegistryView, token: Token): boolean {
 /** RG8: an operator has raised the generation above that of the token on disk. */
 export function isRestored(view: RegistryView, token: Token): boolean {
   return view.generation > token.generation
+}
+
+/** RG2: the other nodes of the cluster that have a log, or that a peer has stored, as the heartbeats say. Revoked ones do not count. */
+export function heardOf({ peers, revoked, config }: ElectionState): readonly NodeId[] {
+  const named = [...peers].flatMap(([peer, { heartbeat }]) =>
+    heartbeat === null ? [] : [...(heartbeat.durableIndex > 0 ? [peer] : []), ...heartbeat.nodes],
+  )
+  return named.filter((node) => node !== config.node && !revoked.has(node))
 }
 
 /** EL5: unique to this process and the token that it claims, since no other process has the seed. */

@@ -15,6 +15,7 @@ import { onHeartbeat, onTick } from './heartbeat.ts'
 import type { ElectionInput, Input } from './inputs.ts'
 import { brokenInStep } from './invariants.ts'
 import { NO_TOKEN } from './known.ts'
+import { onLogStatus } from './log-status.ts'
 import { endMastership, onGrantSeen } from './mastership.ts'
 import type { ElectionStep, ElectionTimer } from './outputs.ts'
 import { onPreVote, onPreVoteAnswer, onRoundOver, withdrawObjections } from './pre-vote.ts'
@@ -152,18 +153,6 @@ function handle(step: CurrentStep, input: ElectionInput): void {
     default:
       unreachable(input)
   }
-}
-
-/**
- * EL6: the arbiter judges a claim by the log that the node has reported. So a report goes out at once, before any claim, when the log was
- * truncated, is complete again, or no longer is. A process that has become current tells its peers too, since it can now take over (RG2).
- */
-function onLogStatus(step: CurrentStep, { log }: Input<'logStatus'>): void {
-  const { log: before, longest } = step.state
-  setState(step, { log, longest: Math.max(longest, log.durableIndex) as LogIndex })
-  const isNowCurrent = before.restarted !== undefined && log.restarted === undefined
-  if (log.durableIndex < before.durableIndex || log.complete !== before.complete || isNowCurrent) sendReport(step)
-  if (isNowCurrent) sendHeartbeats(step)
 }
 
 /** RG2, EL6: this node keeps its token but no longer acts under it. A node with a complete log claims the next one. */

@@ -15,12 +15,13 @@ export function renewToken(step: CurrentStep): void {
   const { state, now } = step
   const { role, authority, view, renewal, config, log } = state
   if (role.kind !== 'master' || view === null) return
-  if (log.resumed !== true && log.lacks === undefined && !isRestored(view, role.token)) return
+  const isOutdated = log.resumed === true || isRestored(view, role.token)
+  if (!isOutdated && log.lacks === undefined) return
   const known = registry(state)
   if (!authority.linkUp || view.frozen !== null || known?.master !== config.node) return
   if (!log.complete || state.revoked.has(config.node)) return
   const lacksLog = log.lacks?.some((node) => known.syncSet.includes(node)) === true
-  if (lacksLog ? !isOverdue(state, now) : log.resumed !== true && !isRestored(view, role.token)) return
+  if (lacksLog ? !isOverdue(state, now) : !isOutdated) return
   const claim = makeClaim(state, known, { kind: 'own' }, now, lacksLog)
   const isRepeat = renewal?.claim.nonce === claim.nonce && renewal.claim.version === claim.version
   if (isRepeat && now - renewal.at < config.masterTtlMs) return

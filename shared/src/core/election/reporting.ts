@@ -70,6 +70,7 @@ export function heartbeatOf(state: ElectionState, now: Instant): Heartbeat {
     heardMasterMs: heardMasterMs(state, now),
     priority: state.config.priority,
     electable: electable(state),
+    nodes: state.log.nodes ?? [],
   }
 }
 

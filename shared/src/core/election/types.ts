@@ -56,6 +56,8 @@ export interface LogStatus {
   readonly resumed?: true
   /** RG2: the nodes whose logs this master has waited for since `cannotHoldSince`; missing if there is none. */
   readonly lacks?: readonly NodeId[]
+  /** RG2: the other nodes of the cluster that are stored beside the log. */
+  readonly nodes?: readonly NodeId[]
 }
 
 export interface AuthorityLink {

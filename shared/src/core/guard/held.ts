@@ -46,3 +46,14 @@ export function unheldFor(state: GuardState, now: Instant): number {
   if (state.role.kind !== 'leading' || state.role.unheldSince === null) return 0
   return now - state.role.unheldSince
 }
+
+/** RG3: a returning master cannot hold entries either. */
+export function cannotHoldSince({ role }: GuardState): Instant | null {
+  if (role.kind === 'returning') return role.since
+  return role.kind === 'leading' ? role.unheldSince : null
+}
+
+/** GU3: whether every required node has the whole log of this master. */
+export function holdsBarrier({ role }: GuardState): boolean {
+  return role.kind === 'leading' && role.held >= role.barrier
+}

@@ -37,9 +37,10 @@ export function beginLeading(step: CurrentStep, { mastership, syncSet, version, 
   informAll(step)
 }
 
-/** RG2: this process has found a mastership on its disk, and no higher token. */
+/** RG2: this process has found a mastership on its disk, and no higher token. It begins anew when it hears of a further node. */
 export function resumeLeading(step: CurrentStep): void {
-  const { required } = step.state.log
+  const { guard, log } = step.state
+  const { required } = guard.role.kind === 'returning' ? guard.role : log
   assert(required !== null, 'RG2: resuming without a required set on disk')
   runRestart(step, { kind: 'return', required: everyNode(step.state, required), unguarded: false })
 }

@@ -1,11 +1,13 @@
 /** Runs the election, and starts or ends the leadership of this node as it decides. */
 
 import { unreachable } from '../../../assert.ts'
-import { compareTokens, type Instant, sameToken } from '../../../ids.ts'
+import { compareTokens, sameToken } from '../../../ids.ts'
 import type { ElectionInput } from '../../election/inputs.ts'
+import { differs } from '../../election/log-status.ts'
 import { electionStep } from '../../election/machine.ts'
 import type { ElectionSend } from '../../election/outputs.ts'
 import type { LogStatus } from '../../election/types.ts'
+import { cannotHoldSince, holdsBarrier } from '../../guard/held.ts'
 import { durableIndex } from '../../guard/state.ts'
 import { reject, setTimer } from '../../step.ts'
 import { type CurrentStep, sendTo } from '../current-step.ts'
@@ -14,6 +16,7 @@ import { followMaster } from '../log/send-log-transfer.ts'
 import { lagsBehind } from '../peers/chain-elsewhere.ts'
 import { isClaiming } from '../peers/claimants.ts'
 import { reportedLinks, wantCurrentHeight } from '../peers/masters.ts'
+import { knowsMoreNodes } from '../restart/known-nodes.ts'
 import { runRestart } from '../restart/machine.ts'
 import { lackedLogs } from '../restart/master.ts'
 import { isCurrent, type NodeState, tipHeight } from '../state.ts'
@@ -38,6 +41,7 @@ export function startElection(step: CurrentStep, nonceSeed: string): void {
 
 /** RG2: takes a restarted process to its next phase, and lets it lead or give up. */
 export function pursueRestart(step: CurrentStep): void {
+  if (knowsMoreNodes(step.state)) resumeLeading(step)
   const verdict = runRestart(step, { kind: 'look' })
   if (verdict?.kind === 'lead') leadAgain(step)
   if (verdict?.kind === 'giveUp') {
@@ -71,32 +75,8 @@ function logStatus(state: NodeState): LogStatus {
     ...(isCurrent(state) ? {} : { restarted: { signs: state.config.signs === true } }),
     ...('required' in role && role.required.everyNode ? { resumed: true } : {}),
     ...(lacks.length === 0 ? {} : { lacks }),
+    nodes: state.restart.nodes,
   }
-}
-
-/** RG3: a returning master cannot hold entries either. */
-function cannotHoldSince({ role }: NodeState['guard']): Instant | null {
-  if (role.kind === 'returning') return role.since
-  return role.kind === 'leading' ? role.unheldSince : null
-}
-
-function holdsBarrier({ role }: NodeState['guard']): boolean {
-  return role.kind === 'leading' && role.held >= role.barrier
-}
-
-function differs(a: LogStatus, b: LogStatus): boolean {
-  return (
-    a.durableIndex !== b.durableIndex ||
-    a.height !== b.height ||
-    a.complete !== b.complete ||
-    a.lags !== b.lags ||
-    a.engineBehind !== b.engineBehind ||
-    a.barrierHeld !== b.barrierHeld ||
-    a.cannotHoldSince !== b.cannotHoldSince ||
-    a.restarted?.signs !== b.restarted?.signs ||
-    a.resumed !== b.resumed ||
-    a.lacks?.length !== b.lacks?.length
-  )
 }
 
 function call(step: CurrentStep, input: ElectionInput): void {

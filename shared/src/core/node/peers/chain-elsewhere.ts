@@ -17,7 +17,7 @@ export function followChainElsewhere(step: CurrentStep): void {
   if (!isAlone(state) || state.log.decided.get(from)?.certified === true) return
   const asked = state.peers.askedElsewhere
   if (asked !== null && asked.from === from && context.now - asked.movedAt < ASK_AGAIN_MS) return
-  const masters = foreignMasters(step)
+  const masters = foreignMasters(step.state)
   const count = (asked?.count ?? 0) + 1
   const master = masters[count % masters.length]
   if (master === undefined) return

@@ -27,7 +27,7 @@ export function noteClaimant(step: CurrentStep, node: NodeId): boolean {
 
 /** The nodes that get the acts of this master. */
 export function listeners(step: CurrentStep): readonly NodeId[] {
-  const nodes = [...foreignMasters(step)]
+  const nodes = [...foreignMasters(step.state)]
   for (const { node, until } of step.state.peers.claimants.values()) {
     if (step.context.now < until && step.state.peers.links.has(node) && !nodes.includes(node)) nodes.push(node)
   }

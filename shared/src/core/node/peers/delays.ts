@@ -17,7 +17,7 @@ export function noteOwnDelay(step: CurrentStep): void {
   if (context.now - state.peers.delays.toldAt < REPEAT_HEARTBEATS * heartbeatMs) return
   setPeers(step, { delays: { ...step.state.peers.delays, toldAt: context.now } })
   const message = { t: 'delayed', height: tipHeight(state) + 1 } as const
-  for (const master of foreignMasters(step)) sendTo(step, master, message)
+  for (const master of foreignMasters(step.state)) sendTo(step, master, message)
 }
 
 /** Nobody waits for a master that is further behind than the height before. */

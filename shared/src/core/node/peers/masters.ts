@@ -20,25 +20,25 @@ export function clusterLedBy({ peers: { links, masterships }, config }: NodeStat
 }
 
 /** The linked masters of the other clusters. */
-export function foreignMasters(step: CurrentStep): readonly NodeId[] {
-  const { config, peers } = step.state
-  const masters: NodeId[] = []
-  for (const [cluster, mastership] of peers.masterships) {
-    if (cluster !== config.election.cluster && peers.links.has(mastership.node)) masters.push(mastership.node)
-  }
-  return masters
+export function foreignMasters(state: NodeState): readonly NodeId[] {
+  return [...state.peers.masterships.values()]
+    .map(({ node }) => node)
+    .filter((node) => clusterLedBy(state, node) !== null)
+}
+
+/** Whether this master and those that it is linked with are more than two thirds. */
+export function reachesQuorum(state: NodeState): boolean {
+  return 1 + foreignMasters(state).length >= quorum(state.config.clusters.length)
 }
 
 /** SP2: a report names the links of this node only while one with a master, or with a node of its sync set, is missing. */
-export function reportedLinks({
-  peers: { masterships, links },
-  election,
-  config,
-}: NodeState): Pick<Report, 'links' | 'stranded'> {
+export function reportedLinks(state: NodeState): Pick<Report, 'links' | 'stranded'> {
+  const { election } = state
+  const { masterships, links } = state.peers
   const isReached = (node: NodeId) => node === election.config.node || links.has(node)
   const masters = [...masterships.values()].map(({ node }) => node)
   if (masters.every(isReached) && (election.view?.syncSet ?? []).every(isReached)) return {}
-  const stranded = election.role.kind === 'master' && masters.filter(isReached).length < quorum(config.clusters.length)
+  const stranded = election.role.kind === 'master' && !reachesQuorum(state)
   return { links: [...links.keys()], ...(stranded ? { stranded } : {}) }
 }
 
@@ -46,7 +46,8 @@ export function reportedLinks({
 export function wantCurrentHeight(step: CurrentStep): void {
   const message = wantedHeight(step)
   const relay = nextRelay(step, message)
-  for (const node of foreignMasters(step)) sendTo(step, node, node === relay ? { ...message, relay: true } : message)
+  for (const node of foreignMasters(step.state))
+    sendTo(step, node, node === relay ? { ...message, relay: true } : message)
 }
 
 export function wantedHeight(step: CurrentStep): WantHeight {
@@ -66,7 +67,7 @@ function nextRelay(step: CurrentStep, { height, round }: WantHeight): NodeId | u
   const turn = proposer(state.config.clusters, height as Height, round as Round)
   const movedAt = Math.max(state.peers.delays.arrivingAt, lastMoved(state, [turn])) as Instant
   if (extensionMs(step, state.peers.delays.since, movedAt) > 0) return undefined
-  const others = foreignMasters(step).filter((node) => state.peers.links.get(node) !== turn)
+  const others = foreignMasters(step.state).filter((node) => state.peers.links.get(node) !== turn)
   const relays = state.peers.relays + 1
   setPeers(step, { relays })
   return others[relays % others.length]

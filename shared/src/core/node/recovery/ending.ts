@@ -3,7 +3,8 @@ import { type Instant, type NodeId, sameToken } from '../../../ids.ts'
 import type { LastClean } from '../../../protocol/registry-view.ts'
 import type { RecoveredBy } from '../../registry/messages.ts'
 import type { TransferMark } from '../log/types.ts'
-import { hasAnswers, isQuorum } from '../peers/act-questions.ts'
+import { hasAnswers } from '../peers/act-questions.ts'
+import { reachesQuorum } from '../peers/masters.ts'
 import { decidedElsewhere } from '../results/results.ts'
 import { type NodeState, tipHeight } from '../state.ts'
 import { bindingActs, isLogged, logsRead } from './binding-acts.ts'
@@ -72,9 +73,6 @@ export function mayFallBack({ config }: NodeState): boolean {
 
 /** Whether the time for the fallback runs: a log is at hand, and this master would see it if the chain went on. */
 export function awaitsFallback(state: NodeState, now: Instant): boolean {
-  const { masterships, links } = state.peers
-  const linked = [...masterships.values()].filter(({ node }) => links.has(node)).map(({ cluster }) => cluster)
-  const seesChain = isQuorum(state, new Set(linked.filter((cluster) => cluster !== state.config.election.cluster)))
-  if (!mayFallBack(state) || !seesChain || decidedElsewhere(state) > tipHeight(state)) return false
+  if (!mayFallBack(state) || !reachesQuorum(state) || decidedElsewhere(state) > tipHeight(state)) return false
   return witnessedLog(state, now) !== null
 }

@@ -135,7 +135,7 @@ export function tendRecovery(step: CurrentStep): void {
   const own = peers.masterships.get(config.election.cluster)
   if (recovery.horizon === null && own !== undefined) {
     // A master that holds this token answers with its acknowledgement.
-    for (const node of foreignMasters(step)) {
+    for (const node of foreignMasters(step.state)) {
       const cluster = peers.links.get(node)
       if (cluster === undefined || recovery.acks.has(cluster)) continue
       sendTo(step, node, { t: 'inform', credentials: [own.credential] })
@@ -143,7 +143,7 @@ export function tendRecovery(step: CurrentStep): void {
   }
   const wanted = recovery.horizon === null ? Math.max(0, ...recovery.acks.values()) - 1 : recovery.horizon + 1
   if (tip < wanted && consensus.kind === 'waiting') {
-    for (const node of foreignMasters(step)) sendTo(step, node, { t: 'wantBlock', height: tip + 1 })
+    for (const node of foreignMasters(step.state)) sendTo(step, node, { t: 'wantBlock', height: tip + 1 })
   }
   if (!fallsBack) raiseAlert(step)
 }

@@ -2,6 +2,7 @@
 
 import { compareTokens, type NodeId } from '../../../ids.ts'
 import type { StoredNode } from '../../../ports/node-store.ts'
+import { heardOf } from '../../election/known.ts'
 import type { RequiredSet } from '../../guard/types.ts'
 import { type CurrentStep, setRestart } from '../current-step.ts'
 import type { NodeState } from '../state.ts'
@@ -28,18 +29,29 @@ export function keepNodes(step: CurrentStep): void {
   step.write.push({ kind: 'nodes', nodes })
 }
 
-/** The required set of a master that resumes by its disk. It contains the sync set, unless a node has joined since that disk was copied. */
-export function everyNode(
-  { restart: { nodes } }: NodeState,
-  { token, version, syncSet, pending }: RequiredSet,
-): RequiredSet {
-  return { token, version, syncSet: [...new Set([...syncSet, ...pending, ...nodes])], pending: [], everyNode: true }
+/** An old disk lacks the nodes that have joined since, but they or their peers say so. */
+function knownNodes({ restart, election }: NodeState): readonly NodeId[] {
+  return [...restart.nodes, ...heardOf(election)]
+}
+
+/** The required set of a master that resumes by its disk. It contains the sync set, unless all that were asked have forgotten a node. */
+export function everyNode(state: NodeState, { token, version, syncSet, pending }: RequiredSet): RequiredSet {
+  const nodes = new Set([...syncSet, ...pending, ...knownNodes(state)])
+  return { token, version, syncSet: [...nodes], pending: [], everyNode: true }
+}
+
+/** Whether a master that resumes, and does not lead yet, knows of a node that it does not require. */
+export function knowsMoreNodes(state: NodeState): boolean {
+  const { role } = state.guard
+  if (role.kind !== 'returning' || !role.required.everyNode) return false
+  return knownNodes(state).some((node) => !role.required.syncSet.includes(node))
 }
 
 /** The known and the linked nodes that have not told this process yet that they have no higher token. */
-export function unheardNodes({ restart: { nodes }, election, guard }: NodeState): readonly NodeId[] {
+export function unheardNodes(state: NodeState): readonly NodeId[] {
+  const { election, guard } = state
   const linked = [...election.peers.keys()].filter((node) => !election.revoked.has(node))
-  return [...new Set([...nodes, ...linked])].filter((node) => {
+  return [...new Set([...knownNodes(state), ...linked])].filter((node) => {
     const said = election.peers.get(node)?.heartbeat
     return said == null || compareTokens(said.token, guard.token) > 0
   })

@@ -18,15 +18,15 @@ type Cell<Phase extends PhaseName, Name extends InputName> = (
 ) => Restart | Verdict
 
 const stays = <Phase extends Restart>(_: CurrentStep, phase: Phase): Phase => phase
-const isCurrent = (): Restart => ({ kind: 'current' })
+const becomesCurrent = (): Restart => ({ kind: 'current' })
 /** A master that resumed by its disk was never told the highest token. */
 const asksAgain = (): Restart => ({ kind: 'asking' })
 const never = (_: CurrentStep, phase: Restart, input: RestartInput): Restart => {
   assert(false, `RG2: ${input.kind} in phase ${phase.kind}`)
 }
 
-const FOLLOWER = { return: beginReading, led: isCurrent, deposed: never, acts: stays } as const
-const MASTER = { return: never, led: isCurrent, deposed: asksAgain, heartbeat: stays } as const
+const FOLLOWER = { return: beginReading, led: becomesCurrent, deposed: never, acts: stays } as const
+const MASTER = { return: beginReading, led: becomesCurrent, deposed: asksAgain, heartbeat: stays } as const
 
 /** The handler of each input in each phase. The compiler rejects a missing one. */
 const TRANSITIONS: { readonly [Phase in PhaseName]: { readonly [Name in InputName]: Cell<Phase, Name> } } = {
