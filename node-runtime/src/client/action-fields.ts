@@ -1,45 +1,40 @@
-/** The fields of each action in JSON. Names and meanings are those of `Action` and `OwnedAction`. */
+/** The fields of each action, in a JSON line and in a call of the library. Names and meanings are those of `Action` and `OwnedAction`. */
 import type { OwnedAction, PlainAction } from '@baton/shared/core/ledger/owned/types'
 import { SETTINGS } from '@baton/shared/core/ledger/owned/types'
 import type { Action } from '@baton/shared/core/ledger/types'
+import { fromBase64Url } from '@baton/shared/crypto/bytes'
 import { HASH_PATTERN, NAME_PATTERN, PUBLIC_KEY_PATTERN } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import { z } from 'zod'
 import { HALF_CHARACTER } from '../text/json-field.ts'
 
-const wellFormed = (text: string) => text.isWellFormed()
 const TOO_LARGE = `must have at most ${LIMITS.recordValueBytes / 1024} KiB`
 
-const publicKey = z.string().regex(PUBLIC_KEY_PATTERN, 'must be an Ed25519 public key in base64url')
-const member = z.string().regex(NAME_PATTERN, 'must be the name of a member, such as c1')
-const count = z.int('must be a whole number').min(0, 'must be at least 0')
-const positive = z.int('must be a whole number').min(1, 'must be at least 1')
-const transaction = z.string().regex(HASH_PATTERN, 'must be the id of a transaction: 64 lower-case hex digits')
+/** The last character has spare bits, which must be 0. */
+const isPublicKey = (key: string) => PUBLIC_KEY_PATTERN.test(key) && fromBase64Url(key) !== null
 
-const recordKey = z
-  .string()
-  .min(1, 'must not be empty')
-  .max(LIMITS.recordKeyCharacters)
-  .refine(wellFormed, HALF_CHARACTER)
-const recordValue = z
-  .string('must be text, or a JSON object or list')
-  .refine((text) => Buffer.byteLength(text) <= LIMITS.recordValueBytes, TOO_LARGE)
-  .refine(wellFormed, HALF_CHARACTER)
+export const text = z.string().refine((given) => given.isWellFormed(), HALF_CHARACTER)
+export const publicKey = z.string().refine(isPublicKey, 'must be an Ed25519 public key in base64url')
+const member = z.string().regex(NAME_PATTERN, 'must be the name of a member, such as c1')
+export const count = z.int().min(0)
+export const positive = z.int().min(1)
+export const transactionId = z.string().regex(HASH_PATTERN, 'must be the id of a transaction: 64 lower-case hex digits')
+
+export const recordKey = text.min(1).max(LIMITS.recordKeyCharacters)
+const recordValue = text.refine((value) => Buffer.byteLength(value) <= LIMITS.recordValueBytes, TOO_LARGE)
 const asset = z
   .string()
   .max(LIMITS.assetCharacters)
   .regex(/^[a-z0-9-]+\/[\w.-]+$/, 'must be MEMBER/NAME, such as c1/eur')
-const namespace = z
-  .string()
-  .min(1, 'must not be empty')
-  .max(LIMITS.recordKeyCharacters)
-  .refine((name) => !name.includes('/'), 'must have no /: it is what comes before the first one in a key')
-  .refine(wellFormed, HALF_CHARACTER)
+const namespace = recordKey.refine(
+  (name) => !name.includes('/'),
+  'must have no /: it is what comes before the first one in a key',
+)
 
 const party = z
   .string()
   .refine(
-    (text) => PUBLIC_KEY_PATTERN.test(text) || (text.startsWith('member:') && NAME_PATTERN.test(text.slice(7))),
+    (name) => isPublicKey(name) || (name.startsWith('member:') && NAME_PATTERN.test(name.slice(7))),
     'must be a public key, or a member such as member:c1',
   )
 const writers = z
@@ -84,6 +79,6 @@ export const PLAIN_FIELDS = {
 /** `actions` of a proposal are read one by one. */
 export const PROPOSAL_FIELDS = {
   propose: z.strictObject({ actions: z.array(z.unknown(), 'must be a list of actions'), until: positive }),
-  approve: z.strictObject({ proposal: transaction }),
-  withdraw: z.strictObject({ proposal: transaction }),
+  approve: z.strictObject({ proposal: transactionId }),
+  withdraw: z.strictObject({ proposal: transactionId }),
 } as const satisfies Fields<Exclude<OwnedAction['kind'], PlainAction['kind']>>

@@ -1,12 +1,14 @@
 /**
  * Parses unsigned actions from a JSON line: `{"put":{…}}`, `{"pay":{…}}`, or several that take effect together, `{"all":[{"put":{…}},{"pay":{…}}]}`.
- * The value of a record is text. An object or a list stands for its compact JSON text (`fieldText`).
+ * Checks the actions that a program gives to the library, `{ kind: 'put', … }`, against the same fields.
+ * In a line, the value of a record is text. An object or a list stands for its compact JSON text (`fieldText`).
  */
 import type { OwnedAction } from '@baton/shared/core/ledger/owned/types'
 import type { Action } from '@baton/shared/core/ledger/types'
 import { LIMITS } from '@baton/shared/limits'
 import { failure, type Result, success } from '@baton/shared/result'
 import type { z } from 'zod'
+import { type Checked, checkInput, wrongField } from '../text/check-input.ts'
 import { fieldText, itemTexts } from '../text/json-field.ts'
 import { FORMAT_1_FIELDS, PLAIN_FIELDS, PROPOSAL_FIELDS } from './action-fields.ts'
 
@@ -18,6 +20,7 @@ type Fields = Readonly<Record<string, z.ZodType>>
 const { put, 'replace-minter': replaceMinter } = PLAIN_FIELDS
 const FORMAT_1: Fields = { put, ...FORMAT_1_FIELDS, 'replace-minter': replaceMinter }
 const FORMAT_2: Fields = { ...PLAIN_FIELDS, ...PROPOSAL_FIELDS }
+const ANY_FORMAT: Fields = { ...FORMAT_1, ...FORMAT_2 }
 const ALL = 'all'
 
 /** Parses an action of format 1. Fails with `BAD_REQUEST` and the first reason; never throws. */
@@ -37,8 +40,46 @@ export function parseAction(line: string): Result<Action> {
  */
 export function readActions(value: unknown, line: string): Result<readonly AnyAction[]> {
   if (onlyField(value)?.[0] === ALL) return readList((value as { all: unknown }).all, line, [ALL], FORMAT_2)
-  const action = readAction(value, line, { ...FORMAT_1, ...FORMAT_2 }, [ALL])
+  const action = readAction(value, line, ANY_FORMAT, [ALL])
   return action.ok ? success([action.value]) : action
+}
+
+/**
+ * API17: the actions of a call of the library, as they are signed.
+ * @param given one action, or a list of them
+ * @param name of the argument
+ * @param format the only format that the call signs, if there is one
+ * @throws BatonError BAD_REQUEST, which names the field
+ */
+export function checkedActions(given: unknown, name: string, format?: 1 | 2): readonly AnyAction[] {
+  const known = format === undefined ? ANY_FORMAT : format === 1 ? FORMAT_1 : FORMAT_2
+  return Array.isArray(given) && format !== 1 ? checkedList(given, name, known) : [checkedAction(given, name, known)]
+}
+
+function checkedList(list: readonly unknown[], name: string, known: Fields): readonly AnyAction[] {
+  if (list.length === 0 || list.length > LIMITS.transactionActions) {
+    throw wrongField(name, `must have 1 to ${LIMITS.transactionActions} actions`)
+  }
+  return Array.from(list, (action, index) => checkedAction(action, `${name}[${index}]`, known))
+}
+
+function checkedAction(given: unknown, name: string, known: Fields): AnyAction {
+  if (typeof given !== 'object' || given === null) throw wrongField(name, 'must be an action: an object with a kind')
+  const { kind, ...fields } = given as { readonly kind?: unknown }
+  if (typeof kind !== 'string' || !Object.hasOwn(known, kind)) {
+    throw wrongField(`${name}.kind`, `must be one of ${Object.keys(known).join(', ')}`)
+  }
+  const action = actionOf(kind, fields, name, known)
+  if (!action.ok) throw wrongField(action.field, action.why)
+  const { value } = action
+  if (value.kind !== 'propose') return value
+  return { ...value, actions: checkedList(value.actions, `${name}.actions`, PLAIN_FIELDS) } as OwnedAction
+}
+
+/** The actions of a proposal are not checked yet. */
+function actionOf(kind: string, fields: unknown, name: string, known: Fields): Checked<AnyAction> {
+  const read = checkInput(known[kind]!, fields, name)
+  return read.ok ? { ok: true, value: { kind, ...withoutUndefined(read.value as object) } as AnyAction } : read
 }
 
 /** Whether only a transaction of format 1 can have these actions. */
@@ -55,19 +96,16 @@ function readAction(value: unknown, text: string, known: Fields, others: readonl
   const field = onlyField(value)
   if (field === null || !Object.hasOwn(known, field[0])) {
     const names = [...Object.keys(known), ...others].join(', ')
-    const isElsewhere = field !== null && Object.hasOwn({ ...FORMAT_1, ...FORMAT_2 }, field[0])
+    const isElsewhere = field !== null && Object.hasOwn(ANY_FORMAT, field[0])
     const why = isElsewhere ? `${field[0]} is not possible here, only` : 'not an object with one of'
     return failure('BAD_REQUEST', `${why} ${names}`)
   }
   const [kind, content] = field
   const fields = kind === 'put' ? withText(content, text) : success(content)
   if (!fields.ok) return fields
-  const parsed = known[kind]!.safeParse(fields.value)
-  if (!parsed.success) {
-    const issue = parsed.error.issues[0]!
-    return failure('BAD_REQUEST', `${[kind, ...issue.path].join('.')}: ${issue.message}`)
-  }
-  const action = { kind, ...withoutUndefined(parsed.data as object) } as AnyAction
+  const read = actionOf(kind, fields.value, kind, known)
+  if (!read.ok) return failure('BAD_REQUEST', `${read.field}: ${read.why}`)
+  const action = read.value
   if (action.kind !== 'propose') return success(action)
   const actions = readList(action.actions, text, [kind, 'actions'], PLAIN_FIELDS)
   return actions.ok ? success({ ...action, actions: actions.value } as OwnedAction) : actions
@@ -98,7 +136,10 @@ function onlyField(value: unknown): readonly [string, unknown] | null {
 /** @param content of a `put`, whose value may be an object or a list */
 function withText(content: unknown, text: string): Result<unknown> {
   const value = (content as { value?: unknown } | null)?.value
-  if (typeof value !== 'object' || value === null) return success(content)
+  if (typeof value === 'string' || value === undefined) return success(content)
+  if (typeof value !== 'object' || value === null) {
+    return failure('BAD_REQUEST', 'put.value: must be text, or a JSON object or list')
+  }
   const stored = fieldText(text, ['put', 'value'])
   return stored.ok
     ? success({ ...(content as object), value: stored.value })

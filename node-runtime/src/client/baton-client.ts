@@ -4,8 +4,11 @@ import { BatonError, isErrorCode } from '@baton/shared/errors'
 import type { Genesis } from '@baton/shared/genesis'
 import type { Hash, NetworkId } from '@baton/shared/ids'
 import type { Health, NodeStatus, QueryAnswer, Search, Submitted } from '../api/node-service.ts'
-import type { AnyAction } from './action.ts'
+import { checked } from '../text/check-input.ts'
+import { type AnyAction, checkedActions } from './action.ts'
+import { positive, recordKey, text, transactionId } from './action-fields.ts'
 import { type BlockPage, type BlockRange, rangePath, type ShownBlock } from './block-range.ts'
+import * as takes from './call-arguments.ts'
 import { type CallOptions, CallTime } from './call-time.ts'
 import { type ChainFacts, factsOf, type SignOptions, transactionFor } from './chain-facts.ts'
 import { Choice, type Route } from './choice.ts'
@@ -63,6 +66,7 @@ const FACTS_MS = 10_000
 /**
  * A client that uses any node of a network. After a lost connection, a timeout or a 503, a call tries the next node, until `retryForMs` is
  * over: a switch causes a delay, not an error. Submitting the same bytes again is safe, because a transaction executes only once.
+ * Every call refuses a wrong argument with BAD_REQUEST, before it signs or sends anything (API17).
  */
 export class BatonClient {
   readonly #known: KnownNetwork
@@ -75,8 +79,9 @@ export class BatonClient {
   readonly #genesis: Genesis | null
   #facts: { readonly value: Promise<ChainFacts>; readonly at: number } | null = null
 
-  /** @throws BatonError BAD_REQUEST for an invalid address, or without any address */
+  /** @throws BatonError BAD_REQUEST for an invalid option or address, or without any address */
   constructor(options: BatonClientOptions) {
+    checked(takes.CLIENT_OPTIONS, options, 'options')
     const { urls, route = 'first', genesis = null, authorityUrl, connections = 64, attemptMs = ATTEMPT_MS } = options
     if (urls.length === 0 && (route !== 'masters' || authorityUrl === undefined)) {
       throw new BatonError('BAD_REQUEST', 'no address of a node is given', { remedy: 'give --url host:port' })
@@ -121,6 +126,8 @@ export class BatonClient {
    * the same bytes may be submitted again
    */
   async submit(bytes: Uint8Array, options?: CallOptions): Promise<Submitted> {
+    checked(takes.signedBytes, bytes, 'bytes')
+    takes.options(options, takes.SUBMIT_OPTIONS)
     const request: EndpointRequest = {
       method: 'POST',
       path: '/v1/transactions',
@@ -140,8 +147,10 @@ export class BatonClient {
     actions: AnyAction | readonly AnyAction[],
     options: SignOptions & CallOptions = {},
   ): Promise<ReadyTransaction> {
-    const facts = await this.chainFacts(options)
-    const list = Array.isArray(actions) ? actions : [actions]
+    checked(takes.keyPair, pair, 'pair')
+    takes.options(options, takes.SIGN_OPTIONS)
+    const list = checkedActions(actions, 'actions')
+    const facts = await this.chainFacts(takes.callOptionsIn(options))
     return signTransaction(pair, transactionFor(facts, pair.publicKey, list, options))
   }
 
@@ -153,7 +162,7 @@ export class BatonClient {
   ): Promise<Submitted> {
     const { id, bytes } = await this.sign(pair, actions, options)
     try {
-      return await this.submit(bytes, options)
+      return await this.submit(bytes, takes.callOptionsIn(options))
     } catch (error) {
       throw error instanceof BatonError ? withDetails(error, { id }) : error
     }
@@ -161,6 +170,7 @@ export class BatonClient {
 
   /** What a signer must know of the chain, as one node says; the network itself is that of `genesis`, if there is one. At most a few seconds old. */
   async chainFacts(options?: CallOptions): Promise<ChainFacts> {
+    takes.options(options)
     if (this.#facts === null || performance.now() - this.#facts.at > FACTS_MS) {
       const value = this.status(options).then((status) => factsOf(status, this.#genesis))
       this.#facts = { value, at: performance.now() }
@@ -179,6 +189,8 @@ export class BatonClient {
    * get accepted are submitted again until the time is over.
    */
   async submitBatch(transactions: readonly Uint8Array[], options: CallOptions = {}): Promise<readonly BatchResult[]> {
+    checked(takes.signedBatch, transactions, 'transactions')
+    takes.options(options, takes.SUBMIT_OPTIONS)
     const results: BatchResult[] = []
     const time = this.#timeOf(options)
     let open = transactions.map((_, index) => index)
@@ -213,8 +225,9 @@ export class BatonClient {
    * Returns a transaction with a proof that was verified from genesis. Asks one node after the other until one can prove it.
    * @throws BatonError BAD_REQUEST without `genesis`; NOT_FOUND; PROOF_INVALID when no node could prove it in time
    */
-  provenTransaction(id: Hash, options?: CallOptions): Promise<ProvenTransaction> {
-    return this.#proven.transaction(id, options)
+  async provenTransaction(id: Hash, options?: CallOptions): Promise<ProvenTransaction> {
+    checked(transactionId, id, 'id')
+    return this.#proven.transaction(id, takes.options(options))
   }
 
   /**
@@ -225,6 +238,8 @@ export class BatonClient {
    * Asks the masters and the given nodes at the same time, because only some of them know what waits. @throws BatonError when none answers
    */
   async transactionState(id: Hash, options: CallOptions = {}): Promise<'decided' | 'waiting' | 'unknown'> {
+    checked(transactionId, id, 'id')
+    takes.options(options)
     await this.#discovery?.refresh()
     const said = await Promise.all(this.#choice.wellInformed.map((endpoint) => this.#stateAt(endpoint, id, options)))
     const best = (['decided', 'waiting', 'unknown'] as const).find((state) => said.includes(state))
@@ -247,7 +262,9 @@ export class BatonClient {
 
   /** One page of the transactions that a node finds, newest first. Nothing is verified. */
   async transactions(search: Search, options: PageOptions & CallOptions = {}): Promise<TransactionPage> {
-    return (await this.#get(searchPath(search, options), options)) as TransactionPage
+    takes.options(options, takes.PAGE_OPTIONS)
+    const path = searchPath(checked(takes.search, search, 'search'), options)
+    return (await this.#get(path, takes.callOptionsIn(options))) as TransactionPage
   }
 
   /**
@@ -255,13 +272,15 @@ export class BatonClient {
    * (`provenBlocks`), or compare the pages of several members.
    * @throws BatonError as `provenTransaction`
    */
-  provenTransactions(search: Search, options: PageOptions & CallOptions = {}): Promise<ProvenPage> {
-    return this.#proven.transactions(search, options)
+  async provenTransactions(search: Search, options: PageOptions & CallOptions = {}): Promise<ProvenPage> {
+    takes.options(options, takes.PAGE_OPTIONS)
+    return this.#proven.transactions(checked(takes.search, search, 'search'), options)
   }
 
   /** A block, verified from genesis. @throws BatonError as `provenTransaction` */
-  provenBlock(height: number, options?: CallOptions): Promise<ProvenBlock> {
-    return this.#proven.block(height, options)
+  async provenBlock(height: number, options?: CallOptions): Promise<ProvenBlock> {
+    checked(positive, height, 'height')
+    return this.#proven.block(height, takes.options(options))
   }
 
   /**
@@ -269,13 +288,13 @@ export class BatonClient {
    * begins; null after `to`, which is the last block of the node by default.
    * @throws BatonError as `provenTransaction`
    */
-  provenBlocks(range: BlockRange, options?: CallOptions): Promise<BlockPage<ProvenBlock>> {
-    return this.#proven.blocks(range, options)
+  async provenBlocks(range: BlockRange, options?: CallOptions): Promise<BlockPage<ProvenBlock>> {
+    return this.#proven.blocks(checked(takes.blockRange, range, 'range'), takes.options(options))
   }
 
   /** The same as one node says. Nothing is verified. */
   async blocks(range: BlockRange, options?: CallOptions): Promise<BlockPage<ShownBlock>> {
-    return (await this.#get(rangePath(range), options)) as BlockPage<ShownBlock>
+    return (await this.#get(rangePath(checked(takes.blockRange, range, 'range')), options)) as BlockPage<ShownBlock>
   }
 
   /**
@@ -283,23 +302,26 @@ export class BatonClient {
    * @param options `from`: `next` of the page before
    * @throws BatonError as `provenQuery`
    */
-  provenHistory(key: string, options: CallOptions & { readonly from?: Hash } = {}): Promise<ProvenHistory> {
-    return this.#proven.history(key, options)
+  async provenHistory(key: string, options: CallOptions & { readonly from?: Hash } = {}): Promise<ProvenHistory> {
+    takes.options(options, takes.HISTORY_OPTIONS)
+    return this.#proven.history(checked(recordKey, key, 'key'), options)
   }
 
   /** The answer of one node, with proof, block header and certificate. Nothing is verified. @throws BatonError NOT_FOUND */
-  transaction(id: Hash, options?: CallOptions): Promise<unknown> {
+  async transaction(id: Hash, options?: CallOptions): Promise<unknown> {
+    checked(transactionId, id, 'id')
     return this.#get(`/v1/transactions/${id}`, options)
   }
 
   /** @throws BatonError NOT_FOUND */
-  block(height: number | 'latest', options?: CallOptions): Promise<unknown> {
+  async block(height: number | 'latest', options?: CallOptions): Promise<unknown> {
+    checked(takes.heightOrLatest, height, 'height')
     return this.#get(`/v1/blocks/${height}`, options)
   }
 
   /** The answer of one node, which names the height of its state. */
   async query(path: string, options?: CallOptions): Promise<QueryAnswer> {
-    return (await this.#get(queryPath(path), options)) as QueryAnswer
+    return (await this.#get(queryPath(checked(text, path, 'path')), options)) as QueryAnswer
   }
 
   /**
@@ -307,8 +329,8 @@ export class BatonClient {
    * `heartbeatBlockMs` of genesis on an idle chain.
    * @throws BatonError BAD_REQUEST without `genesis`; NOT_FOUND when there is no next block in time; PROOF_INVALID
    */
-  provenQuery(path: string, options?: CallOptions): Promise<ProvenAnswer> {
-    return this.#proven.query(path, options)
+  async provenQuery(path: string, options?: CallOptions): Promise<ProvenAnswer> {
+    return this.#proven.query(checked(text, path, 'path'), takes.options(options))
   }
 
   /** The status of the first node that answers. */
@@ -322,7 +344,10 @@ export class BatonClient {
   }
 
   async health(options?: CallOptions): Promise<Health> {
-    return (await this.#call({ method: 'GET', path: '/health', alsoGood: [503] }, this.#timeOf(options))) as Health
+    return (await this.#call(
+      { method: 'GET', path: '/health', alsoGood: [503] },
+      this.#timeOf(takes.options(options)),
+    )) as Health
   }
 
   async close(): Promise<void> {
@@ -332,7 +357,7 @@ export class BatonClient {
   }
 
   #get(path: string, options?: CallOptions): Promise<unknown> {
-    return this.#call({ method: 'GET', path }, this.#timeOf(options))
+    return this.#call({ method: 'GET', path }, this.#timeOf(takes.options(options)))
   }
 
   #timeOf({ retryForMs = this.#retryForMs, signal }: CallOptions = {}): CallTime {

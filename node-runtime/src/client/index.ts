@@ -11,6 +11,7 @@
 import { BatonError } from '@baton/shared/errors'
 import type { Genesis } from '@baton/shared/genesis'
 import { parseGenesis } from '@baton/shared/genesis-schema'
+import { wrongField } from '../text/check-input.ts'
 
 export type { OwnedAction, Party, PlainAction, Writers } from '@baton/shared/core/ledger/owned/types'
 export type { Action, Receipt } from '@baton/shared/core/ledger/types'
@@ -37,6 +38,7 @@ export { type ReadyTransaction, type Signer, signAction, signActions, signMint, 
 
 /** Parses a genesis document. @throws BatonError GENESIS_INVALID */
 export function readGenesis(text: string): Genesis {
+  if (typeof text !== 'string') throw wrongField('text', "must be text: read the file with 'utf8'")
   // A text from a file may still have its byte order mark.
   const parsed = parseGenesis(text.replace(/^\uFEFF/, ''))
   if (parsed.ok) return parsed.value

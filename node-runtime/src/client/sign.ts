@@ -7,6 +7,10 @@ import { signEd25519 } from '@baton/shared/crypto/ed25519'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { KeyPair } from '@baton/shared/crypto/keys'
 import type { Hash, Height, NetworkId, PublicKey } from '@baton/shared/ids'
+import { checked, wrongField } from '../text/check-input.ts'
+import { checkedActions } from './action.ts'
+import { positive } from './action-fields.ts'
+import * as takes from './call-arguments.ts'
 
 /** The key that signs, and the network of the transaction. */
 export interface Signer {
@@ -30,8 +34,22 @@ export async function signAction(
   action: Action,
   nonce: string = freshNonce(),
 ): Promise<ReadyTransaction> {
+  return signOne(signer, action, 'action', nonce)
+}
+
+/** @param name of the argument that has the fields of the action */
+async function signOne(signer: Signer, given: unknown, name: string, nonce = freshNonce()): Promise<ReadyTransaction> {
+  checked(takes.signer, signer, 'signer')
+  checked(takes.nonce, nonce, 'nonce')
+  const [action] = checkedActions(given, name, 1) as readonly [Action]
   const { network, pair } = signer
   return signTransaction(pair, { network, sender: pair.publicKey, nonce, action })
+}
+
+async function signKind(signer: Signer, kind: Action['kind'], fields: object, nonce?: string) {
+  const action = { kind, ...fields }
+  if (action.kind !== kind) throw wrongField(`${kind}.kind`, `must be ${kind}`)
+  return signOne(signer, action, kind, nonce)
 }
 
 /**
@@ -41,10 +59,14 @@ export async function signAction(
  */
 export async function signActions(
   signer: Required<Signer>,
-  actions: readonly OwnedAction[],
+  given: readonly OwnedAction[],
   until: number,
   nonce: string = freshNonce(),
 ): Promise<ReadyTransaction> {
+  checked(takes.signerWithGenesis, signer, 'signer')
+  checked(positive, until, 'until')
+  checked(takes.nonce, nonce, 'nonce')
+  const actions = checkedActions(given, 'actions', 2) as readonly OwnedAction[]
   const { network, genesis, pair } = signer
   return signTransaction(pair, { network, genesis, sender: pair.publicKey, nonce, until: until as Height, actions })
 }
@@ -61,7 +83,7 @@ export function signPut(
   put: { readonly key: string; readonly value: string; readonly ifVersion?: number },
   nonce?: string,
 ): Promise<ReadyTransaction> {
-  return signAction(signer, { kind: 'put', ...put }, nonce)
+  return signKind(signer, 'put', put, nonce)
 }
 
 /** Transfers an amount from the signer's account. `sequence` is the next sequence number of that account. */
@@ -70,7 +92,7 @@ export function signTransfer(
   transfer: { readonly to: PublicKey; readonly amount: number; readonly sequence: number },
   nonce?: string,
 ): Promise<ReadyTransaction> {
-  return signAction(signer, { kind: 'transfer', ...transfer }, nonce)
+  return signKind(signer, 'transfer', transfer, nonce)
 }
 
 /** Creates an amount on an account. The signer must be a minter: an owner key of genesis, or the key that has replaced it. */
@@ -79,7 +101,7 @@ export function signMint(
   mint: { readonly to: PublicKey; readonly amount: number },
   nonce?: string,
 ): Promise<ReadyTransaction> {
-  return signAction(signer, { kind: 'mint', ...mint }, nonce)
+  return signKind(signer, 'mint', mint, nonce)
 }
 
 /** @param signed the encoded transaction, which was signed */

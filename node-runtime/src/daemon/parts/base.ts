@@ -3,6 +3,7 @@ import type { Log } from '@baton/shared/ports/log'
 import { systemClock } from '../../adapters/clock.ts'
 import { openSqliteStore } from '../../adapters/sqlite-store.ts'
 import { loadApplication } from '../../application/load.ts'
+import { withFaultLog } from '../../application/log-faults.ts'
 import type { NodeConfig } from '../../config/types.ts'
 import { loadIdentity } from '../../identity/load-identity.ts'
 import { NodeNotices } from '../../identity/node-notices.ts'
@@ -22,7 +23,11 @@ export async function openBase(config: NodeConfig, log: Log) {
   const clock = systemClock
   const notices = new NodeNotices({ genesis, dataFolder, onTaken: (notice) => logNotice(log, notice) })
   const identity = await loadIdentity({ ...config, genesis: notices.trust }, clock.wallNow())
-  const application = await loadApplication(config)
+  const application = withFaultLog(await loadApplication(config), {
+    log,
+    now: clock.now,
+    checksOutcomes: config.applicationFile !== null,
+  })
   const clusters = genesis.clusters.map(({ cluster }) => cluster)
   const metrics = startMetrics(VERSION, clusters)
   const store = openSqliteStore({

@@ -19,6 +19,8 @@ import { Draft } from './draft.ts'
 const CODE_PATTERN = /^[A-Z][A-Z0-9_]{0,63}$/
 /** The same text on every node, because messages of JavaScript engines differ and the receipt is part of the result hash. */
 const FAULT = { ok: false, code: 'APPLICATION_FAULT', why: 'the application failed on this transaction' } as const
+const NO_FAILURE = `an outcome without \`ok\` needs an upper-case code, and a why of up to ${LIMITS.whyCharacters} characters`
+const NO_WRITE = `a write needs a key of up to ${LIMITS.stateKeyCharacters} characters outside ${SYSTEM_PREFIX}, and bytes or null`
 
 export interface Execution {
   readonly receipt: Receipt
@@ -97,32 +99,33 @@ function attempt<Checked>(
   throw state.storeFailure.cause
 }
 
-function isStoreError(error: unknown): boolean {
+export function isStoreError(error: unknown): boolean {
   return error instanceof BatonError && ERROR_CODES[error.code].owner === 'storage'
 }
 
 /** Throws if the outcome is invalid: an application can be a loaded module that was not compiled with this code. */
-function checkedExecution(outcome: ExecutionOutcome, context: ExecutionContext): Execution {
+export function checkedExecution(outcome: ExecutionOutcome, context: ExecutionContext): Execution {
   const { id, height, index } = context
   if (!outcome.ok) {
     const { code, why } = outcome
-    if (!CODE_PATTERN.test(code) || !why.isWellFormed() || why.length > LIMITS.whyCharacters) throw new NoOutcome()
+    if (!CODE_PATTERN.test(code) || !why.isWellFormed() || why.length > LIMITS.whyCharacters)
+      throw new NoOutcome(NO_FAILURE)
     return withReceipt({ id, height, index, ok: false, code, why })
   }
-  if (!outcome.writes.every(isWrite)) throw new NoOutcome()
+  if (!outcome.writes.every(isWrite)) throw new NoOutcome(NO_WRITE)
   const { data } = outcome
   const execution = withReceipt(
     data === undefined ? { id, height, index, ok: true } : { id, height, index, ok: true, data },
   )
   if (execution.encoded.length > (rulesOf(context) >= 2 ? LIMITS.receiptBytes : LIMITS.transactionBytes))
-    throw new NoOutcome()
+    throw new NoOutcome('the data of the receipt are too large')
   return execution
 }
 
 /** Null: the sender may use the chain. That alone gives no receipt. */
 function checkedAcceptance(outcome: ExecutionOutcome, context: ExecutionContext): Execution | null {
   if (!outcome.ok) return checkedExecution(outcome, context)
-  if (!outcome.writes.every(isWrite)) throw new NoOutcome()
+  if (!outcome.writes.every(isWrite)) throw new NoOutcome(NO_WRITE)
   return null
 }
 

@@ -1,0 +1,89 @@
+/** API17: what the calls of the library take, beside actions (`action-fields.ts`). An option that a call does not know is refused, never ignored. */
+import { isUint8Array } from 'node:util/types'
+import { HASH_PATTERN, NAME_PATTERN } from '@baton/shared/ids'
+import { LIMITS } from '@baton/shared/limits'
+import { z } from 'zod'
+import type { Search } from '../api/node-service.ts'
+import { checked } from '../text/check-input.ts'
+import { count, positive, publicKey, text, transactionId } from './action-fields.ts'
+import type { CallOptions } from './call-time.ts'
+
+/** Node runs a longer timer at once. */
+const TIMER_MAX_MS = 2 ** 31 - 1
+
+/** Also `Infinity`. */
+const duration = z.custom<number>((ms) => typeof ms === 'number' && ms >= 0, 'must be a number of milliseconds from 0')
+const network = z.string().regex(NAME_PATTERN, 'must be the name of a network')
+const signal = z.custom<AbortSignal>(
+  (given) => typeof (given as Partial<AbortSignal> | null)?.throwIfAborted === 'function',
+  'must be an AbortSignal',
+)
+const isPem = (given: unknown) => typeof given === 'string' || isUint8Array(given)
+const pem = z.custom((given) => [given].flat().every(isPem), 'must be PEM text')
+const genesis = z.custom((given) => {
+  const { network: name, clusters } = (given ?? {}) as { network?: unknown; clusters?: unknown }
+  return typeof name === 'string' && Array.isArray(clusters) && clusters.every((cluster) => cluster?.policy)
+}, 'must be what readGenesis returns')
+
+export const CLIENT_OPTIONS = z.strictObject({
+  urls: z.array(z.string()),
+  token: z
+    .string()
+    .regex(/^[\x20-\x7e]*$/, 'must be printable ASCII, without a line break')
+    .optional(),
+  tls: z.strictObject({ ca: pem.optional(), certificate: pem.optional(), key: pem.optional() }).optional(),
+  route: z.enum(['first', 'turn', 'masters']).optional(),
+  genesis: genesis.nullish(),
+  authorityUrl: z.string().optional(),
+  network: network.optional(),
+  refreshMs: duration.optional(),
+  connections: count.optional(),
+  attemptMs: count.max(TIMER_MAX_MS).optional(),
+  retryForMs: duration.optional(),
+})
+
+export const nonce = text.max(LIMITS.nonceCharacters)
+
+const CALL_OPTIONS = z.strictObject({ retryForMs: duration.optional(), signal: signal.optional() })
+/** A program may pass one object to `sign` and to `submit`. */
+export const SUBMIT_OPTIONS = CALL_OPTIONS.extend({ nonce: nonce.optional(), until: positive.optional() })
+export const SIGN_OPTIONS = SUBMIT_OPTIONS
+export const PAGE_OPTIONS = CALL_OPTIONS.extend({
+  before: text.optional(),
+  limit: positive.max(LIMITS.transactionsPerPage).optional(),
+})
+export const HISTORY_OPTIONS = CALL_OPTIONS.extend({ from: transactionId.optional() })
+
+/** @throws BatonError BAD_REQUEST for an option that is wrong, or not one of `known` */
+export function options<Options extends CallOptions | undefined>(given: Options, known = CALL_OPTIONS): Options {
+  if (given !== undefined) checked(known, given, 'options')
+  return given
+}
+
+/** The options that a call passes on to the calls that it makes. */
+export function callOptionsIn({ retryForMs, signal }: CallOptions): CallOptions {
+  return { ...(retryForMs === undefined ? {} : { retryForMs }), ...(signal === undefined ? {} : { signal }) }
+}
+
+export const signedBytes = z.custom<Uint8Array>(isUint8Array, 'must be the `bytes` of a signed transaction')
+export const signedBatch = z.array(signedBytes).max(LIMITS.batchTransactions)
+export const heightOrLatest = z.union([positive, z.literal('latest')], 'must be a whole number from 1, or "latest"')
+export const blockRange = z.strictObject({ from: positive, to: positive.optional() })
+export const search = z
+  .strictObject({ key: text.optional(), sender: publicKey.optional(), account: publicKey.optional() })
+  .transform((terms) => Object.entries(terms).filter(([, term]) => term !== undefined))
+  .refine((terms) => terms.length === 1, 'must have one of key, sender, account')
+  .transform((terms) => Object.fromEntries(terms) as Search)
+
+/** Pairs and signers have no optional field that could be misspelt, so they may have more fields. */
+export const keyPair = z.object({
+  publicKey,
+  privateKey: z.custom((key) => {
+    const { type, algorithm } = (key ?? {}) as { type?: unknown; algorithm?: { name?: unknown } }
+    return type === 'private' && algorithm?.name === 'Ed25519'
+  }, 'must be a private Ed25519 key, from loadKey or generateKeyPair'),
+})
+export const signer = z.object({ network, pair: keyPair })
+export const signerWithGenesis = signer.extend({
+  genesis: z.string().regex(HASH_PATTERN, 'must be the hash of genesis, as in /v1/status'),
+})
