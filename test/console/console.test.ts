@@ -1,5 +1,6 @@
 /** The console in Chromium, from all three places, against one running network. The faults come last. */
 import { readFileSync } from 'node:fs'
+import { formatAccount } from '@baton/shared/codec/account'
 import { brokenLink } from '@baton/shared/core/registry/event-chain'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import { generateKeyPair } from '@baton/shared/crypto/keys'
@@ -125,6 +126,10 @@ describe('the pages', () => {
     await shows(card(page, 'Record'), `Value ${MARKUP} Version 1`)
     await search(sender)
     await shows(card(page, 'Signed by this key'), id.slice(0, 12))
+    await search(`${formatAccount(sender)}q`)
+    await shows(card(page, 'Account'), 'This account is mistyped.')
+    await search(formatAccount(sender))
+    await shows(card(page, 'Signed by this key'), id.slice(0, 12))
     await search('nothing & more?#')
     await shows(card(page, 'Transactions on records with this key prefix'), 'None found.')
     await search(` ${id.toUpperCase()} `)
@@ -172,7 +177,7 @@ describe('the pages', () => {
     await go(page, `transaction?id=${id}`)
     await shows(card(page, 'Details'), 'somebody-else')
     await press(page, 'Check the proof')
-    await shows(card(page, 'Details'), sender)
+    await shows(card(page, 'Details'), formatAccount(sender))
     await falsify(page, /v1\/transactions\//, (text) => {
       const answer = JSON.parse(text)
       const bytes = Buffer.from(answer.evidence.block.certificate, 'base64url')

@@ -1,9 +1,11 @@
 /** A running network with a few records, and `baton console` in front of it. c4 is its own arbiter, and the token of c3 is a viewer's. */
+
 import { type ChildProcess, spawn } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { generateKeyPair } from '@baton/shared/crypto/keys'
+import type { PublicKey } from '@baton/shared/ids'
 import { parse, stringify } from 'smol-toml'
 import { BatonClient } from '../../node-runtime/src/client/baton-client.ts'
 import { type ReadyTransaction, signPut } from '../../node-runtime/src/client/sign.ts'
@@ -23,7 +25,7 @@ export class Scene {
   network!: DemoNetwork
   /** Of `baton console`, with its key. */
   url = ''
-  record = { id: '', height: 0, key: `invoice/${MARKUP}`, sender: '' }
+  record = { id: '', height: 0, key: `invoice/${MARKUP}`, sender: '' as PublicKey }
   #console: ChildProcess | undefined
 
   async start(): Promise<void> {

@@ -1,7 +1,7 @@
 /** Reads the parameters of the routes that answer in pages. A parameter that is unknown, repeated or out of range is refused, never ignored. */
-import { fromBase64Url } from '@baton/shared/crypto/bytes'
+import { parseAccount } from '@baton/shared/codec/account'
 import { BatonError } from '@baton/shared/errors'
-import { type Height, PUBLIC_KEY_PATTERN, type PublicKey } from '@baton/shared/ids'
+import type { Height } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import type { Place, Search } from './node-service.ts'
 
@@ -69,10 +69,9 @@ export function heightOf(text: string, or = ''): Height {
 
 function searchOf(name: (typeof SEARCHES)[number], text: string): Search {
   if (name === 'key') return { key: text }
-  // The last character of a key has spare bits, which must be 0.
-  if (!PUBLIC_KEY_PATTERN.test(text) || fromBase64Url(text) === null)
-    throw new BatonError('BAD_REQUEST', `${name}: "${text}" is not a public key`)
-  return name === 'sender' ? { sender: text as PublicKey } : { account: text as PublicKey }
+  const key = parseAccount(text)
+  if (!key.ok) throw new BatonError(key.code, `${name}: ${key.why}`)
+  return name === 'sender' ? { sender: key.value } : { account: key.value }
 }
 
 function placeOf(text: string | undefined): Place | null {

@@ -1,20 +1,27 @@
 /** The fields of each action, in a JSON line and in a call of the library. Names and meanings are those of `Action` and `OwnedAction`. */
+import { parseAccount } from '@baton/shared/codec/account'
 import type { OwnedAction, PlainAction } from '@baton/shared/core/ledger/owned/types'
 import { SETTINGS } from '@baton/shared/core/ledger/owned/types'
 import type { Action } from '@baton/shared/core/ledger/types'
-import { fromBase64Url } from '@baton/shared/crypto/bytes'
-import { HASH_PATTERN, NAME_PATTERN, PUBLIC_KEY_PATTERN } from '@baton/shared/ids'
+import { HASH_PATTERN, NAME_PATTERN } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import { z } from 'zod'
 import { HALF_CHARACTER } from '../text/json-field.ts'
 
 const TOO_LARGE = `must have at most ${LIMITS.recordValueBytes / 1024} KiB`
 
-/** The last character has spare bits, which must be 0. */
-const isPublicKey = (key: string) => PUBLIC_KEY_PATTERN.test(key) && fromBase64Url(key) !== null
+/** An account in either form, which becomes its public key. Texts that `isOther` accepts stay as they are. */
+function accountOr(isOther: (name: string) => boolean) {
+  return z.string().check((field) => {
+    if (isOther(field.value)) return
+    const key = parseAccount(field.value)
+    if (key.ok) field.value = key.value
+    else field.issues.push({ code: 'custom', input: field.value, message: key.why })
+  })
+}
 
 export const text = z.string().refine((given) => given.isWellFormed(), HALF_CHARACTER)
-export const publicKey = z.string().refine(isPublicKey, 'must be an Ed25519 public key in base64url')
+export const publicKey = accountOr(() => false)
 const member = z.string().regex(NAME_PATTERN, 'must be the name of a member, such as c1')
 export const count = z.int().min(0)
 export const positive = z.int().min(1)
@@ -31,12 +38,11 @@ const namespace = recordKey.refine(
   'must have no /: it is what comes before the first one in a key',
 )
 
-const party = z
-  .string()
-  .refine(
-    (name) => isPublicKey(name) || (name.startsWith('member:') && NAME_PATTERN.test(name.slice(7))),
-    'must be a public key, or a member such as member:c1',
-  )
+const isMember = (name: string) => name.startsWith('member:')
+const party = accountOr(isMember).refine(
+  (name) => !isMember(name) || NAME_PATTERN.test(name.slice(7)),
+  'must be an account, or a member such as member:c1',
+)
 const writers = z
   .strictObject({
     parties: z

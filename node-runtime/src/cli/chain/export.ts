@@ -2,9 +2,10 @@ import { setTimeout as pause } from 'node:timers/promises'
 import type { AnyTransaction } from '@baton/shared/core/ledger/types'
 import { BatonError } from '@baton/shared/errors'
 import type { Genesis } from '@baton/shared/genesis'
-import { type Hash, PUBLIC_KEY_PATTERN, type PublicKey } from '@baton/shared/ids'
+import type { Hash } from '@baton/shared/ids'
 import { stringify } from '../../api/answer.ts'
 import type { Search } from '../../api/node-service.ts'
+import { readAccount } from '../../client/account.ts'
 import { BatonClient } from '../../client/baton-client.ts'
 import type { BlockPage } from '../../client/block-range.ts'
 import { proposalsOf } from '../../client/proven-history.ts'
@@ -169,10 +170,7 @@ function searchOf(kind: Exported, { key, sender, account }: ExportOptions): Sear
   if (given.length > 1) throw new BatonError('BAD_REQUEST', 'give only one of --key, --sender and --account')
   const [name, value] = first as [string, string]
   if (kind === 'blocks') throw new BatonError('BAD_REQUEST', `--${name} chooses transactions or records, not blocks`)
-  if (name !== 'key' && !PUBLIC_KEY_PATTERN.test(value)) {
-    throw new BatonError('BAD_REQUEST', `--${name}: "${value}" is not a public key`)
-  }
-  return { [name]: value as PublicKey } as Search
+  return { [name]: name === 'key' ? value : readAccount(value, `--${name}`) } as Search
 }
 
 function unknownChoice(text: string, done: string, choices: readonly string[]): BatonError {

@@ -1,4 +1,5 @@
 import { basename, dirname, resolve } from 'node:path'
+import { formatAccount } from '@baton/shared/codec/account'
 import { exportPrivateJwk, generateKeyPair } from '@baton/shared/crypto/keys'
 import { writeNewFiles } from '../../config/write-files.ts'
 import { sealOwnerKey } from '../../identity/owner-key-file.ts'
@@ -15,6 +16,9 @@ export async function keyCreate({
   const pair = await generateKeyPair()
   const content = passphrase ? await sealOwnerKey(pair, await readNewPassphrase()) : await exportPrivateJwk(pair)
   writeNewFiles(dirname(file), [{ path: basename(file), content, secret: true }])
-  if (json) printJson({ file, publicKey: pair.publicKey, encrypted: passphrase })
-  else print(`${file} written (mode 0600${passphrase ? ', encrypted' : ''})\npublic key: ${pair.publicKey}`)
+  const account = formatAccount(pair.publicKey)
+  if (json) return printJson({ file, publicKey: pair.publicKey, account, encrypted: passphrase })
+  print(`${file} written (mode 0600${passphrase ? ', encrypted' : ''}), account: ${account}`)
+  // Scripts take the last word of the output as the public key.
+  print(`public key: ${pair.publicKey}`)
 }

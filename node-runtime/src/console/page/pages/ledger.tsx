@@ -1,7 +1,8 @@
 /** Finds a transaction, block, record or account, and shows who signed the last blocks. */
+import { formatAccount, isMeantAsAccount, parseAccount } from '@baton/shared/codec/account'
 import type { RecordEntry } from '@baton/shared/core/ledger/built-in/records'
 import { actionsOf, type BlockHeader } from '@baton/shared/core/ledger/types'
-import { HASH_PATTERN, PUBLIC_KEY_PATTERN } from '@baton/shared/ids'
+import { HASH_PATTERN, type PublicKey } from '@baton/shared/ids'
 import type { Overview } from '@baton/shared/insight/overview'
 import { useState } from 'preact/hooks'
 import type { BlockSummary, ExecutedTransaction } from '../../../api/node-service.ts'
@@ -39,19 +40,24 @@ function Findings({ text }: { text: string }) {
   const { ledger } = t()
   const word = text.trim()
   const isHeight = /^[1-9][\d,]{0,14}$/.test(word)
-  const isAccount = PUBLIC_KEY_PATTERN.test(word)
+  const account = parseAccount(word)
   return (
     <>
       {isHeight && <Block height={Number(word.replaceAll(',', ''))} />}
-      {isAccount && (
+      {!account.ok && isMeantAsAccount(word) && (
+        <Card title={ledger.account}>
+          <Mark tone="warn">{ledger.mistyped}</Mark> <Said text={account.why} />
+        </Card>
+      )}
+      {account.ok && (
         <>
-          <Account publicKey={word} />
-          <Found title={ledger.sent} by={{ sender: word }} />
-          <Found title={ledger.moved} by={{ account: word }} />
+          <Account publicKey={account.value} />
+          <Found title={ledger.sent} by={{ sender: account.value }} />
+          <Found title={ledger.moved} by={{ account: account.value }} />
         </>
       )}
       <StoredRecord name={text} />
-      <Found title={ledger.touching} by={{ key: text }} onlyIfAny={isHeight || isAccount} />
+      <Found title={ledger.touching} by={{ key: text }} onlyIfAny={isHeight || account.ok} />
     </>
   )
 }
@@ -131,10 +137,16 @@ function Block({ height }: { height: number }) {
   )
 }
 
-function Account({ publicKey }: { publicKey: string }) {
+function Account({ publicKey }: { publicKey: PublicKey }) {
   const { value, refusal } = useReading<{ value: object | null }>(`query?path=account/${publicKey}`)
   return (
-    <Card title={t().ledger.account}>{value ? <Data of={value.value ?? {}} /> : <Awaited refusal={refusal} />}</Card>
+    <Card title={t().ledger.account}>
+      {value ? (
+        <Data of={{ account: formatAccount(publicKey), publicKey, ...value.value }} />
+      ) : (
+        <Awaited refusal={refusal} />
+      )}
+    </Card>
   )
 }
 

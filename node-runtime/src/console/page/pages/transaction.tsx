@@ -1,4 +1,5 @@
 /** Is this transaction in the chain, who signed it, and can that be proven? */
+import { formatAccount, parseAccount } from '@baton/shared/codec/account'
 import { actionsOf, type BlockHeader } from '@baton/shared/core/ledger/types'
 import { HASH_PATTERN, type Hash } from '@baton/shared/ids'
 import { useRef, useState } from 'preact/hooks'
@@ -39,6 +40,12 @@ export function Transaction() {
       )}
     </>
   )
+}
+
+/** Before the check of the proof, a node can name any text as the sender. */
+function accountOf(sender: string): string {
+  const key = parseAccount(sender)
+  return key.ok ? formatAccount(key.value) : sender
 }
 
 function Lookup({ id }: { id: Hash }) {
@@ -83,7 +90,7 @@ function Decided({ id, told }: { id: Hash; told: Told }) {
               texts.sender,
               transaction ? (
                 <a href={href('ledger', { q: transaction.sender })}>
-                  <code>{transaction.sender}</code>
+                  <code>{accountOf(transaction.sender)}</code>
                 </a>
               ) : (
                 words.unknown

@@ -312,6 +312,7 @@ export const en = {
     signers: 'Who signed the block',
     record: 'Record',
     account: 'Account',
+    mistyped: 'This account is mistyped.',
     sent: 'Signed by this key',
     moved: 'To or from this account',
     touching: 'Transactions on records with this key prefix',

@@ -311,6 +311,7 @@ export const zh: Dictionary = {
     signers: '区块签名者',
     record: '记录',
     account: '账户',
+    mistyped: '账户输入有误。',
     sent: '此密钥签名的交易',
     moved: '此账户的往来交易',
     touching: '键以此开头的记录的交易',

@@ -2,10 +2,11 @@
  * Minters: the owner keys of genesis, and the keys that minters have named to replace them. Only transactions change the minters, so that all nodes
  * know the same ones at every height. Notices of new owner keys (ID1) have no effect here, because they reach each node at a different time.
  */
+import { parseAccount } from '../../../codec/account.ts'
 import { encodeCanonical } from '../../../codec/cbor.ts'
 import { publicKeyBytes } from '../../../codec/public-key.ts'
 import type { Genesis } from '../../../genesis.ts'
-import { PUBLIC_KEY_PATTERN, type PublicKey } from '../../../ids.ts'
+import type { PublicKey } from '../../../ids.ts'
 import {
   applicationFailure,
   type CheckResult,
@@ -51,8 +52,9 @@ export class Minters {
 
   /** Returns `{mints, replacedBy}`. A key of genesis that was never replaced has no state entry, so the proof shows its absence. */
   query(key: string, view: QueryView): QueryOutcome {
-    if (!PUBLIC_KEY_PATTERN.test(key)) return applicationFailure('BAD_REQUEST', `not a public key: ${key}`)
-    const minter = key as PublicKey
+    const parsed = parseAccount(key)
+    if (!parsed.ok) return parsed
+    const minter = parsed.value
     const value = { mints: this.mints(minter, view), replacedBy: this.#of(minter, view)?.replacedBy ?? null }
     return { ok: true, value, key: minterKey(minter) }
   }

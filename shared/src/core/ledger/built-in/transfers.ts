@@ -1,7 +1,8 @@
 /** Transfers between accounts. An account belongs to a public key, and has a balance and the sequence number of its next transfer. */
+import { parseAccount } from '../../../codec/account.ts'
 import { encodeCanonical } from '../../../codec/cbor.ts'
 import { decodePair, encodePair } from '../../../codec/number-pair.ts'
-import { PUBLIC_KEY_PATTERN, type PublicKey } from '../../../ids.ts'
+import type { PublicKey } from '../../../ids.ts'
 import {
   applicationFailure,
   type CheckResult,
@@ -85,8 +86,9 @@ export function executeMint(action: Mint, view: StateView): ExecutionOutcome {
 }
 
 export function queryAccount(owner: string, view: QueryView): QueryOutcome {
-  if (!PUBLIC_KEY_PATTERN.test(owner)) return applicationFailure('BAD_REQUEST', `not a public key: ${owner}`)
-  const key = accountKey(owner as PublicKey)
+  const parsed = parseAccount(owner)
+  if (!parsed.ok) return parsed
+  const key = accountKey(parsed.value)
   return { ok: true, value: decodeAccount(view.get(key)), key }
 }
 

@@ -1,5 +1,6 @@
 /** Queries about what version 2 of the rules adds. Each is proven by one entry of the state. */
-import { HASH_PATTERN, type Hash, PUBLIC_KEY_PATTERN, type PublicKey } from '../../../ids.ts'
+import { parseAccount } from '../../../codec/account.ts'
+import { HASH_PATTERN, type Hash, type PublicKey } from '../../../ids.ts'
 import { applicationFailure, type QueryOutcome, type StateView } from '../application.ts'
 import { assetKey, balanceKey, readAsset, readBalance } from './assets.ts'
 import { admissionsKey, type Members } from './members.ts'
@@ -18,10 +19,9 @@ export const OWNED_QUERIES = {
   asset: (asset, view) => answer(readAsset(view, asset), assetKey(asset)),
   balance: (rest, view) => {
     const slash = rest.indexOf('/')
-    const [owner, asset] = [rest.slice(0, slash), rest.slice(slash + 1)]
-    if (!PUBLIC_KEY_PATTERN.test(owner)) return malformed('balance/PUBLIC-KEY/MEMBER/ASSET')
-    const key = owner as PublicKey
-    return answer(readBalance(view, key, asset), balanceKey(key, asset))
+    if (slash < 0) return malformed('balance/ACCOUNT/MEMBER/ASSET')
+    const asset = rest.slice(slash + 1)
+    return about(rest.slice(0, slash), (key) => answer(readBalance(view, key, asset), balanceKey(key, asset)))
   },
   signatures: (record, view) => answer(readCountersigned(view, record), countersignedKey(record)),
   proposal: (id, view) =>
@@ -29,10 +29,8 @@ export const OWNED_QUERIES = {
       ? answer(readProposal(view, id as Hash), proposalKey(id as Hash))
       : malformed('proposal/TRANSACTION'),
   /** The members that have admitted a key. The proof does not show those whose owner key it is. */
-  key: (key, view, { members }) =>
-    PUBLIC_KEY_PATTERN.test(key)
-      ? answer(members.admissionsOf(key as PublicKey, view), admissionsKey(key as PublicKey))
-      : malformed('key/PUBLIC-KEY'),
+  key: (account, view, { members }) =>
+    about(account, (key) => answer(members.admissionsOf(key, view), admissionsKey(key))),
   namespace: (namespace, view) => answer(readNamespace(view, `${namespace}/`), namespaceKey(namespace)),
   setting: (name, view, { settings }) => {
     const setting = SETTINGS.find((known) => known === name)
@@ -40,6 +38,11 @@ export const OWNED_QUERIES = {
     return answer(settings.read(view, setting), settingKey(setting))
   },
 } as const satisfies Readonly<Record<string, Query>>
+
+function about(account: string, query: (key: PublicKey) => QueryOutcome): QueryOutcome {
+  const key = parseAccount(account)
+  return key.ok ? query(key.value) : key
+}
 
 function answer(value: unknown, key: string): QueryOutcome {
   return { ok: true, value, key }
