@@ -61,6 +61,7 @@ export const CONSENSUS_MUTANTS: readonly Mutant[] = [
     'consensus/rules.ts',
     'const acceptable = judged.valid && (locked === null || locked.block === block)',
     'const acceptable = judged.valid',
+    { focus: ['clogOneWay', 'bridge', 'ring'], network: [4, 1], loadEveryMs: 50 },
   ),
   mutant(
     'precommit-without-polka',
