@@ -121,6 +121,10 @@ export const LIMITS = {
   writers: 64,
   countersigners: 64,
   approvals: 64,
+  /** Lost keys whose references still hold for their successor. */
+  earlierKeys: 8,
+  /** With more, not even ten whole units would be a safe integer. */
+  assetDecimals: 14,
   /** Name of an asset, in characters. */
   assetCharacters: 128,
   /** One frame on a peer link, in bytes: a block and its envelope. */

@@ -68,11 +68,11 @@ export const FORMAT_1_FIELDS = {
 /** Actions that can be in a proposal. */
 export const PLAIN_FIELDS = {
   put: z.strictObject({ key: recordKey, value: recordValue, ifVersion: count.optional() }),
-  give: z.strictObject({ key: recordKey, writers }),
+  give: z.strictObject({ key: recordKey, writers, recovery: writers.optional() }),
   countersign: z.strictObject({ key: recordKey, version: positive }),
   require: z.strictObject({ key: recordKey, version: count }),
   pay: z.strictObject({ to: publicKey, amount: positive, asset: asset.optional(), from: publicKey.optional() }),
-  asset: z.strictObject({ asset, limit: count }),
+  asset: z.strictObject({ asset, limit: count, decimals: count.max(LIMITS.assetDecimals).optional(), recovery: writers.optional() }),
   issue: z.strictObject({ asset, to: publicKey, amount: positive }),
   redeem: z.strictObject({ asset, amount: positive, from: publicKey.optional() }),
   admit: z.strictObject({ member, key: publicKey, agent: z.boolean('must be true or false') }),
@@ -80,6 +80,11 @@ export const PLAIN_FIELDS = {
   'replace-minter': z.strictObject({ to: publicKey }),
   reserve: z.strictObject({ namespace, member }),
   set: z.strictObject({ setting: z.enum(SETTINGS, `must be one of ${SETTINGS.join(', ')}`), value: count }),
+  freeze: z.strictObject({ key: publicKey, successor: publicKey.optional() }),
+  unfreeze: z.strictObject({ key: publicKey }),
+  entrust: z.strictObject({ key: publicKey, member: member.optional() }),
+  'move-balance': z.strictObject({ from: publicKey, to: publicKey, asset: asset.optional() }),
+  'move-record': z.strictObject({ key: recordKey, from: publicKey, to: publicKey }),
 } as const satisfies Fields<PlainAction['kind']>
 
 /** `actions` of a proposal are read one by one. */

@@ -1,6 +1,6 @@
 /** Encodes the actions of transactions of format 2, as `[kind, ...fields]`. */
 import { unreachable } from '../assert.ts'
-import { type OwnedAction, type Party, type PlainAction, SETTINGS, type Writers } from '../core/ledger/owned/types.ts'
+import { type AssetTerms, type OwnedAction, type Party, type PlainAction, SETTINGS, type Writers } from '../core/ledger/owned/types.ts'
 import { LIMITS } from '../limits.ts'
 import { type FieldReader, MalformedField } from './field-reader.ts'
 import { hashToBytes } from './hash-bytes.ts'
@@ -16,14 +16,14 @@ export function encodeOwnedAction(action: OwnedAction): readonly unknown[] {
     case 'put':
       return [kind, action.key, action.value, action.ifVersion ?? null]
     case 'give':
-      return [kind, action.key, ...encodeWriters(action.writers)]
+      return [kind, action.key, ...encodeWriters(action.writers), ...encodeRecovery(action)]
     case 'countersign':
     case 'require':
       return [kind, action.key, action.version]
     case 'pay':
       return [kind, publicKeyBytes(action.to), action.amount, action.asset ?? null, keyOrNull(action.from)]
     case 'asset':
-      return [kind, action.asset, action.limit]
+      return [kind, action.asset, action.limit, ...encodeAssetTerms(action)]
     case 'issue':
       return [kind, action.asset, publicKeyBytes(action.to), action.amount]
     case 'redeem':
@@ -38,6 +38,16 @@ export function encodeOwnedAction(action: OwnedAction): readonly unknown[] {
       return [kind, action.namespace, action.member]
     case 'set':
       return [kind, action.setting, action.value]
+    case 'freeze':
+      return [kind, publicKeyBytes(action.key), keyOrNull(action.successor)]
+    case 'unfreeze':
+      return [kind, publicKeyBytes(action.key)]
+    case 'entrust':
+      return [kind, publicKeyBytes(action.key), action.member ?? null]
+    case 'move-balance':
+      return [kind, publicKeyBytes(action.from), publicKeyBytes(action.to), action.asset ?? null]
+    case 'move-record':
+      return [kind, action.key, publicKeyBytes(action.from), publicKeyBytes(action.to)]
     case 'propose':
       return [kind, action.actions.map(encodeOwnedAction), action.until]
     case 'approve':
@@ -81,6 +91,26 @@ export function readWriters(fields: FieldReader): Writers {
   return { parties, threshold: fields.integer(1, parties.length) }
 }
 
+/** Last fields, so that an asset without terms has the encoding of version 2. */
+export function encodeAssetTerms(terms: AssetTerms): readonly unknown[] {
+  if (terms.recovery !== undefined) return [terms.decimals ?? null, ...encodeRecovery(terms)]
+  return terms.decimals === undefined ? [] : [terms.decimals]
+}
+
+export function readAssetTerms(fields: FieldReader): AssetTerms {
+  if (!fields.hasMore()) return {}
+  const decimals = fields.nullable(() => fields.integer(0, LIMITS.assetDecimals))
+  return decimals === null ? { recovery: fields.array(readWriters) } : { decimals, ...readRecovery(fields) }
+}
+
+function encodeRecovery({ recovery }: { readonly recovery?: Writers }): readonly unknown[] {
+  return recovery === undefined ? [] : [encodeWriters(recovery)]
+}
+
+function readRecovery(fields: FieldReader): { readonly recovery?: Writers } {
+  return fields.hasMore() ? { recovery: fields.array(readWriters) } : {}
+}
+
 const PLAIN = [
   'put',
   'give',
@@ -95,6 +125,11 @@ const PLAIN = [
   'replace-minter',
   'reserve',
   'set',
+  'freeze',
+  'unfreeze',
+  'entrust',
+  'move-balance',
+  'move-record',
 ] as const
 const ABOUT_PROPOSALS = ['propose', 'approve', 'withdraw'] as const
 
@@ -107,7 +142,7 @@ function readFields(kind: PlainAction['kind'], fields: FieldReader): PlainAction
     case 'put':
       return readPut(fields)
     case 'give':
-      return { kind, key: readRecordKey(fields), writers: readWriters(fields) }
+      return { kind, key: readRecordKey(fields), writers: readWriters(fields), ...readRecovery(fields) }
     case 'countersign':
       return { kind, key: readRecordKey(fields), version: fields.integer(1, SAFE) }
     case 'require':
@@ -118,7 +153,7 @@ function readFields(kind: PlainAction['kind'], fields: FieldReader): PlainAction
       return { ...pay, ...(asset === null ? {} : { asset }), ...readFrom(fields) }
     }
     case 'asset':
-      return { kind, asset: readAsset(fields), limit: fields.count() }
+      return { kind, asset: readAsset(fields), limit: fields.count(), ...readAssetTerms(fields) }
     case 'issue':
       return { kind, asset: readAsset(fields), to: fields.publicKey(), amount: fields.integer(1, SAFE) }
     case 'redeem':
@@ -133,9 +168,25 @@ function readFields(kind: PlainAction['kind'], fields: FieldReader): PlainAction
       return { kind, namespace: readNamespace(fields), member: fields.cluster() }
     case 'set':
       return { kind, setting: fields.oneOf(...SETTINGS), value: fields.count() }
+    case 'freeze':
+      return { kind, key: fields.publicKey(), ...optional('successor', fields.nullable(() => fields.publicKey())) }
+    case 'unfreeze':
+      return { kind, key: fields.publicKey() }
+    case 'entrust':
+      return { kind, key: fields.publicKey(), ...optional('member', fields.nullable(() => fields.cluster())) }
+    case 'move-balance': {
+      const move = { kind, from: fields.publicKey(), to: fields.publicKey() }
+      return { ...move, ...optional('asset', fields.nullable(() => readAsset(fields))) }
+    }
+    case 'move-record':
+      return { kind, key: readRecordKey(fields), from: fields.publicKey(), to: fields.publicKey() }
     default:
       return unreachable(kind)
   }
+}
+
+function optional<Name extends string, Value>(name: Name, value: Value | null): { readonly [One in Name]?: Value } {
+  return value === null ? {} : ({ [name]: value } as Record<Name, Value>)
 }
 
 function readFrom(fields: FieldReader): { readonly from?: ReturnType<FieldReader['publicKey']> } {
@@ -165,7 +216,7 @@ function readParty(fields: FieldReader): Party {
   return fields.isText() ? `${MEMBER}${fields.cluster()}` : fields.publicKey()
 }
 
-function isMember(party: Party): party is Extract<Party, `member:${string}`> {
+export function isMember(party: Party): party is Extract<Party, `member:${string}`> {
   return party.startsWith(MEMBER)
 }
 

@@ -42,7 +42,17 @@ function collect(
       return
     case 'admit':
     case 'expel':
+    case 'unfreeze':
+    case 'entrust':
       accounts.add(action.key)
+      return
+    case 'freeze':
+      accounts.add(action.key).add(action.successor ?? action.key)
+      return
+    case 'move-balance':
+    case 'move-record':
+      if (action.kind === 'move-record') records.add(action.key)
+      accounts.add(action.from).add(action.to)
       return
     case 'propose':
       for (const one of action.actions) collect(one, sender, named)

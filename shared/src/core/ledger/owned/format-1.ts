@@ -4,6 +4,7 @@ import { executeMint, executeTransfer, readMinted } from '../built-in/transfers.
 import type { ActionResult } from '../execution/all-or-none.ts'
 import type { Action } from '../types.ts'
 import { type Acting, DONE, refuse, unauthorized } from './acting.ts'
+import { meetKeys } from './freezes.ts'
 
 export function executeFormat1(action: Extract<Action, { kind: 'transfer' | 'mint' }>, acting: Acting): ActionResult {
   const { signers, minters, settings, draft } = acting
@@ -12,6 +13,8 @@ export function executeFormat1(action: Extract<Action, { kind: 'transfer' | 'min
     const [minted, limit] = [readMinted(draft), settings.read(draft, 'units')]
     if (action.amount > limit - minted) return refuse('ABOVE_LIMIT', `${minted} units exist, and the limit is ${limit}`)
   }
+  const met = meetKeys(action, acting)
+  if (!met.ok) return met
   const done = action.kind === 'mint' ? executeMint(action, draft) : executeTransfer(signers.first, action, draft)
   if (!done.ok) return done
   draft.apply(done.writes)

@@ -19,14 +19,22 @@ function newPartOf(action: Action | OwnedAction): string | null {
   switch (action.kind) {
     case 'propose':
       return needsVersion3(action.actions)
+    case 'freeze':
+    case 'unfreeze':
+    case 'entrust':
+    case 'move-balance':
+    case 'move-record':
+      return `the action ${action.kind}`
+    case 'asset':
+    case 'give':
+      if (action.kind === 'asset' && action.decimals !== undefined) return 'the field decimals of asset'
+      return action.recovery === undefined ? null : `the field recovery of ${action.kind}`
     case 'put':
     case 'transfer':
     case 'mint':
-    case 'give':
     case 'countersign':
     case 'require':
     case 'pay':
-    case 'asset':
     case 'issue':
     case 'redeem':
     case 'admit':

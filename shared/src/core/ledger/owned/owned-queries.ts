@@ -3,8 +3,9 @@ import { parseAccount } from '../../../codec/account.ts'
 import { HASH_PATTERN, type Hash, type PublicKey } from '../../../ids.ts'
 import { applicationFailure, type QueryOutcome, type StateView } from '../application.ts'
 import { assetKey, balanceKey, readAsset, readBalance } from './assets.ts'
+import { guardedKey, guardedOf } from './guardians.ts'
 import { admissionsKey, type Members } from './members.ts'
-import { countersignedKey, namespaceKey, readCountersigned, readNamespace } from './owned-records.ts'
+import { countersignedKey, namespaceKey, readCountersigned, readNamespace, readRecovery, recoveryKey } from './owned-records.ts'
 import { proposalKey, readProposal } from './proposals.ts'
 import { type Settings, settingKey } from './settings.ts'
 import { SETTINGS } from './types.ts'
@@ -31,6 +32,8 @@ export const OWNED_QUERIES = {
   /** The members that have admitted a key. The proof does not show those whose owner key it is. */
   key: (account, view, { members }) =>
     about(account, (key) => answer(members.admissionsOf(key, view), admissionsKey(key))),
+  guardian: (account, view, { members }) => about(account, (key) => answer(guardedOf(view, key, members), guardedKey(key))),
+  recovery: (record, view) => answer(readRecovery(view, record), recoveryKey(record)),
   namespace: (namespace, view) => answer(readNamespace(view, `${namespace}/`), namespaceKey(namespace)),
   setting: (name, view, { settings }) => {
     const setting = SETTINGS.find((known) => known === name)

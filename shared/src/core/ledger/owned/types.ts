@@ -10,12 +10,31 @@ export interface Writers {
   readonly threshold: number
 }
 
+export interface AssetTerms {
+  /** Amounts count 10^-decimals of a whole unit: with 2, cents. Once declared, it never changes. */
+  readonly decimals?: number
+  /** Who can move the balance of a frozen key to its successor. */
+  readonly recovery?: Writers
+}
+
+/** Actions about a lost or stolen key. */
+export type KeyAction =
+  /** The guardian stops a key. With `successor`, it also names the key that takes its place. */
+  | { readonly kind: 'freeze'; readonly key: PublicKey; readonly successor?: PublicKey }
+  | { readonly kind: 'unfreeze'; readonly key: PublicKey }
+  /** Names the guardian of a key. Without `member`, it has none. */
+  | { readonly kind: 'entrust'; readonly key: PublicKey; readonly member?: ClusterId }
+  /** Moves the whole balance of a frozen key to its successor. Without `asset`: the units of the network. */
+  | { readonly kind: 'move-balance'; readonly from: PublicKey; readonly to: PublicKey; readonly asset?: string }
+  /** Makes the successor of a frozen key a writer of the record in its place. */
+  | { readonly kind: 'move-record'; readonly key: string; readonly from: PublicKey; readonly to: PublicKey }
+
 /** Actions that can be in a proposal. */
 export type PlainAction =
   /** Writes a record. A new one belongs to the key that signed first. With `ifVersion`, fails unless the record has this version (0: none). */
   | { readonly kind: 'put'; readonly key: string; readonly value: string; readonly ifVersion?: number }
-  /** Names new writers of a record. */
-  | { readonly kind: 'give'; readonly key: string; readonly writers: Writers }
+  /** Names new writers of a record, and with `recovery` those who can replace a frozen one. The earlier `recovery` ends. */
+  | { readonly kind: 'give'; readonly key: string; readonly writers: Writers; readonly recovery?: Writers }
   /** Signs this version of a record without changing it. */
   | { readonly kind: 'countersign'; readonly key: string; readonly version: number }
   /** A condition: fails unless the record has this version (0: it must not exist). */
@@ -28,8 +47,8 @@ export type PlainAction =
       readonly asset?: string
       readonly from?: PublicKey
     }
-  /** Creates an asset of a member, or changes its limit. */
-  | { readonly kind: 'asset'; readonly asset: string; readonly limit: number }
+  /** Creates an asset of a member, or changes its limit or its terms. A term that is left out stays. */
+  | ({ readonly kind: 'asset'; readonly asset: string; readonly limit: number } & AssetTerms)
   /** Creates an amount of an asset, up to its limit. */
   | { readonly kind: 'issue'; readonly asset: string; readonly to: PublicKey; readonly amount: number }
   /** Takes an amount out of an account for ever, so that as much can be issued again. */
@@ -43,6 +62,7 @@ export type PlainAction =
   | { readonly kind: 'reserve'; readonly namespace: string; readonly member: ClusterId }
   /** Changes a setting of the network. Needs agents of more than two thirds of the members. */
   | { readonly kind: 'set'; readonly setting: SettingName; readonly value: number }
+  | KeyAction
 
 export type ProposalAction =
   /** Proposes actions that need more signatures. They are executed when enough keys have approved. */
