@@ -1,13 +1,18 @@
 /** SG5: the order of the commands that start and stop a foreign chain, with real commands. */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Ms } from '@baton/shared/ids'
 import type { Log } from '@baton/shared/ports/log'
 import { afterEach, beforeEach, expect, test } from 'vitest'
+import type { ExecConfig } from '../../../node-runtime/src/config/types.ts'
+import { commandLine } from '../../../node-runtime/src/engines/cometbft/process.ts'
 import { ExecEngine } from '../../../node-runtime/src/engines/exec/engine.ts'
 
 let folder: string
+let config: ExecConfig
 let engine: ExecEngine
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'baton-exec-'))
@@ -18,15 +23,18 @@ beforeEach(() => {
   )
   for (const act of ['fence', 'promote', 'demote', 'probe']) says(act, 'echo well')
   const command = (act: string) => ['sh', join(folder, 'act.sh'), act]
+  config = {
+    kind: 'exec',
+    fence: command('fence'),
+    promote: command('promote'),
+    demote: command('demote'),
+    probe: command('probe'),
+    commandMs: 2_000 as Ms,
+  }
   engine = new ExecEngine({
-    config: {
-      kind: 'exec',
-      fence: command('fence'),
-      promote: command('promote'),
-      demote: command('demote'),
-      probe: command('probe'),
-      commandMs: 2_000 as Ms,
-    },
+    config,
+    node: 'c1-n1',
+    dataFolder: folder,
     environment: () => ({ BATON_NODE: 'c1-n1' }),
     changed: () => undefined,
     log: { info: () => undefined, error: () => undefined } as unknown as Log,
@@ -97,4 +105,125 @@ test('[SG4] a probe that fails or hangs says why the node cannot take over', asy
   await expect.poll(() => engine.behind()).toBe('c1-n1 as standby: no peer')
   says('probe', 'exec sleep 60')
   await expect.poll(() => engine.behind()).toBe('no end within 2000 ms')
+})
+
+/** Each writes its process id to the file `children`, and then sleeps. */
+const CHILDREN = {
+  plain: 'sh child.sh &',
+  deaf: `(trap '' TERM HUP INT; exec sh child.sh) &`,
+  'without its parent, in another session': '(setsid sh child.sh &)',
+  'without its parent and its environment': '(env -i sh child.sh &)',
+  'in another session, without its environment': 'env -i setsid sh child.sh &',
+}
+
+/** A script that starts these children, and goes on when all of them run. */
+function starting(...lines: readonly string[]): string {
+  says('child', 'echo $$ >>children; exec sleep 60')
+  writeFileSync(join(folder, 'children'), '')
+  return `${lines.join('\n')}\nuntil [ $(wc -l <children) -ge ${lines.length} ]; do sleep 0.02; done`
+}
+
+function children(): readonly number[] {
+  return readFileSync(join(folder, 'children'), 'utf8').split('\n').filter(Boolean).map(Number)
+}
+
+const running = () => children().filter((pid) => commandLine(pid).join('') !== '')
+/** A command that writes down which children it meets. */
+const LOOKS = 'for pid in $(cat children); do tr -d "\\0" </proc/$pid/cmdline; done >>met 2>/dev/null; touch looked'
+const hasLooked = () => existsSync(join(folder, 'looked'))
+const met = () => readFileSync(join(folder, 'met'), 'utf8')
+
+test.each([
+  ['its mastership ends', () => engine.demote()],
+  ['its node stops', () => void engine.stop()],
+])('[SG5] all children of a promotion have ended before `demote` runs, when %s', async (_when, happens) => {
+  says('promote', `${starting(...Object.values(CHILDREN))}; wait`)
+  says('demote', LOOKS)
+  engine.promote()
+  engine.start()
+  await expect.poll(running).toHaveLength(Object.keys(CHILDREN).length)
+  happens()
+  await expect.poll(hasLooked).toBe(true)
+  expect(met()).toBe('')
+})
+
+test.each([
+  ['promote', 'exit 1', 'demote'],
+  ['fence', 'exit 0', 'promote'],
+] as const)('[SG5] the children of `%s` end with its `%s`', async (act, exit, next) => {
+  says(act, `${starting(...Object.values(CHILDREN).slice(0, -1))}; ${exit}`)
+  says(next, LOOKS)
+  engine.promote()
+  engine.start()
+  await expect.poll(() => hasLooked() || engine.heldBack() !== null).toBe(true)
+  expect(running()).toEqual([])
+  engine.demote()
+  await expect.poll(hasLooked).toBe(true)
+  expect(met()).toBe('')
+})
+
+test('[SG5] what a promotion leaves running stays until `demote` has run, and then `demote` runs again', async () => {
+  says('promote', starting(CHILDREN.plain, CHILDREN['without its parent, in another session']))
+  says('demote', LOOKS)
+  engine.promote()
+  engine.start()
+  await expect.poll(() => engine.behind()).toBeNull()
+  expect(running()).toHaveLength(2)
+  await engine.stop()
+  expect(changes()).toEqual(['fence', 'promote', 'demote', 'demote'])
+  expect([met(), running()]).toEqual(['sleep60sleep60', []])
+})
+
+test('[SG5] a follower that `demote` leaves running stays', async () => {
+  says('demote', `test -s children || { ${starting(CHILDREN.plain)}; }`)
+  engine.start()
+  await expect.poll(() => engine.behind()).toBeNull()
+  await engine.stop()
+  expect(running()).toHaveLength(1)
+  process.kill(running()[0]!)
+})
+
+async function killNodeDuring(act: string): Promise<void> {
+  says(act, `${starting(CHILDREN.deaf, CHILDREN['without its parent, in another session'])}; wait`)
+  const module = new URL('../../../node-runtime/src/engines/exec/command.ts', import.meta.url)
+  const made = JSON.stringify([{ ...config, commandMs: 60_000 }, 'c1-n1', folder])
+  const code = `import { Commands } from '${module}'
+    await new Commands(...${made}).run('${act}', {}, new AbortController().signal)`
+  const node = spawn(process.execPath, ['--input-type=module', '-e', code])
+  await expect.poll(running).toHaveLength(2)
+  node.kill('SIGKILL')
+  await once(node, 'exit')
+}
+
+test('[SG5] a promotion ends with its killed node', async () => {
+  await killNodeDuring('promote')
+  await expect.poll(running).toEqual([])
+})
+
+test('[SG5] a node that starts ends the command that it ran when it was killed', async () => {
+  await killNodeDuring('probe')
+  expect(running()).toHaveLength(2)
+  says('probe', 'true')
+  says('demote', LOOKS)
+  engine.start()
+  await expect.poll(hasLooked).toBe(true)
+  expect(met()).toBe('')
+})
+
+test('[SG5] a master that was replaced for a moment leaves the chain, and fences again', async () => {
+  engine.promote()
+  engine.start()
+  await expect.poll(() => engine.behind()).toBeNull()
+  engine.demote()
+  engine.promote()
+  await expect.poll(changes).toEqual(['fence', 'promote', 'demote', 'fence', 'promote'])
+})
+
+test('[SG4] a node whose `demote` fails cannot take over', async () => {
+  engine.promote()
+  engine.start()
+  await expect.poll(() => engine.behind()).toBeNull()
+  says('demote', 'echo stuck; exit 1')
+  engine.demote()
+  await expect.poll(() => engine.behind()).toBe('demote has failed: stuck')
 })

@@ -78,9 +78,11 @@ export function enginePart(base: Base, needs: EngineNeeds): EnginePart | null {
 }
 
 function execEngine(base: Base, state: EngineNeeds['state'], settings: ExecConfig, changed: () => void): ChainEngine {
-  const { node, cluster } = base.config
+  const { node, cluster, dataFolder } = base.config
   return new ExecEngine({
     config: settings,
+    node,
+    dataFolder,
     environment: () => ({ BATON_NODE: node, BATON_CLUSTER: cluster, BATON_EPOCH: String(state().guard.token.epoch) }),
     changed,
     log: base.log,

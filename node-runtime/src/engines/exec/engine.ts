@@ -6,10 +6,12 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { ChainEngine } from '@baton/shared/ports/chain-engine'
 import type { Log } from '@baton/shared/ports/log'
 import type { ExecConfig } from '../../config/types.ts'
-import { type Ended, runCommand } from './command.ts'
+import { type CommandName, Commands, type Ended } from './command.ts'
 
 export interface ExecPorts {
   readonly config: ExecConfig
+  readonly node: string
+  readonly dataFolder: string
   /** For all commands. */
   readonly environment: () => Readonly<Record<string, string>>
   /** `behind()` may have another answer now. */
@@ -17,14 +19,15 @@ export interface ExecPorts {
   readonly log: Log
 }
 
-type CommandName = 'fence' | 'promote' | 'demote' | 'probe'
-
 const AGAIN_MS = 1_000
 const PROBE_MS = 2_000
 
 export class ExecEngine implements ChainEngine {
   readonly #ports: ExecPorts
+  readonly #commands: Commands
   #isMaster = false
+  /** A mastership has ended, and `demote` has not succeeded since. It runs also if the node is master again: another one may have been meanwhile. */
+  #mustLeave = false
   /** Unknown until the first command has succeeded: an earlier process of this node may have left the chain running. */
   #takesPart: boolean | null = null
   #behind: string | null = 'it has not been probed yet'
@@ -36,6 +39,7 @@ export class ExecEngine implements ChainEngine {
 
   constructor(ports: ExecPorts) {
     this.#ports = ports
+    this.#commands = new Commands(ports.config, ports.node, ports.dataFolder)
   }
 
   start(): void {
@@ -71,6 +75,7 @@ export class ExecEngine implements ChainEngine {
 
   #become(master: boolean): void {
     this.#isMaster = master
+    if (!master && this.#takesPart !== false) this.#mustLeave = true
     this.#interrupt.abort()
   }
 
@@ -79,37 +84,44 @@ export class ExecEngine implements ChainEngine {
     while (!this.#stopped || this.#takesPart !== false) {
       this.#interrupt = new AbortController()
       const { signal } = this.#interrupt
-      if (this.#isMaster !== this.#takesPart) {
-        if (!(await this.#change(this.#isMaster, signal))) {
-          if (this.#stopped) return
-          await pause(AGAIN_MS, signal)
-        }
-        continue
+      if (this.#mustLeave || (!this.#isMaster && this.#takesPart !== false)) {
+        if (await this.#leave()) continue
+        if (this.#stopped) return
+        await pause(AGAIN_MS, signal)
+      } else if (this.#isMaster && this.#takesPart !== true) {
+        if (!(await this.#join(signal))) await pause(AGAIN_MS, signal)
+      } else {
+        const { ok, said } = await this.#run('probe', signal)
+        if (!signal.aborted) this.#set(ok ? null : said)
+        await pause(PROBE_MS, signal)
       }
-      const { ok, said } = await this.#run('probe', signal)
-      if (signal.aborted) continue
-      const behind = ok ? null : said
-      if (behind !== this.#behind) {
-        this.#behind = behind
-        this.#ports.changed()
-      }
-      await pause(PROBE_MS, signal)
     }
   }
 
-  /** Returns whether the node takes part now as it should. */
-  async #change(takesPart: boolean, signal: AbortSignal): Promise<boolean> {
-    if (!takesPart) {
-      // Not interrupted: a node that is no longer master must not take part.
-      if (!(await this.#told('demote', new AbortController().signal))) return false
-      this.#takesPart = false
-      return true
+  /** Not interrupted: a node that is no longer master must not take part. */
+  async #leave(): Promise<boolean> {
+    if (!(await this.#told('demote', new AbortController().signal))) {
+      // No probe runs meanwhile, so its last answer says nothing.
+      this.#set(this.#failed)
+      return false
     }
+    this.#takesPart = false
+    this.#mustLeave = false
+    return true
+  }
+
+  async #join(signal: AbortSignal): Promise<boolean> {
     if (!(await this.#told('fence', signal)) || signal.aborted) return false
     this.#takesPart = null
     if (!(await this.#told('promote', signal))) return false
     this.#takesPart = true
     return true
+  }
+
+  #set(behind: string | null): void {
+    if (behind === this.#behind) return
+    this.#behind = behind
+    this.#ports.changed()
   }
 
   async #told(name: CommandName, signal: AbortSignal): Promise<boolean> {
@@ -122,9 +134,8 @@ export class ExecEngine implements ChainEngine {
   }
 
   #run(name: CommandName, signal: AbortSignal): Promise<Ended> {
-    const { config, environment } = this.#ports
-    const role = this.#isMaster ? 'master' : 'standby'
-    return runCommand(config[name], { ...environment(), BATON_ROLE: role }, config.commandMs, signal)
+    const role = this.#isMaster && name !== 'demote' ? 'master' : 'standby'
+    return this.#commands.run(name, { ...this.#ports.environment(), BATON_ROLE: role }, signal)
   }
 }
 

@@ -1,0 +1,109 @@
+/**
+ * Finds and ends all processes of a command. A command has a session of its own, and a mark in its environment. A child can leave the session or clear
+ * its environment, so it belongs to the command by any of three ties: the mark, the session of such a process, or its parent.
+ */
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
+
+export const MARK = 'BATON_COMMAND'
+
+export interface Family {
+  /** The beginning of the value of `MARK`. */
+  readonly mark: string
+  /** Only of a command that has just run: later, another program may have its process id. */
+  readonly leader?: { readonly pid: number; readonly started: number }
+}
+
+export interface Ending {
+  readonly found: boolean
+  /** Processes of another user, or such as wait in the kernel. */
+  readonly survivors: readonly number[]
+}
+
+interface Process {
+  readonly pid: number
+  readonly parent: number
+  readonly session: number
+  /** In ticks since the boot. */
+  readonly started: number
+  readonly isZombie: boolean
+}
+
+const LOOK_MS = 50
+const KILLED_MS_MAX = 5_000
+/** Heartbeats must not wait for a list of thousands of processes. */
+const PROCESSES_PER_TURN = 50
+
+export function leaderOf(pid: number): NonNullable<Family['leader']> {
+  return { pid, started: processOf(pid)?.started ?? 0 }
+}
+
+/** @param graceMs between SIGTERM and SIGKILL; with 0 there is no SIGTERM */
+export async function endFamily(family: Family, graceMs = 0): Promise<Ending> {
+  const sessions = new Set(family.leader === undefined ? [] : [family.leader.pid])
+  let pids = await membersOf(family, sessions)
+  const found = pids.length > 0
+  // Without /proc only the process group is in reach.
+  if (family.leader !== undefined) send(-family.leader.pid, 'SIGKILL')
+  if (graceMs > 0) for (const pid of pids) send(pid, 'SIGTERM')
+  const killAt = performance.now() + graceMs
+  while (pids.length > 0 && performance.now() < killAt + KILLED_MS_MAX) {
+    if (performance.now() >= killAt) for (const pid of pids) send(pid, 'SIGKILL')
+    await sleep(LOOK_MS)
+    pids = await membersOf(family, sessions)
+  }
+  return { found, survivors: pids }
+}
+
+/** Adds to `sessions`, so that a child is still known when its parent has ended. */
+async function membersOf({ mark, leader }: Family, sessions: Set<number>): Promise<readonly number[]> {
+  const own = processOf(process.pid)?.session
+  const all = (await processes()).filter(({ session, started }) => session !== own && started >= (leader?.started ?? 0))
+  for (const { pid, session } of all) {
+    if (sessions.has(session)) continue
+    const environment = await readFile(`/proc/${pid}/environ`, 'utf8').catch(() => '')
+    if (`\0${environment}`.includes(`\0${MARK}=${mark}`)) sessions.add(session)
+  }
+  const members = new Set<number>()
+  for (let before = -1; before < members.size; ) {
+    before = members.size
+    for (const { pid, parent, session } of all) {
+      if (!sessions.has(session) && !members.has(parent)) continue
+      members.add(pid)
+      sessions.add(session)
+    }
+  }
+  return [...members]
+}
+
+async function processes(): Promise<readonly Process[]> {
+  const pids = (existsSync('/proc/self') ? readdirSync('/proc') : []).map(Number).filter(Number.isInteger)
+  const found: Process[] = []
+  for (const [at, pid] of pids.entries()) {
+    if (at % PROCESSES_PER_TURN === 0) await nextTurn()
+    const each = processOf(pid)
+    if (each?.isZombie === false) found.push(each)
+  }
+  return found
+}
+
+function processOf(pid: number): Process | null {
+  try {
+    const stat = readFileSync(`/proc/${pid}/stat`, 'utf8')
+    // The name of the program comes before, in parentheses, and may have any characters.
+    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
+    const [parent, session, started] = [Number(fields[1]), Number(fields[3]), Number(fields[19])]
+    return { pid, parent, session, started, isZombie: fields[0] === 'Z' }
+  } catch {
+    return null
+  }
+}
+
+function send(pid: number, signal: NodeJS.Signals): void {
+  try {
+    process.kill(pid, signal)
+  } catch {
+    // It has ended, or it is among the survivors of the next look.
+  }
+}
