@@ -5,7 +5,11 @@ set -eu
 for name; do
   created=$(baton key create --out "$name.json")
   key=${created##* }
-  grep -l "<$name>" ./* | while read -r file; do
+  for file in ./*; do
+    [ -f "$file" ] || continue
+    # Status 1 says that the file does not have the name.
+    count=$(grep -cF "<$name>" "$file") || [ "$count" = 0 ]
+    [ "$count" != 0 ] || continue
     sed "s/<$name>/$key/g" "$file" > "$file.new"
     mv "$file.new" "$file"
   done

@@ -32,6 +32,8 @@ const RANDOM = SOURCES.filter(({ text }) => /\b(seedOr|times|expectOnlyWholeSign
   ({ path }) => path,
 )
 
+const SCRIPTS = sourceFiles('.', /\.sh$|^\.ci\//).map(({ path }) => path)
+
 export const NPM_TEST: readonly Section[] = [
   { name: 'check', minutesMax: 5, commands: ['npm run --silent check', 'wrangler deploy --dry-run'] },
   { name: 'tidy', minutesMax: 5, files: files('tidy/**/*') },
@@ -42,6 +44,7 @@ export const NPM_TEST: readonly Section[] = [
 
 export const LANDING: readonly Section[] = [
   { name: 'test', minutesMax: 20, commands: ['npm test'] },
+  { name: 'shellcheck', minutesMax: 2, needs: ['shellcheck'], commands: [`shellcheck ${SCRIPTS.join(' ')}`] },
   { name: 'corpus', minutesMax: 10, commands: ['node test/sim/main.ts --first 1 --seeds 20'] },
   { name: 'traces', minutesMax: 5, files: files('model/*') },
   { name: 'packaged-demo', minutesMax: 8, files: long('packaged-demo') },
@@ -66,8 +69,8 @@ export function fullParts(seed: number): readonly Section[] {
     { name: 'console', needs: ['chromium'], files: without(files('console/*'), landing) },
     {
       name: 'engines',
-      needs: ['cometbft-0.38', 'cometbft-1.0', 'etcd'],
-      files: without(long('*cometbft*', 'engines', 'exec-engine'), landing),
+      needs: ['cometbft-0.38', 'cometbft-0.39', 'cometbft-1.0', 'etcd', 'curl', 'jq'],
+      files: without(long('*cometbft*', 'engines', 'exec-engine', 'scripts'), landing),
     },
     { name: 'ledger', files: [...SLOW_E2E, ...long('activation', 'unknown-rules', 'snapshot')] },
     { name: 'demo', files: without(long('demo-*'), long('*cometbft*')) },

@@ -22,11 +22,15 @@ interface Tool {
 
 const TOOLS = {
   'cometbft-0.38': cometbft(INSTALL_COMETBFT, cometbftProgram() ?? undefined),
+  'cometbft-0.39': cometbft(INSTALL_COMETBFT.replace(/@.*/, '@v0.39.4'), process.env.COMETBFT_039),
   'cometbft-1.0': cometbft(INSTALL_COMETBFT.replace(/@.*/, '@v1.0.1'), process.env.COMETBFT_1),
   etcd: unpacked(['etcd', 'etcdctl'], 'etcd-server etcd-client'),
   promtool: unpacked(['promtool'], 'prometheus'),
   chromium: installed(process.env.CHROMIUM ?? 'chromium', 'chromium'),
   iproute2: installed('ip', 'iproute2'),
+  curl: installed('curl', 'curl'),
+  jq: installed('jq', 'jq'),
+  shellcheck: installed('shellcheck', 'shellcheck'),
   socat: installed('socat', 'socat'),
   'systemd-analyze': installed('systemd-analyze', 'systemd'),
 } satisfies Record<string, Tool>
@@ -34,11 +38,12 @@ const TOOLS = {
 export type ToolName = keyof typeof TOOLS
 
 /** The variables by which tests find the tools. */
-export function toolEnvironment(): { PATH: string; COMETBFT: string; COMETBFT_1: string } {
+export function toolEnvironment(): Record<'PATH' | 'COMETBFT' | 'COMETBFT_039' | 'COMETBFT_1', string> {
   const cached = [TOOLS.etcd, TOOLS.promtool].map(({ folder }) => join(folder!, 'usr/bin'))
   return {
     PATH: [process.env.PATH, ...cached].join(delimiter),
     COMETBFT: TOOLS['cometbft-0.38'].programs[0]!,
+    COMETBFT_039: TOOLS['cometbft-0.39'].programs[0]!,
     COMETBFT_1: TOOLS['cometbft-1.0'].programs[0]!,
   }
 }

@@ -15,6 +15,7 @@ interface Context {
 const MEMBERS = [
   ['embedded', embeddedMember],
   ['cometbft', () => cometbftMember()],
+  ['cometbft 0.39', () => cometbftMember(process.env.COMETBFT_039)],
   ['cometbft 1.0', () => cometbftMember(process.env.COMETBFT_1)],
   ['etcd', () => new EtcdMember()],
 ] as const

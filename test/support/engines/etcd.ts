@@ -67,6 +67,10 @@ export class EtcdMember implements Member {
     await waitFor('one process of the member', BOUND_MS, () => this.running().length === 1)
   }
 
+  killOther(name: (typeof OTHERS)[number]): void {
+    this.#others[OTHERS.indexOf(name)]!.kill('SIGKILL')
+  }
+
   end(): void {
     for (const other of this.#others) other.kill('SIGKILL')
     for (const pid of this.running()) process.kill(pid, 'SIGKILL')
