@@ -117,6 +117,9 @@ export const LIMITS = {
   /** Actions in one transaction of format 2, and the values in its signed part. */
   transactionActions: 1_000,
   bundleValues: 16 * 1024,
+  /** A payer's reference, and how long the ledger keeps it at least (LE23). */
+  referenceCharacters: 140,
+  referenceDays: 400,
   /** Parties that may write one record, signatures below one version of it, and keys that may approve one proposal. */
   writers: 64,
   countersigners: 64,

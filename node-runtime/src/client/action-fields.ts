@@ -38,8 +38,19 @@ const namespace = recordKey.refine(
   'must have no /: it is what comes before the first one in a key',
 )
 
+/** Two references that look the same must be the same, or a payment would run twice. */
+export const reference = text
+  .min(1, 'must not be empty')
+  .max(LIMITS.referenceCharacters)
+  .refine((given) => given === given.trim(), 'must have no space at its beginning or end')
+  .refine(
+    (given) => !/[\p{Cc}\p{Cf}\p{Default_Ignorable_Code_Point}]|[^\S ]/u.test(given),
+    'must have no invisible character but the plain space',
+  )
+  .refine((given) => given === given.normalize(), 'must have its accents composed (Unicode NFC)')
+
 const isMember = (name: string) => name.startsWith('member:')
-const party = accountOr(isMember).refine(
+export const party = accountOr(isMember).refine(
   (name) => !isMember(name) || NAME_PATTERN.test(name.slice(7)),
   'must be an account, or a member such as member:c1',
 )
@@ -71,10 +82,22 @@ export const PLAIN_FIELDS = {
   give: z.strictObject({ key: recordKey, writers, recovery: writers.optional() }),
   countersign: z.strictObject({ key: recordKey, version: positive }),
   require: z.strictObject({ key: recordKey, version: count }),
-  pay: z.strictObject({ to: publicKey, amount: positive, asset: asset.optional(), from: publicKey.optional() }),
-  asset: z.strictObject({ asset, limit: count, decimals: count.max(LIMITS.assetDecimals).optional(), recovery: writers.optional() }),
-  issue: z.strictObject({ asset, to: publicKey, amount: positive }),
-  redeem: z.strictObject({ asset, amount: positive, from: publicKey.optional() }),
+  pay: z.strictObject({
+    to: publicKey,
+    amount: positive,
+    asset: asset.optional(),
+    from: publicKey.optional(),
+    reference: reference.optional(),
+  }),
+  asset: z.strictObject({
+    asset,
+    limit: count,
+    decimals: count.max(LIMITS.assetDecimals).optional(),
+    recovery: writers.optional(),
+  }),
+  issue: z.strictObject({ asset, to: publicKey, amount: positive, reference: reference.optional() }),
+  redeem: z.strictObject({ asset, amount: positive, from: publicKey.optional(), reference: reference.optional() }),
+  once: z.strictObject({ reference, content: z.string().regex(HASH_PATTERN, 'must be 64 lower-case hex digits') }),
   admit: z.strictObject({ member, key: publicKey, agent: z.boolean('must be true or false') }),
   expel: z.strictObject({ member, key: publicKey }),
   'replace-minter': z.strictObject({ to: publicKey }),

@@ -1,4 +1,5 @@
 import { encodeCanonical } from '@baton/shared/codec/cbor'
+import type { UsedReference } from '@baton/shared/core/ledger/owned/references'
 import type { KeyPair } from '@baton/shared/crypto/keys'
 import { BatonError, isErrorCode } from '@baton/shared/errors'
 import type { Genesis } from '@baton/shared/genesis'
@@ -6,7 +7,7 @@ import type { Hash, NetworkId } from '@baton/shared/ids'
 import type { Health, NodeStatus, QueryAnswer, Search, Submitted } from '../api/node-service.ts'
 import { checked } from '../text/check-input.ts'
 import { type AnyAction, checkedActions } from './action.ts'
-import { positive, recordKey, text, transactionId } from './action-fields.ts'
+import { party, positive, recordKey, reference as referenceText, text, transactionId } from './action-fields.ts'
 import { type BlockPage, type BlockRange, rangePath, type ShownBlock } from './block-range.ts'
 import * as takes from './call-arguments.ts'
 import { type CallOptions, CallTime } from './call-time.ts'
@@ -14,6 +15,7 @@ import { type ChainFacts, factsOf, type SignOptions, transactionFor } from './ch
 import { Choice, type Route } from './choice.ts'
 import { Discovery } from './discovery.ts'
 import { type ClientTls, Endpoint, type EndpointRequest, isCutShort } from './endpoint.ts'
+import { type Executed, execute } from './execute.ts'
 import { type Hedging, hedged } from './hedge.ts'
 import { type KnownMaster, KnownNetwork } from './known-network.ts'
 import { normalizeUrl } from './node-url.ts'
@@ -22,7 +24,8 @@ import { type ProvenAnswer, queryPath } from './proven-answer.ts'
 import type { ProvenBlock } from './proven-block.ts'
 import type { ProvenHistory } from './proven-history.ts'
 import { ProvenReads } from './proven-reads.ts'
-import { retryableCode, worthRetrying } from './retry.ts'
+import { withReference } from './references.ts'
+import { retryableCode, withDetails, worthRetrying } from './retry.ts'
 import { type NamedNode, nodesNamedIn } from './said-masters.ts'
 import { type PageOptions, type ProvenPage, searchPath, stateIn, type TransactionPage } from './search.ts'
 import { type ReadyTransaction, signTransaction } from './sign.ts'
@@ -151,21 +154,27 @@ export class BatonClient {
     takes.options(options, takes.SIGN_OPTIONS)
     const list = checkedActions(actions, 'actions')
     const facts = await this.chainFacts(takes.callOptionsIn(options))
-    return signTransaction(pair, transactionFor(facts, pair.publicKey, list, options))
+    return signTransaction(pair, transactionFor(facts, pair.publicKey, withReference(list, options.reference), options))
   }
 
-  /** `sign` and `submit` in one call. After an error without an answer, `details.id` names the transaction for `transactionState`. */
+  /**
+   * `sign` and `submit` in one call. With a reference, it can be repeated from any client: it returns the result of the first execution. After an error
+   * without an answer, `details.id` names the transaction for `transactionState`.
+   */
   async execute(
     pair: KeyPair,
     actions: AnyAction | readonly AnyAction[],
     options: SignOptions & CallOptions = {},
-  ): Promise<Submitted> {
-    const { id, bytes } = await this.sign(pair, actions, options)
-    try {
-      return await this.submit(bytes, takes.callOptionsIn(options))
-    } catch (error) {
-      throw error instanceof BatonError ? withDetails(error, { id }) : error
-    }
+  ): Promise<Executed> {
+    checked(takes.keyPair, pair, 'pair')
+    takes.options(options, takes.SIGN_OPTIONS)
+    return execute(this, pair, checkedActions(actions, 'actions'), options, this.#timeOf(options))
+  }
+
+  /** Where a payer's reference was executed, as one node says; null: it was not. `payer` is an account, or `member:NAME` for what a member issues. */
+  async reference(payer: string, reference: string, options?: CallOptions): Promise<UsedReference | null> {
+    const path = `reference/${checked(party, payer, 'payer')}/${checked(referenceText, reference, 'reference')}`
+    return (await this.query(path, options)).value as UsedReference | null
   }
 
   /** What a signer must know of the chain, as one node says; the network itself is that of `genesis`, if there is one. At most a few seconds old. */
@@ -426,14 +435,6 @@ function isUnauthenticated(error: unknown): boolean {
 function nobodyKnown(): BatonError {
   return new BatonError('UNREACHABLE', 'no node is known, and the control plane did not answer', {
     remedy: 'check `authorityUrl`, or give the address of a node in `urls`',
-  })
-}
-
-function withDetails({ code, message, remedy, details, cause }: BatonError, more: object): BatonError {
-  return new BatonError(code, message, {
-    ...(remedy === undefined ? {} : { remedy }),
-    details: { ...details, ...more },
-    cause,
   })
 }
 

@@ -5,7 +5,7 @@ import { LIMITS } from '@baton/shared/limits'
 import { z } from 'zod'
 import type { Search } from '../api/node-service.ts'
 import { checked } from '../text/check-input.ts'
-import { count, positive, publicKey, text, transactionId } from './action-fields.ts'
+import { count, positive, publicKey, reference, text, transactionId } from './action-fields.ts'
 import type { CallOptions } from './call-time.ts'
 
 /** Node runs a longer timer at once. */
@@ -45,9 +45,9 @@ export const CLIENT_OPTIONS = z.strictObject({
 export const nonce = text.max(LIMITS.nonceCharacters)
 
 const CALL_OPTIONS = z.strictObject({ retryForMs: duration.optional(), signal: signal.optional() })
-/** A program may pass one object to `sign` and to `submit`. */
+/** A program may pass one object to `sign` and to `submit`. Not a reference: signed bytes cannot get one any more. */
 export const SUBMIT_OPTIONS = CALL_OPTIONS.extend({ nonce: nonce.optional(), until: positive.optional() })
-export const SIGN_OPTIONS = SUBMIT_OPTIONS
+export const SIGN_OPTIONS = SUBMIT_OPTIONS.extend({ reference: reference.optional() })
 export const PAGE_OPTIONS = CALL_OPTIONS.extend({
   before: text.optional(),
   limit: positive.max(LIMITS.transactionsPerPage).optional(),

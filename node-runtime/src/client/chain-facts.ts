@@ -22,6 +22,8 @@ export interface ChainFacts {
 }
 
 export interface SignOptions {
+  /** The idempotency key: the ledger executes a payer's reference once, from any client. Needs version 3 of the ledger rules. */
+  readonly reference?: string
   /** The same actions with the same nonce and the same `until` are the same transaction, which executes only once. Default: random. */
   readonly nonce?: string
   /** The last height at which the transaction can be executed. Default: 10,000 above the height of the network. */

@@ -12,3 +12,11 @@ export function retryableCode(code: ErrorCode): boolean {
   if (code === 'PROOF_INVALID') return true
   return status === 503 || owner === 'storage' || owner === 'internal'
 }
+
+export function withDetails({ code, message, remedy, details, cause }: BatonError, more: object): BatonError {
+  return new BatonError(code, message, {
+    ...(remedy === undefined ? {} : { remedy }),
+    details: { ...details, ...more },
+    cause,
+  })
+}

@@ -1,6 +1,13 @@
 /** Encodes the actions of transactions of format 2, as `[kind, ...fields]`. */
 import { unreachable } from '../assert.ts'
-import { type AssetTerms, type OwnedAction, type Party, type PlainAction, SETTINGS, type Writers } from '../core/ledger/owned/types.ts'
+import {
+  type AssetTerms,
+  type OwnedAction,
+  type Party,
+  type PlainAction,
+  SETTINGS,
+  type Writers,
+} from '../core/ledger/owned/types.ts'
 import { LIMITS } from '../limits.ts'
 import { type FieldReader, MalformedField } from './field-reader.ts'
 import { hashToBytes } from './hash-bytes.ts'
@@ -21,13 +28,22 @@ export function encodeOwnedAction(action: OwnedAction): readonly unknown[] {
     case 'require':
       return [kind, action.key, action.version]
     case 'pay':
-      return [kind, publicKeyBytes(action.to), action.amount, action.asset ?? null, keyOrNull(action.from)]
+      return [
+        kind,
+        publicKeyBytes(action.to),
+        action.amount,
+        action.asset ?? null,
+        keyOrNull(action.from),
+        ...referenceOf(action),
+      ]
     case 'asset':
       return [kind, action.asset, action.limit, ...encodeAssetTerms(action)]
     case 'issue':
-      return [kind, action.asset, publicKeyBytes(action.to), action.amount]
+      return [kind, action.asset, publicKeyBytes(action.to), action.amount, ...referenceOf(action)]
     case 'redeem':
-      return [kind, action.asset, action.amount, keyOrNull(action.from)]
+      return [kind, action.asset, action.amount, keyOrNull(action.from), ...referenceOf(action)]
+    case 'once':
+      return [kind, action.reference, hashToBytes(action.content)]
     case 'admit':
       return [kind, action.member, publicKeyBytes(action.key), action.agent]
     case 'expel':
@@ -120,6 +136,7 @@ const PLAIN = [
   'asset',
   'issue',
   'redeem',
+  'once',
   'admit',
   'expel',
   'replace-minter',
@@ -150,14 +167,28 @@ function readFields(kind: PlainAction['kind'], fields: FieldReader): PlainAction
     case 'pay': {
       const pay = { kind, to: fields.publicKey(), amount: fields.integer(1, SAFE) }
       const asset = fields.nullable(() => readAsset(fields))
-      return { ...pay, ...(asset === null ? {} : { asset }), ...readFrom(fields) }
+      return { ...pay, ...(asset === null ? {} : { asset }), ...readFrom(fields), ...readLastReference(fields) }
     }
     case 'asset':
       return { kind, asset: readAsset(fields), limit: fields.count(), ...readAssetTerms(fields) }
     case 'issue':
-      return { kind, asset: readAsset(fields), to: fields.publicKey(), amount: fields.integer(1, SAFE) }
+      return {
+        kind,
+        asset: readAsset(fields),
+        to: fields.publicKey(),
+        amount: fields.integer(1, SAFE),
+        ...readLastReference(fields),
+      }
     case 'redeem':
-      return { kind, asset: readAsset(fields), amount: fields.integer(1, SAFE), ...readFrom(fields) }
+      return {
+        kind,
+        asset: readAsset(fields),
+        amount: fields.integer(1, SAFE),
+        ...readFrom(fields),
+        ...readLastReference(fields),
+      }
+    case 'once':
+      return { kind, reference: readReference(fields), content: fields.hash() }
     case 'admit':
       return { kind, member: fields.cluster(), key: fields.publicKey(), agent: fields.boolean() }
     case 'expel':
@@ -169,14 +200,34 @@ function readFields(kind: PlainAction['kind'], fields: FieldReader): PlainAction
     case 'set':
       return { kind, setting: fields.oneOf(...SETTINGS), value: fields.count() }
     case 'freeze':
-      return { kind, key: fields.publicKey(), ...optional('successor', fields.nullable(() => fields.publicKey())) }
+      return {
+        kind,
+        key: fields.publicKey(),
+        ...optional(
+          'successor',
+          fields.nullable(() => fields.publicKey()),
+        ),
+      }
     case 'unfreeze':
       return { kind, key: fields.publicKey() }
     case 'entrust':
-      return { kind, key: fields.publicKey(), ...optional('member', fields.nullable(() => fields.cluster())) }
+      return {
+        kind,
+        key: fields.publicKey(),
+        ...optional(
+          'member',
+          fields.nullable(() => fields.cluster()),
+        ),
+      }
     case 'move-balance': {
       const move = { kind, from: fields.publicKey(), to: fields.publicKey() }
-      return { ...move, ...optional('asset', fields.nullable(() => readAsset(fields))) }
+      return {
+        ...move,
+        ...optional(
+          'asset',
+          fields.nullable(() => readAsset(fields)),
+        ),
+      }
     }
     case 'move-record':
       return { kind, key: readRecordKey(fields), from: fields.publicKey(), to: fields.publicKey() }
@@ -192,6 +243,21 @@ function optional<Name extends string, Value>(name: Name, value: Value | null): 
 function readFrom(fields: FieldReader): { readonly from?: ReturnType<FieldReader['publicKey']> } {
   const from = fields.nullable(() => fields.publicKey())
   return from === null ? {} : { from }
+}
+
+/** Left out when there is none, so that such an action has the bytes that it has in version 2 of the rules. */
+function referenceOf({ reference }: { readonly reference?: string }): readonly string[] {
+  return reference === undefined ? [] : [reference]
+}
+
+function readLastReference(fields: FieldReader): { readonly reference?: string } {
+  return fields.hasMore() ? { reference: readReference(fields) } : {}
+}
+
+function readReference(fields: FieldReader): string {
+  const reference = fields.text(LIMITS.referenceCharacters)
+  if (reference === '') throw new MalformedField('the reference is empty')
+  return reference
 }
 
 /** `MEMBER/NAME`, such as `c1/eur`. */
@@ -216,7 +282,7 @@ function readParty(fields: FieldReader): Party {
   return fields.isText() ? `${MEMBER}${fields.cluster()}` : fields.publicKey()
 }
 
-export function isMember(party: Party): party is Extract<Party, `member:${string}`> {
+export function isMember(party: string): party is Extract<Party, `member:${string}`> {
   return party.startsWith(MEMBER)
 }
 

@@ -101,6 +101,7 @@ const CALLS: Readonly<Record<string, readonly unknown[]>> = {
   submitBatch: [[BYTES]],
   sign: [OUTSIDER, PUT],
   execute: [OUTSIDER, PUT],
+  reference: [KEY, 'a'],
   chainFacts: [],
   transaction: [HASH_A],
   provenTransaction: [HASH_A],

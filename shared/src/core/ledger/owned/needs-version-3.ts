@@ -29,14 +29,17 @@ function newPartOf(action: Action | OwnedAction): string | null {
     case 'give':
       if (action.kind === 'asset' && action.decimals !== undefined) return 'the field decimals of asset'
       return action.recovery === undefined ? null : `the field recovery of ${action.kind}`
+    case 'pay':
+    case 'issue':
+    case 'redeem':
+      return action.reference === undefined ? null : `the field reference of ${action.kind}`
+    case 'once':
+      return 'a reference'
     case 'put':
     case 'transfer':
     case 'mint':
     case 'countersign':
     case 'require':
-    case 'pay':
-    case 'issue':
-    case 'redeem':
     case 'admit':
     case 'expel':
     case 'replace-minter':

@@ -1,14 +1,24 @@
 /** Queries about what version 2 of the rules adds. Each is proven by one entry of the state. */
+
 import { parseAccount } from '../../../codec/account.ts'
+import { isMember } from '../../../codec/owned-action.ts'
 import { HASH_PATTERN, type Hash, type PublicKey } from '../../../ids.ts'
 import { applicationFailure, type QueryOutcome, type StateView } from '../application.ts'
 import { assetKey, balanceKey, readAsset, readBalance } from './assets.ts'
 import { guardedKey, guardedOf } from './guardians.ts'
 import { admissionsKey, type Members } from './members.ts'
-import { countersignedKey, namespaceKey, readCountersigned, readNamespace, readRecovery, recoveryKey } from './owned-records.ts'
+import {
+  countersignedKey,
+  namespaceKey,
+  readCountersigned,
+  readNamespace,
+  readRecovery,
+  recoveryKey,
+} from './owned-records.ts'
 import { proposalKey, readProposal } from './proposals.ts'
+import { readReference, referenceKey } from './references.ts'
 import { type Settings, settingKey } from './settings.ts'
-import { SETTINGS } from './types.ts'
+import { type Party, SETTINGS } from './types.ts'
 
 interface OwnParts {
   readonly members: Members
@@ -24,6 +34,12 @@ export const OWNED_QUERIES = {
     const asset = rest.slice(slash + 1)
     return about(rest.slice(0, slash), (key) => answer(readBalance(view, key, asset), balanceKey(key, asset)))
   },
+  reference: (rest, view) => {
+    const [, payer = '', reference] = /^([^/]+)\/(.+)$/s.exec(rest) ?? []
+    if (reference === undefined) return malformed('reference/ACCOUNT/REFERENCE, or reference/member:MEMBER/REFERENCE')
+    const of = (party: Party) => answer(readReference(view, party, reference), referenceKey(party, reference))
+    return isMember(payer) ? of(payer) : about(payer, of)
+  },
   signatures: (record, view) => answer(readCountersigned(view, record), countersignedKey(record)),
   proposal: (id, view) =>
     HASH_PATTERN.test(id)
@@ -32,7 +48,8 @@ export const OWNED_QUERIES = {
   /** The members that have admitted a key. The proof does not show those whose owner key it is. */
   key: (account, view, { members }) =>
     about(account, (key) => answer(members.admissionsOf(key, view), admissionsKey(key))),
-  guardian: (account, view, { members }) => about(account, (key) => answer(guardedOf(view, key, members), guardedKey(key))),
+  guardian: (account, view, { members }) =>
+    about(account, (key) => answer(guardedOf(view, key, members), guardedKey(key))),
   recovery: (record, view) => answer(readRecovery(view, record), recoveryKey(record)),
   namespace: (namespace, view) => answer(readNamespace(view, `${namespace}/`), namespaceKey(namespace)),
   setting: (name, view, { settings }) => {

@@ -29,6 +29,11 @@ export type KeyAction =
   /** Makes the successor of a frozen key a writer of the record in its place. */
   | { readonly kind: 'move-record'; readonly key: string; readonly from: PublicKey; readonly to: PublicKey }
 
+/** With a reference, the payer's action executes once, whichever transaction it comes in (LE22). */
+interface MayHaveReference {
+  readonly reference?: string
+}
+
 /** Actions that can be in a proposal. */
 export type PlainAction =
   /** Writes a record. A new one belongs to the key that signed first. With `ifVersion`, fails unless the record has this version (0: none). */
@@ -40,19 +45,31 @@ export type PlainAction =
   /** A condition: fails unless the record has this version (0: it must not exist). */
   | { readonly kind: 'require'; readonly key: string; readonly version: number }
   /** Pays from an account, by default that of the key that signed first. Without `asset`: the units of the network. */
-  | {
+  | ({
       readonly kind: 'pay'
       readonly to: PublicKey
       readonly amount: number
       readonly asset?: string
       readonly from?: PublicKey
-    }
+    } & MayHaveReference)
   /** Creates an asset of a member, or changes its limit or its terms. A term that is left out stays. */
   | ({ readonly kind: 'asset'; readonly asset: string; readonly limit: number } & AssetTerms)
   /** Creates an amount of an asset, up to its limit. */
-  | { readonly kind: 'issue'; readonly asset: string; readonly to: PublicKey; readonly amount: number }
+  | ({
+      readonly kind: 'issue'
+      readonly asset: string
+      readonly to: PublicKey
+      readonly amount: number
+    } & MayHaveReference)
   /** Takes an amount out of an account for ever, so that as much can be issued again. */
-  | { readonly kind: 'redeem'; readonly asset: string; readonly amount: number; readonly from?: PublicKey }
+  | ({
+      readonly kind: 'redeem'
+      readonly asset: string
+      readonly amount: number
+      readonly from?: PublicKey
+    } & MayHaveReference)
+  /** Does nothing but give its transaction a reference. `content` stands for the other actions, and is compared when the reference comes again. */
+  | { readonly kind: 'once'; readonly reference: string; readonly content: Hash }
   /** Admits a key for a member. An agent can sign for the member. */
   | { readonly kind: 'admit'; readonly member: ClusterId; readonly key: PublicKey; readonly agent: boolean }
   | { readonly kind: 'expel'; readonly member: ClusterId; readonly key: PublicKey }

@@ -1,0 +1,75 @@
+/** The reference of a transaction is its idempotency key: the ledger executes it once, from any client (API20). */
+import { encodeCanonical } from '@baton/shared/codec/cbor'
+import { encodeOwnedAction } from '@baton/shared/codec/owned-action'
+import {
+  hasReference,
+  isRepeatOf,
+  payerOf,
+  type Referenced,
+  type UsedReference,
+} from '@baton/shared/core/ledger/owned/references'
+import type { OwnedAction } from '@baton/shared/core/ledger/owned/types'
+import { sha256 } from '@baton/shared/crypto/hash-node'
+import { BatonError } from '@baton/shared/errors'
+import type { Hash, PublicKey } from '@baton/shared/ids'
+import { LIMITS } from '@baton/shared/limits'
+import type { QueryAnswer } from '../api/node-service.ts'
+import { type AnyAction, needsFormat1 } from './action.ts'
+import type { CallOptions } from './call-time.ts'
+import type { ChainFacts, SignOptions } from './chain-facts.ts'
+
+/** A single payment gets the reference itself. Other actions are followed by `once`. @throws BatonError BAD_REQUEST */
+export function withReference(actions: readonly AnyAction[], reference: string | undefined): readonly AnyAction[] {
+  if (reference === undefined) return actions
+  if (needsFormat1(actions)) throw wrong('a transfer or mint cannot have one: use pay or issue')
+  const [first, ...others] = actions
+  if (others.length === 0 && (first?.kind === 'pay' || first?.kind === 'issue' || first?.kind === 'redeem')) {
+    if ((first.reference ?? reference) !== reference) throw wrong('the payment has another reference')
+    return [{ ...first, reference }]
+  }
+  if (actions.length >= LIMITS.transactionActions) {
+    throw wrong(`it takes the place of an action, so at most ${LIMITS.transactionActions - 1} others fit`)
+  }
+  return [...actions, { kind: 'once', reference, content: contentOf(actions) }]
+}
+
+/**
+ * A nonce alone does not name a transaction of format 2, because the last height moves with the chain. So it becomes a reference. The same nonce with
+ * other actions has always been another transaction, and gets another reference.
+ */
+export function referenceForNonce(
+  actions: readonly AnyAction[],
+  { nonce, until }: SignOptions,
+  { rules }: Pick<ChainFacts, 'rules'>,
+): string | undefined {
+  if (nonce === undefined || until !== undefined || rules < 3) return undefined
+  if (needsFormat1(actions) || referenceOfAll(actions) !== null) return undefined
+  return `nonce:${sha256(encodeCanonical([nonce, contentOf(actions)]))}`
+}
+
+/** The action whose reference stands for all of these; null when there is none. */
+export function referenceOfAll(actions: readonly AnyAction[]): Referenced | null {
+  const last = actions.at(-1)
+  if (last === undefined || !hasReference(last)) return null
+  return actions.length === 1 || last.kind === 'once' ? last : null
+}
+
+/** Null: as far as the node knows, the reference was not executed, or with other content. `height` is that of the node. */
+export async function executedBefore(
+  client: { query(path: string, options?: CallOptions): Promise<QueryAnswer> },
+  sender: PublicKey,
+  action: Referenced,
+  options?: CallOptions,
+): Promise<{ readonly used: UsedReference | null; readonly height: number }> {
+  const { value, height } = await client.query(`reference/${payerOf(action, sender)}/${action.reference}`, options)
+  const used = value as UsedReference | null
+  return { used: used !== null && isRepeatOf(used, action) ? used : null, height }
+}
+
+function contentOf(actions: readonly AnyAction[]): Hash {
+  return sha256(encodeCanonical((actions as readonly OwnedAction[]).map(encodeOwnedAction)))
+}
+
+function wrong(why: string): BatonError {
+  return new BatonError('BAD_REQUEST', `options.reference: ${why}`, { details: { field: 'options.reference' } })
+}
