@@ -1,8 +1,9 @@
 /** Invariants of the ledger. Each check returns the names of the broken ones. Used in production, tests and the simulator. */
-import { compareTokens } from '../../ids.ts'
+import { compareTokens, type PublicKey } from '../../ids.ts'
 import type { StateView } from './application.ts'
 import { ACCOUNT_PREFIX, decodeAccount, readMinted } from './built-in/transfers.ts'
 import type { ChainState } from './chain.ts'
+import { readAsset, readBalance } from './owned/assets.ts'
 import type { SignedTransaction } from './types.ts'
 
 export type LedgerInvariant =
@@ -12,6 +13,7 @@ export type LedgerInvariant =
   | 'tokens-never-fall'
   | 'clusters-never-change'
   | 'balances-sum-to-minted'
+  | 'balances-sum-to-issued'
   | 'ids-are-unique'
 
 /** Compares the chain before and after a block. Cheap enough to run after every block in production. */
@@ -31,10 +33,17 @@ export function chainInvariants(before: ChainState, after: ChainState): readonly
 /** Checks the whole state. Only for tests and the simulator. */
 export function stateInvariants(view: StateView, keys: Iterable<string>): readonly LedgerInvariant[] {
   let sum = 0n
+  const held = new Map<string, bigint>()
   for (const key of keys) {
     if (key.startsWith(ACCOUNT_PREFIX)) sum += BigInt(decodeAccount(view.get(key))?.balance ?? 0)
+    const [, owner, asset] = /^(?:e|b\/([^/]+))\/(.+)$/.exec(key) ?? []
+    if (asset === undefined) continue
+    const balance = owner === undefined ? 0 : readBalance(view, owner as PublicKey, asset)
+    held.set(asset, (held.get(asset) ?? 0n) + BigInt(balance))
   }
-  return sum === BigInt(readMinted(view)) ? [] : ['balances-sum-to-minted']
+  const broken: LedgerInvariant[] = sum === BigInt(readMinted(view)) ? [] : ['balances-sum-to-minted']
+  const differs = [...held].some(([asset, total]) => total !== BigInt(readAsset(view, asset)?.issued ?? 0))
+  return differs ? [...broken, 'balances-sum-to-issued'] : broken
 }
 
 /** Checks all transactions of the chain. Only for tests and the simulator. */

@@ -8,7 +8,15 @@ import type { ActionResult } from '../execution/all-or-none.ts'
 import type { Action } from '../types.ts'
 import { type Acting, DONE, refuse, unauthorized } from './acting.ts'
 import { issuerOf } from './assets.ts'
-import { firstGuarded, fixGuardian, guardedOf, guardedWrite, hasAdmitted, notAdmitted, readGuarded } from './guardians.ts'
+import {
+  firstGuarded,
+  fixGuardian,
+  guardedOf,
+  guardedWrite,
+  hasAdmitted,
+  notAdmitted,
+  readGuarded,
+} from './guardians.ts'
 import type { Admission } from './members.ts'
 import type { OwnedAction, PlainAction } from './types.ts'
 
@@ -50,7 +58,12 @@ export function isFrozen(view: StateView, key: PublicKey): boolean {
 }
 
 /** Refuses a frozen sender, and fixes the guardian of a new one. */
-export function acceptKey(key: PublicKey, admissions: readonly Admission[], rules: number, view: StateView): ExecutionOutcome {
+export function acceptKey(
+  key: PublicKey,
+  admissions: readonly Admission[],
+  rules: number,
+  view: StateView,
+): ExecutionOutcome {
   if (rules < 3) return { ok: true, writes: [] }
   const known = readGuarded(view, key)
   if (known?.frozen) return keyFrozen(key)
