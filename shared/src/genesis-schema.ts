@@ -87,6 +87,7 @@ function contradiction(genesis: Genesis): string | null {
   const { clusters, authorityKeys } = genesis
   if (genesis.settings !== undefined && genesis.rules === undefined)
     return 'settings of the ledger need "rules": 2 or 3'
+  if (genesis.settings?.['member-units'] !== undefined && genesis.rules !== 3) return 'member-units needs "rules": 3'
   const cluster = firstRepeated(clusters.map((candidate) => candidate.cluster))
   if (cluster !== null) return `cluster ${cluster} occurs twice`
   const founder = firstRepeated(clusters.map((candidate) => candidate.founder))

@@ -79,6 +79,9 @@ export const LIMITS = {
   /** Transactions that wait in one node for a block. */
   mempoolTransactions: 20_000,
   mempoolBytes: 64 * 1024 * 1024,
+  /** LE32: what each share of a mempool may hold also when the mempool is full. */
+  shareTransactions: 100,
+  shareBytes: 128 * 1024,
   /** Submissions that one node has not answered yet, because their block is not decided or not held. */
   submissions: 40_000,
   submissionBytes: 128 * 1024 * 1024,
@@ -120,10 +123,23 @@ export const LIMITS = {
   /** A payer's reference, and how long the ledger keeps it at least (LE23). */
   referenceCharacters: 140,
   referenceDays: 400,
-  /** Parties that may write one record, signatures below one version of it, and keys that may approve one proposal. */
+  /** Parties that may write one record, signatures in one page of those below a version of it, and approvals that one proposal keeps. */
   writers: 64,
   countersigners: 64,
   approvals: 64,
+  /** LE28: pages of signatures. Later signatures count, but are not listed. */
+  countersignerPages: 16,
+  /** LE29: the proposals that one transaction approves, together. An action counts as `actionBytes` at least, because it takes time however short it is. */
+  approvedBytes: 1024 * 1024,
+  actionBytes: 100,
+  /**
+   * LE30: the last eighth of a quota is kept for all its keys: each gets a 128th of the quota, or `quotaKeyLeastBytes`. Beyond the quota, the agents of a
+   * member together have a reserve for each day, and so has each owner key.
+   */
+  quotaKeptDivisor: 8,
+  quotaKeyDivisor: 128,
+  quotaKeyLeastBytes: 1024,
+  quotaReserveBytes: 1024 * 1024,
   /** Lost keys whose references still hold for their successor. */
   earlierKeys: 8,
   /** With more, not even ten whole units would be a safe integer. */

@@ -1,12 +1,15 @@
 /** Version 3 of the ledger rules on a chain: from genesis on, and from a height on. */
+import { admitTransaction } from '@baton/shared/core/ledger/blocks/admit-transaction'
+import { validateBlock } from '@baton/shared/core/ledger/blocks/validate-block'
 import { RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-and-transfers'
 import { isSelfContained } from '@baton/shared/core/ledger/execution/earlier-records'
 import { type RulesVersion, rulesAt, VOTES_KEY } from '@baton/shared/core/ledger/execution/rules-votes'
+import type { OwnedAction, PlainAction } from '@baton/shared/core/ledger/owned/types'
 import { queryView } from '@baton/shared/core/ledger/proofs/queries'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { Height } from '@baton/shared/ids'
 import { expect, test } from 'vitest'
-import { ALICE, BOB, CLUSTERS, Ledger, ORIGIN, put, signed } from './ledger-network.ts'
+import { ALICE, BOB, bundle, CLUSTERS, Ledger, ORIGIN, put, signed } from './ledger-network.ts'
 
 const OWNERS = [...ORIGIN.owners.keys()]
 const clusters = CLUSTERS.map((cluster, i) => ({ cluster, ownerKeys: [OWNERS[i]!] })) as never
@@ -42,3 +45,33 @@ test.each([
   expect(isSelfContained(ledger.chain, ledger.store)).toBe(true)
   expect(ledger.reloaded().tip).toEqual(ledger.chain.tip)
 })
+
+const LIMIT: PlainAction = { kind: 'set', setting: 'member-units', value: 1 }
+const NEW_PARTS: readonly OwnedAction[] = [LIMIT, { kind: 'propose', actions: [LIMIT], until: 90 as Height }]
+
+test.each(NEW_PARTS)(
+  '[LE21] what version 3 adds is in no mempool and no block before its first height: $kind',
+  (action) => {
+    const ledger = network(2)
+    const early = bundle(ALICE, [{ kind: 'put', key: 'a', value: '' }, action])
+    const admitted = () => admitTransaction(ledger.chain, early, ledger.store, ledger.application)
+    const judged = () => {
+      const proposed = {
+        ...ledger.propose([bundle(BOB, [{ kind: 'put', key: 'b', value: '' }])]),
+        transactions: [early],
+      }
+      return validateBlock(ledger.chain, proposed, ledger.context)
+    }
+    ledger.run(...votes(3, 3))
+    expect(admitted()).toMatchObject({
+      code: 'TRANSACTION_REJECTED',
+      why: expect.stringMatching(/^NOT_YET: .* needs version 3/),
+    })
+    expect(ledger.propose([early]).transactions).toEqual([])
+    expect(judged()).toMatchObject({ ok: false, fault: 'transactions' })
+    ledger.run()
+    expect(admitted()).toEqual({ ok: true, kind: 'new' })
+    expect(ledger.propose([early]).transactions).toEqual([early])
+    expect(judged().ok).toBe(true)
+  },
+)

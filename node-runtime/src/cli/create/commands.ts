@@ -75,6 +75,11 @@ function addNetwork(program: Command): void {
       'JSON file with the limits for errors of a master: windowMs, threshold, weights, missedInARow',
     )
     .option('--settings <file>', 'JSON file with settings of the ledger, such as {"unknown-keys": 0}')
+    .option(
+      '--rules <version>',
+      'version of the ledger rules: 2 for programs of Baton 0.2.0, 1 for those of 0.1.0',
+      '3',
+    )
     .option('--json', 'print the result as one JSON object')
     .action(guarded(async (options) => (await import('./network-init.ts')).networkInit(options)))
   network

@@ -1,4 +1,5 @@
 import { relative } from 'node:path'
+import type { RulesVersion } from '@baton/shared/core/ledger/execution/rules-votes'
 import { BatonError } from '@baton/shared/errors'
 import { type Genesis, type GenesisAudit, TIMING_PRESETS, type TimingPreset } from '@baton/shared/genesis'
 import { bundledWorker } from '../../control-plane/bundled-worker.ts'
@@ -26,6 +27,7 @@ export interface NetworkInitOptions extends OutputOptions {
   readonly durability: string
   readonly audit?: string
   readonly settings?: string
+  readonly rules: string
   readonly majority?: readonly string[]
 }
 
@@ -50,6 +52,7 @@ export async function networkInit(options: NetworkInitOptions): Promise<void> {
     worker: await bundledWorker(),
     preset: oneOf('--preset', options.preset, Object.keys(TIMING_PRESETS)) as TimingPreset,
     policy: { durability: oneOf('--durability', options.durability, ['preferred', 'required']) as 'preferred' },
+    rules: Number(oneOf('--rules', options.rules, ['1', '2', '3'])) as RulesVersion,
     ...(options.preferredSite === undefined ? {} : { preferredSite: options.preferredSite }),
     ...(options.audit === undefined ? {} : { audit: readPart<GenesisAudit>('--audit', options.audit) }),
     ...(options.settings === undefined

@@ -1,5 +1,8 @@
 /** Transactions of clients, from their arrival until they are answered. */
 
+import { RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-and-transfers'
+import { storedState } from '@baton/shared/core/ledger/execution/block-state'
+import { type Demands, ownedDemands, PLAIN_DEMANDS } from '@baton/shared/core/ledger/owned/demands'
 import type { NodeInput } from '@baton/shared/core/node/io'
 import type { NodeState } from '@baton/shared/core/node/state'
 import { sha256 } from '@baton/shared/crypto/hash-node'
@@ -40,7 +43,7 @@ export interface TransactionNeeds {
 export function transactionPart(base: Base, needs: TransactionNeeds): TransactionPart {
   const { store, application, core, config, clock, metrics } = base
   const { state, enqueue, send, hasRoom, whyStalled } = needs
-  const mempool = new Mempool()
+  const mempool = new Mempool(demandsOf(base, state))
   const filler = new BlockFiller(mempool, core.timeouts.proposeMs, config.gatherMs)
   const slices = new TimeSlices()
   const verifier = ed25519Verifier()
@@ -81,4 +84,10 @@ export function transactionPart(base: Base, needs: TransactionNeeds): Transactio
       submissions.stop()
     },
   }
+}
+
+/** A module that wraps the built-in ledger has its layout of the state, and so its members and proposals. */
+function demandsOf({ application, config: { genesis }, store }: Base, state: () => NodeState): Demands {
+  if (application.snapshot !== new RecordsAndTransfers(genesis).snapshot) return PLAIN_DEMANDS
+  return ownedDemands(genesis, () => storedState(store, state().chain))
 }

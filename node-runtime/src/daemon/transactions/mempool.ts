@@ -1,20 +1,27 @@
 /** Verified transactions that wait for a block, oldest first. Only a master keeps them. */
-import { actionsOf, isBundle, type SignedTransaction } from '@baton/shared/core/ledger/types'
+import { type Demands, PLAIN_DEMANDS } from '@baton/shared/core/ledger/owned/demands'
+import { isBundle, type SignedTransaction } from '@baton/shared/core/ledger/types'
 import type { Hash, Height, Instant } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
+import { type Place, Shares } from './shares.ts'
 
 interface Waiting {
-  readonly signed: SignedTransaction
+  readonly place: Place
   readonly since: Instant
 }
 
 export class Mempool {
   readonly #waiting = new Map<Hash, Waiting>()
+  readonly #shares: Shares
   #bytes = 0
   /** The transactions of the last two proposals. */
   #proposed: readonly ReadonlySet<Hash>[] = []
   /** Recent execution time of one transaction on this thread. It is higher on a busy host. */
   #executionMs = 0
+
+  constructor(demands: Demands = PLAIN_DEMANDS) {
+    this.#shares = new Shares(demands)
+  }
 
   get size(): number {
     return this.#waiting.size
@@ -26,7 +33,7 @@ export class Mempool {
   }
 
   get(id: Hash): SignedTransaction | undefined {
-    return this.#waiting.get(id)?.signed
+    return this.#waiting.get(id)?.place.signed
   }
 
   /** When the oldest waiting transaction arrived (`performance.now()`); null: none waits. */
@@ -37,41 +44,44 @@ export class Mempool {
 
   add(signed: SignedTransaction): 'added' | 'known' | 'full' {
     if (this.#waiting.has(signed.id)) return 'known'
-    if (this.isFull) return 'full'
-    this.#waiting.set(signed.id, { signed, since: performance.now() as Instant })
+    if (!this.hasRoomFor(signed)) return 'full'
+    this.#waiting.set(signed.id, { place: this.#shares.add(signed), since: performance.now() as Instant })
     this.#bytes += signed.bytes.length
     return 'added'
   }
 
-  get isFull(): boolean {
-    return this.#waiting.size >= LIMITS.mempoolTransactions || this.#bytes >= LIMITS.mempoolBytes
+  hasRoomFor({ transaction }: SignedTransaction): boolean {
+    const isFull = this.#waiting.size >= LIMITS.mempoolTransactions || this.#bytes >= LIMITS.mempoolBytes
+    return !isFull || this.#shares.hasRoom(transaction.sender)
   }
 
   /** In order of arrival. `remove` takes out the transactions of a block. */
   *transactions(): Iterable<SignedTransaction> {
-    for (const { signed } of this.#waiting.values()) yield signed
+    for (const { place } of this.#waiting.values()) yield place.signed
   }
 
   /**
    * The transactions for the next block. A larger block is valid, but every node executes a block in one iteration of its event loop, and its heartbeats
-   * wait for that. An action counts like a transaction, because it takes about as long. Transactions whose last height is over are removed. The
-   * result counts as `proposed`.
+   * wait for that. An action counts like a transaction, because it takes about as long. Transactions whose last height is over are removed. If not
+   * all fit, the shares take turns. The result is in order of arrival, and counts as `proposed`.
    */
   next(height: Height, bytesMost: number = LIMITS.proposedBytes): readonly SignedTransaction[] {
     const { proposedTransactions, proposedLeast, executionMs } = LIMITS
     const most = Math.min(proposedTransactions, Math.max(proposedLeast, executionMs / this.#executionMs))
-    const next: SignedTransaction[] = []
+    const chosen: Place[] = []
     let [bytes, actions] = [0, 0]
-    for (const signed of this.transactions()) {
+    for (const place of this.#shares.inTurn()) {
+      const { signed, work } = place
       if (isBundle(signed.transaction) && signed.transaction.until < height) {
         this.remove([signed.id])
         continue
       }
       bytes += signed.bytes.length
-      actions += actionsOf(signed.transaction).length
-      if (next.length > 0 && (actions > most || bytes > bytesMost)) break
-      next.push(signed)
+      actions += work
+      if (chosen.length > 0 && (actions > most || bytes > bytesMost)) break
+      chosen.push(place)
     }
+    const next = chosen.sort((a, b) => a.arrival - b.arrival).map(({ signed }) => signed)
     this.proposed(next)
     return next
   }
@@ -98,12 +108,14 @@ export class Mempool {
       const waiting = this.#waiting.get(id)
       if (waiting === undefined) continue
       this.#waiting.delete(id)
-      this.#bytes -= waiting.signed.bytes.length
+      this.#shares.remove(waiting.place)
+      this.#bytes -= waiting.place.signed.bytes.length
     }
   }
 
   clear(): void {
     this.#waiting.clear()
+    this.#shares.clear()
     this.#bytes = 0
     this.#proposed = []
   }

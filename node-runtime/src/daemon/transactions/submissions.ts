@@ -158,9 +158,10 @@ export class Submissions {
       const next = (chain.tip.height + 1) as Height
       const id = transactionId(hash, bytes)
       const isKnown = mempool.isProposed(id) || mempool.get(id) !== undefined
-      if (!mempool.isFull && !isKnown && reader.transaction(id) === null) {
+      if (!isKnown && reader.transaction(id) === null) {
         const decoded = decodeSigned(hash, new Uint8Array(bytes), id)
-        if (decoded.ok && misfitIn(chain, next, decoded.value) === null) fresh.push(decoded.value)
+        const fits = decoded.ok && misfitIn(chain, next, decoded.value) === null
+        if (fits && mempool.hasRoomFor(decoded.value)) fresh.push(decoded.value)
       }
       yield
     }
@@ -258,7 +259,7 @@ export class Submissions {
       return admission.receipt.height <= this.#held ? submitted(admission.receipt) : null
     }
     const full = () => submissionError('MEMPOOL_FULL', `${mempool.size} transactions are already waiting`)
-    if (mempool.isFull) throw full()
+    if (!mempool.hasRoomFor(signed)) throw full()
     const [valid] = await verifier.verifyAll([signedMessage(signed)])
     if (valid !== true) {
       throw submissionError('TRANSACTION_SIGNATURE', `the signature of transaction ${signed.id} is not valid`)

@@ -132,7 +132,8 @@ export function partOf({ network, sender, nonce }: AnyTransaction, action: Trans
 }
 
 export function senderOf({ transaction, bytes }: Pick<SignedTransaction, 'transaction' | 'bytes'>): Sender {
-  return { key: transaction.sender, format: isBundle(transaction) ? 2 : 1, bytes: bytes.length }
+  const approves = actionsOf(transaction).flatMap((action) => (action.kind === 'approve' ? action.proposal : []))
+  return { key: transaction.sender, format: isBundle(transaction) ? 2 : 1, bytes: bytes.length, approves }
 }
 
 /** Who has signed a transaction, and how much room it takes in the chain. */
@@ -140,6 +141,8 @@ export interface Sender {
   readonly key: PublicKey
   readonly format: 1 | 2
   readonly bytes: number
+  /** The proposals that it approves. */
+  readonly approves?: readonly Hash[]
 }
 
 /** Prefix of the chain's own entries. They are stored with the application's state. Only some of them are in the state tree. */

@@ -1,4 +1,5 @@
-import { readCountersigned, readOwnedRecord } from '@baton/shared/core/ledger/owned/owned-records'
+import { readCountersigned } from '@baton/shared/core/ledger/owned/countersignatures'
+import { readOwnedRecord } from '@baton/shared/core/ledger/owned/owned-records'
 import { expect, test } from 'vitest'
 import { ALICE, BOB, C1, C2, CAROL, OWNER1, OWNER2, OWNER3, Scene } from './scene.ts'
 

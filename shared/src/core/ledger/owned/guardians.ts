@@ -62,7 +62,7 @@ export function entrust({ key, member }: Extract<OwnedAction, { kind: 'entrust' 
   const known = guardedOf(draft, key, members)
   const { guardian } = known
   const isFree = guardian === null || guardian === member || !hasAdmitted(acting, guardian, key)
-  if (!(signers.keys.has(key) && (isFree || signers.actFor(guardian))) && !signers.areMostMembers()) {
+  if (!(signers.include(key) && (isFree || signers.actFor(guardian))) && !signers.areMostMembers()) {
     return unauthorized(`${key}${isFree ? '' : ` with an agent of ${guardian}`}, or most members,`)
   }
   // Without a guardian, nobody could end the freeze.

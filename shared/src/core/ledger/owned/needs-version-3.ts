@@ -17,6 +17,8 @@ export function needsVersion3(actions: readonly (Action | OwnedAction)[]): strin
 
 function newPartOf(action: Action | OwnedAction): string | null {
   switch (action.kind) {
+    case 'set':
+      return action.setting === 'member-units' ? 'the setting member-units' : null
     case 'propose':
       return needsVersion3(action.actions)
     case 'freeze':
@@ -44,7 +46,6 @@ function newPartOf(action: Action | OwnedAction): string | null {
     case 'expel':
     case 'replace-minter':
     case 'reserve':
-    case 'set':
     case 'approve':
     case 'withdraw':
       return null

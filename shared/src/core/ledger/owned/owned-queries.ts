@@ -6,15 +6,9 @@ import { HASH_PATTERN, type Hash, type PublicKey } from '../../../ids.ts'
 import { applicationFailure, type QueryOutcome, type StateView } from '../application.ts'
 import { assetKey, balanceKey, readAsset, readBalance } from './assets.ts'
 import { guardedKey, guardedOf } from './guardians.ts'
+import { countersignedKey, readCountersigned, readSignature } from './countersignatures.ts'
 import { admissionsKey, type Members } from './members.ts'
-import {
-  countersignedKey,
-  namespaceKey,
-  readCountersigned,
-  readNamespace,
-  readRecovery,
-  recoveryKey,
-} from './owned-records.ts'
+import { namespaceKey, readNamespace, readRecovery, recoveryKey } from './owned-records.ts'
 import { proposalKey, readProposal } from './proposals.ts'
 import { readReference, referenceKey } from './references.ts'
 import { type Settings, settingKey } from './settings.ts'
@@ -41,6 +35,12 @@ export const OWNED_QUERIES = {
     return isMember(payer) ? of(payer) : about(payer, of)
   },
   signatures: (record, view) => answer(readCountersigned(view, record), countersignedKey(record)),
+  signature: (rest, view) => {
+    const slash = rest.indexOf('/')
+    if (slash < 0) return malformed('signature/ACCOUNT/RECORD')
+    const record = rest.slice(slash + 1)
+    return about(rest.slice(0, slash), (key) => answer(readSignature(view, key, record), countersignedKey(record)))
+  },
   proposal: (id, view) =>
     HASH_PATTERN.test(id)
       ? answer(readProposal(view, id as Hash), proposalKey(id as Hash))

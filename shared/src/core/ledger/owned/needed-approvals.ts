@@ -1,0 +1,64 @@
+/** LE29: which approvals a proposal needs, so that those of other keys can make room for them. */
+import type { ClusterId, PublicKey } from '../../../ids.ts'
+import { Draft } from '../execution/draft.ts'
+import type { Acting } from './acting.ts'
+import { performPlain } from './perform.ts'
+import { Signers } from './signers.ts'
+import type { PlainAction, Writers } from './types.ts'
+
+/** Grants everything, and notes whose signatures the actions ask for. */
+class Asked extends Signers {
+  readonly parties = new Set<string>()
+  readonly clientsOf = new Set<ClusterId>()
+  mostMembers = false
+
+  override include(key: PublicKey): boolean {
+    this.parties.add(key)
+    return true
+  }
+
+  override actFor(member: ClusterId): boolean {
+    this.parties.add(`member:${member}`)
+    return true
+  }
+
+  override belongTo(member: ClusterId): boolean {
+    this.clientsOf.add(member)
+    return true
+  }
+
+  override areMostMembers(): boolean {
+    this.mostMembers = true
+    return true
+  }
+
+  override mayWrite({ parties }: Writers): boolean {
+    for (const party of parties) this.parties.add(party)
+    return true
+  }
+}
+
+/** Needed are the proposer, the keys that the actions ask for, and the first key that can sign for each member that they ask for. */
+export function neededAmong(
+  approved: readonly [PublicKey, ...PublicKey[]],
+  actions: readonly PlainAction[],
+  acting: Acting,
+): ReadonlySet<PublicKey> {
+  const { members, draft } = acting
+  const asked = new Asked([approved[0]], members, draft)
+  const trial = { ...acting, signers: asked, draft: new Draft(draft) }
+  for (const action of actions) performPlain(action, trial)
+
+  const needed = new Set([approved[0], ...approved.filter((key) => asked.parties.has(key))])
+  const agentsOf = new Set(
+    [...members.names].filter((member) => asked.mostMembers || asked.parties.has(`member:${member}`)),
+  )
+  // A key that is a writer itself does not also sign for its member.
+  for (const key of approved.filter((one) => !asked.parties.has(one))) {
+    for (const { member, agent } of members.admissionsOf(key, draft)) {
+      if (agent && agentsOf.delete(member)) needed.add(key)
+      if (asked.clientsOf.delete(member)) needed.add(key)
+    }
+  }
+  return needed
+}
