@@ -111,6 +111,15 @@ test('[LE29] a proposal is executed when the keys that it needs have approved, w
   )
 })
 
+test('[LE29] a full proposal also takes the approvals of those who can sign instead of others', () => {
+  const scene = new Scene({}, 3)
+  scene.send(OWNER1, admit(C1, ALICE))
+  const proposed = scene.send(BOB, propose({ kind: 'entrust', key: ALICE }))
+  for (const key of strangers(LIMITS.approvals - 1)) scene.send(key, approve(proposed))
+  const receipts = [OWNER2, OWNER3, OWNER1].map((owner) => scene.send(owner, approve(proposed)))
+  expect(receipts.at(-1)).toMatchObject({ data: { executed: true } })
+})
+
 test('[LE29] a full proposal refuses a key that it does not need, and under version 2 every key', () => {
   const scene = new Scene({ units: 5 })
   scene.sendFormat1(OWNER1, { kind: 'mint', to: BOB, amount: 5 })

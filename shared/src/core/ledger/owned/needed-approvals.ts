@@ -6,35 +6,36 @@ import { performPlain } from './perform.ts'
 import { Signers } from './signers.ts'
 import type { PlainAction, Writers } from './types.ts'
 
-/** Grants everything, and notes whose signatures the actions ask for. */
+/** Gives one answer to every question, and notes whose signatures the actions ask for. */
 class Asked extends Signers {
   readonly parties = new Set<string>()
   readonly clientsOf = new Set<ClusterId>()
   mostMembers = false
+  answer = true
 
   override include(key: PublicKey): boolean {
     this.parties.add(key)
-    return true
+    return this.answer
   }
 
   override actFor(member: ClusterId): boolean {
     this.parties.add(`member:${member}`)
-    return true
+    return this.answer
   }
 
   override belongTo(member: ClusterId): boolean {
     this.clientsOf.add(member)
-    return true
+    return this.answer
   }
 
   override areMostMembers(): boolean {
     this.mostMembers = true
-    return true
+    return this.answer
   }
 
   override mayWrite({ parties }: Writers): boolean {
     for (const party of parties) this.parties.add(party)
-    return true
+    return this.answer
   }
 }
 
@@ -47,7 +48,13 @@ export function neededAmong(
   const { members, draft } = acting
   const asked = new Asked([approved[0]], members, draft)
   const trial = { ...acting, signers: asked, draft: new Draft(draft) }
-  for (const action of actions) performPlain(action, trial)
+  for (const action of actions) {
+    // A refusal shows who could sign instead, and a consent who must sign too.
+    asked.answer = false
+    performPlain(action, { ...trial, draft: new Draft(trial.draft) })
+    asked.answer = true
+    performPlain(action, trial)
+  }
 
   const needed = new Set([approved[0], ...approved.filter((key) => asked.parties.has(key))])
   const agentsOf = new Set(
