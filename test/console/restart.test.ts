@@ -1,41 +1,20 @@
 /** What an operator sees of a restarted cluster that waits, in Chromium and from the commands, and that the printed commands end the wait. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect, onTestFinished, test } from 'vitest'
-import { signOperatorToken } from '../../node-runtime/src/identity/operator-token.ts'
-import { DemoNetwork } from '../../node-runtime/src/local-network/network.ts'
+import { expect, test } from 'vitest'
 import { baton } from '../support/e2e/command.ts'
-import { card, expectAccessible, go, launch, open, press, shows, verdict } from './browser.ts'
+import { card, expectAccessible, go, open, shows, verdict } from './browser.ts'
+import { signedIn } from './signed-in.ts'
 
 const WAITS = /waits for the log of c1-n2\.\sStart c1-n2.*baton recovery confirm-fenced c1/s
 
 test('[RG2, RC4] console, status and explain name the node that a restarted master waits for, and the commands that end the wait', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'baton-console-'))
-  const policy = { recovery: 'operator' } as const
-  const options = { folder, clusters: 1, nodesPerCluster: 2, preset: 'wan', policy, onDeath: () => {} } as const
-  const [network, browser] = await Promise.all([DemoNetwork.create(options), launch()])
-  onTestFinished(async () => {
-    await Promise.all([browser.close(), network.stop()])
-    rmSync(folder, { recursive: true, force: true })
-  })
-  await network.start()
-  const operator = {
-    cluster: 'c1',
-    name: 'Ann',
-    role: 'owner' as const,
-    issuedAt: Date.now(),
-    expiresAt: Date.now() + 3_600_000,
-  }
-  const { token } = await signOperatorToken(network.files.genesis, operator, await network.owner('c1'))
+  const layout = { clusters: 1, nodesPerCluster: 2, policy: { recovery: 'operator' } } as const
+  const { folder, network, browser, page, token } = await signedIn(layout, 'c1', 'owner')
   const tokenFile = join(folder, 'ann.token')
   writeFileSync(tokenFile, token, { mode: 0o600 })
   const asAnn = async (...words: string[]) =>
     (await baton(...words, '--authority-url', network.authorityUrl, '--token', tokenFile)).output
-  const page = await open(browser, network.authorityUrl)
-  await page.locator('input[name=token]').fill(token)
-  await press(page, 'Sign in')
-  await card(page, 'Clusters and sites').waitFor()
 
   const master = network.nodes[0]!
   await Promise.all(network.nodes.map((node) => node.kill()))

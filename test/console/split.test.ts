@@ -1,34 +1,11 @@
 /** What an operator sees of a real split, in Chromium and from `baton status`: before it, during it, and when the chosen side is lost. */
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { expect, onTestFinished, test } from 'vitest'
-import { signOperatorToken } from '../../node-runtime/src/identity/operator-token.ts'
-import { DemoNetwork } from '../../node-runtime/src/local-network/network.ts'
+import { expect, test } from 'vitest'
 import { baton } from '../support/e2e/command.ts'
-import { card, expectAccessible, go, launch, open, press, shows, verdict } from './browser.ts'
+import { card, expectAccessible, go, open, shows, verdict } from './browser.ts'
+import { signedIn } from './signed-in.ts'
 
 test('[SP2, RC4] the console predicts a split, shows it, and names the way out when the chosen side is lost', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'baton-console-'))
-  const options = { folder, nodesPerCluster: 2, preset: 'wan', siteLink: true, onDeath: () => {} } as const
-  const [network, browser] = await Promise.all([DemoNetwork.create(options), launch()])
-  onTestFinished(async () => {
-    await Promise.all([browser.close(), network.stop()])
-    rmSync(folder, { recursive: true, force: true })
-  })
-  await network.start()
-  const operator = {
-    cluster: 'c3',
-    name: 'Ann',
-    role: 'viewer',
-    issuedAt: Date.now(),
-    expiresAt: Date.now() + 3_600_000,
-  } as const
-  const { token } = await signOperatorToken(network.files.genesis, operator, await network.owner('c3'))
-  const page = await open(browser, network.authorityUrl)
-  await page.locator('input[name=token]').fill(token)
-  await press(page, 'Sign in')
-  await card(page, 'Clusters and sites').waitFor()
+  const { network, browser, page } = await signedIn({ nodesPerCluster: 2, siteLink: true }, 'c3', 'viewer')
   const atY = network.files.nodes.find(({ site }) => site === 'y')!.apiAddress
   const status = async () => (await baton('status', '--url', atY)).output
 

@@ -49,6 +49,7 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
     'registry/eligibility/recovery.ts',
     'return lifeRefusal(registry, hearing, context, claimant) ?? foreignRefusal(registry, hearing, context.now)',
     'return foreignRefusal(registry, hearing, context.now)',
+    { focus: ['isolate', 'forgetSyncSet'], network: [1, 3], safetyMs: 20_000 },
   ),
   mutant(
     'lost-log-granted-as-clean',
@@ -88,6 +89,7 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
     'registry/eligibility/restore-best.ts',
     'if (silent.length === 0) return null',
     'if (silent.length < syncSet.length) return null',
+    { focus: ['restoreBehind'], network: [1, 3] },
   ),
   {
     name: 'bar-ignored',

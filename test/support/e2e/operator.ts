@@ -12,7 +12,11 @@ import type { E2eNetwork } from './network.ts'
 const TOKEN_MS = 3_600_000
 const COMMAND_MS_MAX = 60_000
 
-export async function tokenOf({ files }: E2eNetwork, cluster: string, role: OperatorRole): Promise<string> {
+export async function tokenOf(
+  { files }: Pick<E2eNetwork, 'files'>,
+  cluster: string,
+  role: OperatorRole,
+): Promise<string> {
   const ownerKey = files.owners.find((owner) => owner.cluster === cluster)!.keyFile
   const issuedAt = Date.now()
   const request = { cluster, name: 'Ann', role, issuedAt, expiresAt: issuedAt + TOKEN_MS }

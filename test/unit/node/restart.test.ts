@@ -242,4 +242,12 @@ describe('the list of nodes on disk', () => {
       [N1, N3],
     ])
   })
+
+  test('[RG2] is stored also if the view names the nodes that such a folder had named already', () => {
+    const world = oneCluster(2)
+    world.kill(N2)
+    const standby = restart(world, N2, ({ disk }) => Object.assign(disk, { nodes: null }))
+    expect(isCurrentSoon(world, standby)).toBe(true)
+    expect(standby.disk.nodes).toEqual([N1])
+  })
 })

@@ -34,6 +34,7 @@ import { followChainElsewhere } from './peers/chain-elsewhere.ts'
 import { endLag, noteHeight } from './peers/peer-heights.ts'
 import { noteArriving, noteSending } from './progress.ts'
 import { hearWitness, tendRecovery } from './recovery/recovery.ts'
+import { storeNodes } from './restart/known-nodes.ts'
 import { runRestart } from './restart/machine.ts'
 import { noteBar } from './results/verified.ts'
 import { isLeading, type NodeState } from './state.ts'
@@ -162,6 +163,7 @@ function handle(step: CurrentStep, input: NodeInput): void {
 
 function start(step: CurrentStep, nonceSeed: string): void {
   compareLastDecided(step)
+  storeNodes(step)
   startElection(step, nonceSeed)
   const credentials = [...step.state.log.unverified.values()]
   if (credentials.length > 0) step.send.push({ kind: 'verifyCredentials', credentials })

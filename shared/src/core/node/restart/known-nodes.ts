@@ -24,7 +24,11 @@ export function keepNodes(step: CurrentStep): void {
   if (view === null || view.frozen !== null) return
   const counts = (node: NodeId) => node !== config.node && (!revoked.has(node) || view.syncSet.includes(node))
   const nodes = [...new Set([...before, ...view.members.map(({ node }) => node)])].filter(counts)
-  if (nodes.length === before.length && nodes.every((node) => before.includes(node))) return
+  if (nodes.length !== before.length || nodes.some((node) => !before.includes(node))) storeNodes(step, nodes)
+}
+
+/** Also at the start: a list that was only worked out from the disk would be worked out differently after the next switch. */
+export function storeNodes(step: CurrentStep, nodes = step.state.restart.nodes): void {
   setRestart(step, { nodes })
   step.write.push({ kind: 'nodes', nodes })
 }
