@@ -78,9 +78,9 @@ test('[RG2] each input leads each phase only to the phase in the table', () => {
     asking: ['reading', 'current', 'never', '-', '-', '-'],
     attaching: ['reading', 'current', 'never', 'copying', '-', '-'],
     copying: ['reading', 'current', 'never', '-', '-', '-'],
-    reading: ['never', 'current', 'asking', '-', '-', '-'],
-    checking: ['never', 'current', 'asking', '-', '-', '-'],
-    executing: ['never', 'current', 'asking', '-', '-', '-'],
+    reading: ['-', 'current', 'asking', '-', '-', '-'],
+    checking: ['reading', 'current', 'asking', '-', '-', '-'],
+    executing: ['reading', 'current', 'asking', '-', '-', '-'],
     current: ['never', '-', 'never', '-', '-', '-'],
   })
 })
