@@ -266,7 +266,7 @@ const FALLBACK: readonly Mutant[] = [
     'falls-back-while-cut-off',
     'a recovering master falls back although it could not see the chain go on',
     ENDING,
-    '|| !seesChain ',
+    '|| !reachesQuorum(state) ',
     '',
     under('powerCut', 2, { focus: ['powerCut', 'split'], network: [2, 2], safetyMs: 16_000, loadEveryMs: 200 }),
   ),
