@@ -49,7 +49,7 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
     'registry/eligibility/recovery.ts',
     'return lifeRefusal(registry, hearing, context, claimant) ?? foreignRefusal(registry, hearing, context.now)',
     'return foreignRefusal(registry, hearing, context.now)',
-    { focus: ['isolate', 'forgetSyncSet'], network: [1, 3], safetyMs: 20_000 },
+    { focus: ['leaveOneDisk'], network: [4, 3], safetyMs: 15_000, loadEveryMs: 1_000 },
   ),
   mutant(
     'lost-log-granted-as-clean',
