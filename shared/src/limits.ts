@@ -259,10 +259,16 @@ export const LIMITS = {
   /** One action in the input of `baton submit`: several times the largest transaction, because JSON may spell a character in six. */
   inputLineCharacters: 1024 * 1024,
   /** Where the names of a table's columns are looked for: rows, and characters. */
-  headerRows: 20,
-  headerCharacters: 64 * 1024,
-  /** Records among which `baton submit --preview` finds those that are written twice, at about 100 bytes each. */
-  previewedKeys: 1_000_000,
+  headerRows: 100,
+  headerCharacters: 1024 * 1024,
+  /** Keys of a file among which `baton submit` finds those that occur twice or look alike, at about 100 bytes each. */
+  comparedKeys: 1_000_000,
+  /** Different assets in one table. A node is asked for the decimals of each. */
+  tableAssets: 1_000,
+  /** A workbook: its file, all of its parts when they are unpacked, and the cells of a sheet up to the last filled one of each row. */
+  workbookBytes: 64 * 1024 * 1024,
+  workbookUnpackedBytes: 256 * 1024 * 1024,
+  sheetCells: 20_000_000,
   /** Commas and opening brackets in the JSON of a request. Each stands for a value, which costs more than a thousand characters of text. */
   jsonMarks: 8 * 1024,
   /** Open connections to a node's HTTP API. */

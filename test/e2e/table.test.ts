@@ -6,6 +6,7 @@ import { loadKey } from '../../node-runtime/src/identity/load-key.ts'
 import { signBundle } from '../support/e2e/bundle.ts'
 import { baton, type EndedCommand } from '../support/e2e/command.ts'
 import { E2eNetwork } from '../support/e2e/network.ts'
+import { sheetData, workbookOf } from '../support/tables/workbook.ts'
 
 let network: E2eNetwork
 let url: string
@@ -18,7 +19,7 @@ beforeAll(async () => {
 })
 afterAll(() => network?.stop())
 
-function written(name: string, content: string): string {
+function written(name: string, content: string | Buffer): string {
   const file = join(network.folder, name)
   writeFileSync(file, content)
   return file
@@ -73,4 +74,27 @@ test('[CLI13] transfers of a table that the balance did not cover can be repeate
   await mint(200_000)
   expect((await submit(file, mapping, '--restart')).errors).toContain('3 lines: 2 executed, 1 failed in ')
   expect(await answerTo('account', to)).toMatchObject({ balance: 100_090 })
+})
+
+test('[CLI14] amounts of a workbook are checked against the decimals of their asset before anything is sent', async () => {
+  const owner = network.files.owners[0]!.keyFile
+  const asset = written('asset.jsonl', '{"asset":{"asset":"c1/eur","limit":1000000,"decimals":2}}')
+  expect(await baton('submit', asset, '--key', owner, '--url', url)).toMatchObject({ status: 0 })
+  const to = (await generateKeyPair()).publicKey
+  const rows = sheetData(['No', 'To', 'Amount'], ['A-1', to, 1250], ['A-2', to, 80.5], ['Total', '', 1330.5])
+  const file = written('issues.xlsx', workbookOf({ sheets: { March: rows } }))
+  const issue = (minorUnits: number | string | undefined, ...options: string[]) => {
+    const columns = { Amount: { number: '1.234,56', minorUnits } }
+    const action = { to: '{To}', amount: '{Amount}', asset: 'c1/eur', reference: '{No}' }
+    return submit(file, written('issues.json', JSON.stringify({ columns, issue: action })), '--key', owner, ...options)
+  }
+  for (const minorUnits of [undefined, 3]) {
+    expect(await issue(minorUnits)).toMatchObject({
+      status: 65,
+      errors: expect.stringContaining('c1/eur has 2 decimals'),
+    })
+  }
+  expect((await issue('asset', '--preview')).output).toContain('133050 minor units of c1/eur, which is 1330.50')
+  expect(await issue('asset')).toMatchObject({ status: 0, errors: expect.stringContaining('line 4 is left out') })
+  expect(await answerTo('asset', 'c1/eur')).toMatchObject({ issued: 133_050 })
 })

@@ -1,3 +1,5 @@
+import type { DoubtKind } from './doubt.ts'
+
 /** An action in the input of `baton submit`: a line, or an element of a JSON list. */
 export interface InputLine {
   /** The line on which it begins, from 1. Blank lines count too. */
@@ -11,6 +13,8 @@ export interface InputLine {
   readonly wrong?: string
   /** While it is wrong, no later line is submitted: the later ones follow from it. */
   readonly isNeeded?: boolean
+  /** It is wrong only because of this doubt. A file with such a line is refused as a whole (CLI14). */
+  readonly doubt?: DoubtKind
 }
 
 /** `line 7`, or `item 5 of the list (line 7)`. */

@@ -1,122 +1,142 @@
 import { createReadStream } from 'node:fs'
+import { stat } from 'node:fs/promises'
 import { BatonError } from '@baton/shared/errors'
 import { LIMITS } from '@baton/shared/limits'
 import { reasonOf } from '../config/file-error.ts'
 import { Decoder } from '../text/decoder.ts'
-import type { InputLine, Splitter } from './input-line.ts'
+import { doubted } from './doubt.ts'
+import { KIND_BYTES, kindOf } from './file-kind.ts'
+import { type InputLine, lineEnds } from './input-line.ts'
+import { doubtsInJson } from './json-doubts.ts'
 import { LineSplitter } from './split-lines.ts'
 import { ListSplitter } from './split-list.ts'
-import { guessHeader } from './table/header.ts'
-import type { Mapping } from './table/mapping.ts'
-import { TableSplitter } from './table/split-table.ts'
-import { withoutMapping } from './table/suggest-mapping.ts'
-import type { Survey } from './table/survey.ts'
+import { hasHeader, isTable, readCsv, type Text } from './table/read-csv.ts'
+import type { TableOptions } from './table/table.ts'
+import { withPauses } from './with-pauses.ts'
 import { whyWrongEncoding } from './wrong-encoding.ts'
 
-export interface InputOptions {
-  /** How the rows of a table become actions. Null: the user gave no mapping, and a table is refused. Without it, everything is JSON. */
-  readonly mapping?: Mapping | null
-  /** Is told about the input. */
-  readonly survey?: Survey
+export interface InputOptions extends TableOptions {
   /** Standard name; default UTF-8, or UTF-16 with a byte order mark. */
   readonly encoding?: string | undefined
   /** Ends the reading. */
   readonly signal?: AbortSignal
 }
 
+/** How long a pipe may be silent before its first rows count as all that there is to see of the top of its table. */
+const PAUSE_MS = 1_000
+
 /**
  * Reads the actions of a file (`-`: standard input): one a line, without blank lines, the elements of a JSON list, or the rows of a table.
- * @throws BatonError CONFIG_UNREADABLE, BAD_REQUEST (a table without a mapping that fits)
+ * @throws BatonError CONFIG_UNREADABLE, BAD_REQUEST (a table without a mapping that fits, a file of another format)
  */
 export async function* readLines(file: string, options: InputOptions = {}): AsyncGenerator<InputLine> {
-  const decoder = new Decoder(options.encoding)
-  for await (const lines of inPieces(file, decoder, options)) {
-    for (const line of lines) yield withEncodingChecked(line, decoder.encoding)
-  }
-  if (options.survey !== undefined) options.survey.encoding = decoder.encoding
+  for await (const lines of readPieces(file, options)) yield* lines
 }
 
-/** Counts the actions. Null for standard input, which can be read only once. @throws BatonError like `readLines` */
-export async function countLines(file: string, options: InputOptions = {}): Promise<number | null> {
-  if (file === '-') return null
-  let count = 0
-  for await (const lines of inPieces(file, new Decoder(options.encoding), options)) count += lines.length
-  return count
-}
-
-async function* inPieces(
-  file: string,
-  decoder: Decoder,
-  { signal, mapping, survey }: InputOptions,
-): AsyncGenerator<readonly InputLine[]> {
+/** Like `readLines`, but many lines at a time. */
+export async function* readPieces(file: string, options: InputOptions): AsyncGenerator<readonly InputLine[]> {
+  const isPipe = await isStream(file)
   const input = file === '-' ? process.stdin : createReadStream(file)
   const stop = () => input.destroy()
-  signal?.addEventListener('abort', stop)
-  const splitter = mapping
-    ? new TableSplitter(file, mapping, decoder, survey)
-    : new EitherSplitter(mapping === null ? file : null)
+  options.signal?.addEventListener('abort', stop)
   try {
-    for await (const bytes of input as AsyncIterable<Buffer>) yield splitter.write(decoder.write(bytes))
-    yield splitter.write(decoder.end())
-    yield splitter.end()
+    const bytes = bytesOf(file, input)
+    let start: Buffer = Buffer.alloc(0)
+    while (start.length < KIND_BYTES) {
+      const next = await bytes.next()
+      if (next.done) break
+      start = Buffer.concat([start, next.value])
+    }
+    const kind = kindOf(file === '-' ? 'standard input' : file, start)
+    const all = joined(start, bytes)
+    if (kind === 'text') yield* readText(file, all, isPipe, options)
+    else yield* (await import('./workbook/read-workbook.ts')).readWorkbook(file, kind, all, options)
   } catch (error) {
-    if (error instanceof BatonError) throw error
-    if (signal?.aborted !== true) throw unreadable(file, error)
+    if (options.signal?.aborted !== true) throw error
   } finally {
-    signal?.removeEventListener('abort', stop)
+    options.signal?.removeEventListener('abort', stop)
+    stop()
   }
 }
 
-/** Sees from the first characters whether the input is a list. */
-class EitherSplitter implements Splitter {
-  readonly #noTable: string | null
-  #start = ''
-  #splitter: Splitter | null = null
+/** True for input that can be read only once. */
+export async function isStream(file: string): Promise<boolean> {
+  return file === '-' || (await stat(file).catch(() => null))?.isFile() === false
+}
 
-  /** @param noTable a file that is refused when it is a table */
-  constructor(noTable: string | null) {
-    this.#noTable = noTable
+async function* readText(
+  file: string,
+  bytes: AsyncIterable<Buffer>,
+  isPipe: boolean,
+  options: InputOptions,
+): AsyncGenerator<readonly InputLine[]> {
+  const { mapping, survey, accept = [] } = options
+  const text = await textOf(bytes, isPipe, options)
+  if (survey !== undefined) survey.encoding = text.encoding
+  if (mapping && JSON_START.test(text.start)) {
+    throw new BatonError('BAD_REQUEST', 'the input has actions in JSON, which need no mapping', {
+      remedy: 'leave out --record and --mapping',
+    })
   }
-
-  write(text: string): readonly InputLine[] {
-    if (this.#splitter !== null) return this.#splitter.write(text)
-    this.#start += text
-    const unknown = /^\s*(?:\[\s*)?$/.test(this.#start) && this.#start.length <= LIMITS.inputLineCharacters
-    const mayBeTable =
-      this.#noTable !== null && !JSON_START.test(this.#start) && this.#start.length < LIMITS.headerCharacters
-    return unknown || mayBeTable ? [] : this.#choose().write(this.#start)
+  if (mapping || (mapping === null && isTable(file, text))) return yield* readCsv(file, text, options)
+  const checked = (line: InputLine): InputLine => {
+    const wrong = whyWrongEncoding(line.text, line.number, text.encoding)
+    if (wrong !== null) return { ...line, wrong }
+    // Only `submit` has a way to accept a doubt.
+    for (const doubt of mapping === null ? doubtsInJson(line.text) : []) {
+      if (!accept.includes(doubt.kind)) return doubted(line, doubt)
+    }
+    return line
   }
+  const splitter = /^\s*\[\s*[{\]]/.test(text.start) ? new ListSplitter() : new LineSplitter()
+  for await (const more of joined(text.start, text.rest ?? [])) yield splitter.write(more).map(checked)
+  yield splitter.end().map(checked)
+}
 
-  end(): readonly InputLine[] {
-    if (this.#splitter !== null) return this.#splitter.end()
-    const splitter = this.#choose()
-    return [...splitter.write(this.#start), ...splitter.end()]
-  }
+const JSON_START = /^\s*(?:\{|\[\s*[{\]])/
 
-  #choose(): Splitter {
-    const start = this.#start
-    if (this.#noTable !== null && isTable(this.#noTable, start)) throw withoutMapping(this.#noTable, start)
-    this.#splitter = /^\s*\[\s*[{\]]/.test(start) ? new ListSplitter() : new LineSplitter()
-    return this.#splitter
+/** Decodes the bytes, and reads as far as it takes to tell a list from lines, or to find the header of a table. */
+async function textOf(bytes: AsyncIterable<Buffer>, isPipe: boolean, options: InputOptions): Promise<Text> {
+  const decoder = new Decoder(options.encoding)
+  const pieces = isPipe ? withPauses(decoded(bytes, decoder), PAUSE_MS) : decoded(bytes, decoder)
+  let start = ''
+  let lines = 0
+  for (;;) {
+    const { done, value } = await pieces.next()
+    if (done) return { start, rest: null, encoding: decoder.encoding }
+    start += value ?? ''
+    const isOpen = /^\s*(?:\[\s*)?$/.test(start)
+    if (!isOpen) lines += lineEnds(value ?? '')
+    const isJson = !isOpen && (options.mapping === undefined || JSON_START.test(start))
+    // Cells may have line ends, so more lines than rows are needed.
+    const isEnough = lines > 10 * LIMITS.headerRows || start.length > LIMITS.headerCharacters
+    if (isJson || isEnough || (value === null && hasHeader(start, decoder.encoding, options))) {
+      return { start, rest: withoutPauses(pieces), encoding: decoder.encoding }
+    }
   }
 }
 
-const JSON_START = /^\s*[{[]/
-const JSON_LINE = /^\s*[{[]/m
-
-function isTable(file: string, start: string): boolean {
-  if (JSON_LINE.test(start) || start.trim() === '' || /\.(?:json|jsonl|ndjson)$/i.test(file)) return false
-  return /\.(?:csv|tsv|tab|txt)$/i.test(file) || (guessHeader(start)?.columns.names.length ?? 0) > 1
+async function* withoutPauses(pieces: AsyncIterable<string | null>): AsyncGenerator<string> {
+  for await (const piece of pieces) if (piece !== null) yield piece
 }
 
-function withEncodingChecked(line: InputLine, encoding: string): InputLine {
-  const wrong = whyWrongEncoding(line.text, line.number, encoding)
-  return wrong === null ? line : { ...line, wrong }
+async function* bytesOf(file: string, input: AsyncIterable<Buffer>): AsyncGenerator<Buffer, void> {
+  try {
+    yield* input
+  } catch (error) {
+    throw new BatonError('CONFIG_UNREADABLE', `${file} cannot be read: ${reasonOf(error)}`, {
+      remedy: 'name an existing file, or - for standard input',
+      cause: error,
+    })
+  }
 }
 
-function unreadable(file: string, error: unknown): BatonError {
-  return new BatonError('CONFIG_UNREADABLE', `${file} cannot be read: ${reasonOf(error)}`, {
-    remedy: 'name an existing file, or - for standard input',
-    cause: error,
-  })
+async function* decoded(bytes: AsyncIterable<Buffer>, decoder: Decoder): AsyncGenerator<string, void> {
+  for await (const piece of bytes) yield decoder.write(piece)
+  yield decoder.end()
+}
+
+async function* joined<Piece>(first: Piece, rest: AsyncIterable<Piece> | Iterable<Piece>): AsyncGenerator<Piece> {
+  yield first
+  yield* rest
 }

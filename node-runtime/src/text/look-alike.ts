@@ -5,12 +5,12 @@ const KINDS: readonly (readonly [RegExp, string])[] = [
   [/[\uFF0C\uFF1A\uFF1D\uFF3B\uFF3D\uFF5B\uFF5D]/, 'a fullwidth sign'],
 ]
 
-/** Strings and comments, which may contain any character. */
-const FREE_TEXT = /"(?:[^"\\]|\\.)*"|#.*/gu
+/** Strings and comments, which may contain any character. A string without end matches too, so that no text is searched twice. */
+const FREE_TEXT = /"[^"\\]*(?:\\.[^"\\]*)*("?)|#.*/gu
 
 /** Describes the first such character: `a typographic quote (“, U+201C) at character 8: type it again`. Null when there is none. */
 export function lookAlikeIn(text: string): string | null {
-  const signs = text.replace(FREE_TEXT, (free) => ' '.repeat(free.length))
+  const signs = text.replace(FREE_TEXT, (free, end) => (end === '' ? free : ' '.repeat(free.length)))
   const found = KINDS.map(([pattern, name]) => ({ at: signs.search(pattern), name })).filter(({ at }) => at >= 0)
   const [first] = found.sort((a, b) => a.at - b.at)
   if (first === undefined) return null

@@ -168,7 +168,7 @@ describe('a table', { timeout: TIMEOUT_MS }, () => {
   })
 
   it('[CLI13] --preview shows actions, doubts and wrong rows without a node, and fails like the submission', async () => {
-    writeFileSync(join(folder, 'in.csv'), 'No,Name,Name\n1,a,b\n1.23E+11,,\n1, c,\n,d,\n')
+    writeFileSync(join(folder, 'in.csv'), 'No,Name,Name\n1,a,b\n1.23E+11,,\n1, c,\n,d,\nPage 1 of 1,,\n')
     await api.stop(0)
     const shown = await runBaton(['submit', 'in.csv', ...record, '--preview'], { cwd: folder })
     expect(shown).toMatchObject({ status: 65, stderr: '' })
@@ -177,15 +177,17 @@ describe('a table', { timeout: TIMEOUT_MS }, () => {
       'columns (line 1): "No", "Name", "Name (2)"',
       'actions to be signed:',
       '  line 2: {"put":{"key":"r/1","value":{"No":"1","Name":"a","Name (2)":"b"}}}',
-      '  line 3: {"put":{"key":"r/1.23E+11","value":{"No":"1.23E+11","Name":"","Name (2)":""}}}',
       '  line 4: {"put":{"key":"r/1","value":{"No":"1","Name":" c","Name (2)":""}}}',
+      '1 left out:',
+      '  line 6: a footer',
       'please check:',
       '  line 1: a column has the name of an earlier one, and is called "Name (2)"',
-      '  line 3: "No" has numbers that a spreadsheet has shortened, like 1.23E+11: export it as text',
       '  line 4: "Name" has spaces around its text, which are kept',
       '  line 4: an earlier line writes the same record, and this one a new version of it',
-      '1 wrong:',
+      '2 wrong:',
+      '  line 3: "No" is "1.23E+11", which a spreadsheet has shortened: export the column as text from where the data came from (or --accept shortened)',
       '  line 5: "No" is empty, and the key needs it',
+      'While a line is in doubt, the whole file is refused.',
       'Nothing was signed or sent.',
       '',
     ])
@@ -194,10 +196,30 @@ describe('a table', { timeout: TIMEOUT_MS }, () => {
       encoding: 'utf-8',
       separator: ',',
       lines: 4,
-      first: [{ line: 2, action: { kind: 'put', key: 'r/1' } }, {}, {}],
-      wrong: 1,
-      errors: [{ line: 5 }],
+      first: [{ line: 2, action: { kind: 'put', key: 'r/1' } }, {}],
+      leftOutLines: [{ line: 6, what: 'a footer' }],
+      wrong: 2,
+      errors: [{ line: 3, doubt: 'shortened' }, { line: 5 }],
     })
+  })
+
+  it('[CLI14] with a line in doubt is refused before anything is sent, until the user accepts the doubt', async () => {
+    writeFileSync(join(folder, 'in.csv'), 'No,Name,Amount\nA-1,a,1.50\n1.23E+11,b,2\nTotal,,3.50\n')
+    const refused = await submit(['in.csv', ...record])
+    expect(refused.status).toBe(65)
+    expect(refused.stderr).toMatch(/nothing was sent:\s+line 3: "No" is "1.23E\+11"/)
+    expect(service.submitted).toEqual([])
+    const accepted = await submit(['in.csv', ...record, '--accept', 'shortened'])
+    expect(accepted.status).toBe(0)
+    expect(accepted.stderr.match(/line 4 is left out: a row of totals/g)).toHaveLength(1)
+    expect(received().sort()).toEqual(['r/1.23E+11', 'r/A-1'])
+  })
+
+  it('[CLI14] from a pipe ends at its first line in doubt', async () => {
+    const outcome = await submit(['-', ...record, '--skip', '3'], { input: 'No,Name\n1,a\n2,b\n3\u200B,c\n4,d\n' })
+    expect(outcome.status).toBe(65)
+    expect(outcome.stderr).toContain('has the invisible character U+200B')
+    expect(received()).toEqual(['r/1'])
   })
 })
 

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { LIMITS } from '@baton/shared/limits'
 import { afterAll, expect, test } from 'vitest'
 import { readLine } from '../../../node-runtime/src/cli/chain/submit/prepare-line.ts'
-import { countLines, readLines } from '../../../node-runtime/src/input/lines.ts'
+import { readLines } from '../../../node-runtime/src/input/lines.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'baton-lines-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -24,7 +24,6 @@ async function read(content: string | Uint8Array, encoding?: string): Promise<st
     const key = action?.kind === 'put' ? action.key : ''
     found.push(content.ok ? `${line.number} ${key}` : `${line.number}: ${content.why}`)
   }
-  expect(await countLines(file, { encoding })).toBe(found.length)
   return found
 }
 

@@ -1,43 +1,15 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { writeFileSync } from 'node:fs'
+import { Readable } from 'node:stream'
 import { LIMITS } from '@baton/shared/limits'
 import fc from 'fast-check'
-import { afterAll, describe, expect, test } from 'vitest'
-import { readLine } from '../../../node-runtime/src/cli/chain/submit/prepare-line.ts'
-import { countLines, readLines } from '../../../node-runtime/src/input/lines.ts'
-import { type Mapping, readMapping, recordMapping } from '../../../node-runtime/src/input/table/mapping.ts'
-import { TableSplitter } from '../../../node-runtime/src/input/table/split-table.ts'
+import { describe, expect, test } from 'vitest'
+import { readLines } from '../../../node-runtime/src/input/lines.ts'
+import { recordMapping } from '../../../node-runtime/src/input/table/mapping.ts'
+import { readCsv } from '../../../node-runtime/src/input/table/read-csv.ts'
 import { seedOr } from '../../checks/seed.ts'
+import { tableReader } from '../../support/tables/table-reader.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'baton-table-'))
-afterAll(() => rmSync(folder, { recursive: true }))
-const file = join(folder, 'invoices.csv')
-
-/** Each action as `line key value`, or `line: why it is none`. */
-async function read(
-  content: string | Uint8Array,
-  mapping: Mapping | string = 'r/{No}',
-  encoding?: string,
-): Promise<string[]> {
-  writeFileSync(file, content)
-  const options = { encoding, mapping: typeof mapping === 'string' ? recordMapping(mapping) : mapping }
-  const found: string[] = []
-  for await (const line of readLines(file, options)) {
-    const content = readLine(line)
-    const action = content.ok && content.value.kind === 'actions' ? content.value.actions[0]! : null
-    const text = action?.kind === 'put' ? `${action.key} ${action.value}` : JSON.stringify(action)
-    found.push(content.ok ? `${line.number} ${text}` : `${line.number}: ${content.why}`)
-  }
-  expect(await countLines(file, options)).toBe(found.length)
-  return found
-}
-
-function mapped(json: object | string): Mapping {
-  const path = join(folder, 'mapping.json')
-  writeFileSync(path, typeof json === 'string' ? json : JSON.stringify(json))
-  return readMapping(path)
-}
+const { file, mapped, read } = tableReader('invoices.csv')
 
 describe('files as people save them', () => {
   const expected = ['2 r/1 {"No":"1","Name":"Süd; \\"AG\\""}', '3 r/2 {"No":"2","Name":""}']
@@ -77,7 +49,7 @@ describe('files as people save them', () => {
 
   test('[CLI13, TXT1] other encodings by name; a wrong one is reported, never stored', async () => {
     const latin = Buffer.from('No;Name\n1;a\n2;Süd\n', 'latin1')
-    expect(await read(latin, 'r/{No}', 'windows-1252')).toEqual([
+    expect(await read(latin, 'r/{No}', { encoding: 'windows-1252' })).toEqual([
       '2 r/1 {"No":"1","Name":"a"}',
       '3 r/2 {"No":"2","Name":"Süd"}',
     ])
@@ -200,7 +172,7 @@ describe('mappings', () => {
   })
 })
 
-test('[CLI13] the parser gives back what was written, however the file comes in pieces', () => {
+test('[CLI13] the parser gives back what was written, however the file comes in pieces', async () => {
   const cell = fc.string({
     unit: fc.constantFrom('a', 'ü', '😀', ' ', '"', ';', ',', '\t', '\n', '\r', '{', '}', '=', '\\'),
   })
@@ -213,19 +185,21 @@ test('[CLI13] the parser gives back what was written, however the file comes in 
     quotesAll: fc.boolean(),
     piece: fc.integer({ min: 1, max: 9 }),
   })
-  fc.assert(
-    fc.property(table, style, (rows, { separator, end, quotesAll, piece }) => {
+  await fc.assert(
+    fc.asyncProperty(table, style, async (rows, { separator, end, quotesAll, piece }) => {
       const written = (text: string) =>
         quotesAll || /^ *"|[\n\r]/.test(text) || text.includes(separator) ? `"${text.replaceAll('"', '""')}"` : text
       const names = ['No', ...(rows[0] ?? []).map((_, at) => `c${at}`)]
       const lines = [names, ...rows.map((row, at) => [`${at}`, ...row])].map(
         (row) => row.map(written).join(separator) + end,
       )
-      const text = lines.join('')
-      const splitter = new TableSplitter('x.csv', recordMapping('{No}'), { encoding: 'utf-8' })
+      const text = lines.slice(1).join('')
+      const pieces = Array.from({ length: Math.ceil(text.length / piece) }, (_, at) =>
+        text.slice(at * piece, (at + 1) * piece),
+      )
+      const input = { start: lines[0]!, rest: Readable.from(pieces), encoding: 'utf-8' }
       const found = []
-      for (let at = 0; at < text.length; at += piece) found.push(...splitter.write(text.slice(at, at + piece)))
-      found.push(...splitter.end())
+      for await (const more of readCsv('x.csv', input, { mapping: recordMapping('{No}') })) found.push(...more)
       const read = found.map((line) => Object.values((JSON.parse(line.text) as { put: { value: object } }).put.value))
       expect(read).toEqual(rows.map((row, at) => [`${at}`, ...row]))
     }),

@@ -1,9 +1,11 @@
 /** Commands that write to the chain and read it. */
 import type { Command } from 'commander'
+import { DOUBT_KINDS } from '../../input/doubt.ts'
 import { guarded } from '../../program/command-io.ts'
 import { ENCODING_OPTION, encodingOption } from '../encoding-option.ts'
 import { collect, URL_HELP } from '../node-urls.ts'
-import { wholeNumber } from '../options.ts'
+import { wholeNumber, wholeNumberFromZero } from '../options.ts'
+import { acceptOption, skipOption } from './submit/reading-options.ts'
 
 export const HEADING = 'Use the chain:'
 
@@ -18,13 +20,22 @@ function addSubmit(program: Command): void {
   program
     .command('submit')
     .description(
-      'submit transactions and wait until each is acknowledged; one JSON object per line, a JSON list, or the rows of a CSV file',
+      'submit transactions and wait until each is acknowledged; one JSON object per line, a JSON list, or the rows of a table',
     )
-    .argument('<file>', 'JSONL, JSON or CSV file, or - for standard input')
+    .argument('<file>', 'JSONL, JSON, CSV or XLSX file, or - for standard input')
     .option('--url <address>', URL_HELP, collect)
     .option('--key <file>', 'private key that signs the actions (JWK or PEM)')
-    .option('--record <key>', 'for CSV: write each row as a record under this key, with columns in braces')
-    .option('--mapping <file>', 'for CSV: JSON file that says how a row becomes an action')
+    .option('--record <key>', 'for tables: write each row as a record under this key, with columns in braces')
+    .option('--mapping <file>', 'for tables: JSON file that says how a row becomes an action')
+    .option('--sheet <name>', 'for workbooks: the sheet (default: the one that has the columns)')
+    .option(
+      '--header-line <line>',
+      'for tables: the line with the names of the columns; 0 for none',
+      wholeNumberFromZero,
+    )
+    .option('--skip <lines>', 'for tables: rows to leave out, such as 7,20-22 or hidden', skipOption)
+    .option('--trim', 'for tables: remove spaces around cells, and invisible characters')
+    .option('--accept <doubts>', `sign as written despite these doubts: ${DOUBT_KINDS.join(', ')}`, acceptOption)
     .option('--preview', 'show what would be signed and what is wrong; needs no key and no network')
     .option('--concurrency <count>', 'maximum number of transactions in flight', wholeNumber, 64)
     .option(

@@ -1,11 +1,11 @@
-import { stat } from 'node:fs/promises'
 import { BatonError } from '@baton/shared/errors'
 import type { PublicKey } from '@baton/shared/ids'
 import { BatonClient } from '../../client/baton-client.ts'
 import { loadKey } from '../../identity/load-key.ts'
 import { type InputLine, nameOf } from '../../input/input-line.ts'
-import { type InputOptions, readLines } from '../../input/lines.ts'
+import { type InputOptions, isStream, readLines } from '../../input/lines.ts'
 import { OrderedDispatch } from '../../input/ordered-dispatch.ts'
+import { withPauses } from '../../input/with-pauses.ts'
 import type { OutputOptions } from '../../program/command-io.ts'
 import { EXIT_STATUS } from '../../program/exit-status.ts'
 import { apiCredentials } from '../api-credentials.ts'
@@ -13,16 +13,16 @@ import { nodeUrls } from '../node-urls.ts'
 import { stopSignal } from '../stop-signal.ts'
 import { watchChain, withChain } from './submit/chain-notice.ts'
 import { type LineGroup, LineGroups } from './submit/group-lines.ts'
-import { checkInput, inputOf, type ReadingOptions } from './submit/input.ts'
+import { checkInput, inputOf } from './submit/input.ts'
 import { ordersOf, readLine } from './submit/prepare-line.ts'
 import { preview } from './submit/preview.ts'
 import { drawProgress } from './submit/progress-bar.ts'
 import { type Beginning, isOfOther, openProgress, type Progress, withoutProgress } from './submit/progress-file.ts'
+import type { ReadingOptions } from './submit/reading-options.ts'
 import { CLEAR, Report } from './submit/report.ts'
 import { type Sending, sendGroup } from './submit/send-group.ts'
 import { Slots } from './submit/slots.ts'
 import { summarize, type Tally } from './submit/tally.ts'
-import { withPauses } from './submit/with-pauses.ts'
 
 export interface SubmitOptions extends OutputOptions, ReadingOptions {
   readonly url?: readonly string[]
@@ -111,6 +111,7 @@ async function submitAll(file: string, run: Run): Promise<void> {
   /** A wrong line that ends the input. The lines before it are still submitted. */
   let wrong: BatonError | undefined
   const lines = readLines(file, { ...input, signal: stopped })
+  // The rest of a regular file is certain to come, so a slow disk must not change which lines share a transaction.
   for await (const line of (await isStream(file)) ? withPauses(lines, PAUSE_MS) : lines) {
     if (sending.isOver()) break
     if (line === null) {
@@ -142,11 +143,6 @@ async function submitAll(file: string, run: Run): Promise<void> {
   if (fatal !== undefined || wrong !== undefined) throw fatal ?? wrong
   if (groups.incomplete !== null && !stopped.aborted)
     throw progress.hasChanged(`a line that was submitted with ${nameOf(groups.incomplete)}`)
-}
-
-/** The rest of a regular file is certain to come, so a slow disk must not change which lines share a transaction. */
-async function isStream(file: string): Promise<boolean> {
-  return file === '-' || (await stat(file).catch(() => null))?.isFile() !== true
 }
 
 function endedBy(line: InputLine, file: string): BatonError {

@@ -1,47 +1,58 @@
 /** The names of a table's columns, as mappings and records use them. */
+import { normalized, withoutInvisible } from '../../text/invisible.ts'
 import { parseTemplate } from './template.ts'
+
+/** `column 3` names the third column, whatever its name. */
+export const NUMBERED = /^column ([1-9]\d{0,4})$/
 
 export class Columns {
   /** One for each cell of the header, all different. */
   readonly names: readonly string[]
+  /** The places of the columns that have a name in the header. */
+  readonly named: readonly number[]
   readonly #places: ReadonlyMap<string, number>
-  readonly #given: readonly string[]
+  /** As the header has them: they may be empty, or equal. */
+  readonly written: readonly string[]
 
   constructor(header: readonly string[]) {
     const given = header.map(oneLine)
-    this.#given = given
+    this.written = given
     const taken = new Set(given)
     const places = new Map<string, number>()
+    const counts = new Map<string, number>()
     this.names = given.map((name, at) => {
-      let unique = name === '' ? numbered(at) : name
-      for (let count = 2; places.has(unique) || (unique !== name && taken.has(unique)); count += 1) {
-        unique = `${name === '' ? numbered(at) : name} (${count})`
+      const base = name === '' ? numbered(at) : name
+      let unique = base
+      while (places.has(unique) || (unique !== name && taken.has(unique))) {
+        counts.set(base, (counts.get(base) ?? 1) + 1)
+        unique = `${base} (${counts.get(base)})`
       }
       places.set(unique, at)
       return unique
     })
     this.#places = places
+    this.named = [...given.keys()].filter((at) => given[at] !== '')
   }
 
-  /** The place of a column, from 0. `column 3` names the third one, whatever its name. */
+  /** The place of a column, from 0. */
   find(name: string): number | null {
-    const place = this.#places.get(oneLine(name)) ?? Number(/^column ([1-9]\d{0,4})$/.exec(name)?.[1]) - 1
+    const place = this.#places.get(oneLine(name)) ?? Number(NUMBERED.exec(name)?.[1]) - 1
     return place < this.names.length ? place : null
   }
 
   /** True when the header has no name for it, as for the empty columns that spreadsheets add. */
   isUnnamed(at: number): boolean {
-    return this.#given[at] === ''
+    return this.written[at] === ''
   }
 
   /** The names that the header gives, each made unique. */
   get given(): readonly string[] {
-    return this.names.filter((_, at) => !this.isUnnamed(at))
+    return this.named.map((at) => this.names[at]!)
   }
 
   /** The places of columns whose names an earlier column has too. */
   get repeated(): readonly number[] {
-    return [...this.names.keys()].filter((at) => !this.isUnnamed(at) && this.names[at] !== this.#given[at])
+    return this.named.filter((at) => this.names[at] !== this.written[at])
   }
 
   /** How a mapping refers to the column: `{Invoice no.}`. */
@@ -55,10 +66,10 @@ export class Columns {
 }
 
 /** Spreadsheets break long names into lines, and some systems pad them. */
-function oneLine(name: string): string {
-  return name.normalize('NFC').replace(/\s+/gu, ' ').trim()
+export function oneLine(name: string): string {
+  return normalized(withoutInvisible(name), 'NFC').replace(/\s+/gu, ' ').trim()
 }
 
-function numbered(at: number): string {
+export function numbered(at: number): string {
   return `column ${at + 1}`
 }

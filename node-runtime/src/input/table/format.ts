@@ -1,13 +1,33 @@
 /** How a column writes its numbers and dates. Without a format, a cell is text and stays as it is. */
+import { LIMITS } from '@baton/shared/limits'
 import { failure, type Result, success } from '@baton/shared/result'
 import { z } from 'zod'
+import { withoutInvisible } from '../../text/invisible.ts'
 
-/** Returns the cell as JSON text. Fails with BAD_REQUEST. */
-export type Format = (cell: string) => Result<string>
+export type Format = NumberFormat | DateFormat
 
-const GROUPS: Readonly<Record<string, string>> = { '': '', '.': '\\.', ',': ',', ' ': '[ \\u00A0\\u202F]', "'": "['’]" }
-const NUMBER = /^1([., ']?)234(?:([.,])56)?$/
-const DATE = /^(?:YYYY|MM|DD|[^\p{L}\p{N}])+$/u
+export interface NumberFormat {
+  readonly kind: 'number'
+  readonly form: string
+  /** Its decimal mark; empty when it has none. */
+  readonly point: string
+  /** Decimals of the currency: 2 makes 12,34 the whole number 1234. `asset`: as many as the asset declares. `written`: cells are minor units. */
+  readonly minorUnits: number | 'asset' | 'written' | undefined
+  /** Returns the digits, such as `-1234.50`. Fails with BAD_REQUEST. */
+  read(text: string): Result<string>
+}
+
+export interface DateFormat {
+  readonly kind: 'date'
+  readonly form: string
+  /** Returns a date such as `2026-03-05`. Fails with BAD_REQUEST. */
+  read(text: string): Result<string>
+}
+
+const GROUPS: Readonly<Record<string, string>> = { '': '', '.': '\\.', ',': ',', ' ': '\\s', "'": "['’]" }
+/** A currency may stand before or behind the number. */
+const NUMBER = /^([\p{L}\p{Sc}]*) ?1([., ']?)234(?:([.,])56)? ?([\p{L}\p{Sc}]*)$/u
+const DATE = /^(?:YYYY|MM?(?!M)|DD?(?!D)|[^A-Za-z\p{N}])+$/u
 
 const FORMS = 'must be {"number":"1.234,56"}, with the number 1234.56 as the column writes it, or {"date":"DD.MM.YYYY"}'
 
@@ -15,74 +35,97 @@ const schema = z.union(
   [
     z.strictObject({
       number: z.string().refine((form) => {
-        const [, group, point] = NUMBER.exec(form) ?? ['', null, null]
-        return group !== null && group !== point
+        const [, , group, point] = NUMBER.exec(plain(form)) ?? []
+        return group !== undefined && group !== point
       }, FORMS),
-      /** Decimals of the currency: 2 makes 12,34 the whole number 1234. */
-      minorUnits: z.int().min(0).max(8).optional(),
+      minorUnits: z.union([z.int().min(0).max(LIMITS.assetDecimals), z.enum(['asset', 'written'])]).optional(),
     }),
     z.strictObject({
       date: z
         .string()
         .refine(
-          (form) => DATE.test(form) && ['YYYY', 'MM', 'DD'].every((part) => form.split(part).length === 2),
+          (form) => DATE.test(form) && [/YYYY/g, /M+/g, /D+/g].every((part) => form.match(part)?.length === 1),
           FORMS,
         ),
     }),
   ],
-  FORMS,
+  `${FORMS}; "minorUnits" of a number is 0 to ${LIMITS.assetDecimals}, "asset" or "written"`,
 )
 
 export const formatSchema = schema.transform(
   (form): Format => ('date' in form ? dateFormat(form.date) : numberFormat(form.number, form.minorUnits)),
 )
 
-function numberFormat(form: string, minorUnits: number | undefined): Format {
-  const [, group = '', point] = NUMBER.exec(form)!
-  const decimals = point === undefined ? '()' : `(?:${point === '.' ? '\\.' : ','}(\\d+))?`
-  const whole = group === '' ? '\\d*' : `\\d{1,3}(?:${GROUPS[group]}\\d{3})+|\\d*`
-  // Some systems write the minus sign behind the number.
-  const pattern = new RegExp(`^([-−+]?)(${whole})${decimals}(-?)$`)
-  return (cell) => {
-    const text = cell.trim()
-    if (text === '') return success('null')
-    const [, sign = '', digits = '', rest = '', after = ''] = pattern.exec(text) ?? []
-    if (digits + rest === '' || (sign !== '' && after !== '')) {
-      const why = SHORTENED.test(text) ? 'a spreadsheet has shortened it' : `it is not a number like ${form}`
-      return failure('BAD_REQUEST', why)
-    }
-    const minus = sign === '-' || sign === '−' || after !== '' ? '-' : ''
-    const number = digits.replace(/\D/g, '')
-    if (minorUnits === undefined) return success(`${minus}${withoutZeros(number)}${rest === '' ? '' : `.${rest}`}`)
-    if (/[1-9]/.test(rest.slice(minorUnits))) return failure('BAD_REQUEST', `it has more than ${minorUnits} decimals`)
-    return success(`${minus}${withoutZeros(number + rest.slice(0, minorUnits).padEnd(minorUnits, '0'))}`)
-  }
+/** Replaces full-width digits and signs. NFKC would also make 2 of ². */
+export function narrow(text: string): string {
+  return text.replace(/[\uFF01-\uFF5E\uFFE0-\uFFE6]/g, (character) => character.normalize('NFKC'))
 }
 
-/** What spreadsheets make of long numbers: `1.23E+11`. */
-export const SHORTENED = /^\s*-?\d(?:[.,]\d+)?E\+\d+\s*$/i
+/** A cell as formats read it. */
+export function plain(cell: string): string {
+  return narrow(withoutInvisible(cell)).trim()
+}
+
+function numberFormat(form: string, minorUnits: NumberFormat['minorUnits']): NumberFormat {
+  const [, before = '', group = '', point = '', behind = ''] = NUMBER.exec(plain(form))!
+  const decimals = point === '' ? '()' : `(?:${GROUPS[point]}(\\d+))?`
+  // No group follows a leading zero: 0.125 has decimals.
+  const whole = group === '' ? '\\d*' : `[1-9]\\d{0,2}(?:${GROUPS[group]}\\d{3})+|\\d*`
+  // Some systems write the minus sign behind the number, and accountants write parentheses.
+  const pattern = new RegExp(`^([-−+(]?)(${whole})${decimals}([-)]?)$`)
+  const anyGroups = group === '' ? null : new RegExp(`^-?\\d+(?:${GROUPS[group]}\\d+)+${decimals}$`)
+  const currency = before + behind === '' ? null : new RegExp(`\\s?${escaped(before || behind)}\\s?`, 'u')
+  const read = (cell: string): Result<string> => {
+    const text = currency === null ? cell : cell.replace(currency, '')
+    const [, sign = '', digits = '', rest = '', after = ''] = pattern.exec(text) ?? []
+    const signs = sign + after
+    if (digits + rest === '' || !['', '+', '-', '−', '()'].includes(signs)) {
+      if (SHORTENED.test(text)) return failure('BAD_REQUEST', 'a spreadsheet has shortened it')
+      const hint = anyGroups?.test(text) ? ': its groups of digits are impossible' : ''
+      return failure('BAD_REQUEST', `it is not a number like ${form}${hint}`)
+    }
+    const minus = signs === '' || signs === '+' ? '' : '-'
+    return success(`${minus}${withoutZeros(digits.replace(/\D/g, ''))}${rest === '' ? '' : `.${rest}`}`)
+  }
+  return { kind: 'number', form, point, minorUnits, read }
+}
+
+/** @param number digits such as `-1234.50` */
+export function inMinorUnits(number: string, decimals: number): Result<string> {
+  const [, minus, whole, rest = ''] = /^(-?)(\d+)(?:\.(\d+))?$/.exec(number)!
+  if (/[1-9]/.test(rest.slice(decimals))) return failure('BAD_REQUEST', `it has more than ${decimals} decimals`)
+  return success(`${minus}${withoutZeros(whole + rest.slice(0, decimals).padEnd(decimals, '0'))}`)
+}
+
+/** What spreadsheets make of long numbers: `1.23E+11`. The group is the exponent. */
+export const SHORTENED = /^\s*-?\d(?:(?:[.,]\d+)?E\+|[.,]\d+E(?=\d\d))(\d+)\s*$/i
 
 function withoutZeros(digits: string): string {
   return digits.replace(/^0+(?=\d)/, '') || '0'
 }
 
-function dateFormat(form: string): Format {
+function escaped(text: string): string {
+  return text.replace(/./gsu, (sign) => `\\u{${sign.codePointAt(0)!.toString(16)}}`)
+}
+
+export function dateFormat(form: string): DateFormat {
+  const fields = plain(form).replace(/M+/, 'MM').replace(/D+/, 'DD')
   // Without signs between them, only whole fields can be told apart.
-  const two = /^[A-Z]+$/.test(form) ? '\\d{2}' : '\\d{1,2}'
-  const source = form
-    .replace(/[^A-Z]/g, (sign) => (/\s/.test(sign) ? '\\s' : `\\u{${sign.codePointAt(0)!.toString(16)}}`))
+  const two = /[A-Z]{6}|MMDD|DDMM/.test(fields) ? '\\d{2}' : '\\d{1,2}'
+  const source = fields
+    .replace(/[^A-Z]/gu, (sign) => (/\s/.test(sign) ? '\\s' : `\\s?${escaped(sign)}\\s?`))
     .replace('YYYY', '(?<year>\\d{4})')
     .replace('MM', `(?<month>${two})`)
     .replace('DD', `(?<day>${two})`)
-  const pattern = new RegExp(`^${source}$`, 'u')
-  return (cell) => {
-    const text = cell.trim()
-    if (text === '') return success('null')
+  // Databases export a date with the time of midnight.
+  const pattern = new RegExp(`^${source}(?:[ T]0?0:00(?::00(?:\\.0+)?)?)?$`, 'u')
+  const read = (text: string): Result<string> => {
     const { year = '', month = '', day = '' } = pattern.exec(text)?.groups ?? {}
     const date = `${year}-${month.padStart(2, '0')}-${day.padStart(2, '0')}`
     const time = Date.parse(`${date}T00:00:00Z`)
     // JavaScript takes February 30 for March 2.
     const isDate = !Number.isNaN(time) && new Date(time).toISOString().startsWith(date)
-    return isDate ? success(`"${date}"`) : failure('BAD_REQUEST', `it is not a date like ${form}`)
+    return isDate ? success(date) : failure('BAD_REQUEST', `it is not a date like ${form}`)
   }
+  return { kind: 'date', form, read }
 }

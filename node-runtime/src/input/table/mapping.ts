@@ -6,16 +6,25 @@ import { BatonError } from '@baton/shared/errors'
 import { failure, type Result, success } from '@baton/shared/result'
 import { z } from 'zod'
 import { reasonOf } from '../../config/file-error.ts'
+import { quoted } from '../../text/invisible.ts'
 import { fieldText } from '../../text/json-field.ts'
+import { lookAlikeIn } from '../../text/look-alike.ts'
 import { readText } from '../../text/read-text.ts'
-import { formatSchema } from './format.ts'
+import { type Format, formatSchema, plain } from './format.ts'
+import { isBlank } from './row.ts'
 import type { TableRow } from './table-row.ts'
 import { columnsOf, parseTemplate, type Template } from './template.ts'
 
 export interface Mapping {
   /** All columns that it names. */
   readonly columns: readonly string[]
-  readonly formats: Readonly<Record<string, z.infer<typeof formatSchema>>>
+  readonly formats: Readonly<Record<string, Format>>
+  /** True when an action has all cells of its row. */
+  readonly isWhole: boolean
+  /** The columns that make the key of a record, or the reference of a payment. */
+  readonly identifying: readonly string[]
+  /** The column with the amount of a payment, and its asset; no asset for units of the network. */
+  readonly amount: { readonly column: string; readonly asset: Template | undefined } | null
   /** True when the action of a row has a number that follows from the rows before it. */
   readonly isNumbered: boolean
   /** The action as a JSON line. Fails with BAD_REQUEST. */
@@ -58,8 +67,10 @@ const schema = z.strictObject({
   put: z.strictObject({ key: template, value: z.unknown().optional(), ifVersion: count.optional() }).optional(),
   transfer: z.strictObject({ to: template, amount: count, sequence: count }).optional(),
   mint: z.strictObject({ to: template, amount: count }).optional(),
-  pay: z.strictObject({ to: template, amount: count, asset: template.optional() }).optional(),
-  issue: z.strictObject({ to: template, amount: count, asset: template }).optional(),
+  pay: z
+    .strictObject({ to: template, amount: count, asset: template.optional(), reference: template.optional() })
+    .optional(),
+  issue: z.strictObject({ to: template, amount: count, asset: template, reference: template.optional() }).optional(),
 })
 const KINDS = ['put', 'transfer', 'mint', 'pay', 'issue'] as const
 
@@ -68,7 +79,7 @@ function mappingFrom(text: string, source: string): Mapping {
   try {
     json = JSON.parse(text)
   } catch (error) {
-    throw wrong(source, `not JSON: ${reasonOf(error)}`)
+    throw wrong(source, `not JSON: ${lookAlikeIn(text) ?? reasonOf(error)}`)
   }
   const parsed = schema.safeParse(json)
   if (!parsed.success) {
@@ -87,7 +98,7 @@ function mappingFrom(text: string, source: string): Mapping {
   if (kind === undefined || others.length > 0) throw wrong(source, `it must have one of ${KINDS.join(', ')}`)
   const fields: Record<string, Field> = {}
   if (put !== undefined) {
-    fields.key = nameOfRecord(note(put.key))
+    fields.key = identifier('key', note(put.key))
     if (columnsOf(put.key).length === 0)
       throw wrong(source, 'the key has no column, so that all rows would write the same record')
     const value = valueField(put.value, text, note)
@@ -105,12 +116,27 @@ function mappingFrom(text: string, source: string): Mapping {
   if (payment !== undefined) {
     fields.to = asText(note(payment.to))
     fields.amount = number(payment.amount)
-    const asset = pay?.asset ?? issue?.asset
-    if (asset !== undefined) fields.asset = asText(note(asset))
+  }
+  const paid = (payment ?? transfer)?.amount
+  const asset = pay?.asset ?? issue?.asset
+  if (asset !== undefined) fields.asset = asText(note(asset))
+  const reference = pay?.reference ?? issue?.reference
+  if (reference !== undefined) {
+    if (columnsOf(reference).length === 0)
+      throw wrong(source, 'the reference has no column, so that only one row would be paid')
+    fields.reference = identifier('reference', note(reference))
+  }
+  const amount = typeof paid === 'object' ? { column: columnsOf(paid)[0]!, asset } : null
+  const byAsset = Object.values(columns).some((format) => format.kind === 'number' && format.minorUnits === 'asset')
+  if (byAsset && amount?.asset === undefined) {
+    throw wrong(source, '"minorUnits":"asset" needs pay or issue with an asset, and a column as the amount')
   }
   return {
     columns: [...used],
     formats: columns,
+    isWhole: put !== undefined && put.value === undefined,
+    identifying: columnsOf(put?.key ?? reference ?? []),
+    amount,
     isNumbered: typeof transfer?.sequence === 'number',
     write: (row) => {
       const content = joined(Object.entries(fields).map(([name, field]) => [`"${name}":`, field(row)]))
@@ -139,22 +165,22 @@ const asText =
     return text.ok ? success(JSON.stringify(text.value)) : text
   }
 
-/** Different rows must not meet in one key by chance or on purpose: `a/b` + `c` and `a` + `b/c`. */
-const nameOfRecord =
-  (parts: Template): Field =>
+/** Different rows must not meet in one key or reference by chance or on purpose: `a/b` + `c` and `a` + `b/c`. */
+const identifier =
+  (what: 'key' | 'reference', parts: Template): Field =>
   (row) => {
     for (const [at, part] of parts.entries()) {
       if (!('column' in part)) continue
       const cell = row.fill([part])
       if (!cell.ok) return cell
-      if (cell.value.trim() === '') return failure('BAD_REQUEST', `"${part.column}" is empty, and the key needs it`)
+      if (isBlank(cell.value)) return failure('BAD_REQUEST', `"${part.column}" is empty, and the ${what} needs it`)
       if (
         cell.value.includes('/') &&
         parts.slice(at + 1).some((later) => 'text' in later && later.text.includes('/'))
       ) {
         return failure(
           'BAD_REQUEST',
-          `"${part.column}" has a slash, and only the last part of the key may have one of its own`,
+          `"${part.column}" has a slash, and only the last part of the ${what} may have one of its own`,
         )
       }
     }
@@ -169,10 +195,12 @@ const wholeNumber =
     const json = row.json(name)
     if (!json.ok || /^[-\d]/.test(json.value)) return json
     const text = row.fill(parts)
-    if (!text.ok || /^(?:0|[1-9]\d*)$/.test(text.value)) return text
+    if (!text.ok) return text
+    if (/^(?:0|[1-9]\d*)$/.test(plain(text.value))) return success(plain(text.value))
+    if (plain(text.value) === '') return failure('BAD_REQUEST', `"${name}" is empty`)
     return failure(
       'BAD_REQUEST',
-      `"${name}" is ${JSON.stringify(text.value)}, not a whole number in digits: name its form under "columns" in the mapping`,
+      `"${name}" is ${quoted(text.value)}, not a whole number in digits: name its form under "columns" in the mapping`,
     )
   }
 

@@ -3,27 +3,38 @@
  * number or the rest of the file when a quotation mark is missing.
  */
 
-export interface Row {
+/** Exports write `="00123"` so that a spreadsheet shows the text and keeps its zeros. */
+const TEXT_FORMULA = /^="([^"]*)"$/
+
+interface Found {
   readonly cells: readonly string[]
   /** Where the next row begins. */
   readonly next: number
-  /** The cell, from 1, whose quotation marks are wrong. The row then ends with its first line, because its real end is unknown. */
-  readonly wrongCell?: number
+  /** In the cell after `cells`. The row then ends with its first line, because its real end is unknown. */
+  readonly hasWrongQuotes?: boolean
 }
 
 /**
  * @param from less than the length of `text`
  * @param last true when no text follows
+ * @param isOneLine no cell has a line end
  * @returns null when the row may continue after `text`
  */
-export function readRow(text: string, from: number, separator: string, last: boolean): Row | null {
+export function readRow(
+  text: string,
+  from: number,
+  separator: string,
+  last: boolean,
+  isOneLine: boolean,
+): Found | null {
   const cells: string[] = []
+  const limit = isOneLine ? firstLineEnd(text, from) : text.length
   for (let at = from; ; ) {
-    const { value, end, isWrong } = readCell(text, at, separator)
+    const { value, end, isWrong } = readCell(text, at, separator, limit)
     const isCut = end === text.length || (text[end] === '\r' && end + 1 === text.length)
     if (isCut && !last) return null
-    if (isWrong) return { cells, next: afterLineEnd(text, firstLineEnd(text, from)), wrongCell: cells.length + 1 }
-    cells.push(value)
+    if (isWrong) return { cells, next: afterLineEnd(text, firstLineEnd(text, from)), hasWrongQuotes: true }
+    cells.push(value.startsWith('="') ? (TEXT_FORMULA.exec(value)?.[1] ?? value) : value)
     if (text[end] !== separator) return { cells, next: afterLineEnd(text, end) }
     at = end + 1
   }
@@ -35,7 +46,8 @@ interface Cell {
   readonly isWrong: boolean
 }
 
-function readCell(text: string, from: number, separator: string): Cell {
+/** @param limit where a text in quotation marks must have ended */
+function readCell(text: string, from: number, separator: string, limit: number): Cell {
   const start = afterSpaces(text, from)
   if (text[start] !== '"') {
     let end = start
@@ -45,7 +57,7 @@ function readCell(text: string, from: number, separator: string): Cell {
   let value = ''
   for (let at = start + 1; ; ) {
     const quote = text.indexOf('"', at)
-    if (quote < 0) return { value: '', end: text.length, isWrong: true }
+    if (quote < 0 || quote > limit) return { value: '', end: limit, isWrong: true }
     value += text.slice(at, quote)
     if (text[quote + 1] !== '"') {
       const end = afterSpaces(text, quote + 1)

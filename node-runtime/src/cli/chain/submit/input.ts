@@ -1,20 +1,30 @@
-/** How `submit` reads its file, and the check of the whole file before anything is sent. */
+/** How `submit` reads its file, and the check of the whole file before anything is sent (CLI14). */
 import { BatonError } from '@baton/shared/errors'
+import { PLAIN_FIELDS } from '../../../client/action-fields.ts'
 import type { BatonClient } from '../../../client/baton-client.ts'
-import { countLines, type InputOptions } from '../../../input/lines.ts'
+import { type InputLine, nameOf } from '../../../input/input-line.ts'
+import { type InputOptions, isStream, readPieces } from '../../../input/lines.ts'
 import { type Mapping, readMapping, recordMapping } from '../../../input/table/mapping.ts'
+import type { ReadingOptions } from './reading-options.ts'
+import { format } from './tally.ts'
 
-export interface ReadingOptions {
-  /** Standard name. */
-  readonly encoding?: string
-  /** For a table: the key of the record that a row writes, or the file of a mapping. */
-  readonly record?: string
-  readonly mapping?: string
-}
+const DOUBTS_TOLD = 5
+const LEFT_OUT_TOLD = 20
 
 /** @throws BatonError BAD_REQUEST, CONFIG_UNREADABLE */
 export function inputOf(options: ReadingOptions): InputOptions {
-  return { encoding: options.encoding, mapping: mappingOf(options) }
+  const { encoding, accept, headerLine, sheet, skip, trim, json } = options
+  let leftOut = 0
+  const onLeftOut = (line: number, what: string): void => {
+    leftOut += 1
+    if (json) process.stderr.write(`${JSON.stringify({ line, leftOut: what })}\n`)
+    else if (leftOut <= LEFT_OUT_TOLD) process.stderr.write(`line ${line} is left out: ${what}\n`)
+    else if (leftOut === LEFT_OUT_TOLD + 1) process.stderr.write('more lines are left out; use --json to see all\n')
+  }
+  const skips: InputOptions['skips'] =
+    skip &&
+    (({ line, isHidden }) => skip.some((each) => (each === 'hidden' ? isHidden : line >= each.from && line <= each.to)))
+  return { encoding, accept, headerLine, sheet, skips, trim, onLeftOut, mapping: mappingOf(options) }
 }
 
 export interface CheckedInput {
@@ -24,9 +34,44 @@ export interface CheckedInput {
   readonly input: InputOptions
 }
 
-/** Reads the whole file once. @throws BatonError like `readLines` */
-export async function checkInput(file: string, input: InputOptions, _client: BatonClient): Promise<CheckedInput> {
-  return { total: await countLines(file, input), input }
+/**
+ * Reads the whole file once, and refuses it if a line is in doubt. Input that can be read only once ends at its first such line instead.
+ * @throws BatonError BAD_REQUEST, and like `readLines` and `client.query`
+ */
+export async function checkInput(file: string, options: InputOptions, client: BatonClient): Promise<CheckedInput> {
+  const input = { ...options, decimalsOf: decimalsFrom(client) }
+  if (await isStream(file)) return { total: null, input }
+  const doubted: InputLine[] = []
+  let doubts = 0
+  let total = 0
+  for await (const lines of readPieces(file, input)) {
+    total += lines.length
+    for (const line of lines.filter(({ doubt }) => doubt !== undefined)) {
+      doubts += 1
+      if (doubted.length < DOUBTS_TOLD) doubted.push(line)
+    }
+  }
+  if (doubts === 0) return { total, input: { ...input, onLeftOut: () => undefined } }
+  const told = doubted.map((line) => `\n  ${nameOf(line)}: ${line.wrong}`).join('')
+  const more = doubts > doubted.length ? `\n  … and ${format(doubts - doubted.length)} more` : ''
+  throw new BatonError('BAD_REQUEST', `${file} may be misread, so nothing was sent:${told}${more}`, {
+    remedy:
+      'correct the file or the mapping; --preview shows what would be signed, and --accept signs it as it is written',
+  })
+}
+
+/** Asks once for each asset, so that every reading of a file gives the same actions. Declared decimals never change. */
+export function decimalsFrom(client: BatonClient): (asset: string) => Promise<number | null> {
+  const known = new Map<string, number | null>()
+  return async (asset) => {
+    // A name that no asset can have makes its row wrong later.
+    if (!PLAIN_FIELDS.issue.shape.asset.safeParse(asset).success) return null
+    if (!known.has(asset)) {
+      const { value } = await client.query(`asset/${asset}`)
+      known.set(asset, (value as { decimals?: number } | null)?.decimals ?? null)
+    }
+    return known.get(asset) ?? null
+  }
 }
 
 /** Null when the user gave none. */

@@ -1,15 +1,25 @@
 /** Shows what a file would submit. It needs no network and no key, and signs nothing. */
-import { hash } from 'node:crypto'
+import { BatonError } from '@baton/shared/errors'
 import { LIMITS } from '@baton/shared/limits'
+import type { AnyAction } from '../../../client/action.ts'
+import { BatonClient } from '../../../client/baton-client.ts'
 import { type InputLine, nameOf } from '../../../input/input-line.ts'
 import { type InputOptions, readLines } from '../../../input/lines.ts'
+import { shortDigest } from '../../../input/table/key-doubts.ts'
+import { namesOf } from '../../../input/table/suggest-mapping.ts'
 import { Survey } from '../../../input/table/survey.ts'
-import { type OutputOptions, print, printJson } from '../../../program/command-io.ts'
+import { print, printJson } from '../../../program/command-io.ts'
 import { EXIT_STATUS } from '../../../program/exit-status.ts'
-import { inputOf, type ReadingOptions } from './input.ts'
+import { quoted } from '../../../text/invisible.ts'
+import { apiCredentials } from '../../api-credentials.ts'
+import { nodeUrls } from '../../node-urls.ts'
+import { decimalsFrom, inputOf } from './input.ts'
 import { type LineContent, readLine } from './prepare-line.ts'
+import type { ReadingOptions } from './reading-options.ts'
 import { format } from './tally.ts'
 
+/** How long a node has to tell the decimals of an asset. */
+const ASK_MS = 3_000
 const SHOWN = 3
 const LISTED_MAX = 20
 const SHOWN_CHARACTERS = 1_000
@@ -25,90 +35,187 @@ interface Wrong {
   readonly why: string
 }
 
+/** A count, and the first ones. */
+class Listed<Item> {
+  count = 0
+  readonly first: Item[] = []
+
+  add(item: Item): void {
+    this.count += 1
+    if (this.first.length < LISTED_MAX) this.first.push(item)
+  }
+
+  asText(title: string, textOf: (item: Item) => string): readonly string[] {
+    const more = this.count > this.first.length ? [`  … and ${format(this.count - this.first.length)} more`] : []
+    return this.count === 0 ? [] : [`${format(this.count)} ${title}:`, ...this.first.map(textOf), ...more]
+  }
+}
+
 interface Findings {
   readonly survey: Survey
-  readonly lines: number
-  readonly first: readonly Sample[]
+  lines: number
+  readonly first: Sample[]
   /** Null when it is among the first ones. */
-  readonly last: Sample | null
-  readonly wrong: { readonly count: number; readonly listed: readonly Wrong[] }
+  last: Sample | null
+  readonly wrong: Listed<Wrong>
+  readonly leftOut: Listed<{ readonly line: number; readonly what: string }>
+  doubts: number
+  /** In minor units, by kind of action and asset. */
+  readonly sums: Map<string, { readonly kind: string; readonly asset: string | null; count: number; amount: bigint }>
+  /** Of the assets that a node was asked for. */
+  readonly decimals: Map<string, number | null>
 }
 
 /** Sets the exit status when a line is wrong. @throws BatonError like `readLines` */
-export async function preview(file: string, options: ReadingOptions & OutputOptions): Promise<void> {
-  const findings = await examine(file, inputOf(options))
+export async function preview(
+  file: string,
+  options: ReadingOptions & { readonly url?: readonly string[] },
+): Promise<void> {
+  const input = inputOf(options)
+  const asks = options.url !== undefined && input.mapping?.amount?.asset !== undefined
+  const client = asks ? new BatonClient({ ...apiCredentials(), urls: nodeUrls(options.url), retryForMs: ASK_MS }) : null
+  const findings = await examine(file, input, client).finally(() => client?.close())
   if (options.json) printJson(asJson(file, findings))
   else print(asText(file, findings))
   if (findings.wrong.count > 0) process.exitCode = EXIT_STATUS.client
 }
 
-async function examine(file: string, options: InputOptions): Promise<Findings> {
+async function examine(file: string, input: InputOptions, client: BatonClient | null): Promise<Findings> {
   const survey = new Survey()
-  const records = new WrittenRecords(survey)
-  const first: Sample[] = []
-  const listed: Wrong[] = []
-  let last: Sample | null = null
-  let count = 0
-  let lines = 0
-  for await (const line of readLines(file, { ...options, survey })) {
-    lines += 1
+  const found: Findings = {
+    survey,
+    lines: 0,
+    first: [],
+    last: null,
+    wrong: new Listed(),
+    leftOut: new Listed(),
+    doubts: 0,
+    sums: new Map(),
+    decimals: new Map(),
+  }
+  const repeats = new Repeats(survey)
+  const onLeftOut = (line: number, what: string) => found.leftOut.add({ line, what })
+  const asking = client === null ? {} : { decimalsOf: ifAnswered(decimalsFrom(client), found.decimals) }
+  for await (const line of readLines(file, { ...input, ...asking, survey, onLeftOut })) {
+    found.lines += 1
+    if (line.doubt !== undefined) found.doubts += 1
     const content = readLine(line)
     if (!content.ok) {
-      count += 1
-      if (listed.length < LISTED_MAX) listed.push({ line, why: content.why })
+      found.wrong.add({ line, why: content.why })
       continue
     }
     const sample = { line, content: content.value }
-    if (first.length < SHOWN) first.push(sample)
-    else last = sample
-    if (content.value.kind === 'signed') continue
-    for (const action of content.value.actions) if (action.kind === 'put') records.add(action.key, line.number)
+    if (found.first.length < SHOWN) found.first.push(sample)
+    else found.last = sample
+    for (const action of content.value.kind === 'signed' ? [] : content.value.actions) {
+      repeats.add(action, line.number)
+      addUp(found, action, line.number)
+    }
   }
-  return { survey, lines, first, last, wrong: { count, listed } }
+  return found
 }
 
-/** Notes records that are written twice. */
-class WrittenRecords {
+/** A preview works without a network, also when `--url` names one. */
+function ifAnswered(ask: Ask, answers: Map<string, number | null>): Ask {
+  let isSilent = false
+  return async (asset) => {
+    try {
+      if (!isSilent) answers.set(asset, await ask(asset))
+    } catch (error) {
+      if (!(error instanceof BatonError)) throw error
+      isSilent = true
+    }
+    return answers.get(asset) ?? null
+  }
+}
+
+type Ask = NonNullable<InputOptions['decimalsOf']>
+
+function addUp({ sums, decimals, survey }: Findings, action: AnyAction, line: number): void {
+  if (!('amount' in action)) return
+  const { kind } = action
+  const asset = 'asset' in action ? (action.asset ?? null) : null
+  if (survey.header !== null && asset !== null && !decimals.has(asset)) {
+    survey.note('no node was asked for the decimals of the asset, or none answered: --url names one', line)
+  }
+  const sum = sums.get(`${kind} ${asset}`) ?? { kind, asset, count: 0, amount: 0n }
+  sum.count += 1
+  sum.amount += BigInt(action.amount)
+  if (sums.size < LIMITS.tableAssets) sums.set(`${kind} ${asset}`, sum)
+}
+
+/** Notes records that are written twice, and references that are used twice. */
+class Repeats {
   readonly #survey: Survey
-  /** 52 bits of the digest of each key: a whole number takes a quarter of the memory of a text. */
   readonly #digests = new Set<number>()
 
   constructor(survey: Survey) {
     this.#survey = survey
   }
 
-  add(key: string, line: number): void {
-    const digest = Number.parseInt(hash('sha256', key).slice(0, 13), 16)
-    if (this.#digests.has(digest)) {
-      this.#survey.note('an earlier line writes the same record, and this one a new version of it', line)
-    } else if (this.#digests.size < LIMITS.previewedKeys) this.#digests.add(digest)
-    else this.#survey.note('there are too many records to find all that are written twice', line)
+  add(action: AnyAction, line: number): void {
+    if (action.kind === 'put') {
+      this.#add(
+        `record ${action.key}`,
+        line,
+        'an earlier line writes the same record, and this one a new version of it',
+      )
+    } else if ('reference' in action) {
+      this.#add(
+        `reference ${action.reference}`,
+        line,
+        'an earlier line has the same reference, which executes only once',
+      )
+    }
+  }
+
+  #add(name: string, line: number, note: string): void {
+    const digest = shortDigest(name)
+    if (this.#digests.has(digest)) this.#survey.note(note, line)
+    else if (this.#digests.size < LIMITS.comparedKeys) this.#digests.add(digest)
+    else this.#survey.note('there are too many keys to find all that occur twice', line)
   }
 }
 
-function asText(file: string, { survey, lines, first, last, wrong }: Findings): string {
-  const { header, notes, encoding } = survey
-  const name = file === '-' ? 'standard input' : file
-  const separator = header === null ? '' : (SEPARATOR_NAMES[header.separator] ?? `the separator ${header.separator}`)
-  const kind = header === null ? 'actions in JSON' : `a table with ${separator}`
+function asText(
+  file: string,
+  { survey, lines, first, last, wrong, leftOut, doubts, sums, decimals }: Findings,
+): string {
+  const { header, notes } = survey
   const shown = (sample: Sample) => `  ${nameOf(sample.line)}: ${cut(sample.line.text)}`
-  const more = wrong.count - wrong.listed.length
   return [
-    `${name}: ${kind}, ${encoding.toUpperCase()}, ${format(lines)} ${header === null ? 'lines' : 'rows'}`,
-    ...(header === null
-      ? []
-      : [`columns (line ${header.line}): ${header.columns.given.map((column) => JSON.stringify(column)).join(', ')}`]),
+    `${file === '-' ? 'standard input' : file}: ${kindOf(survey)}, ${format(lines)} ${header === null ? 'lines' : 'rows'}`,
+    ...(header === null || header.line === 0 ? [] : [`columns (line ${header.line}): ${namesOf(header.columns)}`]),
     ...(first.length === 0 ? [] : ['actions to be signed:', ...first.map(shown)]),
     ...(last === null ? [] : ['  …', shown(last)]),
+    ...[...sums.values()].map(({ kind, asset, count, amount }) => {
+      const units = asset === null ? 'units' : `minor units of ${asset}`
+      return `sum of ${format(count)} × ${kind}: ${amount} ${units}${withDecimals(amount, decimals.get(asset ?? ''))}`
+    }),
+    ...leftOut.asText('left out', ({ line, what }) => `  line ${line}: ${what}`),
     ...(notes.length === 0 ? [] : ['please check:']),
     ...notes.map(
       (note) => `  line ${note.line}${note.count > 1 ? ` and ${format(note.count - 1)} more` : ''}: ${note.what}`,
     ),
-    ...(wrong.count === 0 ? [] : [`${format(wrong.count)} wrong:`]),
-    ...wrong.listed.map(({ line, why }) => `  ${nameOf(line)}: ${why}`),
-    ...(more > 0 ? [`  … and ${format(more)} more`] : []),
+    ...wrong.asText('wrong', ({ line, why }) => `  ${nameOf(line)}: ${why}`),
+    ...(doubts === 0 ? [] : ['While a line is in doubt, the whole file is refused.']),
     'Nothing was signed or sent.',
   ].join('\n')
+}
+
+function kindOf({ encoding, separator, sheet }: Survey): string {
+  if (sheet !== null) return `the sheet ${quoted(sheet)} of a workbook`
+  const kind =
+    separator === null
+      ? 'actions in JSON'
+      : `a table with ${SEPARATOR_NAMES[separator] ?? `the separator ${separator}`}`
+  return `${kind}, ${encoding?.toUpperCase()}`
+}
+
+function withDecimals(amount: bigint, decimals: number | null = null): string {
+  if (!decimals) return ''
+  const digits = `${amount}`.padStart(decimals + 1, '0')
+  return `, which is ${digits.slice(0, -decimals)}.${digits.slice(-decimals)}`
 }
 
 function cut(text: string): string {
@@ -121,8 +228,8 @@ function shownContent(content: LineContent): object {
   return others.length === 0 ? { action } : { actions: content.actions }
 }
 
-function asJson(file: string, { survey, lines, first, last, wrong }: Findings): object {
-  const { header, notes, encoding } = survey
+function asJson(file: string, { survey, lines, first, last, wrong, leftOut, doubts, sums }: Findings): object {
+  const { header, notes, encoding, separator, sheet } = survey
   const place = ({ number, item }: InputLine) => (item === null ? { line: number } : { line: number, item })
   const shown = ({ line, content }: Sample) => ({
     ...place(line),
@@ -130,13 +237,18 @@ function asJson(file: string, { survey, lines, first, last, wrong }: Findings): 
   })
   return {
     file,
-    encoding,
-    ...(header === null ? {} : { separator: header.separator, columns: header.columns.given, headerLine: header.line }),
+    ...(sheet === null ? { encoding } : { sheet }),
+    ...(separator === null ? {} : { separator }),
+    ...(header === null ? {} : { columns: header.columns.given, headerLine: header.line }),
     lines,
     first: first.map(shown),
     last: last === null ? null : shown(last),
+    sums: [...sums.values()].map((sum) => ({ ...sum, amount: `${sum.amount}` })),
+    leftOut: leftOut.count,
+    leftOutLines: leftOut.first,
     notes,
+    doubts,
     wrong: wrong.count,
-    errors: wrong.listed.map(({ line, why }) => ({ ...place(line), why })),
+    errors: wrong.first.map(({ line, why }) => ({ ...place(line), why, doubt: line.doubt })),
   }
 }

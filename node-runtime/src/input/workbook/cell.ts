@@ -1,0 +1,108 @@
+/** The text of a cell of a workbook. It depends on no language and no time zone, and no digit is rounded away. */
+import { format, getFormatInfo } from 'numfmt'
+import type { CellFacts } from '../table/row.ts'
+import type { Workbook } from './workbook.ts'
+import { isTrue, unescaped } from './xml.ts'
+
+/** A cell as the file has it. */
+export interface StoredCell {
+  /** Such as `B`. */
+  readonly column: string
+  readonly type: string
+  readonly style: number
+  /** Null when it has none. */
+  readonly value: string | null
+  readonly formula: string | null
+}
+
+export interface Cell {
+  readonly text: string
+  readonly facts?: CellFacts
+}
+
+const DAYS_FROM_1900_TO_1904 = 1_462
+/** Spreadsheets disagree about the days before March 1900, and end with the year 9999. */
+const [DAY_MIN, DAY_MAX] = [61, 2_958_465]
+const SECONDS_A_DAY = 86_400
+/** Excel allows 255. */
+const FORMAT_CHARACTERS = 1_000
+const CALCULATE = 'open the workbook in a spreadsheet program, and save it'
+
+/** @throws Error when the cell is damaged */
+export function cellOf(stored: StoredCell, workbook: Workbook): Cell {
+  const { column, type, value, formula } = stored
+  const cell = value === null || (value === '' && type !== 'str') ? { text: '' } : withValue(stored, value, workbook)
+  if (formula === null) return cell
+  const [, from, to] = /^(?:SUM\(|SUBTOTAL\(\d+,)(?:\$?([A-Z]+)\$?\d+:\$?([A-Z]+)\$?\d+|\w*\[.*\])\)$/.exec(
+    formula,
+  ) ?? [0, '', '']
+  const isSum = from === undefined ? formula.startsWith('SUBTOTAL') : from === column && to === column
+  // Libraries that write workbooks store no result, or 0.
+  const hasNoResult = value === null || (value === '' && type !== 'str') || (workbook.isUncalculated && value === '0')
+  const unsure = hasNoResult ? { unsure: `is a formula that was never calculated: ${CALCULATE}` } : {}
+  return { text: cell.text, facts: { ...cell.facts, isSum, ...unsure } }
+}
+
+function withValue({ type, style }: StoredCell, value: string, { texts, formats, is1904 }: Workbook): Cell {
+  switch (type) {
+    case 's': {
+      const text = texts[Number(value)]
+      if (text === undefined) throw new Error('a cell names a text that it does not have')
+      return { text }
+    }
+    case 'inlineStr':
+      return { text: value }
+    case 'str':
+      return { text: unescaped(value) }
+    case 'b':
+      return { text: isTrue(value) ? 'TRUE' : 'FALSE' }
+    case 'e':
+      return { text: value, facts: { unsure: 'is an error of a spreadsheet, and no value: correct the cell' } }
+    case 'd': {
+      const [, day, time = '00:00:00'] = /^(\d{4}-\d\d-\d\d)(?:T(\d\d:\d\d:\d\d))?/.exec(value) ?? []
+      const hasTime = infoOf(formats[style])?.type === 'datetime'
+      return day === undefined ? { text: value } : { text: hasTime ? `${day} ${time}` : day, facts: { isDate: true } }
+    }
+    default:
+      if (type !== 'n' || !Number.isFinite(Number(value)) || value.trim() === '') {
+        throw new Error('a cell has a value that does not fit its type')
+      }
+      return numberCell(Number(value), formats[style], is1904)
+  }
+}
+
+function numberCell(value: number, pattern: string | undefined, is1904: boolean): Cell {
+  const info = infoOf(pattern)
+  if (info?.type === 'time') return { text: format('[hh]:mm:ss', value) }
+  if (info?.isDate) {
+    const day = Math.round(value * SECONDS_A_DAY) / SECONDS_A_DAY + (is1904 ? DAYS_FROM_1900_TO_1904 : 0)
+    if (value < 1 || day < DAY_MIN || day >= DAY_MAX + 1) {
+      const unsure = 'has the format of a date, but is no day from March 1900 to 9999: correct the cell or its format'
+      return { text: digitsOf(value, 0), facts: { unsure } }
+    }
+    return { text: format(info.type === 'date' ? 'yyyy-mm-dd' : 'yyyy-mm-dd hh:mm:ss', day), facts: { isDate: true } }
+  }
+  const decimals = info?.minDecimals ?? 0
+  if (info?.isPercent) return { text: `${digitsOf(value * 100, decimals)}%`, facts: { number: digitsOf(value, 0) } }
+  const number = digitsOf(value, info?.type === 'scientific' ? 0 : decimals)
+  // Such formats give a number its leading zeros or its letters: 00000, "AR-"0000.
+  const isCode = info?.type === 'number' && info.maxDecimals === 0 && info.scale === 1 && /^\d{1,15}$/.test(number)
+  return { text: isCode ? format(pattern!, Number(number), { throws: false }).trim() : number, facts: { number } }
+}
+
+/** Null for a format that cannot be read. */
+function infoOf(pattern = 'General'): ReturnType<typeof getFormatInfo> | null {
+  const info = pattern.length > FORMAT_CHARACTERS ? null : getFormatInfo(pattern)
+  return info?.type === 'error' ? null : info
+}
+
+const DIGITS = new Intl.NumberFormat('en-US', { useGrouping: false, maximumSignificantDigits: 15 })
+
+/** The 15 digits that a spreadsheet has, without the noise of binary arithmetic. @param decimals at least so many */
+function digitsOf(value: number, decimals: number): string {
+  if (Number.isSafeInteger(value) && decimals === 0) return `${value}`
+  const shown = Number(value.toFixed(Math.min(decimals, 20)))
+  const isNoise = decimals > 0 && Math.abs(shown - value) < 1e-7 / 10 ** decimals
+  const [whole, rest = ''] = DIGITS.format((isNoise ? shown : value) + 0).split('.')
+  return rest === '' && decimals === 0 ? whole! : `${whole}.${rest.padEnd(decimals, '0')}`
+}
