@@ -273,6 +273,14 @@ export const LIMITS = {
   jsonMarks: 8 * 1024,
   /** Open connections to a node's HTTP API. */
   apiConnections: 2_048,
+  /** Subscribers to the blocks of a node, and the bytes of the events that they are reading (API19). */
+  subscribers: 256,
+  subscriberBytes: 64 * 1024 * 1024,
+  /** When these bytes are used up, a subscriber that has been reading one event for this long is cut. */
+  subscriberHoldMs: 2_000 as Ms,
+  /** How often a node looks for new blocks for its subscribers, and how often it tells them that it has none. */
+  subscriberLookMs: 25 as Ms,
+  subscriberAliveMs: 1_000 as Ms,
   /** Configured names of a node's HTTP API, and unknown ones that its log names. */
   apiNames: 64,
   /** Time for clients' requests in one iteration of the event loop: the main thread also sends the master's heartbeats and votes. */

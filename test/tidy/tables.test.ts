@@ -6,7 +6,7 @@ import { genesisAuditSchema } from '@baton/shared/genesis-audit'
 import { clusterPolicySchema } from '@baton/shared/genesis-schema'
 import { LIMITS } from '@baton/shared/limits'
 import { describe, expect, test } from 'vitest'
-import { ROUTES } from '../../node-runtime/src/api/routes.ts'
+import { ROUTES } from '../../node-runtime/src/api/route-table.ts'
 import { KNOWN_KEYS } from '../../node-runtime/src/config/schema.ts'
 import { healthOf, type ReasonCode } from '../../node-runtime/src/daemon/status/health.ts'
 import { EXIT_STATUS, EXIT_USAGE, FINAL_STATUSES } from '../../node-runtime/src/program/exit-status.ts'
@@ -93,7 +93,7 @@ describe('docs/api.md', () => {
 
   test('has every route of a node, and no other', () => {
     const documented = firstColumnOf(text).filter((code) => /^[A-Z]+ \//.test(code))
-    expect(documented.sort()).toEqual(ROUTES.map((route) => route.split('?')[0]).sort())
+    expect(documented.sort()).toEqual(Object.keys(ROUTES).sort())
   })
 
   test('has every field of the status, and no other', () => {
@@ -117,6 +117,8 @@ describe('docs/api.md', () => {
       LIMITS.apiHeadersMs / 1_000,
       LIMITS.clientWaitMs / 1_000,
       LIMITS.apiConnections,
+      LIMITS.subscribers,
+      LIMITS.subscriberBytes / MiB,
     ])
   })
 })

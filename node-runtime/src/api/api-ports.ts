@@ -1,4 +1,7 @@
+import type { IncomingMessage } from 'node:http'
+import type { BatonError } from '@baton/shared/errors'
 import type { ApiReports } from './answer.ts'
+import type { StreamBounds } from './block-stream/subscribers.ts'
 import type { MainThread } from './main-thread.ts'
 import type { ChainService } from './node-service.ts'
 import type { OpenRequests } from './open-requests.ts'
@@ -11,4 +14,9 @@ export interface ApiPorts extends ApiReports {
   readonly chain: () => Promise<ChainService>
   readonly slices: TimeSlices
   readonly open: OpenRequests
+  /** Why this request may not use the API now; null if it may. */
+  readonly refusal: (request: IncomingMessage) => BatonError | null
+  /** Aborted when the server begins to stop. */
+  readonly stopping: AbortSignal
+  readonly streamBounds: Partial<StreamBounds>
 }

@@ -2,39 +2,46 @@
 import { setImmediate as nextIteration } from 'node:timers/promises'
 import type { LongWork } from '@baton/shared/core/long-work'
 import { BatonError } from '@baton/shared/errors'
-import { HASH_PATTERN, type Hash, type Height } from '@baton/shared/ids'
+import type { Hash, Height } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
+import { RESPONSE_ALREADY_SENT } from '@hono/node-server/utils/response'
 import type { Hono, HonoRequest } from 'hono'
+import type { z } from 'zod'
 import { type Answer, answerJson, answerText, reply, stringify } from './answer.ts'
 import type { ApiPorts } from './api-ports.ts'
-import type { BlockSummary, ChainService } from './node-service.ts'
+import { STREAM_HEADERS } from './block-stream/subscriber.ts'
+import { Subscribers } from './block-stream/subscribers.ts'
+import type { BlockSummary, ChainService, Search } from './node-service.ts'
 import type { NodeRequest } from './operator-routes.ts'
-import { type BlockRange, blockRange, heightOf, lastBlocks, searchPage } from './page-parameters.ts'
+import { readParameters } from './parameters.ts'
 import { renderBlock, renderPlace, renderTransaction } from './render.ts'
+import { ROUTES, type Route, type RouteName } from './route-table.ts'
 import { sourceOf } from './time-slices.ts'
 
-export const LEDGER_ROUTES = [
-  'GET /v1/transactions?key=…',
-  'GET /v1/transactions/:id',
-  'GET /v1/blocks?from=…&to=…',
-  'GET /v1/blocks/:height',
-  'GET /v1/blocks/:height/header',
-  'GET /v1/blocks/latest',
-  'GET /v1/blocks/summaries',
-  'GET /v1/query?path=…',
-] as const
+const SEARCHES = ['sender', 'account', 'key'] as const
+
+/** The parameters of a route, as its schemas return them. */
+type Given<Name extends RouteName> = Part<Name, 'path'> & Part<Name, 'query'> & Part<Name, 'header'>
+type Part<Name extends RouteName, Place extends string> =
+  (typeof ROUTES)[Name] extends Record<Place, infer Schema> ? z.output<Schema> : unknown
+
+/** Both heights are included. */
+interface BlockRange {
+  readonly from: Height
+  readonly to: Height
+}
 
 /** Runs steps in a time slice of the client, when everything that the node had executed before can be read. */
 type Read = <Result>(steps: (tip: Height) => LongWork<Result>) => Promise<Result>
 
 interface Reading extends Pick<ApiPorts, 'mainThread'> {
   readonly chain: ChainService
-  readonly request: HonoRequest
   readonly source: string
   readonly read: Read
 }
 
-export function ledgerRoutes(app: Hono<NodeRequest>, { mainThread, chain, slices, open }: ApiPorts): void {
+export function ledgerRoutes(app: Hono<NodeRequest>, ports: ApiPorts): void {
+  const { mainThread, chain, slices, open } = ports
   let nextTip: Promise<Height> | null = null
   /** The requests of one iteration of the event loop share a question. One that is on its way may be too early for them. */
   function readableTip(): Promise<Height> {
@@ -45,34 +52,67 @@ export function ledgerRoutes(app: Hono<NodeRequest>, { mainThread, chain, slices
     return nextTip
   }
 
-  function get(path: string, answer: (reading: Reading) => Promise<Answer>): void {
-    app.get(path, async ({ req: request, env }) => {
+  function get<Name extends RouteName & `GET ${string}`>(
+    name: Name,
+    answer: (reading: Reading, given: Given<Name>) => Promise<Answer>,
+  ): void {
+    app.get(name.slice('GET '.length), async ({ req: request, env }) => {
       const source = sourceOf(env.incoming)
       const read: Read = async (steps) => slices.run(source, withRoom(open, steps(await readableTip())))
-      return reply(await answer({ mainThread, chain: await chain(), request, source, read }))
+      const given = parametersOf(name, request)
+      return reply(await answer({ mainThread, chain: await chain(), source, read }, given))
     })
   }
 
-  get('/v1/transactions', searchAnswer)
-  get('/v1/transactions/:id', transactionAnswer)
-  get('/v1/blocks', ({ chain, request, read }) =>
-    read((tip) => blocksAnswer(chain, blockRange(request.queries(), tip))),
-  )
-  get('/v1/blocks/summaries', ({ chain, request, read }) =>
-    read((tip) => summariesAnswer(chain, lastBlocks(request.queries(), tip))),
-  )
-  get('/v1/blocks/:height', ({ chain, request, read }) => {
-    const text = request.param('height')!
-    return read((tip) => blockAnswer(chain, text === 'latest' ? tip : heightOf(text, ', or latest')))
+  const subscribers = new Subscribers(ports)
+  app.get('/v1/blocks/stream', async ({ req: request, env: { incoming, outgoing } }) => {
+    const { from, 'Last-Event-ID': last } = parametersOf('GET /v1/blocks/stream', request)
+    if (incoming.method === 'HEAD') return new Response(null, { headers: STREAM_HEADERS })
+    await subscribers.serve(incoming, outgoing, last === undefined ? from : ((last + 1) as Height))
+    return RESPONSE_ALREADY_SENT
   })
-  get('/v1/blocks/:height/header', ({ chain, request, read }) =>
-    read(() => headerAnswer(chain, heightOf(request.param('height')!))),
+  get('GET /v1/transactions', searchAnswer)
+  get('GET /v1/transactions/:id', transactionAnswer)
+  get('GET /v1/blocks', ({ chain, read }, { from, to }) => read((tip) => blocksAnswer(chain, rangeOf(from, to, tip))))
+  get('GET /v1/blocks/summaries', ({ chain, read }, { to, limit }) =>
+    read((tip) => summariesAnswer(chain, upTo(to ?? tip, tip), limit)),
   )
+  get('GET /v1/blocks/latest', ({ chain, read }) => read((tip) => blockAnswer(chain, tip)))
+  get('GET /v1/blocks/:height', ({ chain, read }, { height }) => read(() => blockAnswer(chain, height)))
+  get('GET /v1/blocks/:height/header', ({ chain, read }, { height }) => read(() => headerAnswer(chain, height)))
   app.get('/v1/query', async ({ req: request, env }) => {
-    const path = request.query('path')
-    if (path === undefined) throw new BatonError('BAD_REQUEST', 'the query has no path: /v1/query?path=record/KEY')
+    const { path } = parametersOf('GET /v1/query', request)
     open.checkRoom()
     return reply(await mainThread.query(sourceOf(env.incoming), path))
+  })
+}
+
+/** @throws BatonError BAD_REQUEST */
+function parametersOf<Name extends RouteName>(name: Name, request: HonoRequest): Given<Name> {
+  const { path, query, header }: Route = ROUTES[name]
+  const single = (schema: z.ZodObject, valueFor: (name: string) => string | undefined) => {
+    const values = Object.keys(schema.shape).map((each) => [each, [valueFor(each) || undefined]])
+    return readParameters(schema, Object.fromEntries(values))
+  }
+  return {
+    ...(path && single(path, (each) => request.param(each))),
+    ...(query && readParameters(query, request.queries())),
+    ...(header && single(header, (each) => request.header(each))),
+  } as Given<Name>
+}
+
+/** @throws BatonError BAD_REQUEST; NOT_FOUND above the tip */
+function rangeOf(from: Height, to: Height | undefined, tip: Height): BlockRange {
+  upTo(Math.max(from, to ?? tip) as Height, tip)
+  if (to !== undefined && from > to) throw new BatonError('BAD_REQUEST', `from=${from} is above to=${to}`)
+  return { from, to: to ?? tip }
+}
+
+/** @throws BatonError NOT_FOUND above the tip */
+function upTo(height: Height, tip: Height): Height {
+  if (height <= tip) return height
+  throw new BatonError('NOT_FOUND', `this node has no block at height ${height}: its last one is ${tip}`, {
+    details: { tip },
   })
 }
 
@@ -82,9 +122,7 @@ function* withRoom<Result>(open: ApiPorts['open'], steps: LongWork<Result>): Lon
 }
 
 /** Programs of earlier versions expect NOT_FOUND for a transaction that is in no block yet, so its `state` is in the details. */
-async function transactionAnswer({ mainThread, chain, request, source, read }: Reading): Promise<Answer> {
-  const id = request.param('id') as Hash
-  if (!HASH_PATTERN.test(id)) throw new BatonError('BAD_REQUEST', `"${id}" is not a transaction id: 64 hex digits`)
+async function transactionAnswer({ mainThread, chain, source, read }: Reading, { id }: { id: Hash }): Promise<Answer> {
   function* proven(): LongWork<Answer | null> {
     const found = yield* chain.transaction(id)
     return found && answerJson(200, renderTransaction(found))
@@ -102,9 +140,15 @@ async function transactionAnswer({ mainThread, chain, request, source, read }: R
   })
 }
 
-async function searchAnswer({ chain, request, read }: Reading): Promise<Answer> {
-  const { search, before, limit } = searchPage(request.queries())
-  const finding = chain.search(search, before, limit)
+async function searchAnswer({ chain, read }: Reading, given: Given<'GET /v1/transactions'>): Promise<Answer> {
+  const named = SEARCHES.filter((name) => given[name] !== undefined)
+  const [name] = named
+  if (name === undefined || named.length > 1) {
+    throw new BatonError('BAD_REQUEST', `give one of ${SEARCHES.join(', ')}: ${named.length} are given`, {
+      remedy: '/v1/transactions?key=receivable/ for records whose keys begin so, ?sender=ACCOUNT or ?account=ACCOUNT',
+    })
+  }
+  const finding = chain.search({ [name]: given[name] } as Search, given.before ?? null, given.limit)
   if (finding === null) {
     throw new BatonError('NOT_FOUND', 'this node keeps no index of transactions', {
       remedy: 'ask another node, or remove `transactions = false` under [index] in its configuration',
@@ -145,9 +189,9 @@ function* blocksAnswer(chain: ChainService, { from, to }: BlockRange): LongWork<
 }
 
 /** Newest first. Ends early where the history of this node begins. */
-function* summariesAnswer(chain: ChainService, { from, to }: BlockRange): LongWork<Answer> {
+function* summariesAnswer(chain: ChainService, to: Height, limit: number): LongWork<Answer> {
   const blocks: BlockSummary[] = []
-  for (let height = to; height >= from; height--) {
+  for (let height = to; height > Math.max(0, to - limit); height--) {
     const summary = chain.summary(height)
     if (summary === null) break
     blocks.push(summary)

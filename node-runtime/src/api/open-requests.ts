@@ -46,6 +46,11 @@ export class OpenRequests {
     })
   }
 
+  /** For an answer without an end, which bounds its memory by itself. */
+  exempt(response: ServerResponse): void {
+    this.#answers.delete(response)
+  }
+
   body(): BodyRoom {
     let taken = 0
     return {

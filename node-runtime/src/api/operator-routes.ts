@@ -16,8 +16,6 @@ import { sourceOf } from './time-slices.ts'
 
 const CLUSTER = '/v1/networks/:network/clusters/:cluster'
 
-export const OPERATOR_ROUTES = [`GET ${CLUSTER}`, `GET ${CLUSTER}/explain`, `POST ${CLUSTER}/acts/:act`] as const
-
 /** Gives routes access to the request of Node, beside the web `Request`. */
 export interface NodeRequest {
   Bindings: HttpBindings

@@ -3,29 +3,14 @@
 import { BatonError } from '@baton/shared/errors'
 import { httpDisagreement } from '@baton/shared/protocol/http'
 import { Hono } from 'hono'
-import { answerError, reply } from './answer.ts'
+import { type Answer, answerError, answerJson, reply } from './answer.ts'
 import type { ApiPorts } from './api-ports.ts'
-import { LEDGER_ROUTES, ledgerRoutes } from './ledger-routes.ts'
+import { ledgerRoutes } from './ledger-routes.ts'
 import { STATE_PATHS } from './main-thread.ts'
-import { type NodeRequest, OPERATOR_ROUTES, operatorRoutes } from './operator-routes.ts'
+import { type NodeRequest, operatorRoutes } from './operator-routes.ts'
+import { ROUTES } from './route-table.ts'
 import { serveConsole } from './serve-console.ts'
 import { sourceOf } from './time-slices.ts'
-
-export const ROUTES = [
-  'POST /v1/transactions',
-  'POST /v1/transactions/batch',
-  ...LEDGER_ROUTES,
-  'GET /v1/masters',
-  'GET /v1/status',
-  'GET /v1/overview',
-  'GET /v1/genesis',
-  'GET /console/',
-  'GET /health',
-  'GET /master',
-  'GET /standby',
-  'GET /metrics',
-  ...OPERATOR_ROUTES,
-] as const
 
 export function createRoutes(ports: ApiPorts): Hono<NodeRequest> {
   const { mainThread, report } = ports
@@ -36,6 +21,12 @@ export function createRoutes(ports: ApiPorts): Hono<NodeRequest> {
     app.get(path, async ({ env }) => reply(await mainThread.state(sourceOf(env.incoming), path)))
   }
   operatorRoutes(app, ports)
+
+  let document: Promise<Answer> | undefined
+  app.get('/openapi.json', async () => {
+    document ??= import('./openapi/document.ts').then(({ openApiDocument }) => answerJson(200, openApiDocument()))
+    return reply(await document)
+  })
 
   const page = serveConsole('node')
   app.use('/', page).use('/console/*', page)
@@ -48,7 +39,7 @@ export function createRoutes(ports: ApiPorts): Hono<NodeRequest> {
       return reply(answerError(new BatonError('PROTOCOL_VERSION', version, { remedy }), `${method} ${path}`, report))
     }
     const error = new BatonError('NOT_FOUND', `this node has no route ${method} ${path}`, {
-      remedy: `choose from: ${ROUTES.join(', ')}`,
+      remedy: `choose from: ${Object.keys(ROUTES).join(', ')}`,
     })
     return reply(answerError(error, `${method} ${path}`, report))
   })

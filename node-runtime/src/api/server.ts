@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events'
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import type { Duplex } from 'node:stream'
@@ -24,7 +25,7 @@ export interface ApiServer {
   readonly address: Address
   /** Shows another certificate to new connections, if the API has TLS. */
   renew(tls: SecureContextOptions): void
-  /** Accepts no new connections, waits up to `graceMs` for running requests, then closes the rest (API8). */
+  /** Accepts no new connections, cuts subscribers, waits up to `graceMs` for running requests, then closes the rest (API8). */
   stop(graceMs?: number): Promise<void>
 }
 
@@ -35,6 +36,8 @@ export interface ApiOptions extends ApiReports {
   /** Time limits for a whole request and for its headers to arrive. Default: `LIMITS.apiRequestMs`, `LIMITS.apiHeadersMs`. */
   readonly requestMs?: number
   readonly headersMs?: number
+  /** Default: those of `LIMITS`. */
+  readonly streamBounds?: ApiPorts['streamBounds']
 }
 
 /** Load balancers keep idle connections for 60 s. If the node closed them earlier, requests in flight would be lost. */
@@ -47,17 +50,30 @@ export async function serveApi(
   options: ApiOptions,
 ): Promise<ApiServer> {
   const { listen: address, report, refused, requestMs = LIMITS.apiRequestMs, headersMs = LIMITS.apiHeadersMs } = options
-  const { access } = options
+  const { access, streamBounds = {} } = options
   const slices = new TimeSlices()
   const open = new OpenRequests()
-  const ports = { mainThread: limitCalls(mainThread), chain, slices, open, report, refused }
+  const stop = new AbortController()
+  const { signal: stopping } = stop
+  setMaxListeners(0, stopping)
+  const refusal = (request: IncomingMessage) => (access === undefined ? null : refuseAccess(access, request, refused))
+  const ports = {
+    mainThread: limitCalls(mainThread),
+    chain,
+    slices,
+    open,
+    report,
+    refused,
+    refusal,
+    stopping,
+    streamBounds,
+  }
   let routes: Promise<RequestListener> | undefined
-  // Without this, a connection that was busy when `stop` was called would stay open after its answer.
-  let stopping = false
   /** The latest answer on each connection. */
   const answers = new WeakMap<Duplex, ServerResponse>()
+  // Without this, a connection that was busy when `stop` was called would stay open after its answer.
   const closeIfStopping = () => {
-    if (stopping) server.closeIdleConnections()
+    if (stopping.aborted) server.closeIdleConnections()
   }
   const serve = (request: IncomingMessage, response: ServerResponse): void => {
     if (open.isFull(request.socket)) {
@@ -67,9 +83,9 @@ export async function serveApi(
     open.add(request, response)
     response.once('finish', closeIfStopping)
     answers.set(request.socket, response)
-    const refusal = access === undefined ? null : refuseAccess(access, request, refused)
-    if (refusal !== null) {
-      send(response, answerError(refusal, 'a request', report))
+    const forbidden = refusal(request)
+    if (forbidden !== null) {
+      send(response, answerError(forbidden, 'a request', report))
       return
     }
     if (handleSubmit(ports, request, response)) return
@@ -120,7 +136,7 @@ export async function serveApi(
       if ('setSecureContext' in server) server.setSecureContext(changed)
     },
     stop(graceMs = 2_000) {
-      stopping = true
+      stop.abort()
       return new Promise((resolve) => {
         const timer = setTimeout(() => server.closeAllConnections(), graceMs)
         server.close(() => {

@@ -8,7 +8,7 @@ import { type Answer, answerError, answerJson, masterHeaders } from './answer.ts
 import type { ApiPorts } from './api-ports.ts'
 import type { BodyRoom } from './open-requests.ts'
 import { joined, readChunks } from './read-body.ts'
-import { BATCH_BODY_BYTES, batchTransactions, SINGLE_BODY_BYTES, singleTransaction } from './submit-body.ts'
+import { BATCH_BODY_BYTES, type BodyFormat, bodyFormat, SINGLE_BODY_BYTES, sized } from './submit-body.ts'
 import { sourceOf } from './time-slices.ts'
 
 const SINGLE = '/v1/transactions'
@@ -40,7 +40,8 @@ async function submitOne(ports: ApiPorts, request: IncomingMessage, room: BodyRo
   const { mainThread, slices, refused } = ports
   const source = sourceOf(request)
   const body = await readChunks(request, SINGLE_BODY_BYTES, refused, room)
-  const read = () => new Uint8Array(singleTransaction(joined(body), request.headers['content-type'])).buffer
+  const format = await bodyFormat(request.headers['content-type'])
+  const read = () => new Uint8Array(sized(format.single(joined(body)))).buffer
   const { submitted, master } = await mainThread.submit(source, await slices.run(source, withoutYield(read)))
   return answerJson(200, submitted, masterHeaders(master))
 }
@@ -49,7 +50,7 @@ async function submitBatch(ports: ApiPorts, request: IncomingMessage, room: Body
   const { mainThread, slices, refused } = ports
   const source = sourceOf(request)
   const body = await readChunks(request, BATCH_BODY_BYTES, refused, room)
-  const { buffer, ends } = await slices.run(source, packed(body, request.headers['content-type']))
+  const { buffer, ends } = await slices.run(source, packed(body, await bodyFormat(request.headers['content-type'])))
   const { results, master } = await mainThread.submitAll(source, buffer, ends)
   return answerJson(200, { results }, masterHeaders(master))
 }
@@ -57,11 +58,11 @@ async function submitBatch(ports: ApiPorts, request: IncomingMessage, room: Body
 /** The transactions of a batch in one buffer, which the main thread takes over without copying it. */
 function* packed(
   body: readonly Buffer[],
-  contentType: string | undefined,
+  format: BodyFormat,
 ): LongWork<{ readonly buffer: ArrayBuffer; readonly ends: readonly number[] }> {
   const whole = joined(body)
   yield
-  const transactions = yield* batchTransactions(whole, contentType)
+  const transactions = yield* format.batch(whole)
   const bytes = new Uint8Array(transactions.reduce((sum, { length }) => sum + length, 0))
   const ends: number[] = []
   for (const transaction of transactions) {

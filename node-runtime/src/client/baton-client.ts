@@ -29,6 +29,7 @@ import { retryableCode, withDetails, worthRetrying } from './retry.ts'
 import { type NamedNode, nodesNamedIn } from './said-masters.ts'
 import { type PageOptions, type ProvenPage, searchPath, stateIn, type TransactionPage } from './search.ts'
 import { type ReadyTransaction, signTransaction } from './sign.ts'
+import { Subscription } from './subscription.ts'
 
 export interface BatonClientOptions {
   /** Addresses of any nodes: `host:port`, `http://host:port` or `https://host:port`. The first is preferred. May be empty if `authorityUrl` is given. */
@@ -77,6 +78,7 @@ export class BatonClient {
   readonly #discovery: Discovery | null
   readonly #edge: Endpoint | null
   readonly #proven: ProvenReads
+  readonly #closed = new AbortController()
   readonly #attemptMs: number
   readonly #retryForMs: number
   readonly #genesis: Genesis | null
@@ -307,6 +309,19 @@ export class BatonClient {
   }
 
   /**
+   * Every block from the height `from` on, also future ones, once and in order, as nodes show it. Goes on at another node when one fails, is silent or is
+   * behind. Ends with `break` or `close`.
+   * @param options `retryForMs`: for how long no node may serve it
+   * @throws BatonError NOT_FOUND when no node has the block; the last error when `retryForMs` is over
+   */
+  async *subscribe(range: Pick<BlockRange, 'from'>, options?: CallOptions): AsyncGenerator<ShownBlock, void> {
+    const { from } = checked(takes.firstHeight, range, 'range')
+    const { retryForMs = this.#retryForMs, signal } = takes.options(options) ?? {}
+    const nodes = { choice: this.#choice, discovery: this.#discovery, closed: this.#closed.signal }
+    yield* new Subscription(nodes, from, { retryForMs, attemptMs: this.#attemptMs, signal }).blocks()
+  }
+
+  /**
    * The versions of a record, newest first, verified from genesis: who wrote what, and when. None can be missing, because each names the one before.
    * @param options `from`: `next` of the page before
    * @throws BatonError as `provenQuery`
@@ -360,6 +375,7 @@ export class BatonClient {
   }
 
   async close(): Promise<void> {
+    this.#closed.abort()
     const searched = this.#discovery?.stop()
     await Promise.all([this.#choice.close(), this.#edge?.close()])
     await searched

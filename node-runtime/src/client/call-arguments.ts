@@ -1,6 +1,6 @@
 /** API17: what the calls of the library take, beside actions (`action-fields.ts`). An option that a call does not know is refused, never ignored. */
 import { isUint8Array } from 'node:util/types'
-import { HASH_PATTERN, NAME_PATTERN } from '@baton/shared/ids'
+import { HASH_PATTERN, NAME_PATTERN, PUBLIC_KEY_PATTERN } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import { z } from 'zod'
 import type { Search } from '../api/node-service.ts'
@@ -69,6 +69,7 @@ export const signedBytes = z.custom<Uint8Array>(isUint8Array, 'must be the `byte
 export const signedBatch = z.array(signedBytes).max(LIMITS.batchTransactions)
 export const heightOrLatest = z.union([positive, z.literal('latest')], 'must be a whole number from 1, or "latest"')
 export const blockRange = z.strictObject({ from: positive, to: positive.optional() })
+export const firstHeight = blockRange.pick({ from: true })
 export const search = z
   .strictObject({ key: text.optional(), sender: publicKey.optional(), account: publicKey.optional() })
   .transform((terms) => Object.entries(terms).filter(([, term]) => term !== undefined))
@@ -77,7 +78,7 @@ export const search = z
 
 /** Pairs and signers have no optional field that could be misspelt, so they may have more fields. */
 export const keyPair = z.object({
-  publicKey,
+  publicKey: z.string().regex(PUBLIC_KEY_PATTERN, 'must be a public key in base64url').pipe(publicKey),
   privateKey: z.custom((key) => {
     const { type, algorithm } = (key ?? {}) as { type?: unknown; algorithm?: { name?: unknown } }
     return type === 'private' && algorithm?.name === 'Ed25519'

@@ -58,6 +58,7 @@ export class Endpoint {
   readonly #pool: Dispatcher
   /** A connection beside the pool, whose connections may all be waiting. */
   readonly #prober: Client | null
+  readonly #clientOptions: Client.Options
   readonly #closed = new AbortController()
   /** Requests that wait for a connection, oldest first. */
   readonly #queue = new Set<() => void>()
@@ -90,6 +91,7 @@ export class Endpoint {
       connect: { timeout: CONNECT_MS, signal, ...(ca && { ca }), ...(cert && { cert }), ...(key && { key }) },
       keepAliveTimeout: 30_000,
     }
+    this.#clientOptions = options
     const proxy = isControlPlane ? proxyFor(new URL(url), process.env) : null
     this.#pool =
       proxy === null ? new Pool(origin, { ...options, connections }) : throughProxy(proxy, { ...options, connections })
@@ -118,6 +120,31 @@ export class Endpoint {
     } finally {
       unwatch?.()
     }
+  }
+
+  /**
+   * The text of an answer that has no end, piece by piece. It has a connection of its own, so that it keeps no call waiting.
+   * @param silentMs how long the node may send nothing. The time in which the caller does not read is not counted
+   * @throws BatonError as `request`, also when the answer ends
+   */
+  async *stream(path: string, silentMs: number, signal: AbortSignal): AsyncGenerator<string, never> {
+    const done = new AbortController()
+    const ended = AbortSignal.any([signal, this.#closed.signal, done.signal])
+    const connect = { ...this.#clientOptions.connect, signal: ended }
+    const connection = new Client(this.#origin, { connect, headersTimeout: silentMs, bodyTimeout: silentMs })
+    try {
+      const request = { method: 'GET', path: `${this.#basePath}${path}`, headers: this.#headers, signal: ended }
+      const { statusCode, body } = await connection.request(request)
+      if (statusCode !== 200) throw this.#codedError(statusCode, await body.text())
+      const decoder = new TextDecoder()
+      for await (const bytes of body) yield decoder.decode(bytes, { stream: true })
+    } catch (error) {
+      throw error instanceof BatonError ? error : this.#unreachable(reasonOf(error), error)
+    } finally {
+      await connection.destroy()
+      done.abort()
+    }
+    throw this.#unreachable('the connection closed')
   }
 
   #awaitConnection(withinMs: number, signal: AbortSignal | undefined): Promise<void> {

@@ -127,7 +127,7 @@ describe('the names of the API', () => {
       expect((await post(origin)).body, origin).toContain('refuses a POST by a web page')
     }
     for (const origin of ['https://app.bank', 'http://localhost:3000']) {
-      expect((await post(origin)).body, origin).toContain('the body is not {')
+      expect((await post(origin)).body, origin).toContain('body.signed: is missing')
     }
   })
 

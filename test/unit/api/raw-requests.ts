@@ -25,6 +25,8 @@ export function exchange(request: Uint8Array, port: number): Promise<string> {
     let answer = ''
     socket.on('data', (chunk) => {
       answer += chunk.toString('latin1')
+      // A stream has no end.
+      if (/^HTTP\/1\.1 200 .*text\/event-stream.*\r\n\r\n/s.test(answer)) socket.destroy()
       const length = /\r\ncontent-length: (\d+)\r\n/i.exec(answer)?.[1]
       if (length === undefined) return
       const end = answer.indexOf('\r\n\r\n') + 4 + Number(length)

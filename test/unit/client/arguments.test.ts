@@ -28,8 +28,8 @@ afterAll(async () => {
 
 /** The message of the refusal, as a program without types gets it. */
 async function refusal(target: object, name: string, ...given: unknown[]): Promise<string> {
-  const result = Reflect.apply(Reflect.get(target, name), target, given) as Promise<never>
-  const error = await result.catch((thrown) => thrown)
+  const result = Reflect.apply(Reflect.get(target, name), target, given) as Promise<never> | AsyncGenerator<never>
+  const error = await ('next' in result ? result.next() : result).catch((thrown) => thrown)
   expect(error, name).toBeInstanceOf(BatonError)
   expect(error.code, error.message).toBe('BAD_REQUEST')
   expect(error.message.split(': ')[0]).toBe(error.details.field)
@@ -112,6 +112,7 @@ const CALLS: Readonly<Record<string, readonly unknown[]>> = {
   provenBlock: [1],
   blocks: [{ from: 1 }],
   provenBlocks: [{ from: 1, to: 2 }],
+  subscribe: [{ from: 1 }],
   query: ['record/a'],
   provenQuery: ['record/a'],
   provenHistory: ['a'],

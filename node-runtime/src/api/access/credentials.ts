@@ -12,14 +12,19 @@ const OPEN = new Set(['/health', '/master', '/standby'])
 /** These routes check the token of an operator, in the same header. The pattern is strict, so that no other route matches in another spelling. */
 const OF_OPERATORS = /^\/v1\/networks\/[a-z0-9-]+\/clusters\/[a-z0-9-]+(?:\/explain|\/acts\/[a-z-]+)?$/
 
+/** What a request must show, if the node asks its clients for credentials. */
+export function credentialFor(method: string | undefined, path: string, accept: string | undefined) {
+  if (OF_OPERATORS.test(path)) return 'operator'
+  // The files of the console say nothing about the network, and its page asks for the token.
+  return OPEN.has(path) || isForConsole(method, path, accept) ? 'none' : 'client'
+}
+
 /** Null when the request may go on. A token or a certificate is enough if the node accepts both. */
 export function refuseStranger({ tls, tokens }: ApiSecrets, request: IncomingMessage): BatonError | null {
   const takesCertificates = tls?.ca !== undefined
   if (tokens === null && !takesCertificates) return null
   const path = (request.url ?? '').split('?', 1)[0]!
-  if (OPEN.has(path) || OF_OPERATORS.test(path)) return null
-  // The files of the console say nothing about the network, and its page asks for the token.
-  if (isForConsole(request.method, path, request.headers.accept)) return null
+  if (credentialFor(request.method, path, request.headers.accept) !== 'client') return null
   if (takesCertificates && hasCertificate(request)) return null
   const token = /^bearer +(\S+)$/i.exec(request.headers.authorization ?? '')?.[1]
   if (tokens !== null && token !== undefined && isAccepted(tokens, token)) return null

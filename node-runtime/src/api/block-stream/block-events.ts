@@ -1,0 +1,110 @@
+/** Makes the event of each block once for all subscribers that read it, and bounds the memory of these events (API19). */
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { LongWork } from '@baton/shared/core/long-work'
+import { BatonError } from '@baton/shared/errors'
+import type { Height } from '@baton/shared/ids'
+import { LIMITS } from '@baton/shared/limits'
+import { stringify } from '../answer.ts'
+import type { ApiPorts } from '../api-ports.ts'
+import type { ChainService } from '../node-service.ts'
+import { renderBlock } from '../render.ts'
+
+/** Subscribers at the tip ask for the same few blocks, one shortly after the other. */
+const UNREAD_EVENTS = 8
+/** All subscribers together get the time slices of one client. */
+const SOURCE = 'subscribers'
+
+export interface Reader {
+  readonly hasEnded: boolean
+  /** Closes its connection. */
+  cut(): void
+}
+
+export interface EventBounds {
+  /** No further event is made while the events have more bytes. */
+  readonly bytes: number
+  /** When memory is short, a reader that has had one event for this long is cut. */
+  readonly holdMs: number
+}
+
+export class BlockEvents {
+  readonly #ports: Pick<ApiPorts, 'chain' | 'slices'>
+  readonly #bounds: EventBounds
+  /** Oldest first. */
+  readonly #events = new Map<Height, Buffer>()
+  /** The event that each reader has, oldest first. */
+  readonly #held = new Map<Reader, { readonly height: Height; readonly since: number }>()
+  /** Events are made one after the other, so that the bound is exceeded by one event at most. */
+  #turn: Promise<unknown> = Promise.resolve()
+
+  constructor(ports: Pick<ApiPorts, 'chain' | 'slices'>, bounds: EventBounds) {
+    this.#ports = ports
+    this.#bounds = bounds
+  }
+
+  /**
+   * The event, which counts as held by `reader` until `release`. Null if the reader has ended meanwhile.
+   * @throws BatonError NOT_FOUND, BUSY, STORAGE_DAMAGED
+   */
+  async take(height: Height, reader: Reader): Promise<Buffer | null> {
+    const known = this.#hold(height, reader)
+    if (known !== null) return known
+    const taken = this.#turn.then(() => this.#make(height, reader))
+    this.#turn = taken.catch(() => {})
+    return taken
+  }
+
+  release(reader: Reader): void {
+    this.#held.delete(reader)
+  }
+
+  /** Forgets the events that nobody holds. */
+  clear(): void {
+    for (const height of this.#unread()) this.#events.delete(height)
+  }
+
+  #hold(height: Height, reader: Reader): Buffer | null {
+    const event = this.#events.get(height) ?? null
+    if (event !== null) this.#held.set(reader, { height, since: performance.now() })
+    return event
+  }
+
+  async #make(height: Height, reader: Reader): Promise<Buffer | null> {
+    while (!reader.hasEnded && !this.#events.has(height)) {
+      if (this.#makeRoom()) {
+        const { chain, slices } = this.#ports
+        this.#events.set(height, await slices.run(SOURCE, eventOf(await chain(), height)))
+      } else await sleep(LIMITS.subscriberLookMs, undefined, { ref: false })
+    }
+    return reader.hasEnded ? null : this.#hold(height, reader)
+  }
+
+  /** False: there is no room yet. */
+  #makeRoom(): boolean {
+    const isFull = () => [...this.#events.values()].reduce((sum, { length }) => sum + length, 0) > this.#bounds.bytes
+    const unread = this.#unread()
+    while (unread.length > 0 && (unread.length >= UNREAD_EVENTS || isFull())) this.#events.delete(unread.shift()!)
+    if (!isFull()) return true
+    for (const [reader, { since }] of this.#held) if (performance.now() - since >= this.#bounds.holdMs) reader.cut()
+    return false
+  }
+
+  #unread(): Height[] {
+    const held = new Set([...this.#held.values()].map(({ height }) => height))
+    return [...this.#events.keys()].filter((height) => !held.has(height))
+  }
+}
+
+/** JSON has no line break, so a block is one line of data. */
+function* eventOf(chain: ChainService, height: Height): LongWork<Buffer> {
+  const found = yield* chain.block(height)
+  if (found === null) {
+    throw new BatonError('NOT_FOUND', `this node has no block at height ${height}`, {
+      remedy: 'ask another node: this one has begun with the state of a later height',
+    })
+  }
+  yield
+  const data = stringify(renderBlock(found))
+  yield
+  return Buffer.from(`id: ${height}\nevent: block\ndata: ${data}\n\n`)
+}

@@ -1,0 +1,295 @@
+/** What each route answers. Answers may gain fields, so no object is closed. A test holds real answers against these schemas. */
+import { ERROR_CODES, type ErrorCode } from '@baton/shared/errors'
+import { genesisSchema } from '@baton/shared/genesis-schema'
+import { HASH_PATTERN } from '@baton/shared/ids'
+import { registryViewSchema } from '@baton/shared/protocol/control-schemas'
+import { splitSchema } from '@baton/shared/protocol/split-schema'
+import { z } from 'zod'
+import type { RouteName } from '../route-table.ts'
+
+/** The schemas that have a name in the document. */
+export const COMPONENTS = z.registry<{ id: string }>()
+
+function named<Schema extends z.ZodType>(id: string, schema: Schema): Schema {
+  COMPONENTS.add(schema, { id })
+  return schema
+}
+
+const text = z.string()
+const count = z.int().min(0)
+const flag = z.boolean()
+const hash = text.regex(HASH_PATTERN)
+const bytes = text.describe('Bytes in unpadded base64url.')
+const time = count.describe('Milliseconds since 1970.')
+const token = { generation: count, epoch: count }
+const anyObject = z.looseObject({})
+
+export const errorAnswer = named(
+  'Error',
+  z.object({
+    error: text.describe(`A code, such as ${Object.keys(ERROR_CODES).filter(isOfClients).join(', ')}.`),
+    message: text,
+    remedy: text.optional(),
+    details: anyObject.optional(),
+  }),
+)
+
+function isOfClients(code: string): boolean {
+  return ERROR_CODES[code as ErrorCode].owner === 'client'
+}
+
+const action = named(
+  'Action',
+  z.looseObject({ kind: text }).describe('The other fields depend on `kind`. docs/signing.md lists them.'),
+)
+const transaction = named(
+  'Transaction',
+  z.object({
+    network: text,
+    sender: text.describe('An Ed25519 public key in unpadded base64url.'),
+    nonce: text,
+    genesis: hash.optional().describe('Format 2.'),
+    until: count.optional().describe('Format 2: the last height at which it can be executed.'),
+    actions: z.array(action).optional().describe('Format 2.'),
+    action: action.optional(),
+  }),
+)
+const receipt = named(
+  'Receipt',
+  z.object({
+    id: hash,
+    height: count,
+    index: count,
+    ok: flag.describe('False: the application has refused the transaction, and none of its actions took effect.'),
+    data: z.unknown().optional().describe('Only with `ok`.'),
+    code: text.optional().describe('Only without `ok`: the cause, for programs.'),
+    why: text.optional().describe('Only without `ok`: the cause, for people.'),
+  }),
+)
+const submitted = named('Submitted', z.object({ id: hash, height: count, index: count, receipt }))
+
+const credential = named('Credential', z.object({ grant: text, certificate: text }).describe('Two compact JWS.'))
+const header = named(
+  'Header',
+  z.object({
+    network: text,
+    height: count,
+    previous: hash,
+    time,
+    proposer: text,
+    transactionsRoot: hash,
+    credentials: hash,
+    tokens: hash,
+    result: hash.describe('The result of the block before.'),
+    lastCommit: hash,
+  }),
+)
+const certificate = named(
+  'Certificate',
+  z.object({
+    height: count,
+    round: count,
+    block: hash,
+    votes: z.array(z.object({ cluster: text, ...token, signature: bytes })),
+    credentials: z.array(credential),
+  }),
+)
+const vote = named('Vote', z.object({ cluster: text, signed: flag, node: text.nullable(), ...token }))
+const parts = named('ResultParts', z.object({ previous: hash, state: hash, receipts: hash, height: count }))
+const decidedHeader = named(
+  'DecidedHeader',
+  z.object({ header: bytes, certificate: bytes, credentials: z.array(credential) }),
+)
+const evidence = named('Evidence', z.object({ block: decidedHeader, next: decidedHeader.nullable() }))
+const inclusion = named('InclusionProof', z.object({ index: count, size: count, path: z.array(hash) }))
+const block = named(
+  'Block',
+  z.object({
+    height: count,
+    hash,
+    header,
+    result: hash,
+    transactions: z.array(bytes),
+    credentials: z.array(credential),
+    certificate,
+    votes: z.array(vote),
+    executed: z.array(z.object({ id: hash, transaction, receipt })),
+    receipts: z.array(bytes),
+    parts,
+    evidence: evidence.nullable(),
+  }),
+)
+const decidedTransaction = z.object({
+  state: z.literal('decided'),
+  id: hash,
+  height: count,
+  index: count,
+  signed: bytes,
+  transaction: transaction.nullable(),
+  receipt,
+  receiptBytes: bytes,
+  proof: z.object({ transaction: inclusion, receipt: inclusion, parts }),
+  evidence: evidence.nullable(),
+  block: z.object({ hash, header, result: hash, certificate }),
+})
+
+const entry = { key: text, value: bytes.nullable(), state: z.object({ leaves: bytes, siblings: z.array(bytes) }) }
+const queryAnswer = z.object({
+  path: text,
+  height: count,
+  result: hash,
+  value: z.unknown().describe('Null if the path has no value.'),
+  proof: z.object({ ...entry, result: parts }).nullable(),
+  reads: z.object({ result: parts, entries: z.array(z.object(entry)) }).optional(),
+})
+
+const role = z.enum(['master', 'standby', 'ordinary', 'starting', 'stopped'])
+const status = z.object({
+  network: text,
+  cluster: text,
+  node: text,
+  site: text,
+  version: text,
+  role,
+  ...token,
+  master: z.object({ node: text, apiAddress: text.nullable() }).nullable(),
+  syncSet: z.array(text),
+  height: count,
+  blockHash: hash.nullable(),
+  resultHash: hash.nullable(),
+  chain: z.object({
+    lastBlockMsAgo: z.number().nullable(),
+    stands: z.object({ since: time, why: text, missing: z.array(z.object({ cluster: text, why: text })) }).nullable(),
+  }),
+  genesis: hash.describe('What a transaction of format 2 names.'),
+  rules: z.object({ version: count, known: count, named: z.record(text, count), from: z.record(text, count) }),
+  durableIndex: count,
+  heldIndex: count,
+  electable: flag,
+  stalled: flag,
+  resync: text.nullable(),
+  quarantine: anyObject.nullable(),
+  authority: z.object({ connected: flag, heardMsAgo: z.number().nullable() }),
+  arbiter: z.object({ kind: z.enum(['edge', 'majority']), inReach: flag }),
+  peers: z.object({
+    connected: count,
+    configured: count,
+    programs: z.record(text, count),
+    unreached: z.array(z.object({ node: text, site: text.nullable() })),
+  }),
+  roundTrips: z.object({
+    sites: z.array(z.object({ site: text, ms: z.number() })),
+    controlPlaneMs: z.number().nullable(),
+  }),
+  split: splitSchema.nullable().optional(),
+  mempool: count,
+  uptimeMs: count,
+  residentBytes: count,
+})
+const masters = z.object({
+  network: text,
+  masters: z.array(
+    z.object({ cluster: text, ...token, node: text, recovering: flag, apiAddress: text.nullable(), credential }),
+  ),
+  nodes: z.array(
+    z.object({
+      cluster: text,
+      node: text,
+      apiAddress: text,
+      linked: flag.optional(),
+      height: count.optional(),
+      ended: text.optional(),
+    }),
+  ),
+  unseen: z.array(z.object({ cluster: text, node: text })).optional(),
+  notices: z.array(text).optional(),
+})
+const reasons = z.array(z.object({ code: text, why: text }))
+const health = named('Health', z.object({ healthy: flag, reasons, warnings: reasons.optional() }))
+const hasRole = named('Role', z.object({ node: text, role, cutOff: flag }))
+const registry = named('Registry', z.object(registryViewSchema.shape))
+
+/** Of a refused operation. */
+export const refusalAnswer = named(
+  'Refusal',
+  errorAnswer.extend({ retryAfterMs: z.number().nullish(), state: registry.nullish() }),
+)
+
+export interface RouteAnswer {
+  /** A schema of JSON, or the media type of another body. */
+  readonly body: z.ZodType | string
+  readonly description?: string
+  /** Status 503 has the same body, and means no. */
+  readonly orNot?: true
+}
+
+export const ANSWERS: { readonly [Name in RouteName]: RouteAnswer } = {
+  'POST /v1/transactions': {
+    body: submitted,
+    description: 'The transaction is in a decided block. The same bytes sent again get the same receipt.',
+  },
+  'POST /v1/transactions/batch': {
+    body: named('BatchResults', z.object({ results: z.array(z.union([submitted, errorAnswer])) })),
+  },
+  'GET /v1/transactions': {
+    body: named(
+      'TransactionPage',
+      z.object({
+        transactions: z.array(z.object({ id: hash, height: count, index: count, time, transaction, receipt })),
+        next: text.nullable().describe('`before` of the next page; null at the end.'),
+        indexed: count,
+      }),
+    ),
+  },
+  'GET /v1/transactions/:id': {
+    body: named('DecidedTransaction', decidedTransaction),
+    description:
+      'While the transaction is in no block, the status is 404, and `details.state` is `waiting` or `unknown`.',
+  },
+  'GET /v1/blocks': {
+    body: named('BlockPage', z.object({ blocks: z.array(block), next: count.nullable() })),
+  },
+  'GET /v1/blocks/stream': {
+    body: 'text/event-stream',
+    description:
+      'An event `block` has the height as its id and a Block as its data. An event `end` has an Error. At the tip, a comment comes every second.',
+  },
+  'GET /v1/blocks/summaries': {
+    body: named(
+      'BlockSummaries',
+      z.object({
+        blocks: z.array(
+          z.object({ height: count, hash, time, proposer: text, transactions: count, votes: z.array(vote) }),
+        ),
+      }),
+    ),
+  },
+  'GET /v1/blocks/latest': { body: block },
+  'GET /v1/blocks/:height': { body: block },
+  'GET /v1/blocks/:height/header': { body: decidedHeader },
+  'GET /v1/query': { body: named('QueryAnswer', queryAnswer) },
+  'GET /v1/masters': { body: named('Masters', masters) },
+  'GET /v1/status': { body: named('Status', status) },
+  'GET /v1/overview': {
+    body: named('Overview', z.looseObject({ network: text, at: time, clusters: z.array(anyObject) })),
+  },
+  'GET /v1/genesis': { body: named('Genesis', z.object(genesisSchema.shape)) },
+  'GET /openapi.json': { body: named('OpenApi', z.looseObject({ openapi: text })) },
+  'GET /console/': { body: 'text/html' },
+  'GET /health': { body: health, orNot: true },
+  'GET /master': { body: hasRole, orNot: true },
+  'GET /standby': { body: hasRole, orNot: true },
+  'GET /metrics': { body: 'text/plain' },
+  'GET /v1/networks/:network/clusters/:cluster': {
+    body: named('ClusterStatus', z.object({ cluster: text, state: registry.nullable(), heard: z.array(anyObject) })),
+  },
+  'GET /v1/networks/:network/clusters/:cluster/explain': {
+    body: named(
+      'Explanation',
+      z.looseObject({ cluster: text, couldFailOver: flag, to: text.nullable(), lines: z.array(text) }),
+    ),
+  },
+  'POST /v1/networks/:network/clusters/:cluster/acts/:act': {
+    body: named('Done', z.object({ ok: flag, dryRun: flag, state: registry.nullable(), events: z.array(anyObject) })),
+  },
+}

@@ -1,0 +1,193 @@
+/** API21: reads the blocks from a height on, from one node after the other. */
+import { BatonError } from '@baton/shared/errors'
+import { LIMITS } from '@baton/shared/limits'
+import { createParser, type EventSourceMessage } from 'eventsource-parser'
+import { codedErrorIn } from '../http/coded-answer.ts'
+import type { ShownBlock } from './block-range.ts'
+import { CallTime } from './call-time.ts'
+import type { Choice } from './choice.ts'
+import type { Discovery } from './discovery.ts'
+import type { Endpoint } from './endpoint.ts'
+import { LagWatch } from './lag-watch.ts'
+import { worthRetrying } from './retry.ts'
+
+/** A node may miss two of its comments before it counts as silent. */
+const SILENT_MIN_MS = 3 * LIMITS.subscriberAliveMs
+const PAUSE_MS = { first: 50, most: 1_000 }
+/** As JSON, a block of texts that need escapes has eight times its bytes. Its receipts come on top. */
+const EVENT_CHARACTERS = 64 * LIMITS.blockBytes
+
+export interface SubscribedNodes {
+  readonly choice: Choice
+  readonly discovery: Discovery | null
+  /** Aborted when the client is closed. */
+  readonly closed: AbortSignal
+}
+
+export interface SubscriptionOptions {
+  readonly retryForMs: number
+  readonly attemptMs: number
+  readonly signal: AbortSignal | undefined
+}
+
+interface Trouble {
+  readonly time: CallTime
+  /** Since the last pause. */
+  readonly tried: Set<Endpoint>
+  pauseMs: number
+}
+
+export class Subscription {
+  readonly #nodes: SubscribedNodes
+  readonly #options: SubscriptionOptions
+  readonly #ended: AbortSignal
+  #next: number
+  /** Of the last block that was yielded. */
+  #hash: string | null = null
+  /** The nodes that cannot serve the next block, however often they are asked. */
+  readonly #refusals = new Map<Endpoint, BatonError>()
+  /** Null while a node serves the subscription. */
+  #trouble: Trouble | null
+
+  constructor(nodes: SubscribedNodes, from: number, options: SubscriptionOptions) {
+    this.#nodes = nodes
+    this.#options = options
+    this.#next = from
+    this.#ended = AbortSignal.any([nodes.closed, ...(options.signal === undefined ? [] : [options.signal])])
+    this.#trouble = this.#newTrouble()
+  }
+
+  async *blocks(): AsyncGenerator<ShownBlock, void> {
+    try {
+      await this.#nodes.discovery?.refresh()
+      for (let endpoint = this.#nodes.choice.next(); ; ) {
+        this.#ended.throwIfAborted()
+        try {
+          if (endpoint === null)
+            throw new BatonError('UNREACHABLE', 'no node is known, and the control plane did not answer')
+          endpoint = yield* this.#from(endpoint)
+        } catch (error) {
+          this.#ended.throwIfAborted()
+          if (!(error instanceof BatonError)) throw error
+          endpoint = await this.#after(endpoint, error)
+        }
+      }
+    } catch (error) {
+      this.#options.signal?.throwIfAborted()
+      if (!this.#nodes.closed.aborted) throw error
+    }
+  }
+
+  /** Returns a node that is ahead of this one. @throws BatonError */
+  async *#from(endpoint: Endpoint): AsyncGenerator<ShownBlock, Endpoint> {
+    const lag = new LagWatch(() => this.#able().filter((other) => other !== endpoint), this.#ended)
+    const silentMs = Math.max(SILENT_MIN_MS, this.#options.attemptMs)
+    const texts = endpoint.stream(`/v1/blocks/stream?from=${this.#next}`, silentMs, this.#ended)
+    for await (const event of eventsIn(texts, endpoint)) {
+      if (event === 'at-tip') {
+        this.#trouble = null
+        void this.#nodes.discovery?.refresh()
+        const ahead = lag.aheadOf(this.#next)
+        if (ahead !== null) return ahead
+      } else if (event.event === 'block') {
+        yield this.#accepted(event, endpoint)
+        this.#ended.throwIfAborted()
+      } else if (event.event === 'end') {
+        throw codedErrorIn(jsonIn(event, endpoint)) ?? wrong(endpoint, 'has ended the stream')
+      }
+    }
+    throw wrong(endpoint, 'has ended the stream')
+  }
+
+  #accepted(event: EventSourceMessage, endpoint: Endpoint): ShownBlock {
+    const block = jsonIn(event, endpoint) as Partial<ShownBlock> | null
+    if (block?.height !== this.#next) throw wrong(endpoint, `has sent another block than ${this.#next}`)
+    if (this.#hash !== null && block.header?.previous !== this.#hash) {
+      throw wrong(endpoint, `has a block ${this.#next} that does not follow the block before`)
+    }
+    this.#next += 1
+    this.#hash = block.hash ?? ''
+    this.#trouble = null
+    this.#refusals.clear()
+    return block as ShownBlock
+  }
+
+  /** The node to ask after a failure. Each node is asked at least once. @throws BatonError when no node is left, or no time */
+  async #after(failed: Endpoint | null, error: BatonError): Promise<Endpoint | null> {
+    const { discovery } = this.#nodes
+    const trouble = this.#trouble ?? this.#newTrouble()
+    if (failed !== null) {
+      // A node that was serving gets a second connection: it may have cut a caller that read too slowly.
+      if (this.#trouble !== null) trouble.tried.add(failed)
+      if (!worthRetrying(error)) this.#refusals.set(failed, refusalOf(failed, error))
+      else if (error.code === 'UNREACHABLE') failed.silence.failed()
+    }
+    this.#trouble = trouble
+    if (worthRetrying(error)) trouble.time.failed(error)
+    const able = this.#able()
+    if (able.length === 0 && this.#refusals.size > 0) throw this.#clearestRefusal()
+    const untried = able.find((endpoint) => !trouble.tried.has(endpoint))
+    if (untried !== undefined) return untried
+    if (!(await trouble.time.pause(trouble.pauseMs * (0.5 + Math.random())))) throw trouble.time.failure ?? error
+    trouble.pauseMs = Math.min(2 * trouble.pauseMs, PAUSE_MS.most)
+    trouble.tried.clear()
+    // A node may have got its earlier blocks, or a newer program.
+    this.#refusals.clear()
+    discovery?.doubt()
+    await discovery?.refresh()
+    return this.#able()[0] ?? null
+  }
+
+  #newTrouble(): Trouble {
+    const { retryForMs, attemptMs } = this.#options
+    return { time: new CallTime(retryForMs, attemptMs, this.#ended), tried: new Set(), pauseMs: PAUSE_MS.first }
+  }
+
+  #able(): readonly Endpoint[] {
+    return this.#nodes.choice.all.filter((endpoint) => !this.#refusals.has(endpoint))
+  }
+
+  /** Other members' nodes may not accept this client, which says nothing about its own. */
+  #clearestRefusal(): BatonError {
+    const all = [...this.#refusals.values()]
+    return all.find(({ code }) => code !== 'UNAUTHENTICATED') ?? all[0]!
+  }
+}
+
+/** A comment is `at-tip`: the node has sent all that it has. */
+async function* eventsIn(texts: AsyncIterable<string>, endpoint: Endpoint) {
+  const events: (EventSourceMessage | 'at-tip')[] = []
+  const parser = createParser({
+    maxBufferSize: EVENT_CHARACTERS,
+    onEvent: (event) => void events.push(event),
+    onComment: (comment) => void (comment.startsWith('tip ') && events.push('at-tip')),
+    onError: (error) => {
+      if (error.type === 'max-buffer-size-exceeded') throw wrong(endpoint, 'has sent an event that is too long')
+    },
+  })
+  for await (const text of texts) {
+    parser.feed(text)
+    yield* events.splice(0)
+  }
+}
+
+function jsonIn({ data }: EventSourceMessage, endpoint: Endpoint): unknown {
+  try {
+    return JSON.parse(data)
+  } catch {
+    throw wrong(endpoint, 'has sent something that is not JSON')
+  }
+}
+
+/** Nodes before version 0.3.0 take `stream` for a height. */
+function refusalOf({ url }: Endpoint, error: BatonError): BatonError {
+  if (!error.message.startsWith('"stream" is not a height')) return error
+  return new BatonError('PROTOCOL_VERSION', `${url} has no stream of blocks`, {
+    remedy: 'upgrade the node to version 0.3.0, or read pages with `blocks`',
+    cause: error,
+  })
+}
+
+function wrong({ url }: Endpoint, what: string): BatonError {
+  return new BatonError('PROOF_INVALID', `${url} ${what}`, { details: { url } })
+}

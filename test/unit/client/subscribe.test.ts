@@ -1,0 +1,98 @@
+import { once } from 'node:events'
+import { createServer, type RequestListener } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { expect, onTestFinished, test } from 'vitest'
+import { BatonClient, type BatonClientOptions } from '../../../node-runtime/src/client/baton-client.ts'
+import type { ShownBlock } from '../../../node-runtime/src/client/block-range.ts'
+import { streamingNode } from '../api/streaming-node.ts'
+
+function clientOf(nodes: readonly { readonly url: string }[], options: Partial<BatonClientOptions> = {}) {
+  const client = new BatonClient({ urls: nodes.map(({ url }) => url), ...options })
+  onTestFinished(() => client.close())
+  return client
+}
+
+async function take(blocks: AsyncIterator<ShownBlock>, count: number): Promise<number[]> {
+  const heights: number[] = []
+  while (heights.length < count) heights.push((await blocks.next()).value.height)
+  return heights
+}
+
+/** A server that is no node of this version. */
+async function other(answer: RequestListener) {
+  const server = createServer(answer).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  onTestFinished(() => void server.close().closeAllConnections())
+  return { url: `127.0.0.1:${(server.address() as AddressInfo).port}` }
+}
+const eventOf = (height: number) =>
+  `id: ${height}\nevent: block\ndata: {"height":${height},"hash":"a${height}","header":{"previous":"a${height - 1}"}}\n\n`
+
+test('[API21] goes on at the next height when its node stops, also at a node that is behind', async () => {
+  const [first, second] = [await streamingNode({ tip: 4 }), await streamingNode({ tip: 2 })]
+  const blocks = clientOf([first, second]).subscribe({ from: 2 })
+  expect(await take(blocks, 3)).toEqual([2, 3, 4])
+  await first.api.stop(0)
+  const rest = take(blocks, 2)
+  second.chain.tip = 6
+  expect(await rest).toEqual([5, 6])
+  expect(second.read).toEqual([5, 6])
+})
+
+test('[API21] leaves a node that answers and gets no blocks', async () => {
+  const nodes = [await streamingNode({ tip: 2 }), await streamingNode({ tip: 2 }), await streamingNode({ tip: 4 })]
+  expect(await take(clientOf(nodes).subscribe({ from: 1 }), 4)).toEqual([1, 2, 3, 4])
+  expect(nodes.map(({ read }) => read)).toEqual([[1, 2], [], [3, 4]])
+})
+
+test.each([
+  ['is cut off in an event', eventOf(2).slice(0, -1)],
+  ['repeats a block', eventOf(1)],
+  ['leaves out a block', eventOf(3)],
+  ['sends no JSON', 'event: block\ndata: {\n\n'],
+  ['has another chain', eventOf(2).replace('"a1"', '"b1"')],
+])('[API21] takes the next block elsewhere when a stream %s', async (_, rest) => {
+  const wrong = await other((request, response) => response.end(request.url!.endsWith('=1') ? eventOf(1) + rest : rest))
+  const node = await streamingNode({ tip: 3 })
+  expect(await take(clientOf([wrong, node]).subscribe({ from: 1 }), 3)).toEqual([1, 2, 3])
+  expect(node.read).toEqual([2, 3])
+})
+
+test('[API21] passes nodes that lack the block or the route, and says so when none is left', async () => {
+  const old = await other((_, response) =>
+    response.writeHead(400).end(JSON.stringify({ error: 'BAD_REQUEST', message: '"stream" is not a height' })),
+  )
+  const [late, whole] = [await streamingNode({ tip: 9, first: 5 }), await streamingNode({ tip: 9 })]
+  expect(await take(clientOf([old, late, whole]).subscribe({ from: 4 }), 2)).toEqual([4, 5])
+  const first = (node: { url: string }) => clientOf([node], { retryForMs: Infinity }).subscribe({ from: 4 }).next()
+  await expect(first(late)).rejects.toMatchObject({ code: 'NOT_FOUND', message: 'this node has no block at height 4' })
+  await expect(first(old)).rejects.toMatchObject({ code: 'PROTOCOL_VERSION' })
+})
+
+test('[API21] ends with an error when no node serves it in time', async () => {
+  const node = await streamingNode({ tip: 1 })
+  const blocks = clientOf([node], { retryForMs: 200 }).subscribe({ from: 1 })
+  await take(blocks, 1)
+  await node.api.stop(0)
+  await expect(blocks.next()).rejects.toMatchObject({ code: 'UNREACHABLE' })
+})
+
+test('[API21] `close` ends the loop, a signal ends it with its reason, and `break` frees the place at the node', async () => {
+  const node = await streamingNode({ tip: 1 }, { streamBounds: { subscribers: 1 } })
+  const client = clientOf([node], { connections: 1 })
+  for await (const _ of client.subscribe({ from: 1 })) {
+    expect(await client.status()).toMatchObject({ height: 1 })
+    break
+  }
+  const abort = new AbortController()
+  const aborted = client.subscribe({ from: 1 }, { signal: abort.signal })
+  await take(aborted, 1)
+  const waiting = aborted.next()
+  abort.abort(new Error('enough'))
+  await expect(waiting).rejects.toThrow('enough')
+  const closed = client.subscribe({ from: 1 })
+  await take(closed, 1)
+  const last = closed.next()
+  await client.close()
+  expect(await last).toEqual({ done: true, value: undefined })
+})
