@@ -76,10 +76,11 @@ export function fullParts(seed: number): readonly Section[] {
     { name: 'demo', files: without(long('demo-*'), long('*cometbft*')) },
     {
       name: 'manual',
-      needs: ['promtool', 'systemd-analyze'],
+      needs: ['promtool', 'systemd-analyze', 'java', 'python-cryptography'],
       commands: ['node test/monitoring/promtool.ts'],
       files: long('manual', 'one-machine', 'samples', 'systemd-unit', 'control-plane'),
     },
+    { name: 'languages', needs: ['java', 'python-cryptography'], files: long('languages', 'subscribe') },
     { name: 'sites', needs: ['iproute2', 'socat'], files: long('sites') },
     { name: 'restarts', files: long('restarts*', 'old-disk', 'mixed-versions') },
     {

@@ -31,6 +31,8 @@ const TOOLS = {
   curl: installed('curl', 'curl'),
   jq: installed('jq', 'jq'),
   shellcheck: installed('shellcheck', 'shellcheck'),
+  java: installed('javac', 'default-jdk-headless'),
+  'python-cryptography': pythonPackage('cryptography'),
   socat: installed('socat', 'socat'),
   'systemd-analyze': installed('systemd-analyze', 'systemd'),
 } satisfies Record<string, Tool>
@@ -38,10 +40,11 @@ const TOOLS = {
 export type ToolName = keyof typeof TOOLS
 
 /** The variables by which tests find the tools. */
-export function toolEnvironment(): Record<'PATH' | 'COMETBFT' | 'COMETBFT_039' | 'COMETBFT_1', string> {
+export function toolEnvironment(): Record<'PATH' | 'COMETBFT' | 'COMETBFT_039' | 'COMETBFT_1' | 'PYTHONPATH', string> {
   const cached = [TOOLS.etcd, TOOLS.promtool].map(({ folder }) => join(folder!, 'usr/bin'))
   return {
     PATH: [process.env.PATH, ...cached].join(delimiter),
+    PYTHONPATH: [TOOLS['python-cryptography'].folder, process.env.PYTHONPATH ?? []].flat().join(delimiter),
     COMETBFT: TOOLS['cometbft-0.38'].programs[0]!,
     COMETBFT_039: TOOLS['cometbft-0.39'].programs[0]!,
     COMETBFT_1: TOOLS['cometbft-1.0'].programs[0]!,
@@ -88,6 +91,12 @@ function cometbft(goInstall: string, given: string | undefined): Tool {
 function unpacked(programs: readonly string[], packages: string): Tool {
   const script = `${APT_GET} update; ${APT_GET} download ${packages}; for deb in *.deb; do dpkg -x "$deb" .; rm "$deb"; done`
   return { programs, script, folder: join(CACHE, programs[0]!) }
+}
+
+function pythonPackage(name: string): Tool {
+  const folder = join(CACHE, `python-${name}`)
+  const script = `python3 -m pip --version || { ${installed('python3', 'python3-pip').script}; }; python3 -m pip install --target . ${name}`
+  return { programs: ['python3', join(folder, name, '__init__.py')], script, folder }
 }
 
 function installed(program: string, debianPackage: string): Tool {

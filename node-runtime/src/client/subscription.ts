@@ -1,4 +1,4 @@
-/** API21: reads the blocks from a height on, from one node after the other. */
+/** API24: reads the blocks from a height on, from one node after the other. */
 import { BatonError } from '@baton/shared/errors'
 import { LIMITS } from '@baton/shared/limits'
 import { createParser, type EventSourceMessage } from 'eventsource-parser'

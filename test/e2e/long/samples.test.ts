@@ -90,6 +90,10 @@ test('confirmations.md: only the bank answers, and everybody sees which answer i
   ])
 })
 
+test('languages.md: Java pays, and Python finds that payment', async () => {
+  await reader.follow('docs/samples/languages.md')
+})
+
 test('every page was followed', () => {
   const pages = DOCUMENTS.map(({ path }) => path).filter((path) => path.startsWith('docs/samples/'))
   expect([...reader.read].sort()).toEqual(pages.sort())

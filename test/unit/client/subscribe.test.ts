@@ -28,7 +28,7 @@ async function other(answer: RequestListener) {
 const eventOf = (height: number) =>
   `id: ${height}\nevent: block\ndata: {"height":${height},"hash":"a${height}","header":{"previous":"a${height - 1}"}}\n\n`
 
-test('[API21] goes on at the next height when its node stops, also at a node that is behind', async () => {
+test('[API24] goes on at the next height when its node stops, also at a node that is behind', async () => {
   const [first, second] = [await streamingNode({ tip: 4 }), await streamingNode({ tip: 2 })]
   const blocks = clientOf([first, second]).subscribe({ from: 2 })
   expect(await take(blocks, 3)).toEqual([2, 3, 4])
@@ -39,7 +39,7 @@ test('[API21] goes on at the next height when its node stops, also at a node tha
   expect(second.read).toEqual([5, 6])
 })
 
-test('[API21] leaves a node that answers and gets no blocks', async () => {
+test('[API24] leaves a node that answers and gets no blocks', async () => {
   const nodes = [await streamingNode({ tip: 2 }), await streamingNode({ tip: 2 }), await streamingNode({ tip: 4 })]
   expect(await take(clientOf(nodes).subscribe({ from: 1 }), 4)).toEqual([1, 2, 3, 4])
   expect(nodes.map(({ read }) => read)).toEqual([[1, 2], [], [3, 4]])
@@ -51,14 +51,14 @@ test.each([
   ['leaves out a block', eventOf(3)],
   ['sends no JSON', 'event: block\ndata: {\n\n'],
   ['has another chain', eventOf(2).replace('"a1"', '"b1"')],
-])('[API21] takes the next block elsewhere when a stream %s', async (_, rest) => {
+])('[API24] takes the next block elsewhere when a stream %s', async (_, rest) => {
   const wrong = await other((request, response) => response.end(request.url!.endsWith('=1') ? eventOf(1) + rest : rest))
   const node = await streamingNode({ tip: 3 })
   expect(await take(clientOf([wrong, node]).subscribe({ from: 1 }), 3)).toEqual([1, 2, 3])
   expect(node.read).toEqual([2, 3])
 })
 
-test('[API21] passes nodes that lack the block or the route, and says so when none is left', async () => {
+test('[API24] passes nodes that lack the block or the route, and says so when none is left', async () => {
   const old = await other((_, response) =>
     response.writeHead(400).end(JSON.stringify({ error: 'BAD_REQUEST', message: '"stream" is not a height' })),
   )
@@ -69,7 +69,7 @@ test('[API21] passes nodes that lack the block or the route, and says so when no
   await expect(first(old)).rejects.toMatchObject({ code: 'PROTOCOL_VERSION' })
 })
 
-test('[API21] ends with an error when no node serves it in time', async () => {
+test('[API24] ends with an error when no node serves it in time', async () => {
   const node = await streamingNode({ tip: 1 })
   const blocks = clientOf([node], { retryForMs: 200 }).subscribe({ from: 1 })
   await take(blocks, 1)
@@ -77,7 +77,7 @@ test('[API21] ends with an error when no node serves it in time', async () => {
   await expect(blocks.next()).rejects.toMatchObject({ code: 'UNREACHABLE' })
 })
 
-test('[API21] `close` ends the loop, a signal ends it with its reason, and `break` frees the place at the node', async () => {
+test('[API24] `close` ends the loop, a signal ends it with its reason, and `break` frees the place at the node', async () => {
   const node = await streamingNode({ tip: 1 }, { streamBounds: { subscribers: 1 } })
   const client = clientOf([node], { connections: 1 })
   for await (const _ of client.subscribe({ from: 1 })) {

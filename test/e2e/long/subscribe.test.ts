@@ -1,0 +1,138 @@
+/** A subscriber gets the chain exactly, whatever happens to the real nodes that it reads from. */
+import { appendFileSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { generateKeyPair } from '@baton/shared/crypto/keys'
+import { LIMITS } from '@baton/shared/limits'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { BatonClient } from '../../../node-runtime/src/client/baton-client.ts'
+import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
+import { SteadyLoad } from '../../support/e2e/load.ts'
+import { lengthen } from '../../support/e2e/longer-chain.ts'
+import { E2eNetwork } from '../../support/e2e/network.ts'
+import { Wiring } from '../../support/e2e/wiring.ts'
+
+const WITNESS = 'c3-n1'
+const wiring = new Wiring()
+let network: E2eNetwork
+
+beforeAll(async () => {
+  network = await E2eNetwork.start({
+    clusters: [2, 2, 1, 1],
+    preset: 'metro',
+    policy: { settleTimeMs: 1, switchesPerHour: 100 },
+    prepare: (files) => wiring.betweenNodes(files),
+    release: () => wiring.close(),
+  })
+})
+afterAll(() => network?.stop())
+
+/** Reads from the first of these nodes, as long as that works. */
+function follow(nodes: readonly string[], from: number) {
+  const urls = nodes.map((node) => network.node(node).files.apiAddress)
+  const client = new BatonClient({ urls, attemptMs: 3_000, retryForMs: 60_000 })
+  const seen: { height: number; hash: string }[] = []
+  const ids: string[] = []
+  let failure: unknown = null
+  const read = async () => {
+    for await (const { height, hash, executed } of client.subscribe({ from })) {
+      seen.push({ height, hash })
+      ids.push(...executed.map(({ id }) => id))
+    }
+  }
+  const done = read().catch((error: unknown) => (failure = error))
+  onTestFinished(async () => void (await Promise.all([client.close(), done])))
+  const reaches = (height: number) =>
+    waitFor(`block ${height}`, 90_000, () => {
+      if (failure !== null) throw failure
+      return seen.length > height - from
+    })
+  return {
+    ids,
+    /** Waits for a block that does not exist yet. */
+    goesOn: async () => reaches((await network.client([WITNESS]).status()).height + 3),
+    async hasExactly(to: number) {
+      await reaches(to)
+      const chain: typeof seen = []
+      const witness = network.client([WITNESS])
+      for (let next: number | null = from; next !== null; ) {
+        const page = await witness.blocks({ from: next, to })
+        chain.push(...page.blocks.map(({ height, hash }) => ({ height, hash })))
+        next = page.next
+      }
+      expect(seen.slice(0, chain.length)).toEqual(chain)
+    },
+  }
+}
+
+async function roles(cluster: string) {
+  await network.whole()
+  const { name: master, epoch } = await network.master(cluster)
+  return { master, epoch, standby: `${cluster}-${master.endsWith('n1') ? 'n2' : 'n1'}` }
+}
+
+const FAULTS = {
+  'is killed': { strike: (node: string) => network.node(node).kill(), mend: (node: string) => network.start(node) },
+  freezes: { strike: (node: string) => network.node(node).freeze(), mend: (node: string) => network.node(node).thaw() },
+  'is cut off and still answers': { strike: (node: string) => wiring.cut(node), mend: () => wiring.mend() },
+  'is stopped': {
+    async strike(node: string) {
+      network.signal(node, 'SIGTERM')
+      expect(await network.ended(node)).toBe('exit status 0')
+    },
+    mend: (node: string) => network.start(node),
+  },
+}
+
+test.each(Object.entries(FAULTS))('[API24] no block is missed or repeated when the master %s', async (_, fault) => {
+  const { master, standby, epoch } = await roles('c1')
+  const load = await SteadyLoad.start(network, { perSecond: 20, nodes: [WITNESS] })
+  const subscriber = follow([master, standby], 1)
+  await subscriber.goesOn()
+  await fault.strike(master)
+  await network.master('c1', epoch + 1)
+  await subscriber.goesOn()
+  await load.stop()
+  await fault.mend(master)
+  await network.whole()
+  await subscriber.hasExactly(await network.agreed())
+  expect(new Set(subscriber.ids).size).toBe(subscriber.ids.length)
+  expect(subscriber.ids).toEqual(expect.arrayContaining(load.acknowledged.map(({ id }) => id)))
+})
+
+test('[API19, API24] blocks of megabytes arrive whole', async () => {
+  const client = network.client([WITNESS])
+  const from = (await client.status()).height + 1
+  const subscriber = follow(['c1-n1'], from)
+  const pair = await generateKeyPair()
+  // In JSON each of these characters takes six.
+  const put = (key: string) => ({ kind: 'put', key, value: `${'\u0001'.repeat(30_000)}发票` }) as const
+  const signed = await Promise.all(
+    Array.from({ length: 40 }, (_, at) => client.sign(pair, [put(`a${at}`), put(`b${at}`)])),
+  )
+  const results = await client.submitBatch(signed.map(({ bytes }) => bytes))
+  const heights = results.map((result) => (result.ok ? result.value.height : expect.fail(result.error.message)))
+  expect(new Set(heights).size).toBeLessThan(10)
+  await subscriber.hasExactly(Math.max(...heights))
+  expect(subscriber.ids.sort()).toEqual(signed.map(({ id }) => id).sort())
+})
+
+test('[API24] a node without earlier blocks serves the later ones, and another node the earlier ones', async () => {
+  const { standby: rebuilt } = await roles('c2')
+  await network.agreed()
+  for (const node of network.nodes) await node.kill()
+  await lengthen(network.files.genesis, network.files.nodes, { blocks: LIMITS.stateAheadMin + 100, records: 1 })
+  const { dataFolder, configFile } = network.node(rebuilt).files
+  rmSync(join(dataFolder, 'node.db'))
+  appendFileSync(configFile, '\n[history]\nfetch = false\n')
+  for (const { files } of network.nodes) network.start(files.node)
+  await network.whole()
+  const tip = await network.agreed()
+
+  await expect(network.client([rebuilt]).subscribe({ from: 1 }).next()).rejects.toMatchObject({ code: 'NOT_FOUND' })
+  const [whole, later] = [follow([rebuilt, WITNESS], 1), follow([rebuilt], tip + 1)]
+  const { height } = await network
+    .client([WITNESS])
+    .execute(await generateKeyPair(), { kind: 'put', key: 'k', value: '' })
+  await whole.hasExactly(height)
+  await later.hasExactly(height)
+})
