@@ -17,17 +17,8 @@ interface Recovery {
 }
 
 export const oldLogFaults = {
-  /** The standby comes back first. */
-  oldLogFirst: {
-    weight: 0.1,
-    strike: (stage, random) => {
-      const laterMs = random.between(5, 400)
-      return loseSyncSet(stage, random, ({ standby, startAll }) => {
-        stage.world.start(standby.node)
-        stage.soon(laterMs, startAll)
-      })
-    },
-  },
+  oldLogFirst: firstBack('standby'),
+  goodLogFirst: firstBack('master'),
   /** The old master comes back first. Just when its log is cut, the recovering master vanishes with the only copy. */
   goodLogCut: {
     weight: 0.05,
@@ -43,6 +34,20 @@ export const oldLogFaults = {
       }),
   },
 } satisfies Record<string, Fault>
+
+/** One node comes back a moment before the rest of the sync set. */
+function firstBack(first: 'master' | 'standby'): Fault {
+  return {
+    weight: 0.1,
+    strike: (stage, random) => {
+      const laterMs = random.between(5, 400)
+      return loseSyncSet(stage, random, (recovery) => {
+        stage.world.start(recovery[first].node)
+        stage.soon(laterMs, recovery.startAll)
+      })
+    },
+  }
+}
 
 /** Calls `comeBack` when a node outside the sync set has begun to recover the cluster. */
 function loseSyncSet(stage: Stage, random: Random, comeBack: (recovery: Recovery) => void): string | null {

@@ -58,7 +58,7 @@ const REVOCATION: readonly Mutant[] = [
     'node/log/sync-candidates.ts',
     'if (election.revoked.has(node)) return false',
     '',
-    REVOKED,
+    { focus: ['revoke', 'resign'], network: [1, 2], safetyMs: 30_000, loadEveryMs: 500 },
   ),
 ]
 

@@ -241,7 +241,7 @@ const END: readonly Mutant[] = [
     'node/log/receive-log-transfer.ts',
     'if (covers(step.state, offered, binding))',
     'if (true)',
-    under('powerCut', 2, { focus: ['powerCut', 'putBackUnseen'], network: [3, 2] }),
+    under('goodLogFirst', 3, { network: [3, 3], safetyMs: 24_000, loadEveryMs: 60 }),
   ),
   mutant(
     'crossed-log-counts',

@@ -21,6 +21,7 @@ const AIMED: Rates = {
   putBackUnseen: 0.6,
   forgottenPromise: 0.4,
   oldLogFirst: 0.2,
+  goodLogFirst: 0.1,
   memberPutBack: 0.3,
   cutEdge: 0.5,
   edgeDown: 0.3,
