@@ -50,6 +50,14 @@ export const LIMITS = {
   gatheredBytes: 4 * 1024,
   /** NW6: how far a block may be dated ahead of a member's clock to get its prevote. A clock that is more wrong is refused by the control plane too. */
   blockAheadMs: 300_000 as Ms,
+  /** Entries of the state that a node proves for one query. */
+  provenEntries: 32,
+  /** Transactions that a reader proves for one query. */
+  provenExecutions: 256,
+  /** A saved proof, in bytes. That of a full block takes most. */
+  proofFileBytes: 64 * 1024 * 1024,
+  /** An empty block follows a change of the state after this time, if no other block does (LE33). */
+  certifyAfterMs: 1_000 as Ms,
   /** Decoded blocks that a node caches to prove their transactions. */
   provenBlocks: 4,
   /** Blocks in one page, and the transactions and bytes after which it ends early. */

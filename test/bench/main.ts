@@ -30,6 +30,7 @@ import { measureMachine } from './machine.ts'
 import { measureOutage, OUTAGE_KINDS, type OutageFigures, type OutageKind } from './outage.ts'
 import { measurePeers } from './peers.ts'
 import { measurePressure } from './pressure.ts'
+import { measureProvenReads } from './proven-reads.ts'
 import { measureRegistry } from './registry/measure.ts'
 import { type Figures, type Row, rows } from './rows.ts'
 import { measureStages } from './stages.ts'
@@ -42,6 +43,7 @@ const PARTS = [
   ...OUTAGE_KINDS,
   'client',
   'steady',
+  'proven-reads',
   'throughput',
   'stages',
   'bundles',
@@ -107,6 +109,7 @@ const passes: Figures[] = []
 const ONCE = new Set([
   'client',
   'steady',
+  'proven-reads',
   'stages',
   'pressure',
   'busy-host',
@@ -141,6 +144,9 @@ async function measure(injectFsyncMs: number): Promise<Figures> {
     ...(parts.has('client') && passes.length === 0 ? { client: await measureClientOutages(Number(values.runs)) } : {}),
     ...(parts.has('steady') && passes.length === 0
       ? { steady: await measureSteady(Number(values['load-minutes'])) }
+      : {}),
+    ...(parts.has('proven-reads') && passes.length === 0
+      ? { provenReads: await measureProvenReads(Number(values.runs)) }
       : {}),
     ...(parts.has('throughput') ? { throughput: await measureThroughput({ nodesPerCluster: 2, injectFsyncMs }) } : {}),
     ...(parts.has('bulk') ? { bulk: await measureBulk({ nodesPerCluster: 1, injectFsyncMs }) } : {}),

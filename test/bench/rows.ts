@@ -11,6 +11,7 @@ import type { Machine } from './machine.ts'
 import type { OutageFigures, OutageKind } from './outage.ts'
 import type { PeersFigures } from './peers.ts'
 import type { PressureFigures } from './pressure.ts'
+import type { ProvenReadFigures } from './proven-reads.ts'
 import type { RegistryFigures } from './registry/measure.ts'
 import type { StageFigures } from './stages.ts'
 import type { BlockRates, Span, StandbyFigures } from './standby.ts'
@@ -25,6 +26,7 @@ export interface Figures {
   readonly outage: Partial<Record<OutageKind, OutageFigures>>
   readonly client?: readonly ClientOutageFigures[]
   readonly steady?: SteadyFigures
+  readonly provenReads?: ProvenReadFigures
   readonly throughput?: ThroughputFigures
   readonly stages?: { readonly alone: StageFigures; readonly running: RateFigures }
   /** Records per second. */
@@ -61,6 +63,7 @@ export function rows(figures: Figures, machine: Machine): Row[] {
       : [amount('site lost → next block, median', outage.site.networkStallMs.median, 'ms')]),
     ...(figures.client ?? []).flatMap(clientRows),
     ...(figures.steady === undefined ? [] : steadyRows(figures.steady)),
+    ...(figures.provenReads === undefined ? [] : provenReadRows(figures.provenReads)),
     ...(throughput === undefined ? [] : throughputRows(throughput, machine)),
     ...(figures.stages === undefined ? [] : stageRows(figures.stages)),
     ...(figures.bundles === undefined ? [] : [amount('records in bundles of 100, 4 × 1 nodes', figures.bundles, '/s')]),
@@ -229,6 +232,14 @@ function steadyRows({ minutes, suspicions, switches, waitMs }: SteadyFigures): R
   return [
     plain(`fast, ${waitMs.runs} writes in ${minutes} minutes: suspicions, switches`, `${suspicions}, ${switches}`),
     plain('… wait of a write: median, p99, longest', `${waitMs.median} ms, ${waitMs.p99} ms, ${waitMs.max} ms`),
+  ]
+}
+
+function provenReadRows({ afterWriteMs, laterMs, blocksPerWrite }: ProvenReadFigures): Row[] {
+  return [
+    plain('proven read right after a write: median, longest', `${afterWriteMs.median} ms, ${afterWriteMs.max} ms`),
+    plain('… later, on the idle chain', `${laterMs.median} ms, ${laterMs.max} ms`),
+    plain('… blocks for each write, with all these reads', String(round(blocksPerWrite, 2))),
   ]
 }
 

@@ -19,7 +19,8 @@ export const TEST_FILES = SOURCES.map(({ path }) => path).sort()
 
 /** Slow, and rarely broken: only `.ci/full` runs them. */
 const SLOW = files(
-  'unit/cli/{majority-network,operators,owner-rotate-offline,submit}',
+  'unit/cli/{majority-network,operators,owner-rotate-offline,proving,submit}',
+  'unit/client/lying-node.property',
   'unit/daemon/arbiter/*.property',
   'unit/node/{first-start,lost-disks,planned-switchover,twins}',
   'worker/adversary/**/*',

@@ -85,6 +85,18 @@ test('[API5, LE11] the history of a record tells who changed what and when, prov
   ])
 })
 
+test('[LE33] one empty block certifies a write long before the heartbeat block, and readers cause no more', async () => {
+  const { height } = await client.execute(ann.pair, { kind: 'put', key: 'read-at-once', value: 'x' })
+  const read = () => client.provenQuery('record/read-at-once', { minHeight: height })
+  expect(await read()).toMatchObject({ value: { value: 'x' } })
+  await waitFor('the heartbeat block', WITHIN_MS, async () => (await read()).height >= height + 2)
+  const { blocks } = await client.provenBlocks({ from: height, to: height + 2 })
+  const [write, certifying, heartbeat] = blocks.map(({ time }) => time) as [number, number, number]
+  const { heartbeatBlockMs } = network.files.genesis
+  expect(certifying - write).toBeLessThan(heartbeatBlockMs)
+  expect(heartbeat - certifying).toBeGreaterThanOrEqual(heartbeatBlockMs)
+})
+
 test('[API5] a block names the nodes that signed it, and who was missing', async () => {
   await network.node('c4-n1').kill()
   const { bytes, id } = await signPut(ann, { key: 'without-c4', value: 'x' })

@@ -1,4 +1,5 @@
 /** Answers of the HTTP API: JSON bodies and coded errors. */
+import { toBase64Url } from '@baton/shared/crypto/bytes'
 import { BatonError, ERROR_CODES, type ErrorCode } from '@baton/shared/errors'
 import type { Log } from '@baton/shared/ports/log'
 import type { MasterAddress } from './node-service.ts'
@@ -82,8 +83,5 @@ export function stringify(value: unknown): string {
 function bytesAsText(this: unknown, key: string, value: unknown): unknown {
   // `value` is already the result of `Buffer.toJSON`, so the original is read from `this`.
   const original = (this as Record<string, unknown>)[key]
-  if (original instanceof Uint8Array) {
-    return Buffer.from(original.buffer, original.byteOffset, original.byteLength).toString('base64url')
-  }
-  return value
+  return original instanceof Uint8Array ? toBase64Url(original) : value
 }

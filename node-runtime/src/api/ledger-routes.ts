@@ -18,7 +18,7 @@ import { renderBlock, renderPlace, renderTransaction } from './render.ts'
 import { ROUTES, type Route, type RouteName } from './route-table.ts'
 import { sourceOf } from './time-slices.ts'
 
-const SEARCHES = ['sender', 'account', 'key'] as const
+const SEARCHES = ['sender', 'account', 'key', 'writers'] as const
 
 /** The parameters of a route, as its schemas return them. */
 type Given<Name extends RouteName> = Part<Name, 'path'> & Part<Name, 'query'> & Part<Name, 'header'>
@@ -148,7 +148,12 @@ async function searchAnswer({ chain, read }: Reading, given: Given<'GET /v1/tran
       remedy: '/v1/transactions?key=receivable/ for records whose keys begin so, ?sender=ACCOUNT or ?account=ACCOUNT',
     })
   }
-  const finding = chain.search({ [name]: given[name] } as Search, given.before ?? null, given.limit)
+  const finding = chain.search(
+    { [name]: given[name] } as Search,
+    given.before ?? null,
+    given.limit,
+    given.effects === 'true',
+  )
   if (finding === null) {
     throw new BatonError('NOT_FOUND', 'this node keeps no index of transactions', {
       remedy: 'ask another node, or remove `transactions = false` under [index] in its configuration',

@@ -80,9 +80,14 @@ export interface ExecutedTransaction {
  * - `sender`: signed by this key;
  * - `account`: moves something from this key or to it, or names it;
  * - `key`: writes, gives away or countersigns a record whose key begins with this text. Compared are the bytes of UTF-8, as they were signed: `é` in one
- *   character differs from `e` with an accent, and no character is a wildcard.
+ *   character differs from `e` with an accent, and no character is a wildcard;
+ * - `writers`: has given other writers to the record with exactly this key.
  */
-export type Search = { readonly sender: PublicKey } | { readonly account: PublicKey } | { readonly key: string }
+export type Search =
+  | { readonly sender: PublicKey }
+  | { readonly account: PublicKey }
+  | { readonly key: string }
+  | { readonly writers: string }
 
 /** The place of a transaction in the chain. */
 export interface Place {
@@ -234,8 +239,12 @@ export interface ChainService {
   /** Null when no decided block on this node contains the transaction. */
   transaction(id: Hash): LongWork<ProvenTransaction | null>
   transactionsAt(places: readonly Place[]): LongWork<readonly FoundTransaction[]>
-  /** Null when this node keeps no index. @throws BatonError BUSY while the index cannot be used */
-  search(search: Search, before: Place | null, limit: number): LongWork<FoundPlaces> | null
+  /**
+   * Null when this node keeps no index.
+   * @param effects also the transactions that match only by their effects, such as an approval
+   * @throws BatonError BUSY while the index cannot be used
+   */
+  search(search: Search, before: Place | null, limit: number, effects: boolean): LongWork<FoundPlaces> | null
   block(height: Height): LongWork<DecidedBlock | null>
   summary(height: Height): BlockSummary | null
   /** The header of a block, with everything that proves it from genesis. Null when this node does not have it. */

@@ -39,11 +39,16 @@ export const ROUTES = {
   },
   'GET /v1/transactions': {
     id: 'findTransactions',
-    summary: 'Find transactions by exactly one of sender, account and key, the newest first',
+    summary: 'Find transactions by exactly one of sender, account, key and writers, the newest first',
     query: z.strictObject({
       sender: account.optional().describe('Signed by this account or public key.'),
       account: account.optional().describe('Moves something from or to this account or public key, or names it.'),
       key: z.string().optional().describe('Touches a record whose key begins with this text.'),
+      writers: z.string().optional().describe('Has given other writers to the record with exactly this key.'),
+      effects: z
+        .enum(['true', 'false'], 'must be true or false')
+        .optional()
+        .describe('Also what matches only by its effects, such as the approval that executed a sale.'),
       before: place.optional().describe('`next` of the page before, or a height.'),
       limit: limit(LIMITS.transactionsPerPage).default(LIMITS.transactionsPerPage),
     }),

@@ -9,7 +9,10 @@ import { APPLICATION_INTERFACE, type ApplicationModule } from './module.ts'
 const METHODS = ['check', 'execute', 'query'] as const
 
 /** @throws BatonError APPLICATION_INVALID when the module cannot be loaded, fails, has a wrong interface, or is not the one of genesis */
-export async function loadApplication({ genesis, applicationFile }: NodeConfig): Promise<Application> {
+export async function loadApplication({
+  genesis,
+  applicationFile,
+}: Pick<NodeConfig, 'genesis' | 'applicationFile'>): Promise<Application> {
   const builtIn = () => new RecordsAndTransfers(genesis)
   const application = applicationFile === null ? builtIn() : await loaded(applicationFile, { genesis, builtIn })
   if (application.name === genesis.application) return application

@@ -26,10 +26,13 @@ const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     'baton query record receivable/AR-2026-00001',
     'baton query transaction ID',
     'baton query balance PUBLIC-KEY/c1/eur',
+    'baton query record receivable/AR-2026-00001 --genesis genesis.json --save proof.json',
   ],
+  verify: ['baton verify proof.json --genesis genesis.json'],
   block: ['baton block latest --json'],
   export: [
     'baton export records --key receivable/ --out receivables.csv',
+    'baton export effects --account ACCOUNT --genesis genesis.json --out statement.csv',
     'baton export transactions --from 1001 --to 2000 --format jsonl',
   ],
 }

@@ -5,9 +5,11 @@ import { BatonError, isErrorCode } from '@baton/shared/errors'
 import type { Genesis } from '@baton/shared/genesis'
 import type { Hash, NetworkId } from '@baton/shared/ids'
 import type { Health, NodeStatus, QueryAnswer, Search, Submitted } from '../api/node-service.ts'
+import type { ApplicationModule } from '../application/module.ts'
 import { checked } from '../text/check-input.ts'
 import { type AnyAction, checkedActions } from './action.ts'
 import { party, positive, recordKey, reference as referenceText, text, transactionId } from './action-fields.ts'
+import { anchorOf } from './anchor.ts'
 import { type BlockPage, type BlockRange, rangePath, type ShownBlock } from './block-range.ts'
 import * as takes from './call-arguments.ts'
 import { type CallOptions, CallTime } from './call-time.ts'
@@ -20,14 +22,16 @@ import { type Hedging, hedged } from './hedge.ts'
 import { type KnownMaster, KnownNetwork } from './known-network.ts'
 import { normalizeUrl } from './node-url.ts'
 import type { ProvenTransaction } from './proof.ts'
-import { type ProvenAnswer, queryPath } from './proven-answer.ts'
+import type { SavedProof, Subject } from './proof-file.ts'
+import { queryPath } from './proof-source.ts'
 import type { ProvenBlock } from './proven-block.ts'
 import type { ProvenHistory } from './proven-history.ts'
-import { ProvenReads } from './proven-reads.ts'
+import { type Freshness, type Get, ProvenReads } from './proven-reads.ts'
+import type { ProvenAnswer } from './prover.ts'
 import { withReference } from './references.ts'
 import { retryableCode, withDetails, worthRetrying } from './retry.ts'
 import { type NamedNode, nodesNamedIn } from './said-masters.ts'
-import { type PageOptions, type ProvenPage, searchPath, stateIn, type TransactionPage } from './search.ts'
+import { askPage, type PageOptions, type ProvenPage, stateIn, type TransactionPage } from './search.ts'
 import { type ReadyTransaction, signTransaction } from './sign.ts'
 import { Subscription } from './subscription.ts'
 
@@ -42,6 +46,8 @@ export interface BatonClientOptions {
   readonly route?: Route
   /** Used to verify masters: a node can then hide a master, but not invent one (NW1). */
   readonly genesis?: Genesis
+  /** The module of the network's own application, if it has one. `provenQuery` runs its queries on proven entries of the state. */
+  readonly application?: ApplicationModule
   /** Address of the control plane, which is asked for the masters when nodes do not answer. Needs `genesis` or `network`. */
   readonly authorityUrl?: string
   readonly network?: NetworkId
@@ -112,9 +118,9 @@ export class BatonClient {
     const { refreshMs = REFRESH_MS } = options
     const nodes = () => this.#choice.all
     this.#discovery = route === 'masters' ? new Discovery({ known: this.#known, nodes, edge, refreshMs }) : null
-    this.#proven = new ProvenReads(this.#known, {
+    this.#proven = new ProvenReads(genesis && anchorOf(genesis, options.application), this.#known, {
       timeOf: (call) => this.#timeOf(call),
-      get: (path, time, read) => this.#call({ method: 'GET', path }, time, read),
+      attempt: (time, work) => this.#attempt(time, work),
     })
   }
 
@@ -262,7 +268,7 @@ export class BatonClient {
     const { signal } = options
     try {
       const answer = await endpoint.request({ method: 'GET', path: `/v1/transactions/${id}`, signal })
-      if (this.#genesis !== null) await this.#proven.transactionIn(answer, id, options)
+      if (this.#genesis !== null) await this.#proven.checkDecided(answer, id, options)
       return 'decided'
     } catch (error) {
       signal?.throwIfAborted()
@@ -274,8 +280,8 @@ export class BatonClient {
   /** One page of the transactions that a node finds, newest first. Nothing is verified. */
   async transactions(search: Search, options: PageOptions & CallOptions = {}): Promise<TransactionPage> {
     takes.options(options, takes.PAGE_OPTIONS)
-    const path = searchPath(checked(takes.search, search, 'search'), options)
-    return (await this.#get(path, takes.callOptionsIn(options))) as TransactionPage
+    const asked = checked(takes.search, search, 'search')
+    return (await this.#attempt(this.#timeOf(options), (get) => askPage(get, asked, options))) as TransactionPage
   }
 
   /**
@@ -323,10 +329,14 @@ export class BatonClient {
 
   /**
    * The versions of a record, newest first, verified from genesis: who wrote what, and when. None can be missing, because each names the one before.
+   * Also the transactions that gave it other writers.
    * @param options `from`: `next` of the page before
    * @throws BatonError as `provenQuery`
    */
-  async provenHistory(key: string, options: CallOptions & { readonly from?: Hash } = {}): Promise<ProvenHistory> {
+  async provenHistory(
+    key: string,
+    options: CallOptions & Freshness & { readonly from?: Hash } = {},
+  ): Promise<ProvenHistory> {
     takes.options(options, takes.HISTORY_OPTIONS)
     return this.#proven.history(checked(recordKey, key, 'key'), options)
   }
@@ -349,12 +359,17 @@ export class BatonClient {
   }
 
   /**
-   * Returns the stored entry behind a query, verified from genesis. The next block certifies the result of a height, so this waits for it: up to
-   * `heartbeatBlockMs` of genesis on an idle chain.
+   * Returns the answer to a query, derived from entries of the state that were verified from genesis. Only the next block certifies a change, so a call
+   * right after one waits up to a second.
    * @throws BatonError BAD_REQUEST without `genesis`; NOT_FOUND when there is no next block in time; PROOF_INVALID
    */
-  async provenQuery(path: string, options?: CallOptions): Promise<ProvenAnswer> {
-    return this.#proven.query(checked(text, path, 'path'), takes.options(options))
+  async provenQuery(path: string, options?: CallOptions & Freshness): Promise<ProvenAnswer> {
+    return this.#proven.query(checked(text, path, 'path'), takes.options(options, takes.STATE_OPTIONS))
+  }
+
+  /** Proves an answer with its results, and returns the proof as the text of a file for `verifyProofFile`. @throws BatonError as `provenQuery` */
+  async proof(subject: Subject, options?: CallOptions & Freshness): Promise<SavedProof> {
+    return this.#proven.proof(checked(takes.subject, subject, 'subject'), takes.options(options, takes.STATE_OPTIONS))
   }
 
   /** The status of the first node that answers. */
@@ -389,17 +404,24 @@ export class BatonClient {
     return new CallTime(retryForMs, this.#attemptMs, signal)
   }
 
-  /** @param read converts the answer. An error that it throws counts as a failure of the node */
-  async #call<Read = unknown>(
-    request: EndpointRequest,
+  #call(request: EndpointRequest, time: CallTime): Promise<unknown> {
+    return this.#withNodes(time, (ask) => ask(request))
+  }
+
+  #attempt<Read>(time: CallTime, work: (get: Get) => Promise<Read>): Promise<Read> {
+    return this.#withNodes(time, (ask) => work((path) => ask({ method: 'GET', path })))
+  }
+
+  /** @param work asks one node, once or more often. An error that it throws counts as a failure of the node */
+  async #withNodes<Read>(
     time: CallTime,
-    read: (answer: unknown) => Promise<Read> = async (answer) => answer as Read,
+    work: (ask: (request: EndpointRequest) => Promise<unknown>) => Promise<Read>,
   ): Promise<Read> {
     const { signal } = time
     let mayRetry = true
     const hedging: Hedging<Read> = {
       ask: async (endpoint, watch) =>
-        read(await endpoint.request({ ...request, ...watch, withinMs: time.leftMs, signal })),
+        work((request) => endpoint.request({ ...request, ...watch, withinMs: time.leftMs, signal })),
       another: () => {
         this.#discovery?.doubt()
         return this.#choice.notAvoided()

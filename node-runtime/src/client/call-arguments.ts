@@ -4,9 +4,11 @@ import { HASH_PATTERN, NAME_PATTERN, PUBLIC_KEY_PATTERN } from '@baton/shared/id
 import { LIMITS } from '@baton/shared/limits'
 import { z } from 'zod'
 import type { Search } from '../api/node-service.ts'
+import { APPLICATION_INTERFACE, type ApplicationModule } from '../application/module.ts'
 import { checked } from '../text/check-input.ts'
-import { count, positive, publicKey, reference, text, transactionId } from './action-fields.ts'
+import { count, positive, publicKey, recordKey, reference, text, transactionId } from './action-fields.ts'
 import type { CallOptions } from './call-time.ts'
+import type { Subject } from './proof-file.ts'
 
 /** Node runs a longer timer at once. */
 const TIMER_MAX_MS = 2 ** 31 - 1
@@ -25,6 +27,14 @@ const genesis = z.custom((given) => {
   return typeof name === 'string' && Array.isArray(clusters) && clusters.every((cluster) => cluster?.policy)
 }, 'must be what readGenesis returns')
 
+const application = z.custom((given) => {
+  const module = (given ?? {}) as Partial<ApplicationModule>
+  return module.interface === APPLICATION_INTERFACE && typeof module.create === 'function'
+}, `must be the default export of an application: { interface: ${APPLICATION_INTERFACE}, create }`)
+
+export const TRUSTED = z.strictObject({ genesis, application: application.optional() })
+export const fileText = z.string()
+
 export const CLIENT_OPTIONS = z.strictObject({
   urls: z.array(z.string()),
   token: z
@@ -34,6 +44,7 @@ export const CLIENT_OPTIONS = z.strictObject({
   tls: z.strictObject({ ca: pem.optional(), certificate: pem.optional(), key: pem.optional() }).optional(),
   route: z.enum(['first', 'turn', 'masters']).optional(),
   genesis: genesis.nullish(),
+  application: application.optional(),
   authorityUrl: z.string().optional(),
   network: network.optional(),
   refreshMs: duration.optional(),
@@ -52,7 +63,8 @@ export const PAGE_OPTIONS = CALL_OPTIONS.extend({
   before: text.optional(),
   limit: positive.max(LIMITS.transactionsPerPage).optional(),
 })
-export const HISTORY_OPTIONS = CALL_OPTIONS.extend({ from: transactionId.optional() })
+export const STATE_OPTIONS = CALL_OPTIONS.extend({ minHeight: count.optional(), maxAgeMs: duration.optional() })
+export const HISTORY_OPTIONS = STATE_OPTIONS.extend({ from: transactionId.optional() })
 
 /** @throws BatonError BAD_REQUEST for an option that is wrong, or not one of `known` */
 export function options<Options extends CallOptions | undefined>(given: Options, known = CALL_OPTIONS): Options {
@@ -70,10 +82,25 @@ export const signedBatch = z.array(signedBytes).max(LIMITS.batchTransactions)
 export const heightOrLatest = z.union([positive, z.literal('latest')], 'must be a whole number from 1, or "latest"')
 export const blockRange = z.strictObject({ from: positive, to: positive.optional() })
 export const firstHeight = blockRange.pick({ from: true })
-export const search = z
-  .strictObject({ key: text.optional(), sender: publicKey.optional(), account: publicKey.optional() })
+export const subject = z
+  .strictObject({
+    query: text.optional(),
+    history: recordKey.optional(),
+    transaction: transactionId.optional(),
+    block: positive.optional(),
+  })
   .transform((terms) => Object.entries(terms).filter(([, term]) => term !== undefined))
-  .refine((terms) => terms.length === 1, 'must have one of key, sender, account')
+  .refine((terms) => terms.length === 1, 'must have one of query, history, transaction, block')
+  .transform((terms) => Object.fromEntries(terms) as Subject)
+export const search = z
+  .strictObject({
+    key: text.optional(),
+    sender: publicKey.optional(),
+    account: publicKey.optional(),
+    writers: text.optional(),
+  })
+  .transform((terms) => Object.entries(terms).filter(([, term]) => term !== undefined))
+  .refine((terms) => terms.length === 1, 'must have one of key, sender, account, writers')
   .transform((terms) => Object.fromEntries(terms) as Search)
 
 /** Pairs and signers have no optional field that could be misspelt, so they may have more fields. */

@@ -86,6 +86,11 @@ export class KnownNetwork {
     return this.#book?.trust ?? null
   }
 
+  /** The notices that `trust` follows from. */
+  get notices(): readonly Jws[] {
+    return [...this.#notices]
+  }
+
   /** Stores the notices that verify, from any source (ID1). Returns true if one was new. */
   async learnNotices(notices: readonly Jws[]): Promise<boolean> {
     const unknown = notices.filter((notice) => !this.#notices.has(notice))

@@ -14,6 +14,7 @@ import { credential } from '@baton/shared/crypto/statement-schemas'
 import type { Credential, Mastership } from '@baton/shared/crypto/statement-types'
 import { BatonError } from '@baton/shared/errors'
 import * as id from '@baton/shared/id-schemas'
+import type { Height } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import { z } from 'zod'
 import { ed25519Verifier } from '../adapters/verifier/verifier.ts'
@@ -25,21 +26,23 @@ export const bytes = z.string().transform((text, context) => {
 })
 
 /** A `DecidedHeader` as it travels in JSON. */
-const headerSchema = z.object({
+export const headerSchema = z.object({
   header: bytes,
   certificate: bytes,
   credentials: z.array(credential).max(LIMITS.clusters),
 })
 
+export const height = id.count.transform((count) => count as Height)
 /** Of the result of a height, and of the blocks that prove it. */
-export const partsSchema = z.object({ previous: id.hash, state: id.hash, receipts: id.hash, height: id.count })
+export const partsSchema = z.object({ previous: id.hash, state: id.hash, receipts: id.hash, height })
 export const evidenceSchema = z.object({ block: headerSchema, next: headerSchema.nullable() }).nullable()
 
-/** @throws BatonError PROOF_INVALID */
-export function readHeader(answer: unknown): DecidedHeader {
-  const parsed = headerSchema.safeParse(answer)
+/** Keeps only the fields of the schema. @throws BatonError PROOF_INVALID */
+export function readSaid<Read>(schema: z.ZodType<Read>, answer: unknown): Read {
+  const parsed = schema.safeParse(answer)
   if (parsed.success) return parsed.data
-  throw notProven(`it is malformed: ${parsed.error.issues[0]?.message}`)
+  const { path, message } = parsed.error.issues[0]!
+  throw notProven(`it is malformed${path.length === 0 ? '' : ` at ${path.join('.')}`}: ${message}`)
 }
 
 /** @throws BatonError PROOF_INVALID */
@@ -71,4 +74,11 @@ export function notProven(why: string): BatonError {
   return new BatonError('PROOF_INVALID', `the answer is not proven: ${why}`, {
     remedy: 'ask another node; if no node can prove it, compare your genesis.json with theirs',
   })
+}
+
+/** For what is known to exist: a node that does not have it has failed, and another one is asked. */
+export function lacks(what: string) {
+  return (error: unknown): never => {
+    throw error instanceof BatonError && error.code === 'NOT_FOUND' ? notProven(`it lacks ${what}`) : error
+  }
 }

@@ -1,6 +1,7 @@
 /** Verifies from genesis alone that a transaction is on the chain, and with which result. The node that answers need not be trusted. */
 import { decodeReceipt } from '@baton/shared/codec/receipt'
 import { decodeSigned, transactionId } from '@baton/shared/codec/transaction'
+import type { ClusterVote } from '@baton/shared/core/ledger/blocks/cluster-votes'
 import { verifyTransactionProof } from '@baton/shared/core/ledger/proofs/transaction-proof'
 import type { AnyTransaction, Receipt } from '@baton/shared/core/ledger/types'
 import { verifyInclusion } from '@baton/shared/core/merkle/merkle'
@@ -9,7 +10,7 @@ import { sha256 } from '@baton/shared/crypto/hash-node'
 import * as id from '@baton/shared/id-schemas'
 import type { Hash, Height } from '@baton/shared/ids'
 import { z } from 'zod'
-import { bytes, evidenceSchema, notProven, openHeader, partsSchema } from './open-header.ts'
+import { bytes, evidenceSchema, notProven, openHeader, partsSchema, readSaid } from './open-header.ts'
 
 /** A transaction that more than two thirds of the clusters have decided. */
 export interface ProvenTransaction {
@@ -19,6 +20,8 @@ export interface ProvenTransaction {
   /** Hash and date of its block. The date is the proposer's, and informative. */
   readonly block: Hash
   readonly time: number
+  /** Who signed that block. That a cluster is missing means only that the node which has answered does not show its vote. */
+  readonly votes: readonly ClusterVote[]
   /** The signed bytes. */
   readonly bytes: Uint8Array
   /** The same, decoded; null when a newer version than this one has to read it. */
@@ -27,8 +30,13 @@ export interface ProvenTransaction {
   readonly receipt: Receipt | null
 }
 
+/** A path in a Merkle tree fits several positions, because no header has the number of transactions. So only the receipt proves `index`. */
+export type DecidedTransaction =
+  | (ProvenTransaction & { readonly receipt: Receipt })
+  | (Omit<ProvenTransaction, 'index'> & { readonly receipt: null })
+
 const inclusion = z.object({ index: id.count, size: id.count, path: z.array(id.hash).max(64) })
-const answerSchema = z.object({
+export const transactionProofSchema = z.object({
   signed: bytes,
   receiptBytes: bytes,
   proof: z.object({
@@ -45,30 +53,37 @@ export function transactionIn(bytes: Uint8Array): AnyTransaction | null {
 }
 
 /** @throws BatonError PROOF_INVALID when the answer does not prove the transaction */
-export async function verifyProof(genesis: Trust, wanted: Hash, answer: unknown): Promise<ProvenTransaction> {
-  const parsed = answerSchema.safeParse(answer)
-  if (!parsed.success) throw notProven(`the answer is malformed: ${parsed.error.issues[0]?.message}`)
-  const { signed, receiptBytes, proof, evidence } = parsed.data
+export async function verifyProof(genesis: Trust, wanted: Hash, answer: unknown): Promise<DecidedTransaction> {
+  const { signed, receiptBytes, proof, evidence } = readSaid(transactionProofSchema, answer)
   if (evidence === null) throw notProven('the node does not have the masters of this block')
   if (transactionId(sha256, signed) !== wanted) throw notProven('the answer has another transaction')
   const block = await openHeader(genesis, evidence.block)
   const { height, time, transactionsRoot } = block.header
   if (!verifyInclusion(sha256, transactionsRoot, signed, proof.transaction))
     throw notProven('the transaction is not in the block')
-  const place = { height, index: proof.transaction.index, block: block.hash, time }
-  const proven = { id: wanted, ...place, bytes: signed, transaction: transactionIn(signed) }
+  const proven = {
+    id: wanted,
+    height,
+    block: block.hash,
+    time,
+    votes: block.votes,
+    bytes: signed,
+    transaction: transactionIn(signed),
+  }
   if (evidence.next === null) return { ...proven, receipt: null }
   const next = await openHeader(genesis, evidence.next)
   if (next.header.previous !== block.hash) throw notProven('the next block follows another block')
   const { result } = next.header
-  const parts = { ...proof, parts: { ...proof.parts, height: proof.parts.height as Height } }
   if (
     proof.parts.height !== height ||
-    !verifyTransactionProof(sha256, { transactionsRoot, result }, { bytes: signed, receiptBytes, proof: parts })
+    !verifyTransactionProof(sha256, { transactionsRoot, result }, { bytes: signed, receiptBytes, proof })
   ) {
     throw notProven('the receipt differs from the result that the network agreed on')
   }
   const receipt = decodeReceipt(receiptBytes)
   if (!receipt.ok) throw notProven(`the receipt is not valid: ${receipt.why}`)
-  return { ...proven, receipt: receipt.value }
+  // The path of a receipt fits several positions too, so the receipt could be that of a neighbor.
+  if (receipt.value.id !== wanted || receipt.value.height !== height)
+    throw notProven('the receipt is of another transaction')
+  return { ...proven, index: receipt.value.index, receipt: receipt.value }
 }

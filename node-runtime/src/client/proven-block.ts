@@ -10,7 +10,8 @@ import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { ClusterId, Hash, Height } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import { z } from 'zod'
-import { bytes, evidenceSchema, notProven, openHeader, partsSchema } from './open-header.ts'
+import type { BlockPage, BlockRange } from './block-range.ts'
+import { bytes, evidenceSchema, notProven, openHeader, partsSchema, readSaid } from './open-header.ts'
 import { type ProvenTransaction, transactionIn } from './proof.ts'
 
 /** A block that more than two thirds of the clusters have decided. */
@@ -31,38 +32,41 @@ export interface ProvenBlock {
   readonly transactions: readonly ProvenTransaction[]
 }
 
-const blockSchema = z.object({
+export const blockProofSchema = z.object({
   transactions: z.array(bytes).max(LIMITS.blockTransactions),
   receipts: z.array(bytes).max(LIMITS.blockTransactions),
   parts: partsSchema,
   evidence: evidenceSchema,
 })
 const pageSchema = z.object({
-  blocks: z.array(blockSchema).min(1).max(LIMITS.blocksPerPage),
+  blocks: z.array(blockProofSchema).min(1).max(LIMITS.blocksPerPage),
   next: z.int().positive().nullable(),
 })
 
 /** @throws BatonError PROOF_INVALID when the answer does not prove the block of this height */
 export async function verifyBlock(genesis: Trust, wanted: Height, answer: unknown): Promise<ProvenBlock> {
-  const parsed = blockSchema.safeParse(answer)
-  if (!parsed.success) throw notProven(`it is malformed: ${parsed.error.issues[0]?.message}`)
-  return openBlock(genesis, wanted, parsed.data)
+  return openBlock(genesis, wanted, readSaid(blockProofSchema, answer))
 }
 
-/** Blocks from `from` on, without a gap. @throws BatonError PROOF_INVALID */
-export async function verifyBlocks(genesis: Trust, from: Height, answer: unknown) {
-  const parsed = pageSchema.safeParse(answer)
-  if (!parsed.success) throw notProven(`it is malformed: ${parsed.error.issues[0]?.message}`)
+/** The first blocks of the range, without a gap. Only the last of them can lack its receipts. @throws BatonError PROOF_INVALID */
+export async function verifyBlocks(
+  genesis: Trust,
+  { from, to }: BlockRange,
+  answer: unknown,
+): Promise<BlockPage<ProvenBlock>> {
+  const page = readSaid(pageSchema, answer)
+  const after = (from + page.blocks.length) as Height
+  if (to !== undefined && after > to + 1) throw notProven(`it has blocks above height ${to}`)
+  // Without `to`, only the node knows where its chain ends.
+  const next = (to === undefined ? page.next === null : after > to) ? null : after
+  if (page.next !== next) throw notProven('it leaves out blocks')
+  if (page.blocks.slice(0, -1).some(({ evidence }) => evidence?.next === null)) throw notProven('it leaves out results')
   const blocks: ProvenBlock[] = []
-  for (const [at, said] of parsed.data.blocks.entries()) {
-    blocks.push(await openBlock(genesis, (from + at) as Height, said))
-  }
-  const { next } = parsed.data
-  if (next !== null && next !== from + blocks.length) throw notProven('it leaves out blocks')
-  return { blocks, next: next as Height | null }
+  for (const [at, said] of page.blocks.entries()) blocks.push(await openBlock(genesis, (from + at) as Height, said))
+  return { blocks, next }
 }
 
-async function openBlock(genesis: Trust, wanted: Height, said: z.infer<typeof blockSchema>): Promise<ProvenBlock> {
+async function openBlock(genesis: Trust, wanted: Height, said: z.infer<typeof blockProofSchema>): Promise<ProvenBlock> {
   const { transactions, evidence } = said
   if (evidence === null) throw notProven('the node does not have the masters of this block')
   const { hash, header, votes } = await openHeader(genesis, evidence.block)
@@ -73,7 +77,7 @@ async function openBlock(genesis: Trust, wanted: Height, said: z.infer<typeof bl
   const proven = transactions.map((signed, index): ProvenTransaction => {
     const id = transactionId(sha256, signed)
     const receipt = receipts?.[index] ?? null
-    return { id, height, index, block: hash, time, bytes: signed, transaction: transactionIn(signed), receipt }
+    return { id, height, index, block: hash, time, votes, bytes: signed, transaction: transactionIn(signed), receipt }
   })
   return { height, hash, previous, time, proposer, votes, transactions: proven }
 }
@@ -83,7 +87,7 @@ async function receiptsOf(
   genesis: Trust,
   block: Hash,
   height: Height,
-  { transactions, receipts, parts, evidence }: z.infer<typeof blockSchema>,
+  { transactions, receipts, parts, evidence }: z.infer<typeof blockProofSchema>,
 ): Promise<readonly Receipt[]> {
   const next = await openHeader(genesis, evidence!.next!)
   if (next.header.previous !== block) throw notProven('the next block follows another block')

@@ -1,65 +1,92 @@
-/** The versions of a record of the built-in application, each proven by the transaction that wrote it. */
+/** The versions of a record of the built-in application, each proven by the transaction that wrote it, and the changes of its owner. */
+import {
+  effectsOf,
+  givenBy,
+  type Proposals,
+  type SpelledOut,
+  spelledOut,
+} from '@baton/shared/core/ledger/built-in/effects'
 import {
   decodeRecordEntry,
+  queryRecord,
   type RecordVersion,
-  recordKey,
-  versionWrittenBy,
+  writtenBy,
 } from '@baton/shared/core/ledger/built-in/records'
-import { type AnyTransaction, actionsOf } from '@baton/shared/core/ledger/types'
-import type { Hash } from '@baton/shared/ids'
+import type { Hash, Height, PublicKey } from '@baton/shared/ids'
+import { LIMITS } from '@baton/shared/limits'
+import type { FoundTransaction } from '../api/node-service.ts'
 import { notProven } from './open-header.ts'
-import type { ProvenTransaction } from './proof.ts'
-import type { ProvenAnswer } from './proven-answer.ts'
+import type { Prover } from './prover.ts'
+import { isNewestFirst } from './search.ts'
 
 /** `sender` is the key that signed it, `time` the date of the block. */
 export interface ProvenVersion extends RecordVersion {
   readonly time: number
 }
 
+/** A transaction that gave a record other writers. It writes no version. */
+export interface OwnerChange {
+  readonly transaction: Hash
+  readonly height: Height
+  readonly time: number
+  /** The key that signed it: of a sale, the last one to approve. */
+  readonly sender: PublicKey
+  /** All that it did, such as the `pay` and the `give` of a sale. */
+  readonly effects: readonly SpelledOut[]
+}
+
 export interface ProvenHistory {
+  /** The history is that of this height, whose state a block of this date certifies. */
+  readonly height: Height
+  readonly time: number
   /** Newest first. */
   readonly versions: readonly ProvenVersion[]
   /** The transaction that wrote the next older version; null at the end. */
   readonly next: Hash | null
+  /** The last ones that the node finds, newest first; it can leave some out. Null on later pages, and when the node cannot search. */
+  readonly ownerChanges: readonly OwnerChange[] | null
 }
 
-/** The transaction that wrote the present version; null when there is no such record. @throws BatonError PROOF_INVALID */
-export function newestVersion(key: string, answer: ProvenAnswer): Hash | null {
-  if (answer.key !== recordKey(key)) throw notProven('it is about another record')
-  return decodeRecordEntry(answer.stored)?.transaction ?? null
-}
-
-/**
- * @param read returns another proven transaction: a version can be written by the approval of a proposal, which only names it
- * @throws BatonError PROOF_INVALID when the transaction has not written a version of the record
- */
-export async function provenVersion(
-  key: string,
-  { id, time, transaction, receipt }: ProvenTransaction,
-  read: (id: Hash) => Promise<ProvenTransaction>,
-): Promise<ProvenVersion> {
-  if (receipt === null) throw notProven('the node does not have the next block yet')
-  if (transaction === null) throw notProven(`transaction ${id} has not written ${key}`)
-  const proposals = await proposalsOf(transaction, async (proposal) => (await read(proposal)).transaction)
-  const executed = (other: Hash) => {
-    const found = other === id ? transaction : (proposals.get(other) ?? null)
-    return found === null ? null : { transaction: found, receipt }
+/** @param from the transaction that wrote the first version of the page. Default: the newest @throws BatonError as `Prover.query` */
+export async function proveHistory(prover: Prover, key: string, from?: Hash): Promise<ProvenHistory> {
+  const { height, time, stored } = await prover.query({ query: (_, view) => queryRecord(key, view) }, `record/${key}`)
+  const versions: ProvenVersion[] = []
+  let next = from ?? decodeRecordEntry(stored)?.transaction ?? null
+  while (next !== null && versions.length < LIMITS.historyVersions) {
+    const version = await proveVersion(prover, key, next, height)
+    versions.push(version)
+    next = version.previous
   }
-  const version = versionWrittenBy(id, key, { executed })
-  if (version === null) throw notProven(`transaction ${id} has not written ${key}`)
-  return { ...version, time }
+  const ownerChanges = from === undefined ? await proveOwnerChanges(prover, key, height) : null
+  return { height, time, versions, next, ownerChanges }
 }
 
-/** The transactions with the proposals that this one approves. */
-export async function proposalsOf(
-  transaction: AnyTransaction,
-  read: (id: Hash) => Promise<AnyTransaction | null>,
-): Promise<ReadonlyMap<Hash, AnyTransaction>> {
-  const proposals = new Map<Hash, AnyTransaction>()
-  for (const action of actionsOf(transaction)) {
-    if (action.kind !== 'approve') continue
-    const made = await read(action.proposal)
-    if (made !== null) proposals.set(action.proposal, made)
+async function proveVersion(prover: Prover, key: string, id: Hash, upTo: Height): Promise<ProvenVersion> {
+  const executed = await prover.named(id, upTo)
+  const { transaction, receipt, height, time } = executed
+  const written = writtenBy(transaction, receipt, await prover.proposalsOf(executed)).find((one) => one.key === key)
+  if (written === undefined) throw notProven(`transaction ${id} has not written ${key}`)
+  const { version, previous, value } = written
+  return { version, previous, value, transaction: id, height, sender: transaction.sender, time }
+}
+
+async function proveOwnerChanges(prover: Prover, key: string, height: Height): Promise<ProvenHistory['ownerChanges']> {
+  const found = await prover.ownerChanges(key, height)
+  if (found === null) return null
+  if (!isNewestFirst(found)) throw notProven('the changes of the owner are not in order')
+  const changes: OwnerChange[] = []
+  for (const one of found) {
+    const change = ownerChangeIn(one, await prover.proposalsOf(one))
+    if (!change.effects.some((action) => givenBy(action) === key)) {
+      throw notProven(`transaction ${one.id} has not changed the owner of ${key}`)
+    }
+    changes.push(change)
   }
-  return proposals
+  return changes
+}
+
+export function ownerChangeIn(found: FoundTransaction, proposals: Proposals): OwnerChange {
+  const { id, height, time, transaction, receipt } = found
+  const effects = effectsOf(transaction, receipt, proposals).map(spelledOut)
+  return { transaction: id, height, time, sender: transaction.sender, effects }
 }

@@ -1,136 +1,219 @@
-/** The `proven…` calls of the client: each asks one node after the other, until the answer of one can be verified from genesis. */
-import type { OpenedHeader } from '@baton/shared/core/ledger/proofs/decided-header'
+/** The `proven…` calls of the client: each asks one node after the other, until one of them has proven the whole answer (API21). */
+import { effectsOf } from '@baton/shared/core/ledger/built-in/effects'
 import type { Trust } from '@baton/shared/crypto/authority-keys'
 import { BatonError } from '@baton/shared/errors'
 import type { Hash, Height } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
-import type { QueryAnswer, Search } from '../api/node-service.ts'
+import type { Search } from '../api/node-service.ts'
 import { type BlockPage, type BlockRange, rangePath } from './block-range.ts'
 import type { CallOptions, CallTime } from './call-time.ts'
 import type { KnownNetwork } from './known-network.ts'
-import { notProven, openHeader, readHeader } from './open-header.ts'
+import { lacks, notProven, readSaid } from './open-header.ts'
 import { type ProvenTransaction, verifyProof } from './proof.ts'
-import { type ProvenAnswer, provableAnswer, provenAnswer, queryPath } from './proven-answer.ts'
+import { type Anchor, makeProof, type SavedProof, type Subject } from './proof-file.ts'
+import { nodeSource } from './proof-source.ts'
 import { type ProvenBlock, verifyBlock, verifyBlocks } from './proven-block.ts'
-import { newestVersion, type ProvenHistory, type ProvenVersion, provenVersion } from './proven-history.ts'
+import { type ProvenHistory, proveHistory } from './proven-history.ts'
+import { type ProvenAnswer, Prover } from './prover.ts'
 import { saidByNode } from './said-masters.ts'
-import { isFoundBy, type PageOptions, type ProvenPage, searchPath, type TransactionPage } from './search.ts'
+import {
+  askPage,
+  hasEffectFor,
+  isFoundBy,
+  isNewestFirst,
+  type PageOptions,
+  type ProvenPage,
+  pageSchema,
+  placeIn,
+} from './search.ts'
 
 /** Each costs the node as much as reading its block. */
 const PROOFS_AT_ONCE = 8
-const NEXT_BLOCK_PAUSE_MS = 500
+const NEXT_BLOCK_PAUSE_MS = 100
+/** A node whose next block is so much later than the heartbeat block lags or lies. */
+const OVERDUE_MS = 2_000
+
+/** A true answer can be old. These refuse it then, and another node is asked. */
+export interface Freshness {
+  /** The state must include this height, such as that of a receipt. */
+  readonly minHeight?: number
+  /** The block that certifies the state must be at most so old, by the clock of this host. */
+  readonly maxAgeMs?: number
+}
+
+/** Asks the node of an attempt. */
+export type Get = (path: string) => Promise<unknown>
 
 /** How the client asks its nodes. */
 export interface Nodes {
   timeOf(options: CallOptions | undefined): CallTime
-  /** @param read converts the answer. An error that it throws counts as a failure of the node */
-  get<Read = unknown>(path: string, time: CallTime, read?: (answer: unknown) => Promise<Read>): Promise<Read>
+  /** Does `work` with one node after the other. An error that it throws counts as a failure of that node. */
+  attempt<Result>(time: CallTime, work: (get: Get) => Promise<Result>): Promise<Result>
 }
 
-type Verify<Proven> = (trust: Trust, answer: unknown) => Promise<Proven>
+interface Attempt {
+  readonly get: Get
+  readonly trust: Trust
+  readonly prover: Prover
+}
 
 export class ProvenReads {
+  readonly #anchor: Anchor | null
   readonly #known: KnownNetwork
   readonly #nodes: Nodes
+  /** No state is accepted that is older than one that was returned before. */
+  #height = 0
 
-  constructor(known: KnownNetwork, nodes: Nodes) {
+  /** @param anchor null without genesis */
+  constructor(anchor: Anchor | null, known: KnownNetwork, nodes: Nodes) {
+    this.#anchor = anchor
     this.#known = known
     this.#nodes = nodes
   }
 
   transaction(id: Hash, options?: CallOptions): Promise<ProvenTransaction> {
-    const time = this.#nodes.timeOf(options)
-    return this.#verified(`/v1/transactions/${id}`, time, (trust, answer) => verifyProof(trust, id, answer))
+    return this.#prove(options, (attempt) => transactionAt(attempt, id, new Map()))
   }
 
-  /** Verifies an answer that the caller already has. */
-  transactionIn(answer: unknown, id: Hash, options?: CallOptions): Promise<ProvenTransaction> {
-    return this.#verify(answer, this.#nodes.timeOf(options), (trust, said) => verifyProof(trust, id, said))
+  /** Verifies an answer that the caller already has. @throws BatonError PROOF_INVALID */
+  async checkDecided(answer: unknown, id: Hash, options?: CallOptions): Promise<void> {
+    await this.#withNotices(this.#nodes.timeOf(options), (trust) => verifyProof(trust, id, answer))
   }
 
-  async transactions(search: Search, options: PageOptions & CallOptions): Promise<ProvenPage> {
-    const page = await this.#nodes.get<TransactionPage>(searchPath(search, options), this.#nodes.timeOf(options))
-    const proven: ProvenTransaction[] = []
-    for (let at = 0; at < page.transactions.length; at += PROOFS_AT_ONCE) {
-      const some = page.transactions.slice(at, at + PROOFS_AT_ONCE)
-      proven.push(...(await Promise.all(some.map(({ id }) => this.transaction(id, options)))))
-    }
-    const other = proven.find(({ transaction }) => transaction === null || !isFoundBy(search, transaction))
-    if (other !== undefined) throw notProven(`transaction ${other.id} is not what was searched for`)
-    return { ...page, transactions: proven }
+  transactions(search: Search, options: PageOptions & CallOptions): Promise<ProvenPage> {
+    return this.#prove(options, (attempt) => pageAt(attempt, search, options))
   }
 
   block(height: number, options?: CallOptions): Promise<ProvenBlock> {
-    const time = this.#nodes.timeOf(options)
-    return this.#verified(`/v1/blocks/${height}`, time, (trust, answer) => verifyBlock(trust, height as Height, answer))
+    return this.#prove(options, (attempt) => blockAt(attempt, height as Height))
   }
 
-  blocks({ from, to }: BlockRange, options?: CallOptions): Promise<BlockPage<ProvenBlock>> {
-    return this.#verified(rangePath({ from, to }), this.#nodes.timeOf(options), (trust, answer) =>
-      verifyBlocks(trust, from as Height, answer),
-    )
+  blocks(range: BlockRange, options?: CallOptions): Promise<BlockPage<ProvenBlock>> {
+    return this.#prove(options, async ({ get, trust }) => verifyBlocks(trust, range, await get(rangePath(range))))
   }
 
-  async history(key: string, options: CallOptions & { readonly from?: Hash }): Promise<ProvenHistory> {
-    const versions: ProvenVersion[] = []
-    let next = options.from ?? newestVersion(key, await this.query(`record/${key}`, options))
-    while (next !== null && versions.length < LIMITS.historyVersions) {
-      const id: Hash = next
-      const time = this.#nodes.timeOf(options)
-      const version = await this.#verified(`/v1/transactions/${id}`, time, async (trust, answer) =>
-        provenVersion(key, await verifyProof(trust, id, answer), (made) => this.transaction(made, options)),
-      )
-      versions.push(version)
-      next = version.previous
-    }
-    return { versions, next }
+  history(key: string, options: CallOptions & Freshness & { readonly from?: Hash }): Promise<ProvenHistory> {
+    const fresh = this.#freshness(options)
+    return this.#prove(options, async ({ prover }) => fresh(await proveHistory(prover, key, options.from)))
   }
 
-  async query(path: string, options?: CallOptions): Promise<ProvenAnswer> {
-    const time = this.#nodes.timeOf(options)
-    const answer = await this.#nodes.get<QueryAnswer>(queryPath(path), time)
-    // Before the wait: an answer without a proof never gets one.
-    provableAnswer(answer)
-    for (;;) {
-      try {
-        const { header } = await this.#header((answer.height + 1) as Height, time)
-        return provenAnswer(answer, header.result)
-      } catch (error) {
-        const isEarly = error instanceof BatonError && error.code === 'NOT_FOUND'
-        if (!isEarly || !(await time.pause(NEXT_BLOCK_PAUSE_MS))) throw error
-      }
-    }
+  async query(path: string, options: CallOptions & Freshness = {}): Promise<ProvenAnswer> {
+    const application = await this.#anchored().application()
+    const fresh = this.#freshness(options)
+    return this.#prove(options, async ({ prover }) => fresh(await prover.query(application, path)))
   }
 
-  #header(height: Height, time: CallTime): Promise<OpenedHeader> {
-    return this.#verified(`/v1/blocks/${height}/header`, time, async (trust, answer) => {
-      const opened = await openHeader(trust, readHeader(answer))
-      if (opened.header.height !== height) throw notProven(`it has the header of height ${opened.header.height}`)
-      return opened
+  proof(subject: Subject, options: CallOptions & Freshness = {}): Promise<SavedProof> {
+    const fresh = this.#freshness(options)
+    return this.#prove(options, async ({ prover }) => {
+      const proof = await makeProof(prover, this.#anchored(), subject, this.#known.notices)
+      if ('query' in subject || 'history' in subject) fresh(proof.shows)
+      return proof
     })
   }
 
-  async #verified<Proven>(path: string, time: CallTime, verify: Verify<Proven>): Promise<Proven> {
-    this.#trust()
-    return this.#nodes.get(path, time, (answer) => this.#verify(answer, time, verify))
-  }
-
-  async #verify<Proven>(answer: unknown, time: CallTime, verify: Verify<Proven>): Promise<Proven> {
-    try {
-      return await verify(this.#trust(), answer)
-    } catch (error) {
-      // Keys may have been replaced since genesis by notices that this client does not know yet (ID1).
-      const said = await this.#nodes.get('/v1/masters', time.forOneAttempt()).catch(() => null)
-      if (said === null || !(await this.#known.learnNotices(saidByNode(said).notices))) throw error
-      return verify(this.#trust(), answer)
+  /** Returns the check of a state. Calls that run at the same time do not raise each other's demands. */
+  #freshness({ minHeight = 0, maxAgeMs = Number.POSITIVE_INFINITY }: Freshness) {
+    const least = Math.max(minHeight, this.#height)
+    return <State extends { readonly height: Height; readonly time: number }>(state: State): State => {
+      const { height, time } = state
+      if (height < least) throw tooOld(`the state of height ${height}, and height ${least} is needed`)
+      if (Date.now() - time > maxAgeMs) throw tooOld(`a state of ${new Date(time).toISOString()}`)
+      this.#height = Math.max(this.#height, height)
+      return state
     }
   }
 
-  #trust(): Trust {
-    const { trust } = this.#known
-    if (trust !== null) return trust
+  async #prove<Proven>(options: CallOptions | undefined, work: (attempt: Attempt) => Promise<Proven>): Promise<Proven> {
+    const { genesis } = this.#anchored()
+    const time = this.#nodes.timeOf(options)
+    return this.#nodes.attempt(time, (get) => {
+      const overdue = performance.now() + genesis.heartbeatBlockMs + OVERDUE_MS
+      const source = nodeSource({
+        get,
+        async awaitBlock() {
+          if (performance.now() > overdue) throw notProven('the block that certifies it is overdue')
+          if (!(await time.pause(NEXT_BLOCK_PAUSE_MS))) throw noNextBlock()
+        },
+      })
+      return this.#withNotices(time, (trust) => work({ get, trust, prover: new Prover(genesis, trust, source) }))
+    })
+  }
+
+  async #withNotices<Proven>(time: CallTime, verify: (trust: Trust) => Promise<Proven>): Promise<Proven> {
+    const trust = this.#known.trust!
+    try {
+      return await verify(trust)
+    } catch (error) {
+      if (!(error instanceof BatonError) || error.code !== 'PROOF_INVALID') throw error
+      // Keys may have been replaced since genesis by notices that this client does not know yet (ID1).
+      const said = await this.#nodes.attempt(time.forOneAttempt(), (get) => get('/v1/masters')).catch(() => null)
+      if (said === null || !(await this.#known.learnNotices(saidByNode(said).notices))) throw error
+      return verify(trust)
+    }
+  }
+
+  #anchored(): Anchor {
+    if (this.#anchor !== null) return this.#anchor
     throw new BatonError('BAD_REQUEST', 'a proof can only be verified with the genesis document', {
       remedy: 'give `genesis` to the client',
     })
   }
+}
+
+async function blockAt({ get, trust }: Attempt, height: Height): Promise<ProvenBlock> {
+  return verifyBlock(trust, height, await get(`/v1/blocks/${height}`))
+}
+
+/** @param blocks those that were read already. While the receipt is not certified, only the whole block proves the position in it */
+async function transactionAt(
+  attempt: Attempt,
+  id: Hash,
+  blocks: Map<Height, Promise<ProvenBlock>>,
+): Promise<ProvenTransaction> {
+  const proven = await verifyProof(attempt.trust, id, await attempt.get(`/v1/transactions/${id}`))
+  if (proven.receipt !== null) return proven
+  const { height } = proven
+  if (!blocks.has(height)) blocks.set(height, blockAt(attempt, height).catch(lacks(`block ${height}`)))
+  return (await blocks.get(height)!).transactions.find((one) => one.id === id)!
+}
+
+async function pageAt(attempt: Attempt, search: Search, options: PageOptions): Promise<ProvenPage> {
+  const { limit = LIMITS.transactionsPerPage, before } = options
+  const { transactions: listed, next, indexed } = readSaid(pageSchema, await askPage(attempt.get, search, options))
+  if (listed.length > limit) throw notProven('it has more transactions than were asked for')
+  const blocks = new Map<Height, Promise<ProvenBlock>>()
+  const one = async ({ id }: { readonly id: Hash }) => {
+    const proven = await transactionAt(attempt, id, blocks).catch(lacks(`transaction ${id}`))
+    if (proven.transaction !== null && isFoundBy(search, proven.transaction)) return proven
+    const executed = await attempt.prover.named(id)
+    const effects = effectsOf(executed.transaction, executed.receipt, await attempt.prover.proposalsOf(executed))
+    if (hasEffectFor(search, effects)) return executed
+    throw notProven(`transaction ${id} is not what was searched for`)
+  }
+  const transactions: ProvenTransaction[] = []
+  for (let at = 0; at < listed.length; at += PROOFS_AT_ONCE) {
+    transactions.push(...(await Promise.all(listed.slice(at, at + PROOFS_AT_ONCE).map(one))))
+  }
+  const places = [...(before === undefined ? [] : [placeIn(before)]), ...transactions]
+  if (!isNewestFirst(places)) throw notProven('its transactions are not in order, or not those of this page')
+  // The next page begins before the last transaction of this one, or further back. It never repeats this page.
+  const [last, end] = [places.at(-1), next === null ? null : placeIn(next)]
+  const isAtLast = transactions.length > 0 && end?.height === last?.height && end?.index === last?.index
+  if (last !== undefined && end !== null && !isAtLast && !isNewestFirst([last, end])) {
+    throw notProven('its next page would repeat transactions')
+  }
+  return { transactions, next, indexed }
+}
+
+function tooOld(what: string): BatonError {
+  return new BatonError('PROOF_INVALID', `the answer is too old: the node proves ${what}`, {
+    remedy: 'ask a node that has caught up; `baton status` shows whether the chain has stalled',
+  })
+}
+
+function noNextBlock(): BatonError {
+  return new BatonError('NOT_FOUND', 'the node does not have the next block, which would certify its answer', {
+    remedy: 'ask again, or another node; `baton status` shows whether the chain has stalled',
+  })
 }

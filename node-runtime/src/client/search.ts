@@ -1,8 +1,13 @@
 /** Searches for transactions. A node proves what it shows, but not that it shows everything. */
-import { namedIn } from '@baton/shared/core/ledger/built-in/named'
+import { type Effect, givenBy } from '@baton/shared/core/ledger/built-in/effects'
+import { type Named, namedBy, namedIn } from '@baton/shared/core/ledger/built-in/named'
 import type { AnyTransaction } from '@baton/shared/core/ledger/types'
+import { BatonError } from '@baton/shared/errors'
+import * as id from '@baton/shared/id-schemas'
 import type { Height } from '@baton/shared/ids'
-import type { FoundTransactions, Search } from '../api/node-service.ts'
+import { z } from 'zod'
+import type { FoundTransactions, Place, Search } from '../api/node-service.ts'
+import { height } from './open-header.ts'
 import type { ProvenTransaction } from './proof.ts'
 
 export interface PageOptions {
@@ -21,7 +26,27 @@ export interface TransactionPage<One = FoundTransactions['transactions'][number]
   readonly indexed: Height
 }
 
+/** `next` and `indexed` are the word of the node: they say where it has searched, and no proof covers a search. */
 export type ProvenPage = TransactionPage<ProvenTransaction>
+
+/** What a reader needs of a page, if it proves the transactions by itself. */
+export const pageSchema = z.object({
+  transactions: z.array(z.object({ id: id.hash })),
+  next: z
+    .string()
+    .regex(/^\d{1,12}\.\d{1,4}$/)
+    .nullable(),
+  indexed: height,
+})
+
+/** Asks also for the transactions that match only by their effects. A node of 0.2.0 refuses that, and is asked without. */
+export async function askPage(get: (path: string) => Promise<unknown>, search: Search, options: PageOptions) {
+  const path = searchPath(search, options)
+  return get(`${path}&effects=true`).catch((error: unknown) => {
+    if (error instanceof BatonError && error.code === 'BAD_REQUEST') return get(path)
+    throw error
+  })
+}
 
 export function searchPath(search: Search, { before, limit }: PageOptions): string {
   const given = { ...search, ...(before === undefined ? {} : { before }), ...(limit === undefined ? {} : { limit }) }
@@ -29,10 +54,33 @@ export function searchPath(search: Search, { before, limit }: PageOptions): stri
   return `/v1/transactions?${parameters.join('&')}`
 }
 
+/** Whether the transaction matches by what it says itself, whatever came of it. */
 export function isFoundBy(search: Search, transaction: AnyTransaction): boolean {
-  if ('sender' in search) return transaction.sender === search.sender
-  const { records, accounts } = namedIn(transaction)
-  return 'key' in search ? [...records].some((key) => key.startsWith(search.key)) : accounts.has(search.account)
+  return 'sender' in search ? transaction.sender === search.sender : isNamed(search, namedIn(transaction))
+}
+
+export function hasEffectFor(search: Search, effects: readonly Effect[]): boolean {
+  if ('writers' in search) return effects.some(({ action }) => givenBy(action) === search.writers)
+  return isNamed(search, namedBy(effects))
+}
+
+function isNamed(search: Search, { records, accounts }: Named): boolean {
+  if ('key' in search) return [...records].some((key) => key.startsWith(search.key))
+  return 'account' in search && accounts.has(search.account)
+}
+
+/** @param text `before` or `next` of a page */
+export function placeIn(text: string): Place {
+  const [block, index = 0] = text.split('.').map(Number)
+  return { height: block as Height, index }
+}
+
+/** Also, no place is there twice. */
+export function isNewestFirst(places: readonly Place[]): boolean {
+  return places.slice(1).every((place, at) => {
+    const newer = places[at]!
+    return place.height < newer.height || (place.height === newer.height && place.index < newer.index)
+  })
 }
 
 /** What a node says about a transaction that it cannot show. Nodes of earlier versions do not tell the two apart. */

@@ -19,6 +19,7 @@ import type { PeerInbox } from './peers/peer-inbox.ts'
 import type { PeerWire } from './peers/peer-wire.ts'
 import { waitOf } from './status/wait.ts'
 import type { BlockFiller } from './transactions/block-filler.ts'
+import type { CertifyingBlock } from './transactions/certifying-block.ts'
 import type { Gossip } from './transactions/gossip.ts'
 import type { Mempool } from './transactions/mempool.ts'
 import type { Submissions } from './transactions/submissions.ts'
@@ -38,6 +39,7 @@ export interface OutboxPorts {
   readonly credentials: Credentials
   readonly mempool: Mempool
   readonly filler: BlockFiller
+  readonly certifying: CertifyingBlock
   readonly gossip: Gossip
   readonly submissions: Submissions
   readonly inbox: PeerInbox
@@ -126,6 +128,7 @@ export class Outbox {
         return
       case 'heightStarted':
         if (mempool.size > 0) driver.enqueue({ kind: 'work' })
+        this.#ports.certifying.heightStarted()
         gossip.flush()
         return
       case 'executed': {

@@ -11,10 +11,10 @@ import type { ClusterId, Epoch, Generation, NodeId, Round, UnixMs, Version } fro
 import { AUTHORITY, fixedKeyPair, LAN, NETWORK } from './fixed-network.ts'
 
 export const CLUSTERS = ['c1', 'c2', 'c3', 'c4'] as ClusterId[]
-const ownerOf = (cluster: ClusterId) => fixedKeyPair(50 + CLUSTERS.indexOf(cluster))
+export const ownerOf = (cluster: ClusterId) => fixedKeyPair(50 + CLUSTERS.indexOf(cluster))
 const keyOf = (cluster: ClusterId, epoch: number) => fixedKeyPair(60 + 10 * CLUSTERS.indexOf(cluster) + epoch)
 
-export async function signedGenesis(rules?: 2): Promise<Genesis> {
+export async function signedGenesis(rules?: 2 | 3): Promise<Genesis> {
   const clusters = CLUSTERS.map(async (cluster) => {
     return { cluster, ownerKeys: [(await ownerOf(cluster)).publicKey], founder: `${cluster}-1` as NodeId, policy: LAN }
   })

@@ -116,6 +116,7 @@ const CALLS: Readonly<Record<string, readonly unknown[]>> = {
   query: ['record/a'],
   provenQuery: ['record/a'],
   provenHistory: ['a'],
+  proof: [{ block: 1 }],
   status: [],
   nodes: [],
   health: [],

@@ -20,7 +20,6 @@ import { stringify } from '../../../node-runtime/src/api/answer.ts'
 import { renderBlock, renderTransaction } from '../../../node-runtime/src/api/render.ts'
 import { verifyProof } from '../../../node-runtime/src/client/proof.ts'
 import { verifyBlock, verifyBlocks } from '../../../node-runtime/src/client/proven-block.ts'
-import { provenVersion } from '../../../node-runtime/src/client/proven-history.ts'
 import { ChainReadings } from '../../../node-runtime/src/daemon/api-thread/read-chain.ts'
 import { MemoryStore } from '../../support/memory-store.ts'
 import { NETWORK, OUTSIDER } from '../../support/samples/fixed-network.ts'
@@ -90,6 +89,7 @@ test('[API5, NW3] a transaction is proven by its block’s certificate, and its 
       index: 0,
       block: store.block(height as never)!.hash,
       time: 1_000,
+      votes: blockAnswer(height).votes,
       bytes,
       transaction: expect.objectContaining({ sender: OUTSIDER.publicKey, nonce: `n${number}` }),
       receipt: expect.objectContaining({ id, height, ok: true }),
@@ -163,7 +163,7 @@ const blockAnswer = (height: number, from = readings()): Answer =>
 test('[API5] a block is proven with its transactions, its receipts, and the nodes that signed or were missing', async () => {
   const from = readings()
   const pages = [1, 2, 3, 4].map((height) => blockAnswer(height, from))
-  const { blocks, next } = await verifyBlocks(genesis, 1 as Height, { blocks: pages, next: null })
+  const { blocks, next } = await verifyBlocks(genesis, { from: 1 }, { blocks: pages, next: null })
   expect(next).toBeNull()
   expect(blocks.map(({ height, hash }) => [height, hash])).toEqual(
     [1, 2, 3, 4].map((height) => [height, store.block(height as Height)!.hash]),
@@ -179,9 +179,6 @@ test('[API5] a block is proven with its transactions, its receipts, and the node
   const [first, , , last] = blocks
   expect(first!.transactions).toEqual([await verify(0, answerOf(0))])
   expect(last!.transactions).toMatchObject([{ id: transactions[3]!.id, receipt: null }])
-  const version = (key: string) => provenVersion(key, first!.transactions[0]!, () => Promise.reject(new Error('none')))
-  expect(await version('k0')).toMatchObject({ version: 1, sender: OUTSIDER.publicKey })
-  await expect(version('k1')).rejects.toMatchObject({ code: 'PROOF_INVALID' })
 })
 
 test('[API5] a block or page with anything else is rejected', async () => {
@@ -206,6 +203,6 @@ test('[API5] a block or page with anything else is rejected', async () => {
     { blocks: [], next: null },
   ]
   for (const page of pages) {
-    await expect(verifyBlocks(genesis, 1 as Height, page)).rejects.toMatchObject({ code: 'PROOF_INVALID' })
+    await expect(verifyBlocks(genesis, { from: 1 }, page)).rejects.toMatchObject({ code: 'PROOF_INVALID' })
   }
 })

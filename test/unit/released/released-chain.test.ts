@@ -84,9 +84,9 @@ describe.each(ANSWERED)('version $version', (release) => {
   test.each(nodes)('the search index of %s finds the same transactions', async (node) => {
     const { config, store } = await open(release, node)
     const folder = config.dataFolder
-    // A killed node may not have committed any of its index. That of a stopped node is kept, not made anew.
+    // Its index lacks the effects of transactions (API23), so it is made anew.
     const file = openIndexFile(folder)
-    if (node === STOPPED) expect(file.indexed.height).toBe(store.tip())
+    expect(file.indexed.height).toBe(0)
     file.close()
     const warnings: unknown[] = []
     const log = { warn: (warning: unknown) => void warnings.push(warning) }

@@ -13,7 +13,7 @@ import { isDamaged } from './storage-error.ts'
 
 const INDEX_FILE = 'index.db'
 /** Raise it when the rows get another meaning: an index of another format is made anew. */
-const FORMAT = 1
+const FORMAT = 2
 const CACHE_KIB = 4_096
 
 /** How far the index reaches. */

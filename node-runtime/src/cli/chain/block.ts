@@ -1,26 +1,33 @@
 import { actionsOf, type TransactionPart } from '@baton/shared/core/ledger/types'
 import { BatonError } from '@baton/shared/errors'
-import { BatonClient } from '../../client/baton-client.ts'
 import type { ShownBlock } from '../../client/block-range.ts'
+import type { ProvenBlock } from '../../client/proven-block.ts'
 import { print, printJson } from '../../program/command-io.ts'
-import { apiCredentials } from '../api-credentials.ts'
-import { nodeUrls } from '../node-urls.ts'
-import { READ_RETRY_MS, type ReadOptions } from './query.ts'
+import { prove, type ReadOptions, readingClient } from './proving.ts'
 
-/** @throws BatonError BAD_REQUEST, UNREACHABLE, NOT_FOUND */
-export async function block(height: string, { url, json }: ReadOptions): Promise<void> {
-  if (height !== 'latest' && !/^[1-9]\d{0,14}$/.test(height)) {
-    throw new BatonError('BAD_REQUEST', `"${height}" is not a height: give a whole number from 1, or latest`)
+/** @throws BatonError BAD_REQUEST, UNREACHABLE, NOT_FOUND, PROOF_INVALID */
+export async function block(text: string, options: ReadOptions): Promise<void> {
+  if (text !== 'latest' && !/^[1-9]\d{0,14}$/.test(text)) {
+    throw new BatonError('BAD_REQUEST', `"${text}" is not a height: give a whole number from 1, or latest`)
   }
-  const client = new BatonClient({ ...apiCredentials(), urls: nodeUrls(url), retryForMs: READ_RETRY_MS })
+  const height = text === 'latest' ? text : Number(text)
+  const { genesis, json } = options
+  const client = readingClient(options)
   try {
-    const answer = (await client.block(height === 'latest' ? height : Number(height))) as Answer
-    if (json) printJson(answer)
-    else print(format(answer))
+    if (genesis === undefined) {
+      const answer = (await client.block(height)) as Answer
+      return json ? printJson(answer) : print(format(answer))
+    }
+    const wanted = height === 'latest' ? ((await client.block(height)) as Answer).height : height
+    const shows = await prove({ block: wanted }, genesis, options)
+    if (json) printJson(shows)
+    else print(formatProven(shows as unknown as Proven))
   } finally {
     await client.close()
   }
 }
+
+type Proven = Omit<ProvenBlock, 'transactions'> & Pick<ShownBlock, 'executed'>
 
 /** Nodes of earlier versions do not say who was missing, nor what the transactions did. */
 type Answer = Omit<ShownBlock, 'votes' | 'executed'> &
@@ -28,24 +35,45 @@ type Answer = Omit<ShownBlock, 'votes' | 'executed'> &
 
 const LISTED_MAX = 20
 
-function format({ height, hash, header, result, transactions, certificate, votes, executed = [] }: Answer): string {
-  const signed = votes?.filter((vote) => vote.signed) ?? certificate.votes.map((vote) => ({ ...vote, node: null }))
-  const missing = votes?.filter((vote) => !vote.signed) ?? []
+function format({ header, result, transactions, certificate, votes, executed = [], ...block }: Answer): string {
+  const signers = votes ?? certificate.votes.map((vote) => ({ ...vote, node: null, signed: true }))
+  return [
+    ...headLines({ ...block, ...header, proposer: `${header.proposer}, round ${certificate.round}` }, signers),
+    `transactions  ${transactions.length}`,
+    `result        ${result}`,
+    ...executedLines(executed),
+  ].join('\n')
+}
+
+function formatProven(block: Proven): string {
+  const { votes, executed } = block
+  return [...headLines(block, votes), `transactions  ${executed.length}`, ...executedLines(executed)].join('\n')
+}
+
+function headLines(
+  { height, hash, previous, time, proposer }: Pick<ShownBlock, 'height' | 'hash'> & ShownBlock['header'],
+  votes: readonly { cluster: string; node: string | null; epoch: number; signed: boolean }[],
+): readonly string[] {
+  const signed = votes.filter((vote) => vote.signed)
+  const missing = votes.filter((vote) => !vote.signed)
   return [
     `block         ${height}`,
     `hash          ${hash}`,
-    `previous      ${header.previous}`,
-    `time          ${new Date(header.time).toISOString()}`,
-    `proposer      ${header.proposer}, round ${certificate.round}`,
+    `previous      ${previous}`,
+    `time          ${new Date(time).toISOString()}`,
+    `proposer      ${proposer}`,
     `votes         ${signed.map(({ cluster, node, epoch }) => `${node ?? cluster} (epoch ${epoch})`).join(', ')}`,
     ...(missing.length === 0
       ? []
       : [`missing       ${missing.map(({ cluster, node }) => node ?? cluster).join(', ')}`]),
-    `transactions  ${transactions.length}`,
-    `result        ${result}`,
+  ]
+}
+
+function executedLines(executed: ShownBlock['executed']): readonly string[] {
+  return [
     ...executed.slice(0, LISTED_MAX).map(lineOf),
     ...(executed.length > LISTED_MAX ? [`  … ${executed.length - LISTED_MAX} more: use --json`] : []),
-  ].join('\n')
+  ]
 }
 
 function lineOf({ id, transaction, receipt }: ShownBlock['executed'][number]): string {

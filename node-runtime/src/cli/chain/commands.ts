@@ -9,11 +9,19 @@ import { acceptOption, skipOption } from './submit/reading-options.ts'
 
 export const HEADING = 'Use the chain:'
 
+const GENESIS_OPTION = ['--genesis <file>', 'genesis document: the answer is then proven from it'] as const
+const SAVE_OPTION = ['--save <file>', 'with --genesis: new file for the proof, which `baton verify` checks'] as const
+const APPLICATION_OPTION = [
+  '--application <file>',
+  "module of the network's own application, to prove its queries",
+] as const
+
 export function addCommands(program: Command): void {
   addSubmit(program)
   addQuery(program)
   addBlock(program)
   addExport(program)
+  addVerify(program)
 }
 
 function addSubmit(program: Command): void {
@@ -61,7 +69,12 @@ function addQuery(program: Command): void {
     .argument('<kind>', 'what to read, such as record')
     .argument('<key>', 'which one, such as the key of the record')
     .option('--url <address>', URL_HELP, collect)
-    .option('--json', 'print the whole answer, with its proof')
+    .option(...GENESIS_OPTION)
+    .option(...SAVE_OPTION)
+    .option('--min-height <height>', 'with --genesis: refuse a state from before this height', wholeNumber)
+    .option('--max-age <duration>', 'with --genesis: refuse a state that is older, such as 30s')
+    .option(...APPLICATION_OPTION)
+    .option('--json', 'print the whole answer; without --genesis, with the proof that the node gives')
     .action(guarded(async (kind, key, options) => (await import('./query.ts')).query(kind, key, options)))
 }
 
@@ -71,6 +84,8 @@ function addBlock(program: Command): void {
     .description('show a block')
     .argument('<height>', 'height of the block, or latest')
     .option('--url <address>', URL_HELP, collect)
+    .option(...GENESIS_OPTION)
+    .option(...SAVE_OPTION)
     .option('--json', 'print the whole block')
     .action(guarded(async (height, options) => (await import('./block.ts')).block(height, options)))
 }
@@ -78,16 +93,30 @@ function addBlock(program: Command): void {
 function addExport(program: Command): void {
   program
     .command('export')
-    .description('write records, transactions or blocks to a file; oldest first, and also those that were refused')
-    .argument('<what>', 'records (every version that was written), transactions or blocks')
+    .description('write records, effects, transactions or blocks to a file; oldest first')
+    .argument(
+      '<what>',
+      'records (every version that was written), effects (every action that took effect), transactions (also refused ones) or blocks',
+    )
     .option('--from <height>', 'first block', wholeNumber, 1)
     .option('--to <height>', 'last block (default: the last one that there is)', wholeNumber)
     .option('--format <name>', 'csv, for spreadsheets too, or jsonl', 'csv')
     .option('--out <file>', 'new file (default: standard output)')
     .option('--key <text>', 'only records whose keys begin with this text')
     .option('--sender <public-key>', 'only what this key has signed')
-    .option('--account <public-key>', 'only transfers from this account, and what names it as receiver')
+    .option('--account <public-key>', 'only what came to or left this account, or names it')
     .option('--genesis <file>', 'genesis document: every block is then verified with it')
     .option('--url <address>', URL_HELP, collect)
     .action(guarded(async (what, options) => (await import('./export.ts')).exportChain(what, options)))
+}
+
+function addVerify(program: Command): void {
+  program
+    .command('verify')
+    .description('check a saved proof; needs only genesis, and no node')
+    .argument('<path>', 'file that `baton query --save`, `baton block --save` or the console has saved')
+    .option('--genesis <file>', 'genesis document, from a source that you trust', 'genesis.json')
+    .option(...APPLICATION_OPTION)
+    .option('--json', 'print JSON')
+    .action(guarded(async (path, options) => (await import('./verify.ts')).verify(path, options)))
 }

@@ -1,21 +1,19 @@
 import { setTimeout as pause } from 'node:timers/promises'
-import type { AnyTransaction } from '@baton/shared/core/ledger/types'
 import { BatonError } from '@baton/shared/errors'
-import type { Genesis } from '@baton/shared/genesis'
 import type { Hash } from '@baton/shared/ids'
 import { stringify } from '../../api/answer.ts'
 import type { Search } from '../../api/node-service.ts'
 import { readAccount } from '../../client/account.ts'
 import { BatonClient } from '../../client/baton-client.ts'
 import type { BlockPage } from '../../client/block-range.ts'
-import { proposalsOf } from '../../client/proven-history.ts'
-import { readGenesis } from '../../config/genesis-file.ts'
 import { apiCredentials } from '../api-credentials.ts'
 import { nodeUrls } from '../node-urls.ts'
 import { stopSignal } from '../stop-signal.ts'
 import { type Cell, CSV_START, csvLine } from './export/csv.ts'
 import { openOutput } from './export/output.ts'
 import { COLUMNS, type Exported, type ExportedBlock, ROWS } from './export/rows.ts'
+import { checkNetwork, trusted } from './proving.ts'
+import { proposalsOf } from './said-effects.ts'
 
 export interface ExportOptions {
   readonly url?: readonly string[]
@@ -44,9 +42,10 @@ export async function exportChain(what: string, options: ExportOptions): Promise
   if (!FORMATS.includes(format)) throw unknownChoice(format, 'written', FORMATS)
   const kind = what as Exported
   const search = searchOf(kind, options)
+  const trust = genesis === undefined ? null : await trusted(genesis)
   const client = new BatonClient({
     ...apiCredentials(),
-    ...(genesis === undefined ? {} : { genesis: trusted(genesis) }),
+    ...trust,
     urls: nodeUrls(url),
     retryForMs: RETRY_MS,
   })
@@ -54,17 +53,19 @@ export async function exportChain(what: string, options: ExportOptions): Promise
   let next = from
   let rows = 0
   try {
+    if (trust !== null) await checkNetwork(client, trust.genesis, options)
     const to = options.to ?? (await client.status()).height
-    const read = (height: number) => (genesis === undefined ? shown(client, height, to) : proven(client, height, to))
+    const read = (height: number) => (trust === null ? shown(client, height, to) : proven(client, height, to))
+    const proposal = (id: Hash) => (trust === null ? client.transaction(id) : client.provenTransaction(id))
     // Before the file is made: a wrong range leaves nothing behind.
     let page = await read(from)
     const output = await openOutput(out)
     try {
       if (format === 'csv') await output.write(`${CSV_START}${csvLine(COLUMNS[kind])}`)
       for (;;) {
-        const blocks =
-          kind === 'records' ? await withProposals(client, page.blocks, genesis !== undefined) : page.blocks
-        const texts = blocks.flatMap((block) => ROWS[kind](block, search)).map(textIn(format, kind))
+        const executed = kind === 'blocks' ? [] : page.blocks.flatMap(({ transactions }) => transactions)
+        const proposals = await proposalsOf(executed, proposal)
+        const texts = page.blocks.flatMap((block) => ROWS[kind](block, search, proposals)).map(textIn(format, kind))
         await output.write(texts.join(''))
         rows += texts.length
         next = page.next ?? to + 1
@@ -110,42 +111,20 @@ async function shown(client: BatonClient, from: number, to: number): Promise<Blo
   }
 }
 
-/** Adds the proposals that were approved: they have the values of the records that an approval writes. */
-async function withProposals(
-  client: BatonClient,
-  blocks: readonly ExportedBlock[],
-  isProven: boolean,
-): Promise<readonly ExportedBlock[]> {
-  const read = async (id: Hash) =>
-    isProven
-      ? (await client.provenTransaction(id)).transaction
-      : ((await client.transaction(id)) as { readonly transaction: AnyTransaction | null }).transaction
-  const all: ExportedBlock[] = []
-  for (const block of blocks) {
-    const proposals = new Map<Hash, AnyTransaction>()
-    for (const { transaction, receipt } of block.transactions) {
-      if (transaction === null || receipt?.ok !== true) continue
-      for (const [id, made] of await proposalsOf(transaction, read)) proposals.set(id, made)
-    }
-    all.push({ ...block, proposals })
-  }
-  return all
-}
-
 /** Waits for the block above the page, which certifies the results of its last one. */
 async function proven(client: BatonClient, from: number, to: number): Promise<BlockPage<ExportedBlock>> {
+  const until = performance.now() + RETRY_MS
   for (;;) {
     const page = await client.provenBlocks({ from, to })
-    if (page.blocks.at(-1)?.transactions.every(({ receipt }) => receipt !== null)) return page
+    const last = page.blocks.at(-1)!
+    if (last.transactions.every(({ receipt }) => receipt !== null)) return page
+    if (performance.now() > until) {
+      throw new BatonError('PROOF_INVALID', `no block has certified the results of block ${last.height}`, {
+        remedy: `ask another node, or end with --to ${last.height - 1}; \`baton status\` shows whether the chain has stalled`,
+      })
+    }
     await pause(PAUSE_MS)
   }
-}
-
-/** @throws BatonError GENESIS_INVALID */
-function trusted(file: string): Genesis {
-  const read = readGenesis(file)
-  if (read.ok) return read.value
-  throw read.error
 }
 
 /** The next node may be a little behind the one that has answered before. */
@@ -169,7 +148,8 @@ function searchOf(kind: Exported, { key, sender, account }: ExportOptions): Sear
   if (first === undefined) return null
   if (given.length > 1) throw new BatonError('BAD_REQUEST', 'give only one of --key, --sender and --account')
   const [name, value] = first as [string, string]
-  if (kind === 'blocks') throw new BatonError('BAD_REQUEST', `--${name} chooses transactions or records, not blocks`)
+  if (kind === 'blocks')
+    throw new BatonError('BAD_REQUEST', `--${name} chooses records, effects or transactions, not blocks`)
   return { [name]: name === 'key' ? value : readAccount(value, `--${name}`) } as Search
 }
 

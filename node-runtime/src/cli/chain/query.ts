@@ -1,29 +1,23 @@
 import { OWNED_QUERIES } from '@baton/shared/core/ledger/owned/owned-queries'
 import { BatonError } from '@baton/shared/errors'
 import { HASH_PATTERN, type Hash } from '@baton/shared/ids'
-import { BatonClient } from '../../client/baton-client.ts'
-import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
-import { apiCredentials } from '../api-credentials.ts'
-import { nodeUrls } from '../node-urls.ts'
+import type { BatonClient } from '../../client/baton-client.ts'
+import { print, printJson } from '../../program/command-io.ts'
+import { prove, type ReadOptions, readingClient } from './proving.ts'
+import { saidEffects, saidOwnerChanges } from './said-effects.ts'
 
 const KINDS = ['record', 'history', 'account', 'minter', 'transaction', ...Object.keys(OWNED_QUERIES)]
 
-export interface ReadOptions extends OutputOptions {
-  readonly url?: readonly string[]
-}
-
-/** Long enough to outlast a switch, short enough for a person who waits. */
-export const READ_RETRY_MS = 5_000
-
-/** @throws BatonError BAD_REQUEST, UNREACHABLE, NOT_FOUND when the key has no value */
-export async function query(kind: string, key: string, { url, json }: ReadOptions): Promise<void> {
-  if (!KINDS.includes(kind)) {
+/** @throws BatonError BAD_REQUEST, UNREACHABLE, NOT_FOUND when the key has no value, PROOF_INVALID */
+export async function query(kind: string, key: string, options: ReadOptions): Promise<void> {
+  if (!KINDS.includes(kind) && options.application === undefined) {
     throw new BatonError('BAD_REQUEST', `"${kind}" cannot be queried`, { remedy: `choose from: ${KINDS.join(', ')}` })
   }
-  const client = new BatonClient({ ...apiCredentials(), urls: nodeUrls(url), retryForMs: READ_RETRY_MS })
+  const client = readingClient(options)
   try {
-    if (kind === 'transaction') return await showTransaction(client, key, json)
-    const answer = await client.query(`${kind}/${key}`)
+    if (kind === 'transaction') return await showTransaction(client, key, options)
+    const { genesis, json } = options
+    const answer = await (genesis === undefined ? said(client, kind, key) : proven(kind, key, genesis, options))
     if (json) printJson(answer)
     else if (answer.value === null)
       throw new BatonError('NOT_FOUND', `there is no ${kind} ${key} at height ${answer.height}`)
@@ -33,26 +27,66 @@ export async function query(kind: string, key: string, { url, json }: ReadOption
   }
 }
 
+async function said(client: BatonClient, kind: string, key: string) {
+  const answer = await client.query(`${kind}/${key}`)
+  if (kind !== 'history') return answer
+  return {
+    ...answer,
+    value: { ...(answer.value as object), ownerChanges: await saidOwnerChanges(client, key, answer.height) },
+  }
+}
+
+/** Has `path`, `height` and `value` where an answer of a node has them. */
+async function proven(kind: string, key: string, genesis: string, options: ReadOptions) {
+  const path = `${kind}/${key}`
+  const { height, time, ...shows } = await prove(
+    kind === 'history' ? { history: key } : { query: path },
+    genesis,
+    options,
+  )
+  return { path, height, time, value: kind === 'history' ? shows : shows.value }
+}
+
 /** Whether it is decided, waits for a block, or is unknown; and what a decided one did. */
-async function showTransaction(client: BatonClient, id: string, json = false): Promise<void> {
-  if (!HASH_PATTERN.test(id)) throw new BatonError('BAD_REQUEST', `"${id}" is not a transaction id: 64 hex digits`)
-  const answer = (await client.transaction(id as Hash).catch((error: unknown) => {
-    if (error instanceof BatonError && error.code === 'NOT_FOUND') return null
+async function showTransaction(client: BatonClient, text: string, options: ReadOptions): Promise<void> {
+  if (!HASH_PATTERN.test(text)) throw new BatonError('BAD_REQUEST', `"${text}" is not a transaction id: 64 hex digits`)
+  const id = text as Hash
+  const { genesis, json } = options
+  const reading = genesis === undefined ? saidTransaction(client, id) : prove({ transaction: id }, genesis, options)
+  const answer = await reading.catch((error: unknown) => {
+    // Only the node that has no such transaction says `state`.
+    if (
+      error instanceof BatonError &&
+      error.code === 'NOT_FOUND' &&
+      (genesis === undefined || 'state' in error.details)
+    )
+      return null
     throw error
-  })) as Readonly<Record<string, unknown>> | null
+  })
   if (answer !== null) {
-    const { height, index, transaction, receipt } = answer
-    if (json) return printJson(answer)
-    return print(JSON.stringify({ state: 'decided', height, index, transaction, receipt }, null, 2))
+    const { height, index, transaction, receipt, effects } = answer as Readonly<Record<string, unknown>>
+    if (json) return printJson({ state: 'decided', ...answer })
+    return print(JSON.stringify({ state: 'decided', height, index, transaction, receipt, effects }, null, 2))
   }
   // Another node may know more.
-  const state = await client.transactionState(id as Hash)
+  const state = await client.transactionState(id)
   if (state === 'unknown') {
     throw new BatonError('NOT_FOUND', `no node that was asked has transaction ${id}`, {
       remedy: 'if it was submitted, submit the same bytes again: it executes once',
       details: { state },
     })
   }
+  if (genesis !== undefined) {
+    throw new BatonError('NOT_FOUND', `transaction ${id} cannot be proven yet: a node says that it is ${state}`, {
+      remedy: 'ask again in a moment',
+      details: { state },
+    })
+  }
   if (json) printJson({ state, id })
   else print(state === 'waiting' ? `transaction ${id} waits for a block` : `transaction ${id} is decided`)
+}
+
+async function saidTransaction(client: BatonClient, id: Hash): Promise<object> {
+  const answer = (await client.transaction(id)) as Parameters<typeof saidEffects>[1]
+  return { ...answer, effects: await saidEffects(client, answer) }
 }

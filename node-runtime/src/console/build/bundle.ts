@@ -21,7 +21,7 @@ const ownCryptography: Plugin = {
   },
 }
 
-/** Leaves out what the page does not use of zod: its translations, and the conversion to JSON Schema. */
+/** Leaves out what the page does not use of zod: its translations, formats of text such as `email`, and the conversion to JSON Schema. */
 const smallZod: Plugin = {
   name: 'small-zod',
   setup({ onLoad }) {
@@ -32,6 +32,9 @@ const smallZod: Plugin = {
         contents: readFileSync(path, 'utf8').replace("import { z } from 'zod'", "import * as z from 'zod'"),
       }
     })
+    onLoad({ filter: /zod.v4.classic.schemas\.js$/ }, ({ path }) => ({
+      contents: readFileSync(path, 'utf8').replace(/(?<=^export const ZodString = [^}]*\}, \{\n).*?(?=^\}\);)/ms, ''),
+    }))
     onLoad({ filter: /zod.v4.core.(to-json-schema|json-schema-processors)\.js$/ }, ({ path }) => {
       const names = [...readFileSync(path, 'utf8').matchAll(/^export (?:const|function) (\w+)/gm)].map(
         ([, name]) => `absent as ${name}`,
@@ -40,6 +43,16 @@ const smallZod: Plugin = {
         contents: `function absent() { throw new Error('the console has no JSON Schema') }\nexport { ${names} }`,
       }
     })
+  },
+}
+
+/** The page hashes little, and leaves all CBOR to `cborg`. */
+const noFastCbor: Plugin = {
+  name: 'no-fast-cbor',
+  setup({ onLoad }) {
+    onLoad({ filter: /plain-cbor\.ts$/ }, () => ({
+      contents: 'export const encodePlain = () => null, decodePlain = () => undefined',
+    }))
   },
 }
 
@@ -58,7 +71,7 @@ const { outputFiles, metafile } = await build({
   write: false,
   metafile: true,
   logLevel: 'error',
-  plugins: [ownCryptography, smallZod],
+  plugins: [ownCryptography, noFastCbor, smallZod],
 })
 
 const files = Object.fromEntries(outputFiles.map(({ path, text }) => [basename(path), text]))

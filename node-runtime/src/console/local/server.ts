@@ -36,7 +36,15 @@ export interface LocalConsole {
 
 const NETWORK = '/v1/networks/:network{[a-z0-9-]+}'
 const CLUSTER = `${NETWORK}/clusters/:cluster{[a-z0-9-]+}`
-const OF_NODES = ['genesis', 'masters', 'query', 'transactions', 'transactions/:id', 'blocks/:height']
+const OF_NODES = [
+  'genesis',
+  'masters',
+  'query',
+  'transactions',
+  'transactions/:id',
+  'blocks/:height',
+  'blocks/:height/header',
+]
 
 const faultSchema = z.object({ fault: z.enum(DEMO_FAULTS), cluster: z.string() })
 /** The arbiter checks the rest. */

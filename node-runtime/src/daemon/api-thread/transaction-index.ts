@@ -3,7 +3,12 @@
  * for it. When it fails, the node goes on without it, and it tries again later.
  */
 import { decodeStoredBlock } from '@baton/shared/codec/block'
+import { decodeReceipt } from '@baton/shared/codec/receipt'
+import { transactionId } from '@baton/shared/codec/transaction'
+import { type Effect, effectsOf } from '@baton/shared/core/ledger/built-in/effects'
+import { readExecuted } from '@baton/shared/core/ledger/proofs/queries'
 import { damaged } from '@baton/shared/core/ledger/state/stored-field'
+import type { AnyTransaction } from '@baton/shared/core/ledger/types'
 import type { LongWork } from '@baton/shared/core/long-work'
 import type { HashFunction } from '@baton/shared/core/step'
 import { BatonError } from '@baton/shared/errors'
@@ -15,7 +20,7 @@ import { deleteIndexFile, type Indexed, type IndexFile, openIndexFile } from '..
 import { storageError } from '../../adapters/sqlite/storage-error.ts'
 import type { FoundPlaces, Place, Search } from '../../api/node-service.ts'
 import type { DiskRoom } from '../host/disk-room.ts'
-import { numberOf, placeOf, rangeOf, termsOf } from './index-terms.ts'
+import { numberOf, placeOf, rangesOf, termsOf } from './index-terms.ts'
 
 /** What decides how much time and space the index may take. */
 export interface NodeLoad {
@@ -27,7 +32,7 @@ export interface NodeLoad {
 
 export interface TransactionIndexPorts {
   readonly folder: string
-  readonly reader: Pick<ChainReader, 'block' | 'tip'>
+  readonly reader: Pick<ChainReader, 'block' | 'tip' | 'transaction'>
   readonly hash: HashFunction
   readonly log: Pick<Log, 'warn'>
   readonly load: () => Promise<NodeLoad>
@@ -85,17 +90,20 @@ export class TransactionIndex {
   }
 
   /** Adds the newest blocks, then searches one part of the index in each step. @throws BatonError BUSY while the index cannot be used */
-  *find(search: Search, before: Place | null, limit: number): LongWork<FoundPlaces> {
+  *find(search: Search, before: Place | null, limit: number, effects = false): LongWork<FoundPlaces> {
     for (let slices = 0; slices < LIMITS.indexSearchSlices && this.#mayGrow && this.#grow(); slices++) yield
     const indexed = this.#read((open) => (open.isOfThisChain ? open.indexed.height : (0 as Height)))
     const end = numberOf({ height: (indexed + 1) as Height, index: 0 })
-    const range = { ...rangeOf(search), before: before === null ? end : Math.min(end, numberOf(before)) }
+    const last = before === null ? end : Math.min(end, numberOf(before))
+    const ranges = rangesOf(search, effects).map((range) => ({ ...range, before: last }))
     const found: number[] = []
-    let from = range.before
+    let from = last
     for (let searched = 0; searched < LIMITS.searchedParts; searched++) {
       const part = this.#read(({ file }) => file.partBefore(from))
       if (part === null) return { places: found.map(placeOf), next: null, indexed }
-      found.push(...this.#read(({ file }) => file.find(part, range, limit - found.length)))
+      const left = limit - found.length
+      const places = this.#read(({ file }) => ranges.flatMap((range) => file.find(part, range, left)))
+      found.push(...[...new Set(places)].sort((a, b) => b - a).slice(0, left))
       if (found.length === limit) return { places: found.map(placeOf), next: placeOf(found.at(-1)!), indexed }
       from = part
       yield
@@ -206,10 +214,19 @@ export class TransactionIndex {
     if (block.size >= LIMITS.indexPart) Object.assign(block, { part: at, size: 0 })
     open.file.add(
       block.part,
-      termsOf(bytes).map((term) => ({ term, at })),
+      termsOf(bytes, (transaction) => this.#effectsOf(bytes, transaction)).map((term) => ({ term, at })),
     )
     block.size++
     block.done++
+  }
+
+  /** A node that took the state of a peer lacks the receipts and the proposals from before. */
+  #effectsOf(bytes: Uint8Array, transaction: AnyTransaction): readonly Effect[] {
+    const { reader, hash } = this.#ports
+    const stored = reader.transaction(transactionId(hash, bytes))
+    const receipt = stored === null ? null : decodeReceipt(stored.receipt)
+    if (receipt?.ok !== true) return []
+    return effectsOf(transaction, receipt.value, (id) => readExecuted(hash, reader, id)?.transaction ?? null)
   }
 
   /** After a full disk or a failure of the node's own database, the index continues from its last commit. Otherwise a new one is made. */

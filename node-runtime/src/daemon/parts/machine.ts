@@ -25,7 +25,7 @@ export interface MachinePart {
 }
 
 export interface MachineNeeds extends Pick<OutboxPorts, 'engine' | 'fetchesBlocks'> {
-  readonly transactions: Pick<TransactionPart, 'mempool' | 'filler' | 'gossip' | 'submissions'>
+  readonly transactions: Pick<TransactionPart, 'mempool' | 'filler' | 'certifying' | 'gossip' | 'submissions'>
   readonly control: Pick<ControlPart, 'bridge' | 'arbiterNode' | 'clocks' | 'results' | 'findings'>
   readonly peers: Pick<PeerPart, 'links' | 'wire' | 'blocks' | 'inbox'>
   /** Called with each event of the machine, after it is counted and logged. */
@@ -38,7 +38,7 @@ export interface MachineNeeds extends Pick<OutboxPorts, 'engine' | 'fetchesBlock
 export function machinePart(base: Base, needs: MachineNeeds): MachinePart {
   const { config, log, clock, identity, application, metrics, store, credentials, refusals, core, chain } = base
   const { engine, fetchesBlocks, observe, onStall, fail } = needs
-  const { mempool, filler, gossip, submissions } = needs.transactions
+  const { mempool, filler, certifying, gossip, submissions } = needs.transactions
   const { bridge, arbiterNode, clocks, results, findings } = needs.control
   const { links, wire, blocks, inbox } = needs.peers
   const outbox = new Outbox({
@@ -54,6 +54,7 @@ export function machinePart(base: Base, needs: MachineNeeds): MachinePart {
     credentials,
     mempool,
     filler,
+    certifying,
     gossip,
     submissions,
     inbox,

@@ -3,6 +3,7 @@
 import { RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-and-transfers'
 import { storedState } from '@baton/shared/core/ledger/execution/block-state'
 import { type Demands, ownedDemands, PLAIN_DEMANDS } from '@baton/shared/core/ledger/owned/demands'
+import { certifiedParts } from '@baton/shared/core/ledger/proofs/queries'
 import type { NodeInput } from '@baton/shared/core/node/io'
 import type { NodeState } from '@baton/shared/core/node/state'
 import { sha256 } from '@baton/shared/crypto/hash-node'
@@ -12,6 +13,7 @@ import { TimeSlices } from '../../api/time-slices.ts'
 import type { PeerWire } from '../peers/peer-wire.ts'
 import { foreignMasters } from '../status/known-masters.ts'
 import { BlockFiller } from '../transactions/block-filler.ts'
+import { CertifyingBlock } from '../transactions/certifying-block.ts'
 import { Gossip, type GossipPorts, nextProposer } from '../transactions/gossip.ts'
 import { Mempool } from '../transactions/mempool.ts'
 import { Submissions } from '../transactions/submissions.ts'
@@ -21,6 +23,7 @@ import type { Base } from './base.ts'
 export interface TransactionPart {
   readonly mempool: Mempool
   readonly filler: BlockFiller
+  readonly certifying: CertifyingBlock
   readonly gossip: Gossip
   readonly submissions: Submissions
   /** For the API. */
@@ -45,6 +48,10 @@ export function transactionPart(base: Base, needs: TransactionNeeds): Transactio
   const { state, enqueue, send, hasRoom, whyStalled } = needs
   const mempool = new Mempool(demandsOf(base, state))
   const filler = new BlockFiller(mempool, core.timeouts.proposeMs, config.gatherMs)
+  const certifying = new CertifyingBlock(
+    () => state().chain.tip.height > 0 && certifiedParts(sha256, store, state().chain) === null,
+    () => enqueue({ kind: 'work' }),
+  )
   const slices = new TimeSlices()
   const verifier = ed25519Verifier()
   const gossip = new Gossip({
@@ -73,6 +80,7 @@ export function transactionPart(base: Base, needs: TransactionNeeds): Transactio
   return {
     mempool,
     filler,
+    certifying,
     gossip,
     submissions,
     service: transactionService({ submissions, mempool, metrics, now: clock.now }),
@@ -80,6 +88,7 @@ export function transactionPart(base: Base, needs: TransactionNeeds): Transactio
     verifier,
     stop() {
       filler.stop()
+      certifying.stop()
       gossip.stop()
       submissions.stop()
     },

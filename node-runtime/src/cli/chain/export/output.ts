@@ -9,12 +9,12 @@ export interface Output {
 }
 
 /** A new file, or standard output. @throws BatonError CONFIG_INVALID when the file exists, STORAGE_FAILED */
-export async function openOutput(path: string | undefined): Promise<Output> {
+export async function openOutput(path: string | undefined, option = '--out'): Promise<Output> {
   if (path === undefined) return { write: writeOut, close: async () => undefined }
   const file = await open(path, 'wx').catch((error: NodeJS.ErrnoException) => {
-    if (error.code !== 'EEXIST') throw failed(path, error)
+    if (error.code !== 'EEXIST') throw failed(path, option, error)
     throw new BatonError('CONFIG_INVALID', `${path} exists: nothing was written`, {
-      remedy: 'name a new file with --out',
+      remedy: `name a new file with ${option}`,
     })
   })
   let size = 0
@@ -26,7 +26,7 @@ export async function openOutput(path: string | undefined): Promise<Output> {
       } catch (error) {
         // A part of the text may be written.
         await file.truncate(size).catch(() => undefined)
-        throw failed(path, error)
+        throw failed(path, option, error)
       }
     },
     close: () => file.close(),
@@ -39,9 +39,9 @@ function writeOut(text: string): Promise<void> {
   })
 }
 
-function failed(path: string, error: unknown): BatonError {
+function failed(path: string, option: string, error: unknown): BatonError {
   return new BatonError('STORAGE_FAILED', `${path} cannot be written: ${reasonOf(error)}`, {
-    remedy: 'check the folder, its permissions and its space, or choose another with --out',
+    remedy: `check the folder, its permissions and its space, or choose another with ${option}`,
     cause: error,
   })
 }

@@ -1,10 +1,11 @@
 /** What `baton export` writes of a block, as rows with fixed columns. */
 import type { ClusterVote } from '@baton/shared/core/ledger/blocks/cluster-votes'
+import { type Effect, effectsOf, type Proposals, spelledOut } from '@baton/shared/core/ledger/built-in/effects'
 import { writtenBy } from '@baton/shared/core/ledger/built-in/records'
 import { type AnyTransaction, actionsOf, type Receipt } from '@baton/shared/core/ledger/types'
 import type { Hash } from '@baton/shared/ids'
 import type { Search } from '../../../api/node-service.ts'
-import { isFoundBy } from '../../../client/search.ts'
+import { hasEffectFor, isFoundBy } from '../../../client/search.ts'
 import type { Cell } from './csv.ts'
 
 export interface ExportedBlock {
@@ -20,22 +21,37 @@ export interface ExportedBlock {
     /** Null: proven only by a later block. */
     readonly receipt: Receipt | null
   }[]
-  /** Transactions with the proposals that were approved in this block. */
-  readonly proposals?: ReadonlyMap<Hash, AnyTransaction>
 }
 
 /** An object is the data of an application. */
 type Row = Readonly<Record<string, Cell | object>>
-type Rows = (block: ExportedBlock, search: Search | null) => readonly Row[]
+type Rows = (block: ExportedBlock, search: Search | null, proposals: Proposals) => readonly Row[]
 
 /** Every row has the columns of its kind, in this order. */
 export const COLUMNS = {
   blocks: ['height', 'time', 'proposer', 'signed', 'missing', 'transactions', 'hash', 'previous'],
   transactions: [
     ...['height', 'index', 'time', 'id', 'sender', 'nonce', 'kind', 'key', 'value', 'ifVersion', 'to', 'amount'],
-    ...['sequence', 'ok', 'data', 'code', 'why', 'part', 'details'],
+    ...['sequence', 'ok', 'data', 'code', 'why', 'part', 'details', 'reference', 'effects'],
   ],
   records: ['height', 'index', 'time', 'transaction', 'sender', 'key', 'version', 'value'],
+  effects: [
+    ...[
+      'height',
+      'index',
+      'time',
+      'transaction',
+      'sender',
+      'part',
+      'proposal',
+      'kind',
+      'from',
+      'to',
+      'amount',
+      'asset',
+    ],
+    ...['reference', 'key', 'version', 'value', 'writers', 'details'],
+  ],
 } as const
 
 export type Exported = keyof typeof COLUMNS
@@ -46,36 +62,62 @@ export const ROWS: { readonly [One in Exported]: Rows } = {
     const voters = { signed: nodes(true).join(' '), missing: nodes(false).join(' ') }
     return [{ height, time: dateOf(time), proposer, ...voters, transactions: transactions.length, hash, previous }]
   },
-  /** One row for each action. */
-  transactions: (block, search) =>
-    found(block, search).flatMap(({ index, id, transaction, receipt }) => {
+  /** One row for each action. That of a proposal or an approval has in `effects` what it executed. */
+  transactions: (block, search, proposals) =>
+    found(block, search, proposals).flatMap(({ index, id, transaction, receipt, effects }) => {
       const { sender = null, nonce = null } = transaction ?? {}
       const place = { height: block.height, index, time: dateOf(block.time), id, sender, nonce }
       const actions = transaction === null ? [{}] : actionsOf(transaction)
+      const byPart = Map.groupBy(effects, ({ part }) => part)
       return actions.map((action, part) => {
         const data = receipt?.ok === true && actions.length > 1 ? dataOf(receipt, part) : receipt
-        return { ...place, ...columnsOf(action), ...outcomeOf(data), part: part + 1 }
+        const executed = byPart.get(part)?.filter((effect) => effect.action !== action) ?? []
+        const outcome = { ...outcomeOf(data), effects: executed.length === 0 ? null : executed.map(spelledOut) }
+        return { ...place, ...columnsOf(action, ACTION_COLUMNS), ...outcome, part: part + 1 }
       })
     }),
   /** Every version that was written: the last one of a key is its value at the end of the range. */
-  records: (block, search) =>
-    // An approval does not name the records that it writes.
-    found(block, search !== null && 'key' in search ? null : search).flatMap(({ index, id, transaction, receipt }) => {
+  records: (block, search, proposals) =>
+    found(block, search, proposals).flatMap(({ index, id, transaction, receipt }) => {
       if (transaction === null || receipt === null) return []
       const place = { height: block.height, index, time: dateOf(block.time), transaction: id }
-      return writtenBy(transaction, receipt, (made) => block.proposals?.get(made) ?? null)
+      return writtenBy(transaction, receipt, proposals)
         .filter(({ key }) => search === null || !('key' in search) || key.startsWith(search.key))
         .map(({ key, version, value }) => ({ ...place, sender: transaction.sender, key, version, value }))
     }),
+  /** One row for each action that took effect, in the transaction that executed it. */
+  effects: (block, search, proposals) =>
+    found(block, search, proposals).flatMap(({ index, id, transaction, effects }) => {
+      const place = { height: block.height, index, time: dateOf(block.time), transaction: id }
+      // `once` gives a reference to all that its transaction does.
+      const [reference = null] = effects.flatMap(({ action }) => (action.kind === 'once' ? [action.reference] : []))
+      return chosen(effects, search).map((effect) => ({
+        ...place,
+        sender: transaction!.sender,
+        part: effect.part + 1,
+        proposal: effect.proposal,
+        reference,
+        ...columnsOf(spelledOut(effect), COLUMNS.effects),
+      }))
+    }),
 }
 
+/** The fields of an action that have a column in `transactions` and are not in `details`. */
+const ACTION_COLUMNS = ['kind', 'key', 'value', 'ifVersion', 'to', 'amount', 'sequence', 'reference']
+
 /** What has no column of its own is in `details`. */
-function columnsOf(action: object): Row {
-  const known: readonly string[] = COLUMNS.transactions
+function columnsOf(action: object, known: readonly string[]): Row {
   const entries = Object.entries(action)
   const others = entries.filter(([name]) => !known.includes(name))
   const columns = Object.fromEntries(entries.filter(([name]) => known.includes(name)))
   return others.length === 0 ? columns : { ...columns, details: Object.fromEntries(others) }
+}
+
+/** The payments that share a transaction are chosen one by one. The actions of a proposal belong together, like payment and delivery of a sale. */
+function chosen(effects: readonly Effect[], search: Search | null): readonly Effect[] {
+  const real = effects.filter(({ action }) => action.kind !== 'require' && action.kind !== 'once')
+  if (search === null || 'sender' in search) return real
+  return [...Map.groupBy(real, ({ part }) => part).values()].filter((together) => hasEffectFor(search, together)).flat()
 }
 
 function dataOf(receipt: Extract<Receipt, { ok: true }>, part: number): Receipt {
@@ -83,10 +125,16 @@ function dataOf(receipt: Extract<Receipt, { ok: true }>, part: number): Receipt 
   return { ...receipt, data }
 }
 
-function found({ transactions }: ExportedBlock, search: Search | null) {
+function found({ transactions }: ExportedBlock, search: Search | null, proposals: Proposals) {
   return transactions
-    .map((one, index) => ({ ...one, index }))
-    .filter(({ transaction }) => search === null || (transaction !== null && isFoundBy(search, transaction)))
+    .map((one, index) => {
+      const { transaction, receipt } = one
+      return { ...one, index, effects: transaction && receipt ? effectsOf(transaction, receipt, proposals) : [] }
+    })
+    .filter(
+      ({ transaction, effects }) =>
+        search === null || (transaction !== null && isFoundBy(search, transaction)) || hasEffectFor(search, effects),
+    )
 }
 
 function outcomeOf(receipt: Receipt | null): Row {

@@ -4,10 +4,11 @@ import type { RecordEntry } from '@baton/shared/core/ledger/built-in/records'
 import { actionsOf, type BlockHeader } from '@baton/shared/core/ledger/types'
 import { HASH_PATTERN, type PublicKey } from '@baton/shared/ids'
 import type { Overview } from '@baton/shared/insight/overview'
-import { useState } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import type { BlockSummary, ExecutedTransaction } from '../../../api/node-service.ts'
 import { Awaited, Card, Data, Facts, Mark, Pager, Said, Table } from '../parts/elements.tsx'
 import { BlockLink, Result, Search, TransactionLink, Votes } from '../parts/ledger-parts.tsx'
+import { type Checked, ProofCard } from '../parts/proof-card.tsx'
 import { useReading } from '../state/reading.ts'
 import { href, route } from '../state/route.ts'
 import { number, t, time } from '../text/language.ts'
@@ -152,29 +153,43 @@ function Account({ publicKey }: { publicKey: PublicKey }) {
 
 function StoredRecord({ name }: { name: string }) {
   const { ledger, words, pages } = t()
-  const record = useReading<{ value: RecordEntry | null }>(`query?${new URLSearchParams({ path: `record/${name}` })}`)
-    .value?.value
-  if (!record) return null
+  const path = `record/${name}`
+  const [checked, setChecked] = useState<Checked | null>(null)
+  const told = useReading<{ value: RecordEntry | null }>(`query?${new URLSearchParams({ path })}`).value?.value
+  if (!told) return null
+  const record = checked?.proven ? (checked.proven.shows.value as RecordEntry | null) : told
   return (
-    <Card title={ledger.record}>
-      <Facts
-        of={[
-          [words.value, <Said key="value" text={record.value} />],
-          [words.version, record.version],
-          [words.block, <BlockLink key="block" height={record.height} />],
-          [pages.transaction, <TransactionLink key="id" id={record.transaction} />],
-        ]}
-      />
-    </Card>
+    <>
+      <Card title={ledger.record}>
+        {record ? (
+          <Facts
+            of={[
+              [words.value, <Said key="value" text={record.value} />],
+              [words.version, record.version],
+              [words.block, <BlockLink key="block" height={record.height} />],
+              [pages.transaction, <TransactionLink key="id" id={record.transaction} />],
+            ]}
+          />
+        ) : (
+          <p class="soft">{ledger.none}</p>
+        )}
+      </Card>
+      <ProofCard subject={{ query: path }} checked={checked} setChecked={setChecked} />
+    </>
   )
 }
 
 function Found({ title, by, onlyIfAny = false }: { title: string; by: Record<string, string>; onlyIfAny?: boolean }) {
   const [before, setBefore] = useState<string | null>(null)
   const query = new URLSearchParams({ ...by, limit: String(PAGE_TRANSACTIONS), ...(before && { before }) })
+  // A node of 0.2.0 does not find a transaction by its effects, and refuses the parameter.
+  const [effects, setEffects] = useState('&effects=true')
   const { value, refusal } = useReading<{ transactions: readonly Listed[]; next: string | null }>(
-    `transactions?${query}`,
+    `transactions?${query}${effects}`,
   )
+  useEffect(() => {
+    if (refusal?.error === 'BAD_REQUEST') setEffects('')
+  })
   if (onlyIfAny && before === null && !value?.transactions.length) return null
   return (
     <Card title={title}>

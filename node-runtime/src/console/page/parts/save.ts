@@ -1,6 +1,10 @@
 /** Offers a value as a JSON file. */
 export function saveJson(name: string, value: unknown): void {
-  const href = URL.createObjectURL(new Blob([`${JSON.stringify(value, null, 2)}\n`], { type: 'application/json' }))
+  saveText(name, `${JSON.stringify(value, null, 2)}\n`)
+}
+
+export function saveText(name: string, json: string): void {
+  const href = URL.createObjectURL(new Blob([json], { type: 'application/json' }))
   Object.assign(document.createElement('a'), { href, download: name }).click()
   URL.revokeObjectURL(href)
 }

@@ -1,35 +1,56 @@
-/** Verifies a transaction from genesis, with the code of the client library. Loaded when it is first needed. */
+/** Proves what the page shows from genesis, with the code of the client library. Loaded when it is first needed. */
 import './no-eval.ts'
-import type { ClusterVote } from '@baton/shared/core/ledger/blocks/cluster-votes'
-import { NoticeBook } from '@baton/shared/crypto/notice-book'
+import { queryRecord } from '@baton/shared/core/ledger/built-in/records'
+import { BatonError, isErrorCode } from '@baton/shared/errors'
 import { genesisHash, parseGenesis } from '@baton/shared/genesis-schema'
-import type { Hash, Jws, UnixMs } from '@baton/shared/ids'
+import type { Hash, Jws } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
-import { openHeader, readHeader } from '../../../client/open-header.ts'
-import { type ProvenTransaction, verifyProof } from '../../../client/proof.ts'
+import { type Anchor, makeProof, type SavedProof, type Subject, trustWith } from '../../../client/proof-file.ts'
+import { nodeSource } from '../../../client/proof-source.ts'
+import { Prover } from '../../../client/prover.ts'
+import type { Answer } from '../state/session.ts'
 import { sha256 } from './sha256.ts'
 
-export interface Proven extends ProvenTransaction {
+const NEXT_BLOCK_PAUSE_MS = 250
+const OVERDUE_MS = 2_000
+
+/** The page asks only for records. The whole application would double the size of this script. */
+const application: Anchor['application'] = () => ({
+  query: (path, view) => queryRecord(path.slice('record/'.length), view),
+})
+
+export interface Proven extends SavedProof {
   readonly genesis: Hash
-  readonly votes: readonly ClusterVote[]
 }
 
-/** @param notices of owners about keys since genesis; those that do not verify are ignored @throws Error that says why it is not proven */
+/** @param notices of owners about keys since genesis @throws Error that says why it is not proven */
 export async function checkProof(
   genesisText: string,
   notices: readonly Jws[],
-  id: Hash,
-  answer: unknown,
+  subject: Subject,
+  ask: (path: string) => Promise<Answer<unknown>>,
 ): Promise<Proven> {
-  const genesis = parseGenesis(genesisText)
-  if (!genesis.ok) throw new Error(`genesis: ${genesis.why}`)
-  const book = new NoticeBook(genesis.value)
-  const { verified } = await book.verifyAll(notices.slice(0, LIMITS.notices), Date.now() as UnixMs)
-  for (const { notice } of verified) book.add(notice)
-  const proven = await verifyProof(book.trust, id, answer)
-  const { votes } = await openHeader(
-    book.trust,
-    readHeader((answer as { evidence: { block: unknown } }).evidence.block),
+  const parsed = parseGenesis(genesisText)
+  if (!parsed.ok) throw new Error(`genesis: ${parsed.why}`)
+  const genesis = parsed.value
+  const overdue = performance.now() + genesis.heartbeatBlockMs + OVERDUE_MS
+  const source = nodeSource({
+    async get(path) {
+      const { value, refusal } = await ask(path.slice('/v1/'.length))
+      if (refusal) throw new BatonError(isErrorCode(refusal.error) ? refusal.error : 'INTERNAL', refusal.message)
+      return value
+    },
+    async awaitBlock() {
+      if (performance.now() > overdue) throw new Error('the next block, which would certify the result, does not come')
+      await new Promise((resolve) => setTimeout(resolve, NEXT_BLOCK_PAUSE_MS))
+    },
+  })
+  const known = await trustWith(genesis, notices.slice(0, LIMITS.notices))
+  const proof = await makeProof(
+    new Prover(genesis, known.trust, source),
+    { genesis, application },
+    subject,
+    known.notices,
   )
-  return { ...proven, genesis: genesisHash(sha256, genesis.value), votes }
+  return { ...proof, genesis: genesisHash(sha256, genesis) }
 }

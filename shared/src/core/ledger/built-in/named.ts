@@ -1,16 +1,29 @@
 /** What a transaction can be found by, besides its sender: the records and the accounts that it names. */
+import { isMember } from '../../../codec/owned-action.ts'
 import type { PublicKey } from '../../../ids.ts'
 import { type AnyTransaction, actionsOf, type TransactionPart } from '../types.ts'
+import type { Effect } from './effects.ts'
 
 export interface Named {
   readonly records: ReadonlySet<string>
   readonly accounts: ReadonlySet<PublicKey>
 }
 
-/** An approval names only its proposal, so it is not found by what that names. */
+/** An approval names only its proposal: `namedBy` has what it did. */
 export function namedIn(transaction: AnyTransaction): Named {
   const named = { records: new Set<string>(), accounts: new Set<PublicKey>() }
   for (const action of actionsOf(transaction)) collect(action, transaction.sender, named)
+  return named
+}
+
+/** Also the keys that became writers of a record. Clients of 0.2.0 would refuse a transaction that is found by these, so `namedIn` leaves them out. */
+export function namedBy(effects: readonly Effect[]): Named {
+  const named = { records: new Set<string>(), accounts: new Set<PublicKey>() }
+  for (const { action, signer } of effects) {
+    collect(action, signer, named)
+    if (action.kind !== 'give') continue
+    for (const party of action.writers.parties) if (!isMember(party)) named.accounts.add(party)
+  }
   return named
 }
 

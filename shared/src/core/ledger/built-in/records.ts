@@ -14,9 +14,10 @@ import {
   type QueryView,
   type StateView,
 } from '../application.ts'
-import type { OwnedAction, PlainAction, Writers } from '../owned/types.ts'
+import type { Writers } from '../owned/types.ts'
 import { storedField } from '../state/stored-field.ts'
-import { type Action, type AnyTransaction, actionsOf, type Receipt } from '../types.ts'
+import type { Action, AnyTransaction, Receipt } from '../types.ts'
+import { effectsOf, type Proposals } from './effects.ts'
 
 export type Put = Extract<Action, { kind: 'put' }>
 
@@ -130,42 +131,16 @@ export interface WrittenVersion extends Pick<RecordEntry, 'version' | 'previous'
   readonly key: string
 }
 
-/**
- * The versions of records that a transaction wrote.
- * @param executed finds the transaction that has made a proposal: it names the actions that an approval executes
- */
+/** The versions of records that a transaction wrote. */
 export function writtenBy(
   transaction: AnyTransaction,
   receipt: Receipt,
-  executed: (id: Hash) => AnyTransaction | null = () => null,
+  proposals: Proposals = () => null,
 ): readonly WrittenVersion[] {
-  return receipt.ok ? writtenWith(actionsOf(transaction), receipt.data, executed) : []
-}
-
-function writtenWith(
-  actions: readonly (Action | OwnedAction)[],
-  data: unknown,
-  executed: (id: Hash) => AnyTransaction | null,
-): readonly WrittenVersion[] {
-  return actions.flatMap((action, index) => {
-    const own = actions.length === 1 ? data : (data as readonly unknown[] | undefined)?.[index]
-    if (action.kind === 'put') {
-      const written = putData(own)
-      return written === null ? [] : [{ key: action.key, value: action.value, ...written }]
-    }
-    const proposal = own as { readonly executed?: unknown; readonly data?: unknown } | null | undefined
-    return proposal?.executed === true ? writtenWith(proposedIn(action, executed), proposal.data, executed) : []
+  return effectsOf(transaction, receipt, proposals).flatMap(({ action, data }) => {
+    const written = putData(data)
+    return action.kind === 'put' && written !== null ? [{ key: action.key, value: action.value, ...written }] : []
   })
-}
-
-function proposedIn(
-  action: Action | OwnedAction,
-  executed: (id: Hash) => AnyTransaction | null,
-): readonly PlainAction[] {
-  if (action.kind === 'propose') return action.actions
-  const transaction = action.kind === 'approve' ? executed(action.proposal) : null
-  if (transaction === null) return []
-  return actionsOf(transaction).flatMap((one) => (one.kind === 'propose' ? one.actions : []))
 }
 
 function putData(of: unknown): Pick<RecordEntry, 'version' | 'previous'> | null {

@@ -8,22 +8,34 @@ import type { Hash, Height } from '../../../ids.ts'
 import type { ChainReader } from '../../../ports/node-store.ts'
 import { failure, type Result, success } from '../../../result.ts'
 import { finish, type LongWork } from '../../long-work.ts'
+import { merkleRoot } from '../../merkle/merkle.ts'
 import type { HashFunction } from '../../step.ts'
 import type { Application, QueryView } from '../application.ts'
 import { areResultParts, type ChainState, type ResultParts, resultHash } from '../chain.ts'
 import { storedState } from '../execution/block-state.ts'
+import { storedResultParts } from '../state/stored-chain.ts'
 import { damaged } from '../state/stored-field.ts'
+import { notingView } from './proven-view.ts'
 import { proveState, type StateProof, verifyStateProof } from './state-proof.ts'
 
-/**
- * Proves the value of the state at `key`; null proves that there is none. The result hash of height H is in the header of block H+1, and so certified
- * with that block.
- */
-export interface AnswerProof {
+/** Proves the value of the state at `key`; null proves that there is none. */
+export interface EntryProof {
   readonly key: string
   readonly value: Uint8Array | null
   readonly state: StateProof
+}
+
+/** The result hash of height H is in the header of block H+1, and so certified with that block. */
+export interface AnswerProof extends EntryProof {
   readonly result: ResultParts
+}
+
+/** What proves the whole answer, together with `proof` (`proven-view.ts`). */
+export interface QueryReads {
+  /** Of the answer's height; of the height before it, if that has the same state and so is certified already. */
+  readonly result: ResultParts
+  /** What the query has read beside the entry of `proof`. */
+  readonly entries: readonly EntryProof[]
 }
 
 export interface QueryAnswer {
@@ -32,8 +44,10 @@ export interface QueryAnswer {
   readonly result: Hash
   /** Plain data; null when the path has no value. */
   readonly value: unknown
-  /** Null when no single entry of the state proves the answer. */
+  /** The entry that the application names for this path; null when it names none. */
   readonly proof: AnswerProof | null
+  /** Missing in answers of older versions. */
+  readonly reads?: QueryReads
 }
 
 export interface QueryContext {
@@ -50,16 +64,33 @@ export function answerQuery(chain: ChainState, path: string, context: QueryConte
 /** Uses `chain` only in the first step, so that the answer is for the tip at that time. */
 export function* answerYielding(chain: ChainState, path: string, context: QueryContext): LongWork<Result<QueryAnswer>> {
   const { hash, reader, application } = context
-  const outcome = application.query(path, queryView(hash, reader, chain))
+  const keys = new Set<string>()
+  const outcome = application.query(path, notingView(queryView(hash, reader, chain), keys))
   if (!outcome.ok) return failure(isErrorCode(outcome.code) ? outcome.code : 'BAD_REQUEST', outcome.why)
+  const { rest } = outcome
+  // Before the proofs: a getter may read the state.
+  const atOnce = rest === undefined ? outcome.value : null
   const { height, result, parts } = chain.tip
-  const { key } = outcome
-  const proof: AnswerProof | null =
-    key === null
-      ? null
-      : { key, value: reader.stateValue(key), state: proveState(hash, chain.tree, reader, key), result: parts }
-  const value = outcome.rest === undefined ? outcome.value : yield* outcome.rest
-  return success({ path, height, result, value, proof })
+  const prove = (key: string) => ({
+    key,
+    value: reader.stateValue(key),
+    state: proveState(hash, chain.tree, reader, key),
+  })
+  const proof = outcome.key === null ? null : { ...prove(outcome.key), result: parts }
+  const entries = [...keys].filter((key) => key !== outcome.key).map(prove)
+  const reads = { result: certifiedParts(hash, reader, chain) ?? parts, entries }
+  return success({ path, height, result, value: rest === undefined ? atOnce : yield* rest, proof, reads })
+}
+
+/** LE33: the result of the height before the tip, if the tip is empty and has left the state as it was. Null: only a further block certifies the tip's state. */
+export function certifiedParts(
+  hash: HashFunction,
+  reader: ChainReader,
+  { tip, genesisResult }: Pick<ChainState, 'tip' | 'genesisResult'>,
+): ResultParts | null {
+  if (tip.height < 2 || tip.parts.receipts !== merkleRoot(hash, [])) return null
+  const before = storedResultParts(reader, genesisResult, (tip.height - 1) as Height)
+  return before?.state === tip.parts.state ? before : null
 }
 
 /** Whether the state with the result hash `result` has `proof.value` at `proof.key`. Never throws. */
@@ -76,17 +107,21 @@ export function queryView(
   reader: ChainReader,
   chain: Pick<ChainState, 'votes' | 'tip'>,
 ): QueryView {
-  return {
-    ...storedState(reader, chain),
-    executed: (id) => {
-      const found = reader.transaction(id)
-      if (found === null || found.receipt.length === 0) return null
-      const stored = reader.block(found.height)
-      const bytes = stored === null ? null : blockTransaction(stored.bytes, found.index)
-      const signed = bytes === null ? null : decodeSigned(hash, bytes)
-      const receipt = decodeReceipt(found.receipt)
-      if (signed?.ok !== true || !receipt.ok) throw damaged(`transaction ${id} of block ${found.height}`)
-      return { transaction: signed.value.transaction, receipt: receipt.value }
-    },
-  }
+  return { ...storedState(reader, chain), executed: (id) => readExecuted(hash, reader, id) }
+}
+
+/** Null when this node has not executed the transaction. Throws `STORAGE_DAMAGED`. */
+export function readExecuted(
+  hash: HashFunction,
+  reader: Pick<ChainReader, 'transaction' | 'block'>,
+  id: Hash,
+): ReturnType<QueryView['executed']> {
+  const found = reader.transaction(id)
+  if (found === null || found.receipt.length === 0) return null
+  const stored = reader.block(found.height)
+  const bytes = stored === null ? null : blockTransaction(stored.bytes, found.index)
+  const signed = bytes === null ? null : decodeSigned(hash, bytes)
+  const receipt = decodeReceipt(found.receipt)
+  if (signed?.ok !== true || !receipt.ok) throw damaged(`transaction ${id} of block ${found.height}`)
+  return { transaction: signed.value.transaction, receipt: receipt.value }
 }

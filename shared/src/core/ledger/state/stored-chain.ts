@@ -47,13 +47,23 @@ export function readResultParts(
   genesisResult: Hash,
   height: Height,
 ): ResultParts {
+  const parts = storedResultParts(reader, genesisResult, height)
+  if (parts === null) throw damaged(`the result of height ${height} is incomplete`)
+  return parts
+}
+
+/** Null for a height that this node has not executed, because it took a later state. */
+export function storedResultParts(
+  reader: Pick<ChainReader, 'stateValue' | 'block'>,
+  genesisResult: Hash,
+  height: Height,
+): ResultParts | null {
   const roots = storedField(reader.stateValue(rootsKey(height)), (fields) => ({
     state: fields.hash(),
     receipts: fields.hash(),
   }))
   const previous = height === 1 ? genesisResult : reader.block((height - 1) as Height)?.result
-  if (roots === null || previous === undefined) throw damaged(`the result of height ${height} is incomplete`)
-  return { previous, ...roots, height }
+  return roots === null || previous === undefined ? null : { previous, ...roots, height }
 }
 
 export function writeRoots(parts: ResultParts): LedgerWrite {

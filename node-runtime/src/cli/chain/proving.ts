@@ -1,0 +1,94 @@
+/** What `query`, `block`, `export` and `verify` share to prove from genesis. */
+import { resolve } from 'node:path'
+import { sha256 } from '@baton/shared/crypto/hash-node'
+import { BatonError } from '@baton/shared/errors'
+import type { Genesis } from '@baton/shared/genesis'
+import { genesisHash } from '@baton/shared/genesis-schema'
+import { loadApplication } from '../../application/load.ts'
+import { APPLICATION_INTERFACE, type ApplicationModule } from '../../application/module.ts'
+import { BatonClient } from '../../client/baton-client.ts'
+import type { Statement, Subject } from '../../client/proof-file.ts'
+import { readGenesis } from '../../config/genesis-file.ts'
+import type { OutputOptions } from '../../program/command-io.ts'
+import { apiCredentials } from '../api-credentials.ts'
+import { parseDuration } from '../duration.ts'
+import { nodeUrls } from '../node-urls.ts'
+import { openOutput } from './export/output.ts'
+
+export interface ReadOptions extends OutputOptions {
+  readonly url?: readonly string[]
+  readonly genesis?: string
+  readonly application?: string
+  readonly save?: string
+  readonly minHeight?: number
+  readonly maxAge?: string
+}
+
+/** Long enough to outlast a switch, short enough for a person who waits. */
+const READ_RETRY_MS = 5_000
+
+/** For what nodes say, unproven. @throws BatonError BAD_REQUEST for an option that needs `--genesis` */
+export function readingClient({ url, genesis, save, application, minHeight, maxAge }: ReadOptions): BatonClient {
+  const proving = { '--save': save, '--application': application, '--min-height': minHeight, '--max-age': maxAge }
+  const [given] = Object.entries(proving).find(([, value]) => value !== undefined) ?? []
+  if (genesis === undefined && given !== undefined) {
+    throw new BatonError('BAD_REQUEST', `${given} is for a proven answer`, { remedy: 'add --genesis genesis.json' })
+  }
+  return new BatonClient({ ...apiCredentials(), urls: nodeUrls(url), retryForMs: READ_RETRY_MS })
+}
+
+/** @throws BatonError GENESIS_INVALID, APPLICATION_INVALID */
+export async function trusted(
+  genesisFile: string,
+  applicationFile?: string,
+): Promise<{ readonly genesis: Genesis; readonly application?: ApplicationModule }> {
+  const read = readGenesis(genesisFile)
+  if (!read.ok) throw read.error
+  const genesis = read.value
+  if (applicationFile === undefined) return { genesis }
+  const application = await loadApplication({ genesis, applicationFile: resolve(applicationFile) })
+  return { genesis, application: { interface: APPLICATION_INTERFACE, create: () => application } }
+}
+
+/** Also saves the proof, and says on standard error at which height it holds. @throws BatonError as `BatonClient.proof`; CONFIG_INVALID when the file exists */
+export async function prove(subject: Subject, genesisFile: string, options: ReadOptions): Promise<Statement['shows']> {
+  const { url, save, minHeight, maxAge } = options
+  const fresh = {
+    ...(minHeight === undefined ? {} : { minHeight }),
+    ...(maxAge === undefined ? {} : { maxAgeMs: parseDuration('--max-age', maxAge) }),
+  }
+  const trust = await trusted(genesisFile, options.application)
+  // A node of 0.2.0 certifies a change only with its heartbeat block.
+  const retryForMs = trust.genesis.heartbeatBlockMs + READ_RETRY_MS
+  const client = new BatonClient({ ...apiCredentials(), ...trust, urls: nodeUrls(url), retryForMs })
+  try {
+    await checkNetwork(client, trust.genesis, options)
+    const { shows, text } = await client.proof(subject, fresh)
+    if (save !== undefined) await saveNew(save, text)
+    if (options.json !== true) {
+      process.stderr.write(`proven ${whenOf(shows)}${save === undefined ? '' : `, and saved as ${save}`}\n`)
+    }
+    return shows
+  } finally {
+    await client.close()
+  }
+}
+
+export function whenOf({ height, time }: Statement['shows']): string {
+  return `at height ${height} (${new Date(time).toISOString()})`
+}
+
+/** The wrong file is the usual reason why nothing can be proven. Of several nodes, one that says so could be lying. @throws BatonError PROOF_INVALID */
+export async function checkNetwork(client: BatonClient, genesis: Genesis, { url }: ReadOptions): Promise<void> {
+  if (nodeUrls(url).length > 1) return
+  const said = (await client.status({ retryForMs: READ_RETRY_MS })).genesis
+  if (said === undefined || said === genesisHash(sha256, genesis)) return
+  throw new BatonError('PROOF_INVALID', 'the node has another genesis document than the one of --genesis', {
+    remedy: 'give genesis.json of its network, or ask a node of the network that you mean',
+  })
+}
+
+async function saveNew(path: string, text: string): Promise<void> {
+  const output = await openOutput(path, '--save')
+  await output.write(text).finally(() => output.close())
+}

@@ -1,0 +1,37 @@
+/** What transactions did, as a node says: for the commands without `--genesis`. Null where the node cannot tell. */
+import { effectsOf, executedProposals, type Proposals, spelledOut } from '@baton/shared/core/ledger/built-in/effects'
+import type { AnyTransaction, Receipt } from '@baton/shared/core/ledger/types'
+import type { Hash, Height } from '@baton/shared/ids'
+import { LIMITS } from '@baton/shared/limits'
+import type { BatonClient } from '../../client/baton-client.ts'
+import { nullFor } from '../../client/proof-source.ts'
+import { type OwnerChange, ownerChangeIn } from '../../client/proven-history.ts'
+
+interface Said {
+  readonly transaction: AnyTransaction | null
+  readonly receipt: Receipt | null
+}
+
+/** Reads the proposals that these transactions have executed. @throws what `read` throws */
+export async function proposalsOf(all: readonly Said[], read: (id: Hash) => Promise<unknown>): Promise<Proposals> {
+  const proposals = new Map<Hash, AnyTransaction | null>()
+  for (const { transaction, receipt } of all) {
+    if (transaction === null || receipt === null) continue
+    for (const id of executedProposals(transaction, receipt)) proposals.set(id, ((await read(id)) as Said).transaction)
+  }
+  return (id) => proposals.get(id) ?? null
+}
+
+export async function saidEffects(client: BatonClient, said: Said): Promise<OwnerChange['effects'] | null> {
+  const proposals = await proposalsOf([said], (id) => client.transaction(id)).catch(nullFor('NOT_FOUND'))
+  const { transaction, receipt } = said
+  return transaction && receipt && proposals && effectsOf(transaction, receipt, proposals).map(spelledOut)
+}
+
+export async function saidOwnerChanges(client: BatonClient, key: string, height: Height) {
+  const options = { before: String(height + 1), limit: LIMITS.historyVersions, retryForMs: 0 }
+  const page = await client.transactions({ writers: key }, options).catch(nullFor('BAD_REQUEST', 'NOT_FOUND', 'BUSY'))
+  if (page === null || page.indexed < height) return null
+  const proposals = await proposalsOf(page.transactions, (id) => client.transaction(id)).catch(nullFor('NOT_FOUND'))
+  return proposals && page.transactions.map((found) => ownerChangeIn(found, proposals))
+}

@@ -1,0 +1,31 @@
+import { readFile } from 'node:fs/promises'
+import { fromUtf8 } from '@baton/shared/crypto/bytes'
+import { BatonError } from '@baton/shared/errors'
+import { LIMITS } from '@baton/shared/limits'
+import { verifyProofFile } from '../../../client/anchor.ts'
+import { PROOF_FILE_START } from '../../../client/proof-file.ts'
+import { print, printJson } from '../../../program/command-io.ts'
+import { trusted, whenOf } from '../proving.ts'
+import type { Verifiable } from './verifiable.ts'
+
+export const PROOF: Verifiable = {
+  name: 'a proof, as `baton query --save`, `baton block --save` or the console has saved it',
+  fits: ({ start }) => PROOF_FILE_START.test(start),
+  async verify({ path, bytes }, options) {
+    if (bytes > LIMITS.proofFileBytes)
+      throw damaged(`${path} has ${bytes} bytes, and a proof at most ${LIMITS.proofFileBytes}`)
+    const trust = await trusted(options.genesis, options.application)
+    const text = fromUtf8(await readFile(path))
+    if (text === null) throw damaged(`${path} was changed or damaged after it was saved: it is not UTF-8`)
+    const { subject, shows } = await verifyProofFile(text, trust)
+    const { network } = trust.genesis
+    if (options.json) return printJson({ kind: 'proof', network, subject, shows })
+    const [kind, which] = Object.entries(subject)[0]!
+    print(`valid: ${kind} ${JSON.stringify(which)} in network ${network}, ${whenOf(shows)}`)
+    print(JSON.stringify(shows, null, 2))
+  },
+}
+
+function damaged(message: string): BatonError {
+  return new BatonError('PROOF_INVALID', message, { remedy: 'do not rely on this file; ask for a new one' })
+}

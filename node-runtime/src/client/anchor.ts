@@ -1,0 +1,40 @@
+/** What a reader trusts: genesis, and the application that runs its queries. */
+import { RECORDS_AND_TRANSFERS, RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-and-transfers'
+import type { Queries } from '@baton/shared/core/ledger/proofs/proven-view'
+import { BatonError } from '@baton/shared/errors'
+import type { Genesis } from '@baton/shared/genesis'
+import type { ApplicationModule } from '../application/module.ts'
+import { checked } from '../text/check-input.ts'
+import * as takes from './call-arguments.ts'
+import { type Anchor, checkProofFile, type Statement } from './proof-file.ts'
+
+/** @param module of the network's own application. It is created once, when a query first needs it */
+export function anchorOf(genesis: Genesis, module: ApplicationModule | undefined): Anchor {
+  let made: Promise<Queries> | null = null
+  return { genesis, application: () => (made ??= applicationOf(genesis, module)) }
+}
+
+/**
+ * Verifies a file of `BatonClient.proof` or `baton query --save`, without a node.
+ * @throws BatonError PROOF_INVALID
+ */
+export async function verifyProofFile(
+  text: string,
+  trusted: { readonly genesis: Genesis; readonly application?: ApplicationModule },
+): Promise<Statement> {
+  checked(takes.fileText, text, 'text')
+  checked(takes.TRUSTED, trusted, 'trusted')
+  return checkProofFile(text, anchorOf(trusted.genesis, trusted.application))
+}
+
+async function applicationOf(genesis: Genesis, module: ApplicationModule | undefined): Promise<Queries> {
+  const builtIn = () => new RecordsAndTransfers(genesis)
+  const application = module === undefined ? builtIn() : await module.create({ genesis, builtIn })
+  if (application.name === genesis.application) return application
+  const has = module === undefined ? RECORDS_AND_TRANSFERS : application.name
+  throw new BatonError(
+    'BAD_REQUEST',
+    `the network runs the application "${genesis.application}", so "${has}" cannot prove its queries`,
+    { remedy: 'give the module of that application: the option `application`' },
+  )
+}

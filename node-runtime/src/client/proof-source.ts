@@ -1,0 +1,84 @@
+/** Where proofs come from: a node, or a saved file. Nothing that a source returns is trusted. */
+import { BatonError } from '@baton/shared/errors'
+import type { Hash, Height } from '@baton/shared/ids'
+import { LIMITS } from '@baton/shared/limits'
+import { z } from 'zod'
+import { stringify } from '../api/answer.ts'
+import { notProven, readSaid } from './open-header.ts'
+import { saidStateSchema } from './proven-state.ts'
+import { pageSchema, searchPath } from './search.ts'
+
+/** Answers are JSON. Each has the header that certifies its result. */
+export interface ProofSource {
+  /** The entries that this query reads (`stateProofSchema`). */
+  state(path: string): Promise<unknown>
+  transaction(id: Hash): Promise<unknown>
+  block(height: Height): Promise<unknown>
+  /** The last transactions up to this height that gave the record other writers, newest first. Null when the source cannot tell. */
+  ownerChanges(key: string, height: Height): Promise<readonly Hash[] | null>
+}
+
+/** One node. */
+export interface AskedNode {
+  /** @throws BatonError */
+  get(path: string): Promise<unknown>
+  /** Waits before the node is asked again for the next block. @throws BatonError when that block is overdue */
+  awaitBlock(): Promise<void>
+}
+
+const uncertifiedSchema = z.object({ evidence: z.object({ next: z.null() }) })
+
+export function nodeSource({ get, awaitBlock }: AskedNode): ProofSource {
+  async function certified(path: string): Promise<unknown> {
+    for (;;) {
+      const answer = await get(path)
+      if (!uncertifiedSchema.safeParse(answer).success) return answer
+      await awaitBlock()
+    }
+  }
+
+  async function header(height: number): Promise<unknown> {
+    for (;;) {
+      const answer = await get(`/v1/blocks/${height}/header`).catch(nullFor('NOT_FOUND'))
+      if (answer !== null) return answer
+      await awaitBlock()
+    }
+  }
+
+  return {
+    async state(path) {
+      const { proof, reads } = readSaid(saidStateSchema, await get(queryPath(path)))
+      const result = reads?.result ?? proof?.result
+      if (result === undefined) throw notProven('the node proves no entry of the state for this query')
+      const entries = [...(proof === null ? [] : [proof]), ...(reads?.entries ?? [])]
+      return { entries: JSON.parse(stringify(entries)), result, header: await header(result.height + 1) }
+    },
+    transaction: (wanted) => certified(`/v1/transactions/${wanted}`),
+    block: (height) => certified(`/v1/blocks/${height}`),
+    async ownerChanges(key, height) {
+      const search = { writers: key }
+      const ids: Hash[] = []
+      for (let before: string | null = String(height + 1); before !== null && ids.length < LIMITS.historyVersions; ) {
+        const path = searchPath(search, { before, limit: LIMITS.historyVersions - ids.length })
+        // A node of 0.2.0 does not know this search, and a node can be without an index, or rebuild it.
+        const answer = await get(path).catch(nullFor('BAD_REQUEST', 'NOT_FOUND', 'BUSY'))
+        const page: z.infer<typeof pageSchema> | null = answer === null ? null : readSaid(pageSchema, answer)
+        if (page === null || page.indexed < height) return null
+        ids.push(...page.transactions.map(({ id }) => id))
+        before = page.next
+      }
+      return ids
+    },
+  }
+}
+
+export function queryPath(path: string): string {
+  return `/v1/query?path=${encodeURIComponent(path)}`
+}
+
+export function nullFor(...codes: readonly string[]) {
+  return (error: unknown): null => {
+    if (error instanceof BatonError && codes.includes(error.code)) return null
+    throw error
+  }
+}
