@@ -5,7 +5,7 @@
  * a digit or a sign. Persian, Indic scripts and emoji need them.
  */
 const INVISIBLE =
-  /(?![\t\n\r\p{Join_Control}\p{Variation_Selector}\u{E0020}-\u{E007F}])[\p{Cc}\p{DI}]|(?<=^|[ -\u024F])\p{DI}(?!\u20E3)/gu
+  /(?![\t\n\r\p{Join_Control}\p{Variation_Selector}\u{E0020}-\u{E007F}])[\p{Cc}\p{DI}]|(?<=^|[ -~\u00C0-\u024F])\p{DI}(?!\u20E3)/gu
 /** Normalization sorts combining marks, in quadratic time. */
 const NORMALIZED_MAX = 1_000
 
@@ -29,6 +29,11 @@ export function lookOf(text: string): string {
     .replace(/[\u2010\u2011\u2212]/g, '-')
     .replace(/\s+/g, ' ')
     .trim()
+}
+
+/** The same for all texts that a person takes for the same word. */
+export function comparable(text: string): string {
+  return lookOf(text).toLowerCase()
 }
 
 /** `U+200B` */

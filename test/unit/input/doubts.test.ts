@@ -41,7 +41,11 @@ describe('totals and footers', () => {
     'Total;all buyers but one;1.200,50',
     'Closing balance;;5.000,00',
     'Total open receivables;;7',
+    'TRAILER;2;1.200,50',
     'Alles in allem;;1.200,50',
+    'Net total after discount;;1.100,00',
+    'Anzahl Datensätze;2;',
+    '已收入:0笔;0,00元',
     ';;1.200,50',
     '3;合计;1.200,50',
     'Prepared by:;J. Doe;',
@@ -79,6 +83,10 @@ describe('totals and footers', () => {
     expect(verdicts(await read(rows))).toBe('r-rr--r--')
   })
 
+  test('[CLI14] a customer called Total is not left out because the one before owes the same', async () => {
+    expect(verdicts(await read('No;Amount\nAlpha;100\nTotal;100\n'))).toBe('r?')
+  })
+
   test('[CLI14] the user decides otherwise with --accept and --skip', async () => {
     const rows = `${INVOICES}Total;;1.200,50\nTotal;;7\n`
     expect((await read(rows))[3]).toBe(
@@ -105,6 +113,7 @@ describe('the names of the columns', () => {
   test.each([
     [`No;Main\nPeriod;March\n${TABLE}`, 'lines 1 and 3 both look like the names'],
     [`No;Name\nB-1;x\n\n${TABLE}`, 'lines 1 and 4 both look like the names'],
+    ['No;Main\nPeriod;March\nNo;Amount\nA-1;5\n', 'lines 1 and 3 both look like the names'],
     ['No;DE00 0000;\n\nDate;Konto;Amount\n01.03.2026;A-1;5\n', 'line 1 looks like a title, and line 3 like the names'],
     ['No;Amount\n号码;金额\nA-1;5\n', 'line 2 looks like a second row of names'],
     [`02.03.2026;A-2;7\n${TABLE}`, 'line 1 looks like a row, but stands above the names'],
@@ -121,6 +130,12 @@ describe('the names of the columns', () => {
   test('[CLI14] a cell may have the name of its column, and names may be numbers', async () => {
     expect(await keys('No;Type\nid;number\nNo;text\n')).toEqual(['r/id', 'r/No'])
     expect(await keys('No;2025;2026\nA;1;2\n')).toEqual(['r/A'])
+  })
+
+  test('[CLI13] may be in other case or width than in the mapping', async () => {
+    expect(await keys('NO;金额（元）\nA;1\n', 'r/{No}/{金额(元)}')).toEqual(['r/A/1'])
+    expect(await keys('no;No\nA;B\n')).toEqual(['r/B'])
+    await expect(read('no;NO\nA;B\n')).rejects.toThrow('has "No"')
   })
 
   test('[CLI15] a sheet full of equal names is read', async () => {

@@ -108,6 +108,7 @@ describe('rows and sheets', () => {
     expect((await merged('B2:B3', [1, 'a'], [2, 'covered']))[1]).toBe('3 r/2 {"No":"2","Cell":"a"}')
     expect((await merged('B2:B3', [1, 500], [2]))[1]).toContain('"Cell" is "500", which is merged with the cell above')
     expect((await merged('A2:A3', ['k', 'a'], ['', 'b']))[1]).toContain('"No" is "k", which is merged')
+    expect(await merged('A1:A2', ['', 'net'], ['k', 1])).toEqual(['3 r/k {"No":"k","net":"1"}'])
     expect(await merged('A2:XFD1048576', ['k'], [''])).toHaveLength(1)
   })
 

@@ -1,5 +1,5 @@
 /** The names of a table's columns, as mappings and records use them. */
-import { normalized, withoutInvisible } from '../../text/invisible.ts'
+import { comparable, normalized, withoutInvisible } from '../../text/invisible.ts'
 import { parseTemplate } from './template.ts'
 
 /** `column 3` names the third column, whatever its name. */
@@ -10,6 +10,7 @@ export class Columns {
   readonly names: readonly string[]
   /** The places of the columns that have a name in the header. */
   readonly named: readonly number[]
+  #alike: ReadonlyMap<string, readonly number[]> | undefined
   readonly #places: ReadonlyMap<string, number>
   /** As the header has them: they may be empty, or equal. */
   readonly written: readonly string[]
@@ -34,9 +35,17 @@ export class Columns {
     this.named = [...given.keys()].filter((at) => given[at] !== '')
   }
 
-  /** The place of a column, from 0. */
+  /** The place of a column, from 0. Its name may be in other case or width, if only one column is then meant. */
   find(name: string): number | null {
-    const place = this.#places.get(oneLine(name)) ?? Number(NUMBERED.exec(name)?.[1]) - 1
+    const exact = this.findExactly(name)
+    if (exact !== null) return exact
+    this.#alike ??= Map.groupBy(this.named, (at) => comparable(this.names[at]!))
+    const places = this.#alike.get(comparable(name))
+    return places?.length === 1 ? places[0]! : null
+  }
+
+  findExactly(name: string): number | null {
+    const place = this.#places.get(name) ?? this.#places.get(oneLine(name)) ?? Number(NUMBERED.exec(name)?.[1]) - 1
     return place < this.names.length ? place : null
   }
 

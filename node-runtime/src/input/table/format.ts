@@ -125,7 +125,10 @@ export function dateFormat(form: string): DateFormat {
     const time = Date.parse(`${date}T00:00:00Z`)
     // JavaScript takes February 30 for March 2.
     const isDate = !Number.isNaN(time) && new Date(time).toISOString().startsWith(date)
-    return isDate ? success(date) : failure('BAD_REQUEST', `it is not a date like ${form}`)
+    const hint = /^[2-7]\d{4}$/.test(text)
+      ? ', but may be how a spreadsheet counts days: format the column as dates'
+      : ''
+    return isDate ? success(date) : failure('BAD_REQUEST', `it is not a date like ${form}${hint}`)
   }
   return { kind: 'date', form, read }
 }

@@ -27,7 +27,8 @@ export function findHeader<Of extends Head>(
     .flatMap((head) => withColumns(head, wanted, line))
     .filter((header) => !header.head.rows.some((row) => row.line === header.line && skips(row)))
     .sort((a, b) => a.line - b.line || b.columns.names.length - a.columns.names.length)
-  const [first = null, ...later] = found
+  const exact = found.filter(({ columns }) => wanted.every((name) => columns.findExactly(name) !== null))
+  const [first = null, ...later] = exact.length > 0 ? exact : found
   if (first === null || line !== undefined) return first
   const isNamed = wanted.some((name) => !NUMBERED.test(name))
   const header = isNamed ? later.reduce(better, first) : first
@@ -76,10 +77,21 @@ function withoutNames<Of extends Head>(head: Of): Header<Of> {
 function better<Of extends Head>(first: Header<Of>, later: Header<Of>): Header<Of> {
   const [above, below] = [first.columns.given, later.columns.given]
   if (later.line === first.line || above.join('\n') === below.join('\n')) return first
+  // Names in two rows, of which some are merged over both.
+  const { facts } = later.head.rows.find(({ line }) => line === later.line)!
+  if (
+    later.line === first.line + 1 &&
+    [...(facts?.values() ?? [])].some(({ isMerged }) => isMerged) &&
+    !below.some(isValue)
+  )
+    return later
   const isTitle = above.length === 1 && below.length > 1
   const isPreamble = above.some((name) => isValue(name) || /[:：]$/.test(name))
   if (!below.some(isValue) && below.length > 1 && (isTitle || isPreamble)) return later
-  const isOwnTable = later.head === first.head && followsGap(later.head, later.line) && !below.some(isValue)
+  const [next, ...others] = rowsBelow(later)
+  const valuesBegin = next?.cells.some(isValue) && others.every(({ cells }) => cells.some(isValue))
+  const startsTable = followsGap(later.head, later.line) || valuesBegin
+  const isOwnTable = later.head === first.head && startsTable && !below.some(isValue)
   if (below.length <= above.length && !isOwnTable) return first
   throw unsure(`lines ${first.line} and ${later.line} both look like the names of the columns`, later.line)
 }

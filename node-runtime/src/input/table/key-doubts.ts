@@ -18,9 +18,10 @@ export class KeyLooks {
   /** Why the text is in doubt; null when it is not. */
   doubt(text: string, line: number): string | null {
     if (/^[!-~]*$/.test(text) || text.length > LIMITS.recordKeyCharacters) return null
-    const invisible = firstInvisible(text) ?? /[\t\n\r]/.exec(text.trim())?.[0] ?? null
+    const invisible = firstInvisible(text)
     if (invisible !== null) return `has the invisible character ${codeOf(invisible)}: remove it, or give --trim`
     if (text !== text.trim()) return 'has spaces around it, which would be signed: remove them, or give --trim'
+    if (/[\t\n\r]/.test(text)) return 'has a line break or a tab: remove it'
     const look = lookOf(text)
     const twin = /[\u00A0\u2000-\u200A\u2010\u2011\u202F\u2212\u3000\uFF01-\uFF5E]/.exec(text)?.[0]
     if (twin !== undefined && ASCII.test(look)) {

@@ -2,11 +2,11 @@
  * Tells totals and footers from the rows of a table. A word alone decides nothing, because a customer may be called Total. A row is left out only
  * when its words, its empty cells and its numbers agree; when only some do, it is in doubt.
  */
-import { quoted } from '../../text/invisible.ts'
+import { comparable, quoted } from '../../text/invisible.ts'
 import type { Columns } from './columns.ts'
 import { looseNumber } from './loose-number.ts'
 import { isBlank, type Row } from './row.ts'
-import { comparable, isFiller, type Label, labelOf } from './summary-words.ts'
+import { isFiller, type Label, labelOf } from './summary-words.ts'
 
 export interface Summary {
   readonly isCertain: boolean
@@ -16,6 +16,8 @@ export interface Summary {
 
 /** Subtotals within subtotals: a total may begin behind any of so many of the last ones. */
 const STARTS_MAX = 32
+/** Like `Paid: 3`. */
+const CAPTION = /^\p{L}[\p{L} ]{0,30}(?:：|:(?![!-~])|(?<=\p{Script=Han}):)/u
 const RULE = /^\s*[-=_*—─]{3,}\s*$/
 
 interface Cell {
@@ -30,6 +32,7 @@ interface Seen {
   longest: number
   allHaveDigits: boolean
   hasSpace: boolean
+  hasCaption: boolean
   /** The sum so far at each of the last totals. */
   readonly starts: number[]
 }
@@ -40,6 +43,7 @@ export class SummaryRows {
   #rows = 0
   #filled = 0
   #last: readonly Cell[] = []
+  #lastTexts: ReadonlySet<string> | null = null
 
   constructor(columns: Columns) {
     this.#columns = columns
@@ -52,7 +56,7 @@ export class SummaryRows {
       const digits = row.facts?.get(place)?.number
       if (!isBlank(text)) cells.push({ place, text, number: digits === undefined ? looseNumber(text) : Number(digits) })
     }
-    // A total can follow groups of rows that are all sparse, so the usual row is the measure, not the header.
+    // Fewer cells than the usual row has; the header may name columns that nearly all rows leave empty.
     const isSparse = cells.length < (this.#rows === 0 ? this.#columns.named.length : this.#filled / this.#rows - 0.4)
     const label = cells[0]!.number === null ? labelOf(cells[0]!.text) : null
     const total = this.#total(row, cells, label, isSparse)
@@ -64,32 +68,38 @@ export class SummaryRows {
 
   #total(row: Row, cells: readonly Cell[], label: Label | null, isSparse: boolean): Summary | null {
     const [first, ...others] = cells as [Cell, ...Cell[]]
-    const addsUp =
-      cells.some((cell) => this.#isSum(cell)) || [...(row.facts?.values() ?? [])].some((each) => each.isSum)
-    const hasNumber = addsUp || others.some(({ number }) => number !== null)
-    const isOdd = this.#isOdd(first)
-    const doubt = (why = '') => ({ isCertain: false, what: `a row of totals (${quoted(first.text)})${why}` })
+    const hasFormula = [...(row.facts?.values() ?? [])].some(({ isSum }) => isSum)
+    const addsUp = hasFormula || cells.some((cell) => this.#isSum(cell))
     if (!isSparse && !addsUp && label === null) return null
+    const hasNumber = addsUp || others.some(({ number }) => number !== null)
     const hasOwnText = others.some(({ text, number }) => number === null && !isFiller(text) && labelOf(text) === null)
-    // Spreadsheets label a subtotal with the name of its group.
-    const isOfGroup = label?.kind === 'phrase' && this.#last.some(({ text }) => comparable(text) === label.rest)
-    if (label?.kind === 'total' || (isOfGroup && addsUp)) {
-      if (addsUp) return hasOwnText ? doubt() : { isCertain: true, what: 'a row of totals' }
-      const isLikely = hasOwnText
-        ? hasNumber && (isOdd || (isSparse && this.#rows > 0 && !isName(label)))
-        : isSparse || hasNumber
-      return isLikely ? doubt(hasNumber ? ', but the rows above it do not add up to it' : '') : null
+    const isOdd = this.#isOdd(first)
+    const doubt = ({ text }: Cell) => {
+      const why = hasNumber && !addsUp ? ', but the rows above it do not add up to it' : ''
+      return { isCertain: false, what: `a row of totals (${quoted(text)})${why}` }
     }
-    if (label?.kind === 'phrase' && hasNumber && (isOdd || (isSparse && addsUp && !hasOwnText))) return doubt()
-    const isUnlabeled = first.number !== null && first.place > (this.#last[0]?.place ?? 0)
-    if (addsUp && isSparse && !hasOwnText && this.#rows > 1 && (isOdd || isUnlabeled)) return doubt()
-    for (const { text, number } of others) {
+    if (label !== null && label.kind !== 'footer') {
+      // Spreadsheets label a subtotal with the name of its group.
+      const isPlain = label.kind === 'total' || (addsUp && this.#wasInLastRow(label.rest))
+      // Two customers may well owe the same amount.
+      const isChance = label.mayBeName && this.#rows === 1 && !(isSparse || isOdd || hasFormula)
+      if (isPlain && addsUp) return hasOwnText || isChance ? doubt(first) : { isCertain: true, what: 'a row of totals' }
+      const hasShape = isSparse && hasNumber && (!label.mayBeName || (addsUp && !hasOwnText))
+      if (isOdd || hasShape || (isPlain && !hasOwnText && (isSparse || hasNumber))) return doubt(first)
+    }
+    const isUnlabeled = isSparse && first.number !== null && first.place > (this.#last[0]?.place ?? 0)
+    if (addsUp && !hasOwnText && this.#rows > 1 && (isOdd || isUnlabeled)) return doubt(first)
+    // The label may follow a number or the name of a group.
+    const labeled = others.find(({ text, number }) => {
       const later = number === null ? labelOf(text) : null
-      if (later?.kind === 'total' && [isSparse, addsUp, !later.isName].filter(Boolean).length > 1 && hasNumber) {
-        return { isCertain: false, what: `a row of totals (${quoted(text)})` }
-      }
-    }
-    return null
+      return later?.kind === 'total' && [isSparse, addsUp, !later.mayBeName].filter(Boolean).length > 1
+    })
+    return labeled !== undefined && hasNumber ? doubt(labeled) : null
+  }
+
+  #wasInLastRow(name: string): boolean {
+    this.#lastTexts ??= new Set(this.#last.map(({ text }) => comparable(text)))
+    return this.#lastTexts.has(name)
   }
 
   #footer(cells: readonly Cell[], label: Label | null, isSparse: boolean, followsGap: boolean): Summary | null {
@@ -103,7 +113,8 @@ export class SummaryRows {
     }
     if (this.#rows === 0) return null
     if (others.length === 0 && isSparse && first.number === null && this.#isForeign(first, followsGap)) return doubt()
-    if (!followsGap || cells.some(({ text }) => /\d/.test(text))) return null
+    if (isSparse && CAPTION.test(first.text) && !this.#seen[first.place]?.hasCaption) return doubt()
+    if (!followsGap || this.#rows < 2 || cells.some(({ text }) => /\d/.test(text))) return null
     const names = cells.filter((cell) => this.#isOdd(cell) || this.#columns.find(cell.text) !== null)
     const isHeader = new Set(names.map(({ text }) => text)).size > 1
     return isHeader ? { isCertain: false, what: 'the names of another table' } : null
@@ -136,16 +147,18 @@ export class SummaryRows {
 
   #count(cells: readonly Cell[]): void {
     for (const { place, text, number } of cells) {
-      this.#seen[place] ??= { sum: 0, longest: 0, allHaveDigits: true, hasSpace: false, starts: [] }
+      this.#seen[place] ??= { sum: 0, longest: 0, allHaveDigits: true, hasSpace: false, hasCaption: false, starts: [] }
       const seen = this.#seen[place]
       seen.sum += number ?? 0
       seen.longest = Math.max(seen.longest, text.length)
       seen.allHaveDigits &&= /\p{Nd}/u.test(text)
+      seen.hasCaption ||= CAPTION.test(text)
       seen.hasSpace ||= text.trim().includes(' ')
     }
     this.#rows += 1
     this.#filled += cells.length
     this.#last = cells
+    this.#lastTexts = null
   }
 
   #startAgain(cells: readonly Cell[]): void {
@@ -154,8 +167,4 @@ export class SummaryRows {
       if (seen !== undefined && seen.starts.push(seen.sum) > STARTS_MAX) seen.starts.shift()
     }
   }
-}
-
-function isName(label: Label): boolean {
-  return label.kind === 'total' && label.isName
 }

@@ -1,5 +1,5 @@
 /** The words with which reports label their totals and footers. */
-import { lookOf } from '../../text/invisible.ts'
+import { comparable } from '../../text/invisible.ts'
 
 const set = (words: string) => new Set(words.split(/\s+/))
 
@@ -8,6 +8,10 @@ const TOTALS =
   gesamtsumme zwischensumme teilsumme endsumme seitensumme tagessumme monatssumme jahressumme kontrollsumme gesamtbetrag endbetrag
   ergebnis gesamtergebnis teilergebnis übertrag uebertrag durchschnitt mittelwert anfangssaldo endsaldo schlusssaldo saldovortrag
   totale totaal totaux totales sous-total somme suma soma итого всего ∑ σ`)
+/** Words for totals that are also usual in names and descriptions. */
+const NAMES = set('total sum average ergebnis zusammen somme suma soma')
+/** Usual in the last rows of a report, and as usual elsewhere. */
+const HINTS = set('count anzahl trailer balance saldo kontostand 笔数 总笔数 记录数 余额')
 /** They may stand beside a word for totals. */
 const FILLERS =
   set(`grand sub overall running control page net gross amount amounts due payable value of for in all the rows records
@@ -35,17 +39,18 @@ const FOOTER = new RegExp(
     '^(?:all (?:amounts|figures) (?:are )?in|alle (?:beträge|angaben) (?:in|ohne)) ',
     '^(?:(?:grand |sub)?total|summe|gesamt(?:summe)?) ?: ?\\S',
     `^(?:制表|製表|填表|审核|審核|复核|经办|打印|导出|生成|备注|注|说明|数据来源|负责|出纳|${HAN_TOTAL})(?:人|员|日期|时间|单位|金额|笔数)? ?:`,
-    '^(?:(?:制表|製表|填表|审核|複核|复核|经办)人|以下空白|第 ?\\d+ ?[页頁][ ,/]*(?:共 ?\\d+ ?[页頁])?|共 ?\\d+ ?[笔筆条條页行](?:记录)?)$',
+    '^(?:(?:制表|製表|填表|审核|複核|复核|经办)人|以下空白|第 ?\\d+ ?[页頁][ ,/]*(?:共 ?\\d+ ?[页頁])?|共计? ?\\d+ ?[笔筆条條页行](?:记录)?)$',
   ].join('|'),
   'u',
 )
 const LABEL_CHARACTERS = 200
 
+/** `mayBeName`: a customer or an item may well be called so. */
 export type Label =
-  /** Only words for totals. `isName`: the one word that is also the name of a company. */
-  | { readonly kind: 'total'; readonly isName: boolean }
-  /** A word for totals before or behind other words, such as `Alpha Total`. */
-  | { readonly kind: 'phrase'; readonly rest: string }
+  /** Only words for totals. */
+  | { readonly kind: 'total'; readonly mayBeName: boolean }
+  /** A word for totals among other words, such as `Alpha Total`. */
+  | { readonly kind: 'phrase'; readonly mayBeName: boolean; readonly rest: string }
   | { readonly kind: 'footer' }
 
 /** Null for all other text, also for a company such as `Total GmbH`. */
@@ -59,21 +64,17 @@ export function labelOf(cell: string): Label | null {
     words.some((word) => TOTALS.has(word)) &&
     words.every((word) => TOTALS.has(word) || FILLERS.has(word) || PERIOD.test(word))
   if (isTotal || BALANCE.test(bare) || HAN_LABEL.test(bare.replaceAll(' ', ''))) {
-    return { kind: 'total', isName: text === 'total' }
+    return { kind: 'total', mayBeName: NAMES.has(text) }
   }
   if (FOOTER.test(text.replace(/^\((.*)\)$/, '$1'))) return { kind: 'footer' }
-  if (TOTALS.has(words[0]!))
-    return {
-      kind: 'phrase',
-      rest: words
-        .slice(1)
-        .join(' ')
-        .replace(/^f(?:or|ür) /, ''),
-    }
-  if (TOTALS.has(words.at(-1)!)) return { kind: 'phrase', rest: words.slice(0, -1).join(' ') }
+  const word = words.find((each) => TOTALS.has(each) || HINTS.has(each))
+  if (word !== undefined) {
+    const rest = words.filter((each) => each !== word).join(' ')
+    return { kind: 'phrase', rest: rest.replace(/^f(?:or|ür) /, ''), mayBeName: HINTS.has(word) || NAMES.has(word) }
+  }
   const [, before, behind] = HAN_PHRASE.exec(bare) ?? []
   const rest = before ?? behind
-  return rest === undefined ? null : { kind: 'phrase', rest }
+  return rest === undefined ? null : { kind: 'phrase', rest, mayBeName: before === undefined }
 }
 
 /** A currency, a dash, a count or an amount in Chinese capitals: what stands beside totals and says nothing of its own. */
@@ -86,8 +87,4 @@ export function isFiller(cell: string): boolean {
       .split(' ')
       .every((word) => FILLERS.has(word) || /^\d+$/.test(word))
   )
-}
-
-export function comparable(cell: string): string {
-  return lookOf(cell).toLowerCase()
 }

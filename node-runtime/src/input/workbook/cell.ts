@@ -22,23 +22,26 @@ export interface Cell {
 
 const DAYS_FROM_1900_TO_1904 = 1_462
 /** Spreadsheets disagree about the days before March 1900, and end with the year 9999. */
-const [DAY_MIN, DAY_MAX] = [61, 2_958_465]
+const [DAY_MIN, DAY_MAX] = [61, 2_958_465.999_99]
+const DAY_OF_1970 = 25_569
 const SECONDS_A_DAY = 86_400
 /** Excel allows 255. */
 const FORMAT_CHARACTERS = 1_000
+const SUM = /^(?:SUM\(|SUBTOTAL\(\d+,)\$?([A-Z]+)\$?\d+:\$?([A-Z]+)\$?\d+\)$/
+/** What Excel writes into the last row of a range that is formatted as a table. */
+const TABLE_TOTAL = /^SUBTOTAL\(\d+,[^[]*\[.*\]\)$/
 const CALCULATE = 'open the workbook in a spreadsheet program, and save it'
 
 /** @throws Error when the cell is damaged */
 export function cellOf(stored: StoredCell, workbook: Workbook): Cell {
   const { column, type, value, formula } = stored
-  const cell = value === null || (value === '' && type !== 'str') ? { text: '' } : withValue(stored, value, workbook)
+  const isMissing = value === null || (value === '' && type !== 'str')
+  const cell: Cell = isMissing ? { text: '' } : withValue(stored, value, workbook)
   if (formula === null) return cell
-  const [, from, to] = /^(?:SUM\(|SUBTOTAL\(\d+,)(?:\$?([A-Z]+)\$?\d+:\$?([A-Z]+)\$?\d+|\w*\[.*\])\)$/.exec(
-    formula,
-  ) ?? [0, '', '']
-  const isSum = from === undefined ? formula.startsWith('SUBTOTAL') : from === column && to === column
+  const [, from, to] = SUM.exec(formula) ?? []
+  const isSum = (from === column && to === column) || TABLE_TOTAL.test(formula)
   // Libraries that write workbooks store no result, or 0.
-  const hasNoResult = value === null || (value === '' && type !== 'str') || (workbook.isUncalculated && value === '0')
+  const hasNoResult = isMissing || (workbook.isUncalculated && value === '0')
   const unsure = hasNoResult ? { unsure: `is a formula that was never calculated: ${CALCULATE}` } : {}
   return { text: cell.text, facts: { ...cell.facts, isSum, ...unsure } }
 }
@@ -75,12 +78,13 @@ function numberCell(value: number, pattern: string | undefined, is1904: boolean)
   const info = infoOf(pattern)
   if (info?.type === 'time') return { text: format('[hh]:mm:ss', value) }
   if (info?.isDate) {
-    const day = Math.round(value * SECONDS_A_DAY) / SECONDS_A_DAY + (is1904 ? DAYS_FROM_1900_TO_1904 : 0)
-    if (value < 1 || day < DAY_MIN || day >= DAY_MAX + 1) {
+    const day = value + (is1904 ? DAYS_FROM_1900_TO_1904 : 0)
+    if (value < 1 || day < DAY_MIN || day > DAY_MAX) {
       const unsure = 'has the format of a date, but is no day from March 1900 to 9999: correct the cell or its format'
       return { text: digitsOf(value, 0), facts: { unsure } }
     }
-    return { text: format(info.type === 'date' ? 'yyyy-mm-dd' : 'yyyy-mm-dd hh:mm:ss', day), facts: { isDate: true } }
+    const time = new Date(Math.round((day - DAY_OF_1970) * SECONDS_A_DAY) * 1_000).toISOString()
+    return { text: time.slice(0, info.type === 'date' ? 10 : 19).replace('T', ' '), facts: { isDate: true } }
   }
   const decimals = info?.minDecimals ?? 0
   if (info?.isPercent) return { text: `${digitsOf(value * 100, decimals)}%`, facts: { number: digitsOf(value, 0) } }
@@ -103,6 +107,7 @@ function digitsOf(value: number, decimals: number): string {
   if (Number.isSafeInteger(value) && decimals === 0) return `${value}`
   const shown = Number(value.toFixed(Math.min(decimals, 20)))
   const isNoise = decimals > 0 && Math.abs(shown - value) < 1e-7 / 10 ** decimals
-  const [whole, rest = ''] = DIGITS.format((isNoise ? shown : value) + 0).split('.')
+  const exact = (isNoise ? shown : value) + 0
+  const [whole, rest = ''] = (/^-?[\d.]{1,15}$/.test(`${exact}`) ? `${exact}` : DIGITS.format(exact)).split('.')
   return rest === '' && decimals === 0 ? whole! : `${whole}.${rest.padEnd(decimals, '0')}`
 }

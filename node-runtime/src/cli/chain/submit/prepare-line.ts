@@ -30,6 +30,7 @@ export function readLine({ text, wrong }: Pick<InputLine, 'text' | 'wrong'>): Re
 }
 
 function whyNotJson(text: string, error: unknown): string {
+  if (/^\s*(?:\/\/|\/\*|#|```)/.test(text)) return 'not JSON, which has no comments and no Markdown: remove the line'
   const comma = /^(.*\})\s*,\s*$/s.exec(text)?.[1]
   if (comma !== undefined && isJson(comma)) {
     return 'a comma follows the object: remove it, or put [ before the first line and ] after the last one'
