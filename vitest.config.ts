@@ -1,3 +1,4 @@
+import { join } from 'node:path'
 import { cloudflareTest } from '@cloudflare/vitest-plugin'
 import { defineConfig } from 'vitest/config'
 import { LONG } from './test/checks/long.ts'
@@ -9,6 +10,9 @@ const LIBRARIES = ['zod', 'jose', 'cborg', 'hono', 'hono/factory', 'hono/http-ex
 
 /** A condition is waited for as long as a busy machine may need. */
 const POLL = { poll: { timeout: 15_000 } }
+
+// `baton submit` remembers paid files there, and those of tests do not belong into the home folder.
+process.env.XDG_STATE_HOME = join(import.meta.dirname, 'node_modules/.cache/state')
 
 /** What a test gets from outside: the tools that the checks have installed, and the seed that replaces the named ones. */
 const env = toolEnvironment()

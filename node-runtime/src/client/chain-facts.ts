@@ -31,7 +31,7 @@ export interface SignOptions {
 }
 
 /** Far above the blocks that the network makes while a client tries, and a tenth of what the rules allow. */
-const HEIGHTS_AHEAD = 10_000
+export const HEIGHTS_AHEAD = 10_000
 
 /** @param known a node could otherwise make its client sign for another network */
 export function factsOf(status: NodeStatus, known: Genesis | null = null): ChainFacts {

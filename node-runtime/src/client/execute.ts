@@ -9,7 +9,7 @@ import type { AnyAction } from './action.ts'
 import { callOptionsIn } from './call-arguments.ts'
 import type { CallOptions, CallTime } from './call-time.ts'
 import { type ChainFacts, type SignOptions, transactionFor } from './chain-facts.ts'
-import { executedBefore, referenceForNonce, referenceOfAll, withReference } from './references.ts'
+import { lookUp, referenceForNonce, referenceOfAll, withReference } from './references.ts'
 import { withDetails } from './retry.ts'
 import { signTransaction } from './sign.ts'
 
@@ -68,8 +68,8 @@ async function firstExecution(
   { height, call, time }: { readonly height: number; readonly call: CallOptions; readonly time: CallTime },
 ): Promise<Executed | null> {
   for (;;) {
-    const known = await executedBefore(client, sender, action, call)
-    if (known.used !== null) return resultOf(client, known.used, call)
+    const known = await lookUp(client, sender, action, call)
+    if (known.used !== null) return known.isRepeat ? resultOf(client, known.used, call) : null
     if (known.height >= height) return null
     if (!(await time.pause(BEHIND_PAUSE_MS))) {
       throw new BatonError('NOT_HELD', 'the node is behind, and cannot tell whether the reference was executed', {

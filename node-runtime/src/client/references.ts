@@ -54,16 +54,16 @@ export function referenceOfAll(actions: readonly AnyAction[]): Referenced | null
   return actions.length === 1 || last.kind === 'once' ? last : null
 }
 
-/** Null: as far as the node knows, the reference was not executed, or with other content. `height` is that of the node. */
-export async function executedBefore(
+/** What a node at `height` knows of the action's reference. `isRepeat`: it was executed with this content. */
+export async function lookUp(
   client: { query(path: string, options?: CallOptions): Promise<QueryAnswer> },
   sender: PublicKey,
   action: Referenced,
   options?: CallOptions,
-): Promise<{ readonly used: UsedReference | null; readonly height: number }> {
+): Promise<{ readonly used: UsedReference | null; readonly isRepeat: boolean; readonly height: number }> {
   const { value, height } = await client.query(`reference/${payerOf(action, sender)}/${action.reference}`, options)
   const used = value as UsedReference | null
-  return { used: used !== null && isRepeatOf(used, action) ? used : null, height }
+  return { used, isRepeat: used !== null && isRepeatOf(used, action), height }
 }
 
 function contentOf(actions: readonly AnyAction[]): Hash {

@@ -30,9 +30,12 @@ test('a submission that waits because the chain has stalled says so once, with t
 
 test('a submission that gives up names the missing members, and keeps its error code', async () => {
   const late = new BatonError('UNREACHABLE', 'no answer from http://host: it took too long')
-  expect(await withChain(late, client)).toMatchObject({ code: 'UNREACHABLE', message: expect.stringContaining(WHY) })
+  expect(await withChain(late, client, 'go on')).toMatchObject({
+    code: 'UNREACHABLE',
+    message: expect.stringContaining(WHY),
+  })
   const own = new BatonError('BAD_REQUEST', 'no key was given')
-  expect(await withChain(own, client)).toBe(own)
+  expect(await withChain(own, client, 'go on')).toBe(own)
   stands = false
-  expect(await withChain(late, client)).toBe(late)
+  expect(await withChain(late, client, 'go on')).toBe(late)
 })

@@ -283,7 +283,7 @@ describe('resuming', { timeout: TIMEOUT_MS }, () => {
     expect((await submit(['in.jsonl', '--concurrency', '1'])).status).toBe(0)
     const file = join(folder, 'in.jsonl.progress')
     const text = readFileSync(file, 'utf8')
-    writeFileSync(file, text.slice(0, -10))
+    writeFileSync(file, text.slice(0, text.lastIndexOf('{"done"') + 10))
     appendFileSync(join(folder, 'in.jsonl'), `${put('c')}\n`)
     const outcome = await submit(['in.jsonl', '--json', '--concurrency', '1'])
     expect(results(outcome).map(({ line }) => line)).toEqual([2, 3])
@@ -317,13 +317,13 @@ describe('resuming', { timeout: TIMEOUT_MS }, () => {
     expect(results(await submit(['in.jsonl', '--json'])).map(({ line }) => line)).toEqual([4])
   })
 
-  it('[CLI7] refuses to continue when a finished line was changed', async () => {
+  it('[CLI7] takes a finished line that was changed for a new one, and says so', async () => {
     writeFileSync(join(folder, 'in.jsonl'), `${put('a')}\n`)
     await submit(['in.jsonl'])
     writeFileSync(join(folder, 'in.jsonl'), `${put('x')}\n`)
     const outcome = await submit(['in.jsonl'])
-    expect(outcome.status).toBe(65)
-    expect(outcome.stderr).toContain('line 1 has changed since it was submitted')
+    expect([outcome.status, received()]).toEqual([0, ['a', 'x']])
+    expect(outcome.stderr).toContain('1 line that was executed is no longer in the file')
   })
 
   it('[CLI7] stops when no node answers, and keeps its progress', async () => {

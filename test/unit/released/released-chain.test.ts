@@ -1,29 +1,27 @@
 /** The chain that a released version has stored, and what it has stored beside the chain. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { decodeStoredBlock } from '@baton/shared/codec/block'
+import { blockTransaction, decodeStoredBlock } from '@baton/shared/codec/block'
 import { decodeReceipt } from '@baton/shared/codec/receipt'
 import { transactionId } from '@baton/shared/codec/transaction'
 import { openTransactions } from '@baton/shared/core/ledger/blocks/open-transactions'
 import { executeBlock } from '@baton/shared/core/ledger/execution/execute-block'
 import { answerQuery } from '@baton/shared/core/ledger/proofs/queries'
 import { finish } from '@baton/shared/core/long-work'
+import { toBase64Url } from '@baton/shared/crypto/bytes'
 import { verifyCredential } from '@baton/shared/crypto/credential'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import { peekNotice } from '@baton/shared/crypto/notices'
-import type { Height } from '@baton/shared/ids'
+import { BatonError } from '@baton/shared/errors'
+import type { Hash, Height } from '@baton/shared/ids'
 import type { Result } from '@baton/shared/result'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { openIndexFile } from '../../../node-runtime/src/adapters/sqlite/index-file.ts'
 import { openSqliteStore } from '../../../node-runtime/src/adapters/sqlite-store.ts'
 import { loadApplication } from '../../../node-runtime/src/application/load.ts'
-import { LineGroups } from '../../../node-runtime/src/cli/chain/submit/group-lines.ts'
-import { readLine } from '../../../node-runtime/src/cli/chain/submit/prepare-line.ts'
-import { openProgress } from '../../../node-runtime/src/cli/chain/submit/progress-file.ts'
-import { Report } from '../../../node-runtime/src/cli/chain/submit/report.ts'
-import { type Sending, sendGroup } from '../../../node-runtime/src/cli/chain/submit/send-group.ts'
-import { Slots } from '../../../node-runtime/src/cli/chain/submit/slots.ts'
-import { loadKey } from '../../../node-runtime/src/client/index.ts'
+import { planOf } from '../../../node-runtime/src/cli/chain/submit/plan.ts'
+import { resume } from '../../../node-runtime/src/cli/chain/submit/resume.ts'
+import { type BatonClient, loadKey } from '../../../node-runtime/src/client/index.ts'
 import { TransactionIndex } from '../../../node-runtime/src/daemon/api-thread/transaction-index.ts'
 import { openChain } from '../../../node-runtime/src/daemon/host/open-chain.ts'
 import { NodeNotices } from '../../../node-runtime/src/identity/node-notices.ts'
@@ -118,42 +116,42 @@ describe.each(ANSWERED)('version $version', (release) => {
     expect([...new Set(revoked)]).toMatchObject([{ subject: { node: 'c1-n3' }, reason: 'sold' }])
   })
 
-  test('[CLI7] an interrupted submission resumes with the transactions that are in the chain already', async () => {
+  test('[CLI22] an interrupted submission resumes with the transactions that are in the chain already', async () => {
     const { store, origin, chain } = await open(release, STOPPED)
     const folder = unpackPart(release, 'submit', temporaryFolder())
     const [input, file] = [join(folder, 'input.jsonl'), join(folder, 'input.jsonl.progress')]
     // The file is only appended to, so this is what a crash before the last six outcomes leaves.
     const whole = readFileSync(file, 'utf8').split(/(?<=\n)/)
     writeFileSync(file, whole.slice(0, -6).join(''))
-    const pair = await loadKey(join(folder, 'client.key.json'))
-    const progress = openProgress(file, false, { rules: 2, signer: pair.publicKey })
-    expect(progress.doneBefore).toBe(6)
-    const client = {
-      chainFacts: async () => ({
-        network: origin.network,
-        genesis: origin.genesis,
-        rules: 2,
-        height: chain.tip.height,
-      }),
-      submit: async (bytes: Uint8Array) => {
-        const stored = store.transaction(transactionId(sha256, bytes))
-        if (stored === null) throw new Error('a line was signed as another transaction')
-        return { receipt: valueIn(decodeReceipt(stored.receipt)) }
-      },
-    } as Sending['client']
-    const report = new Report({ total: null, skipped: 0, executed: 0, refused: 0, failed: 0 }, false)
-    const sending = { client, pair, progress, report, slots: new Slots(1), isOver: () => false }
-    const groups = new LineGroups(1)
-    for await (const line of readLines(input)) {
-      const sent = progress.sentIn(line)
-      if (sent === null) continue
-      for (const group of groups.add({ line, content: valueIn(readLine(line)) }, sent)) await sendGroup(sending, group)
+    const storedAs = (id: string) => {
+      const stored = store.transaction(id as Hash)
+      if (stored === null) throw new Error('a line was signed as another transaction')
+      const bytes = blockTransaction(store.block(stored.height)!.bytes, stored.index)!
+      return { signed: toBase64Url(bytes), receipt: valueIn(decodeReceipt(stored.receipt)) }
     }
-    await progress.close()
-    expect(
-      readFileSync(file, 'utf8')
-        .split(/(?<=\n)/)
-        .sort(),
-    ).toEqual(whole.sort())
+    const { network, genesis } = origin
+    const client = {
+      chainFacts: async () => ({ network, genesis, rules: 2, height: chain.tip.height }),
+      // The last transaction is still on its way.
+      transaction: async (id: string) => {
+        if (whole.at(-1)!.includes(id)) throw new BatonError('NOT_FOUND', 'it waits for a block')
+        return storedAs(id)
+      },
+      submit: async (bytes: Uint8Array) => storedAs(transactionId(sha256, bytes)),
+    } as unknown as BatonClient
+    const lines = () => readLines(input)
+    const pair = await loadKey(join(folder, 'client.key.json'))
+    const terminal = { tell: expect.unreachable, confirm: expect.unreachable }
+    const resumed = await resume({
+      file: input,
+      options: {},
+      client,
+      pair,
+      plan: await planOf(lines()),
+      lines,
+      terminal,
+    })
+    await resumed.close(true)
+    expect([resumed.doneBefore.total, resumed.settled.size]).toEqual([8, 4])
   })
 })

@@ -36,7 +36,12 @@ export function lockFolder(folder: string): FolderLock {
 }
 
 function lock(folder: string): FolderLock {
-  const database = new DatabaseSync(join(folder, LOCK_FILE), { timeout: 0 })
+  return lockFile(join(folder, LOCK_FILE), (holder) => inUse(folder, holder))
+}
+
+/** The same lock on a file of another name. @throws what `whenHeld` returns, and errors of SQLite */
+export function lockFile(file: string, whenHeld: (holder: Holder | null) => BatonError): FolderLock {
+  const database = new DatabaseSync(file, { timeout: 0 })
   try {
     database.exec('BEGIN IMMEDIATE')
     writeHolder(database)
@@ -45,7 +50,7 @@ function lock(folder: string): FolderLock {
     database.exec('BEGIN IMMEDIATE')
     return { release: () => database.close() }
   } catch (error) {
-    const reason = isBusy(error) ? inUse(folder, readHolder(database)) : error
+    const reason = isBusy(error) ? whenHeld(readHolder(database)) : error
     database.close()
     throw reason
   }

@@ -48,13 +48,14 @@ function addSubmit(program: Command): void {
     .option('--concurrency <count>', 'maximum number of transactions in flight', wholeNumber, 64)
     .option(
       '--per-transaction <count>',
-      'maximum number of records that share a transaction; 1 gives each its own',
+      'maximum number of lines that share a transaction; 1 gives each its own',
       wholeNumber,
       1_000,
     )
     .option(...ENCODING_OPTION, encodingOption)
     .option('--resume <file>', 'progress file (default: FILE.progress; none for standard input)')
-    .option('--restart', 'discard the progress file and submit every line as a new transaction')
+    .option('--restart', 'discard the progress file and submit every line again, also those that were executed')
+    .option('--yes', 'confirm that payments which were made before are made again')
     .option('--retry-for <seconds>', 'how long to retry each transaction', wholeNumber, 60)
     .option('--json', 'print one JSON object for each line')
     .action(guarded(async (file, options) => (await import('./submit.ts')).submit(file, options)))

@@ -136,7 +136,7 @@ describe('lines that write different records', { timeout: TIMEOUT_MS }, () => {
     ])
     expect(results(outcome).map(({ line }) => line)).toEqual(Array.from({ length: 20 }, (_, at) => at + 1))
     expect(sent().length).toBeLessThan(10)
-    expect((await submit()).stderr).toMatch(/^20 lines: 0 executed, 20 done before in /)
+    expect((await submit()).stderr).toMatch(/20 lines: 0 executed, 2 refused, 18 done before in /)
   })
 
   test('[CLI6] do not wait for lines that come later', async () => {
@@ -240,26 +240,16 @@ describe('after a kill', { timeout: TIMEOUT_MS }, () => {
     expect(service.submitted.filter((bytes) => Buffer.compare(bytes, service.submitted[1]!) === 0)).toHaveLength(2)
   })
 
-  test('[CLI7] a submission that began under version 1 of the ledger rules goes on with transactions of format 1', async () => {
-    write([put('a'), put('b')])
-    writeFileSync(join(folder, 'in.jsonl.progress'), '{"format":"baton-progress/1","run":"r1"}\n')
-    expect((await submit()).status).toBe(0)
-    const nonces = service.submitted
-      .map((bytes) => transaction(bytes))
-      .map((one) => ('action' in one ? one.nonce : null))
-    expect(nonces.sort()).toEqual(['r1-1', 'r1-2'])
-  })
-
   test('[CLI7] the progress file can end at any byte', async () => {
     write([put('a'), put('b'), put('c')])
     expect((await submit()).status).toBe(0)
     const file = join(folder, 'in.jsonl.progress')
     const text = readFileSync(file, 'utf8')
     const ends = [...text.matchAll(/\n/g)].map(({ index }) => index)
-    // After the header, after the transaction was named, and in the outcome of its second line.
+    // After the header, after the transaction was named, and in its outcome.
     for (const [end, isSame] of [
       [ends[1]! + 1, true],
-      [ends[2]! + 9, true],
+      [ends[1]! + 9, true],
     ] as const) {
       writeFileSync(file, text.slice(0, end))
       const again = await submit()
@@ -269,20 +259,17 @@ describe('after a kill', { timeout: TIMEOUT_MS }, () => {
     expect((await submit()).stderr).toMatch(/^3 lines: 0 executed, 3 done before in /)
   })
 
-  test('[CLI7] lines whose transaction has expired are signed anew, and changed ones are refused', async () => {
+  test('[CLI7] lines whose transaction has expired are signed anew, as the file has them now', async () => {
     write([put('a'), put('b'), put('a'), put('c')])
     await killed()
     write([put('a'), put('b'), put('a'), put('x')])
-    const changed = await submit()
-    expect(changed.status).toBe(65)
-    expect(changed.stderr).toContain('line 3 has changed since it was submitted')
-    write([put('a'), put('b'), put('a')])
-    expect((await submit()).stderr).toContain('a line that was submitted with line 3 has changed')
-    write([put('a'), put('b'), put('a'), put('c')])
     height = 20_000
-    service.failures.push(new BatonError('TRANSACTION_REJECTED', 'EXPIRED: its last height was 10500, the next …'))
+    service.failures.push(
+      new BatonError('TRANSACTION_REJECTED', 'EXPIRED: its last height was 10500, the next block has 20001'),
+    )
     const resumed = await submit()
     expect(results(resumed).map(({ line, ok }) => `${line} ${ok}`)).toEqual(['3 true', '4 true'])
     expect(transaction(service.submitted.at(-1)!)).toMatchObject({ until: 30_000 })
+    expect(sent().at(-1)).toEqual(['a', 'x'])
   })
 })

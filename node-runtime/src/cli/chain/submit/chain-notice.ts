@@ -29,14 +29,22 @@ export function watchChain(client: StatusClient, tally: Tally, write: (text: str
   return end
 }
 
-/** The error with which a submission ends: if the chain has stalled, that is the reason, and not the node that took too long. */
-export async function withChain(error: unknown, client: StatusClient): Promise<unknown> {
-  const why = error instanceof BatonError && retryableCode(error.code) ? await whyStalled(client) : null
-  if (!(error instanceof BatonError) || why === null) return error
-  return new BatonError(error.code, `the transactions were not confirmed, because the chain has stalled: ${why}`, {
-    remedy:
-      'bring the missing members back (baton status shows them), then run the same command again: it continues where it stopped',
-    details: error.details,
+/**
+ * The error with which a submission ends when outcomes are unknown. If the chain has stalled, that is the reason, and not the node that took too long.
+ * @param goOn how to continue. The advice of the node, to send it again, is about the same bytes: for a file it could mean paying twice
+ */
+export async function withChain(error: unknown, client: StatusClient, goOn: string): Promise<unknown> {
+  if (!(error instanceof BatonError) || !retryableCode(error.code) || error.code.startsWith('STORAGE')) return error
+  const why = await whyStalled(client)
+  const { code, message, details } = error
+  if (why === null) {
+    return details.id === undefined
+      ? error
+      : new BatonError(code, message, { remedy: `when the network answers, ${goOn}`, details, cause: error })
+  }
+  return new BatonError(code, `the transactions were not confirmed, because the chain has stalled: ${why}`, {
+    remedy: `bring the missing members back (baton status shows them), then ${goOn}`,
+    details,
     cause: error,
   })
 }

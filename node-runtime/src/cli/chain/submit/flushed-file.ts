@@ -1,7 +1,8 @@
-import { close, fdatasync, writeSync } from 'node:fs'
+import { close, closeSync, fdatasync, openSync, readSync, writeFileSync } from 'node:fs'
 import { promisify } from 'node:util'
 
 const [sync, closed] = [promisify(fdatasync), promisify(close)]
+const PIECE_BYTES = 1024 * 1024
 
 /** A file to append to. Writers that wait for the disk at the same time share one flush. */
 export class FlushedFile {
@@ -9,16 +10,24 @@ export class FlushedFile {
   #running: Promise<void> = Promise.resolve()
   /** Begins after the running one, so that it covers everything written until then. */
   #next: Promise<void> | null = null
+  /** A write has failed, and may have left a part of its text. Nothing may follow that. */
+  #failure: { readonly cause: unknown } | null = null
 
   constructor(descriptor: number) {
     this.#descriptor = descriptor
   }
 
   write(text: string): void {
-    writeSync(this.#descriptor, text)
+    if (this.#failure !== null) throw this.#failure.cause
+    try {
+      writeFileSync(this.#descriptor, text)
+    } catch (cause) {
+      this.#failure = { cause }
+      throw cause
+    }
   }
 
-  /** Resolves when everything that was written is on disk. */
+  /** Resolves when everything that was written is on disk. After one failure, it always fails. */
   flushed(): Promise<void> {
     this.#next ??= this.#running.then(() => {
       this.#running = this.#next!
@@ -29,8 +38,23 @@ export class FlushedFile {
   }
 
   async close(): Promise<void> {
-    await this.#next
-    await this.#running
+    await Promise.allSettled([this.#next, this.#running])
     await closed(this.#descriptor)
+  }
+}
+
+/** The lines of such a file that have an end, with one character for each byte. */
+export function* wholeLines(file: string): Generator<string> {
+  const descriptor = openSync(file, 'r')
+  try {
+    const piece = Buffer.alloc(PIECE_BYTES)
+    let rest = ''
+    for (let length = readSync(descriptor, piece); length > 0; length = readSync(descriptor, piece)) {
+      const lines = (rest + piece.toString('latin1', 0, length)).split('\n')
+      rest = lines.pop()!
+      yield* lines
+    }
+  } finally {
+    closeSync(descriptor)
   }
 }

@@ -26,6 +26,11 @@ export class Report {
     else if (!receipt.ok) this.#tell(`${nameOf(line)} refused: ${receipt.code}: ${receipt.why}`)
   }
 
+  /** An earlier run has executed the line, or the ledger its reference. */
+  doneBefore(): void {
+    this.#tally.skipped += 1
+  }
+
   failed(line: InputLine, error: BatonError, id?: string): void {
     this.#tally.failed += 1
     if (this.#json) {

@@ -1,142 +1,186 @@
-/** Sends groups of lines, each in one transaction, and finds the outcome of every line. */
-import { transactionId } from '@baton/shared/codec/transaction'
+/** Sends groups of lines, each in one transaction, and finds the outcome that every line would have alone (CLI6). */
+import { transactionId, transactionSignBytes } from '@baton/shared/codec/transaction'
+import { ALREADY_EXECUTED, REFERENCE_USED } from '@baton/shared/core/ledger/owned/references'
 import type { Receipt } from '@baton/shared/core/ledger/types'
+import { toBase64Url } from '@baton/shared/crypto/bytes'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { KeyPair } from '@baton/shared/crypto/keys'
 import { BatonError, type ErrorCode } from '@baton/shared/errors'
-import { fitsFormat1 } from '../../../client/action.ts'
 import type { BatonClient } from '../../../client/baton-client.ts'
 import { transactionFor } from '../../../client/chain-facts.ts'
-import { retryableCode } from '../../../client/retry.ts'
-import { type ReadyTransaction, signTransaction } from '../../../client/sign.ts'
-import { nameOf } from '../../../input/input-line.ts'
-import type { LineGroup, ReadyLine } from './group-lines.ts'
-import type { Progress } from './progress-file.ts'
+import { lookUp, referenceOfAll } from '../../../client/references.ts'
+import { retryableCode, withDetails } from '../../../client/retry.ts'
+import { signTransaction } from '../../../client/sign.ts'
+import type { LineGroup } from './group-lines.ts'
+import { actionsIn, isPayment, type ReadyLine } from './line-digest.ts'
+import type { Journal } from './progress.ts'
 import type { Report } from './report.ts'
 import type { Slots } from './slots.ts'
 
 export interface Sending {
-  readonly client: Pick<BatonClient, 'submit' | 'chainFacts'>
+  readonly client: Pick<BatonClient, 'submit' | 'chainFacts' | 'query'>
   /** Null: all lines are signed. */
   readonly pair: KeyPair | null
-  readonly progress: Progress
+  readonly journal: Journal
   readonly report: Report
-  /** Transactions in flight. */
+  /** Requests in flight. */
   readonly slots: Slots
   /** True when nothing more is to be sent. */
   readonly isOver: () => boolean
 }
 
-type Outcome = { readonly receipt: Receipt } | { readonly error: BatonError }
+type Outcome = { readonly receipt: Receipt } | { readonly error: BatonError; readonly id?: string }
 
-/** Errors that one of several actions can cause. The transaction can never take effect. */
+/** Errors that one of several actions can cause. No master has taken the transaction. */
 const OF_ACTIONS: readonly ErrorCode[] = ['TRANSACTION_REJECTED', 'TRANSACTION_MALFORMED', 'BODY_TOO_LARGE']
 
-/** @throws errors that would also affect all other lines: no answer, or a bug */
-export async function sendGroup(sending: Sending, group: LineGroup): Promise<void> {
-  if (sending.isOver()) return
-  const { lines, sent } = group
-  const transaction = await prepare(sending, group)
-  if ('error' in transaction) {
-    report(sending, lines, transaction)
-    return
+/** @throws errors that would also affect all other lines: no answer, a full disk, or a bug */
+export async function sendGroup(sending: Sending, lines: LineGroup): Promise<void> {
+  if (lines.length === 0) return
+  const outcome = await sending.slots.run(() => send(sending, lines))
+  if (outcome === null) return
+  const refusal = refusalIn(outcome)
+  if (refusal !== null && lines.length > 1) return sendInParts(sending, lines, refusal)
+  if (refusal !== null && (await wasExecuted(sending, lines[0]!, refusal))) return
+  for (const [at, { line }] of lines.entries()) {
+    if ('error' in outcome) sending.report.failed(line, outcome.error, outcome.id)
+    else sending.report.decided(line, ownReceipt(outcome.receipt, at, lines.length))
   }
-  const { id } = transaction
-  const outcome = await submit(sending, transaction)
-  if (sent !== null && isExpired(outcome)) {
-    // It was not executed, and can never be. So the lines can be signed anew.
-    sending.progress.dropped(id)
-    await sendGroup(sending, { lines, sent: null })
-    return
-  }
-  const why = lines.length > 1 ? whyRefused(outcome) : null
-  if (why === null) {
-    // The lines may be corrected before the next run.
-    if ('error' in outcome && OF_ACTIONS.includes(outcome.error.code)) sending.progress.dropped(id)
-    report(sending, lines, outcome, id)
-    return
-  }
-  sending.progress.dropped(id)
-  const parts = partsOf(lines, why).map((part) => sendGroup(sending, { lines: part, sent: null }))
-  const failed = (await Promise.allSettled(parts)).find((part) => part.status === 'rejected')
-  if (failed !== undefined) throw failed.reason
 }
 
-/** Signs the lines. What an earlier run has sent becomes the same transaction again. */
-async function prepare(
-  { client, pair, progress }: Sending,
-  { lines, sent }: LineGroup,
-): Promise<ReadyTransaction | { readonly error: BatonError }> {
-  const { line, content } = lines[0]!
-  if (content.kind === 'signed') return { id: transactionId(sha256, content.bytes), bytes: content.bytes }
-  const actions = lines.flatMap((each) => (each.content.kind === 'actions' ? each.content.actions : []))
-  const facts = await client.chainFacts()
-  // A line that can have either format keeps that of the first run.
-  const rules = fitsFormat1(actions) || lines.length > 1 ? progress.rules : facts.rules
-  const options = { nonce: `${progress.run}-${line.order}`, ...(sent === null ? {} : { until: sent.until }) }
-  try {
-    const unsigned = transactionFor({ ...facts, rules }, pair!.publicKey, actions, options)
-    const transaction = await signTransaction(pair!, unsigned)
-    const { id, until } = transaction
-    if (sent !== null && sent.id !== id) throw progress.hasChanged(nameOf(line))
-    if (sent === null && until !== undefined) {
-      await progress.sending(
-        lines.map((each) => each.line),
-        id,
-        until,
-      )
+/** Null: nothing was sent, because the run is over. */
+async function send({ client, pair, journal, isOver }: Sending, lines: LineGroup): Promise<Outcome | null> {
+  if (isOver()) return null
+  const digests = lines.map(({ digest }) => digest)
+  const { content } = lines[0]!
+  let bytes: Uint8Array
+  if (content.kind === 'signed') bytes = content.bytes
+  else {
+    const actions = lines.flatMap((line) => actionsIn(line.content))
+    const facts = await client.chainFacts()
+    try {
+      bytes = (await signTransaction(pair!, transactionFor(facts, pair!.publicKey, actions))).bytes
+    } catch (error) {
+      if (error instanceof BatonError) return { error }
+      throw error
     }
-    return transaction
-  } catch (error) {
-    if (sent !== null || !(error instanceof BatonError)) throw error
-    return { error }
+    const unsigned = toBase64Url(transactionSignBytes({ bytes }))
+    await journal.sending({
+      sent: transactionId(sha256, bytes),
+      lines: digests,
+      pays: actions.some(isPayment),
+      unsigned,
+    })
   }
+  const id = transactionId(sha256, bytes)
+  const outcome = await outcomeOf(client, bytes)
+  if ('receipt' in outcome && outcome.receipt.ok) journal.done(id, digests)
+  // After any other error the transaction stays open: an earlier attempt may have reached another node.
+  else if ('receipt' in outcome || isAboutActions(outcome.error)) journal.dropped(id)
+  return 'error' in outcome ? { ...outcome, id } : outcome
 }
 
 /** @throws errors after which the outcome is unknown */
-async function submit({ client, slots }: Sending, { bytes }: ReadyTransaction): Promise<Outcome> {
+export async function outcomeOf(client: Pick<BatonClient, 'submit'>, bytes: Uint8Array): Promise<Outcome> {
   try {
-    return await slots.run(() => client.submit(bytes))
+    return { receipt: (await client.submit(bytes)).receipt }
   } catch (error) {
-    if (!(error instanceof BatonError) || retryableCode(error.code)) throw error
+    if (!(error instanceof BatonError)) throw error
+    if (retryableCode(error.code)) throw withDetails(error, { id: transactionId(sha256, bytes) })
     return { error }
   }
 }
 
-/** The ledger has looked for the transaction before it says so. */
-function isExpired(outcome: Outcome): boolean {
-  return (
-    'error' in outcome && outcome.error.code === 'TRANSACTION_REJECTED' && outcome.error.message.startsWith('EXPIRED')
-  )
+export function isAboutActions({ code }: BatonError): boolean {
+  return OF_ACTIONS.includes(code)
+}
+
+interface Refusal {
+  readonly code: string
+  readonly why: string
 }
 
 /** Null when it was executed, or when no other transaction with these lines would do better. */
-function whyRefused(outcome: Outcome): string | null {
-  if ('error' in outcome) return OF_ACTIONS.includes(outcome.error.code) ? outcome.error.message : null
-  return outcome.receipt.ok ? null : outcome.receipt.why
+function refusalIn(outcome: Outcome): Refusal | null {
+  if ('receipt' in outcome) return outcome.receipt.ok ? null : outcome.receipt
+  const { error, id } = outcome
+  return id === undefined || isAboutActions(error) ? { code: error.code, why: error.message } : null
 }
 
 /** Separates the line that was refused. Those before it were fine; of those after it nothing is known. */
-function partsOf(lines: readonly ReadyLine[], why: string): readonly (readonly ReadyLine[])[] {
-  const refused = Number(/^action (\d+): /.exec(why)?.[1] ?? 0)
-  const middle = refused + Math.ceil((lines.length - refused) / 2)
-  const cuts = [0, Math.max(0, refused - 1), refused, middle, lines.length]
-  return cuts.map((from, at) => lines.slice(from, cuts[at + 1] ?? from)).filter((part) => part.length > 0)
+async function sendInParts(sending: Sending, lines: LineGroup, refusal: Refusal): Promise<void> {
+  const at = Number(/^action (\d+): /.exec(refusal.why)?.[1] ?? 0)
+  const refused = lines[at - 1]
+  const later = await sortedOut(sending, lines.slice(at), refused, refusal)
+  const middle = Math.ceil(later.open.length / 2)
+  const steps = [
+    [lines.slice(0, Math.max(0, at - 1))],
+    [...(refused === undefined ? [] : [refused]), ...later.hopeless].map((line) => [line]),
+    [later.open.slice(0, middle)],
+    [later.open.slice(middle)],
+  ]
+  // Payments keep their order, because it decides which of them the balance covers.
+  const isOrdered = lines.some(({ content }) => actionsIn(content).some(isPayment))
+  for (const step of isOrdered ? steps : [steps.flat()]) {
+    const parts = await Promise.allSettled(step.map((part) => sendGroup(sending, part)))
+    for (const part of parts) if (part.status === 'rejected') throw part.reason
+  }
 }
 
-function report({ progress, report: to }: Sending, lines: readonly ReadyLine[], outcome: Outcome, id?: string): void {
-  const own = lines.map(({ line }) => line)
-  if ('error' in outcome) {
-    for (const line of own) to.failed(line, outcome.error, id)
-    return
-  }
-  const open = own.filter((line) => !progress.isDone(line))
-  progress.record(open, outcome.receipt.id)
-  for (const line of open) to.decided(line, ownReceipt(outcome.receipt, own.indexOf(line), own.length))
+/**
+ * Payments wait for each other, so finding a thousand refusals one by one would take minutes. `hopeless` are the lines that will be refused for the same
+ * cause: they need no order. Lines whose reference was executed are done, and in neither list.
+ */
+async function sortedOut(sending: Sending, lines: LineGroup, refused: ReadyLine | undefined, refusal: Refusal) {
+  const isAboutReference = refusal.code === ALREADY_EXECUTED || refusal.code === REFERENCE_USED
+  const judged = lines.map(async (line) => {
+    if (isAboutReference) return judgedByReference(sending, line)
+    return refused !== undefined && failsAlike(line, refused, refusal) ? 'hopeless' : 'open'
+  })
+  const kinds = (await Promise.allSettled(judged)).map((one) => {
+    if (one.status === 'rejected') throw one.reason
+    return one.value
+  })
+  const of = (kind: string) => lines.filter((_, at) => kinds[at] === kind)
+  return { open: of('open'), hopeless: of('hopeless') }
+}
+
+function failsAlike(line: ReadyLine, refused: ReadyLine, { code, why }: Refusal): boolean {
+  const [[action], [other]] = [actionsIn(line.content), actionsIn(refused.content)]
+  if (action === undefined || other === undefined || !('amount' in action && 'amount' in other)) return false
+  const source = (one: { kind: string; asset?: string; from?: string }) => `${one.kind} ${one.asset} ${one.from}`
+  if (source(action) !== source(other)) return false
+  if (code === 'INSUFFICIENT_BALANCE') return action.amount > Number(/holds (\d+)/.exec(why)?.[1])
+  return code === 'ABOVE_LIMIT' ? action.amount >= other.amount : code === 'NO_ASSET' || code === 'NOT_AUTHORIZED'
+}
+
+/** Whether the reference of a refused line was executed with this content. The line is done then. */
+async function wasExecuted(sending: Sending, line: ReadyLine, { code }: Refusal): Promise<boolean> {
+  if (referenceOfAll(actionsIn(line.content)) === null || code === 'BAD_REQUEST') return false
+  if (code !== ALREADY_EXECUTED) return (await judgedByReference(sending, line)) === 'done'
+  doneBefore(sending, line)
+  return true
+}
+
+async function judgedByReference(sending: Sending, line: ReadyLine): Promise<'done' | 'hopeless' | 'open'> {
+  const { client, pair, slots, isOver } = sending
+  const action = referenceOfAll(actionsIn(line.content))
+  if (action === null || (await client.chainFacts()).rules < 3) return 'open'
+  const found = await slots.run(async () => (isOver() ? null : lookUp(client, pair!.publicKey, action)))
+  if (found === null || found.used === null) return 'open'
+  if (!found.isRepeat) return 'hopeless'
+  doneBefore(sending, line)
+  return 'done'
+}
+
+function doneBefore({ journal, report }: Sending, { digest }: ReadyLine): void {
+  journal.done('', [digest])
+  report.doneBefore()
 }
 
 /** The receipt with the data of one of several actions. */
-function ownReceipt(receipt: Receipt, index: number, of: number): Receipt {
+export function ownReceipt(receipt: Receipt, index: number, of: number): Receipt {
   if (!receipt.ok || of === 1 || !Array.isArray(receipt.data)) return receipt
-  return { ...receipt, data: receipt.data[index] }
+  const { data, ...own } = receipt
+  return data[index] === null ? own : { ...own, data: data[index] }
 }

@@ -2,7 +2,7 @@
 export interface Tally {
   /** Lines in the file; null for standard input. */
   readonly total: number | null
-  /** Known from an earlier run. */
+  /** Executed by an earlier run, or under the same reference. */
   skipped: number
   executed: number
   /** In a block, but the application refused it. */

@@ -1,0 +1,149 @@
+/** Asks for a confirmation before a run makes payments that were made before (CLI21). */
+import type { Account } from '@baton/shared/core/ledger/built-in/transfers'
+import type { Guarded } from '@baton/shared/core/ledger/owned/guardians'
+import { BatonError } from '@baton/shared/errors'
+import type { BatonClient } from '../../../client/baton-client.ts'
+import { type Original, PaidFiles, type Payment, type Submission, stateFolder, whyUnwritable } from './paid-files.ts'
+import type { Plan } from './plan.ts'
+import type { Progress } from './progress.ts'
+import { format } from './tally.ts'
+import type { Terminal } from './terminal.ts'
+
+export interface Checking {
+  readonly plan: Plan
+  readonly terminal: Terminal
+  /** False for a payment that the ledger would refuse anyway. */
+  readonly canExecute: (digest: string) => boolean
+}
+
+/** A transfer whose sequence number is used up cannot execute again. */
+export async function executableIn(
+  plan: Plan,
+  client: Pick<BatonClient, 'query'>,
+  signer: string | null,
+): Promise<Checking['canExecute']> {
+  if (plan.sequences.size === 0) return () => true
+  const next = (await builtIn<Account>(client, `account/${signer}`))?.sequence ?? 0
+  return (digest) => (plan.sequences.get(digest) ?? next) >= next
+}
+
+/** The key, and the lost keys whose place it has taken. */
+export async function signersOf(
+  plan: Plan,
+  client: Pick<BatonClient, 'query'>,
+  signer: string | null,
+): Promise<readonly string[]> {
+  if (signer === null || !hasPayments(plan)) return []
+  return [signer, ...((await builtIn<Guarded>(client, `guardian/${signer}`))?.earlier ?? [])]
+}
+
+/** Null also where an older node or another application does not know the query. */
+async function builtIn<Value>(client: Pick<BatonClient, 'query'>, path: string): Promise<Value | null> {
+  try {
+    return (await client.query(path)).value as Value | null
+  } catch (error) {
+    if (error instanceof BatonError && error.code === 'BAD_REQUEST') return null
+    throw error
+  }
+}
+
+function hasPayments({ payments, referenced }: Plan): boolean {
+  return payments.total + referenced.total > 0
+}
+
+/**
+ * `--restart` alone repeats a file that was executed completely and has not changed. After a refusal, an interruption or an edit, it is more likely meant
+ * to get the rest paid.
+ * @returns whether the user has confirmed that payments are repeated
+ */
+export async function confirmRestart({ plan, terminal, canExecute }: Checking, progress: Progress): Promise<boolean> {
+  const { executed, isComplete } = progress
+  if (isComplete && executed.total === plan.lines.total && executed.missingIn(plan.lines) === 0) return true
+  const isTaken = progress.taken()
+  let again = 0
+  for (const digest of plan.payments.digests())
+    if (isTaken(digest) && canExecute(digest)) again += plan.payments.of(digest)
+  const isOtherFile = isComplete && 2 * again < Math.min(executed.total, plan.payments.total)
+  if (again === 0 || isOtherFile) return false
+  await terminal.confirm(
+    `--restart would repeat ${inWords(again)} that ${progress.file} shows as sent`,
+    'leave out --restart: the command then submits only the lines that were not executed. To pay all of them again, add --yes',
+  )
+  return true
+}
+
+export interface Claiming extends Checking {
+  readonly submission: Submission
+  /** Null: the submission begins anew. */
+  readonly progress: Progress | null
+  /** The keys whose payments count as the signer's; null when the user has confirmed a repeat. */
+  readonly signers: readonly string[] | null
+}
+
+/** Null: the file has no payments, or this host cannot remember them. @throws BatonError BAD_REQUEST without a confirmation, STORAGE_FAILED */
+export async function claimPayments(claiming: Claiming): Promise<PaidFiles | null> {
+  const { plan, terminal, submission, progress, signers } = claiming
+  if (!hasPayments(plan)) return null
+  const folder = stateFolder()
+  const why = whyUnwritable(folder)
+  if (why !== null) {
+    terminal.tell(
+      `A copy of this file will not be recognized, because ${folder} cannot be written: ${why}. Set XDG_STATE_HOME.`,
+    )
+    return null
+  }
+  const paid = new PaidFiles(folder, submission, paymentsOf(claiming))
+  try {
+    const { before } = paid
+    if (before !== null && progress !== null && !progress.paying.includes(before.last)) {
+      if ([...paymentsOf(claiming)].some(({ isDue }) => isDue)) throw outdated(submission, before.progress)
+      paid.close()
+      return null
+    }
+    const original = paid.claim(signers)
+    if (original !== null) {
+      await terminal.confirm(...repeatOf(original, submission))
+      paid.claim(null)
+    }
+    // A crash may have come between the two files.
+    const last = progress?.paying.at(-1)
+    if (last !== undefined && !paid.sending(last)) throw outdated(submission)
+    return paid
+  } catch (error) {
+    paid.close()
+    throw error
+  }
+}
+
+export function outdated({ progress }: Pick<Submission, 'progress'>, newer: string = progress): BatonError {
+  return new BatonError('BAD_REQUEST', `${progress} is an old copy: more payments of its submission were sent since`, {
+    remedy:
+      newer === progress
+        ? 'continue with the newest copy of the progress file (--resume). If that is lost, find the executed lines with `baton export`, and submit the others in a new file'
+        : `continue with --resume ${newer}`,
+  })
+}
+
+function* paymentsOf({ plan, progress, canExecute }: Claiming): Generator<Payment> {
+  for (const digest of plan.payments.digests()) {
+    const isDue = plan.payments.of(digest) > (progress?.executed.of(digest) ?? 0) && canExecute(digest)
+    yield { digest, isReferenced: false, isDue }
+  }
+  if (plan.referenced.total === 0) return
+  const isDue = progress === null || plan.lines.missingIn(progress.executed) > 0
+  for (const digest of plan.referenced.digests()) yield { digest, isReferenced: true, isDue }
+}
+
+function repeatOf({ run, file, progress, at, again }: Original, own: Submission): [what: string, remedy: string] {
+  const what = `this would repeat ${inWords(again)} that ${file} has sent, or may have, on ${new Date(at).toISOString().slice(0, 10)}`
+  const toPay = 'If they are new payments, add --yes'
+  if (run === own.run)
+    return [`${what}, when the rows had other references or none`, `restore the references as they were. ${toPay}`]
+  if (progress === own.progress)
+    return [what, `if they are not new, submit the lines that were not paid in a new file. ${toPay}`]
+  return [what, `if this is a copy or a corrected version, add --resume ${progress}: that pays only the rest. ${toPay}`]
+}
+
+function inWords(count: number): string {
+  return count === 1 ? '1 payment' : `${format(count)} payments`
+}

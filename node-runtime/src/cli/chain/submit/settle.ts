@@ -1,0 +1,133 @@
+/** Finds the outcome of the transactions that an earlier run has left open, by sending them again (CLI7). */
+import { decodeBundle } from '@baton/shared/codec/bundle'
+import { joinSignature } from '@baton/shared/codec/transaction'
+import type { Receipt } from '@baton/shared/core/ledger/types'
+import { fromBase64Url } from '@baton/shared/crypto/bytes'
+import { signEd25519 } from '@baton/shared/crypto/ed25519'
+import type { KeyPair } from '@baton/shared/crypto/keys'
+import { BatonError } from '@baton/shared/errors'
+import { HASH_PATTERN, type Hash } from '@baton/shared/ids'
+import { LIMITS } from '@baton/shared/limits'
+import type { BatonClient } from '../../../client/baton-client.ts'
+import { HEIGHTS_AHEAD } from '../../../client/chain-facts.ts'
+import type { Counts } from './counts.ts'
+import type { Progress } from './progress.ts'
+import type { Sent } from './progress-entries.ts'
+import { isAboutActions, outcomeOf, ownReceipt } from './send-group.ts'
+import type { Terminal } from './terminal.ts'
+
+export interface Settling {
+  readonly client: Pick<BatonClient, 'submit' | 'block' | 'transaction' | 'transactionState'>
+  readonly pair: KeyPair
+  readonly progress: Progress
+  /** The lines of the input; null when it can be read only once. */
+  readonly planned: Counts | null
+  readonly terminal: Terminal
+}
+
+/** Rejections that no later state takes back. After another one, such as a quota that is used up, a master may still have the transaction. */
+const FINAL = /^(?:EXPIRED|WRONG_SEQUENCE|VERSION_CONFLICT|NOT_A_MINTER):/
+
+/** Returns the receipts of the lines that turn out to be executed, by digest. @throws BatonError when an outcome stays unknown */
+export async function settle(settling: Settling): Promise<Map<string, Receipt[]>> {
+  const { progress } = settling
+  const wanted: Sent[] = []
+  for (const sent of progress.open) if (await isWanted(settling, sent)) wanted.push(sent)
+  const receipts = new Map<string, Receipt[]>()
+  const settled = wanted.map(async (sent) => {
+    const receipt = await sendAgain(settling, sent)
+    if (receipt?.ok !== true) return progress.dropped(sent.sent)
+    progress.done(sent.sent, sent.lines)
+    for (const [at, digest] of sent.lines.entries()) {
+      if (!receipts.has(digest)) receipts.set(digest, [])
+      receipts.get(digest)!.push(ownReceipt(receipt, at, sent.lines.length))
+    }
+  })
+  for (const one of await Promise.allSettled(settled)) if (one.status === 'rejected') throw one.reason
+  return receipts
+}
+
+/** A transaction may never have left this host. Sending it now would also execute lines that were removed from the input since. */
+async function isWanted({ client, progress, planned, terminal }: Settling, sent: Sent): Promise<boolean> {
+  if (planned === null) return true
+  const seen = new Map<string, number>()
+  const removed = sent.lines.filter((digest) => {
+    seen.set(digest, (seen.get(digest) ?? 0) + 1)
+    return progress.executed.of(digest) + seen.get(digest)! > planned.of(digest)
+  }).length
+  if (removed === 0 || (await client.transactionState(sent.sent as Hash)) !== 'unknown') return true
+  const what = `An earlier run has signed transaction ${sent.sent}, whose outcome is unknown`
+  if (removed === sent.lines.length) {
+    terminal.tell(`${what}. Its lines are no longer in the file, so it is not sent again.`)
+    return false
+  }
+  const mixed = `${what}. ${removed} of its ${sent.lines.length} lines are no longer in the file`
+  const why = `${mixed}, but only sending it whole is safe for the others. That executes the removed lines too`
+  if (sent.pays)
+    await terminal.confirm(why, 'put these lines back into the file, or add --yes to send the transaction as it is')
+  else terminal.tell(`${why}.`)
+  return true
+}
+
+/** Null: it has not been executed, and never will be. */
+async function sendAgain({ client, pair }: Settling, sent: Sent): Promise<Receipt | null> {
+  const unsigned = fromBase64Url(sent.unsigned)!
+  const outcome = await outcomeOf(client, joinSignature(unsigned, await signEd25519(pair.privateKey, unsigned)))
+  if ('receipt' in outcome) return outcome.receipt
+  const { error } = outcome
+  if (error.message.startsWith('EXPIRED:')) return afterExpiry(client, sent, error)
+  if (isAboutActions(error) && (!sent.pays || error.code !== 'TRANSACTION_REJECTED' || FINAL.test(error.message)))
+    return null
+  throw new BatonError(
+    error.code,
+    `transaction ${sent.sent} of an earlier run may still execute, and cannot be sent now: ${error.message}`,
+    {
+      remedy: 'mend the cause, then run the same command again',
+      cause: error,
+    },
+  )
+}
+
+/** A node without earlier blocks knows an executed transaction only for a while. Afterwards it calls it expired, like one that never came. */
+async function afterExpiry(client: Settling['client'], sent: Sent, { message }: BatonError): Promise<Receipt | null> {
+  const bundle = decodeBundle(fromBase64Url(sent.unsigned)!)
+  if (!bundle.ok) return null
+  const { until } = bundle.value
+  const first = Math.max(1, until - HEIGHTS_AHEAD)
+  const next = Number(/the next block has (\d+)/.exec(message)?.[1])
+  if (next <= first + LIMITS.transactionHeights) return null
+  for (const height of [first, until]) {
+    await client.block(height).catch((error: unknown) => {
+      if (!isNotFound(error)) throw error
+      throw new BatonError(
+        'NOT_FOUND',
+        `the node lacks block ${height}, so it cannot tell whether transaction ${sent.sent} of an earlier run was executed`,
+        {
+          remedy: 'run the same command with --url of a node that has all blocks',
+        },
+      )
+    })
+  }
+  return (await decidedAs(client, sent.sent))?.receipt ?? null
+}
+
+export interface Decided {
+  readonly bytes: Uint8Array
+  readonly receipt: Receipt
+}
+
+/** Null: the node has no block with it. */
+export async function decidedAs(client: Pick<BatonClient, 'transaction'>, id: string): Promise<Decided | null> {
+  if (!HASH_PATTERN.test(id)) return null
+  try {
+    const { signed, receipt } = (await client.transaction(id as Hash)) as { signed: string; receipt: Receipt }
+    return { bytes: fromBase64Url(signed)!, receipt }
+  } catch (error) {
+    if (isNotFound(error)) return null
+    throw error
+  }
+}
+
+function isNotFound(error: unknown): boolean {
+  return error instanceof BatonError && error.code === 'NOT_FOUND'
+}

@@ -1,0 +1,323 @@
+/** Files of payments that are corrected, copied and interrupted. */
+import { cpSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { decodeSigned } from '@baton/shared/codec/transaction'
+import type { RulesVersion } from '@baton/shared/core/ledger/execution/rules-votes'
+import { actionsOf } from '@baton/shared/core/ledger/types'
+import { sha256 } from '@baton/shared/crypto/hash-node'
+import { BatonError } from '@baton/shared/errors'
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { runBaton } from '../run-baton.ts'
+import { type Clerk, hireClerk, PAYER, pay, payee } from './clerk.ts'
+
+async function hired(rules: RulesVersion = 2, funds = 100): Promise<Clerk> {
+  const clerk = await hireClerk(rules, funds)
+  onTestFinished(clerk.leave)
+  return clerk
+}
+const sizes = ({ node }: Clerk) =>
+  node.service.submitted.map((bytes) => {
+    const signed = decodeSigned(sha256, bytes)
+    return signed.ok ? actionsOf(signed.value.transaction).length : 0
+  })
+
+describe('a file that is corrected', () => {
+  test('[CLI7, CLI20] pays each row of a table once, and ends with 0 only when all are paid', async () => {
+    const { write, at, folder, node, received } = await hired(2, 10_000)
+    const mapping = {
+      columns: { Amount: { number: '1.234,56', minorUnits: 2 } },
+      pay: { to: '{To}', amount: '{Amount}' },
+    }
+    write('mapping.json', [JSON.stringify(mapping)])
+    const statusOf = async (...rows: readonly string[]) => {
+      write('pay.csv', ['To;Amount', ...rows])
+      const args = ['submit', 'pay.csv', '--mapping', 'mapping.json', '--key', at('key.json'), '--url', node.url]
+      return (await runBaton(args, { cwd: folder })).status
+    }
+    const [good, tooMuch] = [`${payee(1)};2,00`, `${payee(2)};999,00`]
+    expect(await statusOf('DE00;5,00', good, tooMuch)).toBe(65)
+    expect(await statusOf(good, tooMuch)).toBe(65)
+    expect(await statusOf(`${payee(2)};9,00`, good, good)).toBe(0)
+    expect(received(1, 2)).toEqual([400, 900])
+  })
+
+  test('[CLI7] does not pay a row that was deleted and comes back, and says that a paid row is gone', async () => {
+    const { write, submit, received } = await hired()
+    write('a', [pay(1, 1), pay(2, 2)])
+    await submit('a')
+    write('a', [pay(2, 2)])
+    expect(await submit('a')).toEqual({
+      status: 0,
+      said: expect.stringContaining('1 line that was executed is no longer'),
+    })
+    write('a', [pay(2, 2), `{ "pay": { "amount": 1, "to": "${payee(1)}" } }`], '\r\n')
+    expect((await submit('a')).status).toBe(0)
+    expect(received(1, 2)).toEqual([1, 2])
+  })
+
+  test('[CLI7] does not repeat a transfer whose number has moved', async () => {
+    const { write, submit, received } = await hired(1)
+    const transfers = (...payees: readonly number[]) =>
+      payees.map((to, sequence) => JSON.stringify({ transfer: { to: payee(to), amount: 1, sequence } }))
+    write('a', transfers(1))
+    await submit('a')
+    write('a', transfers(2, 1))
+    expect((await submit('a')).status).toBe(65)
+    expect(received(1, 2)).toEqual([1, 0])
+  })
+
+  test('[CLI20] stops when the file changes during the run', async () => {
+    const { write, submit, node, received } = await hired()
+    write('a', [pay(1, 12)])
+    const { query } = node.service
+    node.service.query = (path) => {
+      write('a', [pay(1, 1)])
+      return query(path)
+    }
+    expect(await submit('a')).toEqual({ status: 65, said: expect.stringContaining('has changed while') })
+    expect(received(1)).toEqual([0])
+  })
+
+  test('[CLI20] is not done because it was paid in another network', async () => {
+    const first = await hired()
+    first.write('a', [pay(1, 1)])
+    await first.submit('a')
+    const { status } = first.node.service
+    first.node.service.status = () => ({ ...status(), genesis: 'cd'.repeat(32) as never })
+    // The node refuses what is signed for the other network.
+    expect((await first.submit('a')).status).toBe(65)
+  })
+})
+
+describe('payments that share a transaction', () => {
+  test('[CLI6] get the outcomes that they would have one after the other', async () => {
+    const clerk = await hired(2, 10)
+    clerk.write(
+      'a',
+      [4, 7, 5, 2, 1, 1].map((amount, to) => pay(to, amount)),
+    )
+    expect((await clerk.submit('a')).status).toBe(65)
+    expect(clerk.received(0, 1, 2, 3, 4, 5)).toEqual([4, 0, 5, 0, 1, 0])
+    clerk.node.fund(PAYER, 10)
+    expect((await clerk.submit('a')).status).toBe(0)
+    expect(clerk.received(0, 1, 2, 3, 4, 5)).toEqual([4, 7, 5, 2, 1, 1])
+    expect([sizes(clerk)[0], sizes(clerk).at(-1)]).toEqual([6, 3])
+  })
+
+  test('[CLI6] fit into it with the longest fields', async () => {
+    const clerk = await hired(3, 2 ** 52)
+    const long = (at: number) => ({ from: PAYER, reference: String(at).padEnd(140, '款') })
+    clerk.write(
+      'a',
+      Array.from({ length: 200 }, (_, at) => pay(1, 2 ** 40, long(at))),
+    )
+    expect((await clerk.submit('a')).status).toBe(0)
+    expect(sizes(clerk)).toHaveLength(2)
+  })
+
+  test('[CLI6] are each sent once more when the account is empty', async () => {
+    const clerk = await hired(2, 1)
+    clerk.write(
+      'a',
+      Array.from({ length: 30 }, () => pay(1, 1)),
+    )
+    expect((await clerk.submit('a')).status).toBe(65)
+    expect(sizes(clerk)).toEqual([30, ...Array.from({ length: 30 }, () => 1)])
+  })
+})
+
+describe('a transaction without an answer', () => {
+  test.each([true, false])('[CLI7] is sent again as it was, whatever is added (executed: %s)', async (isExecuted) => {
+    const { write, submit, received, loseAnswer } = await hired()
+    write('a', [pay(1, 1), pay(2, 2)])
+    loseAnswer(isExecuted)
+    expect(await submit('a', { restart: true })).toEqual({
+      status: 75,
+      said: expect.stringContaining('without --restart'),
+    })
+    write('a', [pay(3, 3), pay(2, 2), pay(1, 1), pay(1, 1)])
+    expect((await submit('a')).status).toBe(0)
+    expect(received(1, 2, 3)).toEqual([2, 2, 3])
+  })
+
+  test('[CLI7] pays a row that was removed since only after a confirmation', async () => {
+    const { write, submit, received, loseAnswer } = await hired()
+    write('a', [pay(1, 1), pay(2, 2)])
+    loseAnswer(false)
+    await submit('a')
+    write('a', [pay(3, 3)])
+    expect(await submit('a')).toEqual({ status: 0, said: expect.stringContaining('it is not sent again') })
+    write('a', [pay(2, 2)])
+    expect(await submit('a')).toEqual({ status: 65, said: expect.stringContaining('1 of its 2 lines are no longer') })
+    expect(received(1, 2, 3)).toEqual([0, 0, 3])
+    expect((await submit('a', { yes: true })).status).toBe(0)
+    expect(received(1, 2, 3)).toEqual([1, 2, 3])
+  })
+
+  test('[CLI7] is not replaced after a rejection that may pass', async () => {
+    const { write, submit, received, loseAnswer, node } = await hired()
+    write('a', [pay(1, 1)])
+    loseAnswer(true)
+    await submit('a')
+    node.service.submit = async () => {
+      node.service.submit = node.execute
+      throw new BatonError('TRANSACTION_REJECTED', 'QUOTA_EXCEEDED: said a master that is behind')
+    }
+    expect(await submit('a')).toEqual({ status: 65, said: expect.stringContaining('may still execute') })
+    expect((await submit('a')).status).toBe(0)
+    expect(received(1)).toEqual([1])
+  })
+
+  test('[CLI7] is not taken for expired by the word of a node without its blocks', async () => {
+    const { write, submit, received, loseAnswer, node } = await hired()
+    write('a', [pay(1, 1)])
+    loseAnswer(true)
+    await submit('a')
+    node.service.submit = async () => {
+      node.service.submit = node.execute
+      throw new BatonError('TRANSACTION_REJECTED', 'EXPIRED: its last height was 10001, the next block has 200000')
+    }
+    expect(await submit('a')).toEqual({ status: 65, said: expect.stringContaining('a node that has all blocks') })
+    expect(received(1)).toEqual([1])
+  })
+
+  test('[CLI7] is not forgotten because its entry is damaged', async () => {
+    const { write, submit, received, loseAnswer, at } = await hired()
+    write('a', [pay(1, 1)])
+    loseAnswer(true)
+    await submit('a')
+    writeFileSync(at('a.progress'), readFileSync(at('a.progress'), 'utf8').replace('"sent"', '"se\0t"'))
+    expect(await submit('a')).toEqual({ status: 74, said: expect.stringContaining('line 2 of') })
+    expect(received(1)).toEqual([1])
+  })
+})
+
+describe('a repeat', () => {
+  const ROWS = [pay(1, 1), pay(2, 2), pay(3, 500)]
+
+  test('[CLI21] in a corrected copy needs a confirmation, and the advice pays only the rest', async () => {
+    const { write, submit, received, at } = await hired()
+    write('a', ROWS)
+    await submit('a')
+    write('other/b', [`\uFEFF${pay(3, 5)}`, pay(2, 2), pay(1, 1)], '\r\n')
+    const asked = await submit('other/b')
+    expect(asked).toEqual({ status: 65, said: expect.stringContaining(`2 payments that ${at('a')} has sent`) })
+    expect((await submit('other/b', { restart: true })).status).toBe(65)
+    expect((await submit('other/b', { resume: /--resume (\S+):/.exec(asked.said)![1]! })).status).toBe(0)
+    expect(received(1, 2, 3)).toEqual([1, 2, 5])
+  })
+
+  test('[CLI21] is confirmed once, also if the run is interrupted', async () => {
+    const { write, submit, received, loseAnswer } = await hired()
+    for (const name of ['a', 'b']) write(name, ROWS.slice(0, 2))
+    await submit('a')
+    loseAnswer(false)
+    await submit('b', { yes: true })
+    expect((await submit('b')).status).toBe(0)
+    expect(received(1, 2)).toEqual([2, 4])
+  })
+
+  test('[CLI21] is not suspected of refused rows, nor of a file that shares few', async () => {
+    const { write, submit, node } = await hired()
+    write('a', ROWS)
+    await submit('a')
+    node.fund(PAYER, 500)
+    write('b', [ROWS[2]!])
+    write('c', [ROWS[0]!, pay(4, 1), pay(5, 1)])
+    expect([(await submit('b')).status, (await submit('c')).status]).toEqual([0, 0])
+    expect((await submit('a')).said).toContain('would repeat 1 payment')
+  })
+
+  test('[CLI21] is noticed when the progress file is lost or old, and a moved folder goes on', async () => {
+    const { write, submit, received, at } = await hired()
+    write('one/a', [pay(1, 1)])
+    await submit('one/a')
+    cpSync(at('one'), at('backup'), { recursive: true })
+    renameSync(at('one'), at('two'))
+    for (const name of ['two/a', 'backup/a']) write(name, [pay(1, 1), pay(2, 2)])
+    expect((await submit('two/a')).status).toBe(0)
+    expect((await submit('backup/a')).said).toContain(`continue with --resume ${at('two/a.progress')}`)
+    rmSync(at('two/a.progress'))
+    expect((await submit('two/a')).said).toContain('would repeat 2 payments')
+    expect(received(1, 2)).toEqual([1, 2])
+  })
+
+  test('[CLI21] by --restart needs a confirmation, except for a file that was complete and is unchanged', async () => {
+    const { write, submit, received } = await hired()
+    write('a', ROWS)
+    await submit('a')
+    write('a', ROWS.slice(0, 2))
+    expect(await submit('a', { restart: true })).toEqual({
+      status: 65,
+      said: expect.stringContaining('leave out --restart'),
+    })
+    expect((await submit('a')).status).toBe(0)
+    expect(received(1, 2)).toEqual([1, 2])
+    expect((await submit('a', { restart: true })).status).toBe(0)
+    write('a', [...ROWS.slice(0, 2), pay(3, 3)])
+    expect((await submit('a', { restart: true })).status).toBe(65)
+    expect((await submit('a', { restart: true, yes: true })).status).toBe(0)
+    expect(received(1, 2, 3)).toEqual([3, 6, 3])
+  })
+
+  test('[CLI7, CLI21] by a second process is refused while the first runs, and the lock ends with a killed process', async () => {
+    const { write, submit, received, node, folder } = await hired()
+    for (const name of ['a', 'b']) write(name, [pay(1, 1)])
+    const sent = new Promise<Uint8Array>((resolve) => {
+      node.service.submit = (bytes) => new Promise(() => resolve(bytes))
+    })
+    let kill = (_: NodeJS.Signals) => {}
+    const onStart = (signal: typeof kill) => {
+      kill = signal
+    }
+    const first = runBaton(['submit', 'a', '--key', 'key.json', '--url', node.url], { cwd: folder, onStart })
+    await node.execute(await sent)
+    node.service.submit = node.execute
+    expect((await submit('a')).said).toMatch(/^process \d+ on .* is submitting with/)
+    expect((await submit('b')).said).toContain('would repeat 1 payment')
+    kill('SIGKILL')
+    await first
+    expect((await submit('a')).status).toBe(0)
+    expect(received(1)).toEqual([1])
+  })
+})
+
+describe('payments with references', () => {
+  const rows = (...amounts: readonly number[]) => amounts.map((amount, to) => pay(to, amount, { reference: `r${to}` }))
+
+  test('[CLI20, LE22] execute once from any file and host, and other content is refused', async () => {
+    const clerk = await hired(3)
+    const { write, submit, received, printed, at } = clerk
+    write('a', rows(1, 2, 3))
+    await submit('a')
+    rmSync(at('state'), { recursive: true })
+    write('b', [...rows(1, 2, 3, 4), rows(1, 2, 3, 4)[3]!])
+    expect((await submit('b')).status).toBe(0)
+    expect(printed.at(-1)).toContain('5 lines: 1 executed, 4 done before')
+    write('c', rows(1, 9))
+    expect((await submit('c')).status).toBe(65)
+    expect(printed.at(-2)).toContain('line 2 refused: REFERENCE_USED')
+    expect(received(0, 1, 2, 3)).toEqual([1, 2, 3, 4])
+  })
+
+  test('[CLI21] need no confirmation for equal amounts, but do when a file gets or loses its references', async () => {
+    const { write, submit, received } = await hired(3)
+    for (const name of ['may', 'june']) {
+      write(name, [pay(1, 1, { reference: name })])
+      expect((await submit(name)).status).toBe(0)
+    }
+    write('may', [pay(1, 1)])
+    expect((await submit('may')).said).toContain('would repeat 1 payment')
+    write('a', [pay(2, 1)])
+    await submit('a')
+    write('a', [pay(2, 1, { reference: 'r' })])
+    expect((await submit('a')).said).toContain('other references or none')
+    expect(received(1, 2)).toEqual([2, 1])
+  })
+
+  test('[CLI20] fail alone under version 2', async () => {
+    const { write, submit, received } = await hired(2)
+    write('a', [pay(1, 1), pay(2, 1, { reference: 'r' })])
+    expect((await submit('a')).status).toBe(65)
+    expect(received(1, 2)).toEqual([1, 0])
+  })
+})
