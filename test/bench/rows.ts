@@ -120,11 +120,13 @@ function stageRows({ alone, running }: NonNullable<Figures['stages']>): Row[] {
   ]
 }
 
-function bulkRows({ singlePerSecond, sharedPerSecond }: BulkFigures): Row[] {
+function bulkRows({ singlePerSecond, sharedPerSecond, paymentsPerSecond, referencedPerSecond }: BulkFigures): Row[] {
   const times = round(sharedPerSecond / singlePerSecond, 1)
   return [
     plain('`baton submit`, one transaction for each record', `${singlePerSecond} records/s`),
     plain('`baton submit`, records that share transactions', `${sharedPerSecond} records/s, ${times} times as many`),
+    plain('`baton submit`, payments', `${paymentsPerSecond} rows/s`),
+    plain('`baton submit`, payments with references', `${referencedPerSecond} rows/s`),
   ]
 }
 

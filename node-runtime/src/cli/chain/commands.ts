@@ -65,7 +65,7 @@ function addQuery(program: Command): void {
   program
     .command('query')
     .description(
-      'read the ledger: record, history or signatures KEY; account, minter or key PUBLIC-KEY; transaction or proposal ID; asset MEMBER/NAME; signature ACCOUNT/KEY; balance PUBLIC-KEY/MEMBER/NAME; namespace or setting NAME',
+      'read the ledger: record, history or signatures KEY; account, minter or key PUBLIC-KEY; transaction or proposal ID; asset MEMBER/NAME; signature ACCOUNT/KEY; reference PAYER/REFERENCE; balance PUBLIC-KEY/MEMBER/NAME; namespace or setting NAME',
     )
     .argument('<kind>', 'what to read, such as record')
     .argument('<key>', 'which one, such as the key of the record')

@@ -121,7 +121,9 @@ async function end({ progress, paid }: Begun, isComplete: boolean): Promise<void
 function tellRemoved(count: number, terminal: Terminal): void {
   if (count === 0) return
   const lines = count === 1 ? '1 line that was executed is' : `${format(count)} lines that were executed are`
-  terminal.tell(`${lines} no longer in the file. That undoes nothing, and a changed line counts as a new one.`)
+  terminal.tell(
+    `${lines} no longer in the file. That undoes nothing. A changed line counts as a new one, and an unchanged line as done: a new list needs a new name.`,
+  )
 }
 
 function journalOf({ progress, paid }: Begun): Journal {

@@ -3,6 +3,7 @@ import type { KeyPair } from '@baton/shared/crypto/keys'
 import { BatonError } from '@baton/shared/errors'
 import { type InputLine, nameOf } from '../../../input/input-line.ts'
 import { OrderedDispatch } from '../../../input/ordered-dispatch.ts'
+import { withPauses } from '../../../input/with-pauses.ts'
 import { type LineGroup, LineGroups } from './group-lines.ts'
 import { digestOf, type ReadyLine } from './line-digest.ts'
 import type { Plan } from './plan.ts'
@@ -11,7 +12,6 @@ import type { Report } from './report.ts'
 import type { Resumed } from './resume.ts'
 import { type Sending, sendGroup } from './send-group.ts'
 import { Slots } from './slots.ts'
-import { withPauses } from '../../../input/with-pauses.ts'
 
 export interface Pace {
   readonly concurrency: number
