@@ -66,7 +66,7 @@ async function roles() {
 async function expectBalance(): Promise<void> {
   await network.agreed()
   const { value } = await network.client().query(`balance/${PAYEE}/${ASSET}`)
-  expect(value).toMatchObject({ balance: payments * AMOUNT })
+  expect(value).toBe(payments * AMOUNT)
 }
 
 describe.each([

@@ -1,13 +1,16 @@
 /** A subscriber gets the chain exactly, whatever happens to the real nodes that it reads from. */
 import { appendFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { decodeSigned } from '@baton/shared/codec/transaction'
+import type { SignedTransaction } from '@baton/shared/core/ledger/types'
+import { sha256 } from '@baton/shared/crypto/hash-node'
 import { generateKeyPair } from '@baton/shared/crypto/keys'
 import { LIMITS } from '@baton/shared/limits'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { BatonClient } from '../../../node-runtime/src/client/baton-client.ts'
 import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
 import { SteadyLoad } from '../../support/e2e/load.ts'
-import { lengthen } from '../../support/e2e/longer-chain.ts'
+import { type Longer, lengthen } from '../../support/e2e/longer-chain.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 import { Wiring } from '../../support/e2e/wiring.ts'
 
@@ -99,34 +102,39 @@ test.each(Object.entries(FAULTS))('[API24] no block is missed or repeated when t
   expect(subscriber.ids).toEqual(expect.arrayContaining(load.acknowledged.map(({ id }) => id)))
 })
 
-test('[API19, API24] blocks of megabytes arrive whole', async () => {
+/** Lengthens the chain while all nodes are stopped. Returns its height. */
+async function restartLonger(by: Longer, meanwhile = () => {}): Promise<number> {
+  await network.agreed()
+  for (const node of network.nodes) await node.kill()
+  await lengthen(network.files.genesis, network.files.nodes, by)
+  meanwhile()
+  for (const { files } of network.nodes) network.start(files.node)
+  await network.whole()
+  return network.agreed()
+}
+
+test('[API19, API24] a block of nearly the largest size arrives whole, after a restart of all nodes', async () => {
   const client = network.client([WITNESS])
-  const from = (await client.status()).height + 1
-  const subscriber = follow(['c1-n1'], from)
+  const subscriber = follow(['c1-n1'], (await client.status()).height + 1)
   const pair = await generateKeyPair()
   // In JSON each of these characters takes six.
-  const put = (key: string) => ({ kind: 'put', key, value: `${'\u0001'.repeat(30_000)}发票` }) as const
-  const signed = await Promise.all(
-    Array.from({ length: 40 }, (_, at) => client.sign(pair, [put(`a${at}`), put(`b${at}`)])),
-  )
-  const results = await client.submitBatch(signed.map(({ bytes }) => bytes))
-  const heights = results.map((result) => (result.ok ? result.value.height : expect.fail(result.error.message)))
-  expect(new Set(heights).size).toBeLessThan(10)
-  await subscriber.hasExactly(Math.max(...heights))
-  expect(subscriber.ids.sort()).toEqual(signed.map(({ id }) => id).sort())
+  const put = (key: string) => ({ kind: 'put', key, value: `${'\u0001'.repeat(32_000)}发票` }) as const
+  const more: SignedTransaction[] = []
+  for (let at = 0; at < 64; at++) {
+    const signed = decodeSigned(sha256, (await client.sign(pair, [put(`a${at}`), put(`b${at}`)])).bytes)
+    more.push(signed.ok ? signed.value : expect.fail(signed.why))
+  }
+  await subscriber.hasExactly(await restartLonger({ blocks: 1, records: 1, more }))
+  expect(subscriber.ids.slice(-more.length)).toEqual(more.map(({ id }) => id))
 })
 
 test('[API24] a node without earlier blocks serves the later ones, and another node the earlier ones', async () => {
   const { standby: rebuilt } = await roles('c2')
-  await network.agreed()
-  for (const node of network.nodes) await node.kill()
-  await lengthen(network.files.genesis, network.files.nodes, { blocks: LIMITS.stateAheadMin + 100, records: 1 })
   const { dataFolder, configFile } = network.node(rebuilt).files
-  rmSync(join(dataFolder, 'node.db'))
-  appendFileSync(configFile, '\n[history]\nfetch = false\n')
-  for (const { files } of network.nodes) network.start(files.node)
-  await network.whole()
-  const tip = await network.agreed()
+  const tip = await restartLonger({ blocks: LIMITS.stateAheadMin + 100, records: 1 }, () => {
+    rmSync(join(dataFolder, 'node.db'))
+    appendFileSync(configFile, '\n[history]\nfetch = false\n')
+  })
 
   await expect(network.client([rebuilt]).subscribe({ from: 1 }).next()).rejects.toMatchObject({ code: 'NOT_FOUND' })
   const [whole, later] = [follow([rebuilt, WITNESS], 1), follow([rebuilt], tip + 1)]

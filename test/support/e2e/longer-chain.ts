@@ -29,6 +29,8 @@ export interface Longer {
   readonly blocks: number
   /** New records in each block. */
   readonly records: number
+  /** Further transactions of the last block. */
+  readonly more?: readonly SignedTransaction[]
   /** Is told how long each block took to execute and store. */
   readonly executed?: (ms: number) => void
 }
@@ -58,7 +60,7 @@ async function extend(
   genesis: Genesis,
   nodes: readonly NodeFiles[],
   store: SqliteStore,
-  { blocks, records, executed: observe }: Longer,
+  { blocks, records, more = [], executed: observe }: Longer,
 ): Promise<SignedTransaction> {
   const application = new RecordsAndTransfers(genesis)
   const context = { hash: sha256, reader: store, application }
@@ -72,7 +74,8 @@ async function extend(
   for (let number = 0; number < blocks; number++) {
     last = await importOf(client, chain, records)
     const [proposer] = signers.keys()
-    const input = { proposer: proposer!, time: chain.tip.time + 50, transactions: [last], masterships: [], lastCommit }
+    const transactions = number === blocks - 1 ? [last, ...more] : [last]
+    const input = { proposer: proposer!, time: chain.tip.time + 50, transactions, masterships: [], lastCommit }
     const proposal = buildProposal(chain, input, context)
     lastCommit = await certified(genesis, proposal.block, chain, signers)
     const began = performance.now()
