@@ -1,6 +1,6 @@
 /**
- * Bundles the programs of the checkout in which it runs: the command `run`, without the packages that it uses, and the Worker. Argument: the folder to
- * write into. CONTRIBUTING.md says when to run it.
+ * Bundles the programs of the checkout in which it runs: the command `run`, the client and the Worker. The first two are without the packages that they
+ * use. Argument: the folder to write into. CONTRIBUTING.md says when to run it.
  */
 import { mkdirSync } from 'node:fs'
 import { join, resolve } from 'node:path'
@@ -14,6 +14,10 @@ import { run } from './node-runtime/src/cli/run/run.ts'
 import './node-runtime/src/daemon/api-thread/main.ts'
 if (isMainThread) await run({ config: process.argv.at(-1) })`
 
+/** The library. Run as a program, it is the command `baton`. */
+const CLIENT = `export * from './node-runtime/src/client/index.ts'
+if (import.meta.main) await import('./node-runtime/src/cli/main.ts')`
+
 /** Both threads of the node run the one file. */
 const apiThreadInside: Plugin = {
   name: 'api-thread-inside',
@@ -24,20 +28,36 @@ const apiThreadInside: Plugin = {
   },
 }
 
-const { outputFiles } = await build({
-  absWorkingDir: ROOT,
-  stdin: { contents: RUN, resolveDir: ROOT },
-  bundle: true,
-  write: false,
-  platform: 'node',
-  format: 'esm',
-  target: 'node24',
-  minifyWhitespace: true,
-  plugins: [apiThreadInside],
-  packages: 'external',
-  alias: { '@baton/shared': join(ROOT, 'shared/src') },
-})
+/** Each command is imported when it is called. Those that clients do not use are left out. */
+const onlyCommandsOfClients: Plugin = {
+  name: 'only-commands-of-clients',
+  setup({ onResolve }) {
+    onResolve({ filter: /\.ts$/ }, ({ kind, path, importer }) => {
+      const isCommand = kind === 'dynamic-import' && /\/cli\/(.*commands|program)\.ts$/.test(importer)
+      return isCommand && !/\/(submit|query)\.ts$/.test(path) ? { external: true } : undefined
+    })
+  },
+}
+
+async function bundled(contents: string, plugin: Plugin): Promise<Uint8Array> {
+  const { outputFiles } = await build({
+    absWorkingDir: ROOT,
+    stdin: { contents, resolveDir: ROOT },
+    bundle: true,
+    write: false,
+    platform: 'node',
+    format: 'esm',
+    target: 'node24',
+    minifyWhitespace: true,
+    plugins: [plugin],
+    packages: 'external',
+    alias: { '@baton/shared': join(ROOT, 'shared/src') },
+  })
+  return outputFiles[0]!.contents
+}
+
 const out = resolve(process.argv[2] ?? '')
 mkdirSync(out, { recursive: true })
-writePacked(join(out, 'run.js'), outputFiles[0]!.contents)
+writePacked(join(out, 'run.js'), await bundled(RUN, apiThreadInside))
+writePacked(join(out, 'client.js'), await bundled(CLIENT, onlyCommandsOfClients))
 writePacked(join(out, 'worker.js'), Buffer.from(await bundledWorker()))

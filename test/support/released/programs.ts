@@ -1,5 +1,5 @@
 /** Runs a network with the programs of a released version (`test/released`), and upgrades them one by one. */
-import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'vitest'
 import type { NetworkFiles } from '../../../node-runtime/src/network/init.ts'
@@ -70,8 +70,24 @@ export async function startReleasedNetwork(release: Release, options: ReleasedOp
   }
 }
 
+export interface ReleasedClient {
+  /** With the types of the present library, of which it has a part. */
+  readonly library: typeof import('../../../node-runtime/src/client/index.ts')
+  /** The program of `baton submit` and `baton query`. */
+  readonly command: string
+}
+
+/** @param folder of the test, which removes it */
+export async function releasedClient(release: Release, folder: string): Promise<ReleasedClient> {
+  const own = mkdtempSync(join(folder, 'released-'))
+  unpack(own)
+  const command = clientIn(own, release)
+  return { library: await import(command), command }
+}
+
 const isFirst = ({ version }: Release) => version === '0.1.0'
 const programIn = (folder: string, { commit }: Release) => join(folder, `node-runtime/run-${commit}.mjs`)
+const clientIn = (folder: string, { commit }: Release) => join(folder, `node-runtime/client-${commit}.mjs`)
 const workerIn = (folder: string, { commit }: Release) => join(folder, `worker-${commit}.js`)
 
 /** A program finds the packages that it uses as the sources do: first those of the runtime, then those of the root. */
@@ -79,6 +95,7 @@ function unpack(folder: string): void {
   mkdirSync(join(folder, 'node-runtime'), { recursive: true })
   for (const path of ['node_modules', 'node-runtime/node_modules']) symlinkSync(join(ROOT, path), join(folder, path))
   for (const release of RELEASES) {
+    writeFileSync(clientIn(folder, release), readPacked(releasedPath(release, 'client.js')))
     writeFileSync(programIn(folder, release), readPacked(releasedPath(release, 'run.js')))
     const worker = readPacked(releasedPath(release, 'worker.js'))
     writeFileSync(workerIn(folder, release), worker + (isFirst(release) ? DEPLOY_WITH_VARIABLES : ''))
