@@ -73,7 +73,10 @@ export function fullParts(seed: number): readonly Section[] {
       needs: ['cometbft-0.38', 'cometbft-0.39', 'cometbft-1.0', 'etcd', 'curl', 'jq'],
       files: without(long('*cometbft*', 'engines', 'exec-engine', 'scripts'), landing),
     },
-    { name: 'ledger', files: [...SLOW_E2E, ...long('activation', 'unknown-rules', 'snapshot')] },
+    {
+      name: 'ledger',
+      files: [...SLOW_E2E, ...long('activation', 'version-3', 'released-scripts', 'unknown-rules', 'snapshot')],
+    },
     { name: 'demo', files: without(long('demo-*'), long('*cometbft*')) },
     {
       name: 'manual',

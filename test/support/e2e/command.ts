@@ -19,8 +19,13 @@ export function baton(...options: string[]): Promise<EndedCommand> {
 }
 
 /** For a command that waits for something. */
-export async function batonWithin(boundMs: number, ...options: string[]): Promise<EndedCommand> {
-  const child = spawn(process.execPath, [MAIN, ...options], { stdio: ['ignore', 'pipe', 'pipe'] })
+export function batonWithin(boundMs: number, ...options: string[]): Promise<EndedCommand> {
+  return commandWithin(boundMs, MAIN, ...options)
+}
+
+/** @param program the file of a `baton` command, such as that of a released version */
+export async function commandWithin(boundMs: number, program: string, ...options: string[]): Promise<EndedCommand> {
+  const child = spawn(process.execPath, [program, ...options], { stdio: ['ignore', 'pipe', 'pipe'] })
   const deadline = setTimeout(() => child.kill('SIGKILL'), boundMs)
   let output = ''
   let errors = ''

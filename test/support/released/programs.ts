@@ -21,6 +21,8 @@ export interface ReleasedNetwork {
   readonly network: E2eNetwork
   /** Stops the node as systemd does, starts the present program, and waits until the network is whole again. */
   upgradeNode(node: string): Promise<void>
+  /** The same for a node that has ended. */
+  startUpgraded(node: string): Promise<void>
   /** Replaces the Worker as `wrangler deploy` does: the databases stay, and the nodes open new sessions. @param to default: the present version */
   upgradeControlPlane(to?: Release): Promise<void>
 }
@@ -53,14 +55,18 @@ export async function startReleasedNetwork(release: Release, options: ReleasedOp
     },
     workerOf: () => deployed && workerIn(folder, deployed),
   })
+  const startUpgraded = async (node: string) => {
+    upgraded.add(node)
+    network.start(node)
+    await network.whole()
+  }
   return {
     network,
+    startUpgraded,
     async upgradeNode(node) {
       network.signal(node, 'SIGTERM')
       expect(await network.ended(node)).toBe('exit status 0')
-      upgraded.add(node)
-      network.start(node)
-      await network.whole()
+      await startUpgraded(node)
     },
     async upgradeControlPlane(to) {
       deployed = to

@@ -116,6 +116,15 @@ describe('the names of the API', () => {
     expect(refused).toMatchObject([{ event: 'request-refused', source: '127.0.0.1', code: 'BAD_REQUEST' }])
   })
 
+  test('[API11] a load balancer may ask under any name, but only for its routes', async () => {
+    await serve({})
+    const headers = { host: 'pool.example' }
+    for (const path of ['/health', '/master', '/standby', '/health?x']) {
+      expect((await ask(path, { headers })).status, path).toBe((await ask(path)).status)
+    }
+    for (const path of ['/metrics', '/health/../v1/status']) expect((await ask(path, { headers })).status).toBe(400)
+  })
+
   test('[API11] a page of another site cannot post a transaction through the browser of a user', async () => {
     await serve({}, ['app.bank'])
     const post = (origin: string) =>

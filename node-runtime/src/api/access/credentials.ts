@@ -8,7 +8,7 @@ import { isForConsole } from '@baton/shared/insight/console-files'
 import { type ApiSecrets, digestOf } from '../../config/api-secrets.ts'
 
 /** Load balancers have no credentials, and these answers only say whether the node works and as what. */
-const OPEN = new Set(['/health', '/master', '/standby'])
+export const OPEN = new Set(['/health', '/master', '/standby'])
 /** These routes check the token of an operator, in the same header. The pattern is strict, so that no other route matches in another spelling. */
 const OF_OPERATORS = /^\/v1\/networks\/[a-z0-9-]+\/clusters\/[a-z0-9-]+(?:\/explain|\/acts\/[a-z-]+)?$/
 

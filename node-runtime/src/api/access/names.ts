@@ -9,6 +9,7 @@ import { BatonError } from '@baton/shared/errors'
 import { LIMITS } from '@baton/shared/limits'
 import { parseAddress } from '../../config/address.ts'
 import type { NodeConfig } from '../../config/types.ts'
+import { OPEN } from './credentials.ts'
 
 export interface KnownNames {
   /** In lower case. IP addresses need no entry: no page can make one its own name. */
@@ -37,7 +38,12 @@ export function knownNames(
 }
 
 /** Null when the request may go on. */
-export function refuseNames({ names, tell }: KnownNames, { headers, method }: IncomingMessage): BatonError | null {
+export function refuseNames(
+  { names, tell }: KnownNames,
+  { headers, method, url = '' }: IncomingMessage,
+): BatonError | null {
+  // Load balancers ask under the name of their service.
+  if (method !== 'POST' && OPEN.has(url.split('?', 1)[0]!)) return null
   // HTTP/1.0 clients, such as load balancers, send no `Host`. Browsers always do.
   const host = headers.host === undefined ? null : nameIn(headers.host)
   if (host !== null && !names.has(host) && isIP(host) === 0) {

@@ -9,6 +9,8 @@ import { buildProposal } from '@baton/shared/core/ledger/blocks/build-proposal'
 import { RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-and-transfers'
 import { type ChainState, genesisChain } from '@baton/shared/core/ledger/chain'
 import { executeBlock } from '@baton/shared/core/ledger/execution/execute-block'
+import { readReference } from '@baton/shared/core/ledger/owned/references'
+import type { OwnedAction } from '@baton/shared/core/ledger/owned/types'
 import { readHistoryPlace } from '@baton/shared/core/ledger/state/history-pages'
 import { loadChain } from '@baton/shared/core/ledger/state/stored-chain'
 import type { CommitCertificate, SignedTransaction } from '@baton/shared/core/ledger/types'
@@ -16,7 +18,7 @@ import type { NodeState } from '@baton/shared/core/node/state'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import { type Genesis, ownersOf } from '@baton/shared/genesis'
 import { genesisHash } from '@baton/shared/genesis-schema'
-import type { Height, NodeId } from '@baton/shared/ids'
+import type { Height, NodeId, PublicKey } from '@baton/shared/ids'
 import type { LinkedPeer } from '@baton/shared/ports/peer-links'
 import type { PeerMessage, StatePage } from '@baton/shared/protocol/peer'
 import fc from 'fast-check'
@@ -36,6 +38,8 @@ import { CLUSTERS, certificateOf, masterOf, signedGenesis } from '../../../suppo
 
 const DONOR = 'c1-1' as NodeId
 const BLOCKS = 12
+/** The first height with version 3 of the ledger rules. */
+const VERSION_3 = 6
 const folder = mkdtempSync(join(tmpdir(), 'baton-state-'))
 let genesis: Genesis
 let donor: SqliteStore
@@ -62,12 +66,26 @@ beforeAll(async () => {
   const context = { hash: sha256, reader: donor, application: application() }
   const sent: SignedTransaction[] = []
   for (let number = 0; number < BLOCKS; number++) {
-    const head = { network: genesis.network, genesis: chain.genesis, sender: OUTSIDER.publicKey, nonce: `${number}` }
+    const head = { network: genesis.network, genesis: chain.genesis, nonce: `${number}` }
     const actions = [1, 2, 3].map((key) => ({ kind: 'put', key: `k${number}/${key}`, value: 'ü'.repeat(key) }) as const)
-    const signed = decodeSigned(sha256, encodeSigned({ ...head, until: 900 as Height, actions }, new Uint8Array(64)))
-    if (!signed.ok) throw new Error(signed.why)
-    sent.push(signed.value)
-    const input = { proposer: CLUSTERS[0]!, time: 1, transactions: [signed.value], masterships: masters, lastCommit }
+    const sign = (sender: PublicKey, ...its: readonly OwnedAction[]) => {
+      const bytes = encodeSigned({ ...head, sender, until: 900 as Height, actions: its }, new Uint8Array(64))
+      const signed = decodeSigned(sha256, bytes)
+      if (!signed.ok) throw new Error(signed.why)
+      return signed.value
+    }
+    const once = { kind: 'once', reference: `${number}`, content: chain.genesis } as const
+    sent.push(sign(OUTSIDER.publicKey, ...actions, ...(number + 1 >= VERSION_3 ? [once] : [])))
+    const votes = (number === 0 ? genesis.clusters : []).map(({ cluster, ownerKeys }) =>
+      sign(ownerKeys[0]!, { kind: 'put', key: `rules/3/${cluster}`, value: `${VERSION_3}` }),
+    )
+    const input = {
+      proposer: CLUSTERS[0]!,
+      time: 1,
+      transactions: [sent.at(-1)!, ...votes],
+      masterships: masters,
+      lastCommit,
+    }
     const proposal = buildProposal(chain, input, context)
     lastCommit = await certificateOf(proposal.block, masters)
     const executed = executeBlock(chain, { ...proposal, certificate: encodeCertificate(lastCommit) }, context)
@@ -172,6 +190,8 @@ test('[LE20] the state is taken whole, with the ids of earlier transactions but 
     expect(taken.tip.height).toBe(BLOCKS - 1)
     expect(taken.tip.result).toBe(donor.block((BLOCKS - 1) as Height)!.result)
     expect(store.stateValue('r/k3/2')).toEqual(donor.stateValue('r/k3/2'))
+    expect(taken.votes.from.get(3)).toBe(VERSION_3)
+    expect(readReference({ get: (key) => store.stateValue(key) }, OUTSIDER.publicKey, '7')).toMatchObject({ height: 8 })
     const { id } = transactions[3]!
     expect(store.transaction(id)).toMatchObject({ height: 4, receipt: new Uint8Array(0) })
     expect(store.block(4 as Height)).toBeNull()

@@ -58,11 +58,12 @@ function sent([{ act }, proposed]: readonly [Step, readonly PlainAction[]], ids:
 
 test('[LE14, LE16, LE17] balances sum to what is issued, accounts only fall when their key has signed, records change only by their writers', () => {
   fc.assert(
-    fc.property(steps, (run) => {
+    fc.property(steps, fc.nat({ max: 8 }), (run, version3From) => {
       const scene = new Scene()
       const ids: string[] = []
       const signed = new Map<string, Set<string>>()
       for (const step of run) {
+        if (scene.height > version3From) scene.rules = 3
         const { sender } = step[0]
         const all = sent(step, ids)
         const balances = () => KEYS.map((key) => ['c1/eur', 'c2/eur'].map((one) => readBalance(scene.view, key, one)))
