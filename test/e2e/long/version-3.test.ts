@@ -16,7 +16,7 @@ import { RELEASES } from '../../support/released/releases.ts'
 
 const RELEASE = RELEASES.find(({ version }) => version === '0.2.0')!
 /** Blocks between the votes and the height. */
-const AHEAD = 40
+const AHEAD = 100
 const ASSET = 'c1/eur'
 const FORGOTTEN = 'c2-n3'
 const ROWS = 5
