@@ -8,6 +8,7 @@ import { genesisHash } from '@baton/shared/genesis-schema'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { AuthorityClient } from '../../node-runtime/src/client/authority-client.ts'
+import { verifyProofFile } from '../../node-runtime/src/client/index.ts'
 import { baton } from '../support/e2e/command.ts'
 import { card, expectAccessible, go, launch, open, press, screenshot, shows, textOf, verdict } from './browser.ts'
 import { visitEveryPage } from './every-page.ts'
@@ -193,6 +194,23 @@ describe('the pages', () => {
     await page.getByLabel('genesis.json').setInputFiles(scene.write('other.json', JSON.stringify(other)))
     await press(page, 'Check the proof')
     await shows(card(page, 'Proof'), /Not proven\..*a credential is not valid/)
+  })
+
+  test('[API21, API22] a record is proven in place of what the node says, and its saved proof is verified', async () => {
+    const { genesis } = scene.network.files
+    const page = await local('now')
+    await falsify(page, /v1\/query/, (text) => {
+      const answer = JSON.parse(text)
+      return JSON.stringify({ ...answer, value: { ...answer.value, value: 'made up' } })
+    })
+    await go(page, `ledger?q=${encodeURIComponent(scene.record.key)}`)
+    await shows(card(page, 'Record'), 'made up')
+    await press(page, 'Check the proof')
+    await shows(card(page, 'Proof'), 'Proven: this is the state at block')
+    expect(await card(page, 'Record').innerText()).not.toContain('made up')
+    const [download] = await Promise.all([page.waitForEvent('download'), press(page, 'Save the proof')])
+    const saved = await verifyProofFile(readFileSync(await download.path(), 'utf8'), { genesis })
+    expect(saved.shows).toMatchObject({ value: { transaction: scene.record.id } })
   })
 
   test('[RG11] Events pages, filters and exports the log, and notices a changed event', async () => {

@@ -62,7 +62,8 @@ test('[API5, API15] transactions are found by key, sender and account, and prove
   const findAll = async () => {
     expect(await indexed({ key: 'receivable/AR_' })).toEqual(ids(1, 0))
     expect(await indexed({ sender: bob.pair.publicKey })).toEqual(ids(3, 1))
-    expect(await indexed({ account: ann.pair.publicKey })).toEqual(ids(3))
+    // The first transaction made Ann a writer.
+    expect(await indexed({ account: ann.pair.publicKey })).toEqual(ids(3, 0))
   }
   await findAll()
   const { node, configFile } = network.files.nodes[0]!
@@ -159,7 +160,7 @@ test('[API2] a wrong range or search is refused at once, with what is possible',
     ['blocks?from=0', 400, /"0" is not a height/],
     ['blocks?form=1', 400, /no parameter form: choose from from, to/],
     ['transactions', 400, /give one of sender, account, key/],
-    ['transactions?key=a&sender=b', 400, /2 are given/],
+    [`transactions?key=a&sender=${ann.pair.publicKey}`, 400, /2 are given/],
     ['transactions?sender=b', 400, /sender: not an account or public key/],
     [`transactions?account=${'A'.repeat(42)}1`, 400, /no public key ends with this character/],
     ['transactions?key=a&key=b', 400, /key is given 2 times/],

@@ -47,7 +47,7 @@ export function nodeSource({ get, awaitBlock }: AskedNode): ProofSource {
 
   return {
     async state(path) {
-      const { proof, reads } = readSaid(saidStateSchema, await get(queryPath(path)))
+      const { proof, reads } = readSaid(saidStateSchema, await get(queryPath(path)).catch(refusalIsNoProof))
       const result = reads?.result ?? proof?.result
       if (result === undefined) throw notProven('the node proves no entry of the state for this query')
       const entries = [...(proof === null ? [] : [proof]), ...(reads?.entries ?? [])]
@@ -74,6 +74,12 @@ export function nodeSource({ get, awaitBlock }: AskedNode): ProofSource {
 
 export function queryPath(path: string): string {
   return `/v1/query?path=${encodeURIComponent(path)}`
+}
+
+/** The reader has found nothing wrong with the path. So a refusal is the node's failure, and must not pass for a proven absence. */
+function refusalIsNoProof(error: unknown): never {
+  const isRefusal = error instanceof BatonError && (error.code === 'NOT_FOUND' || error.code === 'BAD_REQUEST')
+  throw isRefusal ? notProven(`the node refuses the query: ${error.message}`) : error
 }
 
 export function nullFor(...codes: readonly string[]) {

@@ -133,7 +133,7 @@ export class ProvenReads {
         get,
         async awaitBlock() {
           if (performance.now() > overdue) throw notProven('the block that certifies it is overdue')
-          if (!(await time.pause(NEXT_BLOCK_PAUSE_MS))) throw noNextBlock()
+          if (!(await time.pause(NEXT_BLOCK_PAUSE_MS))) throw time.failure ?? noNextBlock()
         },
       })
       return this.#withNotices(time, (trust) => work({ get, trust, prover: new Prover(genesis, trust, source) }))

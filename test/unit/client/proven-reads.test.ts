@@ -47,6 +47,11 @@ describe('queries', () => {
     })
   })
 
+  test('[API21] a node that says NOT_FOUND has not proven an absence', async () => {
+    liar.lie = () => new BatonError('NOT_FOUND', 'there is no record invoice/1')
+    await expect(read((client) => client.provenQuery('record/invoice/1'))).rejects.toMatchObject(NOT_PROVEN)
+  })
+
   test('[LE33] after an empty block, the state is proven without a further block', async () => {
     const { height, time } = await read((client) => client.provenQuery('asset/c1/eur'))
     expect({ height, time }).toEqual({ height: 6, time: (await ask('blocks/latest')).header.time })
