@@ -10,6 +10,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import manifest from '../../node-runtime/package.json' with { type: 'json' }
 import { ENV, installPackage, run } from '../support/e2e/installed-package.ts'
 import { expectConsole } from '../support/e2e/served-console.ts'
+import { sheetData, workbookOf } from '../support/tables/workbook.ts'
 import { linksOf } from '../tidy/markdown.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
@@ -72,6 +73,16 @@ describe('the package', () => {
   it('[PKG2] prints its version', async () => {
     const { stdout, stderr } = await run(baton, ['--version'], { cwd: folder, env: ENV })
     expect({ stdout, stderr }).toEqual({ stdout: `${manifest.version}\n`, stderr: '' })
+  })
+
+  it('[PKG2, CLI15] reads a workbook', async () => {
+    const rows = sheetData(['No', '到期日'], ['<c s="1"><v>7</v></c>', '<c s="2"><v>46086</v></c>'])
+    writeFileSync(join(folder, 'in.xlsx'), workbookOf({ sheets: { One: rows }, formats: ['000', 14] }))
+    const { stdout } = await run(baton, ['submit', 'in.xlsx', '--record', 'r/{No}', '--preview'], {
+      cwd: folder,
+      env: ENV,
+    })
+    expect(stdout).toContain('{"key":"r/007","value":{"No":"007","到期日":"2026-03-05"}}')
   })
 
   it('[PKG2] explains errors as the sources do', async () => {

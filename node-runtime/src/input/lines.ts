@@ -22,8 +22,8 @@ export interface InputOptions extends TableOptions {
   readonly signal?: AbortSignal
 }
 
-/** How long a pipe may be silent before its first rows count as all that there is to see of the top of its table. */
-const PAUSE_MS = 1_000
+/** How long the top of a table in a pipe is waited for. Then its header is chosen among the rows that have come. */
+const HEAD_MS = 1_000
 
 /**
  * Reads the actions of a file (`-`: standard input): one a line, without blank lines, the elements of a JSON list, or the rows of a table.
@@ -79,6 +79,12 @@ async function* readText(
     })
   }
   if (mapping || (mapping === null && isTable(file, text))) return yield* readCsv(file, text, options)
+  const { skips, trim, headerLine, sheet } = options
+  if ([skips, trim, headerLine, sheet].some((option) => option !== undefined)) {
+    throw new BatonError('BAD_REQUEST', 'the input is JSON, and not a table', {
+      remedy: 'leave out --skip, --trim, --header-line and --sheet',
+    })
+  }
   const checked = (line: InputLine): InputLine => {
     const wrong = whyWrongEncoding(line.text, line.number, text.encoding)
     if (wrong !== null) return { ...line, wrong }
@@ -98,9 +104,10 @@ const JSON_START = /^\s*(?:\{|\[\s*[{\]])/
 /** Decodes the bytes, and reads as far as it takes to tell a list from lines, or to find the header of a table. */
 async function textOf(bytes: AsyncIterable<Buffer>, isPipe: boolean, options: InputOptions): Promise<Text> {
   const decoder = new Decoder(options.encoding)
-  const pieces = isPipe ? withPauses(decoded(bytes, decoder), PAUSE_MS) : decoded(bytes, decoder)
+  const pieces = isPipe ? withPauses(decoded(bytes, decoder), HEAD_MS) : decoded(bytes, decoder)
   let start = ''
   let lines = 0
+  const due = performance.now() + HEAD_MS
   for (;;) {
     const { done, value } = await pieces.next()
     if (done) return { start, rest: null, encoding: decoder.encoding }
@@ -110,7 +117,8 @@ async function textOf(bytes: AsyncIterable<Buffer>, isPipe: boolean, options: In
     const isJson = !isOpen && (options.mapping === undefined || JSON_START.test(start))
     // Cells may have line ends, so more lines than rows are needed.
     const isEnough = lines > 10 * LIMITS.headerRows || start.length > LIMITS.headerCharacters
-    if (isJson || isEnough || (value === null && hasHeader(start, decoder.encoding, options))) {
+    const isLate = isPipe && (value === null || performance.now() > due)
+    if (isJson || isEnough || (isLate && hasHeader(start, decoder.encoding, options))) {
       return { start, rest: withoutPauses(pieces), encoding: decoder.encoding }
     }
   }

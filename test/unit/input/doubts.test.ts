@@ -247,6 +247,10 @@ describe('amounts', () => {
     expect(verdicts(found)).toBe('rx?')
   })
 
+  test('[CLI13] JSON is refused with an option for tables, which would have no effect', async () => {
+    await expect(read('{"put":{"key":"a","value":""}}', null, { skips: () => true })).rejects.toThrow('not a table')
+  })
+
   test('[CLI14] in JSON, decimals of an amount and invisible characters of a key are in doubt, but not those of a value', async () => {
     const lines = [
       `{"pay":{"to":"${TO}","amount":1250.00}}`,

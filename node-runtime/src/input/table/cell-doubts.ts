@@ -156,13 +156,18 @@ function otherUnit(row: Row, place: number, format: Format | undefined, declared
       ? null
       : `the mapping reads with ${minorUnits} decimals, but ${has}: write "minorUnits":${declared.decimals}`
   }
-  const read = format === undefined ? null : valueIn(row, place, format)
-  const hasDecimals =
-    read === null ? /\d[.,]\d{1,2}\D*$/.test(plain(row.cells[place]!).slice(-40)) : read.ok && read.value.includes('.')
   const column = `${format === undefined ? 'a form under "columns", with ' : ''}"minorUnits":${declared?.decimals ?? 2}`
-  if (hasDecimals && declared?.decimals !== 0) {
+  if (hasDecimals(row, place, format) && declared?.decimals !== 0) {
     return `has decimals, but the ledger counts minor units, such as cents: in the mapping, give the column ${column}${declared === null ? ', or as many decimals as the asset has' : ''}`
   }
   if (declared === null || declared.decimals === 0 || minorUnits === 'written') return null
   return `would count as minor units, and ${has}: in the mapping, give the column ${column}, or "minorUnits":"written" if it has minor units`
+}
+
+function hasDecimals(row: Row, place: number, format: Format | undefined): boolean {
+  if (format !== undefined) {
+    const read = valueIn(row, place, format)
+    return read.ok && read.value.includes('.')
+  }
+  return row.facts?.get(place)?.number?.includes('.') ?? /\d[.,]\d{1,2}\D*$/.test(plain(row.cells[place]!).slice(-40))
 }

@@ -183,7 +183,7 @@ export class Table {
   #whyNoDecimals(asset: string | null): string {
     return this.#options.decimalsOf === undefined
       ? 'only a node knows the decimals of its asset: give --url'
-      : `the asset ${asset} does not exist, or declares no decimals: give "minorUnits" as a number`
+      : `no node has told decimals of the asset ${quoted(asset ?? '')}: check its name, or give "minorUnits" as a number`
   }
 }
 

@@ -90,7 +90,7 @@ function numberCell(value: number, pattern: string | undefined, is1904: boolean)
   if (info?.isPercent) return { text: `${digitsOf(value * 100, decimals)}%`, facts: { number: digitsOf(value, 0) } }
   const number = digitsOf(value, info?.type === 'scientific' ? 0 : decimals)
   // Such formats give a number its leading zeros or its letters: 00000, "AR-"0000.
-  const isCode = info?.type === 'number' && info.maxDecimals === 0 && info.scale === 1 && /^\d{1,15}$/.test(number)
+  const isCode = info?.type === 'number' && info.maxDecimals === 0 && info.scale === 1 && /^[1-9]\d{0,14}$/.test(number)
   return { text: isCode ? format(pattern!, Number(number), { throws: false }).trim() : number, facts: { number } }
 }
 

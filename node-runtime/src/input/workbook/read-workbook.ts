@@ -44,6 +44,9 @@ export async function* readWorkbook(
     if (!mapping || !header) throw withoutMapping(file, heads, options)
     const { sheet, hidden } = header.head
     if (survey !== undefined) survey.sheet = sheet.name
+    for (const other of heads.map(sheetOf).filter((each) => each !== sheet)) {
+      survey?.note(`the sheet ${quoted(other.name)} lacks the columns, and is not read`, 1)
+    }
     const table = new Table(header, { hidden: placesIn(hidden, header.columns.names.length) }, mapping, options)
     for await (const rows of rowsOf(workbook, sheet)) yield await table.take(rows)
   } catch (error) {

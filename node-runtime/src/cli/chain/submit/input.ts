@@ -67,11 +67,18 @@ export function decimalsFrom(client: BatonClient): (asset: string) => Promise<nu
     // A name that no asset can have makes its row wrong later.
     if (!PLAIN_FIELDS.issue.shape.asset.safeParse(asset).success) return null
     if (!known.has(asset)) {
-      const { value } = await client.query(`asset/${asset}`)
+      const { value } = await client.query(`asset/${asset}`).catch(withoutAssets)
       known.set(asset, (value as { decimals?: number } | null)?.decimals ?? null)
     }
     return known.get(asset) ?? null
   }
+}
+
+/** An application of a network's own may have no such query. Any other error leaves the decimals unknown, and ends the command. */
+function withoutAssets(error: unknown): { readonly value: null } {
+  if (error instanceof BatonError && (error.code === 'BAD_REQUEST' || error.code === 'NOT_FOUND'))
+    return { value: null }
+  throw error
 }
 
 /** Null when the user gave none. */
