@@ -29,6 +29,8 @@ export interface TableOptions {
   readonly trim?: boolean | undefined
   /** The decimals that an asset declares; null when it declares none. Without it, no node can be asked. */
   readonly decimalsOf?: (asset: string) => Promise<number | null>
+  /** Is told the name of the sheet that is read. */
+  readonly onSheet?: (name: string) => void
   /** Is told of each row with cells that makes no action. @param what `a row of totals` */
   readonly onLeftOut?: (line: number, what: string) => void
 }

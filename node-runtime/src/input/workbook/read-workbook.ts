@@ -43,7 +43,7 @@ export async function* readWorkbook(
     const header = mapping && findHeader(fitting, mapping.columns, headerLine, skips)
     if (!mapping || !header) throw withoutMapping(file, heads, options)
     const { sheet, hidden } = header.head
-    if (survey !== undefined) survey.sheet = sheet.name
+    options.onSheet?.(sheet.name)
     for (const other of heads.map(sheetOf).filter((each) => each !== sheet)) {
       survey?.note(`the sheet ${quoted(other.name)} lacks the columns, and is not read`, 1)
     }

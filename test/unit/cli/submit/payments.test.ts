@@ -6,6 +6,7 @@ import { actionsOf } from '@baton/shared/core/ledger/types'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import { BatonError } from '@baton/shared/errors'
 import { describe, expect, onTestFinished, test } from 'vitest'
+import { sheetData, workbookOf } from '../../../support/tables/workbook.ts'
 import { runBaton } from '../run-baton.ts'
 import { type Clerk, hireClerk, PAYER, pay, payee } from './clerk.ts'
 
@@ -19,6 +20,17 @@ const sizes = ({ node }: Clerk) =>
     const signed = decodeSigned(sha256, bytes)
     return signed.ok ? actionsOf(signed.value.transaction).length : 0
   })
+
+test('[CLI7, CLI15] each sheet of a workbook is a list of its own', async () => {
+  const { write, at, submit, received } = await hired()
+  write('mapping.json', ['{"pay":{"to":"{To}","amount":"{Amount}"}}'])
+  const month = (amount: number) => sheetData(['To', 'Amount'], [payee(1), 5], [payee(2), amount], [payee(3), amount])
+  writeFileSync(at('pay.xlsx'), workbookOf({ sheets: { March: month(1), '../April': month(2) } }))
+  for (const sheet of ['March', '../April', 'march']) {
+    expect(await submit('pay.xlsx', { mapping: at('mapping.json'), sheet })).toMatchObject({ status: 0 })
+  }
+  expect(received(1, 2, 3)).toEqual([10, 3, 3])
+})
 
 describe('a file that is corrected', () => {
   test('[CLI7, CLI20] pays each row of a table once, and ends with 0 only when all are paid', async () => {

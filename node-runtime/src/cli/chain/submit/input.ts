@@ -30,6 +30,8 @@ export function inputOf(options: ReadingOptions): InputOptions {
 export interface CheckedInput {
   /** The number of actions. Null for input that can be read only once. */
   readonly total: number | null
+  /** The sheet that is read, if the file is a workbook. */
+  readonly sheet: string | null
   /** With which the file is read for submission. */
   readonly input: InputOptions
 }
@@ -38,20 +40,24 @@ export interface CheckedInput {
  * Reads the whole file once, and refuses it if a line is in doubt. Input that can be read only once ends at its first such line instead.
  * @throws BatonError BAD_REQUEST, and like `readLines` and `client.query`
  */
-export async function checkInput(file: string, options: InputOptions, client: BatonClient): Promise<CheckedInput> {
+export async function checkFile(file: string, options: InputOptions, client: BatonClient): Promise<CheckedInput> {
   const input = { ...options, decimalsOf: decimalsFrom(client) }
-  if (await isStream(file)) return { total: null, input }
+  if (await isStream(file)) return { total: null, sheet: null, input }
   const doubted: InputLine[] = []
   let doubts = 0
   let total = 0
-  for await (const lines of readPieces(file, input)) {
+  let sheet: string | null = null
+  const onSheet = (name: string) => {
+    sheet = name
+  }
+  for await (const lines of readPieces(file, { ...input, onSheet })) {
     total += lines.length
     for (const line of lines.filter(({ doubt }) => doubt !== undefined)) {
       doubts += 1
       if (doubted.length < DOUBTS_TOLD) doubted.push(line)
     }
   }
-  if (doubts === 0) return { total, input: { ...input, onLeftOut: () => undefined } }
+  if (doubts === 0) return { total, sheet, input: { ...input, onLeftOut: () => undefined } }
   const told = doubted.map((line) => `\n  ${nameOf(line)}: ${line.wrong}`).join('')
   const more = doubts > doubted.length ? `\n  … and ${format(doubts - doubted.length)} more` : ''
   throw new BatonError('BAD_REQUEST', `${file} may be misread, so nothing was sent:${told}${more}`, {

@@ -95,8 +95,11 @@ async function examine(file: string, input: InputOptions, client: BatonClient | 
   }
   const repeats = new Repeats(survey)
   const onLeftOut = (line: number, what: string) => found.leftOut.add({ line, what })
+  const onSheet = (name: string) => {
+    survey.sheet = name
+  }
   const asking = client === null ? {} : { decimalsOf: ifAnswered(decimalsFrom(client), found.decimals) }
-  for await (const line of readLines(file, { ...input, ...asking, survey, onLeftOut })) {
+  for await (const line of readLines(file, { ...input, ...asking, survey, onLeftOut, onSheet })) {
     found.lines += 1
     if (line.doubt !== undefined) found.doubts += 1
     const content = readLine(line)

@@ -23,6 +23,8 @@ export interface ResumeOptions {
 
 export interface Resuming {
   readonly file: string
+  /** Of a workbook. Each sheet is a list of its own. */
+  readonly sheet?: string | null
   readonly options: ResumeOptions
   readonly client: BatonClient
   readonly pair: KeyPair | null
@@ -44,10 +46,10 @@ export interface Resumed {
 
 /** @throws BatonError BAD_REQUEST (locked, not confirmed), CONFIG_INVALID, STORAGE_*, and errors of the network */
 export async function resume(resuming: Resuming): Promise<Resumed> {
-  const { file, options, client, pair, plan, terminal } = resuming
+  const { options, client, pair, plan, terminal } = resuming
   const { network, genesis } = await client.chainFacts()
   const submitter: Submitter = { network, genesis, signer: pair?.publicKey ?? null }
-  const path = options.resume ?? (plan === null ? null : ownProgress(file, submitter))
+  const path = options.resume ?? (plan === null ? null : ownProgress(listName(resuming), submitter))
   if (path === null)
     return { journal: NO_JOURNAL, doneBefore: new Counts(), settled: new Map(), close: async () => undefined }
   const locked = new ProgressFile(path, submitter)
@@ -72,6 +74,13 @@ export async function resume(resuming: Resuming): Promise<Resumed> {
     await close(false)
     throw error
   }
+}
+
+/** `pay.csv`, or `pay.xlsx.March`. Signs that a path may not have are spelled out. */
+function listName({ file, sheet = null }: Resuming): string {
+  return sheet === null
+    ? file
+    : `${file}.${sheet.replace(/[^\p{L}\p{N}-]/gu, (sign) => `_${sign.codePointAt(0)!.toString(16)}_`)}`
 }
 
 interface Begun {
