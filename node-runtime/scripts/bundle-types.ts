@@ -49,5 +49,5 @@ function targetOf(file: string, specifier: string): string {
   const shared = /^@baton\/shared\/(.+)$/.exec(specifier)
   if (shared !== null) return `shared/src/${shared[1]}`
   if (specifier.startsWith('.')) return join(dirname(file), specifier).replace(/\.ts$/, '')
-  throw new Error(`${file} would need the package ${specifier} for its types`)
+  throw new Error(`${file} would need the package ${specifier} for its types: mark the export that needs it @internal`)
 }

@@ -36,6 +36,7 @@ export type DecidedTransaction =
   | (Omit<ProvenTransaction, 'index'> & { readonly receipt: null })
 
 const inclusion = z.object({ index: id.count, size: id.count, path: z.array(id.hash).max(64) })
+/** @internal */
 export const transactionProofSchema = z.object({
   signed: bytes,
   receiptBytes: bytes,

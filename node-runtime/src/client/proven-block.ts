@@ -32,6 +32,7 @@ export interface ProvenBlock {
   readonly transactions: readonly ProvenTransaction[]
 }
 
+/** @internal */
 export const blockProofSchema = z.object({
   transactions: z.array(bytes).max(LIMITS.blockTransactions),
   receipts: z.array(bytes).max(LIMITS.blockTransactions),

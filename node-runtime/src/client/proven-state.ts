@@ -24,14 +24,14 @@ const entrySchema = z.object({
   state: z.object({ leaves: bytes, siblings: z.array(bytes).max(64) }),
 })
 
-/** The proofs in a node's answer to a query. */
+/** The proofs in a node's answer to a query. @internal */
 export const saidStateSchema = z.object({
   height,
   proof: entrySchema.extend({ result: partsSchema }).nullable(),
   reads: z.object({ result: partsSchema, entries: z.array(entrySchema).max(LIMITS.provenEntries) }).optional(),
 })
 
-/** Entries, the result that has their state root, and the header that certifies that result. */
+/** Entries, the result that has their state root, and the header that certifies that result. @internal */
 export const stateProofSchema = z.object({
   entries: z.array(entrySchema).max(LIMITS.provenEntries + 1),
   result: partsSchema,

@@ -29,7 +29,7 @@ export interface TransactionPage<One = FoundTransactions['transactions'][number]
 /** `next` and `indexed` are the word of the node: they say where it has searched, and no proof covers a search. */
 export type ProvenPage = TransactionPage<ProvenTransaction>
 
-/** What a reader needs of a page, if it proves the transactions by itself. */
+/** What a reader needs of a page, if it proves the transactions by itself. @internal */
 export const pageSchema = z.object({
   transactions: z.array(z.object({ id: id.hash })),
   next: z
