@@ -6,13 +6,13 @@ import { CometbftChain } from '../../../node-runtime/src/local-network/cometbft/
 import { freePorts } from '../../../node-runtime/src/local-network/free-ports.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 import { askArbiter } from '../../support/e2e/operator.ts'
+import { TestApplication } from '../../support/engines/application.ts'
 import { proveDoubleVote } from '../../support/engines/double-vote.ts'
 import { enginesReady } from '../../support/engines/ready.ts'
-import { WrongApplication } from '../../support/engines/wrong-application.ts'
 
 let network: E2eNetwork
 let chain: CometbftChain
-const applications = new Map<string, WrongApplication>()
+const applications = new Map<string, TestApplication>()
 
 beforeAll(async () => {
   network = await E2eNetwork.start({
@@ -27,7 +27,7 @@ beforeAll(async () => {
       })
       for (const home of chain.homes) {
         const [port] = await freePorts(1)
-        applications.set(home.name, new WrongApplication(port!))
+        applications.set(home.name, new TestApplication(port!))
         const file = join(home.folder, 'config/config.toml')
         const text = readFileSync(file, 'utf8').replace('"kvstore"', `"tcp://127.0.0.1:${port}"`)
         writeFileSync(file, text)

@@ -6,12 +6,9 @@ import { CHAIN_ID, CometbftChain } from '../../../node-runtime/src/local-network
 import { freePorts } from '../../../node-runtime/src/local-network/free-ports.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 import { enginesReady } from '../../support/engines/ready.ts'
+import { VERSIONS } from '../../support/engines/versions.ts'
 
 const PLAIN = ['v2', 'v3', 'v4'] as const
-const VERSIONS = [
-  { version: '0.38', program: undefined },
-  { version: '1.0', program: process.env.COMETBFT_1 },
-]
 
 describe.each(VERSIONS)('CometBFT $version', ({ program }) => {
   let network: E2eNetwork

@@ -6,6 +6,7 @@ import { cometbftMember } from '../../support/engines/cometbft.ts'
 import { embeddedMember } from '../../support/engines/embedded.ts'
 import { EtcdMember } from '../../support/engines/etcd.ts'
 import type { Member } from '../../support/engines/member.ts'
+import { VERSIONS } from '../../support/engines/versions.ts'
 
 interface Context {
   readonly network: E2eNetwork
@@ -14,9 +15,7 @@ interface Context {
 
 const MEMBERS = [
   ['embedded', embeddedMember],
-  ['cometbft', () => cometbftMember()],
-  ['cometbft 0.39', () => cometbftMember(process.env.COMETBFT_039)],
-  ['cometbft 1.0', () => cometbftMember(process.env.COMETBFT_1)],
+  ...VERSIONS.map(({ version, program }) => [`cometbft ${version}`, () => cometbftMember(program)] as const),
   ['etcd', () => new EtcdMember()],
 ] as const
 

@@ -6,8 +6,8 @@ import type { Member } from './member.ts'
 
 const PLAIN = ['v2', 'v3', 'v4'] as const
 
-/** One validator of four. The others have their own signers. `program`: default the installed one. */
-export function cometbftMember(program?: string): Member {
+/** One validator of four. The others have their own signers. */
+export function cometbftMember(program: string): Member {
   let chain: CometbftChain | undefined
   return {
     async prepare({ folder, nodes }) {

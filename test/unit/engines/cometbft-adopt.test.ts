@@ -1,31 +1,144 @@
-import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
-import { afterAll, expect, test } from 'vitest'
-import { adopt } from '../../../node-runtime/src/cli/run/cometbft.ts'
-import { signedInFile } from '../../../node-runtime/src/engines/cometbft/home.ts'
-import { KeyFile } from '../../../node-runtime/src/engines/cometbft/key-file.ts'
+/** SG3: `adopt` and `release` act only on what they know. `e2e/long/cometbft-settings.test.ts` has real folders. */
+import { existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { afterEach, beforeEach, expect, test } from 'vitest'
+import { adopt, confirmFenced, release } from '../../../node-runtime/src/cli/run/cometbft.ts'
+import { homeAt, signedInFile } from '../../../node-runtime/src/engines/cometbft/home.ts'
+import { standInKey, validatorKeyOf } from '../../../node-runtime/src/engines/cometbft/key.ts'
 import { readOrder } from '../../../node-runtime/src/engines/cometbft/order-file.ts'
-import { giveKey } from '../../../node-runtime/src/engines/cometbft/release.ts'
 import { folder, GOOD } from '../config/fixture.ts'
 
-const path = folder()
-afterAll(() => rmSync(path, { recursive: true }))
-const key = new KeyFile({ keyFile: join(path, 'node.key.json'), passphraseFile: null })
+const KEY = standInKey()
+const [KEY_FILE, STATE_FILE] = ['old/config/priv_validator_key.json', 'old/data/priv_validator_state.json']
 const at = (height: number) => ({ height, round: 1, step: 'prevote' }) as const
 
-test('[SG3] a release never lowers what the folder has signed', () => {
-  const home = join(path, 'released')
-  for (const place of [at(5), at(9), at(7), null]) giveKey(home, key, place)
-  expect(signedInFile(home)).toEqual(at(9))
+let path: string
+let options: { config: string; yes: true; json: true }
+const read = (file: string) => readFileSync(join(path, file), 'utf8')
+const remove = (file: string) => rmSync(join(path, file), { recursive: true })
+const adoptOld = () => adopt(join(path, 'old'), options)
+const allFiles = () => globSync('**/*.*', { cwd: path }).map((file) => [file, read(file)])
+
+function write(file: string, text: string): void {
+  mkdirSync(dirname(join(path, file)), { recursive: true })
+  writeFileSync(join(path, file), text, { mode: 0o600 })
+}
+
+function stateAt(height: number, key = KEY): string {
+  const signature = Buffer.from(validatorKeyOf(key, '').sign(Buffer.of(1))).toString('base64')
+  return JSON.stringify({ height: String(height), round: 1, step: 2, signature, signbytes: '01' })
+}
+
+function useEngine(home: string, key = 'validator.json'): void {
+  write('baton.toml', `${GOOD}[engine]\nkind = "cometbft"\nhome = "${home}"\nkey = "${key}"\n`)
+}
+
+beforeEach(() => {
+  path = folder()
+  options = { config: join(path, 'baton.toml'), yes: true, json: true }
+  useEngine('new')
+  write('validator.json', KEY)
+  write(KEY_FILE, KEY)
+  write(STATE_FILE, stateAt(12))
+  write('new/config/config.toml', '')
+  for (const home of ['old', 'new']) write(`${home}/config/genesis.json`, '{"chain_id":"main"}')
+})
+afterEach(() => rmSync(path, { recursive: true }))
+
+test.each(['new', 'old'])(
+  '[SG3] a stopped validator gives its key and its last place to a cluster in the %s folder',
+  async (home) => {
+    useEngine(home)
+    remove('validator.json')
+    await adoptOld()
+    await adoptOld()
+    expect(readOrder(join(path, 'data'))?.place).toEqual(at(12))
+    expect([read('validator.json'), read(`${KEY_FILE}.under-baton`)]).toEqual([KEY, KEY])
+    expect(validatorKeyOf(read(KEY_FILE), '').address).not.toBe(validatorKeyOf(KEY, '').address)
+  },
+)
+
+test('[SG3] the key and the sign state are those that config.toml names', async () => {
+  const files = `priv_validator_key_file = "${path}/keys/k.json"\npriv_validator_state_file = "s.json"`
+  write('old/config/config.toml', `${files}\n[rpc]\nladdr = ""`)
+  write('keys/k.json', KEY)
+  write('old/s.json', stateAt(40))
+  await adoptOld()
+  expect(readOrder(join(path, 'data'))?.place).toEqual(at(40))
+  expect(read('keys/k.json')).not.toBe(KEY)
 })
 
-test('[SG3] a stopped validator gives its key and its last place to the cluster', async () => {
-  const [home, config] = [join(path, 'stopped'), join(path, 'baton.toml')]
-  giveKey(home, key, at(12))
+const NOTHING = '{"height":"0","round":0,"step":0}'
+test.each<readonly [string, () => unknown, string]>([
+  ['that does not exist', () => remove('old'), 'has no validator'],
+  ['of another validator', () => write(KEY_FILE, standInKey()), 'is not the key in'],
+  ['of another chain', () => write('old/config/genesis.json', '{"chain_id":"test"}'), 'is for the chain test'],
+  ['without its sign state', () => remove(STATE_FILE), 'the last vote is unknown'],
+  ['with a damaged sign state', () => write(STATE_FILE, '{"height":null}'), 'is damaged'],
+  ['with the sign state of another key', () => write(STATE_FILE, stateAt(3, standInKey())), 'of another key'],
+  ['with a damaged config.toml', () => write('old/config/config.toml', 'a = ['), 'cannot be read'],
+  [
+    'with another signer',
+    () => write('old/config/config.toml', 'priv_validator_laddr = "unix://kms"'),
+    'remote signer',
+  ],
+  ['whose key file is engine.key', () => useEngine('new', KEY_FILE), 'must lose the key'],
+  [
+    'of a node that is no validator',
+    () => [remove('validator.json'), write(STATE_FILE, NOTHING)],
+    'has signed nothing',
+  ],
+  [
+    'whose sign state was reset after an earlier adoption',
+    () => [write(`${KEY_FILE}.under-baton`, KEY), write(KEY_FILE, standInKey()), write(STATE_FILE, NOTHING)],
+    'may have been reset',
+  ],
+  [
+    'with a key that Baton cannot use',
+    () => [remove('validator.json'), write(KEY_FILE, KEY.replace('PrivKeyEd25519', 'PrivKeySecp256k1'))],
+    'not supported',
+  ],
+])('[SG3] adopt refuses a folder %s, and changes nothing', async (_what, prepare, why) => {
+  prepare()
+  const before = allFiles()
+  await expect(adoptOld()).rejects.toThrow(why)
+  expect(allFiles()).toEqual(before)
+})
+
+test('[SG3] a release without a log is refused, unless the operator names the last place', async () => {
+  await expect(release(options)).rejects.toThrow('has no log')
+  await expect(release({ ...options, signedUpTo: '1e3' })).rejects.toThrow('is no height')
+  expect([existsSync(join(path, 'data')), existsSync(homeAt(join(path, 'new')).keyFile)]).toEqual([false, false])
+  useEngine('mistyped')
+  await expect(release({ ...options, signedUpTo: '5' })).rejects.toThrow('there is no')
+})
+
+test('[SG3] a release never lowers what was signed, and keeps the key that it replaces', async () => {
+  const other = standInKey()
+  write('new/config/config.toml', 'priv_validator_key_file = "k.json"\npriv_validator_state_file = "s.json"')
+  write('new/k.json', other)
+  await adoptOld()
+  const after = async (signedUpTo: string) => {
+    await release({ ...options, signedUpTo })
+    return signedInFile(homeAt(join(path, 'new')))
+  }
+  expect(await after('5')).toEqual(at(12))
+  expect(await after('20/2')).toEqual({ height: 20, round: 2, step: 'precommit' })
+  expect(await after('19')).toMatchObject({ height: 20 })
+  expect([read('new/k.json'), read('new/k.json.before-release')]).toEqual([KEY, other])
+})
+
+test('[SG3] an operator can name the last place for a chain that has stalled', async () => {
   mkdirSync(join(path, 'data'))
-  writeFileSync(config, `${GOOD}[engine]\nkind = "cometbft"\nhome = "new"\nkey = "validator.json"\n`)
-  await adopt(home, { config, yes: true, json: true })
-  expect(readOrder(join(path, 'data'))?.place).toEqual(at(12))
-  expect(existsSync(join(path, 'validator.json'))).toBe(true)
-  expect(existsSync(join(home, 'config/priv_validator_key.json'))).toBe(false)
+  await confirmFenced({ ...options, signedUpTo: '7/0' })
+  expect(readOrder(join(path, 'data'))?.place).toEqual({ height: 7, round: 0, step: 'precommit' })
+})
+
+test.each([
+  ['laddr = "unix://rpc.sock, tcp://0.0.0.0:7"', 'http://127.0.0.1:7'],
+  ['laddr = ""', null],
+  ['tls_cert_file = "c"\ntls_key_file = "k"', null],
+])('the RPC of a node with %j is at %s', (settings, url) => {
+  write('new/config/config.toml', `[rpc]\n${settings}`)
+  expect(homeAt(join(path, 'new')).rpc).toBe(url)
 })

@@ -32,9 +32,9 @@ function wire() {
 test('a message of several frames arrives whole, and a repeated frame is refused', async () => {
   const { line, ends } = wire()
   const [a, b] = await Promise.all(ends.map(secretConnection))
-  const long = randomBytes(5_000)
+  const long = randomBytes(2 ** 20)
   b!.send(long)
-  expect(await a!.receive()).toEqual(long)
+  expect(long.equals(await a!.receive(long.length))).toBe(true)
   line.carry = (bytes) => Buffer.concat([bytes, bytes])
   a!.send(Buffer.of(7))
   expect(await b!.receive()).toEqual(Buffer.of(7))
@@ -54,7 +54,7 @@ test.each([
 test('[SG1] the cluster is not asked for another chain, a height far above the chain, or a place that does not exist', async () => {
   const heights: number[] = []
   const signer = cometbftSigner({
-    key: { publicKey: new Uint8Array(32), address: '', sign: () => Buffer.from('SIGNED') },
+    key: { publicKey: new Uint8Array(32), address: '', sign: () => Buffer.from('SIGNED'), verify: () => false },
     screen: (ask) => screen({ chain: 'ours', knownHeight: () => 5, readHeight: async () => 50 }, ask),
     async ask({ height, date }) {
       heights.push(height)

@@ -11,6 +11,7 @@ import { readValidatorKey } from '../../../node-runtime/src/engines/cometbft/key
 import { KeyFile } from '../../../node-runtime/src/engines/cometbft/key-file.ts'
 import { SignerLink } from '../../../node-runtime/src/engines/cometbft/link/signer-link.ts'
 import { readAsk } from '../../../node-runtime/src/engines/cometbft/privval.ts'
+import { extensionSignBytes } from '../../../node-runtime/src/engines/cometbft/sign-bytes.ts'
 import { cometbftSigner } from '../../../node-runtime/src/engines/cometbft/signer.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'baton-signer-'))
@@ -61,6 +62,17 @@ test('[SG1] a vote that differs only in its date has the same content, and gets 
   const redated = toHex(first.signed(key, date))
   expect(redated).toContain('2a020801')
   expect(redated).not.toContain(toHex(first.request.date))
+})
+
+test('[SG1] a vote extension of 1 MiB is signed, and no answer is longer than CometBFT reads', () => {
+  const request = new Message(new Message(requestOf('precommit with an extension')).bytes(3))
+  const vote = messageOf([...new Message(request.bytes(1)).fields, bytesField(9, new Uint8Array(2 ** 20))])
+  const ask = readAsk(messageOf([bytesField(3, messageOf([...request.fields, bytesField(1, vote)]))]))
+  if (ask.ask !== 'sign') throw new Error('it asks to sign')
+  const signed = ask.signed(key, ask.request.date)
+  const signature = new Message(new Message(new Message(signed).bytes(4)).bytes(1)).bytes(10)
+  expect(key.verify(extensionSignBytes(new Message(vote), ask.chain), signature)).toBe(true)
+  expect(Math.max(signed.length, ask.refused('no').length)).toBeLessThan(10 * 1_024)
 })
 
 test('a refusal names the last signature, and CometBFT reads it as an error', async () => {

@@ -1,53 +1,67 @@
 /** `baton cometbft`: a validator comes under Baton, leaves it, or signs again after its log was lost. */
+import { mkdirSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
+import type { SignPlace } from '@baton/shared/core/signer/sign-rules'
 import { BatonError } from '@baton/shared/errors'
 import { loadConfig } from '../../config/load.ts'
 import type { CometbftConfig, NodeConfig } from '../../config/types.ts'
-import { processOf } from '../../engines/cometbft/engine.ts'
-import { signedInFile } from '../../engines/cometbft/home.ts'
+import { NO_DOUBLE_SIGN_CHECK, processOf } from '../../engines/cometbft/engine.ts'
+import { giveToOwnerOfFolder } from '../../engines/cometbft/file-owner.ts'
+import { type Home, homeAt, rpcOf, signedInFile } from '../../engines/cometbft/home.ts'
 import { KeyFile } from '../../engines/cometbft/key-file.ts'
-import { FENCED_FOR_MS, writeOrder } from '../../engines/cometbft/order-file.ts'
+import { lastSigned } from '../../engines/cometbft/last-signed.ts'
+import { FENCED_FOR_MS, LAST_ROUND, writeOrder } from '../../engines/cometbft/order-file.ts'
+import { giveKey, takeKey } from '../../engines/cometbft/own-signer.ts'
 import { endOrphan } from '../../engines/cometbft/process.ts'
-import { giveKey, lastSigned, takeKey } from '../../engines/cometbft/release.ts'
-import { checkSuccessor, orderTaken, runningIn, stopBetweenBlocks } from '../../engines/cometbft/running-validator.ts'
+import {
+  checkStopped,
+  checkSuccessor,
+  orderTaken,
+  runningIn,
+  stopBetweenBlocks,
+} from '../../engines/cometbft/running-validator.ts'
 import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
+import { shellWord } from '../../text/shell-word.ts'
 import { confirm } from '../confirm.ts'
 
 export interface CometbftOptions extends OutputOptions {
   readonly config: string
   readonly yes?: boolean
+  /** `HEIGHT` or `HEIGHT/ROUND`. */
+  readonly signedUpTo?: string
 }
 
 /** @param named folder of the CometBFT node that has signed so far @throws BatonError CONFIG_INVALID, BAD_REQUEST, STORAGE_FAILED */
 export async function adopt(named: string, options: CometbftOptions): Promise<void> {
   const { config: file, yes, json } = options
-  const home = resolve(named)
+  const home = homeAt(resolve(named))
   const config = withEngine(file)
   const { node, cluster, dataFolder, engine } = config
   const pid = runningIn(home)
   if (pid !== null) return adoptRunning(config, home, pid, options)
+  await checkStopped(config, home)
   const place = signedInFile(home)
   if (json !== true) {
-    print(`${cluster} will sign for the validator of ${home}, and continue after ${nameOf(place)}.`)
-    print(`Its key moves to ${engine.keyFile}. The CometBFT process of ${home} must be stopped, and stay so.`)
+    print(`${cluster} will sign for the validator of ${home.folder}, and continue after ${nameOf(place)}.`)
+    print(`Its key moves to ${engine.keyFile}. The CometBFT process of ${home.folder} must be stopped, and stay so.`)
   }
   await confirm(cluster, yes, 'repeat the command with --yes')
   if (!isDeepStrictEqual(signedInFile(home), place)) {
-    throw new BatonError('BAD_REQUEST', `the validator of ${home} still signs`, {
+    throw new BatonError('BAD_REQUEST', `the validator of ${home.folder} still signs`, {
       remedy: 'stop it, then repeat the command',
     })
   }
-  takeKey(home, new KeyFile(engine))
-  // The node reads the state of its own folder by itself.
-  if (home !== engine.home && place !== null) writeOrder(dataFolder, place)
+  if (mkdirSync(dataFolder, { recursive: true, mode: 0o700 }) !== undefined) giveToOwnerOfFolder(dataFolder)
+  takeKey(home, engine)
+  if (place !== null) writeOrder(dataFolder, place)
   if (json === true) printJson({ node, cluster, signedUpTo: place })
   else print(`${node} signs as soon as it runs and is master.`)
 }
 
 async function adoptRunning(
   config: ReturnType<typeof withEngine>,
-  home: string,
+  home: Home,
   pid: number,
   { yes, json }: CometbftOptions,
 ): Promise<void> {
@@ -55,7 +69,7 @@ async function adoptRunning(
   await checkSuccessor(config, home, pid)
   if (json !== true) {
     print(
-      `The validator of ${home} runs as process ${pid}. Its key will be moved away, and the process stopped between two blocks.`,
+      `The validator of ${home.folder} runs as process ${pid}. Its key will be moved away, and the process stopped between two blocks.`,
     )
     print(`${cluster} will sign for it from the next block on.`)
   }
@@ -63,7 +77,7 @@ async function adoptRunning(
   // The answer may have taken long.
   await checkSuccessor(config, home, pid)
   // First, so that a process which a supervisor starts again cannot sign.
-  takeKey(home, new KeyFile(engine))
+  takeKey(home, engine)
   if (runningIn(home) !== pid)
     throw new BatonError('BAD_REQUEST', `process ${pid} has ended meanwhile`, { remedy: 'repeat the command' })
   const place = await stopBetweenBlocks(engine, home, pid)
@@ -74,33 +88,60 @@ async function adoptRunning(
 }
 
 /** @throws BatonError CONFIG_INVALID, BAD_REQUEST, DATA_FOLDER_IN_USE, STORAGE_FAILED */
-export async function release({ config: file, yes, json }: CometbftOptions): Promise<void> {
+export async function release({ config: file, yes, json, signedUpTo }: CometbftOptions): Promise<void> {
   const config = withEngine(file)
   const { cluster, engine } = config
-  const place = lastSigned(config)
+  // Refuses a folder in which the engine cannot have run.
+  rpcOf(engine)
+  const home = homeAt(engine.home)
+  const said = placeOf(signedUpTo)
+  const before = lastSigned(config, said)
   if (json !== true) {
-    print(`The CometBFT node in ${engine.home} gets the key back, and continues after ${nameOf(place)}.`)
+    print(`The CometBFT node in ${home.folder} gets the key back, and continues after ${nameOf(before)}.`)
     print(`All nodes of ${cluster} must be stopped, and stay so: otherwise the validator signs twice.`)
   }
   await confirm(cluster, yes, 'repeat the command with --yes')
   const { pidFile, mark } = processOf(engine, config.dataFolder)
   await endOrphan(pidFile, mark)
-  giveKey(engine.home, new KeyFile(engine), place)
-  if (json === true) printJson({ cluster, home: engine.home, signedUpTo: place })
-  else print(`Next: cometbft start --home ${engine.home}`)
+  // The node may have run while the question was open.
+  const place = lastSigned(config, said)
+  giveKey(home, new KeyFile(engine), place)
+  if (json === true) printJson({ cluster, home: home.folder, signedUpTo: place })
+  else print(`Next: ${startOf(engine, home)}`)
 }
 
 /** @throws BatonError CONFIG_INVALID, BAD_REQUEST, STORAGE_FAILED */
-export async function confirmFenced({ config: file, yes, json }: CometbftOptions): Promise<void> {
+export async function confirmFenced({ config: file, yes, json, signedUpTo }: CometbftOptions): Promise<void> {
   const { node, cluster, dataFolder } = withEngine(file)
+  const place = placeOf(signedUpTo)
   if (json !== true) {
-    print(`${cluster} will sign again, from the second height after the present one on.`)
+    const when = place === null ? 'from the second height after the present one on' : `after ${nameOf(place)}`
+    print(`${cluster} will sign again, ${when}.`)
     print('Every other signer of this validator must be switched off for good: otherwise it signs twice.')
   }
   await confirm(cluster, yes, 'repeat the command with --yes')
-  writeOrder(dataFolder, null)
+  writeOrder(dataFolder, place)
   if (json === true) printJson({ node, cluster })
+  else if (place !== null) print(`${node} does this as soon as it is master.`)
   else print(`${node} does this if it is master within the next ${FENCED_FOR_MS / 60_000} minutes.`)
+}
+
+function placeOf(said: string | undefined): SignPlace | null {
+  if (said === undefined) return null
+  const [, height, round = LAST_ROUND] = /^(\d{1,15})(?:\/(\d{1,9}))?$/.exec(said) ?? []
+  if (height !== undefined) return { height: Number(height), round: Number(round), step: 'precommit' }
+  throw new BatonError('BAD_REQUEST', `--signed-up-to ${shellWord(said)} is no height`, {
+    remedy: 'give a height, such as 1200, or a height and a round, such as 1200/3',
+  })
+}
+
+function startOf({ program, remote }: CometbftConfig, home: Home): string {
+  const check = home.checksDoubleSign ? ` ${NO_DOUBLE_SIGN_CHECK}` : ''
+  const start =
+    remote === null ? `${shellWord(program)} start --home ${shellWord(home.folder)}${check}` : 'restart CometBFT'
+  return remote === null && home.signer === ''
+    ? start
+    : `clear priv_validator_laddr in the node's config.toml, then ${start}`
 }
 
 function withEngine(file: string): NodeConfig & { readonly engine: CometbftConfig } {
@@ -115,6 +156,6 @@ function withEngine(file: string): NodeConfig & { readonly engine: CometbftConfi
   return { ...loaded.value, engine }
 }
 
-function nameOf(place: ReturnType<typeof signedInFile>): string {
-  return place === null ? 'nothing, since it has signed nothing yet' : `the ${place.step} of height ${place.height}`
+function nameOf(place: SignPlace | null): string {
+  return place === null ? 'nothing, since its sign state names no vote' : `the ${place.step} of height ${place.height}`
 }

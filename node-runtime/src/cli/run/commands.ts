@@ -111,8 +111,16 @@ function addCometbft(program: Command): void {
     .action(guarded(async (home, options) => (await import('./cometbft.ts')).adopt(home, options)))
   shared(group.command('release'))
     .description('give the key back to the CometBFT node; stop all nodes of the cluster first')
+    .option(
+      '--signed-up-to <height[/round]>',
+      'the last place that the validator can have signed, if this node does not know',
+    )
     .action(guarded(async (options) => (await import('./cometbft.ts')).release(options)))
   shared(group.command('confirm-fenced'))
     .description('let a cluster sign again that does not know all that its validator has signed')
+    .option(
+      '--signed-up-to <height[/round]>',
+      'the last place that the validator can have signed, for a chain that has stalled',
+    )
     .action(guarded(async (options) => (await import('./cometbft.ts')).confirmFenced(options)))
 }

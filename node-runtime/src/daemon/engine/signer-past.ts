@@ -5,8 +5,8 @@
 import { signStateOf } from '@baton/shared/core/node/log/signatures'
 import type { NodeState } from '@baton/shared/core/node/state'
 import { comparePlaces, type SignPlace } from '@baton/shared/core/signer/sign-rules'
-import { signedInFile } from '../../engines/cometbft/home.ts'
-import { deleteOrder, hasOrder, isOutdated, readOrder } from '../../engines/cometbft/order-file.ts'
+import { homeAt, signedInFile } from '../../engines/cometbft/home.ts'
+import { deleteOrder, hasOrder, isOutdated, LAST_ROUND, readOrder } from '../../engines/cometbft/order-file.ts'
 import type { SignedChain } from '../../engines/cometbft/rpc.ts'
 import type { SignRequests } from './sign-requests.ts'
 
@@ -21,8 +21,6 @@ export interface SignerPastPorts {
   readonly chain: () => Promise<SignedChain>
 }
 
-/** No round is higher. */
-const LAST_ROUND = 2 ** 31 - 1
 const REMEDY = 'stop every other signer of this validator, then run baton cometbft confirm-fenced'
 
 export class SignerPast {
@@ -80,7 +78,7 @@ export class SignerPast {
     if (order !== null) deleteOrder(dataFolder)
     const before = signStateOf(state())
     if (before.lost) return `the cluster has lost the log of what it signed: ${REMEDY}`
-    const inFile = before.last === null ? signedInFile(home) : null
+    const inFile = before.last === null ? signedInFile(homeAt(home)) : null
     if (inFile !== null) {
       const told = await this.#tell(inFile)
       if (told !== null) return told

@@ -7,13 +7,15 @@ import type { Log } from '@baton/shared/ports/log'
 import { type ChainReport, RESULT_CHARACTERS } from '@baton/shared/protocol/engine-report'
 import { formatAddress } from '../../config/address.ts'
 import type { CometbftConfig } from '../../config/types.ts'
+import { BlockSync } from './block-sync.ts'
 import { CountedVotes } from './counted-votes.ts'
-import { rpcOf } from './home.ts'
+import { homeAt, rpcOf } from './home.ts'
 import { readValidatorKey, type ValidatorKey } from './key.ts'
 import type { KeyFile } from './key-file.ts'
 import { screen } from './link/screen.ts'
 import { SignerLink, type SignerLinkPorts } from './link/signer-link.ts'
 import { socketPath } from './link/socket-path.ts'
+import { keepSignState } from './own-signer.ts'
 import { EngineProcess } from './process.ts'
 import { RecentBlocks } from './recent-blocks.ts'
 import {
@@ -55,6 +57,10 @@ const WAKE_MS = 15_000
 const WAKING_MS = 10_000
 /** Peers work on the height after their last block, so one that is two heights ahead has a block that this node lacks. */
 const AHEAD = 2
+/** A node whose last block is older may be fetching blocks, although it does not say so. */
+const FRESH_MS = 10_000
+/** The check finds the votes of the master, and ends the process. SG3 does its work. */
+export const NO_DOUBLE_SIGN_CHECK = '--consensus.double_sign_check_height=0'
 
 export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
   readonly #ports: CometbftPorts
@@ -79,6 +85,7 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
   #compared = false
   #isMaster = false
   readonly #votes = new CountedVotes(() => performance.now())
+  readonly #blockSync = new BlockSync()
   #wokenAt = Number.NEGATIVE_INFINITY
 
   /** @throws BatonError CONFIG_INVALID */
@@ -92,9 +99,13 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
     }
     const socket = socketPath(dataFolder)
     this.#address = { path: socket }
+    keepSignState(homeAt(config.home))
+    // CometBFT prefers these to `--home`.
+    const { CMTHOME: _, TMHOME: __, ...environment } = process.env
     this.#process = new EngineProcess({
       program: config.program,
-      args: ['start', '--home', config.home, '--priv_validator_laddr', `unix://${socket}`],
+      args: ['start', '--home', config.home, '--priv_validator_laddr', `unix://${socket}`, NO_DOUBLE_SIGN_CHECK],
+      environment,
       ...processOf(config, dataFolder),
       // CometBFT leaves the file behind, and does not start while it exists.
       prepare: () => rmSync(socketPath(dataFolder), { force: true }),
@@ -126,6 +137,7 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
       address: this.#address,
       answer: cometbftSigner({
         key,
+        shown: () => this.#blockSync.shown(key),
         ask,
         screen: (message) => remote && screen({ chain: remote.chain, ...heights }, message),
         asked: (request, said, ms) => {
@@ -135,6 +147,7 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
         },
       }),
       lost: () => {
+        this.#blockSync.linkLost()
         if (remote === null) return
         this.#compared = false
         this.#set('its connection to the signer has ended')
@@ -170,7 +183,7 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
   /** What the chain shows of this validator. */
   signed(): Promise<SignedChain> {
     assert(this.#key !== null, 'the engine asks after its start')
-    return signedBy(this.#url, this.#key.address)
+    return signedBy(this.#url, this.#key.address, this.#earliest)
   }
 
   async stop(): Promise<void> {
@@ -184,6 +197,7 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
     this.#timer = setTimeout(async () => {
       const behind = await this.#judge().catch(() => 'it does not answer')
       if (this.#timer === null) return
+      if (behind === null) this.#blockSync.inStep()
       if (behind === null || !this.#isWaking()) this.#set(behind)
       this.#wake()
       await this.#readBlocks().catch(() => undefined)
@@ -194,7 +208,9 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
   async #judge(): Promise<string | null> {
     const { remote } = this.#ports.config
     if (remote !== null && !this.#signer?.isUp) return `it asks for no signatures at ${formatAddress(remote.signer)}`
-    const { chain, earliest, height, catchingUp } = await statusOf(this.#url)
+    const { chain, earliest, height, date, catchingUp } = await statusOf(this.#url)
+    // Another process may answer at the address of the RPC, or this one may run without its signer.
+    if (this.#signer?.isSilent) return `${this.#url} answers, but no process asks for signatures`
     if (remote !== null && chain !== remote.chain)
       return `it runs the chain ${chain}, and engine.chain is ${remote.chain}`
     this.#earliest = earliest
@@ -204,12 +220,15 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
     }
     this.#height = height
     if (catchingUp) return `it fetches blocks, and is at height ${height}`
-    if (this.#compared && performance.now() - this.#changedAt < STILL_MS) return null
+    const isFresh = Date.now() - date < FRESH_MS
+    const moves = performance.now() - this.#changedAt < STILL_MS
+    if (this.#compared && moves && (this.#behind === null || isFresh)) return null
     const others = await heightOfPeers(this.#url)
     // A node that has not heard its peers yet takes itself for up to date, and asks for votes at heights that are long decided.
     this.#compared ||= others > 0 || (await isAlone(this.#url))
     if (!this.#compared) return 'it has not heard its peers yet'
     if (others < height + AHEAD) return null
+    if (!isFresh && this.#blockSync.behind(height, others)) this.#restart('fetches its blocks by block sync')
     // Some peer has each block a moment earlier. In a chain with slow blocks, that must not cause a switch.
     this.#outrunAt ??= performance.now()
     const isBrief = others === height + AHEAD && performance.now() - this.#outrunAt < STILL_MS
@@ -234,15 +253,16 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
     const now = performance.now()
     if (!this.#isMaster || this.#refusedAt !== this.#height + 1 || now - this.#changedAt < STILL_MS) return
     if (now - this.#wokenAt < WAKE_MS || this.#ports.needsOperator()) return
-    this.#wokenAt = now
-    if (this.#process === null) {
-      const why = 'the chain has stalled after a refused signature: restart CometBFT, so that it asks again'
-      this.#ports.log.warn({ event: 'engine-stands', height: this.#height }, why)
-      return
-    }
-    const why = 'the engine starts again, so that it asks for its vote'
-    this.#ports.log.info({ event: 'engine-restarted', height: this.#height }, why)
-    this.#process.restart()
+    this.#restart('asks again for the vote without which the chain has stalled')
+  }
+
+  #restart(purpose: string): void {
+    const { log } = this.#ports
+    const height = this.#height
+    this.#wokenAt = performance.now()
+    if (this.#process === null) log.warn({ event: 'engine-stands', height }, `restart CometBFT, so that it ${purpose}`)
+    else log.info({ event: 'engine-restarted', height }, `the engine starts again, so that it ${purpose}`)
+    this.#process?.restart()
   }
 
   /** The process starts again on purpose, which is no reason to hand over. */

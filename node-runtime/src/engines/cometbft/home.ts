@@ -1,50 +1,148 @@
 /** The folder of a CometBFT node: what Baton reads there. */
-import { existsSync } from 'node:fs'
-import { join } from 'node:path'
-import type { SignPlace, SignStep } from '@baton/shared/core/signer/sign-rules'
+import { existsSync, statSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { SIGN_STEPS, type SignPlace } from '@baton/shared/core/signer/sign-rules'
 import { BatonError } from '@baton/shared/errors'
 import { parseJson } from '@baton/shared/json-text'
 import { parse } from 'smol-toml'
 import { z } from 'zod'
+import { reasonOf } from '../../config/file-error.ts'
 import type { CometbftConfig } from '../../config/types.ts'
 import { readText } from '../../text/read-text.ts'
 
-const RPC_DEFAULT = 'tcp://127.0.0.1:26657'
-const configSchema = z.object({ rpc: z.object({ laddr: z.string().optional() }).optional() })
+/** What `config.toml` says, with absolute paths. */
+export interface Home {
+  readonly folder: string
+  readonly configFile: string
+  readonly keyFile: string
+  readonly stateFile: string
+  readonly genesisFile: string
+  readonly databases: string
+  /** `http://host:port`; null without `config.toml`, or without an RPC over plain TCP. */
+  readonly rpc: string | null
+  /** Where it listens for a remote signer; empty when it signs by itself. */
+  readonly signer: string
+  /** The node refuses to start while recent blocks have votes of its validator. */
+  readonly checksDoubleSign: boolean
+}
+
 const count = z.coerce.number().pipe(z.int().min(0))
-const stateSchema = z.object({ height: count, round: count.default(0), step: count.default(0) })
-/** As numbered in `priv_validator_state.json`. */
-const STEPS: readonly SignStep[] = ['proposal', 'prevote', 'precommit']
+/** With the defaults of CometBFT. */
+const configSchema = z.object({
+  priv_validator_key_file: z.string().default('config/priv_validator_key.json'),
+  priv_validator_state_file: z.string().default('data/priv_validator_state.json'),
+  priv_validator_laddr: z.string().default(''),
+  genesis_file: z.string().default('config/genesis.json'),
+  db_dir: z.string().default('data'),
+  rpc: z
+    .object({
+      laddr: z.string().default('tcp://127.0.0.1:26657'),
+      tls_cert_file: z.string().default(''),
+      tls_key_file: z.string().default(''),
+    })
+    .prefault({}),
+  consensus: z.object({ double_sign_check_height: count.default(0) }).prefault({}),
+})
+/** Coercion alone would take `null` and an empty text for 0, which means that nothing was signed. */
+const written = z.union([
+  z.int().min(0),
+  z
+    .string()
+    .regex(/^\d{1,15}$/)
+    .transform(Number),
+])
+const stateSchema = z.object({
+  height: written,
+  round: written.default(0),
+  step: written.default(0),
+  signature: z.string().nullish(),
+  signbytes: z.string().nullish(),
+})
+const genesisSchema = z.object({ chain_id: z.string() })
+/** A genesis with the exported state of a chain can be larger than a text in memory. */
+const GENESIS_BYTES_MAX = 256 * 2 ** 20
+
+/** A folder without `config.toml` has the default files. @throws BatonError CONFIG_INVALID */
+export function homeAt(folder: string): Home {
+  const configFile = join(folder, 'config', 'config.toml')
+  const exists = existsSync(configFile)
+  const read = configSchema.safeParse(exists ? readAs(configFile, parse) : {})
+  if (!read.success) {
+    throw new BatonError('CONFIG_INVALID', `${configFile} has a wrong ${read.error.issues[0]!.path.join('.')}`)
+  }
+  const { rpc, consensus, ...files } = read.data
+  const isPlain = rpc.tls_cert_file === '' || rpc.tls_key_file === ''
+  return {
+    folder,
+    configFile,
+    keyFile: resolve(folder, files.priv_validator_key_file),
+    stateFile: resolve(folder, files.priv_validator_state_file),
+    genesisFile: resolve(folder, files.genesis_file),
+    databases: resolve(folder, files.db_dir),
+    rpc: exists && isPlain ? urlOf(rpc.laddr) : null,
+    signer: files.priv_validator_laddr,
+    checksDoubleSign: consensus.double_sign_check_height > 0,
+  }
+}
 
 /** `http://host:port` of the RPC. @throws BatonError CONFIG_INVALID */
-export function rpcOf({ home, remote }: CometbftConfig): string {
+export function rpcOf({ home, remote, program }: CometbftConfig): string {
   if (remote !== null) return remote.rpc
-  const file = join(home, 'config', 'config.toml')
-  const refuse = (why: string) => new BatonError('CONFIG_INVALID', `${file}: ${why}`)
-  if (!existsSync(file)) throw refuse('it does not exist. Is this the folder of a CometBFT node?')
-  const read = configSchema.safeParse(tomlOf(readText(file)))
-  if (!read.success) throw refuse('it cannot be read')
-  const address = /^tcp:\/\/(.*):(\d+)$/.exec(read.data.rpc?.laddr || RPC_DEFAULT)
-  if (address === null) throw refuse('rpc.laddr must be a tcp:// address')
-  const [, host, port] = address
-  return `http://${host === '' || host === '0.0.0.0' || host === '[::]' ? '127.0.0.1' : host}:${port}`
+  const { rpc, configFile } = homeAt(home)
+  if (rpc !== null) return rpc
+  if (!existsSync(configFile)) {
+    throw new BatonError('CONFIG_INVALID', `there is no ${configFile}, or this user cannot reach it`, {
+      remedy: `set engine.home to the folder that \`${program} init\` has made`,
+    })
+  }
+  throw new BatonError('CONFIG_INVALID', `${configFile} has no RPC at which Baton can watch the node`, {
+    remedy: 'give rpc.laddr a tcp:// address on 127.0.0.1, without rpc.tls_cert_file',
+  })
 }
 
-/** What this folder's own signer has signed last; null when it has signed nothing. @throws BatonError CONFIG_INVALID */
-export function signedInFile(home: string): SignPlace | null {
-  const file = join(home, 'data', 'priv_validator_state.json')
-  if (!existsSync(file)) return null
-  const read = parseJson(stateSchema, readText(file), 'CONFIG_INVALID', file)
-  if (!read.ok) throw new BatonError('CONFIG_INVALID', `${file} cannot be read: it says what was signed last`)
-  const { height, round, step } = read.value
-  if (height === 0) return null
-  return { height, round, step: STEPS[step - 1] ?? 'precommit' }
+/** What this folder's own signer has signed last; null when its file is missing or names nothing. @throws BatonError CONFIG_INVALID */
+export function signedInFile(home: Home): SignPlace | null {
+  const state = stateOf(home)
+  if (state === null || state.height === 0) return null
+  const { height, round, step } = state
+  return { height, round, step: SIGN_STEPS[step - 1] ?? 'precommit' }
 }
 
-function tomlOf(text: string): unknown {
+/** The last signature of this folder's own signer, if its file has one. @throws BatonError CONFIG_INVALID */
+export function signatureInFile(home: Home): { readonly bytes: Buffer; readonly signature: Buffer } | null {
+  const { signbytes, signature } = stateOf(home) ?? {}
+  if (!signbytes || !signature) return null
+  return { bytes: Buffer.from(signbytes, 'hex'), signature: Buffer.from(signature, 'base64') }
+}
+
+/** Null when the genesis is missing, or too large. @throws BatonError CONFIG_INVALID */
+export function chainOf({ genesisFile }: Home): string | null {
+  if (!existsSync(genesisFile) || statSync(genesisFile).size > GENESIS_BYTES_MAX) return null
+  return genesisSchema.safeParse(readAs(genesisFile, JSON.parse)).data?.chain_id ?? null
+}
+
+function stateOf({ stateFile }: Home): z.infer<typeof stateSchema> | null {
+  if (!existsSync(stateFile)) return null
+  const read = readAs(stateFile, (text) => parseJson(stateSchema, text, 'CONFIG_INVALID', stateFile))
+  if (read.ok) return read.value
+  throw new BatonError('CONFIG_INVALID', `${stateFile} is damaged, so the last vote of the validator is unknown`)
+}
+
+/** `laddr` is a list. */
+function urlOf(laddr: string): string | null {
+  const [, host, port] = /(?:^|,) *tcp:\/\/([^,]*):(\d+) *(?:,|$)/.exec(laddr) ?? []
+  if (host === undefined) return null
+  return `http://${['', '0.0.0.0', '[::]', 'localhost'].includes(host) ? '127.0.0.1' : host}:${port}`
+}
+
+/** @throws BatonError CONFIG_INVALID */
+export function readAs<Value>(file: string, read: (text: string) => Value): Value {
   try {
-    return parse(text)
-  } catch {
-    return null
+    return read(readText(file))
+  } catch (error) {
+    if (error instanceof BatonError) throw error
+    // The message of a syntax error quotes the text, which may be a key.
+    const why = error instanceof SyntaxError ? 'it is no JSON' : reasonOf(error).split('\n')[0]
+    throw new BatonError('CONFIG_INVALID', `${file} cannot be read: ${why}`)
   }
 }

@@ -1,5 +1,5 @@
 /** The key of a CometBFT validator, as `priv_validator_key.json` holds it. */
-import { createHash, createPrivateKey, sign } from 'node:crypto'
+import { createHash, createPrivateKey, generateKeyPairSync, sign, verify } from 'node:crypto'
 import { BatonError } from '@baton/shared/errors'
 import { parseJson } from '@baton/shared/json-text'
 import { z } from 'zod'
@@ -10,12 +10,13 @@ export interface ValidatorKey {
   /** As it appears in commits. */
   readonly address: string
   sign(bytes: Uint8Array): Uint8Array
+  verify(bytes: Uint8Array, signature: Uint8Array): boolean
 }
 
 const SEED_BYTES = 32
 const ADDRESS_BYTES = 20
 
-const schema = z.object({
+export const keySchema = z.object({
   pub_key: z.object({ type: z.string(), value: z.base64() }),
   priv_key: z.object({ type: z.string(), value: z.base64() }),
 })
@@ -32,7 +33,7 @@ export function readValidatorKey(file: KeyFile): ValidatorKey {
 /** @throws BatonError CONFIG_INVALID */
 export function validatorKeyOf(text: string, file: string): ValidatorKey {
   const refuse = (why: string) => new BatonError('CONFIG_INVALID', `${file} is no key of a CometBFT validator: ${why}`)
-  const read = parseJson(schema, text, 'CONFIG_INVALID', file)
+  const read = parseJson(keySchema, text, 'CONFIG_INVALID', file)
   if (!read.ok) throw refuse('it needs pub_key and priv_key, each with type and value')
   const { pub_key, priv_key } = read.value
   if (priv_key.type !== 'tendermint/PrivKeyEd25519') throw refuse(`keys of type ${priv_key.type} are not supported`)
@@ -44,10 +45,26 @@ export function validatorKeyOf(text: string, file: string): ValidatorKey {
   const x = publicKey.toString('base64url')
   const d = bytes.subarray(0, SEED_BYTES).toString('base64url')
   const key = createPrivateKey({ key: { kty: 'OKP', crv: 'Ed25519', x, d }, format: 'jwk' })
-  const address = createHash('sha256')
-    .update(publicKey)
-    .digest('hex')
-    .slice(0, 2 * ADDRESS_BYTES)
-    .toUpperCase()
-  return { publicKey, address, sign: (message) => sign(null, message, key) }
+  return {
+    publicKey,
+    address: addressOf(publicKey),
+    sign: (message) => sign(null, message, key),
+    verify: (message, signature) => verify(null, message, key, signature),
+  }
+}
+
+/** The file of a new key, which is no validator's. */
+export function standInKey(): string {
+  const { x, d } = generateKeyPairSync('ed25519').privateKey.export({ format: 'jwk' })
+  const [publicKey, seed] = [Buffer.from(x!, 'base64url'), Buffer.from(d!, 'base64url')]
+  const file = {
+    address: addressOf(publicKey),
+    pub_key: { type: 'tendermint/PubKeyEd25519', value: publicKey.toString('base64') },
+    priv_key: { type: 'tendermint/PrivKeyEd25519', value: Buffer.concat([seed, publicKey]).toString('base64') },
+  }
+  return `${JSON.stringify(file, null, 2)}\n`
+}
+
+function addressOf(publicKey: Uint8Array): string {
+  return createHash('sha256').update(publicKey).digest().subarray(0, ADDRESS_BYTES).toString('hex').toUpperCase()
 }

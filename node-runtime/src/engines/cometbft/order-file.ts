@@ -5,6 +5,7 @@ import { SIGN_STEPS, type SignPlace } from '@baton/shared/core/signer/sign-rules
 import { z } from 'zod'
 import { replaceFile } from '../../identity/durable-file.ts'
 import { readText } from '../../text/read-text.ts'
+import { giveToOwnerOfFolder } from './file-owner.ts'
 
 const schema = z.object({
   format: z.literal('baton-signed-up-to/1'),
@@ -19,8 +20,12 @@ export type SignedUpTo = Omit<z.infer<typeof schema>, 'format'>
 /** "No other signer runs any more" is a word about the present: later, another one may have been started. */
 export const FENCED_FOR_MS = 15 * 60_000
 
+/** No round is higher. */
+export const LAST_ROUND = 2 ** 31 - 1
+
 export function writeOrder(dataFolder: string, place: SignPlace | null, at = Date.now()): void {
   replaceFile(fileIn(dataFolder), `${JSON.stringify({ format: 'baton-signed-up-to/1', place, at })}\n`)
+  giveToOwnerOfFolder(fileIn(dataFolder))
 }
 
 export function isOutdated({ place, at }: SignedUpTo): boolean {

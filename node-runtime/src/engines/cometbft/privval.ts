@@ -1,5 +1,5 @@
 /**
- * Messages between a CometBFT node and its remote signer (`privval.Message` of versions 0.38 and 1.0). The node asks, and Baton answers in the same
+ * Messages between a CometBFT node and its remote signer (`privval.Message` of versions 0.38, 0.39 and 1.0). The node asks, and Baton answers in the same
  * order.
  */
 import { SIGN_STEPS, type SignRequest, type SignStep } from '@baton/shared/core/signer/sign-rules'
@@ -23,6 +23,8 @@ const ANSWER = { publicKey: 2, vote: 4, proposal: 6, ping: 8, bytes: 10 } as con
 const ED25519 = 1
 /** The code of a `RemoteSignerError`. CometBFT only logs it. */
 const REFUSED = 1
+/** CometBFT reads at most 10 KiB of an answer. It takes only the signatures and the date from it, so a long vote extension is left out. */
+const FIELD_BYTES_MAX = 8 * 1_024
 
 /** A request to sign, and its answers. */
 export interface SignAsk {
@@ -136,11 +138,15 @@ function dated(message: Message, numbers: typeof VOTE | typeof PROPOSAL, date: U
 
 function answer(act: 'vote' | 'proposal', signed: readonly Field[]): Uint8Array {
   const fields = signed.toSorted((a, b) => a.number - b.number)
-  return messageOf([bytesField(ANSWER[act], messageOf([bytesField(1, messageOf(fields))]))])
+  return messageOf([bytesField(ANSWER[act], messageOf([repeated(fields)]))])
 }
 
 function refusal(act: 'vote' | 'proposal', { fields }: Message, why: string): Uint8Array {
-  return messageOf([bytesField(ANSWER[act], messageOf([bytesField(1, messageOf(fields)), errorField(why)]))])
+  return messageOf([bytesField(ANSWER[act], messageOf([repeated(fields), errorField(why)]))])
+}
+
+function repeated(fields: readonly Field[]): Field {
+  return bytesField(1, messageOf(fields.filter(({ raw }) => raw.length <= FIELD_BYTES_MAX)))
 }
 
 function errorField(why: string): Field {

@@ -10,6 +10,7 @@ export interface ProcessPorts {
   readonly pidFile: string
   /** One of `args`, which no other node uses. */
   readonly mark: string
+  readonly environment: NodeJS.ProcessEnv
   /** Called before each start. */
   readonly prepare: () => void
   readonly started: (pid: number) => void
@@ -53,10 +54,10 @@ export class EngineProcess {
   }
 
   #spawn(): void {
-    const { program, args, pidFile, prepare, started, ended } = this.#ports
+    const { program, args, environment, pidFile, prepare, started, ended } = this.#ports
     prepare()
     const begun = performance.now()
-    const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'] })
+    const child = spawn(program, args, { env: environment, stdio: ['ignore', 'pipe', 'pipe'] })
     // The log of the engine goes where the errors of this process go, so that it does not mix with the log of Baton. It is passed on, because a process
     // that inherits the stream would keep it open after this one has ended.
     for (const output of [child.stdout, child.stderr]) output?.on('data', (text) => process.stderr.write(text))

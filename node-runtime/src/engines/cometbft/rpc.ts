@@ -9,12 +9,19 @@ const height = z.coerce.number().pipe(z.int().min(0))
 const statusSchema = z.object({
   result: z.object({
     node_info: z.object({ network: z.string() }),
-    sync_info: z.object({ earliest_block_height: height, latest_block_height: height, catching_up: z.boolean() }),
+    sync_info: z.object({
+      earliest_block_height: height,
+      latest_block_height: height,
+      latest_block_time: z.string(),
+      catching_up: z.boolean(),
+    }),
+    validator_info: z.object({ address: z.string() }),
   }),
 })
+/** A peer that has just connected has no state yet. */
 const peersSchema = z.object({
   result: z.object({
-    peers: z.array(z.object({ peer_state: z.object({ round_state: z.object({ height }) }) })).nullable(),
+    peers: z.array(z.object({ peer_state: z.object({ round_state: z.object({ height }) }).nullish() })).nullable(),
   }),
 })
 
@@ -59,14 +66,26 @@ export interface ChainStatus {
   /** The node has no older blocks. */
   readonly earliest: number
   readonly height: number
+  /** The date of the last block, in Unix ms. */
+  readonly date: number
   readonly catchingUp: boolean
+  /** The address of the node's own key. */
+  readonly validator: string
 }
 
 /** @throws Error when the node does not answer */
 export async function statusOf(url: string): Promise<ChainStatus> {
   const { result } = statusSchema.parse(await get(`${url}/status`))
   const { earliest_block_height: earliest, latest_block_height: height, catching_up: catchingUp } = result.sync_info
-  return { chain: result.node_info.network, earliest, height, catchingUp }
+  const date = Date.parse(result.sync_info.latest_block_time)
+  return {
+    chain: result.node_info.network,
+    earliest,
+    height,
+    date,
+    catchingUp,
+    validator: result.validator_info.address,
+  }
 }
 
 /** The last block that the node's own application has executed, and its hash after it. @throws Error when the node does not answer */
@@ -87,7 +106,7 @@ export async function decidedHeight(url: string): Promise<number> {
 /** The height that the furthest peer works on; 0 without peers, or while they have not said it. @throws Error when the node does not answer */
 export async function heightOfPeers(url: string): Promise<number> {
   const { result } = peersSchema.parse(await get(`${url}/dump_consensus_state`))
-  return Math.max(0, ...(result.peers ?? []).map(({ peer_state }) => peer_state.round_state.height))
+  return Math.max(0, ...(result.peers ?? []).map(({ peer_state }) => peer_state?.round_state.height ?? 0))
 }
 
 /** What the chain shows of a validator. */
@@ -99,11 +118,12 @@ export interface SignedChain {
 
 /**
  * Uses only what a node answers while it waits for its signer: its application and blocks, and nothing of its consensus.
+ * @param earliest the node has no older blocks: after state sync or pruning, or in a chain that does not begin at 1
  * @throws Error when the node does not answer
  */
-export async function signedBy(url: string, address: string): Promise<SignedChain> {
+export async function signedBy(url: string, address: string, earliest: number): Promise<SignedChain> {
   const { height } = await resultOf(url)
-  for (let at = height; at > Math.max(0, height - LOOK_BACK); at--) {
+  for (let at = height; at > Math.max(0, earliest - 1, height - LOOK_BACK); at--) {
     if ((await commitAt(url, at)).signers.includes(address)) return { height, signed: at }
   }
   return { height, signed: 0 }

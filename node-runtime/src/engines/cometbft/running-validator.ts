@@ -8,12 +8,11 @@ import { BatonError } from '@baton/shared/errors'
 import { promiseTable } from '../../adapters/sqlite/promise-table.ts'
 import { DATABASE_FILE } from '../../adapters/sqlite/schema.ts'
 import type { CometbftConfig, NodeConfig } from '../../config/types.ts'
-import { rpcOf, signedInFile } from './home.ts'
-import { KeyFile } from './key-file.ts'
+import { type Home, homeAt, rpcOf, signedInFile } from './home.ts'
 import { readOrder } from './order-file.ts'
+import { validatorIn } from './own-signer.ts'
 import { commandLine, endProcess } from './process.ts'
-import { hasKey } from './release.ts'
-import { resultOf, statusOf } from './rpc.ts'
+import { resultOf, signedBy, statusOf } from './rpc.ts'
 
 const LOOK_MS = 10
 /** A chain that has stalled, or does not pause between blocks, has no best moment. */
@@ -23,34 +22,59 @@ const TAKEN = { lookMs: 100, msMax: 10_000 } as const
 const BLOCKS_BEHIND_MAX = 3
 
 /** The process that has the blocks of this folder open. Null when there is none, or the system does not show it. */
-export function runningIn(home: string): number | null {
-  return lockHolder(join(home, 'data', 'blockstore.db', 'LOCK'))
+export function runningIn({ databases }: Home): number | null {
+  return lockHolder(join(databases, 'blockstore.db', 'LOCK'))
+}
+
+/** For a process that `runningIn` cannot see, such as one in another container. @throws BatonError BAD_REQUEST when the validator still answers */
+export async function checkStopped(
+  { dataFolder, engine }: NodeConfig & { readonly engine: CometbftConfig },
+  home: Home,
+): Promise<void> {
+  const { address } = validatorIn(home, engine)
+  const ownRpc = engine.remote?.rpc ?? homeAt(engine.home).rpc
+  // The node's own engine shows the same validator.
+  if (home.rpc === null || (home.rpc === ownRpc && masterIn(dataFolder) !== null)) return
+  const status = await statusOf(home.rpc).catch(() => null)
+  if (status?.validator !== address) return
+  throw new BatonError(
+    'BAD_REQUEST',
+    `the validator of ${home.folder} still answers at ${home.rpc}: nothing was changed`,
+    {
+      remedy: 'stop it, then repeat the command',
+    },
+  )
 }
 
 /** @throws BatonError BAD_REQUEST when nobody would vote after the process has been stopped */
 export async function checkSuccessor(
   config: NodeConfig & { readonly engine: CometbftConfig },
-  home: string,
+  home: Home,
   pid: number,
 ): Promise<void> {
   const { node, dataFolder, engine } = config
   const refuse = (why: string, remedy: string) =>
     new BatonError('BAD_REQUEST', `${why}: nothing was changed`, { remedy })
-  if (runningIn(engine.home) === pid)
-    throw refuse(`process ${pid} runs in ${home}, the folder of ${node}`, 'stop it first')
+  if (runningIn(homeAt(engine.home)) === pid)
+    throw refuse(`process ${pid} runs in ${home.folder}, the folder of ${node}`, 'stop it first')
   if (!maySignal(pid)) throw refuse(`process ${pid} belongs to another user`, 'stop it, then repeat the command')
   const master = masterIn(dataFolder)
   if (master === null) throw refuse(`${node} does not run`, 'start it')
   if (master !== node) throw refuse(`${master} is master`, `switch over to ${node}`)
-  if (!hasKey(home, new KeyFile(engine)))
-    throw refuse(
-      `${engine.keyFile} is not the key in ${home}`,
-      'name the folder of the validator that this cluster is for',
-    )
+  const { address } = validatorIn(home, engine)
+  const url = rpcOf(engine)
+  if (url === home.rpc) {
+    throw refuse(`${home.folder} and the engine of ${node} both use ${url}`, `give ${engine.home} ports of its own`)
+  }
   const signed = signedInFile(home)?.height ?? 0
-  const status = await statusOf(rpcOf(engine)).catch(() => null)
-  if (status === null || status.catchingUp || status.height < signed - BLOCKS_BEHIND_MAX) {
+  const status = await statusOf(url).catch(() => null)
+  const inChain = status && (await signedBy(url, address, status.earliest).catch(() => null))
+  if (status === null || inChain === null || status.catchingUp || status.height < signed - BLOCKS_BEHIND_MAX) {
     throw refuse(`the CometBFT process of ${node} is not in step with the chain`, 'wait until it has all blocks')
+  }
+  if (inChain.signed > (signedInFile(home)?.height ?? 0)) {
+    const why = `the validator has signed height ${inChain.signed}, and ${home.stateFile} does not show that`
+    throw refuse(why, 'name the folder of the process that signs; its config.toml must name the file of its sign state')
   }
 }
 
@@ -59,7 +83,7 @@ export async function checkSuccessor(
  * before the next block is left for the change. Returns what was signed last; null when that is not known.
  * @throws BatonError BAD_REQUEST when the process does not end
  */
-export async function stopBetweenBlocks(engine: CometbftConfig, home: string, pid: number): Promise<SignPlace | null> {
+export async function stopBetweenBlocks(engine: CometbftConfig, home: Home, pid: number): Promise<SignPlace | null> {
   const url = rpcOf(engine)
   // The present pause may be almost over.
   const first = signedInFile(home)?.height ?? 0
@@ -74,7 +98,7 @@ export async function stopBetweenBlocks(engine: CometbftConfig, home: string, pi
   if (!hasEnded())
     throw new BatonError('BAD_REQUEST', `process ${pid} does not end`, { remedy: 'stop it, then repeat the command' })
   const after = signedInFile(home)
-  // A process that a supervisor starts again finds no key, and resets the file.
+  // A supervisor may have put back an older file.
   return after === null || (before !== null && comparePlaces(after, before) < 0) ? null : after
 }
 

@@ -10,6 +10,8 @@ export type SignAnswer =
 
 export interface SignerPorts {
   readonly key: ValidatorKey
+  /** What the node is told when it asks for the public key. Default: `key`. */
+  readonly shown?: () => ValidatorKey
   readonly ask: (request: SignRequest) => Promise<SignAnswer>
   /** Why the cluster is not even asked; null when it is. */
   readonly screen?: (ask: SignAsk) => Promise<string | null> | null
@@ -17,14 +19,20 @@ export interface SignerPorts {
   readonly asked: (request: SignRequest, answer: SignAnswer, ms: number) => void
 }
 
-export function cometbftSigner({ key, ask, screen, asked }: SignerPorts): (request: Uint8Array) => Promise<Uint8Array> {
+export function cometbftSigner({
+  key,
+  shown,
+  ask,
+  screen,
+  asked,
+}: SignerPorts): (request: Uint8Array) => Promise<Uint8Array> {
   return async (bytes) => {
     const message = readAsk(bytes)
     switch (message.ask) {
       case 'ping':
         return pong()
       case 'publicKey':
-        return publicKeyAnswer(key)
+        return publicKeyAnswer(shown?.() ?? key)
       case 'bytes':
         return bytesRefused()
       default: {

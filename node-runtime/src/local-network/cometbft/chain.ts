@@ -213,7 +213,7 @@ export class CometbftChain {
   }
 
   /** Sets keys of `config.toml`, for the next start. */
-  configure({ folder }: ChainHome, values: Readonly<Record<string, string | boolean>>): void {
+  configure({ folder }: ChainHome, values: Readonly<Record<string, string | number | boolean>>): void {
     const file = join(folder, 'config/config.toml')
     let text = readFileSync(file, 'utf8')
     for (const [key, value] of Object.entries(values)) {

@@ -2,8 +2,8 @@
 import type { Socket } from 'node:net'
 import { delimited, firstFrame } from '../fields.ts'
 
-/** CometBFT sends messages of at most 10 KiB. */
-const MESSAGE_BYTES = 10 * 1_024
+/** Of a message without a vote extension. */
+export const MESSAGE_BYTES = 10 * 1_024
 
 export class ChannelClosed extends Error {}
 
@@ -11,6 +11,8 @@ export class Channel {
   readonly write: (bytes: Uint8Array) => void
   readonly #more: () => Promise<Uint8Array>
   #received = Buffer.alloc(0)
+  /** Free room directly behind `#received`. */
+  #room = Buffer.alloc(0)
 
   constructor(more: () => Promise<Uint8Array>, write: (bytes: Uint8Array) => void) {
     this.#more = more
@@ -33,9 +35,9 @@ export class Channel {
   }
 
   /** @throws Error when the stream ends, or the message is too long */
-  async receive(): Promise<Uint8Array> {
+  async receive(bytesMax = MESSAGE_BYTES): Promise<Uint8Array> {
     for (;;) {
-      const frame = firstFrame(this.#received, MESSAGE_BYTES)
+      const frame = firstFrame(this.#received, bytesMax)
       if (frame !== null) {
         this.#received = this.#received.subarray(frame.end)
         return frame.message
@@ -52,7 +54,18 @@ export class Channel {
     return bytes
   }
 
+  /** A long message arrives in a thousand parts, and is not copied for each. */
   async #fill(): Promise<void> {
-    this.#received = Buffer.concat([this.#received, await this.#more()])
+    const part = await this.#more()
+    const { length } = this.#received
+    if (part.length > this.#room.length) {
+      const larger = Buffer.alloc(2 * (length + part.length))
+      larger.set(this.#received)
+      this.#received = larger.subarray(0, length)
+      this.#room = larger.subarray(length)
+    }
+    this.#room.set(part)
+    this.#room = this.#room.subarray(part.length)
+    this.#received = Buffer.from(this.#received.buffer, this.#received.byteOffset, length + part.length)
   }
 }

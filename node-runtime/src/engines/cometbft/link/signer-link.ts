@@ -5,7 +5,7 @@
 import { createConnection, type Socket } from 'node:net'
 import { watchSilence } from '../../../adapters/silent-socket.ts'
 import type { Address } from '../../../config/types.ts'
-import { Channel, ChannelClosed } from './channel.ts'
+import { Channel, ChannelClosed, MESSAGE_BYTES } from './channel.ts'
 import { secretConnection } from './secret-connection.ts'
 
 const RETRY_MS = 50
@@ -13,6 +13,8 @@ const RETRY_MS = 50
 const CONNECT_MS = 1_000
 /** An idle node pings every 3.3 s. A host that is lost closes no connection. */
 const NODE_SILENT_MS = 10_000
+/** A vote extension may have 1 MiB. */
+const REQUEST_BYTES = 2 ** 20 + MESSAGE_BYTES
 
 export interface SignerLinkPorts {
   readonly address: { readonly path: string } | Address
@@ -30,6 +32,8 @@ export class SignerLink {
   #retry: NodeJS.Timeout | null = null
   #stopped = false
   #isUp = false
+  /** When the last request was answered; null while one waits for its answer. */
+  #idleSince: number | null = Number.NEGATIVE_INFINITY
   #told: string | null = null
 
   constructor(ports: SignerLinkPorts) {
@@ -39,6 +43,11 @@ export class SignerLink {
   /** The node has asked over the present connection. */
   get isUp(): boolean {
     return this.#isUp
+  }
+
+  /** Over whatever connection: the node has not even pinged for a long time. */
+  get isSilent(): boolean {
+    return this.#idleSince !== null && performance.now() - this.#idleSince > NODE_SILENT_MS
   }
 
   start(): void {
@@ -69,9 +78,14 @@ export class SignerLink {
   async #serve(socket: Socket): Promise<void> {
     const channel = 'path' in this.#ports.address ? Channel.of(socket) : await overTcp(socket)
     for (;;) {
-      const request = await channel.receive()
+      const request = await channel.receive(REQUEST_BYTES)
       this.#isUp = true
-      channel.send(await this.#ports.answer(request))
+      this.#idleSince = null
+      try {
+        channel.send(await this.#ports.answer(request))
+      } finally {
+        this.#idleSince = performance.now()
+      }
       this.#told = null
     }
   }

@@ -1,4 +1,4 @@
-/** An ABCI application with the results of CometBFT's `kvstore`, until it begins to compute wrong ones. */
+/** An ABCI application with the results of CometBFT's `kvstore`. It can compute wrong ones, and send long vote extensions. */
 import { createServer, type Server } from 'node:net'
 import { BinaryWriter } from '@bufbuild/protobuf/wire'
 import {
@@ -18,13 +18,16 @@ const REQUEST = {
   commit: 11,
   prepareProposal: 16,
   processProposal: 17,
+  extendVote: 18,
+  verifyExtension: 19,
   finalizeBlock: 20,
 } as const
 const MESSAGE_BYTES = 2 ** 24
 const HASH_BYTES = 8
 
-export class WrongApplication {
+export class TestApplication {
   isWrong = false
+  extensionBytes = 0
   readonly #server: Server
   #transactions = 0
   #height = 0
@@ -63,7 +66,10 @@ export class WrongApplication {
         return [bytesField(3, this.#hash)]
       case REQUEST.prepareProposal:
         return transactionsIn(request, 2).map((field) => ({ ...field, number: 1 }))
+      case REQUEST.extendVote:
+        return [bytesField(1, new Uint8Array(this.extensionBytes).fill(this.#height))]
       case REQUEST.processProposal:
+      case REQUEST.verifyExtension:
         return [varintField(1, 1)]
       case REQUEST.finalizeBlock: {
         const transactions = transactionsIn(request, 1)

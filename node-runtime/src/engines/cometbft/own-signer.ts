@@ -1,0 +1,105 @@
+/** Moves a validator between CometBFT's own signer and Baton: its key, and the place of its last signature. */
+import { existsSync, mkdirSync, realpathSync } from 'node:fs'
+import { dirname } from 'node:path'
+import { comparePlaces, SIGN_STEPS, type SignPlace } from '@baton/shared/core/signer/sign-rules'
+import { BatonError } from '@baton/shared/errors'
+import { formatAddress } from '../../config/address.ts'
+import type { CometbftConfig } from '../../config/types.ts'
+import { replaceFile } from '../../identity/durable-file.ts'
+import { readText } from '../../text/read-text.ts'
+import { giveToOwnerOfFolder } from './file-owner.ts'
+import { chainOf, type Home, homeAt, readAs, signatureInFile, signedInFile } from './home.ts'
+import { keySchema, readValidatorKey, standInKey, type ValidatorKey, validatorKeyOf } from './key.ts'
+import { KeyFile } from './key-file.ts'
+
+const TAKEN = '.under-baton'
+const REPLACED = '.before-release'
+const OTHER_FOLDER = 'name the folder in which the validator of this cluster has signed so far'
+const WITHOUT_STATE =
+  'stop every other signer of the validator, put its key at engine.key, and run baton cometbft confirm-fenced on the master'
+
+/** The key of the validator in this folder, whose sign state can be trusted. @throws BatonError BAD_REQUEST, CONFIG_INVALID */
+export function validatorIn(home: Home, engine: CometbftConfig): ValidatorKey {
+  const refuse = (why: string, remedy: string) =>
+    new BatonError('BAD_REQUEST', `${why}: nothing was changed`, { remedy })
+  const { folder, keyFile, stateFile, signer } = home
+  if (signer !== '' && (engine.remote === null || !signer.endsWith(formatAddress(engine.remote.signer)))) {
+    throw refuse(`${folder} has a remote signer at ${signer}, which alone knows the last vote`, WITHOUT_STATE)
+  }
+  const own = new KeyFile(engine)
+  const wanted = own.exists() ? readValidatorKey(own).address : null
+  const files = [keyFile + TAKEN, keyFile].filter(existsSync)
+  if (files.length === 0) throw refuse(`${folder} has no validator, since there is no ${keyFile}`, OTHER_FOLDER)
+  const key = files.map(keyAt).find(({ address }) => address === (wanted ?? address))
+  if (key === undefined) throw refuse(`${engine.keyFile} is not the key in ${folder}`, OTHER_FOLDER)
+  if (own.exists() && existsSync(keyFile) && realpathSync(own.path) === realpathSync(keyFile)) {
+    throw refuse(`engine.key is ${keyFile}, which must lose the key`, 'set engine.key to a file outside that folder')
+  }
+  const [chain, ownChain] = [chainOf(home), engine.remote?.chain ?? chainOf(homeAt(engine.home))]
+  if (chain !== null && ownChain !== null && chain !== ownChain) {
+    throw refuse(`${folder} is for the chain ${chain}, and this cluster for ${ownChain}`, OTHER_FOLDER)
+  }
+  if (!existsSync(stateFile)) throw refuse(`there is no ${stateFile}, so the last vote is unknown`, WITHOUT_STATE)
+  const last = signatureInFile(home)
+  if (last !== null && !key.verify(last.bytes, last.signature)) {
+    throw refuse(`${stateFile} has the signature of another key, so the last vote is unknown`, WITHOUT_STATE)
+  }
+  if (signedInFile(home) !== null) return key
+  // Every node has a key, also one that is no validator.
+  if (wanted === null) {
+    const remedy = `${OTHER_FOLDER}. For a validator that is new, copy its key to ${engine.keyFile}`
+    throw refuse(`the key in ${folder} has signed nothing`, remedy)
+  }
+  if (!holds(home, key))
+    throw refuse(`${stateFile} names no vote, and may have been reset without the key`, WITHOUT_STATE)
+  return key
+}
+
+/** Takes the key out of the folder, so that no process there can sign. Can be repeated. @throws BatonError BAD_REQUEST, CONFIG_INVALID, STORAGE_FAILED */
+export function takeKey(home: Home, engine: CometbftConfig): void {
+  const key = validatorIn(home, engine)
+  const isThere = holds(home, key)
+  if (isThere) writeSecret(home.keyFile + TAKEN, readText(home.keyFile))
+  const own = new KeyFile(engine)
+  if (!own.exists()) {
+    own.write(readText(home.keyFile + TAKEN))
+    giveToOwnerOfFolder(own.path)
+  }
+  if (isThere) writeSecret(home.keyFile, standInKey())
+  else keepSignState(home)
+}
+
+/** CometBFT resets its sign state when it starts without a key file, also with a remote signer. @throws BatonError STORAGE_FAILED */
+export function keepSignState({ keyFile, stateFile }: Home): void {
+  if (!existsSync(keyFile) && existsSync(stateFile)) writeSecret(keyFile, standInKey())
+}
+
+/** Gives the key and what was signed back to CometBFT's own signer. A higher place in its file stays. @throws BatonError CONFIG_INVALID, STORAGE_FAILED */
+export function giveKey(home: Home, own: KeyFile, last: SignPlace): void {
+  const key = readValidatorKey(own)
+  const inFile = signedInFile(home)
+  if (inFile === null || comparePlaces(last, inFile) > 0) {
+    const state = { height: String(last.height), round: last.round, step: SIGN_STEPS.indexOf(last.step) + 1 }
+    writeSecret(home.stateFile, `${JSON.stringify(state, null, 2)}\n`)
+  }
+  if (holds(home, key)) return
+  if (existsSync(home.keyFile)) writeSecret(home.keyFile + REPLACED, readText(home.keyFile))
+  writeSecret(home.keyFile, own.read())
+}
+
+/** The folder's key may be of a type that Baton cannot use. */
+function holds({ keyFile }: Home, { publicKey }: ValidatorKey): boolean {
+  if (!existsSync(keyFile)) return false
+  const { data } = keySchema.safeParse(readAs(keyFile, JSON.parse))
+  return data !== undefined && Buffer.from(data.pub_key.value, 'base64').equals(publicKey)
+}
+
+function keyAt(file: string): ValidatorKey {
+  return readAs(file, (text) => validatorKeyOf(text, file))
+}
+
+function writeSecret(file: string, text: string): void {
+  if (mkdirSync(dirname(file), { recursive: true, mode: 0o700 }) !== undefined) giveToOwnerOfFolder(dirname(file))
+  replaceFile(file, text, true)
+  giveToOwnerOfFolder(file)
+}
