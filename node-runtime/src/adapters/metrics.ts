@@ -19,6 +19,8 @@ export interface Metrics {
   observe<Name extends HistogramName>(name: Name, value: number, ...labels: LabelArguments<Name>): void
   /** Removes all label values of a gauge, before the current ones are set. */
   clear(name: GaugeName): void
+  /** For a gauge that has no meaning on this node, and would read 0. */
+  omit(name: GaugeName): void
   /** Prometheus text format, version 0.0.4. */
   render(): Promise<string>
 }
@@ -40,6 +42,7 @@ export function createMetrics(version: string): Metrics {
     add: (name, amount, ...[labels]) => counter(name).inc(labels ?? {}, amount),
     observe: (name, value, ...[labels]) => histogram(name).observe(labels ?? {}, value),
     clear: (name) => gauge(name).reset(),
+    omit: (name) => registry.removeSingleMetric(name),
     render() {
       const { user, system } = process.cpuUsage()
       const used = (user + system) / 1e6

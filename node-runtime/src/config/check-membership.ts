@@ -22,6 +22,13 @@ export function checkMembership(config: PartialConfig, genesis: Genesis | null):
       message: `node = "${config.node}" is not an arbiter node of ${own.cluster}, which has ${names} (MJ1)`,
     })
   }
+  // Only a single cluster that is its own arbiter runs without a control plane.
+  if (config.authority === undefined && (genesis.clusters.length > 1 || genesis.clusters[0]?.arbiter === undefined)) {
+    problems.push({
+      path: ['authority'],
+      message: 'authority is missing: must be a table',
+    })
+  }
   // The name of an application module is known only once it is loaded.
   const named = config.application !== undefined && !APPLICATION_FILE.test(config.application)
   if (named && config.application !== genesis.application) {

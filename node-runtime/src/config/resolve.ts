@@ -33,7 +33,7 @@ export function resolveConfig(raw: RawConfig, file: string, genesis: Genesis): N
       api: raw.advertise?.api ?? formatAddress(api),
     },
     api: { names: raw.api?.names ?? null, files: filesOf(raw.api, folder) },
-    authorityUrl: raw.authority.url.replace(/\/+$/, ''),
+    authorityUrl: raw.authority?.url.replace(/\/+$/, '') ?? null,
     peers: (raw.peers ?? [])
       .filter(({ node }) => node !== raw.node)
       .map(({ node, cluster, address }) => ({ node: node as NodeId, cluster: cluster as ClusterId, address })),

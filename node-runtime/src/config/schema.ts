@@ -61,7 +61,7 @@ export const configSchema = z.strictObject({
       tokens: path.optional(),
     })
     .optional(),
-  authority: z.strictObject({ url }),
+  authority: z.strictObject({ url }).optional(),
   timing: z
     .strictObject({
       preset: z.enum(['fast', 'lan', 'metro', 'wan'], 'must be "fast", "lan", "metro" or "wan"').optional(),
@@ -154,7 +154,7 @@ export const KNOWN_KEYS: Readonly<Record<string, readonly string[]>> = {
   listen: Object.keys(configSchema.shape.listen.shape),
   advertise: Object.keys(configSchema.shape.advertise.unwrap().shape),
   api: Object.keys(configSchema.shape.api.unwrap().shape),
-  authority: Object.keys(configSchema.shape.authority.shape),
+  authority: Object.keys(configSchema.shape.authority.unwrap().shape),
   timing: Object.keys(configSchema.shape.timing.unwrap().shape),
   replication: Object.keys(configSchema.shape.replication.unwrap().shape),
   election: Object.keys(configSchema.shape.election.unwrap().shape),

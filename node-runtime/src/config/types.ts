@@ -95,7 +95,8 @@ export interface NodeConfig {
   readonly advertise: { readonly peer: string; readonly api: string }
   readonly api: ApiConfig
   /** `http://` or `https://` address of the control plane, without a slash at its end. */
-  readonly authorityUrl: string
+  /** Null: the network has no control plane. */
+  readonly authorityUrl: string | null
   /** The other nodes of the network, of all clusters. Never contains this node. */
   readonly peers: readonly PeerConfig[]
   readonly timing: TimingConfig

@@ -3,8 +3,9 @@ import { isLoopback, parseAddress } from '../config/address.ts'
 import type { ConsensusConfig, LogLevel } from '../config/types.ts'
 import type { NodeAddresses } from './addresses.ts'
 
-/** Settings for tests and the demo. A deployment sets none of them. */
+/** All but `engine` are for tests and the demo. */
 export interface NodeSettings {
+  readonly engine?: Readonly<Record<string, string>>
   readonly logLevel?: LogLevel
   readonly voteJournal?: boolean
   readonly injectFsyncMs?: number
@@ -18,7 +19,7 @@ export interface ConfigTextInput {
   readonly site: string
   readonly priority: number
   readonly addresses: NodeAddresses
-  readonly authorityUrl: string
+  readonly authorityUrl: string | null
   readonly peers: readonly { readonly node: string; readonly cluster: string; readonly address: string }[]
   readonly settings: NodeSettings
 }
@@ -58,10 +59,15 @@ export function configText(input: ConfigTextInput): string {
       : ['# Recommended, because other hosts reach this port: certificate, key (TLS) and tokens.']),
     '# More names that clients use for this API, such as that of a proxy. Other names are refused, so that no web page can read it.',
     'names = []',
-    '',
-    '# The control plane. It decides which node is master, unless the nodes of the cluster do (arbiter = majority).',
-    '[authority]',
-    setting('url', authorityUrl),
+    ...(authorityUrl === null
+      ? []
+      : [
+          '',
+          '# The control plane. It decides which node is master, unless the nodes of the cluster do (arbiter = majority).',
+          '[authority]',
+          setting('url', authorityUrl),
+        ]),
+    ...tableOf('engine', settings.engine ?? {}),
     '',
     '# heartbeatMs, suspectAfterMs, masterTtlMs come from the genesis policy of the cluster unless they are set under [timing].',
     '',
@@ -86,7 +92,7 @@ export function configText(input: ConfigTextInput): string {
   return lines.join('\n')
 }
 
-function tableOf(name: string, values: Readonly<Record<string, number | boolean | undefined>>): string[] {
+function tableOf(name: string, values: Readonly<Record<string, string | number | boolean | undefined>>): string[] {
   const set = Object.entries(values).filter(([, value]) => value !== undefined)
   return set.length === 0 ? [] : ['', `[${name}]`, ...set.map(([key, value]) => setting(key, value!))]
 }

@@ -15,7 +15,7 @@ import {
 } from '@baton/shared/genesis'
 import { parseGenesis } from '@baton/shared/genesis-schema'
 import type { ClusterId, NetworkId, NodeId, SiteId, UnixMs } from '@baton/shared/ids'
-import { type FileToWrite, writeNewFiles } from '../config/write-files.ts'
+import { type FileToWrite, type NewFile, writeNewFiles } from '../config/write-files.ts'
 import { controlPlaneFiles } from '../control-plane/folder.ts'
 import { createX509 } from '../identity/x509-create.ts'
 import { x509FileOf } from '../identity/x509-file.ts'
@@ -30,7 +30,8 @@ export interface NetworkOptions {
   readonly out: string
   readonly clusters: readonly ClusterPlan[]
   readonly addressOf: AddressOf
-  readonly authorityUrl: string
+  /** Null: the network has no control plane. */
+  readonly authorityUrl: string | null
   /** Genesis policy of every cluster; default `lan`. */
   readonly preset?: TimingPreset
   /** Single values of the policy over the preset. */
@@ -47,6 +48,8 @@ export interface NetworkOptions {
   readonly settings?: NodeSettings
   /** Text of the bundled Worker: also writes the folder that `wrangler deploy` takes. */
   readonly worker?: string
+  /** Written with the others, or not at all. */
+  readonly moreFiles?: readonly NewFile[]
   readonly now?: number
 }
 
@@ -115,7 +118,7 @@ export async function createNetwork(options: NetworkOptions): Promise<NetworkFil
       nodes.push(describeNode(folder, place))
     }
   }
-  writeNewFiles(folder, files)
+  writeNewFiles(folder, [...files, ...(options.moreFiles ?? [])])
   return {
     folder,
     genesis,
@@ -137,7 +140,7 @@ const IGNORED = [
 ] as const
 
 function controlPlane({ network, authorityUrl, worker }: NetworkOptions, genesisText: string): FileToWrite[] {
-  if (worker === undefined) return []
+  if (worker === undefined || authorityUrl === null) return []
   const files = controlPlaneFiles({ network, authorityUrl, genesisText, worker })
   return files.map((file) => ({ ...file, path: `control-plane/${file.path}` }))
 }

@@ -275,9 +275,14 @@ export function explainError(error: unknown): ExplainedError {
     code: coded.code,
     what: coded.message,
     why,
-    remedy: coded.remedy ?? remedy,
+    remedy: (coded.remedy ?? remedy).replace('after `retryAfterMs`', whenOf(coded.details.retryAfterMs)),
     exitStatus: EXIT_STATUS[ERROR_CODES[coded.code].owner],
   }
+}
+
+/** The control plane words its remedy for programs, which read that field of its answer. */
+function whenOf(ms: unknown): string {
+  return typeof ms === 'number' ? `in ${Math.ceil(ms / 1_000)} s` : 'later'
 }
 
 /** For a terminal: what happened, why, and what to do. */

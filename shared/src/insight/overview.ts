@@ -88,6 +88,8 @@ export interface Overview {
   /** The node that answers, if it is one. */
   readonly node: NodeId | null
   readonly controlPlaneUp: boolean
+  /** The network runs without one. */
+  readonly noControlPlane?: boolean
   /** Null while no node has told its height. */
   readonly chain: ChainFacts | null
   readonly clusters: readonly ClusterFacts[]

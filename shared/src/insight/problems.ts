@@ -74,7 +74,7 @@ export function problemsOf(overview: Overview): readonly Problem[] {
   const isSaid = split !== null && split.state !== 'continues'
   const ofNetwork = namesOf({
     'chain-stands': chain?.stands === true && !isSaid,
-    'control-plane-down': !controlPlaneUp,
+    'control-plane-down': !controlPlaneUp && overview.noControlPlane !== true,
   })
   return [
     ...(split === null

@@ -84,7 +84,7 @@ test('[SG1, SG3] a validator changes to Baton and back, and votes on through los
 
   const missed: Record<string, number> = {}
   missed.adopted = await missedDuring(async () => {
-    await types('baton cometbft adopt', master.configFile, { validator: chain.home('before').folder })
+    await types('baton cometbft adopt', master.configFile, { '~/.gaia': chain.home('before').folder })
   })
   expect(chain.runs('before')).toBe(false)
   const first = await network.master('c1')

@@ -84,6 +84,7 @@ function configsIn(folder: string): readonly ConfiguredNode[] {
 /** Only if the nodes expect the control plane on this machine. */
 function controlPlaneOf(folder: string, nodes: readonly ConfiguredNode[]): readonly Part[] {
   const url = nodes[0]!.config.authorityUrl
+  if (url === null) return []
   const { protocol, port } = new URL(url)
   const controlPlane = join(folder, 'control-plane')
   if (protocol !== 'http:' || !isOnThisHost(url) || !existsSync(controlPlane)) return []

@@ -105,6 +105,25 @@ function addCometbft(program: Command): void {
       .requiredOption('--config <file>', 'the TOML file of the node')
       .option('--yes', 'do not ask for confirmation')
       .option('--json', 'print one JSON object')
+  group
+    .command('init')
+    .description('write a cluster for a validator: one folder for each host, with a CometBFT node of the same chain')
+    .argument('<home>', 'folder of the validator; it is only read')
+    .requiredOption('--program <name>', 'the daemon of the chain, such as gaiad or cometbft')
+    .requiredOption(
+      '--hosts <names>',
+      "hosts, separated by commas, the validator's first; HOST:PORT for other ports than 7100 to 7104",
+      (text: string) => text.split(',').map((host) => host.trim()),
+    )
+    .option('--out <folder>', 'folder to write into', 'cluster')
+    .option('--authority-url <url>', 'address of a control plane; needed only with two hosts')
+    .addOption(
+      new Option('--preset <name>', 'timing between the hosts')
+        .choices(['fast', 'lan', 'metro', 'wan'])
+        .default('metro'),
+    )
+    .option('--json', 'print one JSON object')
+    .action(guarded(async (home, options) => (await import('./cometbft-init.ts')).cometbftInit(home, options)))
   shared(group.command('adopt'))
     .description('stop a validator between two blocks, and let the cluster sign for it')
     .argument('<home>', 'folder of the CometBFT node that has signed so far')

@@ -72,7 +72,8 @@ export async function keyInstall({
  */
 async function trustOf({ genesis, dataFolder, authorityUrl }: NodeConfig, file: string | undefined): Promise<Trust> {
   const brought = file === undefined ? [] : readStatements('--notices', file)
-  const asked = await askedNotices(new IdentityClient(authorityUrl, genesis.network), genesis)
+  const asked =
+    authorityUrl === null ? [] : await askedNotices(new IdentityClient(authorityUrl, genesis.network), genesis)
   const { trust, refused } = await keepNotices(genesis, dataFolder, [...asked, ...brought])
   for (const { statement, refusal } of refused) {
     if (!brought.includes(statement)) continue

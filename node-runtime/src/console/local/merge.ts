@@ -37,7 +37,8 @@ export function mergeOverviews(seen: readonly Overview[]): Overview {
   const controlPlaneUp = seen.some((one) => one.controlPlaneUp)
   const roundTrips = seen.flatMap((one) => one.roundTrips ?? [])
   const { network, at, preferredSite = null } = first
-  const merged = { network, at, node: null, controlPlaneUp, chain, clusters, roundTrips, preferredSite }
+  const none = seen.every((one) => one.noControlPlane === true) ? { noControlPlane: true } : {}
+  const merged = { network, at, node: null, controlPlaneUp, ...none, chain, clusters, roundTrips, preferredSite }
   // Nodes alone may see only their side of a cut.
   const told = first.node === null ? undefined : seen.find(({ split }) => split)?.split
   return { ...merged, split: told ?? splitOf(merged) }

@@ -17,7 +17,8 @@ export interface CertificateWatchPorts {
   readonly genesis: Trust
   readonly keys: KeyPair
   readonly wallNow: () => UnixMs
-  readonly renew: (cluster: ClusterId, renewal: Jws) => Promise<Jws>
+  /** Null without a control plane: then only the owner signs. */
+  readonly renew: ((cluster: ClusterId, renewal: Jws) => Promise<Jws>) | null
   /** Stores the certificate, and shows it from now on. */
   readonly install: (certificate: Jws) => Promise<void>
   readonly log: Log
@@ -102,6 +103,7 @@ export class CertificateWatch {
 
   async #renew(expiresAt: UnixMs): Promise<void> {
     const { genesis, keys, wallNow, renew, install, log } = this.#ports
+    if (renew === null) return
     const { certificate, base } = this.#chain
     const { network, cluster, node } = certificate
     const payload = { network, cluster, node, certificate: base, issuedAt: wallNow(), expiresAt }

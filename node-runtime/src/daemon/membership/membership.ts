@@ -68,14 +68,14 @@ export class Membership {
   /** @throws BatonError STORAGE_FAILED, IDENTITY_INVALID */
   static async open(ports: MembershipPorts): Promise<Membership> {
     const { config, identity, wallNow, log } = ports
-    const client = new IdentityClient(config.authorityUrl, config.genesis.network)
+    const client = config.authorityUrl === null ? null : new IdentityClient(config.authorityUrl, config.genesis.network)
     let membership: Membership | undefined
     const watch = await CertificateWatch.of(
       {
         genesis: ports.notices.trust,
         keys: identity.keys,
         wallNow,
-        renew: (cluster, renewal) => client.renew(cluster, renewal),
+        renew: client && ((cluster, renewal) => client.renew(cluster, renewal)),
         install: (certificate) => membership?.install(certificate) ?? Promise.resolve(),
         log,
       },

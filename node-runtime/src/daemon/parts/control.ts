@@ -9,6 +9,7 @@ import type { ControlLink } from '@baton/shared/ports/control-link'
 import type { PeerLinks } from '@baton/shared/ports/peer-links'
 import type { EngineReport } from '@baton/shared/protocol/engine-report'
 import { controlLink } from '../../adapters/control-link.ts'
+import { NO_CONTROL_LINK } from '../../adapters/no-control-link.ts'
 import type { ArbiterNode } from '../arbiter/arbiter-node.ts'
 import { type ArbiterNodeParts, openArbiterNode } from '../arbiter/open-arbiter-node.ts'
 import { AuthorityBridge } from '../authority/authority-bridge.ts'
@@ -104,13 +105,16 @@ export function controlPart(base: Base, needs: ControlNeeds): ControlPart {
     twins: twins.authority,
     engine: engineReport,
   })
-  const control = controlLink({
-    authorityUrl: config.authorityUrl,
-    identity: sessionIdentity(config, identity, () => membership.certificate, twins.instance),
-    clock,
-    handler: bridge,
-    onTime: clocks.heard,
-  })
+  const control =
+    config.authorityUrl === null
+      ? NO_CONTROL_LINK
+      : controlLink({
+          authorityUrl: config.authorityUrl,
+          identity: sessionIdentity(config, identity, () => membership.certificate, twins.instance),
+          clock,
+          handler: bridge,
+          onTime: clocks.heard,
+        })
   bridge.attach(control)
   const everyMs = reportEveryMs(core.election.recoverAfterMs)
   const results = resultReporter({ state, now: clock.now, everyMs, control, privateKey })

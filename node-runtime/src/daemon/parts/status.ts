@@ -51,12 +51,14 @@ export function statusPart(base: Base, needs: StatusNeeds): StatusPart {
   const { control, arbiterNode, clocks, bridge } = needs.control
   const { links, greetings } = needs.peers
   const disk = new DiskRoomWatch(config.dataFolder)
-  const http = new AuthorityHttp(config.authorityUrl, { answerMs: SPLIT_ANSWER_MS })
+  const http =
+    config.authorityUrl === null ? null : new AuthorityHttp(config.authorityUrl, { answerMs: SPLIT_ANSWER_MS })
+  if (http === null) metrics.omit('baton_authority_connected')
   const lacksQuorum = () => whyNoQuorum(state(), links) !== null
-  const askSplit = () => http.ask(splitAnswerSchema, `/v1/networks/${config.genesis.network}/split`)
+  const askSplit = () => http?.ask(splitAnswerSchema, `/v1/networks/${config.genesis.network}/split`)
   const splits = new SplitWatch({
     missing: () => (lacksQuorum() ? 'quorum' : missesSite(state(), greetings.sites, config.site) ? 'site' : null),
-    ask: async () => (control.connected ? (await askSplit()).split : undefined),
+    ask: async () => (control.connected ? (await askSplit())?.split : undefined),
     now: clock.now,
   })
   const split = () => splits.told()
@@ -113,7 +115,7 @@ export function statusPart(base: Base, needs: StatusNeeds): StatusPart {
     async stop() {
       alerts.stop()
       splits.stop()
-      http.close()
+      http?.close()
       disk.stop()
       refusals.stop()
       await webhook?.stop()

@@ -86,7 +86,8 @@ export const INTENDED: ReadonlySet<ReasonCode> = new Set(['paused'])
 export interface HealthPorts {
   readonly state: NodeState
   readonly links: HeardLinks
-  readonly authorityConnected: boolean
+  /** Null: the network has no control plane. */
+  readonly authorityConnected: boolean | null
   /** Why the control plane refuses this node; null when it does not, or does not answer. */
   readonly authorityRefuses: string | null
   /** ID8: why this node is revoked, or null. A revoked master still votes: see `revokedMaster`. */
@@ -155,7 +156,7 @@ function ownReasons(ports: HealthPorts): readonly Reason[] {
   if (majority?.up === false) say('no-majority', `${majority.why}: ${meanwhile} has to wait`)
   if (election.own === null) say('no-master', 'no master of this cluster is known yet')
   if (ports.revoked !== null) say('revoked', explainRevoked(ports.revoked))
-  else if (!ports.authorityConnected) {
+  else if (ports.authorityConnected === false) {
     const { authorityRefuses } = ports
     const what =
       authorityRefuses === null

@@ -51,7 +51,7 @@ export function nodeAlerts(parts: NodeAlertsParts): { readonly alerts: Alerts; r
       reasonsOf({
         state: state(),
         links: parts.links,
-        authorityConnected: control.connected,
+        authorityConnected: config.authorityUrl === null ? null : control.connected,
         authorityRefuses: bridge.refusal?.why ?? null,
         revoked: isLeading(state()) ? null : (membership.revocation() ?? revokedIn(bridge.refusal)),
         chainAlert: chain.alert(),

@@ -44,6 +44,7 @@ export function nodeOverview(ports: NodeServicePorts): Overview {
     at,
     node: config.node,
     controlPlaneUp: ports.authorityConnected(),
+    ...(config.authorityUrl === null ? { noControlPlane: true } : {}),
     chain,
     clusters: clusters.map((facts) => ({ ...facts, nodes: facts.nodes.map(withLinks) })),
     preferredSite: config.genesis.preferredSite ?? null,

@@ -17,7 +17,12 @@ export interface Home {
   readonly keyFile: string
   readonly stateFile: string
   readonly genesisFile: string
+  readonly nodeKeyFile: string
   readonly databases: string
+  /** An address, or the name of one that is built in. The Cosmos SDK ignores it. */
+  readonly application: string
+  readonly indexer: string
+  readonly p2p: { readonly laddr: string; readonly peers: string; readonly privatePeers: string }
   /** `http://host:port`; null without `config.toml`, or without an RPC over plain TCP. */
   readonly rpc: string | null
   /** Where it listens for a remote signer; empty when it signs by itself. */
@@ -26,14 +31,32 @@ export interface Home {
   readonly checksDoubleSign: boolean
 }
 
+export const DEFAULT_FILES = {
+  priv_validator_key_file: 'config/priv_validator_key.json',
+  priv_validator_state_file: 'data/priv_validator_state.json',
+  node_key_file: 'config/node_key.json',
+  genesis_file: 'config/genesis.json',
+  db_dir: 'data',
+} as const
+
 const count = z.coerce.number().pipe(z.int().min(0))
 /** With the defaults of CometBFT. */
 const configSchema = z.object({
-  priv_validator_key_file: z.string().default('config/priv_validator_key.json'),
-  priv_validator_state_file: z.string().default('data/priv_validator_state.json'),
+  priv_validator_key_file: z.string().default(DEFAULT_FILES.priv_validator_key_file),
+  priv_validator_state_file: z.string().default(DEFAULT_FILES.priv_validator_state_file),
+  node_key_file: z.string().default(DEFAULT_FILES.node_key_file),
+  genesis_file: z.string().default(DEFAULT_FILES.genesis_file),
+  db_dir: z.string().default(DEFAULT_FILES.db_dir),
   priv_validator_laddr: z.string().default(''),
-  genesis_file: z.string().default('config/genesis.json'),
-  db_dir: z.string().default('data'),
+  proxy_app: z.string().default('tcp://127.0.0.1:26658'),
+  p2p: z
+    .object({
+      laddr: z.string().default('tcp://0.0.0.0:26656'),
+      persistent_peers: z.string().default(''),
+      private_peer_ids: z.string().default(''),
+    })
+    .prefault({}),
+  tx_index: z.object({ indexer: z.string().default('kv') }).prefault({}),
   rpc: z
     .object({
       laddr: z.string().default('tcp://127.0.0.1:26657'),
@@ -70,7 +93,7 @@ export function homeAt(folder: string): Home {
   if (!read.success) {
     throw new BatonError('CONFIG_INVALID', `${configFile} has a wrong ${read.error.issues[0]!.path.join('.')}`)
   }
-  const { rpc, consensus, ...files } = read.data
+  const { rpc, p2p, consensus, tx_index, ...files } = read.data
   const isPlain = rpc.tls_cert_file === '' || rpc.tls_key_file === ''
   return {
     folder,
@@ -79,6 +102,10 @@ export function homeAt(folder: string): Home {
     stateFile: resolve(folder, files.priv_validator_state_file),
     genesisFile: resolve(folder, files.genesis_file),
     databases: resolve(folder, files.db_dir),
+    nodeKeyFile: resolve(folder, files.node_key_file),
+    application: files.proxy_app,
+    indexer: tx_index.indexer,
+    p2p: { laddr: p2p.laddr, peers: p2p.persistent_peers, privatePeers: p2p.private_peer_ids },
     rpc: exists && isPlain ? urlOf(rpc.laddr) : null,
     signer: files.priv_validator_laddr,
     checksDoubleSign: consensus.double_sign_check_height > 0,

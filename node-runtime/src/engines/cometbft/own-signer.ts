@@ -40,8 +40,7 @@ export function validatorIn(home: Home, engine: CometbftConfig): ValidatorKey {
     throw refuse(`${folder} is for the chain ${chain}, and this cluster for ${ownChain}`, OTHER_FOLDER)
   }
   if (!existsSync(stateFile)) throw refuse(`there is no ${stateFile}, so the last vote is unknown`, WITHOUT_STATE)
-  const last = signatureInFile(home)
-  if (last !== null && !key.verify(last.bytes, last.signature)) {
+  if (!fitsState(home, key)) {
     throw refuse(`${stateFile} has the signature of another key, so the last vote is unknown`, WITHOUT_STATE)
   }
   if (signedInFile(home) !== null) return key
@@ -53,6 +52,20 @@ export function validatorIn(home: Home, engine: CometbftConfig): ValidatorKey {
   if (!holds(home, key))
     throw refuse(`${stateFile} names no vote, and may have been reset without the key`, WITHOUT_STATE)
   return key
+}
+
+/** The text of the key with which this folder signs now. @throws BatonError BAD_REQUEST, CONFIG_INVALID */
+export function ownKeyIn(home: Home): string {
+  const { folder, keyFile, signer } = home
+  const refuse = (why: string) =>
+    new BatonError('BAD_REQUEST', `${why}: nothing was written`, {
+      remedy: 'name the folder of a validator that signs with its own key file',
+    })
+  if (!existsSync(keyFile)) throw refuse(`${folder} has no validator, since there is no ${keyFile}`)
+  if (signer !== '') throw refuse(`${folder} has a remote signer at ${signer}`)
+  const key = keyAt(keyFile)
+  if (!fitsState(home, key)) throw refuse(`${keyFile} is not the key that has signed last in ${folder}`)
+  return readText(keyFile)
 }
 
 /** Takes the key out of the folder, so that no process there can sign. Can be repeated. @throws BatonError BAD_REQUEST, CONFIG_INVALID, STORAGE_FAILED */
@@ -92,6 +105,11 @@ function holds({ keyFile }: Home, { publicKey }: ValidatorKey): boolean {
   if (!existsSync(keyFile)) return false
   const { data } = keySchema.safeParse(readAs(keyFile, JSON.parse))
   return data !== undefined && Buffer.from(data.pub_key.value, 'base64').equals(publicKey)
+}
+
+function fitsState(home: Home, key: ValidatorKey): boolean {
+  const last = signatureInFile(home)
+  return last === null || key.verify(last.bytes, last.signature)
 }
 
 function keyAt(file: string): ValidatorKey {

@@ -20,7 +20,7 @@ export interface OwnNode {
   /** `host:port` of its API, and for the other nodes. */
   readonly listens: readonly string[]
   readonly dataFolder: string
-  readonly authorityUrl: string
+  readonly authorityUrl: string | null
   readonly genesisFile: string
   readonly certificateFile: string
 }
@@ -32,7 +32,7 @@ const schema = z.object({
   genesis: z.string(),
   certificate: z.string(),
   listen: z.object({ api: z.string(), peer: z.string().optional() }),
-  authority: z.object({ url: z.string() }),
+  authority: z.object({ url: z.string() }).optional(),
 })
 
 /** Files that cannot be read, or are not valid, are left out: `baton config check` explains them. */
@@ -46,7 +46,7 @@ export function ownNodes(places: readonly string[] = PLACES): readonly OwnNode[]
       const absolute = (path: string) => resolve(dirname(file), path)
       return [
         {
-          ...{ node, cluster, url, authorityUrl: authority.url },
+          ...{ node, cluster, url, authorityUrl: authority?.url ?? null },
           listens: [listen.api, listen.peer ?? []].flat(),
           dataFolder: absolute(data),
           genesisFile: absolute(genesis),

@@ -30,7 +30,7 @@ const SEARCH_MS = 2_000
 export async function mastersElsewhere(own: readonly OwnNode[]): Promise<readonly string[]> {
   const [first] = own
   const genesis = first === undefined ? null : readGenesis(first.genesisFile)
-  if (first === undefined || genesis?.ok !== true) return []
+  if (first === undefined || first.authorityUrl === null || genesis?.ok !== true) return []
   const client = new BatonClient({
     urls: [],
     route: 'masters',

@@ -21,7 +21,8 @@ export function Now({ seen }: { seen: Overview }) {
       {failure.value === null &&
         (worst ? (
           <Verdict tone={worst.broken ? 'bad' : 'warn'} says={t().problems[worst.code](worst.subject)}>
-            {worst.broken && !seen.controlPlaneUp && now.controlPlaneFirst} <Remedy of={worst} />
+            {worst.broken && !seen.controlPlaneUp && !seen.noControlPlane && now.controlPlaneFirst}{' '}
+            <Remedy of={worst} />
           </Verdict>
         ) : (
           <Verdict tone="good" says={now.fine}>
@@ -115,7 +116,11 @@ function Figures({ seen }: { seen: Overview }) {
       <div class="card">
         <dt>{words.controlPlane}</dt>
         <dd>
-          <Mark tone={controlPlaneUp ? 'good' : 'bad'}>{controlPlaneUp ? now.inReach : now.outOfReach}</Mark>
+          {seen.noControlPlane ? (
+            now.noControlPlane
+          ) : (
+            <Mark tone={controlPlaneUp ? 'good' : 'bad'}>{controlPlaneUp ? now.inReach : now.outOfReach}</Mark>
+          )}
         </dd>
         <dd>{now.ready(ready)}</dd>
       </div>

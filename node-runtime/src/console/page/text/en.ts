@@ -99,6 +99,7 @@ export const en = {
     short: (needed: number) => `${needed} needed`,
     inReach: 'in reach',
     outOfReach: 'out of reach',
+    noControlPlane: 'not used',
     ready: (count: number) => `Clusters known to be ready for a failover: ${count}`,
     grid: 'Clusters and sites',
     roundTrips: 'Round trips',

@@ -101,6 +101,7 @@ export const zh: Dictionary = {
     short: (needed) => `需要 ${needed} 票`,
     inReach: '可达',
     outOfReach: '不可达',
+    noControlPlane: '未使用',
     ready: (count) => `已知可故障切换的集群：${count}`,
     grid: '集群与站点',
     roundTrips: '往返时延',
