@@ -3,8 +3,14 @@
 /** A key, alone or at the beginning of a path. No option is this long. */
 const KEY = /^-[\w-]{42}(\/|$)/
 
-/** Moves such a key of `baton query`, whose last operand it is, behind `--`. */
+/** Commands whose last operand can be a key. */
+const COMMANDS = /^(query|account|key show) /
+/** What follows these is their value, whatever it begins with. */
+const TAKES_KEY = ['--to', '--successor']
+
+/** Moves such an operand behind `--`. */
 export function withKeyAsOperand(words: readonly string[]): readonly string[] {
-  const at = words[0] === 'query' && !words.includes('--') ? words.findIndex((word) => KEY.test(word)) : -1
+  if (!COMMANDS.test(words.join(' ')) || words.includes('--')) return words
+  const at = words.findIndex((word, index) => KEY.test(word) && !TAKES_KEY.includes(words[index - 1]!))
   return at === -1 ? words : [...words.toSpliced(at, 1), '--', words[at]!]
 }

@@ -1,6 +1,7 @@
 /** Signs statements of an owner (ID1), with a key from a file or with a command, and checks them against genesis. */
 import type { Trust } from '@baton/shared/crypto/authority-keys'
 import { signEd25519 } from '@baton/shared/crypto/ed25519'
+import type { KeyPair } from '@baton/shared/crypto/keys'
 import { endOfOwnerKey } from '@baton/shared/crypto/owner-keys'
 import type { StatementKind, StatementPayloads } from '@baton/shared/crypto/statement-types'
 import { type SignBytes, signStatementWith, verifyStatement } from '@baton/shared/crypto/statements'
@@ -24,11 +25,16 @@ export interface OwnerKeyOptions {
 /** @throws BatonError BAD_REQUEST unless exactly one of `ownerKey` and `signerCommand` is given; PASSPHRASE_WRONG, IDENTITY_INVALID, SIGNER_FAILED */
 export async function ownerSigner({ ownerKey, signerCommand: command }: OwnerKeyOptions): Promise<SignBytes> {
   if (ownerKey !== undefined && command === undefined) {
-    const pair = await openOwnerKey(ownerKey, readSecret(ownerKey), () => readPassphrase(`Passphrase of ${ownerKey}: `))
+    const pair = await openKeyFile(ownerKey)
     return (message) => signEd25519(pair.privateKey, message)
   }
   if (command !== undefined && ownerKey === undefined) return signerCommand(command)
   throw new BatonError('BAD_REQUEST', 'an owner must sign: give either --owner-key or --signer-command')
+}
+
+/** Any key file, also an encrypted one. @throws BatonError PASSPHRASE_WRONG, IDENTITY_INVALID */
+export function openKeyFile(file: string): Promise<KeyPair> {
+  return openOwnerKey(file, readSecret(file), () => readPassphrase(`Passphrase of ${file}: `))
 }
 
 type OwnerKind = Extract<

@@ -22,6 +22,11 @@ test.each([key('-J'), key('-V'), key('--'), `${key('-h')}/bank/eur`, key('a')])(
   },
 )
 
+test('`baton account move` takes such keys as its account and as the value of --to', () => {
+  const [from, to] = [key('-a'), key('-b')]
+  expect(withKeyAsOperand(['account', 'move', '--to', to, from])).toEqual(['account', 'move', '--to', to, '--', from])
+})
+
 test('a misspelt option stays an option', () => {
   const words = ['query', 'account', '--jsn']
   expect(withKeyAsOperand(words)).toEqual(words)

@@ -19,6 +19,7 @@ const APPLICATION_OPTION = [
 export function addCommands(program: Command): void {
   addSubmit(program)
   addQuery(program)
+  addAccount(program)
   addBlock(program)
   addExport(program)
   addVerify(program)
@@ -77,6 +78,38 @@ function addQuery(program: Command): void {
     .option(...APPLICATION_OPTION)
     .option('--json', 'print the whole answer; without --genesis, with the proof that the node gives')
     .action(guarded(async (kind, key, options) => (await import('./query.ts')).query(kind, key, options)))
+}
+
+function addAccount(program: Command): void {
+  const account = program.command('account').description('show an account, and help a client whose key is lost or stolen')
+  const about = (name: string, description: string, json = 'print one JSON object') =>
+    account
+      .command(name)
+      .description(description)
+      .argument('<account>', 'baton1…, or a public key')
+      .option('--url <address>', URL_HELP, collect)
+      .option('--json', json)
+  const guardian = ['--key <file>', "private key of an agent of the account's guardian"] as const
+  about('show', 'show who can freeze an account, what it holds, and who can move that').action(
+    guarded(async (text, options) => (await import('./account-show.ts')).accountShow(text, options)),
+  )
+  about('freeze', 'stop a key at once: it signs and approves nothing any more')
+    .requiredOption(...guardian)
+    .option('--successor <account>', 'also admit this new key, and name it as the one to which holdings can move')
+    .action(guarded(async (text, options) => (await import('./account-freeze.ts')).accountFreeze(text, options)))
+  about('unfreeze', 'let a frozen key sign again; only if nobody else has had it')
+    .requiredOption(...guardian)
+    .action(guarded(async (text, options) => (await import('./account-unfreeze.ts')).accountUnfreeze(text, options)))
+  about(
+    'move',
+    'approve that balances and records of a frozen key move to its successor; each moves with its last approval',
+    'print one JSON object for each balance and record',
+  )
+    .requiredOption('--to <account>', 'the successor, as the client has told you')
+    .requiredOption('--key <file>', 'private key that the assets or records name, or of an agent of a member that they name')
+    .option('--asset <name>', 'only this asset; can be repeated (default: all that the account holds)', collect)
+    .option('--record <key>', 'only this record; can be repeated', collect)
+    .action(guarded(async (text, options) => (await import('./account-move.ts')).accountMove(text, options)))
 }
 
 function addBlock(program: Command): void {

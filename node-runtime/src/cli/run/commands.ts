@@ -58,7 +58,7 @@ function addConfig(program: Command): void {
 }
 
 function addKey(program: Command): void {
-  const key = program.command('key').description('create and replace keys')
+  const key = program.command('key').description('create, show and replace keys')
   key
     .command('create')
     .description('create an Ed25519 key (file mode 0600) for signing transactions or, with --passphrase, for an owner')
@@ -69,6 +69,12 @@ function addKey(program: Command): void {
     )
     .option('--json', 'print the public key as one JSON object')
     .action(guarded(async (options) => (await import('./key-create.ts')).keyCreate(options)))
+  key
+    .command('show')
+    .description('print a key as an account with a checksum, and as a public key; needs no network')
+    .argument('<key>', 'key file, account or public key')
+    .option('--json', 'print one JSON object')
+    .action(guarded(async (given, options) => (await import('./key-show.ts')).keyShow(given, options)))
   key
     .command('rotate')
     .description('create the next key of a node, for the owner to certify; the current key stays in use')

@@ -1,0 +1,37 @@
+import { formatAccount } from '@baton/shared/codec/account'
+import type { PlainAction } from '@baton/shared/core/ledger/owned/types'
+import { BatonError } from '@baton/shared/errors'
+import type { PublicKey } from '@baton/shared/ids'
+import { readAccount } from '../../client/account.ts'
+import type { BatonClient } from '../../client/baton-client.ts'
+import { openKeyFile } from '../../identity/owner-signer.ts'
+import { print, printJson } from '../../program/command-io.ts'
+import { admissionsAt, carryOut, guardedAt, type SigningOptions, withClient } from './account/session.ts'
+
+/** @throws BatonError BAD_REQUEST, IDENTITY_INVALID, TRANSACTION_REJECTED, UNREACHABLE */
+export async function accountFreeze(text: string, options: SigningOptions & { readonly successor?: string }): Promise<void> {
+  const key = readAccount(text)
+  const successor = options.successor === undefined ? undefined : readAccount(options.successor, '--successor')
+  if (successor === key) throw new BatonError('BAD_REQUEST', '--successor is the account itself')
+  const pair = await openKeyFile(options.key)
+  await withClient(options, async (client) => {
+    const actions: readonly PlainAction[] =
+      successor === undefined
+        ? [{ kind: 'freeze', key }]
+        : [...(await admissionOf(client, key, successor)), { kind: 'freeze', key, successor }]
+    const { id, height } = await carryOut(client, pair, actions)
+    const account = formatAccount(key)
+    if (options.json) return printJson({ id, height, account })
+    print(`${account} is frozen (block ${height}).`)
+    if (successor === undefined) return
+    print(`Its successor is ${formatAccount(successor)}. What it holds moves with:`)
+    print(`  baton account move ${account} --to ${formatAccount(successor)} --key FILE`)
+  })
+}
+
+/** Admitting a key again would end its being an agent. */
+async function admissionOf(client: BatonClient, key: PublicKey, successor: PublicKey): Promise<readonly PlainAction[]> {
+  const [{ guardian }, admissions] = await Promise.all([guardedAt(client, key), admissionsAt(client, successor)])
+  if (guardian === null || admissions.some(({ member }) => member === guardian)) return []
+  return [{ kind: 'admit', member: guardian, key: successor, agent: false }]
+}

@@ -1,0 +1,78 @@
+/** `baton account move` (CLI27): everybody whom an asset or a record names runs the same command. The first proposes, and the others approve. */
+import { formatAccount } from '@baton/shared/codec/account'
+import { BatonError } from '@baton/shared/errors'
+import type { PublicKey } from '@baton/shared/ids'
+import { readAccount } from '../../client/account.ts'
+import type { BatonClient } from '../../client/baton-client.ts'
+import { openKeyFile } from '../../identity/owner-signer.ts'
+import { print, printJson } from '../../program/command-io.ts'
+import { describeApprovers, describeHolding } from './account/describe.ts'
+import { type Holding, holdingsAmong, requireWholeChain, type Traces, tracesOf } from './account/holdings.ts'
+import { Mover, type Outcome } from './account/mover.ts'
+import { guardedAt, type SigningOptions, withClient } from './account/session.ts'
+
+interface MoveOptions extends SigningOptions {
+  readonly to: string
+  readonly asset?: readonly string[]
+  readonly record?: readonly string[]
+}
+
+/** @throws BatonError BAD_REQUEST, IDENTITY_INVALID, UNREACHABLE; TRANSACTION_REJECTED when something cannot move */
+export async function accountMove(text: string, options: MoveOptions): Promise<void> {
+  const [from, to] = [readAccount(text), readAccount(options.to, '--to')]
+  const pair = await openKeyFile(options.key)
+  await withClient(options, async (client) => {
+    await checkSuccessor(client, from, to)
+    const traces = await tracesOf(client, from)
+    const holdings = await chosenHoldings(client, from, traces, options)
+    const counts = { moved: 0, waits: 0, stays: 0 }
+    for await (const [holding, outcome] of new Mover(client, pair, from, to).move(holdings, traces.proposals)) {
+      counts[outcome.state]++
+      if (options.json) printJson({ ...holding, ...outcome })
+      else print(`${outcome.state}  ${describeHolding(holding)}${detail(holding, outcome)}`)
+    }
+    if (!options.json) {
+      print(`${counts.moved} moved, ${counts.waits} waiting, ${counts.stays} staying`)
+      if (counts.waits > 0) print('Those whose approval is missing run the same command with their key.')
+    }
+    if (counts.stays > 0) {
+      throw new BatonError('TRANSACTION_REJECTED', `${counts.stays} of ${holdings.length} cannot move`, {
+        remedy: 'see docs/accounts.md, "Where nobody is named"',
+      })
+    }
+  })
+}
+
+async function checkSuccessor(client: BatonClient, from: PublicKey, to: PublicKey): Promise<void> {
+  const { successor, guardian } = await guardedAt(client, from)
+  if (successor === to) return
+  const has = successor === null ? 'no successor' : `the successor ${formatAccount(successor)}, not ${formatAccount(to)}`
+  throw new BatonError('BAD_REQUEST', `${formatAccount(from)} has ${has}`, {
+    remedy: `its guardian (${guardian ?? 'none'}) names the successor: baton account freeze ACCOUNT --successor ACCOUNT --key FILE`,
+  })
+}
+
+async function chosenHoldings(
+  client: BatonClient,
+  from: PublicKey,
+  traces: Traces,
+  { asset = [], record = [] }: MoveOptions,
+): Promise<readonly Holding[]> {
+  if (asset.length + record.length === 0) {
+    await requireWholeChain(client)
+    return holdingsAmong(client, from, traces)
+  }
+  const holdings = await holdingsAmong(client, from, { assets: new Set(asset), records: new Set(record) })
+  const held = (kind: Holding['kind'], name: string) =>
+    holdings.some((one) => one.kind === kind && name === (one.kind === 'record' ? one.key : one.asset))
+  const missing = asset.find((name) => !held('balance', name)) ?? record.find((key) => !held('record', key))
+  if (missing === undefined) return holdings
+  throw new BatonError('NOT_FOUND', `the account does not hold ${JSON.stringify(missing)}`, {
+    remedy: 'it may have moved already: see `baton account show`',
+  })
+}
+
+function detail({ approvers }: Holding, outcome: Outcome): string {
+  if (outcome.state === 'moved') return ''
+  return outcome.state === 'stays' ? `: ${outcome.why}` : `: needs ${describeApprovers(approvers)}`
+}

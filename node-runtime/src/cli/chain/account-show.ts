@@ -1,0 +1,29 @@
+import { formatAccount } from '@baton/shared/codec/account'
+import { readAccount } from '../../client/account.ts'
+import { print, printJson } from '../../program/command-io.ts'
+import { describeApprovers, describeHolding } from './account/describe.ts'
+import { holdingsAmong, requireWholeChain, tracesOf } from './account/holdings.ts'
+import { type AccountOptions, admissionsAt, guardedAt, withClient } from './account/session.ts'
+
+/** @throws BatonError BAD_REQUEST, UNREACHABLE; NOT_FOUND or BUSY when the node cannot find all holdings */
+export async function accountShow(text: string, options: AccountOptions): Promise<void> {
+  const publicKey = readAccount(text)
+  const account = formatAccount(publicKey)
+  await withClient(options, async (client) => {
+    const [guarded, admissions] = await Promise.all([guardedAt(client, publicKey), admissionsAt(client, publicKey)])
+    if (!options.json) {
+      const admitted = admissions.map(({ member, agent }) => (agent ? `${member} (agent)` : member))
+      print(`account      ${account}\npublic key   ${publicKey}`)
+      print(`admitted by  ${admitted.join(', ') || 'no member'}\nguardian     ${guarded.guardian ?? 'none'}`)
+      print(`state        ${guarded.frozen ? 'frozen' : 'not frozen'}`)
+      if (guarded.successor !== null) print(`successor    ${formatAccount(guarded.successor)}`)
+    }
+    await requireWholeChain(client)
+    const holdings = await holdingsAmong(client, publicKey, await tracesOf(client, publicKey))
+    if (options.json) return printJson({ account, publicKey, admissions, ...guarded, holdings })
+    if (holdings.length === 0) print('holds        nothing')
+    for (const holding of holdings) {
+      print(`holds        ${describeHolding(holding)}; can be moved by ${describeApprovers(holding.approvers)}`)
+    }
+  })
+}

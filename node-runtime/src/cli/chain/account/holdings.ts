@@ -1,0 +1,131 @@
+/** Finds what an account holds. The state cannot be listed by account, so the transactions that name it say what to ask for. */
+import { setTimeout as pause } from 'node:timers/promises'
+import type { Asset } from '@baton/shared/core/ledger/owned/assets'
+import type { Party, Writers } from '@baton/shared/core/ledger/owned/types'
+import { actionsOf } from '@baton/shared/core/ledger/types'
+import { BatonError } from '@baton/shared/errors'
+import type { Hash, PublicKey } from '@baton/shared/ids'
+import type { FoundTransaction, Search } from '../../../api/node-service.ts'
+import type { BatonClient } from '../../../client/baton-client.ts'
+import { ask } from './session.ts'
+
+export const MOST_MEMBERS = 'most members'
+export type Approvers = Writers | typeof MOST_MEMBERS
+
+/** Each of `approvers` can move it by itself; without any, nobody can. `asset` is missing for the units of the network. */
+export type Holding = { readonly approvers: readonly Approvers[] } & (
+  | { readonly kind: 'balance'; readonly asset?: string; readonly amount: number; readonly decimals?: number }
+  | { readonly kind: 'record'; readonly key: string; readonly parties: readonly Party[] }
+)
+
+/** What the transactions of an account name. */
+export interface Traces {
+  /** Undefined stands for the units of the network. */
+  readonly assets: ReadonlySet<string | undefined>
+  readonly records: ReadonlySet<string>
+  /** Transactions that have proposed moves from the account, oldest first. */
+  readonly proposals: readonly Hash[]
+}
+
+const QUERIES_AT_ONCE = 16
+const INDEX_WAIT_MS = 10_000
+const INDEX_PAUSE_MS = 200
+
+/** @throws BatonError BUSY when the index of the node stays behind */
+export async function tracesOf(client: BatonClient, account: PublicKey): Promise<Traces> {
+  const [assets, records] = [new Set<string | undefined>([undefined]), new Set<string>()]
+  const proposals = new Set<Hash>()
+  for (const search of [{ account }, { sender: account }]) {
+    for await (const { id, transaction, receipt } of everyFound(client, search)) {
+      if (transaction === null || !receipt.ok || overwrites(receipt.data)) continue
+      for (const sent of actionsOf(transaction)) {
+        for (const action of sent.kind === 'propose' ? sent.actions : [sent]) {
+          if ('asset' in action) assets.add(action.asset)
+          if (action.kind === 'put' || action.kind === 'give' || action.kind === 'move-record') records.add(action.key)
+          const isMove = action.kind === 'move-balance' || action.kind === 'move-record'
+          if (sent.kind === 'propose' && isMove && action.from === account) proposals.add(id)
+        }
+      }
+    }
+  }
+  return { assets, records, proposals: [...proposals].reverse() }
+}
+
+/** A single write of a later version makes nobody a writer. */
+function overwrites(data: unknown): boolean {
+  return ((data as { readonly version?: number } | undefined)?.version ?? 1) > 1
+}
+
+async function* everyFound(client: BatonClient, search: Search): AsyncGenerator<FoundTransaction> {
+  const { height } = await client.status()
+  const until = performance.now() + INDEX_WAIT_MS
+  let page = await client.transactions(search)
+  while (page.indexed < height) {
+    if (performance.now() > until) {
+      throw new BatonError('BUSY', `the index of the node has ${page.indexed} of ${height} blocks`, {
+        remedy: 'ask another node, or this one again later',
+      })
+    }
+    await pause(INDEX_PAUSE_MS)
+    page = await client.transactions(search)
+  }
+  yield* page.transactions
+  while (page.next !== null) {
+    page = await client.transactions(search, { before: page.next })
+    yield* page.transactions
+  }
+}
+
+/** A node that started from a snapshot may lack the first blocks. @throws BatonError NOT_FOUND */
+export async function requireWholeChain(client: BatonClient): Promise<void> {
+  if ((await client.status()).height === 0) return
+  await client.block(1).catch((error: unknown) => {
+    if (!(error instanceof BatonError) || error.code !== 'NOT_FOUND') throw error
+    throw new BatonError('NOT_FOUND', 'this node lacks the first blocks, so it cannot find all that an account holds', {
+      remedy: 'give --url of a node that has the whole chain. `baton account move` also takes --asset and --record',
+    })
+  })
+}
+
+/** Those of the assets and records that the account holds now, sorted. */
+export async function holdingsAmong(
+  client: BatonClient,
+  account: PublicKey,
+  { assets, records }: Omit<Traces, 'proposals'>,
+): Promise<readonly Holding[]> {
+  const reads = [
+    ...[...assets].sort().map((asset) => () => (asset === undefined ? units(client, account) : balance(client, account, asset))),
+    ...[...records].sort().map((key) => () => record(client, account, key)),
+  ]
+  const found: Holding[] = []
+  for (let at = 0; at < reads.length; at += QUERIES_AT_ONCE) {
+    const some = await Promise.all(reads.slice(at, at + QUERIES_AT_ONCE).map((read) => read()))
+    found.push(...some.filter((holding) => holding !== null))
+  }
+  return found
+}
+
+async function units(client: BatonClient, account: PublicKey): Promise<Holding | null> {
+  const amount = (await ask<{ balance: number } | null>(client, `account/${account}`))?.balance ?? 0
+  return amount === 0 ? null : { kind: 'balance', amount, approvers: [MOST_MEMBERS] }
+}
+
+async function balance(client: BatonClient, account: PublicKey, asset: string): Promise<Holding | null> {
+  const amount = await ask<number>(client, `balance/${account}/${asset}`)
+  if (amount === 0) return null
+  const { decimals, recovery } = await ask<Asset>(client, `asset/${asset}`)
+  const approvers = recovery === undefined ? [] : [recovery]
+  return { kind: 'balance', asset, amount, ...(decimals === undefined ? {} : { decimals }), approvers }
+}
+
+async function record(client: BatonClient, account: PublicKey, key: string): Promise<Holding | null> {
+  const stored = await ask<{ readonly writers?: Writers } | null>(client, `record/${key}`)
+  if (stored === null) return null
+  // A record that was last written under version 1 of the ledger rules names no writers: it belongs to its creator (LE14).
+  const { writers = { parties: [account], threshold: 1 } } = stored
+  if (!writers.parties.includes(account)) return null
+  const recovery = await ask<Writers | null>(client, `recovery/${key}`)
+  const others = { ...writers, parties: writers.parties.filter((party) => party !== account) }
+  const approvers = [...(recovery === null ? [] : [recovery]), ...(others.parties.length < others.threshold ? [] : [others])]
+  return { kind: 'record', key, parties: writers.parties, approvers }
+}
