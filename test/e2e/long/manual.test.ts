@@ -10,8 +10,8 @@ import { blocksOf, MANUAL, page, shellBlocksOf } from '../../tidy/markdown.ts'
 const ROOT = join(import.meta.dirname, '../../..')
 /** With c1-n1, a whole cluster c1, and of the others what the chain needs. */
 const RUNNING = ['c1-n2', 'c1-n3', 'c2-n1', 'c3-n1', 'c4-n1']
-/** The first is for those who change Baton itself. The commands of the others run in tests of their own: `cometbft`, `one-machine`, `lost-side`. */
-const ELSEWHERE = ['CONTRIBUTING.md', 'docs/cometbft.md', 'docs/one-machine.md', 'docs/splits.md']
+/** The first is for those who change Baton itself. The commands of the others run in tests of their own: `samples`, `cometbft`, `one-machine`, `lost-side`. */
+const ELSEWHERE = ['CONTRIBUTING.md', 'docs/accounts.md', 'docs/cometbft.md', 'docs/one-machine.md', 'docs/splits.md']
 /** Of `baton explain`. */
 const CAN_FAIL_OVER = /^Yes: /m
 const CONTROL_PLANE = 'https://baton.example.org'

@@ -94,7 +94,11 @@ test('languages.md: Java pays, and Python finds that payment', async () => {
   await reader.follow('docs/samples/languages.md')
 })
 
+test('accounts.md: a stolen key is frozen, and its client goes on with a new key', async () => {
+  await reader.follow('docs/accounts.md')
+})
+
 test('every page was followed', () => {
-  const pages = DOCUMENTS.map(({ path }) => path).filter((path) => path.startsWith('docs/samples/'))
+  const pages = DOCUMENTS.map(({ path }) => path).filter((path) => path.startsWith('docs/samples/') || path === 'docs/accounts.md')
   expect([...reader.read].sort()).toEqual(pages.sort())
 })

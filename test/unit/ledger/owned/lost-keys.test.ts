@@ -161,6 +161,13 @@ describe('the guardian', () => {
     expect([ALICE, BOB].map((key) => outcome(scene.send(OWNER2, freeze(key))))).toEqual(['ok', 'NOT_GUARDIAN'])
   })
 
+  test('[LE25] a key that has held units under version 2 is not new', () => {
+    const scene = new Scene({ units: 1 })
+    scene.sendFormat1(OWNER1, { kind: 'mint', to: ALICE, amount: 1 })
+    scene.rules = 3
+    expect(outcome(scene.send(OWNER2, admit(C2, ALICE), freeze(ALICE)))).toBe('NOT_GUARDIAN')
+  })
+
   test('[LE25] a key changes its guardian with that member, and most members end a dishonest freeze', () => {
     const bank = new Bank()
     bank.does(OWNER2, admit(C2, ALICE))

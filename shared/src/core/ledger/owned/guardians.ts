@@ -7,6 +7,7 @@ import { publicKeyBytes } from '../../../codec/public-key.ts'
 import type { ClusterId, PublicKey } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
 import type { StateView, StateWrite } from '../application.ts'
+import { ACCOUNT_PREFIX } from '../built-in/transfers.ts'
 import type { ActionResult } from '../execution/all-or-none.ts'
 import { storedField } from '../state/stored-field.ts'
 import { type Acting, DONE, refuse, unauthorized } from './acting.ts'
@@ -50,7 +51,9 @@ export function firstGuarded(admissions: readonly Admission[], first: ClusterId 
 export function fixGuardian({ draft, members }: Acting, key: PublicKey, first: ClusterId | null): Guarded {
   const known = readGuarded(draft, key)
   if (known !== null) return known
-  const guarded = firstGuarded(members.admissionsOf(key, draft), first)
+  // Units are the only trace of a use before version 3 that can be looked up by the key alone.
+  const isNew = draft.get(ACCOUNT_PREFIX + key) === null
+  const guarded = firstGuarded(members.admissionsOf(key, draft), isNew ? first : null)
   draft.apply([guardedWrite(key, guarded)])
   return guarded
 }
