@@ -99,6 +99,8 @@ test('accounts.md: a stolen key is frozen, and its client goes on with a new key
 })
 
 test('every page was followed', () => {
-  const pages = DOCUMENTS.map(({ path }) => path).filter((path) => path.startsWith('docs/samples/') || path === 'docs/accounts.md')
+  const pages = DOCUMENTS.map(({ path }) => path).filter(
+    (path) => path.startsWith('docs/samples/') || path === 'docs/accounts.md',
+  )
   expect([...reader.read].sort()).toEqual(pages.sort())
 })

@@ -9,7 +9,10 @@ import { print, printJson } from '../../program/command-io.ts'
 import { admissionsAt, carryOut, guardedAt, type SigningOptions, withClient } from './account/session.ts'
 
 /** @throws BatonError BAD_REQUEST, IDENTITY_INVALID, TRANSACTION_REJECTED, UNREACHABLE */
-export async function accountFreeze(text: string, options: SigningOptions & { readonly successor?: string }): Promise<void> {
+export async function accountFreeze(
+  text: string,
+  options: SigningOptions & { readonly successor?: string },
+): Promise<void> {
   const key = readAccount(text)
   const successor = options.successor === undefined ? undefined : readAccount(options.successor, '--successor')
   if (successor === key) throw new BatonError('BAD_REQUEST', '--successor is the account itself')

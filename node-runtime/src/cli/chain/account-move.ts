@@ -46,7 +46,8 @@ export async function accountMove(text: string, options: MoveOptions): Promise<v
 async function checkSuccessor(client: BatonClient, from: PublicKey, to: PublicKey): Promise<void> {
   const { successor, guardian } = await guardedAt(client, from)
   if (successor === to) return
-  const has = successor === null ? 'no successor' : `the successor ${formatAccount(successor)}, not ${formatAccount(to)}`
+  const has =
+    successor === null ? 'no successor' : `the successor ${formatAccount(successor)}, not ${formatAccount(to)}`
   throw new BatonError('BAD_REQUEST', `${formatAccount(from)} has ${has}`, {
     remedy: `its guardian (${guardian ?? 'none'}) names the successor: baton account freeze ACCOUNT --successor ACCOUNT --key FILE`,
   })

@@ -66,7 +66,7 @@ function addQuery(program: Command): void {
   program
     .command('query')
     .description(
-      'read the ledger: record, history or signatures KEY; account, minter or key PUBLIC-KEY; transaction or proposal ID; asset MEMBER/NAME; signature ACCOUNT/KEY; reference PAYER/REFERENCE; balance PUBLIC-KEY/MEMBER/NAME; namespace or setting NAME',
+      'read the ledger: record, history, signatures or recovery KEY; account, guardian, minter or key ACCOUNT; transaction or proposal ID; asset MEMBER/NAME; signature ACCOUNT/KEY; reference PAYER/REFERENCE; balance ACCOUNT/MEMBER/NAME; namespace or setting NAME',
     )
     .argument('<kind>', 'what to read, such as record')
     .argument('<key>', 'which one, such as the key of the record')
@@ -81,7 +81,9 @@ function addQuery(program: Command): void {
 }
 
 function addAccount(program: Command): void {
-  const account = program.command('account').description('show an account, and help a client whose key is lost or stolen')
+  const account = program
+    .command('account')
+    .description('show an account, and help a client whose key is lost or stolen')
   const about = (name: string, description: string, json = 'print one JSON object') =>
     account
       .command(name)
@@ -106,7 +108,10 @@ function addAccount(program: Command): void {
     'print one JSON object for each balance and record',
   )
     .requiredOption('--to <account>', 'the successor, as the client has told you')
-    .requiredOption('--key <file>', 'private key that the assets or records name, or of an agent of a member that they name')
+    .requiredOption(
+      '--key <file>',
+      'private key that the assets or records name, or of an agent of a member that they name',
+    )
     .option('--asset <name>', 'only this asset; can be repeated (default: all that the account holds)', collect)
     .option('--record <key>', 'only this record; can be repeated', collect)
     .action(guarded(async (text, options) => (await import('./account-move.ts')).accountMove(text, options)))

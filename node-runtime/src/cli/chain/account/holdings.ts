@@ -94,7 +94,9 @@ export async function holdingsAmong(
   { assets, records }: Omit<Traces, 'proposals'>,
 ): Promise<readonly Holding[]> {
   const reads = [
-    ...[...assets].sort().map((asset) => () => (asset === undefined ? units(client, account) : balance(client, account, asset))),
+    ...[...assets]
+      .sort()
+      .map((asset) => () => (asset === undefined ? units(client, account) : balance(client, account, asset))),
     ...[...records].sort().map((key) => () => record(client, account, key)),
   ]
   const found: Holding[] = []
@@ -126,6 +128,9 @@ async function record(client: BatonClient, account: PublicKey, key: string): Pro
   if (!writers.parties.includes(account)) return null
   const recovery = await ask<Writers | null>(client, `recovery/${key}`)
   const others = { ...writers, parties: writers.parties.filter((party) => party !== account) }
-  const approvers = [...(recovery === null ? [] : [recovery]), ...(others.parties.length < others.threshold ? [] : [others])]
+  const approvers = [
+    ...(recovery === null ? [] : [recovery]),
+    ...(others.parties.length < others.threshold ? [] : [others]),
+  ]
   return { kind: 'record', key, parties: writers.parties, approvers }
 }

@@ -35,9 +35,14 @@ export async function withClient(options: AccountOptions, work: (client: BatonCl
   try {
     const { rules } = await client.chainFacts()
     if (rules < 3) {
-      throw new BatonError('BAD_REQUEST', `the network has version ${rules} of the ledger rules, and this needs version 3`, {
-        remedy: 'see `baton rules` for how the members agree on it. Until then, `expel` stops a key in a closed network',
-      })
+      throw new BatonError(
+        'BAD_REQUEST',
+        `the network has version ${rules} of the ledger rules, and this needs version 3`,
+        {
+          remedy:
+            'see `baton rules` for how the members agree on it. Until then, `expel` stops a key in a closed network',
+        },
+      )
     }
     await work(client)
   } finally {
@@ -58,7 +63,11 @@ export function admissionsAt(client: BatonClient, key: PublicKey): Promise<reado
 }
 
 /** @throws BatonError TRANSACTION_REJECTED when the ledger refuses the actions */
-export async function carryOut(client: BatonClient, pair: KeyPair, actions: readonly OwnedAction[]): Promise<Submitted> {
+export async function carryOut(
+  client: BatonClient,
+  pair: KeyPair,
+  actions: readonly OwnedAction[],
+): Promise<Submitted> {
   const submitted = await client.execute(pair, actions)
   const { receipt } = submitted
   if (receipt.ok) return submitted
