@@ -218,6 +218,17 @@ describe('a frozen key', () => {
     bank.does(OWNER1, UNFREEZE, issue(ALICE))
   })
 
+  test('[LE22, LE26] a reference of a lost key does not execute again with a later key', () => {
+    const bank = new Bank()
+    const invoice = { kind: 'pay', to: OWNER3, asset: EUR, amount: 1, reference: 'INV-1' } as const
+    bank.does(ALICE, invoice)
+    bank.does(OWNER1, freeze(ALICE, BOB), admit(C1, CAROL), freeze(BOB, CAROL), issue(CAROL))
+    expect([invoice, { ...invoice, amount: 2 }].map((one) => bank.tries(CAROL, one))).toEqual([
+      'ALREADY_EXECUTED',
+      'REFERENCE_USED',
+    ])
+  })
+
   test('[LE26] a key remembers a bounded number of earlier keys, and can always be replaced', () => {
     const bank = new Bank()
     const keys = [ALICE, ...Array.from({ length: LIMITS.earlierKeys + 2 }, (_, i) => keyNumber(100 + i))]
