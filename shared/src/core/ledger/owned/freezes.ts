@@ -24,10 +24,11 @@ type Of<Kind extends OwnedAction['kind']> = Extract<OwnedAction, { kind: Kind }>
 
 export function freeze({ key, successor }: Of<'freeze'>, acting: Acting): ActionResult {
   const { draft, members, minters, signers } = acting
-  if (minters.mints(key, draft)) return refuse('OWNER_KEY', `${key} is an owner key, which replace-minter replaces`)
+  if (minters.mints(key, draft))
+    return refuse('OWNER_KEY', `${formatAccount(key)} is an owner key, which replace-minter replaces`)
   const known = guardedOf(draft, key, members)
   const { guardian } = known
-  if (guardian === null) return refuse('NOT_GUARDIAN', `no member is the guardian of ${key}`)
+  if (guardian === null) return refuse('NOT_GUARDIAN', `no member is the guardian of ${formatAccount(key)}`)
   if (!signers.actFor(guardian)) return unauthorized(`an agent of ${guardian}`)
   if (!known.frozen && !hasAdmitted(acting, guardian, key)) return notAdmitted(guardian, key)
   draft.apply([guardedWrite(key, { ...known, frozen: true, successor: successor ?? known.successor })])
@@ -39,7 +40,8 @@ function succeed(acting: Acting, guardian: ClusterId, key: PublicKey, earlier: r
   const known = guardedOf(acting.draft, key, acting.members)
   if (known.frozen) return keyFrozen(key)
   if (!hasAdmitted(acting, guardian, key)) return notAdmitted(guardian, key)
-  if (known.guardian !== guardian) return refuse('NOT_GUARDIAN', `${guardian} is not the guardian of ${key}`)
+  if (known.guardian !== guardian)
+    return refuse('NOT_GUARDIAN', `${guardian} is not the guardian of ${formatAccount(key)}`)
   const all = [...new Set([...earlier, ...known.earlier])].filter((one) => one !== key)
   acting.draft.apply([guardedWrite(key, { ...known, earlier: all.slice(0, LIMITS.earlierKeys) })])
   return DONE
@@ -110,7 +112,7 @@ function meetOwnerKey(acting: Acting, key: PublicKey): ActionResult {
   const { guardian, frozen } = fixGuardian(acting, key, member)
   if (frozen) return keyFrozen(key)
   if (guardian === null || member === null || guardian === member) return DONE
-  return refuse('NOT_GUARDIAN', `${guardian} is the guardian of ${key}`)
+  return refuse('NOT_GUARDIAN', `${guardian} is the guardian of ${formatAccount(key)}`)
 }
 
 function memberOfSender({ members, signers, draft }: Acting): ClusterId | null {

@@ -2,6 +2,7 @@
  * LE25: the guardian of a key is the one member that can freeze it. An admission needs no consent, so it alone must not give this power: the guardian
  * is fixed when the ledger first meets the key.
  */
+import { formatAccount } from '../../../codec/account.ts'
 import { encodeCanonical } from '../../../codec/cbor.ts'
 import { publicKeyBytes } from '../../../codec/public-key.ts'
 import type { ClusterId, PublicKey } from '../../../ids.ts'
@@ -66,7 +67,7 @@ export function entrust({ key, member }: Extract<OwnedAction, { kind: 'entrust' 
   const { guardian } = known
   const isFree = guardian === null || guardian === member || !hasAdmitted(acting, guardian, key)
   if (!(signers.include(key) && (isFree || signers.actFor(guardian))) && !signers.areMostMembers()) {
-    return unauthorized(`${key}${isFree ? '' : ` with an agent of ${guardian}`}, or most members,`)
+    return unauthorized(`${formatAccount(key)}${isFree ? '' : ` with an agent of ${guardian}`}, or most members,`)
   }
   // Without a guardian, nobody could end the freeze.
   const frozen = known.frozen && member !== undefined
@@ -79,7 +80,7 @@ export function hasAdmitted({ draft, members }: Acting, member: ClusterId, key: 
 }
 
 export function notAdmitted(member: ClusterId, key: PublicKey) {
-  return refuse('NOT_ADMITTED', `${member} has not admitted ${key}`)
+  return refuse('NOT_ADMITTED', `${member} has not admitted ${formatAccount(key)}`)
 }
 
 export function guardedWrite(key: PublicKey, { guardian, frozen, successor, earlier }: Guarded): StateWrite {
