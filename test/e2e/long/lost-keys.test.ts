@@ -63,7 +63,10 @@ beforeAll(async () => {
   ]
   await does(lost, ...RECORDS.flatMap(giving), { kind: 'put', key: HOSTILE, value: '' }, ...giving('sold'))
   await does(lost, { kind: 'give', key: 'sold', writers: only(stranger.publicKey) })
-  await does(stranger, ...giving('gift'))
+  const [put, give] = giving('gift')
+  await does(stranger, put!)
+  const { id } = await does(owners[1]!, { kind: 'propose', actions: [give!], until: 1_000_000 as Height })
+  await does(stranger, { kind: 'approve', proposal: id })
 })
 afterAll(async () => {
   await client?.close()

@@ -1,8 +1,9 @@
 /** Finds what an account holds. The state cannot be listed by account, so the transactions that name it say what to ask for. */
 import { setTimeout as pause } from 'node:timers/promises'
+import { type Effect, effectsOf, executedProposals } from '@baton/shared/core/ledger/built-in/effects'
 import type { Asset } from '@baton/shared/core/ledger/owned/assets'
-import type { Party, Writers } from '@baton/shared/core/ledger/owned/types'
-import { actionsOf } from '@baton/shared/core/ledger/types'
+import type { Party, PlainAction, Writers } from '@baton/shared/core/ledger/owned/types'
+import { type AnyTransaction, actionsOf, type Receipt } from '@baton/shared/core/ledger/types'
 import { BatonError } from '@baton/shared/errors'
 import type { Hash, PublicKey } from '@baton/shared/ids'
 import type { FoundTransaction, Search } from '../../../api/node-service.ts'
@@ -38,17 +39,38 @@ export async function tracesOf(client: BatonClient, account: PublicKey): Promise
   for (const search of [{ account }, { sender: account }]) {
     for await (const { id, transaction, receipt } of everyFound(client, search)) {
       if (transaction === null || !receipt.ok || overwrites(receipt.data)) continue
-      for (const sent of actionsOf(transaction)) {
-        for (const action of sent.kind === 'propose' ? sent.actions : [sent]) {
-          if ('asset' in action) assets.add(action.asset)
-          if (action.kind === 'put' || action.kind === 'give' || action.kind === 'move-record') records.add(action.key)
-          const isMove = action.kind === 'move-balance' || action.kind === 'move-record'
-          if (sent.kind === 'propose' && isMove && action.from === account) proposals.add(id)
-        }
+      if (proposesMove(transaction, account)) proposals.add(id)
+      for (const { action } of await effectsAt(client, transaction, receipt)) {
+        if ('asset' in action) assets.add(action.asset)
+        if (action.kind === 'put' || action.kind === 'give' || action.kind === 'move-record') records.add(action.key)
       }
+      // A record that a proposal creates belongs to the proposer, and its approval does not name that key.
+      for (const action of proposedIn(transaction)) if (action.kind === 'put') records.add(action.key)
     }
   }
   return { assets, records, proposals: [...proposals].reverse() }
+}
+
+async function effectsAt(
+  client: BatonClient,
+  transaction: AnyTransaction,
+  receipt: Receipt,
+): Promise<readonly Effect[]> {
+  const made = new Map<Hash, AnyTransaction | null>()
+  for (const id of executedProposals(transaction, receipt)) {
+    made.set(id, ((await client.transaction(id)) as Pick<FoundTransaction, 'transaction'>).transaction)
+  }
+  return effectsOf(transaction, receipt, (id) => made.get(id) ?? null)
+}
+
+function proposedIn(transaction: AnyTransaction): readonly PlainAction[] {
+  return actionsOf(transaction).flatMap((action) => (action.kind === 'propose' ? action.actions : []))
+}
+
+function proposesMove(transaction: AnyTransaction, account: PublicKey): boolean {
+  return proposedIn(transaction).some(
+    (action) => (action.kind === 'move-balance' || action.kind === 'move-record') && action.from === account,
+  )
 }
 
 /** A single write of a later version makes nobody a writer. */
