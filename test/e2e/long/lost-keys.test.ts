@@ -101,7 +101,7 @@ test('[LE26] a freeze holds at once, can be undone, and names a successor', asyn
   expect(stdout).not.toContain('sold')
 })
 
-test('[CLI27, LE27] all that names a recovery moves with the last approval, and no proposal with other actions is signed', async () => {
+test('[CLI28, LE27] all that names a recovery moves with the last approval, and no proposal with other actions is signed', async () => {
   const actions: PlainAction[] = [
     { kind: 'move-balance', from: lost.publicKey, to: next.publicKey, asset: 'c1/eur' },
     { kind: 'set', setting: 'unknown-keys', value: 0 },

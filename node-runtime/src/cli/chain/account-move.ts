@@ -1,4 +1,4 @@
-/** `baton account move` (CLI27): everybody whom an asset or a record names runs the same command. The first proposes, and the others approve. */
+/** `baton account move` (CLI28): everybody whom an asset or a record names runs the same command. The first proposes, and the others approve. */
 import { formatAccount } from '@baton/shared/codec/account'
 import { BatonError } from '@baton/shared/errors'
 import type { PublicKey } from '@baton/shared/ids'
