@@ -8,7 +8,7 @@ import { notProven, readSaid } from './open-header.ts'
 import { saidStateSchema } from './proven-state.ts'
 import { pageSchema, searchPath } from './search.ts'
 
-/** Answers are JSON. Each has the header that certifies its result. */
+/** Answers are JSON. Each has the header that certifies its results. */
 export interface ProofSource {
   /** The entries that this query reads (`stateProofSchema`). */
   state(path: string): Promise<unknown>
@@ -26,7 +26,11 @@ export interface AskedNode {
   awaitBlock(): Promise<void>
 }
 
-const uncertifiedSchema = z.object({ evidence: z.object({ next: z.null() }) })
+/** An empty block has no results to wait for. */
+const uncertifiedSchema = z.object({
+  evidence: z.object({ next: z.null() }),
+  transactions: z.array(z.unknown()).min(1).optional(),
+})
 
 export function nodeSource({ get, awaitBlock }: AskedNode): ProofSource {
   async function certified(path: string): Promise<unknown> {

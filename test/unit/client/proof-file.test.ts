@@ -19,6 +19,8 @@ const SUBJECTS: readonly Subject[] = [
   { history: 'invoice/1' },
   { transaction: ids.approval },
   { block: 4 },
+  // The tip, which is empty.
+  { block: 6 },
 ]
 const PROOFS = await node.read((client) => Promise.all(SUBJECTS.map((subject) => client.proof(subject))))
 await node.stop()

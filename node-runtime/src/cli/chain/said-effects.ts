@@ -30,7 +30,9 @@ export async function saidEffects(client: BatonClient, said: Said): Promise<Owne
 
 export async function saidOwnerChanges(client: BatonClient, key: string, height: Height) {
   const options = { before: String(height + 1), limit: LIMITS.historyVersions, retryForMs: 0 }
-  const page = await client.transactions({ writers: key }, options).catch(nullFor('BAD_REQUEST', 'NOT_FOUND', 'BUSY', 'UNREACHABLE'))
+  const page = await client
+    .transactions({ writers: key }, options)
+    .catch(nullFor('BAD_REQUEST', 'NOT_FOUND', 'BUSY', 'UNREACHABLE'))
   if (page === null || page.indexed < height) return null
   const proposals = await proposalsOf(page.transactions, (id) => client.transaction(id)).catch(nullFor('NOT_FOUND'))
   return proposals && page.transactions.map((found) => ownerChangeIn(found, proposals))

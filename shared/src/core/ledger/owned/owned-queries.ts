@@ -1,4 +1,4 @@
-/** Queries about what version 2 of the rules adds. Each is proven by one entry of the state. */
+/** Queries about what version 2 of the rules adds. */
 
 import { parseAccount } from '../../../codec/account.ts'
 import { isMember } from '../../../codec/owned-action.ts'
@@ -45,7 +45,7 @@ export const OWNED_QUERIES = {
     HASH_PATTERN.test(id)
       ? answer(readProposal(view, id as Hash), proposalKey(id as Hash))
       : malformed('proposal/TRANSACTION'),
-  /** The members that have admitted a key. The proof does not show those whose owner key it is. */
+  /** The members that have admitted a key. */
   key: (account, view, { members }) =>
     about(account, (key) => answer(members.admissionsOf(key, view), admissionsKey(key))),
   guardian: (account, view, { members }) =>
