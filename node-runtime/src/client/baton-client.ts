@@ -419,9 +419,12 @@ export class BatonClient {
   ): Promise<Read> {
     const { signal } = time
     let mayRetry = true
+    let asked = 0
     const hedging: Hedging<Read> = {
-      ask: async (endpoint, watch) =>
-        work((request) => endpoint.request({ ...request, ...watch, withinMs: time.leftMs, signal })),
+      ask: async (endpoint, watch) => {
+        asked += 1
+        return work((request) => endpoint.request({ ...request, ...watch, withinMs: time.leftMs, signal }))
+      },
       another: () => {
         this.#discovery?.doubt()
         return this.#choice.notAvoided()
@@ -443,7 +446,8 @@ export class BatonClient {
         return await hedged(endpoint, this.#choice.count > 1 ? hedging : { ...hedging, another: null })
       } catch (error) {
         signal?.throwIfAborted()
-        if (!mayRetry) throw error
+        // An earlier attempt may have brought a transaction to a node that did not reject it.
+        if (!mayRetry) throw asked > 1 && error instanceof BatonError ? withDetails(error, { attempts: asked }) : error
         this.#discovery?.doubt()
         time.failed(error)
         // When every node has failed once, pause: longer each time, and with jitter so that clients do not retry together.

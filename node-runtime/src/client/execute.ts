@@ -37,7 +37,10 @@ export async function execute(
 ): Promise<Executed> {
   const call = callOptionsIn(options)
   const facts = await client.chainFacts(call)
-  const actions = withReference(given, options.reference ?? referenceForNonce(given, options, facts))
+  const actions = withReference(
+    given,
+    options.reference ?? (await referenceForNonce(client, pair.publicKey, given, options, facts)),
+  )
   const { id, bytes } = await signTransaction(pair, transactionFor(facts, pair.publicKey, actions, options))
   const referenced = referenceOfAll(actions)
   // Another refusal may come first in a repeat, such as that of a record which the first execution has changed.

@@ -15,8 +15,13 @@ import type { Hash, PublicKey } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import type { QueryAnswer } from '../api/node-service.ts'
 import { type AnyAction, needsFormat1 } from './action.ts'
+import { callOptionsIn } from './call-arguments.ts'
 import type { CallOptions } from './call-time.ts'
 import type { ChainFacts, SignOptions } from './chain-facts.ts'
+
+interface Querying {
+  query(path: string, options?: CallOptions): Promise<QueryAnswer>
+}
 
 /** A single payment gets the reference itself. Other actions are followed by `once`. @throws BatonError BAD_REQUEST */
 export function withReference(actions: readonly AnyAction[], reference: string | undefined): readonly AnyAction[] {
@@ -37,14 +42,25 @@ export function withReference(actions: readonly AnyAction[], reference: string |
  * A nonce alone does not name a transaction of format 2, because the last height moves with the chain. So it becomes a reference. The same nonce with
  * other actions has always been another transaction, and gets another reference.
  */
-export function referenceForNonce(
+export async function referenceForNonce(
+  client: Querying,
+  sender: PublicKey,
   actions: readonly AnyAction[],
-  { nonce, until }: SignOptions,
+  options: SignOptions & CallOptions,
   { rules }: Pick<ChainFacts, 'rules'>,
-): string | undefined {
+): Promise<string | undefined> {
+  const { nonce, until } = options
   if (nonce === undefined || until !== undefined || rules < 3) return undefined
   if (needsFormat1(actions) || referenceOfAll(actions) !== null) return undefined
-  return `nonce:${sha256(encodeCanonical([nonce, contentOf(actions)]))}`
+  const reference = `nonce:${sha256(encodeCanonical([nonce, contentOf(actions)]))}`
+  try {
+    await client.query(`reference/${sender}/${reference}`, callOptionsIn(options))
+    return reference
+  } catch (error) {
+    // The network has an application of its own, which keeps no references.
+    if (error instanceof BatonError && error.code === 'BAD_REQUEST') return undefined
+    throw error
+  }
 }
 
 /** The action whose reference stands for all of these; null when there is none. */
@@ -56,7 +72,7 @@ export function referenceOfAll(actions: readonly AnyAction[]): Referenced | null
 
 /** What a node at `height` knows of the action's reference. `isRepeat`: it was executed with this content. */
 export async function lookUp(
-  client: { query(path: string, options?: CallOptions): Promise<QueryAnswer> },
+  client: Querying,
   sender: PublicKey,
   action: Referenced,
   options?: CallOptions,

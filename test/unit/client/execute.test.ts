@@ -68,6 +68,12 @@ describe('execute', () => {
     await own.close()
   })
 
+  test('[API20] adds no action for a nonce where the application keeps no references', async () => {
+    withRules(3)
+    await client.execute(OUTSIDER, put('a'), { nonce: 'n' })
+    expect(sent()).toMatchObject([{ nonce: 'n', actions: [put('a')] }])
+  })
+
   test('[API9] names the transaction whose outcome is unknown, and signs it again with the same nonce', async () => {
     withRules(2)
     service.failures.push(new BatonError('NOT_HELD', 'not confirmed'))

@@ -39,7 +39,11 @@ export async function hireClerk(rules: RulesVersion, funds: number) {
 
   async function submit(name: string, more: Partial<SubmitOptions> = {}, stop = new AbortController()): Promise<Ended> {
     const options = { key: at('key.json'), concurrency: 4, perTransaction: 1_000, retryFor: 0, ...more }
-    const client = new BatonClient({ urls: more.url ?? [node.url], retryForMs: 0, attemptMs: 60_000 })
+    const client = new BatonClient({
+      urls: more.url ?? [node.url],
+      retryForMs: options.retryFor * 1_000,
+      attemptMs: 60_000,
+    })
     const said: string[] = []
     const confirm = async (what: string, remedy: string) => {
       if (!options.yes) throw new BatonError('BAD_REQUEST', what, { remedy })

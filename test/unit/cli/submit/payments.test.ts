@@ -4,9 +4,12 @@ import { decodeSigned } from '@baton/shared/codec/transaction'
 import type { RulesVersion } from '@baton/shared/core/ledger/execution/rules-votes'
 import { actionsOf } from '@baton/shared/core/ledger/types'
 import { sha256 } from '@baton/shared/crypto/hash-node'
+import { exportPrivateJwk, generateKeyPair } from '@baton/shared/crypto/keys'
 import { BatonError } from '@baton/shared/errors'
+import type { ClusterId, PublicKey } from '@baton/shared/ids'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { sheetData, workbookOf } from '../../../support/tables/workbook.ts'
+import { bundle, OWNER } from '../../ledger/ledger-network.ts'
 import { runBaton } from '../run-baton.ts'
 import { type Clerk, hireClerk, PAYER, pay, payee } from './clerk.ts'
 
@@ -179,6 +182,24 @@ describe('a transaction without an answer', () => {
     expect(received(1)).toEqual([1])
   })
 
+  test('[CLI7] is not replaced when only its second attempt is rejected', async () => {
+    const { write, submit, received, node } = await hired()
+    write('a', [pay(1, 1)])
+    const attempts: Uint8Array[] = []
+    node.service.submit = async (bytes) => {
+      if (attempts.push(bytes) === 1) throw new BatonError('NOT_HELD', 'it was not confirmed')
+      throw new BatonError('TRANSACTION_REJECTED', 'QUOTA_EXCEEDED: until midnight')
+    }
+    expect(await submit('a', { retryFor: 30 })).toEqual({
+      status: 65,
+      said: expect.stringContaining('may still execute'),
+    })
+    node.service.submit = node.execute
+    expect((await submit('a')).status).toBe(0)
+    await node.execute(attempts[0]!)
+    expect(received(1)).toEqual([1])
+  })
+
   test('[CLI7] is not taken for expired by the word of a node without its blocks', async () => {
     const { write, submit, received, loseAnswer, node } = await hired()
     write('a', [pay(1, 1)])
@@ -269,6 +290,25 @@ describe('a repeat', () => {
     expect((await submit('a', { restart: true })).status).toBe(65)
     expect((await submit('a', { restart: true, yes: true })).status).toBe(0)
     expect(received(1, 2, 3)).toEqual([3, 6, 3])
+  })
+
+  test('[CLI21, LE22] by the successor of a lost key is noticed, and its references hold', async () => {
+    const { write, submit, received, node, at } = await hired(3)
+    const next = await generateKeyPair()
+    writeFileSync(at('next.json'), await exportPrivateJwk(next), { mode: 0o600 })
+    const member = node.read<{ member: ClusterId }[]>(`key/${OWNER}`)![0]!.member
+    const admit = (key: PublicKey) => ({ kind: 'admit', member, key, agent: false }) as const
+    node.ledger.run(bundle(OWNER, [admit(PAYER), admit(next.publicKey)]))
+    node.fund(next.publicKey, 100)
+    write('a', [pay(1, 1)])
+    write('b', [pay(2, 2, { reference: 'r' })])
+    for (const name of ['a', 'b']) await submit(name)
+    node.ledger.run(bundle(OWNER, [{ kind: 'freeze', key: PAYER, successor: next.publicKey }]))
+    expect((await submit('a', { key: at('next.json') })).said).toContain('with the key before this one')
+    expect((await submit('b', { key: at('next.json') })).status).toBe(0)
+    expect(received(1, 2)).toEqual([1, 2])
+    const { stdout } = await runBaton(['query', 'reference', `${next.publicKey}/r`, '--url', node.url])
+    expect(JSON.parse(stdout)).toMatchObject({ action: { kind: 'pay', amount: 2 } })
   })
 
   test('[CLI7, CLI21] by a second process is refused while the first runs, and the lock ends with a killed process', async () => {

@@ -26,7 +26,7 @@ export interface Payment {
 }
 
 /** An earlier submission that has paid `again` of the payments which are due. */
-export interface Original extends Pick<Submission, 'run' | 'file' | 'progress'> {
+export interface Original extends Pick<Submission, 'run' | 'signer' | 'file' | 'progress'> {
   readonly at: number
   readonly again: number
 }
@@ -48,7 +48,7 @@ const TABLES = `
  * reference. A confirmation holds for all submissions that have not run since. Files are alike when they share half of the payments of the smaller one.
  */
 const ORIGINAL = `
-  SELECT s.run, s.file, s.progress, s.at, sum(own.due AND p.paid) AS again
+  SELECT s.run, s.signer, s.file, s.progress, s.at, sum(own.due AND p.paid) AS again
   FROM own CROSS JOIN payments p ON p.digest = own.digest CROSS JOIN submissions s ON s.id = p.submission
   WHERE s.network = :network AND coalesce(s.genesis = :genesis, TRUE) AND s.signer IN (SELECT value FROM json_each(:signers))
     AND NOT (p.referenced AND own.referenced) AND (s.run <> :run OR p.referenced <> own.referenced)

@@ -134,9 +134,17 @@ function* paymentsOf({ plan, progress, canExecute }: Claiming): Generator<Paymen
   for (const digest of plan.referenced.digests()) yield { digest, isReferenced: true, isDue }
 }
 
-function repeatOf({ run, file, progress, at, again }: Original, own: Submission): [what: string, remedy: string] {
+function repeatOf(
+  { run, signer, file, progress, at, again }: Original,
+  own: Submission,
+): [what: string, remedy: string] {
   const what = `this would repeat ${inWords(again)} that ${file} has sent, or may have, on ${new Date(at).toISOString().slice(0, 10)}`
   const toPay = 'If they are new payments, add --yes'
+  if (signer !== own.signer)
+    return [
+      `${what}, with the key before this one`,
+      `submit only the lines that were not paid, in a new file. ${toPay}`,
+    ]
   if (run === own.run)
     return [`${what}, when the rows had other references or none`, `restore the references as they were. ${toPay}`]
   if (progress === own.progress)

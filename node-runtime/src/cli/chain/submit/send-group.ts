@@ -31,7 +31,7 @@ export interface Sending {
 
 type Outcome = { readonly receipt: Receipt } | { readonly error: BatonError; readonly id?: string }
 
-/** Errors that one of several actions can cause. No master has taken the transaction. */
+/** Errors that one of several actions can cause. */
 const OF_ACTIONS: readonly ErrorCode[] = ['TRANSACTION_REJECTED', 'TRANSACTION_MALFORMED', 'BODY_TOO_LARGE']
 
 /** @throws errors that would also affect all other lines: no answer, a full disk, or a bug */
@@ -49,35 +49,45 @@ export async function sendGroup(sending: Sending, lines: LineGroup): Promise<voi
 }
 
 /** Null: nothing was sent, because the run is over. */
-async function send({ client, pair, journal, isOver }: Sending, lines: LineGroup): Promise<Outcome | null> {
+async function send(sending: Sending, lines: LineGroup): Promise<Outcome | null> {
+  const { client, journal, isOver } = sending
   if (isOver()) return null
-  const digests = lines.map(({ digest }) => digest)
   const { content } = lines[0]!
-  let bytes: Uint8Array
-  if (content.kind === 'signed') bytes = content.bytes
-  else {
-    const actions = lines.flatMap((line) => actionsIn(line.content))
-    const facts = await client.chainFacts()
-    try {
-      bytes = (await signTransaction(pair!, transactionFor(facts, pair!.publicKey, actions))).bytes
-    } catch (error) {
-      if (error instanceof BatonError) return { error }
-      throw error
-    }
-    const unsigned = toBase64Url(transactionSignBytes({ bytes }))
-    await journal.sending({
-      sent: transactionId(sha256, bytes),
-      lines: digests,
-      pays: actions.some(isPayment),
-      unsigned,
-    })
+  const bytes = content.kind === 'signed' ? content.bytes : await signed(sending, lines)
+  if (bytes instanceof BatonError) return { error: bytes }
+  const [id, digests, pays] = [transactionId(sha256, bytes), lines.map(({ digest }) => digest), hasPayments(lines)]
+  if (content.kind !== 'signed') {
+    await journal.sending({ sent: id, lines: digests, pays, unsigned: toBase64Url(transactionSignBytes({ bytes })) })
   }
-  const id = transactionId(sha256, bytes)
   const outcome = await outcomeOf(client, bytes)
-  if ('receipt' in outcome && outcome.receipt.ok) journal.done(id, digests)
-  // After any other error the transaction stays open: an earlier attempt may have reached another node.
-  else if ('receipt' in outcome || isAboutActions(outcome.error)) journal.dropped(id)
-  return 'error' in outcome ? { ...outcome, id } : outcome
+  if ('receipt' in outcome) {
+    if (outcome.receipt.ok) journal.done(id, digests)
+    else journal.dropped(id)
+    return outcome
+  }
+  // An earlier attempt may have reached another node. So the transaction stays open, unless the error rules that out.
+  const { error } = outcome
+  if (isAboutActions(error)) {
+    if (pays && error.details.attempts !== undefined && !isFinal(error)) throw stillOpen(id, error)
+    journal.dropped(id)
+  }
+  return { error, id }
+}
+
+/** Returns the error when the network does not know such a transaction. */
+async function signed({ client, pair }: Sending, lines: LineGroup): Promise<Uint8Array | BatonError> {
+  const facts = await client.chainFacts()
+  const actions = lines.flatMap(({ content }) => actionsIn(content))
+  try {
+    return (await signTransaction(pair!, transactionFor(facts, pair!.publicKey, actions))).bytes
+  } catch (error) {
+    if (error instanceof BatonError) return error
+    throw error
+  }
+}
+
+function hasPayments(lines: LineGroup): boolean {
+  return lines.some(({ content }) => actionsIn(content).some(isPayment))
 }
 
 /** @throws errors after which the outcome is unknown */
@@ -93,6 +103,23 @@ export async function outcomeOf(client: Pick<BatonClient, 'submit'>, bytes: Uint
 
 export function isAboutActions({ code }: BatonError): boolean {
   return OF_ACTIONS.includes(code)
+}
+
+/** Whether no node can ever execute the transaction. A used quota or a frozen key may pass while another master still has it. */
+export function isFinal(error: BatonError): boolean {
+  if (error.code !== 'TRANSACTION_REJECTED') return isAboutActions(error)
+  return /^(?:EXPIRED|WRONG_SEQUENCE|VERSION_CONFLICT|NOT_A_MINTER):/.test(error.message)
+}
+
+export function stillOpen(id: string, error: BatonError): BatonError {
+  return new BatonError(
+    error.code,
+    `transaction ${id} was sent before and may still execute, but is rejected now: ${error.message}`,
+    {
+      remedy: `mend the cause. With a progress file and without --restart, the same command then continues; else ask baton query transaction ${id} first`,
+      cause: error,
+    },
+  )
 }
 
 interface Refusal {
@@ -120,8 +147,7 @@ async function sendInParts(sending: Sending, lines: LineGroup, refusal: Refusal)
     [later.open.slice(middle)],
   ]
   // Payments keep their order, because it decides which of them the balance covers.
-  const isOrdered = lines.some(({ content }) => actionsIn(content).some(isPayment))
-  for (const step of isOrdered ? steps : [steps.flat()]) {
+  for (const step of hasPayments(lines) ? steps : [steps.flat()]) {
     const parts = await Promise.allSettled(step.map((part) => sendGroup(sending, part)))
     for (const part of parts) if (part.status === 'rejected') throw part.reason
   }

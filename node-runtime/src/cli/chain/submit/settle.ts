@@ -13,7 +13,7 @@ import { HEIGHTS_AHEAD } from '../../../client/chain-facts.ts'
 import type { Counts } from './counts.ts'
 import type { Progress } from './progress.ts'
 import type { Sent } from './progress-entries.ts'
-import { isAboutActions, outcomeOf, ownReceipt } from './send-group.ts'
+import { isAboutActions, isFinal, outcomeOf, ownReceipt, stillOpen } from './send-group.ts'
 import type { Terminal } from './terminal.ts'
 
 export interface Settling {
@@ -24,9 +24,6 @@ export interface Settling {
   readonly planned: Counts | null
   readonly terminal: Terminal
 }
-
-/** Rejections that no later state takes back. After another one, such as a quota that is used up, a master may still have the transaction. */
-const FINAL = /^(?:EXPIRED|WRONG_SEQUENCE|VERSION_CONFLICT|NOT_A_MINTER):/
 
 /** Returns the receipts of the lines that turn out to be executed, by digest. @throws BatonError when an outcome stays unknown */
 export async function settle(settling: Settling): Promise<Map<string, Receipt[]>> {
@@ -56,7 +53,7 @@ async function isWanted({ client, progress, planned, terminal }: Settling, sent:
     return progress.executed.of(digest) + seen.get(digest)! > planned.of(digest)
   }).length
   if (removed === 0 || (await client.transactionState(sent.sent as Hash)) !== 'unknown') return true
-  const what = `An earlier run has signed transaction ${sent.sent}, whose outcome is unknown`
+  const what = `an earlier run has signed transaction ${sent.sent}, whose outcome is unknown`
   if (removed === sent.lines.length) {
     terminal.tell(`${what}. Its lines are no longer in the file, so it is not sent again.`)
     return false
@@ -76,16 +73,8 @@ async function sendAgain({ client, pair }: Settling, sent: Sent): Promise<Receip
   if ('receipt' in outcome) return outcome.receipt
   const { error } = outcome
   if (error.message.startsWith('EXPIRED:')) return afterExpiry(client, sent, error)
-  if (isAboutActions(error) && (!sent.pays || error.code !== 'TRANSACTION_REJECTED' || FINAL.test(error.message)))
-    return null
-  throw new BatonError(
-    error.code,
-    `transaction ${sent.sent} of an earlier run may still execute, and cannot be sent now: ${error.message}`,
-    {
-      remedy: 'mend the cause, then run the same command again',
-      cause: error,
-    },
-  )
+  if (sent.pays ? isFinal(error) : isAboutActions(error)) return null
+  throw stillOpen(sent.sent, error)
 }
 
 /** A node without earlier blocks knows an executed transaction only for a while. Afterwards it calls it expired, like one that never came. */

@@ -15,9 +15,10 @@ export function terminalOf({ yes, json }: { readonly yes?: boolean; readonly jso
   return {
     tell,
     async confirm(what, remedy) {
-      if (yes !== true && !process.stdin.isTTY) throw new BatonError('BAD_REQUEST', what, { remedy })
-      tell(yes === true ? `${what}: confirmed by --yes.` : `${what}.\nWithout this question: ${remedy}.`)
-      await confirm('pay', yes)
+      if (yes === true) return tell(`confirmed by --yes: ${what}`)
+      if (!process.stdin.isTTY) throw new BatonError('BAD_REQUEST', what, { remedy })
+      tell(`warning: ${what}\n  do:  ${remedy}`)
+      await confirm('pay', false)
     },
   }
 }
