@@ -6,6 +6,7 @@ import { isLeading } from '@baton/shared/core/node/state'
 import type { ClusterId } from '@baton/shared/ids'
 import { describeWorld, lost, unsettled } from '../../support/world/checks.ts'
 import type { Clients } from '../../support/world/clients.ts'
+import type { Host } from '../../support/world/host.ts'
 import { Random } from '../../support/world/random.ts'
 import type { World } from '../../support/world/world.ts'
 import { circumstancesOf, type Damage, damageOf, goesOnWithinMs, hasHeir } from './damage.ts'
@@ -55,7 +56,7 @@ export function becomesWhole(world: World, clients: Clients, spec: RunSpec): Liv
   const healedAt = world.now
   const waits = () => alone || waitsForAnOperator(world, spec, away, healedAt)
   tidyUp(world)
-  if (spec.signsEveryMs !== undefined) world.after(spec.recoverAfterMs, () => confirmFencing(world, spec))
+  if (spec.signsEveryMs !== undefined) world.after(spec.recoverAfterMs, () => confirmFencing(world))
   const withinMs = goesOnWithinMs(damage, circumstancesOf(world, spec))
   const progresses = runs(world, withinMs, () => broke() || goesOn() || waits())
   if (!progresses && waitsForAnOperator(world, spec, away, healedAt, true)) {
@@ -124,16 +125,27 @@ function lacksHeir(world: World): boolean {
 }
 
 /**
- * RG2: a cluster that signs for an engine recovers only when an operator says so. With all nodes back, it needs that only if their logs
- * differ: after the loss of a disk, or with two standbys.
+ * RG2: a cluster that signs for an engine recovers only when an operator says so. With all nodes back, it needs that only after the loss
+ * of a disk, or if two logs differ. That takes a second standby, which a sync set also has while one replaces another.
  */
-function confirmFencing(world: World, spec: RunSpec): void {
+function confirmFencing(world: World): void {
   for (const authority of world.authorities.values()) {
     const hosts = world.nodesOf(authority.cluster)
-    const mayDiffer = spec.syncReplicas > 1 || hosts.some(({ lostDisks }) => lostDisks > 0)
-    if (mayDiffer && world.masterOf(authority.cluster) === null) authority.operate({ act: 'confirm-fenced' })
+    const isNeeded = hosts.some(({ lostDisks }) => lostDisks > 0) || logsDiffer(hosts.filter(({ alive }) => alive))
+    if (isNeeded && world.masterOf(authority.cluster) === null) authority.operate({ act: 'confirm-fenced' })
   }
-  world.after(1_000, () => confirmFencing(world, spec))
+  world.after(1_000, () => confirmFencing(world))
+}
+
+/** Whether two of these logs have different entries where one of them ends. */
+function logsDiffer(hosts: readonly Host[]): boolean {
+  return hosts.some(
+    ({
+      state: {
+        guard: { last },
+      },
+    }) => hosts.some(({ disk }) => disk.entries.some(({ index, hash }) => index === last.index && hash !== last.hash)),
+  )
 }
 
 /** True when some cluster needs all its nodes, because it has lost its memory or must show what is left of it. */
