@@ -126,8 +126,7 @@ describe('the client', () => {
     const foreign = { ...genesis, authorityKeys: [pair.publicKey] }
     const misled = client({ urls: [follower.apiAddress], route: 'first', genesis: foreign, retryForMs: 0 })
     await expect(misled.provenTransaction(early.id)).rejects.toMatchObject({ code: 'PROOF_INVALID' })
-    // The proof needs the next block, which an idle chain decides after ten seconds.
-    const query = misled.provenQuery('record/early', { retryForMs: 15_000 })
+    const query = misled.provenQuery('record/early', { retryForMs: 5_000 })
     await expect(query).rejects.toMatchObject({ code: 'PROOF_INVALID' })
   })
 
