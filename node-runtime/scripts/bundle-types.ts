@@ -10,7 +10,8 @@ const ROOT = join(import.meta.dirname, '../..')
 const REPLACED: Readonly<Record<string, string>> = {
   jose: "import type { webcrypto } from 'node:crypto';\ntype CryptoKey = webcrypto.CryptoKey;",
 }
-const IMPORT = /^(?:import|export)\b[^;]*?\bfrom '([^']+)';$/gm
+/** The second form is what TypeScript writes for a type that it has inferred. */
+const IMPORT = /^(?:import|export)\b[^;]*?\bfrom '([^']+)';$|\bimport\("([^"]+)"\)/gm
 
 /**
  * @param entries source files relative to the repository
@@ -28,14 +29,18 @@ export function bundleTypes(entries: readonly string[], out: string): void {
     for (let file = waiting.pop(); file !== undefined; file = waiting.pop()) {
       if (written.has(file)) continue
       written.add(file)
-      const text = readFileSync(join(emitted, file), 'utf8').replace(IMPORT, (line, specifier: string) => {
-        const replaced = REPLACED[specifier]
-        if (replaced !== undefined) return replaced
-        const target = targetOf(file, specifier)
-        waiting.push(`${target}.d.ts`)
-        const path = relative(dirname(file), target)
-        return line.replace(specifier, `${path.startsWith('.') ? path : `./${path}`}.js`)
-      })
+      const text = readFileSync(join(emitted, file), 'utf8').replace(
+        IMPORT,
+        (line, named?: string, inferred?: string) => {
+          const specifier = (named ?? inferred)!
+          const replaced = REPLACED[specifier]
+          if (replaced !== undefined) return replaced
+          const target = targetOf(file, specifier)
+          waiting.push(`${target}.d.ts`)
+          const path = relative(dirname(file), target)
+          return line.replace(specifier, `${path.startsWith('.') ? path : `./${path}`}.js`)
+        },
+      )
       mkdirSync(dirname(join(out, file)), { recursive: true })
       writeFileSync(join(out, file), text)
     }
