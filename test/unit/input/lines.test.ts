@@ -36,6 +36,14 @@ test('[CLI6] a line separator of Unicode inside a text is not the end of a line'
   expect(await read(`{"put":{"key":"a","value":"x\u2028y"}}\n${B}\n`)).toEqual(['1 a', '2 b'])
 })
 
+test('[CLI6] an action may be laid out over lines, and no part of it is ever an action by itself', async () => {
+  const all = `{\n  "all": [\n    ${A},\n    ${B}\n  ]\n}`
+  expect(await read(`${all}\n${C}\n`)).toEqual(['1 a', '7 c'])
+  expect(await read(all.replace(',\n', '\n'))).toEqual([expect.stringMatching(/^1: not JSON/)])
+  expect(await read(`${C}\n${all.slice(0, -1)}`)).toEqual(['1 c', expect.stringMatching(/^2: .* has no end/)])
+  expect(await read(`{"put":{"key":"a\n${B}\n`)).toEqual([expect.stringMatching(/^1: not JSON/), '2 b'])
+})
+
 test('[CLI6] a JSON list works like lines, on one line or pretty-printed', async () => {
   const list = [put('a'), put('b'), put('c')]
   expect(await read(JSON.stringify(list))).toEqual(['1 a', '1 b', '1 c'])
