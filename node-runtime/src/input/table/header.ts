@@ -79,15 +79,10 @@ function better<Of extends Head>(first: Header<Of>, later: Header<Of>): Header<O
   if (later.line === first.line || above.join('\n') === below.join('\n')) return first
   // Names in two rows, of which some are merged over both.
   const { facts } = later.head.rows.find(({ line }) => line === later.line)!
-  if (
-    later.line === first.line + 1 &&
-    [...(facts?.values() ?? [])].some(({ isMerged }) => isMerged) &&
-    !below.some(isValue)
-  )
-    return later
+  const isSecondRow = later.line === first.line + 1 && [...(facts?.values() ?? [])].some(({ isMerged }) => isMerged)
   const isTitle = above.length === 1 && below.length > 1
   const isPreamble = above.some((name) => isValue(name) || /[:：]$/.test(name))
-  if (!below.some(isValue) && below.length > 1 && (isTitle || isPreamble)) return later
+  if (!below.some(isValue) && below.length > 1 && (isSecondRow || isTitle || isPreamble)) return later
   const [next, ...others] = rowsBelow(later)
   const valuesBegin = next?.cells.some(isValue) && others.every(({ cells }) => cells.some(isValue))
   const startsTable = followsGap(later.head, later.line) || valuesBegin
