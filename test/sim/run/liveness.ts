@@ -189,8 +189,8 @@ function heal(world: World, away: Away): void {
   for (const host of world.hosts.values()) {
     host.diskFault = 'none'
     host.diskSlowness = 1
-    // NW6: a node whose clock is far behind refuses dates, so together with the liars more than f clusters may refuse a block.
-    if (liars(world) > 0) host.clock.offsetMs = 0
+    // NW6: a node whose clock is far behind refuses dates, so its cluster counts among the f, like one that lies or stays dead.
+    if (liars(world) + away.clusters.size > 0) host.clock.offsetMs = 0
     if (away.nodes.has(host.node)) {
       world.kill(host.node)
       continue
