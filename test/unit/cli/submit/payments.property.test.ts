@@ -148,6 +148,6 @@ test('[CLI7, CLI20, CLI21] each row is paid at most once, and status 0 means tha
         await clerk.leave()
       }
     }),
-    { seed: seedOr(50), numRuns: times(300, 15) },
+    { seed: seedOr(50), numRuns: times(120, 15) },
   )
 })

@@ -246,6 +246,8 @@ describe('a repeat', () => {
     loseAnswer(false)
     await submit('b', { yes: true })
     expect((await submit('b')).status).toBe(0)
+    write('b', [...ROWS.slice(0, 2), ROWS[0]!])
+    expect((await submit('b')).said).toContain('would repeat 1 payment')
     expect(received(1, 2)).toEqual([2, 4])
   })
 
@@ -360,7 +362,7 @@ describe('payments with references', () => {
     write('may', [pay(1, 1)])
     expect((await submit('may')).said).toContain('would repeat 1 payment')
     write('a', [pay(2, 1)])
-    await submit('a')
+    await submit('a', { restart: true, yes: true })
     write('a', [pay(2, 1, { reference: 'r' })])
     expect((await submit('a')).said).toContain('other references or none')
     expect(received(1, 2)).toEqual([2, 1])

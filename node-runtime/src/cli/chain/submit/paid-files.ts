@@ -45,14 +45,15 @@ const TABLES = `
 
 /**
  * Two payments with references are the ledger's to tell apart. Within one submission, the progress file knows a payment, unless it has got or lost a
- * reference. A confirmation holds for all submissions that have not run since. Files are alike when they share half of the payments of the smaller one.
+ * reference. Files are alike when they share half of the payments of the smaller one. Until a submission is complete, its confirmation holds for the
+ * others that have not run since.
  */
 const ORIGINAL = `
   SELECT s.run, s.signer, s.file, s.progress, s.at, sum(own.due AND p.paid) AS again
   FROM own CROSS JOIN payments p ON p.digest = own.digest CROSS JOIN submissions s ON s.id = p.submission
   WHERE s.network = :network AND coalesce(s.genesis = :genesis, TRUE) AND s.signer IN (SELECT value FROM json_each(:signers))
     AND NOT (p.referenced AND own.referenced) AND (s.run <> :run OR p.referenced <> own.referenced)
-    AND s.at > coalesce((SELECT confirmed FROM submissions WHERE run = :run), 0)
+    AND (s.run = :run OR s.at > coalesce((SELECT confirmed FROM submissions WHERE run = :run), 0))
   GROUP BY s.id HAVING again > 0 AND 2 * count(*) >= min(s.size, (SELECT count(*) FROM own))
   ORDER BY again DESC, s.at DESC LIMIT 1
 `
@@ -155,8 +156,9 @@ export class PaidFiles {
   }
 
   /** Gives back the claimed payments that were certainly not made. */
-  release(isTaken: (digest: string, isReferenced: boolean) => boolean): void {
+  release(isTaken: (digest: string, isReferenced: boolean) => boolean, isComplete: boolean): void {
     this.#guarded(() => {
+      if (isComplete) this.#database.prepare('UPDATE submissions SET confirmed = NULL WHERE id = ?').run(this.#id)
       this.#database.function('is_taken', (digest, referenced) => Number(isTaken(digest as string, referenced === 1)))
       const isOwn = 'EXISTS (SELECT 1 FROM submissions WHERE id = :id AND last IS :last)'
       this.#database

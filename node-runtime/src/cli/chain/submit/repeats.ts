@@ -3,6 +3,7 @@ import type { Account } from '@baton/shared/core/ledger/built-in/transfers'
 import type { Guarded } from '@baton/shared/core/ledger/owned/guardians'
 import { BatonError } from '@baton/shared/errors'
 import type { BatonClient } from '../../../client/baton-client.ts'
+import { shellWord } from '../../../text/shell-word.ts'
 import { type Original, PaidFiles, type Payment, type Submission, stateFolder, whyUnwritable } from './paid-files.ts'
 import type { Plan } from './plan.ts'
 import type { Progress } from './progress.ts'
@@ -120,7 +121,7 @@ export function outdated({ progress }: Pick<Submission, 'progress'>, newer: stri
     remedy:
       newer === progress
         ? 'continue with the newest copy of the progress file (--resume). If that is lost, find the executed lines with `baton export`, and submit the others in a new file'
-        : `continue with --resume ${newer}`,
+        : `continue with --resume ${shellWord(newer)}`,
   })
 }
 
@@ -149,7 +150,10 @@ function repeatOf(
     return [`${what}, when the rows had other references or none`, `restore the references as they were. ${toPay}`]
   if (progress === own.progress)
     return [what, `if they are not new, submit the lines that were not paid in a new file. ${toPay}`]
-  return [what, `if this is a copy or a corrected version, add --resume ${progress}: that pays only the rest. ${toPay}`]
+  return [
+    what,
+    `if this is a copy or a corrected version, add --resume ${shellWord(progress)}: that pays only the rest. ${toPay}`,
+  ]
 }
 
 function inWords(count: number): string {

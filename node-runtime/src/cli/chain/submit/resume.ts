@@ -124,7 +124,7 @@ async function end({ progress, paid }: Begun, isComplete: boolean): Promise<void
   const isTaken = progress.taken()
   // The progress file knows a payment with a reference under another digest.
   const hasSent = progress.executed.total + progress.open.length > 0
-  paid?.release((digest, isReferenced) => (isReferenced ? hasSent : isTaken(digest)))
+  paid?.release((digest, isReferenced) => (isReferenced ? hasSent : isTaken(digest)), isComplete)
 }
 
 function tellRemoved(count: number, terminal: Terminal): void {
