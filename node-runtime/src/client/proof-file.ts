@@ -92,8 +92,11 @@ export async function checkProofFile(text: string, anchor: Anchor): Promise<Stat
   }
   const { trust } = await trustWith(genesis, file.notices)
   const prover = new Prover(genesis, trust, fileSource(file.evidence))
+  // A missing application is the reader's error. A query that it refuses is the file's.
+  if ('query' in file.subject) await anchor.application()
   const shows = await show(prover, anchor, file.subject).catch((error: unknown) => {
-    throw error instanceof BatonError && error.code === 'PROOF_INVALID' ? invalid(error.message) : error
+    const isOfFile = error instanceof BatonError && (error.code === 'PROOF_INVALID' || error.code === 'BAD_REQUEST')
+    throw isOfFile ? invalid(error.message) : error
   })
   if (!isPartOf(file.shows, shows)) throw invalid('the file shows something else than it proves')
   return { subject: file.subject, shows }

@@ -36,6 +36,14 @@ export function comparable(text: string): string {
   return lookOf(text).toLowerCase()
 }
 
+/** Cyrillic and Greek letters, and the Latin ones that they look like. */
+const [TWINS, LATIN] = ['АВЕКМНОРСТХІЈЅаеорсухіјѕΑΒΕΖΗΙΚΜΝΟΡΤΥΧο', 'ABEKMHOPCTXIJSaeopcyxijsABEZHIKMNOPTYXo']
+export const TWIN_LETTER = new RegExp(`[${TWINS}]`, 'g')
+
+export function inLatinLetters(text: string): string {
+  return text.replace(TWIN_LETTER, (letter) => LATIN[TWINS.indexOf(letter)]!)
+}
+
 /** `U+200B` */
 export function codeOf(character: string): string {
   return `U+${character.codePointAt(0)!.toString(16).toUpperCase().padStart(4, '0')}`

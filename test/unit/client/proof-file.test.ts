@@ -65,6 +65,7 @@ test('[API22] a new checksum does not help a forger', async () => {
     forged(record, ({ shows }) => Object.assign(shows, { paid: true })),
     forged(record, (file) => Object.assign(file, { shows: JSON.parse(none!).shows })),
     forged(none!, (file) => Object.assign(file, { subject: SUBJECTS[0], shows: {} })),
+    forged(record, (file) => Object.assign(file, { subject: { query: 'account/nobody' } })),
     forged(history!, ({ shows }) => shows.versions.pop()),
     forged(history!, ({ evidence }) => delete evidence.transactions[ids.first]),
     forged(approval!, ({ evidence }) => delete evidence.transactions[ids.proposal]),

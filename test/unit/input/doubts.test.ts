@@ -159,6 +159,7 @@ describe('cells', () => {
     [['A\u200B1', '\uFEFFA2', 'A\u00AD3', 'A4\u200D', 'A5 ', 'A\u00A06', 'Ａ７', '"A\n8"'], '????????'],
     [['Müller', 'Mu\u0308ller', 'Müller', 'a b', 'a  b', '张 三', '张\u3000三'], 'r?rr?r?'],
     [['می\u200Cخواهم', '👩\u200D💻', '❤\uFE0F', '甲（北京）', '第１号'], 'rrrrr'],
+    [['RE-A1', 'RE-\u04101', '\u0410-1', 'Счёт-A1', 'Pos. 1–3'], 'r?rrr'],
     [['#N/A', '#BEZUG!', '########', '#1'], '???r'],
   ])('[CLI14] the keys %j: %s', async (cells, expected) => {
     expect(verdicts(await read(column(...cells)))).toBe(expected)

@@ -147,7 +147,7 @@ describe.each(ANSWERED)('version $version', (release) => {
       options: {},
       client,
       pair,
-      plan: await planOf(lines()),
+      plan: await planOf(lines(), pair.publicKey),
       lines,
       terminal,
     })

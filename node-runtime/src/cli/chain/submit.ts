@@ -9,7 +9,7 @@ import { apiCredentials } from '../api-credentials.ts'
 import { nodeUrls } from '../node-urls.ts'
 import { stopSignal } from '../stop-signal.ts'
 import { watchChain, withChain } from './submit/chain-notice.ts'
-import { checkFile, inputOf } from './submit/input.ts'
+import { checkFile, inputOf, readingOf } from './submit/input.ts'
 import { planOf } from './submit/plan.ts'
 import { preview } from './submit/preview.ts'
 import { drawProgress } from './submit/progress-bar.ts'
@@ -64,14 +64,24 @@ export async function submitFile(file: string, options: SubmitOptions, surroundi
   const { client, terminal } = surroundings
   const { total, sheet, input } = await checkFile(file, inputOf(options), client)
   const pair = options.key === undefined ? null : await loadKey(options.key)
-  const plan = (await isStream(file)) ? null : await planOf(readLines(file, input))
+  const plan = (await isStream(file)) ? null : await planOf(readLines(file, input), pair?.publicKey ?? null)
   if (pair === null && plan?.unsigned) throw withoutKey(plan.unsigned)
   const source = sourceOf(file, input, plan === null)
   const tally: Tally = { total, skipped: 0, executed: 0, refused: 0, failed: 0 }
   const stopWatching = watchChain(client, tally, (text) => process.stderr.write(`${CLEAR}${text}`))
   let status: number | null = null
   try {
-    const resumed = await resume({ file, sheet, options, client, pair, plan, lines: source.ahead, terminal })
+    const resumed = await resume({
+      file,
+      sheet,
+      reading: readingOf(input),
+      options,
+      client,
+      pair,
+      plan,
+      lines: source.ahead,
+      terminal,
+    })
     const stopped = surroundings.onSending()
     stopped.addEventListener('abort', () => {
       process.stderr.write('\nstopping after the transactions in flight; interrupt again to stop at once\n')

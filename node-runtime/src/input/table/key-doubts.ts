@@ -1,7 +1,7 @@
 /** Finds keys and references that are not what they look like. */
 import { hash } from 'node:crypto'
 import { LIMITS } from '@baton/shared/limits'
-import { codeOf, firstInvisible, lookOf, quoted } from '../../text/invisible.ts'
+import { codeOf, firstInvisible, inLatinLetters, lookOf, quoted, TWIN_LETTER } from '../../text/invisible.ts'
 
 const ASCII = /^[ -~]*$/
 
@@ -26,6 +26,11 @@ export class KeyLooks {
     const twin = /[\u00A0\u2000-\u200A\u2010\u2011\u202F\u2212\u3000\uFF01-\uFF5E]/.exec(text)?.[0]
     if (twin !== undefined && ASCII.test(look)) {
       return `looks like ${quoted(look)}, but has the character ${codeOf(twin)}: type it again`
+    }
+    const latin = inLatinLetters(look)
+    // Without a Latin letter beside them, these letters are Russian or Greek.
+    if (latin !== look && ASCII.test(latin) && /[A-Za-z]/.test(look)) {
+      return `looks like ${quoted(latin)}, but has the character ${codeOf(look.match(TWIN_LETTER)![0])}: type it again`
     }
     const [key, own] = [shortDigest(look), shortDigest(text)]
     const first = this.#first.get(key)

@@ -16,6 +16,8 @@ import type { TableRow } from './table-row.ts'
 import { columnsOf, parseTemplate, type Template } from './template.ts'
 
 export interface Mapping {
+  /** As compact JSON. */
+  readonly text: string
   /** All columns that it names. */
   readonly columns: readonly string[]
   readonly formats: Readonly<Record<string, Format>>
@@ -132,6 +134,7 @@ function mappingFrom(text: string, source: string): Mapping {
     throw wrong(source, '"minorUnits":"asset" needs pay or issue with an asset, and a column as the amount')
   }
   return {
+    text: JSON.stringify(json),
     columns: [...used],
     formats: columns,
     isWhole: put !== undefined && put.value === undefined,

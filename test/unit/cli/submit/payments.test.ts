@@ -239,6 +239,37 @@ describe('a repeat', () => {
     expect(received(1, 2, 3)).toEqual([1, 2, 5])
   })
 
+  test('[CLI7, CLI21] is noticed although it names the signer as `from`, and equal rows are counted', async () => {
+    const { write, submit, received } = await hired()
+    write('a', [pay(1, 1), pay(1, 1)])
+    await submit('a')
+    for (const name of ['a', 'b']) write(name, Array(2).fill(pay(1, 1, { from: PAYER })))
+    expect((await submit('a')).status).toBe(0)
+    expect((await submit('b')).said).toContain('would repeat 2 payments')
+    expect(received(1)).toEqual([2])
+  })
+
+  test.each([{ reference: '2026/{No}' }, { amount: '{No}' }])(
+    '[CLI21] by a mapping that now has %j needs a confirmation',
+    async (change) => {
+      const { write, submit, received, at } = await hired(3)
+      const submitWith = (fields: object, yes = false) => {
+        write('map', [JSON.stringify({ pay: { to: '{To}', amount: '{Sum}', reference: '{No}', ...fields } })])
+        return submit('a.csv', { mapping: at('map'), yes })
+      }
+      write('a.csv', ['No,To,Sum', `7,${payee(1)},1`])
+      // A mapping that has paid nothing, or gives the same payments, is simply replaced.
+      expect((await submitWith({ asset: 'c1/none' })).status).toBe(65)
+      expect((await submitWith({})).status).toBe(0)
+      write('a.csv', ['No,To,Sum', `7,${payee(1)},1`, `8,${payee(2)},1`])
+      expect((await submitWith({ amount: 1 })).status).toBe(0)
+      expect(await submitWith(change)).toEqual({ status: 65, said: expect.stringContaining('may repeat 2 payments') })
+      expect(received(1, 2)).toEqual([1, 1])
+      await submitWith(change, true)
+      expect((await submitWith(change)).said).not.toContain('may repeat')
+    },
+  )
+
   test('[CLI21] is confirmed once, also if the run is interrupted', async () => {
     const { write, submit, received, loseAnswer } = await hired()
     for (const name of ['a', 'b']) write(name, ROWS.slice(0, 2))
@@ -345,7 +376,7 @@ describe('payments with references', () => {
     await submit('a')
     rmSync(at('state'), { recursive: true })
     write('b', [...rows(1, 2, 3, 4), rows(1, 2, 3, 4)[3]!])
-    expect((await submit('b')).status).toBe(0)
+    expect(await submit('b')).toEqual({ status: 0, said: expect.stringContaining('Line 5 repeats the payment') })
     expect(printed.at(-1)).toContain('5 lines: 1 executed, 4 done before')
     write('c', rows(1, 9))
     expect((await submit('c')).status).toBe(65)
@@ -366,6 +397,42 @@ describe('payments with references', () => {
     write('a', [pay(2, 1, { reference: 'r' })])
     expect((await submit('a')).said).toContain('other references or none')
     expect(received(1, 2)).toEqual([2, 1])
+  })
+
+  test.each([
+    ['00201', '201'],
+    ['RE-A1', 're a1'],
+    ['RE-A1', 'RE\u2013\u04101'],
+    ['RE-01/2', 'ＲＥ１.02'],
+  ])('[CLI21] need a confirmation when %s has become %s, in any file', async (before, now) => {
+    const { write, submit, received } = await hired(3)
+    const [first, second] = [pay(1, 1, { reference: before }), pay(1, 1, { reference: now })]
+    write('a', [first, ...rows(0, 0, 1, 1).slice(2), second])
+    expect((await submit('a')).said).toContain('lines 1 and 4 have the same payment')
+    write('a', [first])
+    await submit('a')
+    for (const name of ['a', 'b']) {
+      write(name, [pay(4, 1), second])
+      expect((await submit(name)).said).toContain('only spelled differently, first in line 2')
+    }
+    expect(received(1)).toEqual([1])
+    expect((await submit('b', { yes: true })).status).toBe(0)
+    write('c', [second])
+    expect((await submit('c')).status).toBe(0)
+    expect(received(1)).toEqual([2])
+  })
+
+  test('[CLI21] need none for other numbers, other amounts, or the spelling of a refused payment', async () => {
+    const { write, submit, received, node } = await hired(3, 4)
+    write(
+      'a',
+      ['1-23', '12-3', '10', '1', '07'].map((reference) => pay(1, 1, { reference })),
+    )
+    expect((await submit('a')).status).toBe(65)
+    node.fund(PAYER, 3)
+    write('b', [pay(1, 1, { reference: '7' }), pay(1, 2, { reference: '010' })])
+    expect((await submit('b')).status).toBe(0)
+    expect(received(1)).toEqual([7])
   })
 
   test('[CLI20] fail alone under version 2', async () => {

@@ -64,7 +64,7 @@ export async function convertEarlier(file: string, header: Header, converting: C
   for await (const line of converting.lines()) {
     const content = readLine(line)
     if (!content.ok) continue
-    const [digest, actions] = [digestOf(content.value), actionsIn(content.value)]
+    const [digest, actions] = [digestOf(content.value, converting.signer), actionsIn(content.value)]
     const pays = actions.some(isPayment)
     // Without its receipt, a payment may have been refused. A record counts as written, as it did for the earlier version.
     if (!pays && unproven.take(sha256(toUtf8(line.text)).slice(0, 16))) vouched.push(digest)
@@ -161,10 +161,11 @@ function asSent(transaction: AnyTransaction, lines: readonly Unfinished[]): Sent
 /** Lines that shared a transaction had one action each. A line that was signed already has a nonce of its own. */
 function linesOf({ bytes }: Decided, { sent }: Named, run: string): readonly string[] {
   const signed = decodeSigned(sha256, bytes)
-  if (!signed.ok || !signed.value.transaction.nonce.startsWith(`${run}-`)) return [digestOf({ kind: 'signed', bytes })]
+  if (!signed.ok || !signed.value.transaction.nonce.startsWith(`${run}-`))
+    return [digestOf({ kind: 'signed', bytes }, null)]
   const all = actionsOf(signed.value.transaction)
   const lines = sent !== null && sent.orders.length > 1 ? all.map((action) => [action]) : [all]
-  return lines.map((actions) => digestOf({ kind: 'actions', actions }))
+  return lines.map((actions) => digestOf({ kind: 'actions', actions }, signed.value.transaction.sender))
 }
 
 const order = z.int().min(1)

@@ -1,4 +1,5 @@
 /** How `submit` reads its file, and the check of the whole file before anything is sent (CLI14). */
+import { hash } from 'node:crypto'
 import { BatonError } from '@baton/shared/errors'
 import { PLAIN_FIELDS } from '../../../client/action-fields.ts'
 import type { BatonClient } from '../../../client/baton-client.ts'
@@ -25,6 +26,11 @@ export function inputOf(options: ReadingOptions): InputOptions {
     skip &&
     (({ line, isHidden }) => skip.some((each) => (each === 'hidden' ? isHidden : line >= each.from && line <= each.to)))
   return { encoding, accept, headerLine, sheet, skips, trim, onLeftOut, mapping: mappingOf(options) }
+}
+
+/** A digest of what decides the action of a row, beside its cells. Null for JSON. */
+export function readingOf({ mapping, encoding, trim }: InputOptions): string | null {
+  return mapping ? hash('sha256', JSON.stringify([mapping.text, encoding, trim])).slice(0, 16) : null
 }
 
 export interface CheckedInput {

@@ -4,8 +4,10 @@ import { encodeOwnedAction } from '@baton/shared/codec/owned-action'
 import { transactionId } from '@baton/shared/codec/transaction'
 import { hasReference } from '@baton/shared/core/ledger/owned/references'
 import { sha256 } from '@baton/shared/crypto/hash-node'
+import type { PublicKey } from '@baton/shared/ids'
 import type { AnyAction } from '../../../client/action.ts'
 import type { InputLine } from '../../../input/input-line.ts'
+import { inLatinLetters, lookOf } from '../../../text/invisible.ts'
 import type { LineContent } from './prepare-line.ts'
 
 export interface ReadyLine {
@@ -16,8 +18,10 @@ export interface ReadyLine {
 
 export const DIGEST_PATTERN = /^[0-9a-f]{16}$/
 
-export function digestOf(content: LineContent): string {
-  return content.kind === 'signed' ? transactionId(sha256, content.bytes).slice(0, 16) : digestOfAll(content.actions)
+/** @param signer null when all lines are signed */
+export function digestOf(content: LineContent, signer: PublicKey | null): string {
+  if (content.kind === 'signed') return transactionId(sha256, content.bytes).slice(0, 16)
+  return sha256(encodeCanonical(content.actions.map((action) => fieldsOf(action, signer)))).slice(0, 16)
 }
 
 /** A signed line has no actions here: it is one transaction, however often it is sent. */
@@ -30,26 +34,34 @@ export function isPayment(action: AnyAction): boolean {
   return action.kind === 'propose' ? action.actions.some(isPayment) : PAYMENTS.has(action.kind)
 }
 
-/** The digest that the line would have without its references. Null: it has none. */
-export function digestWithoutReferences(actions: readonly AnyAction[]): string | null {
-  if (!actions.some(hasReference)) return null
-  const bare = actions.flatMap((action): AnyAction[] => {
+export function withoutReferences(actions: readonly AnyAction[]): readonly AnyAction[] {
+  return actions.flatMap((action): AnyAction[] => {
     if (!hasReference(action)) return [action]
     if (action.kind === 'once') return []
     const { reference: _, ...payment } = action
     return [payment]
   })
-  return digestOfAll(bare)
+}
+
+/**
+ * The references of a line without what spreadsheets and people change in passing: leading zeros, case, signs, the width and the alphabet of letters.
+ */
+export function plainReferences(actions: readonly AnyAction[]): readonly string[] {
+  return actions.filter(hasReference).map(({ reference }) =>
+    inLatinLetters(lookOf(reference))
+      .toLowerCase()
+      .replace(/[^\p{L}\p{N}\p{M}]+/gu, ' ')
+      .replace(/(?<!\d)0+(?=\d)/g, '')
+      .replace(/(?<!\d) | (?!\d)/g, ''),
+  )
 }
 
 const PAYMENTS: ReadonlySet<AnyAction['kind']> = new Set(['pay', 'issue', 'redeem', 'transfer', 'mint'])
 
-function digestOfAll(actions: readonly AnyAction[]): string {
-  return sha256(encodeCanonical(actions.map(fieldsOf))).slice(0, 16)
-}
-
-/** Without the `sequence` of a transfer, which changes when a row is added above it. */
-function fieldsOf(action: AnyAction): readonly unknown[] {
+/** Without the `sequence` of a transfer, which changes when a row is added above it, and without a `from` that need not be said. */
+function fieldsOf(action: AnyAction, signer: PublicKey | null): readonly unknown[] {
   if (action.kind === 'transfer' || action.kind === 'mint') return [action.kind, action.to, action.amount]
-  return encodeOwnedAction(action)
+  if ((action.kind !== 'pay' && action.kind !== 'redeem') || action.from !== signer) return encodeOwnedAction(action)
+  const { from: _, ...own } = action
+  return encodeOwnedAction(own)
 }

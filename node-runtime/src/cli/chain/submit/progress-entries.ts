@@ -30,6 +30,8 @@ const entrySchema = z.union([
   z.object({ done: z.string(), lines: digests }),
   /** The transaction has changed nothing, and never will. */
   z.object({ dropped: z.string() }),
+  /** The payments from here on come from a table that is read with this mapping and these options. */
+  z.object({ reading: z.string() }),
   /** Whether the last run has ended with every line executed. */
   z.object({ complete: z.boolean() }),
 ])

@@ -28,6 +28,7 @@ export class Progress implements Journal {
   readonly #open = new Map<string, Sent>()
   readonly #paying: string[] = []
   #isComplete = false
+  #reading: string | null = null
   readonly #output: FlushedFile
 
   /** Reads a file that has its header. @throws BatonError STORAGE_DAMAGED, STORAGE_FAILED */
@@ -58,6 +59,11 @@ export class Progress implements Journal {
     return this.#isComplete
   }
 
+  /** How the table was read for the last payment. Null: unknown. */
+  get reading(): string | null {
+    return this.#reading
+  }
+
   /** The ids of all transactions with payments, oldest first. */
   get paying(): readonly string[] {
     return this.#paying
@@ -80,6 +86,10 @@ export class Progress implements Journal {
 
   dropped(id: string): void {
     this.#append({ dropped: id })
+  }
+
+  reads(reading: string): void {
+    if (reading !== this.#reading) this.#append({ reading })
   }
 
   ended(complete: boolean): void {
@@ -114,6 +124,7 @@ export class Progress implements Journal {
       this.#open.delete(entry.done)
       for (const digest of entry.lines) this.executed.add(digest)
     } else if ('dropped' in entry) this.#open.delete(entry.dropped)
+    else if ('reading' in entry) this.#reading = entry.reading
   }
 }
 

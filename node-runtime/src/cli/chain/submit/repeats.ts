@@ -4,7 +4,15 @@ import type { Guarded } from '@baton/shared/core/ledger/owned/guardians'
 import { BatonError } from '@baton/shared/errors'
 import type { BatonClient } from '../../../client/baton-client.ts'
 import { shellWord } from '../../../text/shell-word.ts'
-import { type Original, PaidFiles, type Payment, type Submission, stateFolder, whyUnwritable } from './paid-files.ts'
+import {
+  type Original,
+  PaidFiles,
+  type Payment,
+  type Spelled,
+  type Submission,
+  stateFolder,
+  whyUnwritable,
+} from './paid-files.ts'
 import type { Plan } from './plan.ts'
 import type { Progress } from './progress.ts'
 import { format } from './tally.ts'
@@ -73,6 +81,23 @@ export async function confirmRestart({ plan, terminal, canExecute }: Checking, p
   return true
 }
 
+/** Another mapping makes other actions of the same rows, so the progress file does not know the rows that were paid. */
+export async function confirmReading(
+  { plan, terminal }: Pick<Checking, 'plan' | 'terminal'>,
+  progress: Progress,
+  reading: string | null,
+): Promise<void> {
+  if (reading === null || (progress.reading ?? reading) === reading || progress.paying.length === 0) return
+  const sent = progress.executed.copy()
+  for (const digest of progress.open.flatMap(({ lines }) => lines)) sent.add(digest)
+  const again = Math.min(sent.missingIn(plan.lines), plan.lines.missingIn(sent))
+  if (again === 0 || !hasPayments(plan)) return
+  await terminal.confirm(
+    `this may repeat ${inWords(again)}: the mapping, --encoding or --trim has changed, and the rows no longer give the payments that ${progress.file} shows as sent`,
+    'read the file as before, or submit only the rows that were not paid, in a new file. If they are new payments, add --yes',
+  )
+}
+
 export interface Claiming extends Checking {
   readonly submission: Submission
   /** Null: the submission begins anew. */
@@ -93,13 +118,20 @@ export async function claimPayments(claiming: Claiming): Promise<PaidFiles | nul
     )
     return null
   }
-  const paid = new PaidFiles(folder, submission, paymentsOf(claiming))
+  const paid = new PaidFiles(folder, submission, paymentsOf(claiming), spellingsOf(claiming))
   try {
     const { before } = paid
     if (before !== null && progress !== null && !progress.paying.includes(before.last)) {
-      if ([...paymentsOf(claiming)].some(({ isDue }) => isDue)) throw outdated(submission, before.progress)
+      if ([...paymentsOf(claiming)].some(({ due }) => due > 0)) throw outdated(submission, before.progress)
       paid.close()
       return null
+    }
+    const twins = signers === null ? null : paid.twins()
+    if (twins !== null) {
+      await terminal.confirm(
+        `lines ${twins.first} and ${twins.last} have the same payment, with references that are only spelled differently`,
+        'delete one of them. If they are two payments, add --yes',
+      )
     }
     const original = paid.claim(signers)
     if (original !== null) {
@@ -127,20 +159,36 @@ export function outdated({ progress }: Pick<Submission, 'progress'>, newer: stri
 
 function* paymentsOf({ plan, progress, canExecute }: Claiming): Generator<Payment> {
   for (const digest of plan.payments.digests()) {
-    const isDue = plan.payments.of(digest) > (progress?.executed.of(digest) ?? 0) && canExecute(digest)
-    yield { digest, isReferenced: false, isDue }
+    const count = plan.payments.of(digest)
+    const due = canExecute(digest) ? Math.max(0, count - (progress?.executed.of(digest) ?? 0)) : 0
+    yield { digest, isReferenced: false, count, due }
   }
   if (plan.referenced.total === 0) return
   const isDue = progress === null || plan.lines.missingIn(progress.executed) > 0
-  for (const digest of plan.referenced.digests()) yield { digest, isReferenced: true, isDue }
+  for (const digest of plan.referenced.digests()) {
+    const count = plan.referenced.of(digest)
+    yield { digest, isReferenced: true, count, due: isDue ? count : 0 }
+  }
+}
+
+function* spellingsOf({ plan, progress }: Claiming): Generator<Spelled> {
+  for (const { line, look, digest: number } of plan.spellings) {
+    const digest = number.toString(16).padStart(16, '0')
+    yield { line, look, digest, isDue: (progress?.executed.of(digest) ?? 0) === 0 }
+  }
 }
 
 function repeatOf(
-  { run, signer, file, progress, at, again }: Original,
+  { run, signer, file, progress, at, again, respelled }: Original,
   own: Submission,
 ): [what: string, remedy: string] {
   const what = `this would repeat ${inWords(again)} that ${file} has sent, or may have, on ${new Date(at).toISOString().slice(0, 10)}`
   const toPay = 'If they are new payments, add --yes'
+  if (respelled !== null)
+    return [
+      `${what}, with references that were only spelled differently, first in line ${respelled}`,
+      `restore the references as they were, with their leading zeros. ${toPay}`,
+    ]
   if (signer !== own.signer)
     return [
       `${what}, with the key before this one`,

@@ -10,7 +10,7 @@ import type { PaidFiles } from './paid-files.ts'
 import type { Plan } from './plan.ts'
 import { type Journal, NO_JOURNAL, type Progress } from './progress.ts'
 import { newRun, ownProgress, ProgressFile, type Submitter } from './progress-file.ts'
-import { claimPayments, confirmRestart, executableIn, outdated, signersOf } from './repeats.ts'
+import { claimPayments, confirmReading, confirmRestart, executableIn, outdated, signersOf } from './repeats.ts'
 import { settle } from './settle.ts'
 import { format } from './tally.ts'
 import type { Terminal } from './terminal.ts'
@@ -25,6 +25,8 @@ export interface Resuming {
   readonly file: string
   /** Of a workbook. Each sheet is a list of its own. */
   readonly sheet?: string | null
+  /** Of a table: changes with its mapping. */
+  readonly reading?: string | null
   readonly options: ResumeOptions
   readonly client: BatonClient
   readonly pair: KeyPair | null
@@ -69,7 +71,8 @@ export async function resume(resuming: Resuming): Promise<Resumed> {
     const settled =
       pair === null ? new Map() : await settle({ client, pair, progress, planned: plan?.lines ?? null, terminal })
     if (plan !== null) tellRemoved(progress.executed.missingIn(plan.lines), terminal)
-    return { journal: journalOf(begun), doneBefore, settled, close }
+    if (plan !== null) tellDuplicates(plan.duplicates, terminal)
+    return { journal: journalOf(begun, resuming), doneBefore, settled, close }
   } catch (error) {
     await close(false)
     throw error
@@ -93,6 +96,7 @@ async function goOn(resuming: Resuming, locked: ProgressFile, submitter: Submitt
   const progress = await open(resuming, locked)
   if (plan === null) return { progress, paid: null }
   const canExecute = await executableIn(plan, client, submitter.signer)
+  await confirmReading({ plan, terminal }, progress, resuming.reading ?? null)
   const signers = await signersOf(plan, client, submitter.signer)
   const submission = { ...submitter, run: progress.run, file: resolve(file), progress: locked.path }
   return { progress, paid: await claimPayments({ plan, terminal, canExecute, submission, progress, signers }) }
@@ -124,7 +128,7 @@ async function end({ progress, paid }: Begun, isComplete: boolean): Promise<void
   const isTaken = progress.taken()
   // The progress file knows a payment with a reference under another digest.
   const hasSent = progress.executed.total + progress.open.length > 0
-  paid?.release((digest, isReferenced) => (isReferenced ? hasSent : isTaken(digest)), isComplete)
+  paid?.release((digest, isBare) => (isBare ? hasSent : isTaken(digest)), isComplete)
 }
 
 function tellRemoved(count: number, terminal: Terminal): void {
@@ -135,9 +139,16 @@ function tellRemoved(count: number, terminal: Terminal): void {
   )
 }
 
-function journalOf({ progress, paid }: Begun): Journal {
+function tellDuplicates([first, ...more]: readonly number[], terminal: Terminal): void {
+  if (first === undefined) return
+  const lines = more.length === 0 ? `Line ${first} repeats` : `Line ${first} and ${format(more.length)} more repeat`
+  terminal.tell(`${lines} the payment and the reference of an earlier line. A reference is paid only once.`)
+}
+
+function journalOf({ progress, paid }: Begun, { reading }: Resuming): Journal {
   return {
     async sending(sent) {
+      if (sent.pays && reading) progress.reads(reading)
       await progress.sending(sent)
       if (!sent.pays || paid === null || paid.sending(sent.sent)) return
       progress.dropped(sent.sent)

@@ -91,7 +91,7 @@ async function* dueLines(input: AsyncIterable<InputLine>, run: Run): AsyncGenera
       continue
     }
     if (content.value.kind === 'actions' && pair === null) throw withoutKey(line)
-    const digest = digestOf(content.value)
+    const digest = digestOf(content.value, pair?.publicKey ?? null)
     // A file that is being saved may end in the middle of an amount.
     if (unread?.take(digest) === false) throw hasChanged(file)
     const receipt = resumed.doneBefore.take(digest) ? null : resumed.settled.get(digest)?.shift()
