@@ -16,6 +16,8 @@ const SOURCE = 'subscribers'
 
 export interface Reader {
   readonly hasEnded: boolean
+  /** Such a reader is served first, and the others leave half of the memory to it: no number of readers of old blocks holds up the new ones. */
+  readonly hasReachedTip: boolean
   /** Closes its connection. */
   cut(): void
 }
@@ -27,6 +29,12 @@ export interface EventBounds {
   readonly holdMs: number
 }
 
+interface Wish {
+  readonly height: Height
+  readonly reader: Reader
+  readonly taken: PromiseWithResolvers<Buffer | null>
+}
+
 export class BlockEvents {
   readonly #ports: Pick<ApiPorts, 'chain' | 'slices'>
   readonly #bounds: EventBounds
@@ -34,8 +42,9 @@ export class BlockEvents {
   readonly #events = new Map<Height, Buffer>()
   /** The event that each reader has, oldest first. */
   readonly #held = new Map<Reader, { readonly height: Height; readonly since: number }>()
-  /** Events are made one after the other, so that the bound is exceeded by one event at most. */
-  #turn: Promise<unknown> = Promise.resolve()
+  /** Oldest first. */
+  readonly #wishes = new Set<Wish>()
+  #isMaking = false
 
   constructor(ports: Pick<ApiPorts, 'chain' | 'slices'>, bounds: EventBounds) {
     this.#ports = ports
@@ -46,12 +55,12 @@ export class BlockEvents {
    * The event, which counts as held by `reader` until `release`. Null if the reader has ended meanwhile.
    * @throws BatonError NOT_FOUND, BUSY, STORAGE_DAMAGED
    */
-  async take(height: Height, reader: Reader): Promise<Buffer | null> {
-    const known = this.#hold(height, reader)
-    if (known !== null) return known
-    const taken = this.#turn.then(() => this.#make(height, reader))
-    this.#turn = taken.catch(() => {})
-    return taken
+  take(height: Height, reader: Reader): Promise<Buffer | null> {
+    const taken = Promise.withResolvers<Buffer | null>()
+    this.#wishes.add({ height, reader, taken })
+    this.#grant()
+    if (!this.#isMaking) void this.#makeAll()
+    return taken.promise
   }
 
   release(reader: Reader): void {
@@ -63,25 +72,44 @@ export class BlockEvents {
     for (const height of this.#unread()) this.#events.delete(height)
   }
 
-  #hold(height: Height, reader: Reader): Buffer | null {
-    const event = this.#events.get(height) ?? null
-    if (event !== null) this.#held.set(reader, { height, since: performance.now() })
-    return event
+  /** Answers the wishes that need no new event. */
+  #grant(): void {
+    for (const wish of this.#wishes) {
+      const { height, reader, taken } = wish
+      const event = reader.hasEnded ? null : this.#events.get(height)
+      if (event === undefined) continue
+      if (event !== null) this.#held.set(reader, { height, since: performance.now() })
+      this.#wishes.delete(wish)
+      taken.resolve(event)
+    }
   }
 
-  async #make(height: Height, reader: Reader): Promise<Buffer | null> {
-    while (!reader.hasEnded && !this.#events.has(height)) {
-      if (this.#makeRoom()) {
-        const { chain, slices } = this.#ports
-        this.#events.set(height, await slices.run(SOURCE, eventOf(await chain(), height)))
-      } else await sleep(LIMITS.subscriberLookMs, undefined, { ref: false })
+  /** One event after the other, so that the bound is exceeded by one event at most. */
+  async #makeAll(): Promise<void> {
+    this.#isMaking = true
+    while (this.#wishes.size > 0) {
+      const wishes = [...this.#wishes]
+      const wish = wishes.find(({ reader }) => reader.hasReachedTip) ?? wishes[0]!
+      if (this.#makeRoom(this.#bounds.bytes / (wish.reader.hasReachedTip ? 1 : 2))) await this.#make(wish)
+      else await sleep(LIMITS.subscriberLookMs, undefined, { ref: false })
+      this.#grant()
     }
-    return reader.hasEnded ? null : this.#hold(height, reader)
+    this.#isMaking = false
+  }
+
+  async #make(wish: Wish): Promise<void> {
+    const { chain, slices } = this.#ports
+    try {
+      this.#events.set(wish.height, await slices.run(SOURCE, eventOf(await chain(), wish.height)))
+    } catch (error) {
+      this.#wishes.delete(wish)
+      wish.taken.reject(error)
+    }
   }
 
   /** False: there is no room yet. */
-  #makeRoom(): boolean {
-    const isFull = () => [...this.#events.values()].reduce((sum, { length }) => sum + length, 0) > this.#bounds.bytes
+  #makeRoom(bytes: number): boolean {
+    const isFull = () => [...this.#events.values()].reduce((sum, { length }) => sum + length, 0) > bytes
     const unread = this.#unread()
     while (unread.length > 0 && (unread.length >= UNREAD_EVENTS || isFull())) this.#events.delete(unread.shift()!)
     if (!isFull()) return true

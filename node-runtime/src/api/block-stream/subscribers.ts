@@ -81,13 +81,18 @@ export class Subscribers {
       hasBegun = true
       await subscriber.write(bytes)
     }
+    // A variable of the loop would keep the event in memory while the loop waits for the next one.
+    const sendBlock = async (height: Height) => {
+      const event = await this.#events.take(height, subscriber)
+      if (event !== null) await write(event)
+      this.#events.release(subscriber)
+    }
     for (let next = from; !subscriber.hasEnded; ) {
       if (next <= tip) {
-        const event = await this.#events.take(next++ as Height, subscriber)
-        if (event !== null) await write(event)
-        this.#events.release(subscriber)
+        await sendBlock(next++ as Height)
         continue
       }
+      subscriber.hasReachedTip = true
       // After a long way to the tip, that tip is old.
       if (performance.now() - aliveAt >= aliveMs && performance.now() - tipAt < aliveMs) {
         await write(Buffer.from(`: tip ${tip}\n\n`))
