@@ -92,14 +92,14 @@ test('[API19] nothing is queued for a reader that is silent, and it loses its me
 })
 
 test('[API19] readers of old blocks do not hold up a reader at the tip', async () => {
-  const node = await streamingNode({ tip: 9, bytes: LARGE }, { streamBounds: { bytes: 2 * LARGE, holdMs: 3_600_000 } })
-  const atTip = await subscribe(node, '?from=10')
+  const node = await streamingNode({ tip: 19, bytes: LARGE }, { streamBounds: { bytes: 2 * LARGE, holdMs: 3_600_000 } })
+  const atTip = await subscribe(node, '?from=20')
   await subscribe(node, '?from=1')
   const waiting = subscribe(node, '?from=2')
-  await atTip.read(': tip 9\n\n: tip 9\n\n: tip 9')
-  Object.assign(node.chain, { tip: 12, bytes: 4 })
-  await atTip.read(': tip 12')
-  expect(node.read).toEqual([1, 10, 11, 12])
+  await atTip.read(': tip 19\n\n: tip 19\n\n: tip 19')
+  Object.assign(node.chain, { tip: 22, bytes: 4 })
+  await atTip.read(': tip 22')
+  expect(node.read).toEqual([1, 20, 21, 22])
   await Promise.allSettled([waiting, node.api.stop(0)])
 })
 

@@ -17,7 +17,7 @@ const SOURCE = 'subscribers'
 export interface Reader {
   readonly hasEnded: boolean
   /** Such a reader is served first, and the others leave half of the memory to it: no number of readers of old blocks holds up the new ones. */
-  readonly hasReachedTip: boolean
+  readonly isNearTip: boolean
   /** Closes its connection. */
   cut(): void
 }
@@ -89,8 +89,8 @@ export class BlockEvents {
     this.#isMaking = true
     while (this.#wishes.size > 0) {
       const wishes = [...this.#wishes]
-      const wish = wishes.find(({ reader }) => reader.hasReachedTip) ?? wishes[0]!
-      if (this.#makeRoom(this.#bounds.bytes / (wish.reader.hasReachedTip ? 1 : 2))) await this.#make(wish)
+      const wish = wishes.find(({ reader }) => reader.isNearTip) ?? wishes[0]!
+      if (this.#makeRoom(this.#bounds.bytes / (wish.reader.isNearTip ? 1 : 2))) await this.#make(wish)
       else await sleep(LIMITS.subscriberLookMs, undefined, { ref: false })
       this.#grant()
     }

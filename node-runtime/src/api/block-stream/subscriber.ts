@@ -14,7 +14,7 @@ export const STREAM_HEADERS = {
 
 export class Subscriber {
   readonly source: string
-  hasReachedTip = false
+  isNearTip = false
   readonly #socket: Socket
   readonly #response: ServerResponse
   /** Ends the write that waits. Node does not call back if the connection closes while an earlier request still has it. */

@@ -22,6 +22,8 @@ const BOUNDS: StreamBounds = {
   holdMs: LIMITS.subscriberHoldMs,
   aliveMs: LIMITS.subscriberAliveMs,
 }
+/** In blocks. Several may be decided between two looks at the tip, or while a client connects again. */
+const NEAR_TIP = 8
 /** Sends the headers at once, and tells an `EventSource` how soon to connect again. */
 const OPENING = Buffer.from('retry: 1000\n\n')
 
@@ -89,10 +91,10 @@ export class Subscribers {
     }
     for (let next = from; !subscriber.hasEnded; ) {
       if (next <= tip) {
+        subscriber.isNearTip = tip - next < NEAR_TIP
         await sendBlock(next++ as Height)
         continue
       }
-      subscriber.hasReachedTip = true
       // After a long way to the tip, that tip is old.
       if (performance.now() - aliveAt >= aliveMs && performance.now() - tipAt < aliveMs) {
         await write(Buffer.from(`: tip ${tip}\n\n`))
