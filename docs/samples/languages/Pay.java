@@ -47,7 +47,7 @@ public class Pay {
         try {
             if (args.length != 6) throw new IllegalArgumentException("six arguments are needed");
             if (!args[3].matches("[1-9][0-9]{0,15}") || Long.parseLong(args[3]) >= 1L << 53)
-                throw new IllegalArgumentException("the amount must be a whole number of the smallest unit");
+                throw new IllegalArgumentException("the amount must be a whole number of minor units");
             // Without a UTF-8 locale, Java replaces letters in arguments with U+FFFD.
             if (!args[5].matches("[[^\\p{C}\\p{Z}\uFFFD] ]+") || !args[5].equals(Normalizer.normalize(args[5].strip(), Normalizer.Form.NFC)))
                 throw new IllegalArgumentException("the reference has characters that would make it differ unseen, or the locale is not UTF-8");

@@ -121,7 +121,7 @@ def main():
     try:
         addresses, key_file, account, amount, asset, reference = sys.argv[1:]
         if not (amount.isascii() and amount.isdigit() and 0 < int(amount) < 2**53):
-            raise ValueError('the amount must be a whole number of the smallest unit')
+            raise ValueError('the amount must be a whole number of minor units')
         if not reference.isprintable() or reference != unicodedata.normalize('NFC', reference.strip()):
             raise ValueError('the reference has characters that would make it differ unseen')
         action = ['pay', key_of(account), int(amount), asset, None, reference]
