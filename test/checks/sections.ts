@@ -56,6 +56,7 @@ export const LANDING: readonly Section[] = [
 
 export function fullParts(seed: number): readonly Section[] {
   const landing = filesOf(LANDING)
+  const watched = long('cometbft-hangs')
   const named: readonly Omit<Section, 'minutesMax'>[] = [
     { name: 'properties', files: [...new Set([...SLOW, ...without(RANDOM, files('tidy/**/*'))])] },
     {
@@ -71,8 +72,9 @@ export function fullParts(seed: number): readonly Section[] {
     {
       name: 'engines',
       needs: ['cometbft-0.38', 'cometbft-0.39', 'cometbft-1.0', 'etcd', 'curl', 'jq'],
-      files: without(long('*cometbft*', 'engines', 'exec-engine', 'scripts'), landing),
+      files: without(long('*cometbft*', 'engines', 'exec-engine', 'scripts'), [...landing, ...watched]),
     },
+    { name: 'hangs', needs: ['cometbft-0.38', 'cometbft-0.39', 'cometbft-1.0'], files: watched },
     {
       name: 'ledger',
       files: [...SLOW_E2E, ...long('activation', 'version-3', 'released-scripts', 'unknown-rules', 'snapshot')],

@@ -22,6 +22,9 @@ export function checkEngine({ engine }: PartialConfig): Problem[] {
     ...missing.map((key) => ({ path: ['engine', 'kind'], message: `engine.kind = "${kind}" needs engine.${key}` })),
     ...strange.map((key) => ({ path: ['engine', key], message: `engine.${key} is not for engine.kind = "${kind}"` })),
     ...(kind === 'cometbft' ? checkSigner(engine) : []),
+    ...([engine.program].flat()[0] === ''
+      ? [{ path: ['engine', 'program'], message: 'engine.program must begin with a program' }]
+      : []),
   ]
 }
 

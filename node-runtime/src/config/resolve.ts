@@ -78,13 +78,14 @@ function engineOf(engine: RawConfig['engine'], folder: string): EngineConfig | n
     ])
     return { kind: 'exec', ...(Object.fromEntries(resolved) as typeof commands), commandMs: commandMs as Ms }
   }
-  const program = programIn(folder, engine.program ?? 'cometbft')
+  const [program, ...args] = [engine.program ?? 'cometbft'].flat()
   return {
     kind: 'cometbft',
     home: resolve(folder, engine.home!),
     keyFile: resolve(folder, engine.key!),
     passphraseFile: engine.passphrase === undefined ? null : resolve(folder, engine.passphrase),
-    program,
+    program: programIn(folder, program!),
+    ...(args.length === 0 ? {} : { args }),
     remote:
       engine.signer === undefined
         ? null

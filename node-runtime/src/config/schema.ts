@@ -121,7 +121,9 @@ export const configSchema = z.strictObject({
       home: path.optional(),
       key: path.optional(),
       passphrase: path.optional(),
-      program: path.optional(),
+      program: z
+        .union([path, command], 'must be a program in quotes, or a list: the program and its arguments')
+        .optional(),
       signer: address.optional(),
       rpc: url.optional(),
       chain: z.string('must be the id of the chain in quotes').min(1, 'must not be empty').optional(),

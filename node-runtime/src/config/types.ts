@@ -55,6 +55,8 @@ export interface CometbftConfig {
   /** Null: the key is not encrypted. */
   readonly passphraseFile: string | null
   readonly program: string
+  /** Before those that Baton adds. */
+  readonly args?: readonly string[]
   /** Of a process that something else runs; null when Baton starts it. */
   readonly remote: { readonly signer: Address; readonly rpc: string; readonly chain: string } | null
 }

@@ -1,5 +1,6 @@
-/** An ABCI application with the results of CometBFT's `kvstore`. It can compute wrong ones, and send long vote extensions. */
+/** An ABCI application with the results of CometBFT's `kvstore`. It can compute wrong ones, halt, execute slowly, and send long vote extensions. */
 import { createServer, type Server } from 'node:net'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { BinaryWriter } from '@bufbuild/protobuf/wire'
 import {
   bytesField,
@@ -28,6 +29,10 @@ const HASH_BYTES = 8
 export class TestApplication {
   isWrong = false
   extensionBytes = 0
+  /** From this height on CometBFT ends its consensus and goes on answering, as at the upgrade height of a Cosmos chain. */
+  haltsAt = Number.POSITIVE_INFINITY
+  /** The block of this height takes so long, once. */
+  slow: { readonly height: number; readonly ms: number } | null = null
   readonly #server: Server
   #transactions = 0
   #height = 0
@@ -36,12 +41,17 @@ export class TestApplication {
   constructor(port: number) {
     this.#server = createServer((socket) => {
       let received = Buffer.alloc(0)
+      let answered = Promise.resolve()
       socket.on('error', () => undefined)
       socket.on('data', (part) => {
         received = Buffer.concat([received, part])
         for (let frame = firstFrame(received, MESSAGE_BYTES); frame !== null; ) {
           received = received.subarray(frame.end)
-          socket.write(delimited(this.#answer(new Message(frame.message))))
+          const message = new Message(frame.message)
+          answered = answered.then(async () => {
+            await this.#delay(message)
+            if (!socket.destroyed) socket.write(delimited(this.#answer(message)))
+          })
           frame = firstFrame(received, MESSAGE_BYTES)
         }
       })
@@ -50,6 +60,14 @@ export class TestApplication {
 
   stop(): void {
     this.#server.close()
+  }
+
+  async #delay(message: Message): Promise<void> {
+    const { slow } = this
+    if (message.fields[0]!.number !== REQUEST.finalizeBlock) return
+    if (slow?.height !== new Message(message.bytes(REQUEST.finalizeBlock)).integer(5)) return
+    this.slow = null
+    await sleep(slow.ms, undefined, { ref: false })
   }
 
   #answer(message: Message): Uint8Array {
@@ -73,6 +91,9 @@ export class TestApplication {
         return [varintField(1, 1)]
       case REQUEST.finalizeBlock: {
         const transactions = transactionsIn(request, 1)
+        // One result too many.
+        if (request.integer(5) >= this.haltsAt)
+          return [...transactions, null].map(() => bytesField(2, new Uint8Array(0)))
         this.#transactions += transactions.length
         this.#height = request.integer(5)
         this.#hash = hashOf(this.#transactions + (this.isWrong ? 1 : 0))

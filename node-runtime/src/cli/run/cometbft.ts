@@ -1,22 +1,25 @@
-/** `baton cometbft`: a validator comes under Baton, leaves it, or signs again after its log was lost. */
+/** `baton cometbft`: a validator comes under Baton, leaves it, or signs again after its log was lost; its process starts again. */
 import { mkdirSync } from 'node:fs'
 import { resolve } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import type { SignPlace } from '@baton/shared/core/signer/sign-rules'
 import { BatonError } from '@baton/shared/errors'
 import { loadConfig } from '../../config/load.ts'
 import type { CometbftConfig, NodeConfig } from '../../config/types.ts'
-import { NO_DOUBLE_SIGN_CHECK, processOf } from '../../engines/cometbft/engine.ts'
+import { NO_DOUBLE_SIGN_CHECK, processOf, startArguments } from '../../engines/cometbft/engine.ts'
 import { giveToOwnerOfFolder } from '../../engines/cometbft/file-owner.ts'
 import { type Home, homeAt, rpcOf, signedInFile } from '../../engines/cometbft/home.ts'
 import { KeyFile } from '../../engines/cometbft/key-file.ts'
 import { lastSigned } from '../../engines/cometbft/last-signed.ts'
 import { FENCED_FOR_MS, LAST_ROUND, writeOrder } from '../../engines/cometbft/order-file.ts'
 import { giveKey, takeKey } from '../../engines/cometbft/own-signer.ts'
-import { endOrphan } from '../../engines/cometbft/process.ts'
+import { endOrphan, pidIn } from '../../engines/cometbft/process.ts'
 import {
   checkStopped,
   checkSuccessor,
+  masterIn,
+  maySignal,
   orderTaken,
   runningIn,
   stopBetweenBlocks,
@@ -24,6 +27,9 @@ import {
 import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
 import { shellWord } from '../../text/shell-word.ts'
 import { confirm } from '../confirm.ts'
+
+/** The longest pause between two starts, and the end of a daemon that has outlived its supervisor. */
+const RESTARTED = { lookMs: 100, msMax: 30_000 } as const
 
 export interface CometbftOptions extends OutputOptions {
   readonly config: string
@@ -126,6 +132,33 @@ export async function confirmFenced({ config: file, yes, json, signedUpTo }: Com
   else print(`${node} does this if it is master within the next ${FENCED_FOR_MS / 60_000} minutes.`)
 }
 
+/** @throws BatonError CONFIG_INVALID, BAD_REQUEST */
+export async function restart({ config: file, json }: CometbftOptions): Promise<void> {
+  const { node, dataFolder, engine } = withEngine(file)
+  const refuse = (why: string, remedy: string) => new BatonError('BAD_REQUEST', why, { remedy })
+  if (engine.remote !== null)
+    throw refuse(`${node} does not run its CometBFT process, because of engine.signer`, 'restart it by its supervisor')
+  if (masterIn(dataFolder) === null)
+    throw refuse(
+      `${node} does not run, or not in sight of this user`,
+      'start it, or run the command on its host as root',
+    )
+  const { pidFile, mark } = processOf(engine, dataFolder)
+  const before = pidIn(pidFile)
+  if (before !== null && !maySignal(before))
+    throw refuse(`process ${before} belongs to another user`, 'repeat the command as root')
+  await endOrphan(pidFile, mark)
+  for (const end = performance.now() + RESTARTED.msMax; performance.now() < end; await sleep(RESTARTED.lookMs)) {
+    const pid = pidIn(pidFile)
+    if (pid === null || pid === before) continue
+    if (json === true) return printJson({ node, pid })
+    return print(
+      `${node} has started ${engine.program} as process ${pid}. Next: wait until baton status shows no engine-behind.`,
+    )
+  }
+  throw refuse(`${node} has not started ${engine.program} again`, 'see the alert engine-behind in baton status')
+}
+
 function placeOf(said: string | undefined): SignPlace | null {
   if (said === undefined) return null
   const [, height, round = LAST_ROUND] = /^(\d{1,15})(?:\/(\d{1,9}))?$/.exec(said) ?? []
@@ -135,10 +168,13 @@ function placeOf(said: string | undefined): SignPlace | null {
   })
 }
 
-function startOf({ program, remote }: CometbftConfig, home: Home): string {
+function startOf(engine: CometbftConfig, home: Home): string {
+  const { program, remote } = engine
   const check = home.checksDoubleSign ? ` ${NO_DOUBLE_SIGN_CHECK}` : ''
   const start =
-    remote === null ? `${shellWord(program)} start --home ${shellWord(home.folder)}${check}` : 'restart CometBFT'
+    remote === null
+      ? `${[program, ...startArguments(engine)].map((word) => shellWord(word)).join(' ')}${check}`
+      : 'restart CometBFT'
   return remote === null && home.signer === ''
     ? start
     : `clear priv_validator_laddr in the node's config.toml, then ${start}`

@@ -134,6 +134,12 @@ function addCometbft(program: Command): void {
     .description('stop a validator between two blocks, and let the cluster sign for it')
     .argument('<home>', 'folder of the CometBFT node that has signed so far')
     .action(guarded(async (home, options) => (await import('./cometbft.ts')).adopt(home, options)))
+  group
+    .command('restart')
+    .description('end the CometBFT process of a running node, which starts it again; a master hands over if it can')
+    .requiredOption('--config <file>', 'the TOML file of the node')
+    .option('--json', 'print one JSON object')
+    .action(guarded(async (options) => (await import('./cometbft.ts')).restart(options)))
   shared(group.command('release'))
     .description('give the key back to the CometBFT node; stop all nodes of the cluster first')
     .option(

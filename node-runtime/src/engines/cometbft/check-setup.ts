@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs'
 import { BatonError } from '@baton/shared/errors'
 import { reasonOf } from '../../config/file-error.ts'
 import type { CometbftConfig } from '../../config/types.ts'
+import { startArguments } from './engine.ts'
 import { homeAt, rpcOf } from './home.ts'
 import { readValidatorKey } from './key.ts'
 import { KeyFile } from './key-file.ts'
@@ -11,13 +12,13 @@ import { KeyFile } from './key-file.ts'
 const HELP_MS_MAX = 30_000
 
 /** @throws BatonError CONFIG_INVALID */
-export function checkProgram(program: string): void {
+export function checkProgram(program: string, args: readonly string[] = ['start']): void {
   const options = { encoding: 'utf8', timeout: HELP_MS_MAX, killSignal: 'SIGKILL' } as const
-  const { error, stdout, stderr } = spawnSync(program, ['start', '--help'], options)
+  const { error, stdout, stderr } = spawnSync(program, [...args, '--help'], options)
   if (error === undefined && `${stdout}${stderr}`.includes('--priv_validator_laddr')) return
   const why =
     error === undefined
-      ? `\`${program} start --help\` does not show --priv_validator_laddr`
+      ? `\`${[program, ...args].join(' ')} --help\` does not show --priv_validator_laddr`
       : `${program} cannot be run: ${reasonOf(error)}`
   throw new BatonError('CONFIG_INVALID', why, {
     remedy: 'name the daemon of the chain, such as gaiad or cometbft, by its path or by a name in $PATH',
@@ -45,6 +46,6 @@ export function checkSetup(engine: CometbftConfig): readonly string[] {
       remedy: `put it back. If no validator has ever signed in this folder, write {"height":"0","round":0,"step":0} into it`,
     })
   }
-  checkProgram(engine.program)
+  checkProgram(engine.program, startArguments(engine))
   return []
 }

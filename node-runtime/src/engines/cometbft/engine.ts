@@ -18,10 +18,12 @@ import { socketPath } from './link/socket-path.ts'
 import { keepSignState } from './own-signer.ts'
 import { EngineProcess } from './process.ts'
 import { RecentBlocks } from './recent-blocks.ts'
+import { roundTimeIn } from './round-time.ts'
 import {
+  consensusOf,
   decidedHeight,
-  heightOfPeers,
   isAlone,
+  isLate,
   type Misconduct,
   resultOf,
   type SignedChain,
@@ -29,6 +31,7 @@ import {
   statusOf,
 } from './rpc.ts'
 import { cometbftSigner, type SignerPorts } from './signer.ts'
+import { Standstill, type Symptom } from './standstill.ts'
 
 export interface CometbftPorts extends Pick<SignerPorts, 'ask' | 'asked'> {
   readonly config: CometbftConfig
@@ -52,6 +55,8 @@ export interface CometbftPorts extends Pick<SignerPorts, 'ask' | 'asked'> {
 const LOOK_MS = 500
 /** Without a new block for this long, the node asks whether its peers have one. */
 const STILL_MS = 2_000
+/** A node that has executed a slow block needs a moment to get the blocks that it has missed. */
+const CATCH_UP_MS = 1_000
 const WAKE_MS = 15_000
 /** How long the process then takes at most until it answers. */
 const WAKING_MS = 10_000
@@ -61,6 +66,20 @@ const AHEAD = 2
 const FRESH_MS = 10_000
 /** The check finds the votes of the master, and ends the process. SG3 does its work. */
 export const NO_DOUBLE_SIGN_CHECK = '--consensus.double_sign_check_height=0'
+
+const HANGS = {
+  silent: 'does not answer',
+  busy: 'hangs in a step of its consensus',
+  outrun: 'does not take the blocks that its peers have',
+  halted: 'has halted with a consensus failure',
+} as const
+
+interface Finding {
+  /** Why the engine could not vote; null when it could. */
+  readonly behind: string | null
+  /** Default: none. */
+  readonly symptom?: Symptom
+}
 
 export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
   readonly #ports: CometbftPorts
@@ -76,8 +95,7 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
   #blocks: RecentBlocks | null = null
   #executed: Pick<ChainReport, 'height' | 'result'> | null = null
   #changedAt = 0
-  /** When a peer was first seen with the block after `#height`. */
-  #outrunAt: number | null = null
+  readonly #standstill: Standstill
   #timer: NodeJS.Timeout | null = null
   /** The height at which signatures were refused. CometBFT does not ask again before the next round or height. */
   #refusedAt = -1
@@ -93,6 +111,7 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
     const { config, dataFolder, log } = ports
     this.#ports = ports
     this.#url = rpcOf(config)
+    this.#standstill = new Standstill(roundTimeIn(config.home), () => performance.now())
     if (config.remote !== null) {
       this.#address = config.remote.signer
       return
@@ -104,7 +123,8 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
     const { CMTHOME: _, TMHOME: __, ...environment } = process.env
     this.#process = new EngineProcess({
       program: config.program,
-      args: ['start', '--home', config.home, '--priv_validator_laddr', `unix://${socket}`, NO_DOUBLE_SIGN_CHECK],
+      args: [...startArguments(config), '--priv_validator_laddr', `unix://${socket}`, NO_DOUBLE_SIGN_CHECK],
+      passedOn: `unix://${socket}`,
       environment,
       ...processOf(config, dataFolder),
       // CometBFT leaves the file behind, and does not start while it exists.
@@ -112,6 +132,7 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
       started: (pid) => log.info({ event: 'engine-started', pid }, `${config.program} runs as process ${pid}`),
       ended: (why) => {
         this.#compared = false
+        this.#standstill.shows('none')
         if (this.#isWaking()) return
         log.error({ event: 'engine-ended', why }, why)
         this.#set(why)
@@ -141,6 +162,7 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
         ask,
         screen: (message) => remote && screen({ chain: remote.chain, ...heights }, message),
         asked: (request, said, ms) => {
+          this.#standstill.asked(request.round)
           if (said.signs) this.#votes.signed(request)
           else this.#refusedAt = request.height
           asked(request, said, ms)
@@ -195,44 +217,68 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
 
   #look(): void {
     this.#timer = setTimeout(async () => {
-      const behind = await this.#judge().catch(() => 'it does not answer')
+      const { behind, symptom = 'none' } = await this.#judge().catch((error) => this.#unanswered(error))
       if (this.#timer === null) return
+      this.#standstill.shows(symptom)
       if (behind === null) this.#blockSync.inStep()
       if (behind === null || !this.#isWaking()) this.#set(behind)
+      this.#restartIfHung()
       this.#wake()
       await this.#readBlocks().catch(() => undefined)
       if (this.#timer !== null) this.#look()
     }, LOOK_MS)
   }
 
-  async #judge(): Promise<string | null> {
+  async #judge(): Promise<Finding> {
     const { remote } = this.#ports.config
-    if (remote !== null && !this.#signer?.isUp) return `it asks for no signatures at ${formatAddress(remote.signer)}`
+    if (remote !== null && !this.#signer?.isUp)
+      return { behind: `it asks for no signatures at ${formatAddress(remote.signer)}` }
     const { chain, earliest, height, date, catchingUp } = await statusOf(this.#url)
     // Another process may answer at the address of the RPC, or this one may run without its signer.
-    if (this.#signer?.isSilent) return `${this.#url} answers, but no process asks for signatures`
+    if (this.#signer?.isSilent) return { behind: `${this.#url} answers, but no process asks for signatures` }
     if (remote !== null && chain !== remote.chain)
-      return `it runs the chain ${chain}, and engine.chain is ${remote.chain}`
+      return { behind: `it runs the chain ${chain}, and engine.chain is ${remote.chain}` }
     this.#earliest = earliest
     if (height !== this.#height) {
       this.#changedAt = performance.now()
-      this.#outrunAt = null
+      this.#standstill.newBlock()
     }
     this.#height = height
-    if (catchingUp) return `it fetches blocks, and is at height ${height}`
+    if (catchingUp) return { behind: `it fetches blocks, and is at height ${height}` }
     const isFresh = Date.now() - date < FRESH_MS
     const moves = performance.now() - this.#changedAt < STILL_MS
-    if (this.#compared && moves && (this.#behind === null || isFresh)) return null
-    const others = await heightOfPeers(this.#url)
+    if (this.#compared && moves && (this.#behind === null || isFresh)) return { behind: null }
+    return this.#judgeConsensus(height, isFresh)
+  }
+
+  async #judgeConsensus(height: number, isFresh: boolean): Promise<Finding> {
+    const standstill = this.#standstill
+    const heights = await consensusOf(this.#url).catch((error) => (isLate(error) ? null : Promise.reject(error)))
+    // CometBFT stores a block, executes it and goes to the next height in one step. A failure in between ends its consensus, but not its RPC.
+    if (heights === null || heights.own <= height) {
+      const symptom = heights === null ? 'busy' : 'halted'
+      standstill.shows(symptom)
+      const isExcused = standstill.isExcused(this.#isMaster) && (heights?.peers ?? 0) < height + AHEAD
+      return { behind: isExcused ? this.#behind : `it ${HANGS[symptom]} at height ${height}`, symptom }
+    }
+    const { own, peers } = heights
+    if (!this.#compared) standstill.time = roundTimeIn(this.#ports.config.home)
     // A node that has not heard its peers yet takes itself for up to date, and asks for votes at heights that are long decided.
-    this.#compared ||= others > 0 || (await isAlone(this.#url))
-    if (!this.#compared) return 'it has not heard its peers yet'
-    if (others < height + AHEAD) return null
-    if (!isFresh && this.#blockSync.behind(height, others)) this.#restart('fetches its blocks by block sync')
+    this.#compared ||= peers > 0 || (await isAlone(this.#url))
+    if (!this.#compared) return { behind: 'it has not heard its peers yet' }
+    if (peers < height + AHEAD) return { behind: standstill.isTrusted() ? null : `it has hung at height ${height}` }
+    if (!isFresh && this.#blockSync.behind(height, peers)) this.#restartSo('fetches its blocks by block sync')
+    standstill.shows('outrun')
     // Some peer has each block a moment earlier. In a chain with slow blocks, that must not cause a switch.
-    this.#outrunAt ??= performance.now()
-    const isBrief = others === height + AHEAD && performance.now() - this.#outrunAt < STILL_MS
-    return this.#behind === null && isBrief ? null : `it is at height ${height}, and its peers are at ${others - 1}`
+    const isBrief = standstill.lastedMs < (peers <= own + 1 ? standstill.roundMs : CATCH_UP_MS)
+    const why = `it is at height ${height}, and its peers are at ${peers - 1}`
+    return { behind: this.#behind === null && isBrief ? null : why, symptom: 'outrun' }
+  }
+
+  /** A process that starts has no RPC yet, but it pings its signer. */
+  #unanswered(error: unknown): Finding {
+    const isSilent = isLate(error) || (this.#signer?.isUp === true && this.#signer.isSilent)
+    return { behind: `it ${HANGS.silent}`, symptom: isSilent ? 'silent' : 'none' }
   }
 
   /** The last block may still get votes. */
@@ -248,20 +294,32 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
     }
   }
 
-  /** A chain that needs this validator stalls after a refused signature, until its process starts again. */
-  #wake(): void {
-    const now = performance.now()
-    if (!this.#isMaster || this.#refusedAt !== this.#height + 1 || now - this.#changedAt < STILL_MS) return
-    if (now - this.#wokenAt < WAKE_MS || this.#ports.needsOperator()) return
-    this.#restart('asks again for the vote without which the chain has stalled')
+  #restartIfHung(): void {
+    const symptom = this.#standstill.takeRestart(this.#isMaster)
+    if (symptom === null) return
+    const why = `it ${HANGS[symptom]} at height ${this.#height}`
+    this.#set(why)
+    this.#restart(`because ${why}`)
   }
 
-  #restart(purpose: string): void {
+  /** A chain that needs this validator stalls after a refused signature, until its process starts again. */
+  #wake(): void {
+    if (!this.#isMaster || this.#refusedAt !== this.#height + 1) return
+    if (this.#behind !== null || !this.#standstill.hasStalled) return
+    if (performance.now() - this.#wokenAt < WAKE_MS || this.#ports.needsOperator()) return
+    this.#restartSo('asks again for the vote without which the chain has stalled')
+  }
+
+  #restartSo(purpose: string): void {
+    this.#wokenAt = performance.now()
+    this.#restart(`so that it ${purpose}`)
+  }
+
+  #restart(reason: string): void {
     const { log } = this.#ports
     const height = this.#height
-    this.#wokenAt = performance.now()
-    if (this.#process === null) log.warn({ event: 'engine-stands', height }, `restart CometBFT, so that it ${purpose}`)
-    else log.info({ event: 'engine-restarted', height }, `the engine starts again, so that it ${purpose}`)
+    if (this.#process === null) log.warn({ event: 'engine-stands', height }, `restart CometBFT, ${reason}`)
+    else log.info({ event: 'engine-restarted', height }, `the engine starts again, ${reason}`)
     this.#process?.restart()
   }
 
@@ -275,6 +333,11 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
     this.#behind = behind
     this.#ports.changed()
   }
+}
+
+/** Options of the command `start` stand after it, so `engine.program` may name it. */
+export function startArguments({ args = [], home }: CometbftConfig): readonly string[] {
+  return [...args, ...(args.includes('start') ? [] : ['start']), '--home', home]
 }
 
 /** How to find the process of an engine that this node has started. */

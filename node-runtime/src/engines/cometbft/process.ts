@@ -1,6 +1,7 @@
 /** Keeps a CometBFT process running. It is started again when it ends. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { readdir, readFile } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
 
 export interface ProcessPorts {
@@ -10,6 +11,8 @@ export interface ProcessPorts {
   readonly pidFile: string
   /** One of `args`, which no other node uses. */
   readonly mark: string
+  /** One of `args`, which only the daemon of this node has. A supervisor such as Cosmovisor passes it on to its child. */
+  readonly passedOn: string
   readonly environment: NodeJS.ProcessEnv
   /** Called before each start. */
   readonly prepare: () => void
@@ -29,6 +32,7 @@ export class EngineProcess {
   #again: NodeJS.Timeout | null = null
   #pauseMs: number = AGAIN_MS.first
   #stopping = false
+  #ending: Promise<void> | null = null
 
   constructor(ports: ProcessPorts) {
     this.#ports = ports
@@ -36,21 +40,42 @@ export class EngineProcess {
 
   async start(): Promise<void> {
     await endOrphan(this.#ports.pidFile, this.#ports.mark)
-    if (!this.#stopping) this.#spawn()
+    await this.#startAnew()
   }
 
   /** Ends the process, which is then started again. */
   restart(): void {
-    this.#child?.kill('SIGTERM')
+    if (this.#child !== null) void this.#end()
   }
 
   async stop(): Promise<void> {
     this.#stopping = true
     if (this.#again !== null) clearTimeout(this.#again)
-    const child = this.#child
-    if (child?.pid !== undefined)
-      await endProcess(child.pid, () => child.exitCode !== null || child.signalCode !== null)
+    await this.#end()
     rmSync(this.#ports.pidFile, { force: true })
+  }
+
+  /** A daemon that has outlived its supervisor still has the ports and the database. */
+  async #startAnew(): Promise<void> {
+    await this.#end()
+    if (!this.#stopping) this.#spawn()
+  }
+
+  #end(): Promise<void> {
+    this.#ending ??= this.#endAll().finally(() => {
+      this.#ending = null
+    })
+    return this.#ending
+  }
+
+  async #endAll(): Promise<void> {
+    const { passedOn } = this.#ports
+    const child = this.#child
+    const others = (await processesWith(passedOn)).filter((pid) => pid !== child?.pid)
+    await Promise.all([
+      child?.pid !== undefined && endProcess(child.pid, () => child.exitCode !== null || child.signalCode !== null),
+      ...others.map((pid) => endProcess(pid, () => !commandLine(pid).includes(passedOn))),
+    ])
   }
 
   #spawn(): void {
@@ -69,7 +94,7 @@ export class EngineProcess {
       ended(why)
       this.#pauseMs =
         performance.now() - begun >= STEADY_MS ? AGAIN_MS.first : Math.min(this.#pauseMs * 2, AGAIN_MS.most)
-      this.#again = setTimeout(() => this.#spawn(), this.#pauseMs)
+      this.#again = setTimeout(() => void this.#startAnew(), this.#pauseMs)
     }
     child.once('error', (error) => over(`${program} cannot be started: ${error.message}`))
     child.once('exit', (code, signal) => over(`${program} has ended with ${signal ?? `status ${code}`}`))
@@ -84,10 +109,15 @@ export class EngineProcess {
  * @param mark an argument that only processes of this node have: another program may have the process id by now
  */
 export async function endOrphan(pidFile: string, mark: string): Promise<void> {
-  const pid = existsSync(pidFile) ? Number(readFileSync(pidFile, 'utf8')) : Number.NaN
-  if (!Number.isSafeInteger(pid) || pid <= 1) return
+  const pid = pidIn(pidFile)
+  if (pid === null) return
   const isOurs = () => commandLine(pid).includes(mark)
   if (isOurs()) await endProcess(pid, () => !isOurs())
+}
+
+export function pidIn(pidFile: string): number | null {
+  const pid = existsSync(pidFile) ? Number(readFileSync(pidFile, 'utf8')) : Number.NaN
+  return Number.isSafeInteger(pid) && pid > 1 ? pid : null
 }
 
 export async function endProcess(pid: number, hasEnded: () => boolean): Promise<void> {
@@ -103,6 +133,16 @@ export async function endProcess(pid: number, hasEnded: () => boolean): Promise<
     }
     for (let waited = 0; waited < ms && !hasEnded(); waited += LOOK_MS) await sleep(LOOK_MS)
   }
+}
+
+/** None where the system does not tell. */
+async function processesWith(argument: string): Promise<readonly number[]> {
+  const found: number[] = []
+  for (const pid of (await readdir('/proc').catch(() => [])).map(Number).filter(Number.isInteger)) {
+    const line = await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '')
+    if (line.split('\0').includes(argument)) found.push(pid)
+  }
+  return found
 }
 
 /** Arguments of a running process; none when it has ended, or where the system does not tell. */

@@ -19,8 +19,9 @@ const statusSchema = z.object({
   }),
 })
 /** A peer that has just connected has no state yet. */
-const peersSchema = z.object({
+const consensusSchema = z.object({
   result: z.object({
+    round_state: z.object({ height }),
     peers: z.array(z.object({ peer_state: z.object({ round_state: z.object({ height }) }).nullish() })).nullable(),
   }),
 })
@@ -103,10 +104,22 @@ export async function decidedHeight(url: string): Promise<number> {
   return height > 0 ? height : genesisSchema.parse(await get(`${url}/genesis`)).result.genesis.initial_height - 1
 }
 
-/** The height that the furthest peer works on; 0 without peers, or while they have not said it. @throws Error when the node does not answer */
-export async function heightOfPeers(url: string): Promise<number> {
-  const { result } = peersSchema.parse(await get(`${url}/dump_consensus_state`))
-  return Math.max(0, ...(result.peers ?? []).map(({ peer_state }) => peer_state?.round_state.height ?? 0))
+/** The heights that the node and its furthest peer work on. `peers` is 0 without peers, or while they have not said it. */
+export interface ConsensusHeights {
+  readonly own: number
+  readonly peers: number
+}
+
+/** The node answers only between two steps of its consensus, so not while it executes a block. @throws Error when the node does not answer */
+export async function consensusOf(url: string): Promise<ConsensusHeights> {
+  const { round_state, peers } = consensusSchema.parse(await get(`${url}/dump_consensus_state`)).result
+  const heights = (peers ?? []).map(({ peer_state }) => peer_state?.round_state.height ?? 0)
+  return { own: round_state.height, peers: Math.max(0, ...heights) }
+}
+
+/** Whether a question has failed because its answer took too long. */
+export function isLate(error: unknown): boolean {
+  return (error as Error).name === 'AbortError'
 }
 
 /** What the chain shows of a validator. */

@@ -118,7 +118,7 @@ export async function orderTaken({ node, dataFolder }: NodeConfig): Promise<void
 }
 
 /** The master as a running node knows it; null when the node does not run. */
-function masterIn(dataFolder: string): string | null {
+export function masterIn(dataFolder: string): string | null {
   const file = join(dataFolder, DATABASE_FILE)
   if (lockHolder(file) === null) return null
   const database = new DatabaseSync(file, { readOnly: true })
@@ -150,7 +150,7 @@ function statOf(file: string) {
   }
 }
 
-function maySignal(pid: number): boolean {
+export function maySignal(pid: number): boolean {
   try {
     return process.kill(pid, 0)
   } catch (error) {

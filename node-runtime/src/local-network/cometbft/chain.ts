@@ -94,18 +94,22 @@ export class CometbftChain {
   }
 
   /** Puts the node under Baton: gives the key of its validator to the founder, and names the node in the configuration. */
-  giveTo(files: NodeFiles, reached: Readonly<Record<string, string>> = { program: this.#program }): void {
+  giveTo(
+    files: NodeFiles,
+    reached: Readonly<Record<string, string | readonly string[]>> = { program: this.#program },
+  ): void {
     const { node, folder, configFile, founder } = files
     this.#given.push(files)
     const { folder: home, validator } = this.home(node)
     const first = this.homes.find((other) => other.validator === validator)!
     const key = join(folder, 'validator.key.json')
-    const settings: Record<string, string> = { kind: 'cometbft', home, key, ...reached }
+    const settings: Record<string, string | readonly string[]> = { kind: 'cometbft', home, key, ...reached }
     if (founder) copyFileSync(join(first.folder, 'config/priv_validator_key.json'), key)
     else {
       // The other nodes get the key from the founder, and encrypt it.
-      settings.passphrase = join(folder, 'validator.passphrase')
-      writeFileSync(settings.passphrase, randomBytes(32).toString('hex'), { mode: 0o600 })
+      const passphrase = join(folder, 'validator.passphrase')
+      settings.passphrase = passphrase
+      writeFileSync(passphrase, randomBytes(32).toString('hex'), { mode: 0o600 })
     }
     const lines = Object.entries(settings).map(([name, value]) => `${name} = ${JSON.stringify(value)}`)
     appendFileSync(configFile, `\n[engine]\n${lines.join('\n')}\n`)
@@ -117,6 +121,11 @@ export class CometbftChain {
     const args = ['start', '--home', folder, ...options]
     const process = spawn(this.#program, args, { stdio: ['ignore', 'ignore', 'inherit'] })
     this.#processes.set(name, process)
+  }
+
+  /** Of a node that `start` has started. */
+  pidOf(name: string): number {
+    return this.#processes.get(name)!.pid!
   }
 
   runs(name: string): boolean {

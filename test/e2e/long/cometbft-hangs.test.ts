@@ -1,0 +1,222 @@
+/** A healthy CometBFT process is left alone, however slow its chain is. One that hangs or has halted is started again. */
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { afterEach, describe, expect, test } from 'vitest'
+import { commandLine, pidIn } from '../../../node-runtime/src/engines/cometbft/process.ts'
+import { CometbftChain, killEngine } from '../../../node-runtime/src/local-network/cometbft/chain.ts'
+import { freePorts } from '../../../node-runtime/src/local-network/free-ports.ts'
+import { batonWithin } from '../../support/e2e/command.ts'
+import { E2eNetwork } from '../../support/e2e/network.ts'
+import { operate } from '../../support/e2e/operator.ts'
+import { TestApplication } from '../../support/engines/application.ts'
+import { enginesReady } from '../../support/engines/ready.ts'
+import { VERSIONS } from '../../support/engines/versions.ts'
+
+const SOON = { timeout: 120_000, interval: 200 }
+const LONG = { timeout: 300_000 }
+const NODES = ['c1-n1', 'c1-n2'] as const
+const PLAIN = ['v2', 'v3', 'v4'] as const
+
+/** As Cosmovisor: the daemon is a child, and gets the arguments after `run`. */
+const SUPERVISOR = `#!/bin/sh
+folder=$1 daemon=$2
+shift 3
+[ -e "$folder/broken" ] && exit 1
+"$daemon" "$@" &
+echo $! > "$folder/daemon.pid"
+trap 'kill $!' TERM
+while kill -0 $! 2>/dev/null; do wait $!; done
+`
+
+let network: E2eNetwork
+let chain: CometbftChain
+const applications = new Map<string, TestApplication>()
+
+interface Setup {
+  readonly program?: string
+  readonly plain?: readonly string[]
+  readonly pauseMs?: number
+  /** Nodes whose daemon does not start. */
+  readonly broken?: readonly string[]
+}
+
+async function start({ program = VERSIONS[0].program, plain = PLAIN, pauseMs = 500, broken = [] }: Setup) {
+  network = await E2eNetwork.start({
+    clusters: [2],
+    preset: 'metro',
+    release() {
+      chain?.stop()
+      for (const pid of NODES.map(daemonOf)) if (pid !== null) process.kill(pid, 'SIGKILL')
+    },
+    async prepare({ folder, nodes }) {
+      const validators = { c1: NODES, ...Object.fromEntries(plain.map((name) => [name, [name]])) }
+      chain = await CometbftChain.create(join(folder, 'chain'), validators, pauseMs, program)
+      for (const home of chain.homes) {
+        const [port] = await freePorts(1)
+        applications.set(home.name, new TestApplication(port!))
+        chain.configure(home, { proxy_app: `tcp://127.0.0.1:${port}`, timeout_propose: `${Math.max(2_000, pauseMs)}ms` })
+      }
+      const supervisor = join(folder, 'supervisor.sh')
+      writeFileSync(supervisor, SUPERVISOR, { mode: 0o755 })
+      for (const node of nodes) chain.giveTo(node, { program: [supervisor, inHome(node.node), program, 'run'] })
+      for (const name of broken) writeFileSync(inHome(name, 'broken'), '')
+      for (const name of plain) chain.start(name)
+    },
+  })
+  if (broken.length === 0) await enginesReady(network)
+}
+
+afterEach(async () => {
+  await network?.stop()
+  for (const application of applications.values()) application.stop()
+  applications.clear()
+})
+
+const inHome = (name: string, file = '') => join(chain.home(name).folder, file)
+const logged = (node: string, name: string) => network.events(node).filter(({ event }) => event === name)
+const counts = (name: string) => NODES.map((node) => logged(node, name).length)
+const otherThan = (name: string) => NODES.find((node) => node !== name)!
+
+/** Null when it does not run. */
+function daemonOf(name: string): number | null {
+  const pid = pidIn(inHome(name, 'daemon.pid'))
+  return pid !== null && commandLine(pid).includes(inHome(name)) ? pid : null
+}
+
+function breakDaemon(name: string): void {
+  writeFileSync(inHome(name, 'broken'), '')
+  process.kill(daemonOf(name)!, 'SIGKILL')
+}
+
+describe.each(VERSIONS)('CometBFT $version', ({ program }) => {
+  test(
+    '[SG4, SG6] a slow block changes nothing; an upgrade of the whole chain causes no ring of handovers',
+    LONG,
+    async () => {
+      await start({ program })
+      await chain.allVote('v2')
+      const before = await network.master('c1')
+      const [started, behind] = [counts('engine-started'), counts('engine-behind')]
+      const slow = { height: (await chain.height('v2')) + 3, ms: 6_000 }
+      for (const application of applications.values()) application.slow = slow
+      await chain.reaches('v2', slow.height + 2)
+      expect([counts('engine-started'), counts('engine-behind')]).toEqual([started, behind])
+      expect(await network.master('c1')).toEqual(before)
+
+      const height = (await chain.height('v2')) + 3
+      for (const application of applications.values()) application.haltsAt = height
+      for (const [at, node] of NODES.entries()) {
+        await expect
+          .poll(() => network.logOf(node), SOON)
+          .toContain(`halted with a consensus failure at height ${height}`)
+        await expect.poll(() => counts('engine-started')[at], SOON).toBeGreaterThan(started[at]! + 4)
+      }
+      // The old program ends at once when it comes to that block again.
+      const [ended, again] = ['engine-ended', 'engine-started'].map((name) =>
+        logged(before.name, name).map(({ at }) => at),
+      )
+      expect(again!.at(-1)! - ended!.findLast((at) => at < again!.at(-1)!)!).toBeGreaterThan(1_000)
+      expect((await network.master('c1')).epoch).toBeLessThanOrEqual(before.epoch + 1)
+
+      for (const application of applications.values()) application.haltsAt = Number.POSITIVE_INFINITY
+      await enginesReady(network)
+      // The chain goes on with the third validator of four.
+      await Promise.all(PLAIN.map((name) => chain.end(name)))
+      for (const name of ['v2', 'v3']) chain.start(name)
+      await chain.reaches('v2', height + 3)
+      for (const { signed } of await chain.votes('v2', height + 1, height + 2)) expect(signed).toContain('c1')
+      expect((await network.master('c1')).epoch).toBeLessThanOrEqual(before.epoch + 2)
+      expect(await chain.evidence('v2', height + 3)).toEqual([])
+    },
+  )
+})
+
+test(
+  '[SG4] on a chain with blocks of 5 s, the daemon of a new master runs on after it was refused a vote',
+  LONG,
+  async () => {
+    await start({ pauseMs: 5_000, plain: ['v2'] })
+    const { name, epoch } = await network.master('c1')
+    const next = otherThan(name)
+    const height = await chain.reaches('v2', (await chain.reaches('v2', 1)) + 1)
+    // Both validators are needed, so the standby is refused its prevote, and the height stays open.
+    process.kill(chain.pidOf('v2'), 'SIGSTOP')
+    const refused = async () => {
+      const metrics = await (await fetch(`http://${network.node(next).files.apiAddress}/metrics`)).text()
+      return Number(/^baton_signatures_total.*refused.* (\d+)$/m.exec(metrics)?.[1] ?? 0)
+    }
+    await sleep(1_000)
+    await expect.poll(refused, SOON).toBeGreaterThan(await refused())
+    const started = counts('engine-started')
+    expect(await operate(network, 'c1', 'switchover', 'c1', '--to', next)).toMatchObject({ status: 0 })
+    await network.master('c1', epoch + 1)
+    await sleep(1_000)
+    process.kill(chain.pidOf('v2'), 'SIGCONT')
+    await chain.reaches('v2', height + 2)
+    expect([counts('engine-started'), counts('engine-restarted')]).toEqual([started, [0, 0]])
+  },
+)
+
+test(
+  '[SG4] a master whose daemon has never run, or ends within settleTime, gives way to the node that can vote',
+  LONG,
+  async () => {
+    await start({ broken: NODES })
+    const first = await network.master('c1')
+    const other = otherThan(first.name)
+    rmSync(inHome(other, 'broken'))
+    const second = await network.master('c1', first.epoch + 1)
+    expect(second.name).toBe(other)
+    let { name, epoch } = second
+    for (let turn = 0; turn < 3; turn++) {
+      rmSync(inHome(otherThan(name), 'broken'))
+      await enginesReady(network)
+      breakDaemon(name)
+      const next = await network.master('c1', epoch + 1)
+      expect(next).toEqual({ name: otherThan(name), epoch: epoch + 1 })
+      ;({ name, epoch } = next)
+    }
+    expect(network.electionOf('c1')).toContain('SETTLING')
+    await chain.allVote('v2')
+  },
+)
+
+test(
+  '[SG6] a frozen daemon, and one that hangs in a block, start again; so does one that an operator names',
+  LONG,
+  async () => {
+    await start({})
+    await chain.allVote('v2')
+    const { name, epoch } = await network.master('c1')
+    const next = otherThan(name)
+    const restart = (node: string) =>
+      batonWithin(SOON.timeout, 'cometbft', 'restart', '--config', network.node(node).files.configFile, '--json')
+
+    const frozen = daemonOf(name)!
+    process.kill(frozen, 'SIGSTOP')
+    expect((await network.master('c1', epoch + 1)).name).toBe(next)
+    await chain.allVote('v2')
+    applications.get(next)!.slow = { height: (await chain.height('v2')) + 3, ms: LONG.timeout }
+    await expect.poll(() => network.logOf(name), SOON).toContain('starts again, because it does not answer')
+    await expect.poll(() => network.logOf(next), SOON).toContain('starts again, because it hangs in a step')
+    await enginesReady(network)
+    await chain.allVote('v2')
+    expect([existsSync(`/proc/${frozen}/fd/0`), (await network.master('c1')).name]).toEqual([false, name])
+
+    const before = daemonOf(next)
+    const { status, output } = await restart(next)
+    const pidFile = join(network.node(next).files.dataFolder, 'engine.pid')
+    expect([status, JSON.parse(output)]).toEqual([0, { node: next, pid: Number(readFileSync(pidFile, 'utf8')) }])
+    await enginesReady(network)
+    const orphan = daemonOf(next)
+    expect(orphan).not.toBe(before)
+
+    // The supervisor ends, and leaves its daemon behind.
+    killEngine(network.node(next).files.dataFolder)
+    await expect.poll(() => daemonOf(next) ?? orphan, SOON).not.toBe(orphan)
+    await enginesReady(network)
+    await network.node(next).kill()
+    expect((await restart(next)).errors).toContain(`${next} does not run`)
+  },
+)
