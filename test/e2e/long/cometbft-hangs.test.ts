@@ -18,7 +18,7 @@ const LONG = { timeout: 300_000 }
 const NODES = ['c1-n1', 'c1-n2'] as const
 const PLAIN = ['v2', 'v3', 'v4'] as const
 
-/** As Cosmovisor: the daemon is a child, and gets the arguments after `run`. */
+/** As Cosmovisor: the daemon is a child, gets the arguments after `run`, and is followed by another after an upgrade. */
 const SUPERVISOR = `#!/bin/sh
 folder=$1 daemon=$2
 shift 3
@@ -27,6 +27,7 @@ shift 3
 echo $! > "$folder/daemon.pid"
 trap 'kill $!' TERM
 while kill -0 $! 2>/dev/null; do wait $!; done
+rm "$folder/upgrade" 2>/dev/null && sleep 1 && exec "$0" "$folder" "$daemon" run "$@"
 `
 
 let network: E2eNetwork
@@ -37,11 +38,11 @@ interface Setup {
   readonly program?: string
   readonly plain?: readonly string[]
   readonly pauseMs?: number
-  /** Nodes whose daemon does not start. */
-  readonly broken?: readonly string[]
+  /** Runs when the plain validators do, and before the nodes start. */
+  readonly prepared?: () => void
 }
 
-async function start({ program = VERSIONS[0].program, plain = PLAIN, pauseMs = 500, broken = [] }: Setup) {
+async function start({ program = VERSIONS[0].program, plain = PLAIN, pauseMs = 500, prepared }: Setup) {
   network = await E2eNetwork.start({
     clusters: [2],
     preset: 'metro',
@@ -55,16 +56,19 @@ async function start({ program = VERSIONS[0].program, plain = PLAIN, pauseMs = 5
       for (const home of chain.homes) {
         const [port] = await freePorts(1)
         applications.set(home.name, new TestApplication(port!))
-        chain.configure(home, { proxy_app: `tcp://127.0.0.1:${port}`, timeout_propose: `${Math.max(2_000, pauseMs)}ms` })
+        chain.configure(home, {
+          proxy_app: `tcp://127.0.0.1:${port}`,
+          timeout_propose: `${Math.max(2_000, pauseMs)}ms`,
+        })
       }
       const supervisor = join(folder, 'supervisor.sh')
       writeFileSync(supervisor, SUPERVISOR, { mode: 0o755 })
       for (const node of nodes) chain.giveTo(node, { program: [supervisor, inHome(node.node), program, 'run'] })
-      for (const name of broken) writeFileSync(inHome(name, 'broken'), '')
       for (const name of plain) chain.start(name)
+      prepared?.()
     },
   })
-  if (broken.length === 0) await enginesReady(network)
+  await enginesReady(network)
 }
 
 afterEach(async () => {
@@ -162,19 +166,20 @@ test(
   '[SG4] a master whose daemon has never run, or ends within settleTime, gives way to the node that can vote',
   LONG,
   async () => {
-    await start({ broken: NODES })
-    const first = await network.master('c1')
-    const other = otherThan(first.name)
-    rmSync(inHome(other, 'broken'))
-    const second = await network.master('c1', first.epoch + 1)
-    expect(second.name).toBe(other)
-    let { name, epoch } = second
+    await start({
+      prepared() {
+        writeFileSync(inHome(NODES[0], 'broken'), '')
+        void chain.allVote('v2').then(() => rmSync(inHome(NODES[0], 'broken')))
+      },
+    })
+    let { name, epoch } = await network.master('c1')
+    expect(name).toBe(NODES[1])
     for (let turn = 0; turn < 3; turn++) {
-      rmSync(inHome(otherThan(name), 'broken'))
       await enginesReady(network)
       breakDaemon(name)
       const next = await network.master('c1', epoch + 1)
       expect(next).toEqual({ name: otherThan(name), epoch: epoch + 1 })
+      rmSync(inHome(name, 'broken'))
       ;({ name, epoch } = next)
     }
     expect(network.electionOf('c1')).toContain('SETTLING')
@@ -209,8 +214,16 @@ test(
     const pidFile = join(network.node(next).files.dataFolder, 'engine.pid')
     expect([status, JSON.parse(output)]).toEqual([0, { node: next, pid: Number(readFileSync(pidFile, 'utf8')) }])
     await enginesReady(network)
+    const old = daemonOf(next)!
+    expect(old).not.toBe(before)
+
+    const started = counts('engine-started')
+    writeFileSync(inHome(next, 'upgrade'), '')
+    process.kill(old, 'SIGKILL')
+    await expect.poll(() => daemonOf(next) ?? old, SOON).not.toBe(old)
+    await chain.reaches(next, (await chain.height('v2')) + 1)
+    expect(counts('engine-started')).toEqual(started)
     const orphan = daemonOf(next)
-    expect(orphan).not.toBe(before)
 
     // The supervisor ends, and leaves its daemon behind.
     killEngine(network.node(next).files.dataFolder)

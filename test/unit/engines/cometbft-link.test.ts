@@ -86,6 +86,8 @@ test.each([
   [`signer = "127.0.0.1:2"\n${REST}`, []],
   [`signer = "192.0.2.1:2"\n${REST}`, ['set engine.trustNetwork']],
   [`signer = "192.0.2.1:2"\ntrustNetwork = true\n${REST}`, []],
+  ['program = ["cosmovisor", "run"]', []],
+  ['program = ["", "run"]', ['engine.program must begin with a program']],
   [`signer = "127.0.0.1:2"\nprogram = "simd"\n${REST}`, ['engine.program is not started']],
   ['signer = "127.0.0.1:2"', ['needs engine.rpc', 'needs engine.chain']],
   ['chain = "ours"', ['needs engine.signer']],

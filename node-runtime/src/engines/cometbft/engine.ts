@@ -170,8 +170,9 @@ export class CometbftEngine implements Omit<ChainEngine, 'heldBack'> {
       }),
       lost: () => {
         this.#blockSync.linkLost()
-        if (remote === null) return
+        // Also a supervisor that Baton has started may start another process.
         this.#compared = false
+        if (remote === null) return
         this.#set('its connection to the signer has ended')
       },
       failed: (error) =>

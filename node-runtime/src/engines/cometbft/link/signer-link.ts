@@ -2,6 +2,7 @@
  * The connection of the signer to its CometBFT node. The node listens on a socket file or a TCP port, and asks; the signer dials it, and dials again when it has
  * closed. A node sends one request at a time and waits for the answer.
  */
+import { rmSync } from 'node:fs'
 import { createConnection, type Socket } from 'node:net'
 import { watchSilence } from '../../../adapters/silent-socket.ts'
 import type { Address } from '../../../config/types.ts'
@@ -32,6 +33,7 @@ export class SignerLink {
   #retry: NodeJS.Timeout | null = null
   #stopped = false
   #isUp = false
+  #wasUp = false
   /** When the last request was answered; null while one waits for its answer. */
   #idleSince: number | null = Number.NEGATIVE_INFINITY
   #told: string | null = null
@@ -54,7 +56,10 @@ export class SignerLink {
     const socket = createConnection(this.#ports.address)
     this.#socket = socket
     void this.#serve(socket)
-      .catch((error: Error) => {
+      .catch((error: NodeJS.ErrnoException) => {
+        const { address } = this.#ports
+        // A killed node leaves its socket file behind. The next one, which Cosmovisor may start, could not listen there.
+        if (this.#wasUp && error.code === 'ECONNREFUSED' && 'path' in address) rmSync(address.path, { force: true })
         // Until the node listens, there is nothing to tell.
         if (socket.bytesRead === 0 || error instanceof ChannelClosed || this.#stopped) return
         if (error.message !== this.#told) this.#ports.failed(error)
@@ -64,6 +69,7 @@ export class SignerLink {
         socket.destroy()
         if (this.#stopped) return
         if (this.#isUp) this.#ports.lost?.()
+        this.#wasUp = this.#isUp
         this.#isUp = false
         this.#retry = setTimeout(() => this.start(), RETRY_MS)
       })
