@@ -7,7 +7,7 @@ import { commandLine, pidIn } from '../../../node-runtime/src/engines/cometbft/p
 import { CometbftChain, killEngine } from '../../../node-runtime/src/local-network/cometbft/chain.ts'
 import { freePorts } from '../../../node-runtime/src/local-network/free-ports.ts'
 import { batonWithin } from '../../support/e2e/command.ts'
-import { E2eNetwork } from '../../support/e2e/network.ts'
+import { E2eNetwork, type E2eOptions } from '../../support/e2e/network.ts'
 import { operate } from '../../support/e2e/operator.ts'
 import { TestApplication } from '../../support/engines/application.ts'
 import { enginesReady } from '../../support/engines/ready.ts'
@@ -15,6 +15,7 @@ import { VERSIONS } from '../../support/engines/versions.ts'
 
 const SOON = { timeout: 120_000, interval: 200 }
 const LONG = { timeout: 300_000 }
+const MASTER_TTL_MS = 8_000
 const NODES = ['c1-n1', 'c1-n2'] as const
 const PLAIN = ['v2', 'v3', 'v4'] as const
 
@@ -37,15 +38,17 @@ const applications = new Map<string, TestApplication>()
 interface Setup {
   readonly program?: string
   readonly plain?: readonly string[]
+  readonly policy?: E2eOptions['policy']
   readonly pauseMs?: number
   /** Runs when the plain validators do, and before the nodes start. */
   readonly prepared?: () => void
 }
 
-async function start({ program = VERSIONS[0].program, plain = PLAIN, pauseMs = 500, prepared }: Setup) {
+async function start({ program = VERSIONS[0].program, plain = PLAIN, pauseMs = 500, policy = {}, prepared }: Setup) {
   network = await E2eNetwork.start({
     clusters: [2],
     preset: 'metro',
+    policy,
     release() {
       chain?.stop()
       for (const pid of NODES.map(daemonOf)) if (pid !== null) process.kill(pid, 'SIGKILL')
@@ -167,22 +170,22 @@ test(
   LONG,
   async () => {
     await start({
+      policy: { suspectAfterMs: MASTER_TTL_MS / 2, masterTtlMs: MASTER_TTL_MS },
       prepared() {
         writeFileSync(inHome(NODES[0], 'broken'), '')
         void chain.allVote('v2').then(() => rmSync(inHome(NODES[0], 'broken')))
       },
     })
-    let { name, epoch } = await network.master('c1')
+    const { name, epoch } = await network.master('c1')
     expect(name).toBe(NODES[1])
-    for (let turn = 0; turn < 3; turn++) {
-      await enginesReady(network)
-      breakDaemon(name)
-      const next = await network.master('c1', epoch + 1)
-      expect(next).toEqual({ name: otherThan(name), epoch: epoch + 1 })
-      rmSync(inHome(name, 'broken'))
-      ;({ name, epoch } = next)
-    }
-    expect(network.electionOf('c1')).toContain('SETTLING')
+
+    breakDaemon(name)
+    // The arbiter lets the successor wait for as long as the master waits for it. The successor is made to lose that race.
+    await sleep(MASTER_TTL_MS - 1_000)
+    network.node(NODES[0]).freeze()
+    await sleep(1_500)
+    network.node(NODES[0]).thaw()
+    expect(await network.master('c1', epoch + 1)).toEqual({ name: NODES[0], epoch: epoch + 1 })
     await chain.allVote('v2')
   },
 )
@@ -231,5 +234,18 @@ test(
     await enginesReady(network)
     await network.node(next).kill()
     expect((await restart(next)).errors).toContain(`${next} does not run`)
+  },
+)
+
+test(
+  '[SG4] a chain that has stalled for a vote which the new master was refused goes on after a round',
+  LONG,
+  async () => {
+    await start({ plain: ['v2'], pauseMs: 200 })
+    const { name } = await network.master('c1')
+    await chain.reaches(otherThan(name), (await chain.reaches('v2', 1)) + 1)
+    // The standby is refused its next vote before the master has noticed this, and CometBFT does not ask again.
+    process.kill(daemonOf(name)!, 'SIGSTOP')
+    await chain.reaches('v2', (await chain.height('v2')) + 3)
   },
 )
