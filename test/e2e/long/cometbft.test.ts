@@ -57,10 +57,8 @@ async function types(start: string, configFile: string, words: Readonly<Record<s
   const lines = shellBlocksOf(page('docs/cometbft.md').text).flatMap(({ text }) => text.trim().split('\n'))
   const [program, ...line] = lines.find((each) => each.startsWith(start))!.split(' ')
   const typed = line.map((word) => ({ 'baton.toml': configFile, ...words })[word] ?? word)
-  expect([program, await batonWithin(COMMAND_MS_MAX, ...typed, '--yes')], typed.join(' ')).toMatchObject([
-    'baton',
-    { status: 0 },
-  ])
+  const { status, errors } = await batonWithin(COMMAND_MS_MAX, ...typed, '--yes')
+  expect([program, status], `${typed.join(' ')}\n${errors}\n${network.electionOf('c1')}`).toEqual(['baton', 0])
 }
 
 test('[SG1, SG3] a validator changes to Baton and back, and votes on through lost masters and engines', {
@@ -82,6 +80,10 @@ test('[SG1, SG3] a validator changes to Baton and back, and votes on through los
   }
   expect([chain.runs('before'), chain.runs('v3')]).toEqual([true, true])
 
+  // An engine counts as ready while it gets recent blocks, and `adopt` wants the last ones.
+  await expect
+    .poll(async () => (await chain.height(WATCH)) - (await chain.height(master.node)), { timeout: 60_000 })
+    .toBeLessThanOrEqual(1)
   const missed: Record<string, number> = {}
   missed.adopted = await missedDuring(async () => {
     await types('baton cometbft adopt', master.configFile, { '~/.gaia': chain.home('before').folder })
