@@ -11,7 +11,9 @@ afterEach(() => void vi.useRealTimers())
 
 const [SELF, SECOND, THIRD] = ['c1-a', 'c2-a', 'c3-a'] as [NodeId, NodeId, NodeId]
 let made = 0
-const ofBytes = (length: number) => ({ id: `${made++}`, bytes: new Uint8Array(length) }) as SignedTransaction
+const transaction = { sender: 'a key', action: { kind: 'put' } }
+const ofBytes = (length: number) =>
+  ({ id: `${made++}`, bytes: new Uint8Array(length), transaction }) as SignedTransaction
 
 function gossiping(proposer: NodeId | null = SECOND) {
   const frames: string[] = []
