@@ -201,7 +201,9 @@ test('[CLI13] the parser gives back what was written, however the file comes in 
       const found = []
       for await (const more of readCsv('x.csv', input, { mapping: recordMapping('{No}') })) found.push(...more)
       const read = found.map((line) => Object.values((JSON.parse(line.text) as { put: { value: object } }).put.value))
-      expect(read).toEqual(rows.map((row, at) => [`${at}`, ...row]))
+      // CLI14: `="…"` stands for the text in its quotes.
+      const meant = (text: string) => text.replace(/^="([^"]*)"$/, '$1')
+      expect(read).toEqual(rows.map((row, at) => [`${at}`, ...row.map(meant)]))
     }),
     { seed: seedOr(1) },
   )
