@@ -6,6 +6,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { BatonError } from '@baton/shared/errors'
+import { processOf } from '../program/process-of.ts'
 
 const FILE = 'workerd.pid'
 const END_MS_MAX = 5_000
@@ -45,15 +46,8 @@ function noted(folder: string): readonly [pid?: number, begin?: string] {
   }
 }
 
-/** When the process began, in ticks since the start of the system: another process with the same id has another value. Null: it does not run. */
+/** When the process began; null if it does not run. */
 function beginOf(pid: number): string | null {
-  try {
-    // The name of the program, in brackets, may have spaces and brackets itself.
-    const fields = readFileSync(`/proc/${pid}/stat`, 'utf8')
-      .replace(/^.*\) /s, '')
-      .split(' ')
-    return fields[0] === 'Z' ? null : (fields[19] ?? null)
-  } catch {
-    return null
-  }
+  const found = processOf(pid)
+  return found === null || found.isZombie ? null : String(found.started)
 }

@@ -2,9 +2,10 @@
  * Finds and ends all processes of a command. A command has a session of its own, and a mark in its environment. A child can leave the session or clear
  * its environment, so it belongs to the command by any of three ties: the mark, the session of such a process, or its parent.
  */
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
+import { type Process, processOf } from '../../program/process-of.ts'
 
 export const MARK = 'BATON_COMMAND'
 
@@ -19,15 +20,6 @@ export interface Ending {
   readonly found: boolean
   /** Processes of another user, or such as wait in the kernel. */
   readonly survivors: readonly number[]
-}
-
-interface Process {
-  readonly pid: number
-  readonly parent: number
-  readonly session: number
-  /** In ticks since the boot. */
-  readonly started: number
-  readonly isZombie: boolean
 }
 
 const LOOK_MS = 50
@@ -86,18 +78,6 @@ async function processes(): Promise<readonly Process[]> {
     if (each?.isZombie === false) found.push(each)
   }
   return found
-}
-
-function processOf(pid: number): Process | null {
-  try {
-    const stat = readFileSync(`/proc/${pid}/stat`, 'utf8')
-    // The name of the program comes before, in parentheses, and may have any characters.
-    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
-    const [parent, session, started] = [Number(fields[1]), Number(fields[3]), Number(fields[19])]
-    return { pid, parent, session, started, isZombie: fields[0] === 'Z' }
-  } catch {
-    return null
-  }
 }
 
 function send(pid: number, signal: NodeJS.Signals): void {
