@@ -1,8 +1,9 @@
 /** CometBFT nodes with the built-in `kvstore`, on free ports of this machine: some under Baton, others with their own signer. */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { appendFileSync, copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { appendFileSync, copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { commandLine, pidIn } from '../../engines/cometbft/process.ts'
 import type { NodeFiles } from '../../network/init.ts'
 import { freePorts } from '../free-ports.ts'
 import { waitFor } from '../wait.ts'
@@ -250,10 +251,12 @@ export class CometbftChain {
 
 /** Kills the CometBFT process that a Baton node has started, if it runs. */
 export function killEngine(dataFolder: string): void {
-  const file = join(dataFolder, 'engine.pid')
-  if (!existsSync(file)) return
+  const pid = pidIn(join(dataFolder, 'engine.pid'))
+  if (pid === null) return
+  // The file outlives the process, so another program may have its id by now. Only Linux tells.
+  if (process.platform === 'linux' && !commandLine(pid).includes('--priv_validator_laddr')) return
   try {
-    process.kill(Number(readFileSync(file, 'utf8')), 'SIGKILL')
+    process.kill(pid, 'SIGKILL')
   } catch {
     // It has ended by itself.
   }
