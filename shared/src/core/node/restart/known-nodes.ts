@@ -27,7 +27,7 @@ export function keepNodes(step: CurrentStep): void {
   if (nodes.length !== before.length || nodes.some((node) => !before.includes(node))) storeNodes(step, nodes)
 }
 
-/** Also at the start: a list that was only worked out from the disk would be worked out differently after the next switch. */
+/** A process calls this at its start too. `storedNodes` may have derived the list from the master's name, which the next switch replaces. */
 export function storeNodes(step: CurrentStep, nodes = step.state.restart.nodes): void {
   setRestart(step, { nodes })
   step.write.push({ kind: 'nodes', nodes })
