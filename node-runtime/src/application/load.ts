@@ -2,7 +2,7 @@
 import { pathToFileURL } from 'node:url'
 import type { Application } from '@baton/shared/core/ledger/application'
 import { RECORDS_AND_TRANSFERS, RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-and-transfers'
-import { BatonError } from '@baton/shared/errors'
+import { BatonError, messageOf } from '@baton/shared/errors'
 import type { NodeConfig } from '../config/types.ts'
 import { APPLICATION_INTERFACE, type ApplicationModule } from './module.ts'
 
@@ -68,8 +68,4 @@ function shapeProblem(value: unknown): string | null {
 
 function invalid(message: string, remedy: string, cause?: unknown): BatonError {
   return new BatonError('APPLICATION_INVALID', message, { remedy, cause })
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error)
 }

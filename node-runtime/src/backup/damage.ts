@@ -1,4 +1,4 @@
-import { BatonError } from '@baton/shared/errors'
+import { BatonError, messageOf } from '@baton/shared/errors'
 
 const REMEDY =
   'do not restore this copy; take another one. If it is the folder of a node: stop the node, run `baton rebuild`, start it, and check its disk'
@@ -11,6 +11,6 @@ export function damage(what: string, height: number | null = null): BatonError {
 
 /** The error to throw for one that a check has met. Bytes that no node has written can make a decoder throw anything. */
 export function asDamage(error: unknown, height: number | null = null): BatonError {
-  if (!(error instanceof BatonError)) return damage(error instanceof Error ? error.message : String(error), height)
+  if (!(error instanceof BatonError)) return damage(messageOf(error), height)
   return error.code !== 'STORAGE_DAMAGED' || error.remedy === REMEDY ? error : damage(error.message, height)
 }

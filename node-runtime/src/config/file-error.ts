@@ -1,3 +1,5 @@
+import { messageOf } from '@baton/shared/errors'
+
 /** The short reason of a failed file operation: `no such file`, `permission denied`, or the message itself. */
 export function reasonOf(error: unknown): string {
   const code = (error as NodeJS.ErrnoException | undefined)?.code
@@ -5,5 +7,5 @@ export function reasonOf(error: unknown): string {
   if (code === 'EACCES' || code === 'EPERM') return 'permission denied'
   if (code === 'EISDIR') return 'it is a folder'
   if (code === 'EROFS') return 'the file system is read-only'
-  return error instanceof Error ? error.message : String(error)
+  return messageOf(error)
 }

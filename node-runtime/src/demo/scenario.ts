@@ -1,6 +1,7 @@
 /** One run: the chosen cases under load, the rest of the load, a wait until all nodes agree, and the independent check. */
 
 import { join } from 'node:path'
+import { messageOf } from '@baton/shared/errors'
 import { check } from '../local-network/checker/check.ts'
 import type { LoggedVote } from '../local-network/checker/evidence.ts'
 import { readDatabase } from '../local-network/checker/read-database.ts'
@@ -65,7 +66,7 @@ export async function runScenario({
     agreedHeight = await network.agreed()
     for (const demoCase of cases.filter(({ when }) => when === 'end')) await demoCase.run({ network, load, tell })
   } catch (error) {
-    broken = { why: error instanceof Error ? error.message : String(error), caseAtMs }
+    broken = { why: messageOf(error), caseAtMs }
     tell(broken.why)
     load.stop()
     await loaded

@@ -1,6 +1,6 @@
 /** Private keys on disk: JWK (nodes) or PKCS#8 PEM, readable by their owner only (ID2). */
 import { importPrivateJwk, importPrivatePem, type KeyPair } from '@baton/shared/crypto/keys'
-import { BatonError } from '@baton/shared/errors'
+import { BatonError, messageOf } from '@baton/shared/errors'
 import { modeOpenToOthers } from '../config/open-to-others.ts'
 import { readText } from '../text/read-text.ts'
 import { shellWord } from '../text/shell-word.ts'
@@ -24,7 +24,7 @@ export function readSecret(file: string): string {
     mode = modeOpenToOthers(file)
     text = readText(file)
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error)
+    const reason = messageOf(error)
     throw new BatonError('IDENTITY_INVALID', `cannot read the key file ${file}: ${reason}`, {
       remedy: 'check the path and the permissions of the key file',
       details: { file },

@@ -3,7 +3,7 @@ import type { Trust } from '@baton/shared/crypto/authority-keys'
 import { certificateExpired, verifyCertificate } from '@baton/shared/crypto/certificate-chain'
 import { exportPrivatePem, type KeyPair } from '@baton/shared/crypto/keys'
 import type { NodeCertificate } from '@baton/shared/crypto/statement-types'
-import { BatonError } from '@baton/shared/errors'
+import { BatonError, messageOf } from '@baton/shared/errors'
 import type { ClusterId, Jws, NodeId, SiteId, UnixMs } from '@baton/shared/ids'
 import { readText } from '../text/read-text.ts'
 import { filesInData, type IdentityFiles, laterCertificateFile, peekFile } from './identity-files.ts'
@@ -120,7 +120,7 @@ function readCertificateFile(file: string): Jws {
   try {
     return readText(file).trim() as Jws
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error)
+    const reason = messageOf(error)
     throw invalid(file, `it cannot be read: ${reason}`, 'check `certificate` in the configuration', error)
   }
 }

@@ -1,6 +1,8 @@
 /** HO3: the end of a process, which waits for nothing without a limit. */
+
 import { existsSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { messageOf } from '@baton/shared/errors'
 import type { Log } from '@baton/shared/ports/log'
 import { isOutputBusy } from './service-output.ts'
 
@@ -17,7 +19,7 @@ export async function stopStep(what: string, ms: number, log: Log, step: () => u
   try {
     await Promise.race([step(), late.promise])
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error)
+    const why = messageOf(error)
     log.warn({ event: 'stop-step-failed', step: what, why }, `the stop goes on without ${what}: ${why}`)
   } finally {
     clearTimeout(timer)

@@ -1,5 +1,5 @@
 /** The cause and the remedy of each error code. An error may carry a more exact remedy of its own. */
-import { BatonError, ERROR_CODES, type ErrorCode } from '@baton/shared/errors'
+import { BatonError, ERROR_CODES, type ErrorCode, messageOf } from '@baton/shared/errors'
 import { EXIT_STATUS } from './exit-status.ts'
 
 interface Explanation {
@@ -301,7 +301,7 @@ export function formatError({ code, what, why, remedy }: ExplainedError): string
 /** An error without a code is a missing package (CONFIG_INVALID) or a bug in Baton (INTERNAL). */
 export function toCoded(error: unknown): BatonError {
   if (error instanceof BatonError) return error
-  const message = error instanceof Error ? error.message : String(error)
+  const message = messageOf(error)
   const absent = /^Cannot find (?:package|module) '([^'./][^']*)'/.exec(message)?.[1]
   if (absent === undefined) return new BatonError('INTERNAL', message)
   return new BatonError('CONFIG_INVALID', `this command needs the package ${absent}, which is not installed`, {

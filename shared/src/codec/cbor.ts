@@ -2,8 +2,10 @@
  * Deterministic CBOR (RFC 8949, section 4.2): each value has exactly one encoding, so its bytes can be hashed and signed.
  * Map keys are sorted strings. Floats, tags, `undefined` and indefinite lengths are refused.
  */
+
 import { type DecodeOptions, decode, type EncodeOptions, encode } from 'cborg'
 import { sameBytes } from '../crypto/bytes.ts'
+import { messageOf } from '../errors.ts'
 import { LIMITS } from '../limits.ts'
 import { hasMoreValues } from './cbor-head.ts'
 import { decodePlain, encodePlain } from './plain-cbor.ts'
@@ -66,6 +68,6 @@ export function decodeAny(bytes: Uint8Array, values: number): Decoded {
     const value: unknown = decode(bytes, DECODE)
     return sameBytes(encode(value, ENCODE), bytes) ? { ok: true, value } : { ok: false, why: 'not canonical CBOR' }
   } catch (error) {
-    return { ok: false, why: error instanceof Error ? error.message : String(error) }
+    return { ok: false, why: messageOf(error) }
   }
 }

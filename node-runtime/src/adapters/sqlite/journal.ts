@@ -14,7 +14,7 @@
  */
 import { closeSync, existsSync, fsyncSync, openSync, readSync, writeSync } from 'node:fs'
 import { DatabaseSync } from 'node:sqlite'
-import { BatonError } from '@baton/shared/errors'
+import { BatonError, messageOf } from '@baton/shared/errors'
 
 /** Bytes read and written at once. */
 const CHUNK_BYTES = 1024 * 1024
@@ -38,7 +38,7 @@ export function rewriteJournal(database: string): void {
       closeSync(file)
     }
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error)
+    const reason = messageOf(error)
     throw new BatonError('STORAGE_FAILED', `the journal ${path} cannot be written to disk again: ${reason}`, {
       remedy: `check the disk and the permissions of ${path}, then start the node again; keep the file: it holds the latest log entries of this node`,
       details: { path },

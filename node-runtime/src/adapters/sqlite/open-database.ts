@@ -2,7 +2,7 @@
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
-import { BatonError } from '@baton/shared/errors'
+import { BatonError, messageOf } from '@baton/shared/errors'
 import { syncFolder } from '../../config/whole-output.ts'
 import { type FolderLock, lockFolder } from './folder-lock.ts'
 import { rewriteJournal } from './journal.ts'
@@ -60,7 +60,7 @@ function createFolder(folder: string): void {
   try {
     mkdirSync(folder, { recursive: true, mode: 0o700 })
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error)
+    const reason = messageOf(error)
     throw new BatonError('STORAGE_FAILED', `cannot create the data folder ${folder}: ${reason}`, {
       remedy: 'create it by hand and make this user its owner, or configure another one',
       details: { folder },

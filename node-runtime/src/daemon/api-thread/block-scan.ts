@@ -1,8 +1,10 @@
 /** HI3: reads all stored blocks again and again, slowly, so that damage is found while other nodes still have the block. */
+
 import { setTimeout as sleep } from 'node:timers/promises'
 import { firstBlock } from '@baton/shared/core/ledger/state/first-block'
 import { damagedHeightIn } from '@baton/shared/core/ledger/state/stored-block'
 import type { LongWork } from '@baton/shared/core/long-work'
+import { messageOf } from '@baton/shared/errors'
 import type { Height } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import type { ChainReader } from '@baton/shared/ports/node-store'
@@ -47,7 +49,7 @@ function* pass({ reader, blocks, note }: BlockScanPorts): LongWork<void> {
       yield
     }
   } catch (error) {
-    note(error instanceof Error ? error.message : String(error))
+    note(messageOf(error))
   }
 }
 

@@ -13,7 +13,7 @@ import { type BlockReader, type CheckedBlock, checkStoredBlock } from '@baton/sh
 import type { AnyTransaction } from '@baton/shared/core/ledger/types'
 import type { LongWork } from '@baton/shared/core/long-work'
 import type { HashFunction } from '@baton/shared/core/step'
-import { BatonError } from '@baton/shared/errors'
+import { BatonError, messageOf } from '@baton/shared/errors'
 import type { Height } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import type { Log } from '@baton/shared/ports/log'
@@ -299,7 +299,7 @@ export class TransactionIndex {
     const coded = storageError(error, folder, 'write the index')
     const isFull = coded instanceof BatonError && coded.code === 'STORAGE_FULL'
     const isSpoilt = error instanceof ForeignIndex || (coded !== error && !isFull)
-    const why = coded instanceof Error ? coded.message : String(coded)
+    const why = messageOf(coded)
     const next = isSpoilt ? 'is made anew' : 'continues later'
     if (why !== this.#why) log.warn({ event: 'index-failed', why }, `the index of transactions ${next}: ${why}`)
     this.#why = why

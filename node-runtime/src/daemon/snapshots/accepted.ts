@@ -5,7 +5,3 @@ export function accepted<Value>(
   if (result.ok) return result.value
   throw new Error(result.why)
 }
-
-export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error)
-}

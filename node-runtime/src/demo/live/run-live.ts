@@ -1,5 +1,7 @@
 /** The interactive demo: shows the network, and lets the user cause faults, until the user quits. */
+
 import { setTimeout as sleep } from 'node:timers/promises'
+import { messageOf } from '@baton/shared/errors'
 import type { DemoNetwork } from '../../local-network/network.ts'
 import type { Commands } from './commands.ts'
 import type { Observer } from './observer.ts'
@@ -37,7 +39,7 @@ export async function runLive(
   }
   screen.open((key) => {
     void act(key).catch((error: unknown) => {
-      message = error instanceof Error ? error.message : String(error)
+      message = messageOf(error)
     })
   })
   try {

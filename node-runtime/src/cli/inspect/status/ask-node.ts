@@ -1,5 +1,5 @@
 /** Asks one node how it is, once and without retries. */
-import { BatonError } from '@baton/shared/errors'
+import { BatonError, messageOf } from '@baton/shared/errors'
 import { probeAddress } from '../../../adapters/peer-links/probe.ts'
 import type { Health, NodeStatus } from '../../../api/node-service.ts'
 import { BatonClient } from '../../../client/baton-client.ts'
@@ -38,7 +38,7 @@ export async function askNode(url: string, credentials: ApiCredentials): Promise
     ])
     return { url, answer: { status, health }, why: '', nodes }
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error)
+    const why = messageOf(error)
     return { url, answer: null, why, remedy: remedyOf(error), nodes: [] }
   } finally {
     await client.close()

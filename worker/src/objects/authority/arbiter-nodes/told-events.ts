@@ -2,8 +2,10 @@
  * MJ1: checks events that arbiter nodes report. Evidence may have any form, because newer versions may have other kinds.
  * But recorded events are permanent, so one that could not be read back is refused.
  */
+
 import { encodeCanonical } from '@baton/shared/codec/cbor'
 import type { RegistryEvent } from '@baton/shared/core/registry/messages'
+import { messageOf } from '@baton/shared/errors'
 import { isDeeper } from '@baton/shared/json-text'
 import { failure, type Result, success } from '@baton/shared/result'
 
@@ -35,6 +37,6 @@ function whyUnrecordable(evidence: RegistryEvent['evidence']): string | null {
     encodeCanonical(evidence)
     return null
   } catch (error) {
-    return error instanceof Error ? error.message : String(error)
+    return messageOf(error)
   }
 }
