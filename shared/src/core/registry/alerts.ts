@@ -23,6 +23,8 @@ export type AuthorityAlert =
   | 'identity-in-use'
   /** The webhook of the control plane does not accept its alerts (HI1). */
   | 'webhook-stuck'
+  /** The directory does not take the grant of this cluster (HI1). */
+  | 'directory-stuck'
   /** Raised by the directory: more masters than f seem to be wrong, so it orders no switch (NW5). */
   | 'too-many-suspects'
 

@@ -121,8 +121,9 @@ export class Authority {
     this.#decider = mirror ?? new Decider(parts.sql, parts.clock, log)
     this.#credentials = new Credentials(parts.config.authority, mirror)
     const [decider, credentials] = [this.#decider, this.#credentials]
-    this.insight = new Insight({ ...parts, decider, credentials, sightings, alerts: this.#alerts })
     this.#directory = new DirectoryLink(parts, this.#credentials)
+    const stuck = () => [...this.#alerts.stuck(), ...this.#directory.stuck()]
+    this.insight = new Insight({ ...parts, decider, credentials, sightings, stuck })
     this.#outbox = new Outbox(parts.sockets, this.#credentials, () => this.#settleDirectory())
     const { sql, clock } = parts
     const notices = new Notices(sql, clock, parts.config, events)

@@ -1,6 +1,7 @@
 /** Connects a cluster's authority to the network's directory: sends its grants and receives the signed master table (NW2). */
 
 import { assert } from '@baton/shared/assert'
+import type { ActiveAlert } from '@baton/shared/core/registry/alerts'
 import type { FoundedRegistry, Registry } from '@baton/shared/core/registry/types'
 import type { Cut, Move } from '@baton/shared/core/split/witness'
 import type { Trust } from '@baton/shared/crypto/authority-keys'
@@ -8,7 +9,16 @@ import { peekGrant, verifyCredential } from '@baton/shared/crypto/credential'
 import type { KeyPair } from '@baton/shared/crypto/keys'
 import type { Grant } from '@baton/shared/crypto/statement-types'
 import { peekStatement, signStatement, verifyStatement } from '@baton/shared/crypto/statements'
-import { type ClusterId, compareTokens, type Jws, type NetworkId, type NodeId, type Token } from '@baton/shared/ids'
+import {
+  type ClusterId,
+  compareTokens,
+  type Jws,
+  type NetworkId,
+  type NodeId,
+  type Token,
+  type UnixMs,
+} from '@baton/shared/ids'
+import { LIMITS } from '@baton/shared/limits'
 import type { Result } from '@baton/shared/result'
 import { deleteMeta, readMeta, writeMeta } from '../../../adapters/meta.ts'
 import type { Sql } from '../../../adapters/sql.ts'
@@ -17,12 +27,15 @@ import type { Credentials } from '../registry/credentials.ts'
 
 const TABLE = 'masters'
 const KNOWN = 'directory-knows'
+/** The time of the first attempt since which the directory has taken no grant. */
+const FAILING = 'directory-fails-since'
 
 export interface DirectoryLinkParts {
   readonly sql: Sql
   /** Called for each request, because a stub stays broken after a call of it has thrown. */
   readonly directory: () => DirectoryApi
   readonly cluster: { readonly cluster: ClusterId }
+  readonly clock: { wallNow(): UnixMs }
 }
 
 export function emptyTable(network: NetworkId, { privateKey }: KeyPair): Promise<Jws> {
@@ -33,16 +46,18 @@ export class DirectoryLink {
   readonly #sql: Sql
   readonly #directory: () => DirectoryApi
   readonly #cluster: ClusterId
+  readonly #clock: DirectoryLinkParts['clock']
   readonly #credentials: Credentials
   #table: { readonly version: number; readonly table: Jws } | null
   #resigned: { readonly from: Jws; readonly table: Jws } | undefined
   #busy = false
   #noticesThere: number | null = null
 
-  constructor({ sql, directory, cluster }: DirectoryLinkParts, credentials: Credentials) {
+  constructor({ sql, directory, cluster, clock }: DirectoryLinkParts, credentials: Credentials) {
     this.#sql = sql
     this.#directory = directory
     this.#cluster = cluster.cluster
+    this.#clock = clock
     this.#credentials = credentials
     const stored = readMeta(sql, TABLE)
     this.#table = stored === null ? null : JSON.parse(stored)
@@ -132,13 +147,26 @@ export class DirectoryLink {
         const credential = await this.#credentials.of(registry)
         const apiAddress = addressOf(registry)
         const answer = await attempt(() => this.#directory().learn(credential, apiAddress))
-        if (answer === null) return
+        if (answer === null) return this.#noteFailure()
+        deleteMeta(this.#sql, FAILING)
         const { generation, epoch } = registry.lastGrant
         writeMeta(this.#sql, KNOWN, JSON.stringify({ generation, epoch, apiAddress }))
       }
     } finally {
       this.#busy = false
     }
+  }
+
+  #noteFailure(): void {
+    if (readMeta(this.#sql, FAILING) === null) writeMeta(this.#sql, FAILING, String(this.#clock.wallNow()))
+  }
+
+  /** HI1: the alert about a grant that does not reach the directory, if it is active. */
+  stuck(): readonly ActiveAlert[] {
+    const since = readMeta(this.#sql, FAILING)
+    if (since === null || this.#clock.wallNow() - Number(since) < LIMITS.stuckAfterMs) return []
+    const why = `the directory has not taken the grant of ${this.#cluster} since ${new Date(Number(since)).toISOString()}, so the master table is outdated`
+    return [{ code: 'directory-stuck', why }]
   }
 
   /** Null when the directory is unreachable or refuses. */

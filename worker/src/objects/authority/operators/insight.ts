@@ -1,6 +1,7 @@
 /** Read-only views of a cluster for people, whichever arbiter keeps the registry. */
 
 import { assert } from '@baton/shared/assert'
+import type { ActiveAlert } from '@baton/shared/core/registry/alerts'
 import type { RegistryInput } from '@baton/shared/core/registry/messages'
 import type { GenesisCluster } from '@baton/shared/genesis'
 import { type ClusterExplanation, explainCluster } from '@baton/shared/insight/explain-cluster'
@@ -13,7 +14,6 @@ import type { ClusterStatus, OperatorAnswer, SeenCluster } from '../../authority
 import type { Credentials } from '../registry/credentials.ts'
 import { answerOf } from '../registry/outbox.ts'
 import type { Registrar } from '../registry/registrar.ts'
-import type { AlertPost } from './alert-post.ts'
 import type { Sightings } from './sightings.ts'
 import { statusOf } from './status.ts'
 
@@ -24,7 +24,8 @@ export interface InsightParts {
   readonly decider: Registrar
   readonly credentials: Credentials
   readonly clock: Clock
-  readonly alerts: Pick<AlertPost, 'stuck'>
+  /** HI1: the alerts about background work. */
+  readonly stuck: () => readonly ActiveAlert[]
 }
 
 export class Insight {
@@ -48,9 +49,9 @@ export class Insight {
   }
 
   explain(): ClusterExplanation {
-    const { cluster, decider, sightings, alerts } = this.#parts
+    const { cluster, decider, sightings, stuck } = this.#parts
     const explanation = explainCluster(cluster.cluster, decider.state, decider.context(), sightings.engines())
-    return { ...explanation, alerts: [...explanation.alerts, ...alerts.stuck()] }
+    return { ...explanation, alerts: [...explanation.alerts, ...stuck()] }
   }
 
   async facts(): Promise<SeenCluster> {
