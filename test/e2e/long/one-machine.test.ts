@@ -57,11 +57,8 @@ function standing(): number {
   return bash('baton status').stdout.match(/ (master|standby|ordinary) /g)?.length ?? 0
 }
 
-/** From a file: with `-c`, the page's `pkill -f` would also find this shell. */
 function bash(script: string) {
-  const file = join(folder, 'terminal.sh')
-  writeFileSync(file, script)
-  return spawnSync('bash', ['-euo', 'pipefail', file], { cwd: folder, encoding: 'utf8', env: environment })
+  return spawnSync('bash', ['-euo', 'pipefail', '-c', script], { cwd: folder, encoding: 'utf8', env: environment })
 }
 
 async function stopNetwork(): Promise<void> {

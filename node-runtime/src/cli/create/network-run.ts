@@ -14,6 +14,7 @@ import { ENTRY } from '../../program/entry.ts'
 import { FINAL_STATUSES } from '../../program/exit-status.ts'
 import { EXIT_WITH_PARENT } from '../../program/exit-with-parent.ts'
 import { HEAP_OPTIONS } from '../../program/heap-options.ts'
+import { notePid } from '../../program/pid-file.ts'
 import { shieldOutput } from '../../program/service-output.ts'
 import { formatTable } from '../../text/table.ts'
 import { SERVICE_STOP_SIGNALS, stopSignal } from '../stop-signal.ts'
@@ -22,6 +23,8 @@ interface Part {
   readonly name: string
   readonly args: readonly string[]
   readonly logFile: string
+  /** Has the id of its process while it runs. */
+  readonly pidFile?: string
 }
 
 export interface NetworkRunOptions {
@@ -45,7 +48,9 @@ export async function networkRun(folder: string, { controlPlane }: NetworkRunOpt
   )
   const rows = nodes.map(({ config }) => [config.cluster, config.node, config.site, formatAddress(config.listen.api)])
   print(formatTable([['CLUSTER', 'NODE', 'SITE', 'API'], ...rows]))
-  print(`\nEach node logs to ${folder}/nodes/NODE/node.log. Ctrl-C stops the network.`)
+  print(
+    `\nEach node logs to ${folder}/nodes/NODE/node.log, and node.pid there names its process. Ctrl-C stops the network.`,
+  )
   await Promise.all(ended)
 }
 
@@ -53,6 +58,7 @@ export async function networkRun(folder: string, { controlPlane }: NetworkRunOpt
 async function keep(part: Part, stopped: AbortSignal): Promise<void> {
   while (!stopped.aborted) {
     const child = start(part)
+    if (part.pidFile !== undefined) notePid(part.pidFile, child.pid ?? null)
     const stop = () => {
       child.kill('SIGTERM')
       void setTimeout(STOP_MS_MAX, undefined, { ref: false }).then(() => child.kill('SIGKILL'))
@@ -60,6 +66,7 @@ async function keep(part: Part, stopped: AbortSignal): Promise<void> {
     stopped.addEventListener('abort', stop)
     const [status, signal] = (await once(child, 'exit')) as [number | null, string | null]
     stopped.removeEventListener('abort', stop)
+    if (part.pidFile !== undefined) notePid(part.pidFile, null)
     if (stopped.aborted) return
     const isFinal = status !== null && (status === 0 || FINAL_STATUSES.includes(status))
     const end = `${part.name} has ended (${signal ?? `status ${status}`})`
@@ -104,7 +111,12 @@ function controlPlaneOf(folder: string, nodes: readonly ConfiguredNode[]): reado
 }
 
 function nodePart(file: string, { node }: NodeConfig): Part {
-  return { name: node, args: ['run', '--config', file], logFile: join(file, '../node.log') }
+  return {
+    name: node,
+    args: ['run', '--config', file],
+    logFile: join(file, '../node.log'),
+    pidFile: join(file, '../node.pid'),
+  }
 }
 
 function start({ args, logFile }: Part): ChildProcess {

@@ -15,7 +15,7 @@ import { lastSigned } from '../../engines/cometbft/last-signed.ts'
 import { FENCED_FOR_MS, LAST_ROUND, writeOrder } from '../../engines/cometbft/order-file.ts'
 import { checkOthersStopped } from '../../engines/cometbft/others-stopped.ts'
 import { giveKey, takeKey } from '../../engines/cometbft/own-signer.ts'
-import { endProcessesWith, pidIn } from '../../engines/cometbft/process.ts'
+import { endProcessesWith } from '../../engines/cometbft/process.ts'
 import {
   checkStopped,
   checkSuccessor,
@@ -27,6 +27,7 @@ import {
   stopBetweenBlocks,
 } from '../../engines/cometbft/running-validator.ts'
 import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
+import { pidIn } from '../../program/pid-file.ts'
 import { shellWord } from '../../text/shell-word.ts'
 import { confirm } from '../confirm.ts'
 

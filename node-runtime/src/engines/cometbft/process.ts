@@ -1,7 +1,7 @@
 /** Keeps a CometBFT process running. It is started again when it ends. */
 import { type ChildProcess, spawn } from 'node:child_process'
-import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { notePid } from '../../program/pid-file.ts'
 import { commandLine, processesWhere } from '../../program/process-of.ts'
 import { watchLastLine } from '../last-line.ts'
 
@@ -127,21 +127,6 @@ export async function endProcessesWith(mark: string, except?: number): Promise<v
   const hasMark = (pid: number) => commandLine(pid).includes(mark)
   const found = await processesWhere(({ pid }) => pid !== except && hasMark(pid))
   await Promise.all(found.map(({ pid }) => endProcess(pid, () => !hasMark(pid))))
-}
-
-/** HO3: only commands read the file, so the engine runs also without it. */
-function notePid(pidFile: string, pid: number | null): void {
-  try {
-    if (pid === null) rmSync(pidFile, { force: true })
-    else writeFileSync(pidFile, String(pid))
-  } catch {
-    // A daemon that is left behind is found by its mark.
-  }
-}
-
-export function pidIn(pidFile: string): number | null {
-  const pid = existsSync(pidFile) ? Number(readFileSync(pidFile, 'utf8')) : Number.NaN
-  return Number.isSafeInteger(pid) && pid > 1 ? pid : null
 }
 
 export async function endProcess(pid: number, hasEnded: () => boolean): Promise<void> {
