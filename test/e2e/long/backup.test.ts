@@ -3,13 +3,12 @@
 import { appendFileSync, cpSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { LIMITS } from '@baton/shared/limits'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { type VerifiedFolder, verifyFolder } from '../../../node-runtime/src/backup/verify-folder.ts'
 import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
 import { baton } from '../../support/e2e/command.ts'
 import { acknowledgedHeight, NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'
-import { lengthen } from '../../support/e2e/longer-chain.ts'
+import { FAR_AHEAD, lengthen } from '../../support/e2e/longer-chain.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 import { operate } from '../../support/e2e/operator.ts'
 
@@ -124,7 +123,7 @@ describe('a node that began from a snapshot and fetches no earlier blocks', () =
       await acknowledgedHeight(network)
       await network.agreed()
       for (const node of network.nodes) await node.kill()
-      await lengthen(genesis, nodes, { blocks: LIMITS.stateAheadMin + 100, records: 1 })
+      await lengthen(genesis, nodes, { blocks: FAR_AHEAD, records: 1 })
       const { dataFolder, configFile } = network.node('c1-n3').files
       rmSync(dataFolder, { recursive: true })
       appendFileSync(configFile, '\n[history]\nfetch = false\n')

@@ -8,7 +8,7 @@ import { LIMITS } from '@baton/shared/limits'
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { BatonClient } from '../../../node-runtime/src/client/baton-client.ts'
 import { baton } from '../../support/e2e/command.ts'
-import { lengthen } from '../../support/e2e/longer-chain.ts'
+import { FAR_AHEAD, lengthen } from '../../support/e2e/longer-chain.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 import { releasedClient } from '../../support/released/programs.ts'
 import { RELEASES } from '../../support/released/releases.ts'
@@ -39,7 +39,7 @@ beforeAll(async () => {
   early = await client.execute(pair, { kind: 'put', key: 'invoice', value: 'still open' })
   await reaches(FULL, early.height)
   for (const name of [SHORT, STANDBY, FULL]) await network.node(name).kill()
-  await lengthen(network.files.genesis, network.files.nodes, { blocks: LIMITS.stateAheadMin + 100, records: 1 })
+  await lengthen(network.files.genesis, network.files.nodes, { blocks: FAR_AHEAD, records: 1 })
   const { dataFolder, configFile } = network.node(SHORT).files
   rmSync(join(dataFolder, 'node.db'))
   appendFileSync(configFile, LEAVE_OUT)

@@ -2,16 +2,14 @@ import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import type { SignedTransaction } from '@baton/shared/core/ledger/types'
 import { generateKeyPair } from '@baton/shared/crypto/keys'
-import { LIMITS } from '@baton/shared/limits'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { BatonClient } from '../../../node-runtime/src/client/baton-client.ts'
 import { signPut } from '../../../node-runtime/src/client/sign.ts'
 import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
-import { lengthen } from '../../support/e2e/longer-chain.ts'
+import { FAR_AHEAD, lengthen } from '../../support/e2e/longer-chain.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 import { verifiedFolder } from '../../support/e2e/verified-folder.ts'
 
-const BLOCKS = LIMITS.stateAheadMin + 500
 const REBUILT = 'c1-n3'
 let network: E2eNetwork
 let last: SignedTransaction
@@ -23,7 +21,7 @@ beforeAll(async () => {
   // The answer comes when the decision is held. The block is in a node's chain only when its status shows the height.
   await waitFor('the first block', 10_000, async () => (await network.status(REBUILT))?.height || undefined)
   for (const { files } of network.nodes) await network.node(files.node).kill()
-  last = await lengthen(network.files.genesis, network.files.nodes, { blocks: BLOCKS, records: 4 })
+  last = await lengthen(network.files.genesis, network.files.nodes, { blocks: FAR_AHEAD, records: 4 })
 })
 afterAll(() => network?.stop())
 
@@ -38,11 +36,11 @@ test('[LE20] a node without data takes the state from a peer, is electable soon,
   expect(taken).toMatchObject({ height: expect.any(Number) })
   const status = await network.status(REBUILT)
   expect(status).toMatchObject({ resync: null, electable: true })
-  expect(status!.height).toBeGreaterThan(BLOCKS)
+  expect(status!.height).toBeGreaterThan(FAR_AHEAD)
   const client = network.client([REBUILT])
   const { value, height } = await client.query('record/import/2000/3')
   expect(value).toMatchObject({ version: 1 })
-  expect(height).toBeGreaterThan(BLOCKS)
+  expect(height).toBeGreaterThan(FAR_AHEAD)
   // The master of its cluster knows the result.
   expect(await client.submit(last.bytes)).toMatchObject({ id: last.id, receipt: { ok: true } })
 })
@@ -54,7 +52,7 @@ test('[LE20] then it fetches the earlier blocks, and can prove them from genesis
   const { apiAddress } = network.node(REBUILT).files
   const client = new BatonClient({ urls: [apiAddress], genesis: network.files.genesis })
   try {
-    for (const height of [1, 1_000, BLOCKS]) {
+    for (const height of [1, 1_000, FAR_AHEAD]) {
       expect(await client.provenBlock(height)).toMatchObject({ height })
     }
     const { evidence, executed } = (await client.block(3)) as { evidence: object; executed: readonly object[] }

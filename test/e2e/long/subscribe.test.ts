@@ -5,12 +5,11 @@ import { decodeSigned } from '@baton/shared/codec/transaction'
 import type { SignedTransaction } from '@baton/shared/core/ledger/types'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import { generateKeyPair } from '@baton/shared/crypto/keys'
-import { LIMITS } from '@baton/shared/limits'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { BatonClient } from '../../../node-runtime/src/client/baton-client.ts'
 import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
 import { SteadyLoad } from '../../support/e2e/load.ts'
-import { type Longer, lengthen } from '../../support/e2e/longer-chain.ts'
+import { FAR_AHEAD, type Longer, lengthen } from '../../support/e2e/longer-chain.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 import { Wiring } from '../../support/e2e/wiring.ts'
 
@@ -131,7 +130,7 @@ test('[API19, API24] a block of nearly the largest size arrives whole, after a r
 test('[API24] a node without earlier blocks serves the later ones, and another node the earlier ones', async () => {
   const { standby: rebuilt } = await roles('c2')
   const { dataFolder, configFile } = network.node(rebuilt).files
-  const tip = await restartLonger({ blocks: LIMITS.stateAheadMin + 100, records: 1 }, () => {
+  const tip = await restartLonger({ blocks: FAR_AHEAD, records: 1 }, () => {
     rmSync(join(dataFolder, 'node.db'))
     appendFileSync(configFile, '\n[history]\nfetch = false\n')
   })

@@ -20,6 +20,7 @@ import { generateKeyPair, importPrivateJwk, type KeyPair } from '@baton/shared/c
 import { type Genesis, ownersOf } from '@baton/shared/genesis'
 import { genesisHash } from '@baton/shared/genesis-schema'
 import type { ClusterId, Height, Round } from '@baton/shared/ids'
+import { LIMITS } from '@baton/shared/limits'
 import { DATABASE_FILE } from '../../../node-runtime/src/adapters/sqlite/schema.ts'
 import { adoptStateFile, STATE_FILE } from '../../../node-runtime/src/adapters/sqlite/state-file.ts'
 import { openSqliteStore, type SqliteStore } from '../../../node-runtime/src/adapters/sqlite-store.ts'
@@ -35,6 +36,11 @@ export interface Longer {
   readonly executed?: (ms: number) => void
 }
 
+/**
+ * So many blocks make a node without data take the state (LE20). It fetches blocks one by one until it has looked how far behind it is, and must still
+ * be far behind then.
+ */
+export const FAR_AHEAD = 2 * LIMITS.stateAheadMin
 const COMMIT_EVERY = 500
 
 /** Returns the last transaction. The network needs version 2 of the ledger rules. */
