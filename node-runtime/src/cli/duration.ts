@@ -25,12 +25,12 @@ export function parseDuration(option: string, text: string): number {
 }
 
 /** A day, a time of day, and perhaps a zone. */
-const TIME = /^(\d{4}-\d\d-\d\d)T\d\d:\d\d(?::\d\d(?:\.\d+)?)?([Zz]|[+-]\d\d:?\d\d)?$/
+const TIME = /^(\d{4}-\d\d-\d\d)T\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:[Zz]|[+-]\d\d:?\d\d)?$/
 
-/** Parses a duration from `now`, or a time in ISO 8601 that can be read in only one way (BK6). Returns Unix time in ms. @throws BatonError BAD_REQUEST */
+/** Parses a duration from `now`, or a time in ISO 8601, which without a zone is local time (BK6). Returns Unix time in ms. @throws BatonError BAD_REQUEST */
 export function parseTime(option: string, text: string, now: number): number {
   if (/^\d+[a-z]$/.test(text)) return now + parseDuration(option, text)
-  const [, day, zone] = TIME.exec(text) ?? []
+  const [, day] = TIME.exec(text) ?? []
   const at = Date.parse(text)
   if (day === undefined || Number.isNaN(at)) {
     throw new BatonError(
@@ -41,11 +41,6 @@ export function parseTime(option: string, text: string, now: number): number {
   // `Date` takes February 30 for a day in March.
   if (!new Date(day).toISOString().startsWith(day)) {
     throw new BatonError('BAD_REQUEST', `${option} "${text}": there is no day ${day}`, { remedy: 'correct the date' })
-  }
-  if (zone === undefined && at !== Date.parse(`${text}Z`)) {
-    throw new BatonError('BAD_REQUEST', `${option} "${text}" names no time zone, so it can be read in two ways`, {
-      remedy: `write ${text}Z for UTC, or ${text}${offsetAt(at)} for the time of this host`,
-    })
   }
   return at
 }

@@ -6,11 +6,11 @@ import { runBaton } from './run-baton.ts'
 const at = madeNetwork()
 afterEach(() => vi.unstubAllEnvs())
 
-test('[BK6] a time without a zone is refused, unless local time is UTC then', () => {
+test('[BK6] a time without a zone is local time', () => {
   vi.stubEnv('TZ', 'Europe/London')
   expect(parseTime('--at', '2099-01-01T02:00', 0)).toBe(Date.UTC(2099, 0, 1, 2))
-  expect(() => parseTime('--at', '2099-07-01T02:00', 0)).toThrow('can be read in two ways')
-  expect(parseTime('--at', '2099-07-01T02:00+01:00', 0)).toBe(Date.UTC(2099, 6, 1, 1))
+  expect(parseTime('--at', '2099-07-01T02:00', 0)).toBe(Date.UTC(2099, 6, 1, 1))
+  expect(parseTime('--at', '2099-07-01T02:00Z', 0)).toBe(Date.UTC(2099, 6, 1, 2))
 })
 
 test.each(['2099-02-30T02:00:00Z', '2099-04-31T02:00Z', '2099-13-01T02:00Z', '01/02/2099', '2099-01-02'])(
