@@ -11,7 +11,7 @@ interface Place {
 export class ConnectionPlaces {
   readonly #most: number
   readonly #onClosed: (connection: Socket) => void
-  /** By both ends, which a connection shares with the TLS socket above it. */
+  /** By `endsOf`. */
   readonly #places = new Map<string, Place>()
   readonly #crowd = new Crowd<Place>()
 
@@ -61,6 +61,7 @@ export class ConnectionPlaces {
   }
 }
 
-function endsOf({ localAddress, remoteAddress, remotePort }: Socket): string {
+/** Names a connection. The TLS socket above it has the same ends. */
+export function endsOf({ localAddress, remoteAddress, remotePort }: Socket): string {
   return `${localAddress} ${remoteAddress} ${remotePort}`
 }

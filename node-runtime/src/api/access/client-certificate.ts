@@ -2,6 +2,7 @@
 import type { X509Certificate } from 'node:crypto'
 import type { Server, Socket } from 'node:net'
 import { TLSSocket } from 'node:tls'
+import { endsOf } from '../../adapters/connection-places.ts'
 import { whyOutOfDate } from '../../config/pem.ts'
 
 type Authorities = readonly X509Certificate[]
@@ -41,8 +42,4 @@ function needsOnly(roots: Authorities, socket: Socket): boolean {
   const certificate = socket.getPeerX509Certificate()
   if (certificate === undefined) return true
   return roots.some((root) => certificate.checkIssued(root) && certificate.verify(root.publicKey))
-}
-
-function endsOf({ localAddress, remoteAddress, remotePort }: Socket): string {
-  return `${localAddress} ${remoteAddress} ${remotePort}`
 }

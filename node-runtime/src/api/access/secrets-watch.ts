@@ -65,15 +65,7 @@ export class SecretsWatch {
 
   start(): void {
     if (Object.keys(this.#files).length === 0) return
-    // One at a time: on a mount that hangs, each would keep one of the threads that also sync the disk.
-    let isLooking = false
-    this.#timer = setInterval(() => {
-      if (isLooking) return
-      isLooking = true
-      void this.look().finally(() => {
-        isLooking = false
-      })
-    }, LOOK_MS)
+    this.#timer = setInterval(() => void this.look(), LOOK_MS)
     this.#timer.unref()
   }
 
