@@ -9,5 +9,7 @@ export const masterOf = ({ generation, epoch, master }: RegistryView): string =>
 export async function founded(client: AuthorityClient, cluster: string): Promise<ToldStatus & { state: RegistryView }> {
   const { state, heard } = await client.status(cluster)
   if (state !== null) return { state, heard }
+  // An arbiter node that has just started knows no registry either. It refuses to explain, with that reason.
+  await client.explain(cluster)
   throw new BatonError('NOT_ELECTABLE', `${cluster} has no master yet: the founder named in genesis has not registered`)
 }

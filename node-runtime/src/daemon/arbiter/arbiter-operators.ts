@@ -114,7 +114,7 @@ export class ArbiterOperators implements OperatorService {
     if (decided === null)
       throw new BatonError(
         'UNREACHABLE',
-        `this node does not know the registry of ${cluster} yet: it is created once all arbiter nodes reach each other`,
+        `this node does not know the registry of ${cluster} yet: after a start it needs a majority of the arbiter nodes, and all of them to create the registry`,
       )
     const told = new Map([[config.self.node, toldHearing(hearing, context.now)]])
     return hearTogether(decided.value.registry, told, config.nodes, context).state
