@@ -11,11 +11,12 @@ import { DATABASE_FILE, REDO_FILE } from '../adapters/sqlite/schema.ts'
 import { STATE_FILE } from '../adapters/sqlite/state-file.ts'
 import { openSqliteStore } from '../adapters/sqlite-store.ts'
 import { reasonOf } from '../config/file-error.ts'
+import { ENGINE_NODES_FILE } from '../daemon/engine/engine-nodes.ts'
 import { NOTICES_FILE } from '../identity/node-notices.ts'
 
 const DATABASES = [DATABASE_FILE, SEAT_FILE]
 /** Copied after the databases, so they have all that the blocks need. */
-const SMALL_FILES = [NOTICES_FILE, 'node.certificate.jws']
+const SMALL_FILES = [NOTICES_FILE, 'node.certificate.jws', ENGINE_NODES_FILE]
 /**
  * All else stays out: private keys; the search index, which a node builds again; and what belongs to one process or one moment, such as an operator's
  * order for an engine, which must not be carried out twice.

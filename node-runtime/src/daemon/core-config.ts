@@ -5,7 +5,7 @@ import type { CoreNodeConfig } from '@baton/shared/core/node/state'
 import { patienceMs } from '@baton/shared/core/waits'
 import type { Ms } from '@baton/shared/ids'
 import type { NodeConfig } from '../config/types.ts'
-import { EngineNodes } from './engine/engine-nodes.ts'
+import { storedEngineNodes } from './engine/engine-nodes.ts'
 
 export function coreConfig(config: NodeConfig): CoreNodeConfig {
   const { genesis, timing, consensus } = config
@@ -41,7 +41,7 @@ export function coreConfig(config: NodeConfig): CoreNodeConfig {
     heartbeatBlockMs: genesis.heartbeatBlockMs,
     home: config.home,
     // SG7.
-    engine: config.engine !== null || new EngineNodes(config.dataFolder).names.length > 0,
+    engine: config.engine !== null || storedEngineNodes(config.dataFolder).length > 0,
     signs: config.engine?.kind === 'cometbft',
   }
 }

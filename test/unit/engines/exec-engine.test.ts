@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { Ms } from '@baton/shared/ids'
+import type { Instant, Ms } from '@baton/shared/ids'
 import type { Log } from '@baton/shared/ports/log'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import type { ExecConfig } from '../../../node-runtime/src/config/types.ts'
@@ -14,7 +14,9 @@ import { commandLine } from '../../../node-runtime/src/program/process-of.ts'
 let folder: string
 let config: ExecConfig
 let engine: ExecEngine
+let now: number
 beforeEach(() => {
+  now = 0
   folder = mkdtempSync(join(tmpdir(), 'baton-exec-'))
   // Each command writes its name, and fails while a file forbids it.
   writeFileSync(
@@ -37,6 +39,7 @@ beforeEach(() => {
     dataFolder: folder,
     environment: () => ({ BATON_NODE: 'c1-n1' }),
     changed: () => undefined,
+    now: () => now as Instant,
     log: { info: () => undefined, error: () => undefined } as unknown as Log,
   })
 })
@@ -227,3 +230,20 @@ test('[SG4] a node whose `demote` fails cannot take over', async () => {
   engine.demote()
   await expect.poll(() => engine.behind()).toBe('demote has failed: stuck')
 })
+
+test('[SG4] a master whose `promote` fails three times gives way, and takes no mastership for a while', async () => {
+  const soon = { timeout: 20_000 }
+  const count = (act: string) => acts().filter((one) => one === act).length
+  says('promote', 'echo no such program; exit 1')
+  engine.start()
+  await expect.poll(() => engine.behind(), soon).toBeNull()
+  engine.promote()
+  await expect.poll(() => engine.behind(), soon).toMatch(/^promote has failed: .*no such program/)
+  expect(count('promote')).toBeGreaterThanOrEqual(3)
+  engine.demote()
+  const probes = count('probe')
+  await expect.poll(() => count('probe'), soon).toBeGreaterThan(probes + 1)
+  expect(engine.behind()).toMatch(/^promote has failed/)
+  now = 300_000
+  await expect.poll(() => engine.behind(), soon).toBeNull()
+}, 60_000)

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { NodeState } from '@baton/shared/core/node/state'
@@ -17,8 +17,12 @@ const MISSING = { kind: 'missing', problem: 'none', chain: null }
 function node() {
   const folder = mkdtempSync(join(tmpdir(), 'baton-engines-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
-  const nodes = new EngineNodes(folder)
-  const world = { now: 0, signed: 7, left: [] as NodeId[], refused: [] as string[] }
+  const world = { now: 0, signed: 7, left: [] as NodeId[], refused: [] as string[], stuck: null as string | null }
+  const open = () =>
+    new EngineNodes(folder, (why) => {
+      world.stuck = why
+    })
+  const nodes = open()
   const link = (name: NodeId) => ({
     node: name,
     cluster: name === FOREIGN ? 'c2' : 'c1',
@@ -41,7 +45,7 @@ function node() {
   })
   const hears = (from: NodeId, report: object | string) =>
     peers.onPeer(from, { t: 'engineReport', report: typeof report === 'string' ? report : JSON.stringify(report) })
-  return { world, peers, hears, afterRestart: () => missingEngine(new EngineNodes(folder)).behind() }
+  return { world, peers, hears, nodes, folder, afterRestart: () => missingEngine(open()).behind() }
 }
 
 test('[SG7] a node without the engine knows of it after a restart, until each node has dropped it', () => {
@@ -55,6 +59,18 @@ test('[SG7] a node without the engine knows of it after a restart, until each no
   expect(afterRestart()).toContain('unlike that of b.')
   hears(B, '')
   expect(afterRestart()).toBeNull()
+})
+
+test('[SG7, HI1] a list that cannot be written holds, is reported and is written later; one that cannot be read is not taken for empty', () => {
+  const { world, hears, nodes, folder, afterRestart } = node()
+  const inTheWay = join(folder, 'engine-nodes.txt')
+  mkdirSync(join(inTheWay, 'full'), { recursive: true })
+  hears(A, READY)
+  expect([nodes.names, world.stuck]).toEqual([[A], expect.stringContaining('engine-nodes.txt cannot be written')])
+  expect(afterRestart).toThrow('engine-nodes.txt cannot be read: it is a folder')
+  rmSync(inTheWay, { recursive: true })
+  hears(A, READY)
+  expect([world.stuck, afterRestart()]).toEqual([null, expect.stringContaining('unlike that of a.')])
 })
 
 test('[SG7] a node that has left is forgotten only when another one has the engine', () => {

@@ -7,7 +7,7 @@ import { expect, test } from 'vitest'
 import { violations } from '../../support/world/checks.ts'
 import type { Host } from '../../support/world/host.ts'
 import { clusterRecovers, loseDisks, smallWorld } from '../../support/world/lost-disks.ts'
-import { epochOf, settledWorld, submitsUntilAcknowledged } from '../../support/world/settled.ts'
+import { epochOf, settledWorld, submitsUntilAcknowledged, syncSetOf } from '../../support/world/settled.ts'
 import type { World } from '../../support/world/world.ts'
 
 const [A, B] = ['a', 'b'].map((letter) => letter.repeat(64) as Hash) as [Hash, Hash]
@@ -103,4 +103,16 @@ test('[SG3, RG6] a cluster that has lost its disks signs nothing until an operat
   expect(engine.asks(host, 8, 'prevote', A)).toBe(false)
   expect(engine.asks(host, 9, 'prevote', A)).toBe(true)
   expect(engine.tells(host, { height: 8, round: 9, step: 'precommit' })).toBe(false)
+})
+
+test('[SG4, RG4] a standby whose engine is behind gives its place to an ordinary node whose engine is ready', () => {
+  const world = settledWorld({ clusters: 1, nodes: 3, signs: true })
+  const master = world.masterOf('c1')!
+  const others = world.nodesOf('c1').filter((host) => host !== master)
+  const standby = others.find(({ node }) => syncSetOf(world, 'c1').includes(node))!
+  const ordinary = others.find((host) => host !== standby)!
+  standby.feed({ kind: 'engine', ready: false })
+  world.run(10_000, () => !syncSetOf(world, 'c1').includes(standby.node))
+  expect(syncSetOf(world, 'c1').toSorted()).toEqual([master.node, ordinary.node].sort())
+  expect(failover(world)).toBe(ordinary)
 })

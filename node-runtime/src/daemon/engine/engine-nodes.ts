@@ -1,18 +1,27 @@
 /** SG7: the other nodes of the cluster that had an engine when they were last heard. A file keeps them through a restart. */
-import { existsSync, readFileSync, rmSync } from 'node:fs'
+import { readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { BatonError, messageOf } from '@baton/shared/errors'
 import { isName, type NodeId } from '@baton/shared/ids'
+import { reasonOf } from '../../config/file-error.ts'
 import { replaceFile } from '../../identity/durable-file.ts'
+import type { NoteObstacle } from '../status/background-work.ts'
+
+/** One name on each line. */
+export const ENGINE_NODES_FILE = 'engine-nodes.txt'
 
 export class EngineNodes {
-  /** One name on each line. */
   readonly #file: string
+  readonly #note: NoteObstacle
   #nodes: readonly NodeId[]
+  #stored: readonly NodeId[]
 
-  constructor(dataFolder: string) {
-    this.#file = join(dataFolder, 'engine-nodes.txt')
-    const lines = existsSync(this.#file) ? readFileSync(this.#file, 'utf8').split(/\s+/) : []
-    this.#nodes = lines.filter((line) => isName(line)) as NodeId[]
+  /** @throws as `storedEngineNodes` */
+  constructor(dataFolder: string, note: NoteObstacle) {
+    this.#file = join(dataFolder, ENGINE_NODES_FILE)
+    this.#note = note
+    this.#nodes = storedEngineNodes(dataFolder)
+    this.#stored = this.#nodes
   }
 
   get names(): readonly NodeId[] {
@@ -22,14 +31,38 @@ export class EngineNodes {
   /**
    * A node that has left the cluster never says that its engine is gone. It is forgotten when another one has an engine, and no earlier: to evict the
    * last node with an engine does not end the validator.
-   * @throws BatonError STORAGE_FAILED
    */
   heard(node: NodeId, hasEngine: boolean, hasLeft: (node: NodeId) => boolean): void {
     const others = this.#nodes.filter((other) => other !== node && !(hasEngine && hasLeft(other)))
-    const nodes = (hasEngine ? [...others, node] : others).sort()
-    if (nodes.join() === this.#nodes.join()) return
-    this.#nodes = nodes
-    if (nodes.length === 0) rmSync(this.#file, { force: true })
-    else replaceFile(this.#file, `${nodes.join('\n')}\n`)
+    this.#nodes = (hasEngine ? [...others, node] : others).sort()
+    try {
+      if (this.#nodes.join() !== this.#stored.join()) this.#store()
+      this.#note(null)
+    } catch (error) {
+      // The next report tries again.
+      this.#note(messageOf(error))
+    }
+  }
+
+  #store(): void {
+    if (this.#nodes.length === 0) rmSync(this.#file, { force: true })
+    else replaceFile(this.#file, `${this.#nodes.join('\n')}\n`)
+    this.#stored = this.#nodes
+  }
+}
+
+/** @throws BatonError STORAGE_FAILED: a node that cannot read the list must not take it for empty */
+export function storedEngineNodes(dataFolder: string): readonly NodeId[] {
+  const file = join(dataFolder, ENGINE_NODES_FILE)
+  try {
+    return readFileSync(file, 'utf8')
+      .split(/\s+/)
+      .filter((line) => isName(line)) as NodeId[]
+  } catch (cause) {
+    if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return []
+    throw new BatonError('STORAGE_FAILED', `${file} cannot be read: ${reasonOf(cause)}`, {
+      remedy: 'make it a file that this user can read. It lists the nodes of the cluster that have an engine',
+      cause,
+    })
   }
 }

@@ -37,7 +37,7 @@ const RESIGN_EVERY_MS = 1_000
 /** The engines of a cluster that starts get ready one after the other, which is no reason to hand over. */
 const START_MS = 15_000
 
-/** @throws BatonError CONFIG_INVALID */
+/** @throws BatonError CONFIG_INVALID, STORAGE_FAILED */
 export function enginePart(base: Base, needs: EngineNeeds): EnginePart {
   const { config, log, metrics, clock } = base
   const { state, enqueue } = needs
@@ -75,7 +75,7 @@ export function enginePart(base: Base, needs: EngineNeeds): EnginePart {
   const othersHeight = (): number => Math.max(0, ...peers.reports().map(({ chain }) => chain?.height ?? 0))
   const ports = { ...needs, dataFolder, cluster, log, metrics, now: clock.now, changed, othersHeight }
   const signing = settings?.kind === 'cometbft' ? engineForCometbft(settings, ports) : null
-  const others = new EngineNodes(dataFolder)
+  const others = new EngineNodes(dataFolder, (why) => base.work.note('engine-list', why))
   const engine =
     settings?.kind === 'exec' ? execEngine(base, state, settings, changed) : (signing ?? missingEngine(others))
   const report = (): EngineReport | undefined => {
@@ -85,11 +85,7 @@ export function enginePart(base: Base, needs: EngineNeeds): EnginePart {
   }
   const heard = (node: NodeId, hasEngine: boolean) => {
     const wasBehind = engine.behind() !== null
-    try {
-      others.heard(node, hasEngine, (other) => hasLeft(state(), other))
-    } catch (error) {
-      needs.fail(error)
-    }
+    others.heard(node, hasEngine, (other) => hasLeft(state(), other))
     if (wasBehind !== (engine.behind() !== null)) changed()
   }
   const peers = new PeerEngines({ ...needs, cluster, own: report, heard, now: clock.now })
@@ -143,6 +139,7 @@ function execEngine(base: Base, state: EngineNeeds['state'], settings: ExecConfi
     dataFolder,
     environment: () => ({ BATON_NODE: node, BATON_CLUSTER: cluster, BATON_EPOCH: String(state().guard.token.epoch) }),
     changed,
+    now: base.clock.now,
     log: base.log,
   })
 }

@@ -68,6 +68,7 @@ export type ReasonCode =
   | 'renewal-stuck'
   | 'reload-stuck'
   | 'checkpoint-stuck'
+  | 'engine-list-stuck'
   | 'webhook-stuck'
   // From events (`alerts.ts`).
   | 'recovery-stuck'

@@ -3,6 +3,7 @@
  * then starts (`promote`). Both are repeated until they succeed.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { Instant } from '@baton/shared/ids'
 import type { ChainEngine } from '@baton/shared/ports/chain-engine'
 import type { Log } from '@baton/shared/ports/log'
 import type { ExecConfig } from '../../config/types.ts'
@@ -16,11 +17,17 @@ export interface ExecPorts {
   readonly environment: () => Readonly<Record<string, string>>
   /** `behind()` may have another answer now. */
   readonly changed: () => void
+  readonly now: () => Instant
   readonly log: Log
 }
 
 const AGAIN_MS = 1_000
 const PROBE_MS = 2_000
+/**
+ * SG4: after this many failures of `promote` in a row, a node gives way to another one. It then takes no mastership for a time that grows with each
+ * failure, so that a cause outside the hosts makes no quick ring of handovers.
+ */
+const GIVE_WAY = { after: 3, forEachMs: 10_000, mostMs: 300_000 }
 
 export class ExecEngine implements ChainEngine {
   readonly #ports: ExecPorts
@@ -32,6 +39,8 @@ export class ExecEngine implements ChainEngine {
   #takesPart: boolean | null = null
   #behind: string | null = 'it has not been probed yet'
   #failed: string | null = null
+  /** The failures of `promote` since its last success. */
+  #promotions: { readonly failures: number; readonly at: Instant; readonly why: string } | null = null
   #stopped = false
   /** Ends the running command or pause, because something else is to be done. */
   #interrupt = new AbortController()
@@ -93,7 +102,7 @@ export class ExecEngine implements ChainEngine {
         if (!(await this.#join(signal))) await pause(AGAIN_MS, signal)
       } else {
         const { ok, said } = await this.#run('probe', signal)
-        if (!signal.aborted) this.#set(ok ? null : said)
+        if (!signal.aborted) this.#set(ok ? this.#givesWay() : said)
         await pause(PROBE_MS, signal)
       }
     }
@@ -114,9 +123,23 @@ export class ExecEngine implements ChainEngine {
   async #join(signal: AbortSignal): Promise<boolean> {
     if (!(await this.#told('fence', signal)) || signal.aborted) return false
     this.#takesPart = null
-    if (!(await this.#told('promote', signal))) return false
-    this.#takesPart = true
-    return true
+    if (await this.#told('promote', signal)) {
+      this.#takesPart = true
+      this.#promotions = null
+      return true
+    }
+    if (this.#failed === null) return false
+    this.#promotions = { failures: (this.#promotions?.failures ?? 0) + 1, at: this.#ports.now(), why: this.#failed }
+    this.#set(this.#givesWay() ?? this.#behind)
+    return false
+  }
+
+  /** Why this node leaves the mastership to others; null if it does not. */
+  #givesWay(): string | null {
+    if (this.#promotions === null) return null
+    const { failures, at, why } = this.#promotions
+    const lastsMs = Math.min(failures * GIVE_WAY.forEachMs, GIVE_WAY.mostMs)
+    return failures >= GIVE_WAY.after && this.#ports.now() - at < lastsMs ? why : null
   }
 
   #set(behind: string | null): void {
