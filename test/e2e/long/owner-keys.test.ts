@@ -6,7 +6,7 @@ import type { PublicKey } from '@baton/shared/ids'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { BatonClient } from '../../../node-runtime/src/client/baton-client.ts'
 import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
-import { baton, type EndedCommand } from '../../support/e2e/command.ts'
+import { baton, type EndedCommand, ONLY_TIMES } from '../../support/e2e/command.ts'
 import { NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 import { verifiedFolder } from '../../support/e2e/verified-folder.ts'
@@ -43,7 +43,7 @@ const ofC1 = (...more: string[]): readonly string[] => [
 
 async function succeeds(...command: string[]): Promise<string> {
   const ended = await baton(...command)
-  expect(ended, command.join(' ')).toMatchObject({ status: 0, errors: '' })
+  expect(ended, command.join(' ')).toMatchObject({ status: 0, errors: expect.stringMatching(ONLY_TIMES) })
   return ended.output
 }
 
@@ -113,7 +113,11 @@ test('[ID1, ID8, LE13, NW1] an owner replaces its key under load: both keys are 
 
   const told = await rotate(...ofC1('--minter-out', at('minter.jsonl')))
   const toldAt = Date.now()
-  expect(told).toMatchObject({ status: 0, errors: '', output: expect.stringContaining('Next, before') })
+  expect(told).toMatchObject({
+    status: 0,
+    errors: expect.stringMatching(ONLY_TIMES),
+    output: expect.stringContaining('Next, before'),
+  })
   for (const node of [master, 'c2-n1', 'c3-n1', 'c4-n1']) {
     await waitFor(`the rotation at ${node}`, TOLD_MS_MAX, () =>
       network.events(node).some(({ event }) => event === 'owner-key'),
@@ -121,12 +125,15 @@ test('[ID1, ID8, LE13, NW1] an owner replaces its key under load: both keys are 
   }
   // A second run, as after a crash, gives the same result and changes nothing.
   writeFileSync(at('owner-c1.jws'), '')
-  expect(await rotate(...ofC1())).toMatchObject({ status: 0, errors: '' })
+  expect(await rotate(...ofC1())).toMatchObject({ status: 0, errors: expect.stringMatching(ONLY_TIMES) })
   expect(readFileSync(at('owner-c1.jws'), 'utf8').trim().split('\n')).toHaveLength(1)
 
   // The chain learns of the new key by a transaction signed with the old one (LE13). It is identical however often it is created.
   const url = `http://${network.node('c2-n1').files.apiAddress}`
-  expect(await rotate(...ofC1('--minter-out', at('minter.jsonl')))).toMatchObject({ status: 0, errors: '' })
+  expect(await rotate(...ofC1('--minter-out', at('minter.jsonl')))).toMatchObject({
+    status: 0,
+    errors: expect.stringMatching(ONLY_TIMES),
+  })
   const submitted = await baton('submit', at('minter.jsonl'), '--url', url, '--json')
   expect(submitted).toMatchObject({ status: 0, output: expect.stringContaining('"ok":true') })
   const minter = JSON.parse(await succeeds('query', 'minter', next, '--url', url, '--json'))

@@ -6,6 +6,9 @@ import { join } from 'node:path'
 const MAIN = join(import.meta.dirname, '../../../node-runtime/src/cli/main.ts')
 const END_MS_MAX = 30_000
 
+/** For `errors` of a command that succeeds: it has nothing but the times that the command has understood (BK6). */
+export const ONLY_TIMES = /^(--[a-z-]+: .* \(UTC\), which is .*\n)*$/
+
 export interface EndedCommand {
   /** Null when the command did not end and was killed. */
   readonly status: number | null
