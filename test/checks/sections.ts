@@ -56,7 +56,8 @@ export const LANDING: readonly Section[] = [
 
 export function fullParts(seed: number): readonly Section[] {
   const landing = filesOf(LANDING)
-  const watched = long('cometbft-hangs')
+  const [hangs, votes] = [long('cometbft-hangs'), long('cometbft-votes', 'cometbft-results')]
+  const versions = ['cometbft-0.38', 'cometbft-0.39', 'cometbft-1.0'] as const
   const named: readonly Omit<Section, 'minutesMax'>[] = [
     { name: 'properties', files: [...new Set([...SLOW, ...without(RANDOM, files('tidy/**/*'))])] },
     {
@@ -72,10 +73,11 @@ export function fullParts(seed: number): readonly Section[] {
     { name: 'console', needs: ['chromium'], files: without(files('console/*'), landing) },
     {
       name: 'engines',
-      needs: ['cometbft-0.38', 'cometbft-0.39', 'cometbft-1.0', 'etcd', 'curl', 'jq'],
-      files: without(long('*cometbft*', 'engines', 'exec-engine', 'scripts'), [...landing, ...watched]),
+      needs: [...versions, 'etcd', 'curl', 'jq'],
+      files: without(long('*cometbft*', 'engines', 'exec-engine', 'scripts'), [...landing, ...hangs, ...votes]),
     },
-    { name: 'hangs', needs: ['cometbft-0.38', 'cometbft-0.39', 'cometbft-1.0'], files: watched },
+    { name: 'hangs', needs: versions, files: hangs },
+    { name: 'votes', needs: versions, files: votes },
     {
       name: 'ledger',
       files: [

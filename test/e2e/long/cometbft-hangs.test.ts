@@ -4,13 +4,12 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterEach, describe, expect, test } from 'vitest'
 import { CometbftChain, killEngine } from '../../../node-runtime/src/local-network/cometbft/chain.ts'
-import { freePorts } from '../../../node-runtime/src/local-network/free-ports.ts'
 import { pidIn } from '../../../node-runtime/src/program/pid-file.ts'
 import { commandLine } from '../../../node-runtime/src/program/process-of.ts'
 import { batonWithin } from '../../support/e2e/command.ts'
 import { E2eNetwork, type E2eOptions } from '../../support/e2e/network.ts'
 import { operate } from '../../support/e2e/operator.ts'
-import { TestApplication } from '../../support/engines/application.ts'
+import { giveApplications, type TestApplication } from '../../support/engines/application.ts'
 import { enginesReady } from '../../support/engines/ready.ts'
 import { VERSIONS } from '../../support/engines/versions.ts'
 
@@ -33,7 +32,7 @@ rm "$folder/upgrade" 2>/dev/null && sleep 1 && exec "$0" "$folder" "$daemon" run
 
 let network: E2eNetwork
 let chain: CometbftChain
-const applications = new Map<string, TestApplication>()
+let applications: ReadonlyMap<string, TestApplication> = new Map()
 
 interface Setup {
   readonly program?: string
@@ -56,14 +55,8 @@ async function start({ program = VERSIONS[0].program, plain = PLAIN, pauseMs = 5
     async prepare({ folder, nodes }) {
       const validators = { c1: NODES, ...Object.fromEntries(plain.map((name) => [name, [name]])) }
       chain = await CometbftChain.create(join(folder, 'chain'), validators, pauseMs, program)
-      for (const home of chain.homes) {
-        const [port] = await freePorts(1)
-        applications.set(home.name, new TestApplication(port!))
-        chain.configure(home, {
-          proxy_app: `tcp://127.0.0.1:${port}`,
-          timeout_propose: `${Math.max(2_000, pauseMs)}ms`,
-        })
-      }
+      applications = await giveApplications(chain)
+      for (const home of chain.homes) chain.configure(home, { timeout_propose: `${Math.max(2_000, pauseMs)}ms` })
       const supervisor = join(folder, 'supervisor.sh')
       writeFileSync(supervisor, SUPERVISOR, { mode: 0o755 })
       for (const node of nodes) chain.giveTo(node, { program: [supervisor, inHome(node.node), program, 'run'] })
@@ -77,7 +70,6 @@ async function start({ program = VERSIONS[0].program, plain = PLAIN, pauseMs = 5
 afterEach(async () => {
   await network?.stop()
   for (const application of applications.values()) application.stop()
-  applications.clear()
 })
 
 const inHome = (name: string, file = '') => join(chain.home(name).folder, file)

@@ -1,18 +1,16 @@
 /** A master whose application computes a wrong result. CometBFT compares the results of all validators, and this one cannot go on. */
-import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { CometbftChain } from '../../../node-runtime/src/local-network/cometbft/chain.ts'
-import { freePorts } from '../../../node-runtime/src/local-network/free-ports.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 import { askArbiter } from '../../support/e2e/operator.ts'
-import { TestApplication } from '../../support/engines/application.ts'
+import { giveApplications, type TestApplication } from '../../support/engines/application.ts'
 import { proveDoubleVote } from '../../support/engines/double-vote.ts'
 import { enginesReady } from '../../support/engines/ready.ts'
 
 let network: E2eNetwork
 let chain: CometbftChain
-const applications = new Map<string, TestApplication>()
+let applications: ReadonlyMap<string, TestApplication> = new Map()
 
 beforeAll(async () => {
   network = await E2eNetwork.start({
@@ -25,13 +23,7 @@ beforeAll(async () => {
         c1: nodes.map(({ node }) => node),
         ...Object.fromEntries(plain.map((name) => [name, [name]])),
       })
-      for (const home of chain.homes) {
-        const [port] = await freePorts(1)
-        applications.set(home.name, new TestApplication(port!))
-        const file = join(home.folder, 'config/config.toml')
-        const text = readFileSync(file, 'utf8').replace('"kvstore"', `"tcp://127.0.0.1:${port}"`)
-        writeFileSync(file, text)
-      }
+      applications = await giveApplications(chain)
       for (const node of nodes) chain.giveTo(node)
       for (const name of plain) chain.start(name)
     },

@@ -1,14 +1,13 @@
 /** What an operator sees while a validator votes, and in each way in which it does not. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import type { Health } from '../../../node-runtime/src/api/node-service.ts'
 import { CometbftChain } from '../../../node-runtime/src/local-network/cometbft/chain.ts'
-import { freePorts } from '../../../node-runtime/src/local-network/free-ports.ts'
 import { baton } from '../../support/e2e/command.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 import { askArbiter, operate } from '../../support/e2e/operator.ts'
-import { TestApplication } from '../../support/engines/application.ts'
+import { giveApplications, type TestApplication } from '../../support/engines/application.ts'
 import { enginesReady } from '../../support/engines/ready.ts'
 import { VERSIONS } from '../../support/engines/versions.ts'
 
@@ -20,7 +19,7 @@ const NOT_VOTING = 78
 
 let network: E2eNetwork
 let chain: CometbftChain
-const applications = new Map<string, TestApplication>()
+let applications: ReadonlyMap<string, TestApplication> = new Map()
 
 const addressOf = (node: string) => network.node(node).files.apiAddress
 const ask = (node: string, path: string) => fetch(`http://${addressOf(node)}${path}`)
@@ -48,11 +47,7 @@ describe.each(VERSIONS)('CometBFT $version', ({ program }) => {
       async prepare({ folder, nodes }) {
         const validators = { c1: NODES, ...Object.fromEntries(PLAIN.map((name) => [name, [name]])) }
         chain = await CometbftChain.create(join(folder, 'chain'), validators, 500, program)
-        for (const home of chain.homes) {
-          const [port] = await freePorts(1)
-          applications.set(home.name, new TestApplication(port!))
-          chain.configure(home, { proxy_app: `tcp://127.0.0.1:${port}` })
-        }
+        applications = await giveApplications(chain)
         for (const node of nodes) chain.giveTo(node)
         for (const name of PLAIN) chain.start(name)
       },
@@ -78,6 +73,10 @@ describe.each(VERSIONS)('CometBFT $version', ({ program }) => {
       await expect.poll(explained, SOON).toMatchObject({ couldFailOver: true })
       expect(await gauges(master)).toMatch(/^baton_engine_missed_blocks\{/m)
 
+      const endHalts = () => {
+        for (const node of NODES) applications.get(node)!.haltsAt = Number.POSITIVE_INFINITY
+      }
+      onTestFinished(endHalts)
       applications.get(standby)!.haltsAt = 0
       await expect.poll(explained, SOON).toMatchObject({ couldFailOver: false, switchover: { to: null } })
       await expect.poll(() => gauges(standby), SOON).toMatch(/^baton_electable 0$/m)
@@ -95,7 +94,7 @@ describe.each(VERSIONS)('CometBFT $version', ({ program }) => {
       expect((await Promise.all(codes)).map(({ status }) => status)).toEqual([503, 200, 200])
 
       await chain.reaches('v2', (await chain.height('v2')) + 5)
-      for (const node of NODES) applications.get(node)!.haltsAt = Number.POSITIVE_INFINITY
+      endHalts()
       await expect.poll(stateAt(master), SOON).toBe('votes')
       await expect.poll(alerts(master), SOON).toContain('missed-blocks')
     },

@@ -9,8 +9,11 @@ import {
   firstFrame,
   Message,
   messageOf,
+  textField,
   varintField,
 } from '../../../node-runtime/src/engines/cometbft/fields.ts'
+import type { CometbftChain } from '../../../node-runtime/src/local-network/cometbft/chain.ts'
+import { freePorts } from '../../../node-runtime/src/local-network/free-ports.ts'
 
 /** Numbers in the oneof of `Request`. That of the answer is the next one. */
 const REQUEST = {
@@ -85,7 +88,9 @@ export class TestApplication {
   #validatorUpdates(): readonly Field[] {
     if (this.dismisses?.height !== this.#height) return []
     const { key } = this.dismisses
-    return [bytesField(3, messageOf([bytesField(1, messageOf([bytesField(1, key)]))]))]
+    const before1 = bytesField(1, messageOf([bytesField(1, key)]))
+    const since1 = [bytesField(3, key), textField(4, 'ed25519')]
+    return [bytesField(3, messageOf([before1, ...since1]))]
   }
 
   #fieldsFor(number: number, request: Message): readonly Field[] {
@@ -119,6 +124,17 @@ export class TestApplication {
         return []
     }
   }
+}
+
+/** Gives every node of the chain an application of its own, and returns them by the names of the nodes. */
+export async function giveApplications(chain: CometbftChain): Promise<ReadonlyMap<string, TestApplication>> {
+  const ports = await freePorts(chain.homes.length)
+  return new Map(
+    chain.homes.map((home, at) => {
+      chain.configure(home, { proxy_app: `tcp://127.0.0.1:${ports[at]}` })
+      return [home.name, new TestApplication(ports[at]!)]
+    }),
+  )
 }
 
 function transactionsIn({ fields }: Message, number: number): readonly Field[] {
