@@ -138,14 +138,14 @@ test(
     await start({ pauseMs: 5_000, plain: ['v2'] })
     const { name, epoch } = await network.master('c1')
     const next = otherThan(name)
-    const height = await chain.reaches('v2', (await chain.reaches('v2', 1)) + 1)
+    // The standby must have the block: without the precommit of v2 it would stay in that height, and ask for nothing more.
+    const height = await chain.reaches(next, (await chain.reaches(next, 1)) + 1)
     // Both validators are needed, so the standby is refused its prevote, and the height stays open.
     process.kill(chain.pidOf('v2'), 'SIGSTOP')
     const refused = async () => {
       const metrics = await (await fetch(`http://${network.node(next).files.apiAddress}/metrics`)).text()
       return Number(/^baton_signatures_total.*refused.* (\d+)$/m.exec(metrics)?.[1] ?? 0)
     }
-    await sleep(1_000)
     await expect.poll(refused, SOON).toBeGreaterThan(await refused())
     const started = counts('engine-started')
     expect(await operate(network, 'c1', 'switchover', 'c1', '--to', next)).toMatchObject({ status: 0 })
