@@ -373,6 +373,7 @@ test('language and theme can be chosen and stay; a printed report is light and h
   const scheme = () => page.evaluate('getComputedStyle(document.documentElement).colorScheme')
   await press(page, 'Dark')
   await press(page, '中文')
+  await shows(page.locator('html[lang=zh-Hans] h1'), '事件')
   await page.reload()
   await shows(page.locator('html[lang=zh-Hans] h1'), '事件')
   expect(await scheme()).toBe('dark')
