@@ -34,16 +34,17 @@ export async function check(subject: Subject): Promise<Judgement> {
   const stored: DatabaseCopy[] = []
   const votes: LoggedVote[] = []
   for (const { node, apiAddress, dataFolder } of subject.nodes) {
+    // The database first: a node that is asked for a damaged block repairs it (HI3), which would hide the loss.
+    const database = await Promise.resolve()
+      .then(() => readDatabase(node, dataFolder))
+      .catch(tell(`the database of ${node} cannot be read`))
     let isRunning = true
     const http = await readHttp(node, apiAddress).catch((error) => {
       isRunning = error instanceof AnsweredError
       return tell(`${node} does not serve its chain`)(error)
     })
     if (http !== undefined) served.push(http)
-    const database = await Promise.resolve()
-      .then(() => readDatabase(node, dataFolder, isRunning))
-      .catch(tell(`the database of ${node} cannot be read`))
-    if (database !== undefined) stored.push(database)
+    if (database !== undefined) stored.push({ ...database, settled: isRunning })
     votes.push(...((await readVotes(dataFolder).catch(tell(`the vote journal of ${node} cannot be read`))) ?? []))
   }
   if (votes.length === 0) missing.push('no node has logged a vote')

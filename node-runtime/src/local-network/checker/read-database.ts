@@ -18,9 +18,9 @@ export interface DatabaseCopy extends ChainCopy {
 }
 
 /** @throws Error when the file is missing, is not the database of a node, or contains an invalid block */
-export function readDatabase(node: string, dataFolder: string, settled = true): DatabaseCopy {
+export function readDatabase(node: string, dataFolder: string): DatabaseCopy {
   return readCommitted(dataFolder, (tables, later) => {
-    return { node, source: 'database', settled, ...readBlocks(tables, later), index: readIndex(tables, later) }
+    return { node, source: 'database', settled: true, ...readBlocks(tables, later), index: readIndex(tables, later) }
   })
 }
 
