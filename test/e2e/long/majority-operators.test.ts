@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
-import { baton, ONLY_TIMES } from '../../support/e2e/command.ts'
+import { baton, printedTimes } from '../../support/e2e/command.ts'
 import { NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 
@@ -22,7 +22,7 @@ beforeAll(async () => {
   const owner = owners.find(({ cluster }) => cluster === 'c1')!.keyFile
   const named = ['--cluster', 'c1', '--role', 'operator', '--name', 'Ann', '--expires', '1h', '--out', token]
   const made = await baton('operator', 'create', ...named, '--owner-key', owner, '--genesis', genesisFile)
-  expect(made).toMatchObject({ status: 0, errors: expect.stringMatching(ONLY_TIMES) })
+  expect(made).toMatchObject({ status: 0, errors: expect.stringMatching(printedTimes('--expires')) })
 })
 const asAt = (url: string, ...command: string[]) => baton(...command, '--authority-url', url, '--token', token)
 
@@ -36,7 +36,7 @@ test('[MJ1, ID7, RG11, ID3] the control plane shows what the arbiter nodes decid
   const paused = await asAt(authorityUrl, 'pause', 'c1', '--for', '1h', '--reason', 'a new firewall')
   expect(paused).toMatchObject({
     status: 0,
-    errors: expect.stringMatching(ONLY_TIMES),
+    errors: expect.stringMatching(printedTimes('--for')),
     output: expect.stringContaining('paused (Ann: a new firewall)'),
   })
   expect(await asAt(authorityUrl, 'resume', 'c1')).toMatchObject({ status: 0, errors: '' })
@@ -74,7 +74,7 @@ test('[MJ1, ID7, EL8, RG10] while the control plane is down, operators use an ar
   // Any arbiter node accepts the request, and all learn of it.
   expect(await asAtNode('c1-n1', 'pause', 'c1', '--for', '1h', '--reason', 'works')).toMatchObject({
     status: 0,
-    errors: expect.stringMatching(ONLY_TIMES),
+    errors: expect.stringMatching(printedTimes('--for')),
   })
   await network.whole()
   await network.node(next.name).kill()

@@ -5,7 +5,7 @@ import type { NodeStatus } from '../../../node-runtime/src/api/node-service.ts'
 import type { ToldEvent } from '../../../node-runtime/src/client/authority-client.ts'
 import { readVotes } from '../../../node-runtime/src/local-network/checker/read-votes.ts'
 import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
-import { baton, type EndedCommand, ONLY_TIMES } from '../../support/e2e/command.ts'
+import { baton, type EndedCommand, printedTimes } from '../../support/e2e/command.ts'
 import { NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 
@@ -44,7 +44,7 @@ describe('operators of a running network', () => {
         '--out',
         out,
       )
-      expect(made).toMatchObject({ status: 0, errors: expect.stringMatching(ONLY_TIMES) })
+      expect(made).toMatchObject({ status: 0, errors: expect.stringMatching(printedTimes('--expires')) })
       tokens.set(role, out)
     }
   })

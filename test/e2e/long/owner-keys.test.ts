@@ -6,7 +6,7 @@ import type { PublicKey } from '@baton/shared/ids'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { BatonClient } from '../../../node-runtime/src/client/baton-client.ts'
 import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
-import { baton, type EndedCommand, ONLY_TIMES } from '../../support/e2e/command.ts'
+import { baton, type EndedCommand, printedTimes } from '../../support/e2e/command.ts'
 import { NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 import { verifiedFolder } from '../../support/e2e/verified-folder.ts'
@@ -43,7 +43,7 @@ const ofC1 = (...more: string[]): readonly string[] => [
 
 async function succeeds(...command: string[]): Promise<string> {
   const ended = await baton(...command)
-  expect(ended, command.join(' ')).toMatchObject({ status: 0, errors: expect.stringMatching(ONLY_TIMES) })
+  expect(ended, command.join(' ')).toMatchObject({ status: 0, errors: '' })
   return ended.output
 }
 
@@ -65,7 +65,10 @@ async function certifyAnew(node: string): Promise<void> {
     '--genesis',
     network.files.genesisFile,
   ]
-  await succeeds('node', 'certify', ...by, '--certificate', certificateFile, '--out', out)
+  expect(await baton('node', 'certify', ...by, '--certificate', certificateFile, '--out', out)).toMatchObject({
+    status: 0,
+    errors: expect.stringMatching(printedTimes('--valid-for', '--renew-for')),
+  })
   await succeeds('key', 'install', '--config', configFile, '--certificate', out)
 }
 
@@ -115,7 +118,7 @@ test('[ID1, ID8, LE13, NW1] an owner replaces its key under load: both keys are 
   const toldAt = Date.now()
   expect(told).toMatchObject({
     status: 0,
-    errors: expect.stringMatching(ONLY_TIMES),
+    errors: expect.stringMatching(printedTimes('--window')),
     output: expect.stringContaining('Next, before'),
   })
   for (const node of [master, 'c2-n1', 'c3-n1', 'c4-n1']) {
@@ -125,14 +128,14 @@ test('[ID1, ID8, LE13, NW1] an owner replaces its key under load: both keys are 
   }
   // A second run, as after a crash, gives the same result and changes nothing.
   writeFileSync(at('owner-c1.jws'), '')
-  expect(await rotate(...ofC1())).toMatchObject({ status: 0, errors: expect.stringMatching(ONLY_TIMES) })
+  expect(await rotate(...ofC1())).toMatchObject({ status: 0, errors: expect.stringMatching(printedTimes('--window')) })
   expect(readFileSync(at('owner-c1.jws'), 'utf8').trim().split('\n')).toHaveLength(1)
 
   // The chain learns of the new key by a transaction signed with the old one (LE13). It is identical however often it is created.
   const url = `http://${network.node('c2-n1').files.apiAddress}`
   expect(await rotate(...ofC1('--minter-out', at('minter.jsonl')))).toMatchObject({
     status: 0,
-    errors: expect.stringMatching(ONLY_TIMES),
+    errors: expect.stringMatching(printedTimes('--window')),
   })
   const submitted = await baton('submit', at('minter.jsonl'), '--url', url, '--json')
   expect(submitted).toMatchObject({ status: 0, output: expect.stringContaining('"ok":true') })

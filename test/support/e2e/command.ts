@@ -6,8 +6,10 @@ import { join } from 'node:path'
 const MAIN = join(import.meta.dirname, '../../../node-runtime/src/cli/main.ts')
 const END_MS_MAX = 30_000
 
-/** For `errors` of a command that succeeds: it has nothing but the times that the command has understood (BK6). */
-export const ONLY_TIMES = /^(--[a-z-]+: .* \(UTC\), which is .*\n)*$/
+/** Matches standard error that has one line for the time of each of these options (BK6), and nothing else. */
+export function printedTimes(...options: readonly string[]): RegExp {
+  return new RegExp(`^${options.map((option) => `${option}: .* \\(UTC\\), which is .*\\n`).join('')}$`)
+}
 
 export interface EndedCommand {
   /** Null when the command did not end and was killed. */

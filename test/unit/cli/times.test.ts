@@ -10,6 +10,7 @@ test('[BK6] a time without a zone is local time', () => {
   vi.stubEnv('TZ', 'Europe/London')
   expect(parseTime('--at', '2099-01-01T02:00', 0)).toBe(Date.UTC(2099, 0, 1, 2))
   expect(parseTime('--at', '2099-07-01T02:00', 0)).toBe(Date.UTC(2099, 6, 1, 1))
+  expect(parseTime('--at', '2099-07-01T02:00+01:00', 0)).toBe(Date.UTC(2099, 6, 1, 1))
   expect(parseTime('--at', '2099-07-01T02:00Z', 0)).toBe(Date.UTC(2099, 6, 1, 2))
 })
 
