@@ -40,7 +40,7 @@ export class ExecEngine implements ChainEngine {
   #behind: string | null = 'it has not been probed yet'
   #failed: string | null = null
   /** The failures of `promote` since its last success. */
-  #promotions: { readonly failures: number; readonly at: Instant; readonly why: string } | null = null
+  #promoteFailures: { readonly failures: number; readonly at: Instant; readonly why: string } | null = null
   #stopped = false
   /** Ends the running command or pause, because something else is to be done. */
   #interrupt = new AbortController()
@@ -125,19 +125,24 @@ export class ExecEngine implements ChainEngine {
     this.#takesPart = null
     if (await this.#told('promote', signal)) {
       this.#takesPart = true
-      this.#promotions = null
+      this.#promoteFailures = null
       return true
     }
+    // A command that was interrupted has not failed.
     if (this.#failed === null) return false
-    this.#promotions = { failures: (this.#promotions?.failures ?? 0) + 1, at: this.#ports.now(), why: this.#failed }
+    this.#promoteFailures = {
+      failures: (this.#promoteFailures?.failures ?? 0) + 1,
+      at: this.#ports.now(),
+      why: this.#failed,
+    }
     this.#set(this.#givesWay() ?? this.#behind)
     return false
   }
 
   /** Why this node leaves the mastership to others; null if it does not. */
   #givesWay(): string | null {
-    if (this.#promotions === null) return null
-    const { failures, at, why } = this.#promotions
+    if (this.#promoteFailures === null) return null
+    const { failures, at, why } = this.#promoteFailures
     const lastsMs = Math.min(failures * GIVE_WAY.forEachMs, GIVE_WAY.mostMs)
     return failures >= GIVE_WAY.after && this.#ports.now() - at < lastsMs ? why : null
   }

@@ -27,7 +27,7 @@ import type { Credentials } from '../registry/credentials.ts'
 
 const TABLE = 'masters'
 const KNOWN = 'directory-knows'
-/** The time of the first attempt since which the directory has taken no grant. */
+/** Since when every attempt to send the grant has failed. */
 const FAILING = 'directory-fails-since'
 
 export interface DirectoryLinkParts {
