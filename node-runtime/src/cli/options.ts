@@ -35,3 +35,22 @@ export function takingJoinToken(command: Command): Command {
       )
     })
 }
+
+/**
+ * The options for a key in an HSM, where the command must know the public key.
+ * @param fileOption the option that names a key file instead
+ */
+export function externalKeyOptions(command: Command, fileOption: string, prefix = ''): Command {
+  return command
+    .option(`--${prefix}signer-command <command>`, signerHelp(fileOption))
+    .option(`--${prefix}public-key <key>`, `with --${prefix}signer-command: its public key, or a PEM file with it`)
+}
+
+export function signerHelp(fileOption: string): string {
+  return `command that signs in place of ${fileOption}: reads bytes from standard input, prints a 64-byte signature in base64`
+}
+
+export const OWNER_KEY_OPTION = [
+  '--owner-key <file>',
+  'owner key; its passphrase is asked for, or read from the file in $BATON_PASSPHRASE_FILE',
+] as const

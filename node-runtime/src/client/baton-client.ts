@@ -1,11 +1,11 @@
 import { encodeCanonical } from '@baton/shared/codec/cbor'
 import type { UsedReference } from '@baton/shared/core/ledger/owned/references'
-import type { KeyPair } from '@baton/shared/crypto/keys'
 import { BatonError, isErrorCode } from '@baton/shared/errors'
 import type { Genesis } from '@baton/shared/genesis'
 import type { Hash, NetworkId } from '@baton/shared/ids'
 import type { Health, NodeStatus, QueryAnswer, Search, Submitted } from '../api/node-service.ts'
 import type { ApplicationModule } from '../application/module.ts'
+import type { SigningKey } from '../identity/signing-key.ts'
 import { checked } from '../text/check-input.ts'
 import { type AnyAction, checkedActions } from './action.ts'
 import { party, recordKey, reference as referenceText, text, transactionId } from './action-fields.ts'
@@ -152,11 +152,11 @@ export class BatonClient {
    * @throws BatonError BAD_REQUEST when the network does not know such a transaction yet
    */
   async sign(
-    pair: KeyPair,
+    pair: SigningKey,
     actions: AnyAction | readonly AnyAction[],
     options: SignOptions & CallOptions = {},
   ): Promise<ReadyTransaction> {
-    checked(takes.keyPair, pair, 'pair')
+    checked(takes.signingKey(pair), pair, 'pair')
     const call = takes.options(options, takes.SIGN_OPTIONS)
     const list = checkedActions(actions, 'actions')
     const facts = await this.chainFacts(takes.callOptionsIn(call))
@@ -168,11 +168,11 @@ export class BatonClient {
    * without an answer, `details.id` names the transaction for `transactionState`.
    */
   async execute(
-    pair: KeyPair,
+    pair: SigningKey,
     actions: AnyAction | readonly AnyAction[],
     options: SignOptions & CallOptions = {},
   ): Promise<Executed> {
-    checked(takes.keyPair, pair, 'pair')
+    checked(takes.signingKey(pair), pair, 'pair')
     const call = takes.options(options, takes.SIGN_OPTIONS)
     return execute(this, pair, checkedActions(actions, 'actions'), call, this.#timeOf(call))
   }

@@ -124,13 +124,20 @@ export const search = z
   .transform((terms) => Object.fromEntries(terms) as Search)
 
 /** Pairs and signers have no optional field that could be misspelt, so they may have more fields. */
-export const keyPair = z.object({
+const keyPair = z.object({
   publicKey: z.string().regex(PUBLIC_KEY_PATTERN, 'must be a public key in base64url').pipe(publicKey),
   privateKey: z.custom((key) => {
     const { type, algorithm } = (key ?? {}) as { type?: unknown; algorithm?: { name?: unknown } }
     return type === 'private' && algorithm?.name === 'Ed25519'
   }, 'must be a private Ed25519 key, from loadKey or generateKeyPair'),
 })
+const externalKey = keyPair.pick({ publicKey: true }).extend({
+  sign: z.custom((sign) => typeof sign === 'function', 'must be a function that resolves with the signature'),
+})
+/** The schema for what the caller has meant, so that the error names the wrong field. */
+export function signingKey(key: unknown): z.ZodType {
+  return typeof key === 'object' && key !== null && 'sign' in key && !('privateKey' in key) ? externalKey : keyPair
+}
 export const signer = z.object({ network, pair: keyPair })
 export const signerWithGenesis = signer.extend({
   genesis: z.string().regex(HASH_PATTERN, 'must be the hash of genesis, as in /v1/status'),

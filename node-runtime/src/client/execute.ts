@@ -2,10 +2,10 @@
 
 import type { Referenced, UsedReference } from '@baton/shared/core/ledger/owned/references'
 import type { Receipt } from '@baton/shared/core/ledger/types'
-import type { KeyPair } from '@baton/shared/crypto/keys'
 import { BatonError } from '@baton/shared/errors'
 import type { Hash, PublicKey } from '@baton/shared/ids'
 import type { QueryAnswer, Submitted } from '../api/node-service.ts'
+import type { SigningKey } from '../identity/signing-key.ts'
 import type { AnyAction } from './action.ts'
 import { callOptionsIn } from './call-arguments.ts'
 import type { CallOptions, CallTime } from './call-time.ts'
@@ -32,7 +32,7 @@ const BEHIND_PAUSE_MS = 50
 /** @param time limits the wait for a node that is behind the one that has answered */
 export async function execute(
   client: Calls,
-  pair: KeyPair,
+  pair: SigningKey,
   given: readonly AnyAction[],
   options: SignOptions & CallOptions,
   time: CallTime,

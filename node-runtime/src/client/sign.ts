@@ -3,10 +3,10 @@ import { randomBytes } from 'node:crypto'
 import { encodeTransaction, joinSignature } from '@baton/shared/codec/transaction'
 import type { OwnedAction } from '@baton/shared/core/ledger/owned/types'
 import { type Action, type AnyTransaction, isBundle } from '@baton/shared/core/ledger/types'
-import { signEd25519 } from '@baton/shared/crypto/ed25519'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { KeyPair } from '@baton/shared/crypto/keys'
 import type { Hash, Height, NetworkId, PublicKey } from '@baton/shared/ids'
+import { type SigningKey, signWith } from '../identity/signing-key.ts'
 import { checked, wrongField } from '../text/check-input.ts'
 import { checkedActions } from './action.ts'
 import * as takes from './call-arguments.ts'
@@ -70,9 +70,9 @@ export async function signActions(
   return signTransaction(pair, { network, genesis, sender: pair.publicKey, nonce, until: last, actions })
 }
 
-export async function signTransaction(pair: KeyPair, transaction: AnyTransaction): Promise<ReadyTransaction> {
+export async function signTransaction(key: SigningKey, transaction: AnyTransaction): Promise<ReadyTransaction> {
   const signed = encodeTransaction(transaction)
-  const signature = await signEd25519(pair.privateKey, signed)
+  const signature = await signWith(key, signed)
   return readyTransaction(transaction, signed, signature)
 }
 

@@ -10,8 +10,10 @@ import { envelopeSchema, seal, unseal } from './sealed-text.ts'
 /** Each guess of a passphrase costs 128 MiB and about half a second. */
 const COST = { N: 2 ** 17, r: 8, p: 1 } as const
 
+export const SEALED_FORMAT = 'baton-owner-key/1'
+
 const sealedSchema = envelopeSchema(COST).extend({
-  format: z.literal('baton-owner-key/1'),
+  format: z.literal(SEALED_FORMAT),
   publicKey: z.string(),
   pkcs8: z.string().max(1_024),
 })
@@ -20,7 +22,7 @@ type Sealed = z.infer<typeof sealedSchema>
 /** The text of an owner key file. */
 export async function sealOwnerKey(pair: KeyPair, passphrase: string): Promise<string> {
   const { kdf, cipher, sealed: pkcs8 } = seal(await exportPrivatePem(pair), passphrase, COST, pair.publicKey)
-  const sealed: Sealed = { format: 'baton-owner-key/1', publicKey: pair.publicKey, kdf, cipher, pkcs8 }
+  const sealed: Sealed = { format: SEALED_FORMAT, publicKey: pair.publicKey, kdf, cipher, pkcs8 }
   return `${JSON.stringify(sealed, null, 2)}\n`
 }
 

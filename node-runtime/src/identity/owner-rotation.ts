@@ -56,7 +56,7 @@ export async function newRotation(
     throw refused(problem)
   }
   const present = presentOwnerKeys(trust, cluster).join(', ')
-  throw new BatonError('IDENTITY_INVALID', `--owner-key is not the current owner key of cluster ${cluster}`, {
+  throw new BatonError('IDENTITY_INVALID', `the key that signed is not the current owner key of cluster ${cluster}`, {
     remedy: `sign with the private key of ${present}`,
   })
 }

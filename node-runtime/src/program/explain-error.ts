@@ -55,7 +55,7 @@ export const EXPLANATIONS: Readonly<Record<ErrorCode, Explanation>> = {
     remedy: 'the first line of `baton status` says why, and `baton explain CLUSTER` shows the engine of each node',
   },
   SIGNER_FAILED: {
-    why: 'the command that signs for the owner did not return a signature',
+    why: 'the command of --signer-command did not return a signature of its key',
     remedy:
       'run the command by hand: it must read the bytes to sign from standard input and print a 64-byte signature in base64',
   },

@@ -4,8 +4,8 @@ import { BatonError } from '@baton/shared/errors'
 import type { PublicKey } from '@baton/shared/ids'
 import { readAccount } from '../../client/account.ts'
 import type { BatonClient } from '../../client/baton-client.ts'
-import { openKeyFile } from '../../identity/owner-signer.ts'
 import { print, printJson } from '../../program/command-io.ts'
+import { signingKeyOf } from '../key-options.ts'
 import { admissionsAt, carryOut, guardedAt, type SigningOptions, withClient } from './account/session.ts'
 
 /** @throws BatonError BAD_REQUEST, IDENTITY_INVALID, TRANSACTION_REJECTED, UNREACHABLE */
@@ -16,7 +16,7 @@ export async function accountFreeze(
   const key = readAccount(text)
   const successor = options.successor === undefined ? undefined : readAccount(options.successor, '--successor')
   if (successor === key) throw new BatonError('BAD_REQUEST', '--successor is the account itself')
-  const pair = await openKeyFile(options.key)
+  const pair = await signingKeyOf(options)
   await withClient(options, async (client) => {
     const actions: readonly PlainAction[] =
       successor === undefined

@@ -4,8 +4,8 @@ import { BatonError } from '@baton/shared/errors'
 import type { PublicKey } from '@baton/shared/ids'
 import { readAccount } from '../../client/account.ts'
 import type { BatonClient } from '../../client/baton-client.ts'
-import { openKeyFile } from '../../identity/owner-signer.ts'
 import { print, printJson } from '../../program/command-io.ts'
+import { signingKeyOf } from '../key-options.ts'
 import { describeApprovers, describeHolding } from './account/describe.ts'
 import { type Holding, holdingsAmong, requireWholeChain, type Traces, tracesOf } from './account/holdings.ts'
 import { Mover, type Outcome } from './account/mover.ts'
@@ -20,7 +20,7 @@ interface MoveOptions extends SigningOptions {
 /** @throws BatonError BAD_REQUEST, IDENTITY_INVALID, UNREACHABLE; TRANSACTION_REJECTED when something cannot move */
 export async function accountMove(text: string, options: MoveOptions): Promise<void> {
   const [from, to] = [readAccount(text), readAccount(options.to, '--to')]
-  const pair = await openKeyFile(options.key)
+  const pair = await signingKeyOf(options)
   await withClient(options, async (client) => {
     await checkSuccessor(client, from, to)
     const traces = await tracesOf(client, from)

@@ -4,7 +4,7 @@ import { DOUBT_KINDS } from '../../input/doubt.ts'
 import { guarded } from '../../program/command-io.ts'
 import { ENCODING_OPTION, encodingOption } from '../encoding-option.ts'
 import { collect, URL_HELP } from '../node-urls.ts'
-import { wholeNumber, wholeNumberFromZero } from '../options.ts'
+import { externalKeyOptions, wholeNumber, wholeNumberFromZero } from '../options.ts'
 import { acceptOption, skipOption } from './submit/reading-options.ts'
 
 export const HEADING = 'Use the chain:'
@@ -26,14 +26,13 @@ export function addCommands(program: Command): void {
 }
 
 function addSubmit(program: Command): void {
-  program
-    .command('submit')
+  externalKeyOptions(program.command('submit'), '--key')
     .description(
       'submit transactions and wait until each is acknowledged; one JSON object per line, a JSON list, or the rows of a table',
     )
     .argument('<file>', 'JSONL, JSON, CSV or XLSX file, or - for standard input')
     .option('--url <address>', URL_HELP, collect)
-    .option('--key <file>', 'private key that signs the actions (JWK or PEM)')
+    .option('--key <file>', 'private key that signs the actions: JWK, PEM, or an owner key with a passphrase')
     .option('--record <key>', 'for tables: write each row as a record under this key, with columns in braces')
     .option('--mapping <file>', 'for tables: JSON file that says how a row becomes an action')
     .option('--sheet <name>', 'for workbooks: the sheet (default: the one that has the columns)')
@@ -91,27 +90,25 @@ function addAccount(program: Command): void {
       .argument('<account>', 'baton1…, or a public key')
       .option('--url <address>', URL_HELP, collect)
       .option('--json', json)
+  const signing = (...named: Parameters<typeof about>) => externalKeyOptions(about(...named), '--key')
   const guardian = ['--key <file>', "private key of an agent of the account's guardian"] as const
   about('show', 'show who can freeze an account, what it holds, and who can move that').action(
     guarded(async (text, options) => (await import('./account-show.ts')).accountShow(text, options)),
   )
-  about('freeze', 'stop a key at once: it signs and approves nothing any more')
-    .requiredOption(...guardian)
+  signing('freeze', 'stop a key at once: it signs and approves nothing any more')
+    .option(...guardian)
     .option('--successor <account>', 'also admit this new key, and name it as the one to which holdings can move')
     .action(guarded(async (text, options) => (await import('./account-freeze.ts')).accountFreeze(text, options)))
-  about('unfreeze', 'let a frozen key sign again; only if nobody else has had it')
-    .requiredOption(...guardian)
+  signing('unfreeze', 'let a frozen key sign again; only if nobody else has had it')
+    .option(...guardian)
     .action(guarded(async (text, options) => (await import('./account-unfreeze.ts')).accountUnfreeze(text, options)))
-  about(
+  signing(
     'move',
     'approve that balances and records of a frozen key move to its successor; each moves with its last approval',
     'print one JSON object for each balance and record',
   )
     .requiredOption('--to <account>', 'the successor, as the client has told you')
-    .requiredOption(
-      '--key <file>',
-      'private key that the assets or records name, or of an agent of a member that they name',
-    )
+    .option('--key <file>', 'private key that the assets or records name, or of an agent of a member that they name')
     .option('--asset <name>', 'only this asset; can be repeated (default: all that the account holds)', collect)
     .option('--record <key>', 'only this record; can be repeated', collect)
     .action(guarded(async (text, options) => (await import('./account-move.ts')).accountMove(text, options)))

@@ -1,11 +1,13 @@
 import { BatonError } from '@baton/shared/errors'
 import { BatonClient } from '../../client/baton-client.ts'
-import { loadKey } from '../../identity/load-key.ts'
+import { loadAnyKey } from '../../identity/load-key.ts'
+import type { SigningKey } from '../../identity/signing-key.ts'
 import type { InputLine } from '../../input/input-line.ts'
 import { type InputOptions, readLines } from '../../input/lines.ts'
 import type { OutputOptions } from '../../program/command-io.ts'
 import { EXIT_STATUS } from '../../program/exit-status.ts'
 import { apiCredentials } from '../api-credentials.ts'
+import { KEY_OPTIONS, type KeyOptions, signingKeyOf } from '../key-options.ts'
 import { nodeUrls } from '../node-urls.ts'
 import { stopSignal } from '../stop-signal.ts'
 import { watchChain, withChain } from './submit/chain-notice.ts'
@@ -19,9 +21,8 @@ import { type Pace, sendLines, withoutKey } from './submit/send-lines.ts'
 import { summarize, type Tally } from './submit/tally.ts'
 import { type Terminal, terminalOf } from './submit/terminal.ts'
 
-export interface SubmitOptions extends OutputOptions, ReadingOptions, ResumeOptions, Pace {
+export interface SubmitOptions extends OutputOptions, KeyOptions, ReadingOptions, ResumeOptions, Pace {
   readonly url?: readonly string[]
-  readonly key?: string
   readonly preview?: boolean
   /** Seconds. */
   readonly retryFor: number
@@ -62,7 +63,7 @@ export interface Surroundings {
 export async function submitFile(file: string, options: SubmitOptions, surroundings: Surroundings): Promise<number> {
   const { client, terminal } = surroundings
   const given = inputOf(options)
-  const pair = options.key === undefined ? null : await loadKey(options.key)
+  const pair = await keyOf(options)
   const { plan, sheet, input } = await checkFile(file, given, client, pair?.publicKey ?? null)
   if (pair === null && plan?.unsigned) throw withoutKey(plan.unsigned)
   const source = sourceOf(file, input, plan === null)
@@ -102,6 +103,12 @@ export async function submitFile(file: string, options: SubmitOptions, surroundi
   } finally {
     stopWatching()
   }
+}
+
+/** Null: none is given. Unlike that of an owner, the key of a client may be readable by others, such as a secret that is mounted in a container. */
+async function keyOf(options: KeyOptions): Promise<SigningKey | null> {
+  if ((options.key ?? options.signerCommand ?? options.publicKey) === undefined) return null
+  return signingKeyOf(options, KEY_OPTIONS, loadAnyKey)
 }
 
 /** `ahead` reads the input before `lines` does. Of a stream, it keeps all lines in memory for that. */

@@ -4,7 +4,7 @@ import { guarded } from '../../program/command-io.ts'
 import { readDuration } from '../duration.ts'
 import { collect, URL_HELP } from '../node-urls.ts'
 import { addEvictAndClear } from '../operate/commands.ts'
-import { takingJoinToken, wholeNumber } from '../options.ts'
+import { externalKeyOptions, OWNER_KEY_OPTION, signerHelp, takingJoinToken, wholeNumber } from '../options.ts'
 
 /** For what can never be undone. */
 const DRY_RUN = ['--dry-run', 'show what would end, and change nothing'] as const
@@ -124,12 +124,12 @@ function addOperator(program: Command): void {
 function addOwner(program: Command): void {
   const owner = program.command('owner').description('replace the key of an owner')
   addOwnerChanges(owner)
-  signed(owner.command('rotate-key'))
+  externalKeyOptions(signed(owner.command('rotate-key')), '--new-owner-key', 'new-')
     .description(
       'replace the key --owner-key; both keys are valid until --window ends; after a crash, run the same command again',
     )
     .requiredOption('--cluster <name>', 'cluster of this owner')
-    .requiredOption('--new-owner-key <file>', 'new key, a file written by `baton key create --passphrase`')
+    .option('--new-owner-key <file>', 'new key, a file written by `baton key create --passphrase`')
     .option(
       '--authority-url <url>',
       'address of the control plane, which records the change (default: none; work offline, for `baton node send`)',
@@ -252,14 +252,8 @@ function duration(text: string): number {
 function signed(command: Command): Command {
   return command
     .option('--genesis <file>', 'genesis document of the network', 'genesis.json')
-    .option(
-      '--owner-key <file>',
-      'owner key; its passphrase is asked for, or read from the file in $BATON_PASSPHRASE_FILE',
-    )
-    .option(
-      '--signer-command <command>',
-      'command that signs in place of --owner-key: reads bytes from standard input, prints a 64-byte signature in base64',
-    )
+    .option(...OWNER_KEY_OPTION)
+    .option('--signer-command <command>', signerHelp('--owner-key'))
     .option(
       '--owner-changes <file>',
       'file written by `baton owner rotate-key` or `baton owner changes`; needed if the owner key is newer than genesis',

@@ -2,7 +2,7 @@
 
 import { existsSync, readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { signEd25519 } from '@baton/shared/crypto/ed25519'
+import { toUtf8 } from '@baton/shared/crypto/bytes'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { OwnerRotation } from '@baton/shared/crypto/statement-types'
 import { type SignBytes, signStatementWith } from '@baton/shared/crypto/statements'
@@ -12,23 +12,24 @@ import { genesisHash } from '@baton/shared/genesis-schema'
 import type { ClusterId, Height, Jws, NodeId } from '@baton/shared/ids'
 import { writeNewFile } from '../../config/write-files.ts'
 import { IdentityClient } from '../../identity/identity-client.ts'
-import { readSecret } from '../../identity/key-file.ts'
 import { askNotices, noticesIn } from '../../identity/known-notices.ts'
 import { minterLine, type Validity } from '../../identity/minter-transaction.ts'
-import { openOwnerKey } from '../../identity/owner-key-file.ts'
 import { alreadyRecorded, isSaidBy, newRotation, signedAnew } from '../../identity/owner-rotation.ts'
 import { countingOwnerKeys, type OwnerKeyOptions, ownerSigner } from '../../identity/owner-signer.ts'
-import { readPassphrase } from '../../identity/passphrase.ts'
 import { keepRecorded } from '../../identity/recorded-rotations.ts'
+import { type SigningKey, signWith } from '../../identity/signing-key.ts'
 import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
 import { shellWord } from '../../text/shell-word.ts'
 import { printTime } from '../duration.ts'
+import { signingKeyOf } from '../key-options.ts'
 import { genesisOf } from './genesis-option.ts'
 
 export interface RotateOptions extends OutputOptions, OwnerKeyOptions {
   readonly genesis: string
   readonly cluster: string
-  readonly newOwnerKey: string
+  readonly newOwnerKey?: string
+  readonly newSignerCommand?: string
+  readonly newPublicKey?: string
   /** Undefined: work offline. */
   readonly authorityUrl?: string
   /** Milliseconds. */
@@ -62,8 +63,8 @@ export async function ownerRotateKey(options: RotateOptions): Promise<void> {
     ? noticesIn(genesis, options.ownerChanges)
     : askNotices(client, genesis))
   countingOwnerKeys(trust, cluster)
-  const [oldSign, next] = [await ownerSigner(options), await openNewKey(options.newOwnerKey)]
-  const newSign: SignBytes = (message) => signEd25519(next.privateKey, message)
+  const [oldSign, next] = [await ownerSigner(options), await openNewKey(options)]
+  const newSign: SignBytes = (message) => signWith(next, message)
   const again = statements.filter((statement) => isSaidBy(cluster, statement))
   const nodes = client === null ? [] : await nodesOf(client, cluster)
   const finished = client === null ? null : alreadyRecorded(trust, cluster, next.publicKey, statements)
@@ -124,8 +125,14 @@ function keepMinter({ file, line, isThere }: MinterFile): void {
   if (!isThere) writeNewFile(file, line)
 }
 
-async function openNewKey(file: string) {
-  return openOwnerKey(file, readSecret(file), () => readPassphrase(`Passphrase of ${file}: `))
+/** The key signs once for a trial: a rotation to a key that cannot sign would lock the owner out for good. */
+async function openNewKey({ newOwnerKey, newSignerCommand, newPublicKey }: RotateOptions): Promise<SigningKey> {
+  const key = await signingKeyOf(
+    { key: newOwnerKey, signerCommand: newSignerCommand, publicKey: newPublicKey },
+    { key: '--new-owner-key', signerCommand: '--new-signer-command', publicKey: '--new-public-key' },
+  )
+  await signWith(key, toUtf8('Baton: a trial of the next owner key'))
+  return key
 }
 
 function tell(options: RotateOptions, plan: Plan, outcome: string): void {
@@ -154,16 +161,17 @@ function tell(options: RotateOptions, plan: Plan, outcome: string): void {
 
 /** @param end of the window, as text */
 function nextSteps(options: RotateOptions, nodes: readonly NodeId[], end: string) {
-  const { authorityUrl, minterOut } = options
-  const [out, newOwnerKey] = [shellWord(options.out), shellWord(options.newOwnerKey)]
+  const { authorityUrl, minterOut, newOwnerKey } = options
+  const out = shellWord(options.out)
+  const newKey = newOwnerKey === undefined ? '--signer-command NEW-COMMAND' : `--owner-key ${shellWord(newOwnerKey)}`
   const changes = authorityUrl === undefined ? 'CHANGES' : out
   const send = `  on a machine with a network: baton node send ${out} --authority-url URL --out CHANGES; the window has already started`
-  const certify = `baton node certify --owner-key ${newOwnerKey} --owner-changes ${changes} --certificate FILE --out NEXT`
+  const certify = `baton node certify ${newKey} --owner-changes ${changes} --certificate FILE --out NEXT`
   return [
     `Next, before ${end}:`,
     ...(authorityUrl === undefined ? [send] : []),
     `  for each of ${nodes.join(', ') || 'its nodes'}: ${certify}, then baton key install on its host`,
-    `  create new operator tokens and join tokens with: --owner-key ${newOwnerKey} --owner-changes ${changes}`,
+    `  create new operator tokens and join tokens with: ${newKey} --owner-changes ${changes}`,
     minterOut === undefined
       ? '  built-in ledger: the old key remains the minter; to change that, repeat this command with --minter-out FILE'
       : `  built-in ledger: baton submit ${shellWord(minterOut)} --url NODE makes the new key the minter in place of the old one`,

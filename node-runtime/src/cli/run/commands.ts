@@ -62,7 +62,9 @@ function addKey(program: Command): void {
   const key = program.command('key').description('create, show and replace keys')
   key
     .command('create')
-    .description('create an Ed25519 key (file mode 0600) for signing transactions or, with --passphrase, for an owner')
+    .description(
+      'create an Ed25519 key (file mode 0600) for a client, a node or the control plane or, with --passphrase, for an owner',
+    )
     .requiredOption('--out <file>', 'file to write; an existing file is never overwritten')
     .option(
       '--passphrase',
@@ -73,7 +75,7 @@ function addKey(program: Command): void {
   key
     .command('show')
     .description('print a key as an account with a checksum, and as a public key; needs no network')
-    .argument('<key>', 'key file, account or public key')
+    .argument('<key>', 'key file, also PEM with only the public key; account or public key')
     .option('--json', 'print one JSON object')
     .action(guarded(async (given, options) => (await import('./key-show.ts')).keyShow(given, options)))
   key

@@ -3,6 +3,7 @@ import { formatAccount, parseAccount } from '@baton/shared/codec/account'
 import { BatonError } from '@baton/shared/errors'
 import type { PublicKey } from '@baton/shared/ids'
 import { openKeyFile } from '../../identity/owner-signer.ts'
+import { isPublicKeyFile, publicKeyOption } from '../../identity/public-file.ts'
 import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
 
 /** @throws BatonError BAD_REQUEST, IDENTITY_INVALID, PASSPHRASE_WRONG */
@@ -14,6 +15,7 @@ export async function keyShow(key: string, { json }: OutputOptions): Promise<voi
 }
 
 async function publicKeyOf(key: string): Promise<PublicKey> {
+  if (isPublicKeyFile(key)) return publicKeyOption('the file', key)
   if (existsSync(key)) return (await openKeyFile(key)).publicKey
   const parsed = parseAccount(key)
   if (parsed.ok) return parsed.value

@@ -1,9 +1,9 @@
 /** Signs moves with one key. Holdings with the same approvers share proposals, so that a missing approval holds up no others. */
 import type { Proposal } from '@baton/shared/core/ledger/owned/proposals'
 import type { OwnedAction, PlainAction } from '@baton/shared/core/ledger/owned/types'
-import type { KeyPair } from '@baton/shared/crypto/keys'
 import type { Hash, Height, PublicKey } from '@baton/shared/ids'
 import type { BatonClient } from '../../../client/baton-client.ts'
+import type { SigningKey } from '../../../identity/signing-key.ts'
 import { type Approvers, type Holding, MOST_MEMBERS } from './holdings.ts'
 import { admissionsAt, ask, guardedAt } from './session.ts'
 
@@ -24,11 +24,11 @@ const OPEN_HEIGHTS = 100_000_000
 
 export class Mover {
   readonly #client: BatonClient
-  readonly #pair: KeyPair
+  readonly #pair: SigningKey
   readonly #from: PublicKey
   readonly #to: PublicKey
 
-  constructor(client: BatonClient, pair: KeyPair, from: PublicKey, to: PublicKey) {
+  constructor(client: BatonClient, pair: SigningKey, from: PublicKey, to: PublicKey) {
     this.#client = client
     this.#pair = pair
     this.#from = from

@@ -2,22 +2,21 @@
 import type { Guarded } from '@baton/shared/core/ledger/owned/guardians'
 import type { Admission } from '@baton/shared/core/ledger/owned/members'
 import type { OwnedAction } from '@baton/shared/core/ledger/owned/types'
-import type { KeyPair } from '@baton/shared/crypto/keys'
 import { BatonError } from '@baton/shared/errors'
 import type { PublicKey } from '@baton/shared/ids'
 import type { Submitted } from '../../../api/node-service.ts'
 import { BatonClient } from '../../../client/baton-client.ts'
+import type { SigningKey } from '../../../identity/signing-key.ts'
 import type { OutputOptions } from '../../../program/command-io.ts'
 import { apiCredentials } from '../../api-credentials.ts'
+import type { KeyOptions } from '../../key-options.ts'
 import { nodeUrls } from '../../node-urls.ts'
 
 export interface AccountOptions extends OutputOptions {
   readonly url?: readonly string[]
 }
 
-export interface SigningOptions extends AccountOptions {
-  readonly key: string
-}
+export type SigningOptions = AccountOptions & KeyOptions
 
 /** Long enough to outlast a switch, short enough for a person who waits. */
 const RETRY_MS = 10_000
@@ -66,7 +65,7 @@ export function admissionsAt(client: BatonClient, key: PublicKey): Promise<reado
 /** @throws BatonError TRANSACTION_REJECTED when the ledger refuses the actions */
 export async function carryOut(
   client: BatonClient,
-  pair: KeyPair,
+  pair: SigningKey,
   actions: readonly OwnedAction[],
 ): Promise<Submitted> {
   const submitted = await client.execute(pair, actions)

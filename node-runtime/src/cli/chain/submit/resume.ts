@@ -1,8 +1,8 @@
 /** Everything between two runs: takes the progress file, settles what the last run has left open, and checks for repeated payments. */
 import { resolve } from 'node:path'
 import type { Receipt } from '@baton/shared/core/ledger/types'
-import type { KeyPair } from '@baton/shared/crypto/keys'
 import type { BatonClient } from '../../../client/baton-client.ts'
+import type { SigningKey } from '../../../identity/signing-key.ts'
 import type { InputLine } from '../../../input/input-line.ts'
 import { Counts } from './counts.ts'
 import { convertEarlier } from './earlier-progress.ts'
@@ -29,7 +29,7 @@ export interface Resuming {
   readonly reading?: string | null
   readonly options: ResumeOptions
   readonly client: BatonClient
-  readonly pair: KeyPair | null
+  readonly pair: SigningKey | null
   /** Null: the input can be read only once. */
   readonly plan: Plan | null
   /** Reads the input from its beginning, and leaves it to be read again. */

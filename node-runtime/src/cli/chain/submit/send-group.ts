@@ -4,13 +4,13 @@ import { ALREADY_EXECUTED, REFERENCE_USED } from '@baton/shared/core/ledger/owne
 import type { Receipt } from '@baton/shared/core/ledger/types'
 import { toBase64Url } from '@baton/shared/crypto/bytes'
 import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { KeyPair } from '@baton/shared/crypto/keys'
 import { BatonError, type ErrorCode } from '@baton/shared/errors'
 import type { BatonClient } from '../../../client/baton-client.ts'
 import { transactionFor } from '../../../client/chain-facts.ts'
 import { lookUp, referenceOfAll } from '../../../client/references.ts'
 import { retryableCode, withDetails } from '../../../client/retry.ts'
 import { signTransaction } from '../../../client/sign.ts'
+import type { SigningKey } from '../../../identity/signing-key.ts'
 import { allEnded } from '../at-once.ts'
 import type { LineGroup } from './group-lines.ts'
 import { actionsIn, isPayment, type ReadyLine } from './line-digest.ts'
@@ -21,7 +21,7 @@ import type { Slots } from './slots.ts'
 export interface Sending {
   readonly client: Pick<BatonClient, 'submit' | 'chainFacts' | 'query'>
   /** Null: all lines are signed. */
-  readonly pair: KeyPair | null
+  readonly pair: SigningKey | null
   readonly journal: Journal
   readonly report: Report
   /** Requests in flight. */
@@ -35,7 +35,7 @@ type Outcome = { readonly receipt: Receipt } | { readonly error: BatonError; rea
 /** Errors that one of several actions can cause. */
 const OF_ACTIONS: readonly ErrorCode[] = ['TRANSACTION_REJECTED', 'TRANSACTION_MALFORMED', 'BODY_TOO_LARGE']
 
-/** @throws errors that would also affect all other lines: no answer, a full disk, or a bug */
+/** @throws errors that would also affect all other lines: no answer, a signer that fails, a full disk, or a bug */
 export async function sendGroup(sending: Sending, lines: LineGroup): Promise<void> {
   if (lines.length === 0) return
   const outcome = await sending.slots.run(() => send(sending, lines))
@@ -82,7 +82,7 @@ async function signed({ client, pair }: Sending, lines: LineGroup): Promise<Uint
   try {
     return (await signTransaction(pair!, transactionFor(facts, pair!.publicKey, actions))).bytes
   } catch (error) {
-    if (error instanceof BatonError) return error
+    if (error instanceof BatonError && error.code !== 'SIGNER_FAILED') return error
     throw error
   }
 }

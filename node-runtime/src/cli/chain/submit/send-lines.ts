@@ -1,6 +1,7 @@
 /** Reads the input, and sends the lines that were not executed before. */
-import type { KeyPair } from '@baton/shared/crypto/keys'
+
 import { BatonError } from '@baton/shared/errors'
+import type { SigningKey } from '../../../identity/signing-key.ts'
 import { type InputLine, nameOf } from '../../../input/input-line.ts'
 import { OrderedDispatch } from '../../../input/ordered-dispatch.ts'
 import { withPauses } from '../../../input/with-pauses.ts'
@@ -22,7 +23,7 @@ export interface Pace {
 interface Run {
   readonly file: string
   readonly client: Sending['client']
-  readonly pair: KeyPair | null
+  readonly pair: SigningKey | null
   /** Null: the input is a stream. */
   readonly plan: Plan | null
   readonly resumed: Resumed
@@ -100,7 +101,7 @@ async function* dueLines(input: AsyncIterable<InputLine>, run: Run): AsyncGenera
 
 export function withoutKey(line: InputLine): BatonError {
   return new BatonError('BAD_REQUEST', `${nameOf(line)} is not signed, and no key was given to sign it`, {
-    remedy: 'give --key FILE, a key created with `baton key create`',
+    remedy: 'give --key FILE, a key created with `baton key create`, or --signer-command with --public-key',
   })
 }
 

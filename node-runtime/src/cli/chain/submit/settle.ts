@@ -4,8 +4,6 @@ import { decodeBundle } from '@baton/shared/codec/bundle'
 import { joinSignature } from '@baton/shared/codec/transaction'
 import type { Receipt } from '@baton/shared/core/ledger/types'
 import { fromBase64Url } from '@baton/shared/crypto/bytes'
-import { signEd25519 } from '@baton/shared/crypto/ed25519'
-import type { KeyPair } from '@baton/shared/crypto/keys'
 import { BatonError } from '@baton/shared/errors'
 import { HASH_PATTERN, type Hash } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
@@ -13,6 +11,7 @@ import type { BatonClient } from '../../../client/baton-client.ts'
 import { HEIGHTS_AHEAD } from '../../../client/chain-facts.ts'
 import { nullFor } from '../../../client/proof-source.ts'
 import { isNotHere } from '../../../client/retry.ts'
+import { type SigningKey, signWith } from '../../../identity/signing-key.ts'
 import { allEnded } from '../at-once.ts'
 import type { Counts } from './counts.ts'
 import type { Progress } from './progress.ts'
@@ -22,7 +21,7 @@ import type { Terminal } from './terminal.ts'
 
 export interface Settling {
   readonly client: Pick<BatonClient, 'submit' | 'block' | 'transaction' | 'transactionState'>
-  readonly pair: KeyPair
+  readonly pair: SigningKey
   readonly progress: Progress
   /** The lines of the input; null when it can be read only once. */
   readonly planned: Counts | null
@@ -87,7 +86,7 @@ async function isStillSent(sent: Sent, removed: number, terminal: Terminal): Pro
 /** Null: it has not been executed, and never will be. */
 async function sendAgain({ client, pair }: Settling, sent: Sent): Promise<Receipt | null> {
   const unsigned = fromBase64Url(sent.unsigned)!
-  const outcome = await outcomeOf(client, joinSignature(unsigned, await signEd25519(pair.privateKey, unsigned)))
+  const outcome = await outcomeOf(client, joinSignature(unsigned, await signWith(pair, unsigned)))
   if ('receipt' in outcome) return outcome.receipt
   const { error } = outcome
   if (error.message.startsWith('EXPIRED:')) return afterExpiry(client, sent, error)
