@@ -92,6 +92,7 @@ export function fullParts(seed: number): readonly Section[] {
       commands: ['node test/monitoring/promtool.ts'],
       files: long('manual', 'one-machine', 'samples', 'systemd-unit', 'control-plane'),
     },
+    { name: 'founding', needs: ['softhsm', 'opensc'], files: long('founding') },
     { name: 'languages', needs: ['java', 'python-cryptography'], files: long('languages', 'subscribe') },
     { name: 'sites', needs: ['iproute2', 'socat'], files: long('sites', 'silent-names') },
     { name: 'restarts', files: long('restarts*', 'old-disk', 'mixed-versions') },

@@ -33,6 +33,8 @@ const TOOLS = {
   shellcheck: installed('shellcheck', 'shellcheck'),
   java: installed('javac', 'default-jdk-headless'),
   'python-cryptography': pythonPackage('cryptography'),
+  softhsm: installed('softhsm2-util', 'softhsm2'),
+  opensc: installed('pkcs11-tool', 'opensc'),
   socat: installed('socat', 'socat'),
   'systemd-analyze': installed('systemd-analyze', 'systemd'),
 } satisfies Record<string, Tool>

@@ -4,10 +4,13 @@ import { Command, type HelpConfiguration, type Option } from 'commander'
 /** Options that many commands share come last, in this order. */
 const SHARED = ['reason', 'dry-run', 'yes', 'authority-url', 'token', 'json', 'help']
 /** They choose the key that signs. */
-const OWNER_KEY = ['owner-key', 'signer-command', 'owner-changes']
+const SIGNING = ['owner-key', 'signer-command', 'public-key', 'owner-changes']
 
 /** For commands with an argument or a format that their options do not explain. */
 const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
+  'member create': [
+    'baton member create --network trade --cluster c1 --node c1-n1,x,c1-n1.x.example.org,KEY --node c1-n2,y,c1-n2.y.example.org,KEY --owner-key owner.json --out c1.member.json',
+  ],
   'network init': [
     'baton network init --network trade --out trade --authority-url https://baton.example.org --host {node}.{site}.example.org',
   ],
@@ -76,7 +79,7 @@ function isNoHelpCommand(item: Command | Option): boolean {
 }
 
 function headingOf(item: Command | Option): string {
-  if (!(item instanceof Command)) return OWNER_KEY.includes(item.name()) ? 'Owner key:' : 'Options:'
+  if (!(item instanceof Command)) return SIGNING.includes(item.name()) ? 'Signing:' : 'Options:'
   return item.helpGroup() || 'Commands:'
 }
 

@@ -10,7 +10,8 @@ export function readGenesis(file: string): ConfigResult<Genesis> {
   const fail = (message: string, cause?: unknown): ConfigResult<Genesis> => ({
     ok: false,
     error: new BatonError('GENESIS_INVALID', `genesis ${file} ${message}`, {
-      remedy: 'copy genesis.json from the folder that `baton network init` wrote; every node has the same file',
+      remedy:
+        'copy genesis.json from the folder that `baton network init` or `assemble` wrote; every node has the same file',
       cause,
     }),
   })

@@ -14,10 +14,16 @@ export function hostOption(text: string, places: readonly string[] = []): string
   const host = text.trim().replace(/^\[(.*)\]$/, '$1')
   const name = places.reduce((rest, place) => rest.replaceAll(place, 'x'), host)
   if (isWildcard(host)) throw refused(text, 'listens on every interface, and no other host can connect to it')
-  if (isIPv6(host) && !host.includes('%')) return host
-  // A name of digits and dots only would be taken for an address.
-  if (/^[\d.]+$/.test(name) ? isIPv4(name) : NAME.test(name)) return host
+  if (isHost(name)) return host
   throw refused(text, whyNot(name, places))
+}
+
+/** Whether another host can connect to this name or address. An IPv6 address has no brackets. */
+export function isHost(host: string): boolean {
+  if (isWildcard(host)) return false
+  if (isIPv6(host)) return !host.includes('%')
+  // A name of digits and dots only would be taken for an address.
+  return /^[\d.]+$/.test(host) ? isIPv4(host) : NAME.test(host)
 }
 
 function whyNot(name: string, places: readonly string[]): string {

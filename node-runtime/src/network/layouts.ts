@@ -43,11 +43,15 @@ function place(clusters: readonly string[], sites: readonly string[], nodesPerCl
     const nodes = Array.from({ length: nodesPerCluster }, (_, index) => ({
       node: `${cluster}-n${index + 1}`,
       site: sites[(home + index) % sites.length]!,
-      // Founder and standby have a higher priority than ordinary nodes, so the mastership stays with these two while one of them is up.
-      priority: index === 0 ? 90 : index === 1 ? 100 : 50,
+      priority: priorityAt(index),
     }))
     return { cluster, nodes }
   })
+}
+
+/** Founder and standby have a higher priority than ordinary nodes, so the mastership stays with these two while one of them is up. */
+export function priorityAt(index: number): number {
+  return index === 0 ? 90 : index === 1 ? 100 : 50
 }
 
 function names(

@@ -27,6 +27,9 @@ export function nextSteps({ genesis, nodes }: NetworkFiles, { folder, authorityU
     '',
     formatTable([['CLUSTER', 'NODE', 'SITE', '', 'PEERS', 'API'], ...rows]),
     '',
+    'All private keys were made on this machine. That suits a trial, or one operator of all clusters. Members that do not',
+    'trust each other make their own keys instead: see `baton member create` and docs/founding.md.',
+    '',
     ...(isOnThisHost(authorityUrl)
       ? ['Try it on this machine:', `       baton network run ${shellWord(folder)}`, '']
       : []),

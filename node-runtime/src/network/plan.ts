@@ -31,36 +31,40 @@ export function withMajorities(clusters: readonly ClusterPlan[], names: readonly
 }
 
 /** @throws BatonError BAD_REQUEST naming what is wrong with the plan */
-export function checkPlan(network: string, clusters: readonly ClusterPlan[]): void {
+export function checkPlan(network: string, clusters: readonly ClusterPlan[], preferredSite?: string): void {
+  const problem = planProblem(network, clusters) ?? preferredSiteProblem(preferredSite, clusters)
+  if (problem !== null) refuse(problem)
+}
+
+export function planProblem(network: string, clusters: readonly ClusterPlan[]): string | null {
   const names = [
     network,
     ...clusters.flatMap(({ cluster, nodes }) => [cluster, ...nodes.flatMap((n) => [n.node, n.site])]),
   ]
   const bad = names.find((name) => !isName(name))
-  if (bad !== undefined) refuse(`"${bad}" is not a name: 1 to 63 lower-case letters, digits and inner hyphens`)
-  if (clusters.length === 0) refuse('a network needs at least one cluster')
-  if (clusters.length > LIMITS.clusters) refuse(`${clusters.length} clusters are more than ${LIMITS.clusters}`)
+  if (bad !== undefined) return `"${bad}" is not a name: 1 to 63 lower-case letters, digits and inner hyphens`
+  if (clusters.length === 0) return 'a network needs at least one cluster'
+  if (clusters.length > LIMITS.clusters) return `${clusters.length} clusters are more than ${LIMITS.clusters}`
   const twice =
     repeated(clusters.map(({ cluster }) => cluster)) ?? repeated(clusters.flatMap((c) => c.nodes.map((n) => n.node)))
-  if (twice !== undefined) refuse(`the name ${twice} is given twice`)
+  if (twice !== undefined) return `the name ${twice} is given twice`
   for (const { cluster, nodes, arbiter } of clusters) {
-    if (nodes.length === 0) refuse(`cluster ${cluster} has no node`)
+    if (nodes.length === 0) return `cluster ${cluster} has no node`
     if (arbiter === 'majority' && nodes.length < 3) {
-      refuse(
-        `cluster ${cluster} has ${nodes.length} nodes: a majority of them must survive the loss of one, so it needs at least three (MJ1)`,
-      )
+      return `cluster ${cluster} has ${nodes.length} nodes: a majority of them must survive the loss of one, so it needs at least three (MJ1)`
     }
     if (nodes.length > LIMITS.nodesPerCluster) {
-      refuse(`cluster ${cluster} has ${nodes.length} nodes, more than ${LIMITS.nodesPerCluster}`)
+      return `cluster ${cluster} has ${nodes.length} nodes, more than ${LIMITS.nodesPerCluster}`
     }
   }
+  return null
 }
 
-/** @throws BatonError BAD_REQUEST if no node is at this site: genesis cannot be corrected later */
-export function checkPreferredSite(preferred: string, clusters: readonly ClusterPlan[]): void {
+/** A node must be at this site: genesis cannot be corrected later. */
+export function preferredSiteProblem(preferred: string | undefined, clusters: readonly ClusterPlan[]): string | null {
   const sites = [...new Set(clusters.flatMap(({ nodes }) => nodes.map(({ site }) => site)))].sort()
-  if (!sites.includes(preferred))
-    refuse(`no node is at the preferred site ${preferred}: the sites are ${sites.join(', ')}`)
+  if (preferred === undefined || sites.includes(preferred)) return null
+  return `no node is at the preferred site ${preferred}: the sites are ${sites.join(', ')}`
 }
 
 function refuse(why: string): never {

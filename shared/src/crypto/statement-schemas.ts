@@ -259,6 +259,8 @@ export const memberKey = z.object({
   issuedAt: id.unixMs,
 })
 
+export const memberFile = z.object({ ...inCluster, hash: id.hash })
+
 export const answer = z.object({ statement: id.jws, nonce: id.count, reply: z.string() })
 
 export const STATEMENT_SCHEMAS: { readonly [Kind in StatementKind]: z.ZodType<StatementPayloads[Kind]> } = {
@@ -285,6 +287,7 @@ export const STATEMENT_SCHEMAS: { readonly [Kind in StatementKind]: z.ZodType<St
   grantVote,
   memberKey,
   answer,
+  memberFile,
 }
 
 /** The longest compact JWS of a kind, in characters. */

@@ -45,6 +45,7 @@ export const STATEMENT_TYPES = {
   grantVote: 'baton-grant-vote+jws',
   memberKey: 'baton-member-key+jws',
   answer: 'baton-answer+jws',
+  memberFile: 'baton-member-file+jws',
 } as const
 export type StatementKind = keyof typeof STATEMENT_TYPES
 
@@ -363,6 +364,14 @@ export interface RecordedRotation {
   readonly rotation: Jws
 }
 
+/** FO1: an owner signs the public file of its member. */
+export interface SignedMemberFile {
+  readonly network: NetworkId
+  readonly cluster: ClusterId
+  /** Of the canonical CBOR of the file without its signature. */
+  readonly hash: Hash
+}
+
 /** A grant and the certificate of the node it names. Together they prove offline who is master (NW1). */
 export interface Credential {
   readonly grant: Jws
@@ -404,6 +413,7 @@ export interface StatementPayloads {
   readonly grantVote: GrantVote
   readonly memberKey: ArbiterKey
   readonly answer: Answer
+  readonly memberFile: SignedMemberFile
 }
 
 /** What an arbiter node signs when it has accepted the value with this grant. The ballot keeps votes of different ballots apart (MJ1). */

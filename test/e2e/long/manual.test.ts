@@ -3,15 +3,22 @@ import { createHmac } from 'node:crypto'
 import { copyFileSync, cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { makeAuthority } from '../../support/connections/x509.ts'
+import { listenAlone, writeTlsFiles } from '../../support/manual/by-hand.ts'
 import { ManualReader, type Step } from '../../support/manual/reader.ts'
 import { blocksOf, MANUAL, page, shellBlocksOf } from '../../tidy/markdown.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')
 /** With c1-n1, a whole cluster c1, and of the others what the chain needs. */
 const RUNNING = ['c1-n2', 'c1-n3', 'c2-n1', 'c3-n1', 'c4-n1']
-/** The first is for those who change Baton itself. The commands of the others run in tests of their own: `samples`, `cometbft`, `one-machine`, `lost-side`. */
-const ELSEWHERE = ['CONTRIBUTING.md', 'docs/accounts.md', 'docs/cometbft.md', 'docs/one-machine.md', 'docs/splits.md']
+/** The first is for those who change Baton itself. The commands of the others run in tests of their own: `samples`, `cometbft`, `founding`, `one-machine`, `lost-side`. */
+const ELSEWHERE = [
+  'CONTRIBUTING.md',
+  'docs/accounts.md',
+  'docs/cometbft.md',
+  'docs/founding.md',
+  'docs/one-machine.md',
+  'docs/splits.md',
+]
 /** Of `baton explain`. */
 const CAN_FAIL_OVER = /^Yes: /m
 const CONTROL_PLANE = 'https://baton.example.org'
@@ -20,16 +27,10 @@ const reader = new ManualReader()
 const at = (...path: string[]) => join(reader.folder, ...path)
 
 beforeAll(async () => {
-  const authority = await makeAuthority('the test')
-  const { certificate, key } = await authority.issue('baton.example.org')
-  writeFileSync(at('ca.pem'), authority.ca)
-  writeFileSync(at('tls.pem'), certificate)
-  writeFileSync(at('tls.key'), key, { mode: 0o600 })
   writeFileSync(at('passphrase'), 'correct horse', { mode: 0o600 })
   mkdirSync(reader.hosts)
   await reader.start({
-    NODE_EXTRA_CA_CERTS: at('ca.pem'),
-    CURL_CA_BUNDLE: at('ca.pem'),
+    ...(await writeTlsFiles(reader.folder)),
     BATON_PASSPHRASE_FILE: at('passphrase'),
     BATON_URL: 'c1-n1.x.example.org:7101',
   })
@@ -364,10 +365,4 @@ function prepare(network: string): void {
     writeFileSync(file, JSON.stringify({ ...genesis, heartbeatBlockMs: 2_000 }))
   }
   for (const file of files.filter((path) => path.endsWith('/baton.toml'))) listenAlone(file)
-}
-
-function listenAlone(file: string): void {
-  const text = readFileSync(file, 'utf8')
-  const [, cluster, node] = /^node = "c(\d)-n(\d)"$/m.exec(text)!
-  writeFileSync(file, text.replaceAll('"0.0.0.0:', `"127.0.${cluster}.${node}:`))
 }

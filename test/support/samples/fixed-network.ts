@@ -195,4 +195,5 @@ export const PAYLOADS: StatementPayloads = {
     reason: 'the disk is lost',
     issuedAt: ISSUED,
   },
+  memberFile: { ...inCluster, hash: 'ab'.repeat(32) as Hash },
 }

@@ -28,6 +28,7 @@ export const SIGNERS = {
   grantVote: NODE,
   memberKey: OWNER_C1,
   answer: AUTHORITY,
+  memberFile: OWNER_C1,
 } as const satisfies Record<StatementKind, unknown>
 
 export const KINDS = Object.keys(SIGNERS) as StatementKind[]

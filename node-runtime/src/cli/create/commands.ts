@@ -3,12 +3,14 @@ import { type Command, Option } from 'commander'
 import { ENGINES } from '../../demo/options.ts'
 import { guarded, list } from '../../program/command-io.ts'
 import { ENCODING_OPTION, encodingOption } from '../encoding-option.ts'
-import { wholeNumber } from '../options.ts'
+import { collect } from '../node-urls.ts'
+import { externalKeyOptions, OWNER_KEY_OPTION, wholeNumber } from '../options.ts'
 
 export const HEADING = 'Create a network:'
 
 export function addCommands(program: Command): void {
   addDemo(program)
+  addMember(program)
   addNetwork(program)
   addControlPlane(program)
 }
@@ -44,18 +46,40 @@ function addDemo(program: Command): void {
     .action(guarded(async (options) => (await import('./demo.ts')).demo(options)))
 }
 
+function addMember(program: Command): void {
+  const create = program
+    .command('member')
+    .description('describe your member, to found a network with others')
+    .command('create')
+    .description('write the public file of your member: its keys, sites and addresses, signed with its owner key')
+    .requiredOption('--network <name>', 'name of the network, the same for all members')
+    .requiredOption('--cluster <name>', 'name of your member')
+    .requiredOption(
+      '--node <name,site,address,key>',
+      'a node, with HOST or HOST:PORT and the public key that its host has made. Repeat it: first the first master, then the preferred standby',
+      collect,
+    )
+    .requiredOption('--out <file>', 'file to write; an existing file is never overwritten')
+    .option('--majority', 'a majority of these nodes decides which one is master, not the control plane; permanent')
+    .option(...OWNER_KEY_OPTION)
+  externalKeyOptions(clusterTerms(create), '--owner-key')
+    .option('--json', 'print one JSON object')
+    .action(guarded(async (options) => (await import('./member-create.ts')).memberCreate(options)))
+}
+
 function addNetwork(program: Command): void {
   const network = program.command('network').description('create a network')
-  network
+  const init = network
     .command('init')
-    .description('write the genesis document, the keys, and one folder per node, to be copied to its host')
+    .description(
+      'make a whole network here, for a trial or a single operator; it makes all private keys, so it is not for members that do not trust each other: they use `baton member create`',
+    )
     .requiredOption('--network <name>', 'name of the network')
     .requiredOption('--out <folder>', 'folder to write into')
     .requiredOption('--authority-url <url>', 'address of the control plane')
     .option('--layout <name>', 'two-company, four-company or custom', 'two-company')
     .option('--clusters <names>', 'names of the clusters, separated by commas (default: c1,c2,…)', list)
     .option('--sites <names>', 'names of the sites, separated by commas (default: x,y or w,x,y,z)', list)
-    .option('--preferred-site <site>', 'where the chain continues when the sites lose each other; permanent')
     .option('--nodes-per-cluster <count>', 'number of nodes in each cluster', wholeNumber, 3)
     .option('--host <name>', 'host name of all nodes, or a template such as {node}.{site}.example.org', '127.0.0.1')
     .option('--base-port <port>', 'first port; each node uses two', wholeNumber, 7100)
@@ -64,12 +88,66 @@ function addNetwork(program: Command): void {
       'clusters, separated by commas, or all: a majority of their own nodes decides which node is master, not the control plane; permanent',
       list,
     )
+  networkTerms(clusterTerms(init))
+    .option('--json', 'print the result as one JSON object')
+    .action(guarded(async (options) => (await import('./network-init.ts')).networkInit(options)))
+  network
+    .command('run')
+    .description('run the control plane and all nodes of a network on this machine, to try it; Ctrl-C stops them')
+    .argument('<folder>', 'folder written by `baton network init`')
+    .option('--no-control-plane', 'run only the nodes')
+    .action(guarded(async (folder, options) => (await import('./network-run.ts')).networkRun(folder, options)))
+  addFounding(network)
+}
+
+function addFounding(network: Command): void {
+  const folder = ['<folder>', 'folder written by `baton network assemble`'] as const
+  networkTerms(network.command('assemble'))
+    .description('make genesis from the public files of the members; the same files and options give the same bytes')
+    .argument('<files...>', 'files written by `baton member create`, in any order')
+    .requiredOption('--out <folder>', 'folder to write into')
+    .requiredOption('--authority-url <url>', 'address of the control plane')
+    .requiredOption('--authority-public-key <key>', 'public key of the control plane, from whoever will run it')
+    .option('--json', 'print one JSON object')
+    .action(guarded(async (files, options) => (await import('./network-assemble.ts')).networkAssemble(files, options)))
+  network
+    .command('check')
+    .description('check genesis against your member file, and show what you agree to, with the fingerprint')
+    .argument(...folder)
+    .requiredOption('--member <file>', 'your own copy of the file that `baton member create` wrote')
+    .option('--json', 'print one JSON object')
+    .action(guarded(async (from, options) => (await import('./network-check.ts')).networkCheck(from, options)))
+  network
+    .command('configure')
+    .description(
+      "write genesis, certificate and configuration of this host's node, beside the key that the host has made",
+    )
+    .argument(...folder)
+    .requiredOption('--fingerprint <digits>', 'the fingerprint that the members have compared')
+    .requiredOption('--data <folder>', 'folder of the node, which has its key as node.key.json')
+    .option('--json', 'print one JSON object')
+    .action(guarded(async (from, options) => (await import('./network-configure.ts')).networkConfigure(from, options)))
+}
+
+/** Options for the policy of a cluster. */
+function clusterTerms(command: Command): Command {
+  return command
     .option('--preset <name>', 'timing between the hosts: fast, lan, metro or wan', 'lan')
     .option(
       '--durability <kind>',
       'a master without a standby continues alone (preferred) or waits for one (required)',
       'preferred',
     )
+    .option(
+      '--policy <file>',
+      'JSON file with single values of the policy, such as {"syncReplicas": 2}; they replace those of other options',
+    )
+}
+
+/** Options for the policies of the whole network. */
+function networkTerms(command: Command): Command {
+  return command
+    .option('--preferred-site <site>', 'where the chain continues when the sites lose each other; permanent')
     .option(
       '--audit <file>',
       'JSON file with the limits for errors of a master: windowMs, threshold, weights, missedInARow',
@@ -80,14 +158,6 @@ function addNetwork(program: Command): void {
       'version of the ledger rules: 2 for programs of Baton 0.2.0, 1 for those of 0.1.0',
       '3',
     )
-    .option('--json', 'print the result as one JSON object')
-    .action(guarded(async (options) => (await import('./network-init.ts')).networkInit(options)))
-  network
-    .command('run')
-    .description('run the control plane and all nodes of a network on this machine, to try it; Ctrl-C stops them')
-    .argument('<folder>', 'folder written by `baton network init`')
-    .option('--no-control-plane', 'run only the nodes')
-    .action(guarded(async (folder, options) => (await import('./network-run.ts')).networkRun(folder, options)))
 }
 
 function addControlPlane(program: Command): void {
@@ -114,7 +184,10 @@ function addControlPlane(program: Command): void {
     .command('run')
     .description('run the control plane on this host; needs no account')
     .argument('[folder]', 'folder written by `baton network init` or `baton control-plane write`', '.')
-    .requiredOption('--authority-key <file>', 'private key of the authority, written by `baton network init`')
+    .requiredOption(
+      '--authority-key <file>',
+      'private key of the authority, written by `baton key create` or `baton network init`',
+    )
     .option('--data <folder>', 'folder for the registries (default: data in the folder)')
     .option('--listen <address>', 'host:port for the nodes', '127.0.0.1:8787')
     .option('--certificate <file>', 'TLS certificate with its chain, PEM (default: plain HTTP, for a proxy in front)')

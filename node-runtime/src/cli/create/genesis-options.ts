@@ -1,0 +1,64 @@
+/** Reads the options that become policies in genesis. */
+import type { RulesVersion } from '@baton/shared/core/ledger/execution/rules-votes'
+import { BatonError } from '@baton/shared/errors'
+import { type ClusterPolicy, TIMING_PRESETS, type TimingPreset } from '@baton/shared/genesis'
+import type { ClusterTerms, NetworkTerms } from '../../network/new-genesis.ts'
+import { readText } from '../../text/read-text.ts'
+
+export interface NetworkTermOptions {
+  readonly preferredSite?: string
+  readonly audit?: string
+  readonly settings?: string
+  readonly rules: string
+}
+
+export interface ClusterTermOptions {
+  readonly preset: string
+  readonly durability: string
+  readonly policy?: string
+}
+
+/** @throws BatonError BAD_REQUEST */
+export function networkTermsOf({ rules, preferredSite, audit, settings }: NetworkTermOptions): NetworkTerms {
+  return {
+    rules: Number(oneOf('--rules', rules, ['1', '2', '3'])) as RulesVersion,
+    ...(preferredSite === undefined ? {} : { preferredSite }),
+    ...(audit === undefined ? {} : { audit: readPart('--audit', audit) }),
+    ...(settings === undefined ? {} : { ledgerSettings: readPart('--settings', settings) }),
+  }
+}
+
+/** @throws BatonError BAD_REQUEST */
+export function clusterTermsOf({ preset, durability, policy }: ClusterTermOptions): ClusterTerms {
+  return {
+    preset: oneOf('--preset', preset, Object.keys(TIMING_PRESETS) as TimingPreset[]),
+    policy: {
+      durability: oneOf<ClusterPolicy['durability']>('--durability', durability, ['preferred', 'required']),
+      ...(policy === undefined ? {} : readPart('--policy', policy)),
+    },
+  }
+}
+
+export function oneOf<Known extends string>(option: string, value: string, known: readonly Known[]): Known {
+  if (known.includes(value as Known)) return value as Known
+  throw new BatonError('BAD_REQUEST', `${option} ${value} is not one of ${known.join(', ')}`, {
+    remedy: 'see the --help of this command',
+  })
+}
+
+/** The content is checked with the rest of genesis. Its fields are sorted, so that their order does not change the bytes of genesis. */
+function readPart(option: string, file: string): object {
+  try {
+    const part: unknown = JSON.parse(readText(file), (_, value: unknown) =>
+      isObject(value) ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))) : value,
+    )
+    if (isObject(part)) return part
+    throw new Error('it is not an object')
+  } catch (error) {
+    throw new BatonError('BAD_REQUEST', `${option} ${file} cannot be read as JSON: ${(error as Error).message}`)
+  }
+}
+
+function isObject(value: unknown): value is object {
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
+}

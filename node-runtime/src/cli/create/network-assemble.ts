@@ -1,0 +1,34 @@
+import { writeNewFiles } from '../../config/write-files.ts'
+import { authorityUrlOf } from '../../http/authority-url.ts'
+import { publicKeyOption } from '../../identity/public-file.ts'
+import { assemble, foundingFiles, type HandedIn } from '../../network/founding/founding.ts'
+import { readMemberFile } from '../../network/member-file.ts'
+import type { OutputOptions } from '../../program/command-io.ts'
+import { shellWord } from '../../text/shell-word.ts'
+import { type NetworkTermOptions, networkTermsOf } from './genesis-options.ts'
+import { showFounding } from './show-founding.ts'
+
+export interface AssembleOptions extends OutputOptions, NetworkTermOptions {
+  readonly out: string
+  readonly authorityUrl: string
+  readonly authorityPublicKey: string
+}
+
+/** @throws BatonError BAD_REQUEST, CONFIG_UNREADABLE, STATEMENT_INVALID, GENESIS_INVALID, CONFIG_INVALID when a file exists */
+export async function networkAssemble(files: readonly string[], options: AssembleOptions): Promise<void> {
+  const terms = {
+    ...networkTermsOf(options),
+    authorityUrl: authorityUrlOf(options.authorityUrl),
+    authorityKey: publicKeyOption('--authority-public-key', options.authorityPublicKey),
+  }
+  const handedIn: HandedIn[] = []
+  for (const file of files) handedIn.push({ file, member: await readMemberFile(file) })
+  const founding = assemble(handedIn, terms)
+  writeNewFiles(options.out, foundingFiles(founding))
+  const check = `baton network check ${shellWord(options.out)} --member ITS-OWN-FILE`
+  showFounding(
+    founding,
+    `${options.out} written. It has no secret. Send it to every member, who runs: ${check}`,
+    options,
+  )
+}

@@ -1,0 +1,22 @@
+import { configureHost } from '../../network/founding/configure-host.ts'
+import { requireFingerprint } from '../../network/founding/fingerprint.ts'
+import { readFounding } from '../../network/founding/founding.ts'
+import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
+import { shellWord } from '../../text/shell-word.ts'
+
+export interface ConfigureOptions extends OutputOptions {
+  readonly fingerprint: string
+  readonly data: string
+}
+
+/** @throws BatonError as `readFounding`, `requireFingerprint` and `configureHost` do */
+export async function networkConfigure(folder: string, options: ConfigureOptions): Promise<void> {
+  const founding = await readFounding(folder)
+  requireFingerprint(founding, options.fingerprint)
+  const configured = await configureHost(founding, options.data)
+  if (options.json) return printJson(configured)
+  const { node, cluster, site, address, configFile } = configured
+  print(`This host is ${node} of ${cluster}, at site ${site}. The other nodes reach it at ${address}.`)
+  print(`Next: baton run --config ${shellWord(configFile)}`)
+  print('`baton.service` in the same folder is a systemd unit.')
+}

@@ -1,0 +1,21 @@
+import { sha256 } from '@baton/shared/crypto/hash-node'
+import { genesisHash } from '@baton/shared/genesis-schema'
+import { describeFounding } from '../../network/founding/describe.ts'
+import { fingerprintOf } from '../../network/founding/fingerprint.ts'
+import type { Founding } from '../../network/founding/founding.ts'
+import { siteLosses, warningsOf } from '../../network/founding/risks.ts'
+import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
+
+/** @param next what the reader does now */
+export function showFounding(founding: Founding, next: string, { json }: OutputOptions): void {
+  const { genesis, authorityUrl, members } = founding
+  const [fingerprint, warnings] = [fingerprintOf(founding), warningsOf(members, authorityUrl)]
+  if (json) {
+    const hash = genesisHash(sha256, genesis)
+    printJson({ fingerprint, genesisHash: hash, ...founding, siteLosses: siteLosses(members), warnings })
+    return
+  }
+  // A warning is part of what the members agree to, so it belongs to the result.
+  const parts = [describeFounding(founding), warnings.map((warning) => `WARNING: ${warning}`).join('\n')]
+  print([...parts.filter((part) => part !== ''), `fingerprint: ${fingerprint}`, next].join('\n\n'))
+}
