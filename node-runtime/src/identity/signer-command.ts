@@ -7,8 +7,8 @@ import { processesWhere } from '../program/process-of.ts'
 const SIGNATURE_BYTES = 64
 const OUTPUT_CHARACTERS = 1_024
 const NO_SIGNATURE = 'did not answer with 64 bytes in base64'
-/** On a terminal, the user may have to touch a hardware key or type a PIN. */
-const PATIENCE_SECONDS = { terminal: 120, script: 30, most: 86_400 } as const
+/** Someone may have to touch a hardware key, type a PIN or approve the request. */
+const PATIENCE_SECONDS = { usual: 120, most: 86_400 } as const
 const NOTICE_MS = 5_000
 
 /**
@@ -26,7 +26,7 @@ export function signerCommand(command: string, environment: NodeJS.ProcessEnv = 
 }
 
 function patienceIn({ BATON_SIGNER_SECONDS: text }: NodeJS.ProcessEnv): number {
-  if (text === undefined || text === '') return PATIENCE_SECONDS[process.stderr.isTTY ? 'terminal' : 'script']
+  if (text === undefined || text === '') return PATIENCE_SECONDS.usual
   if (/^[1-9]\d*$/.test(text) && Number(text) <= PATIENCE_SECONDS.most) return Number(text)
   throw new BatonError('BAD_REQUEST', `BATON_SIGNER_SECONDS "${text}" is no number from 1 to ${PATIENCE_SECONDS.most}`)
 }
