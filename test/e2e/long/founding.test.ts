@@ -62,7 +62,7 @@ test('[FO1, FO2, FO3] four banks follow the page to a running network', { timeou
       after: handOut,
     },
     {
-      command: 'baton network check',
+      command: 'baton network review',
       at: 'c1',
       shows: /x +the chain pauses.*\n +y +the chain continues/,
       after: compare,
@@ -182,7 +182,9 @@ async function compare(first: string): Promise<void> {
   expect(first).not.toContain('WARNING')
   fingerprint = /^fingerprint: (\S+)$/m.exec(first)![1]!
   for (const bank of BANKS.slice(1)) {
-    expect(await reader.done(`baton network check trade --member ${bank}.member.json`, at(bank))).toContain(fingerprint)
+    expect(await reader.done(`baton network review trade --member ${bank}.member.json`, at(bank))).toContain(
+      fingerprint,
+    )
   }
   for (const node of NODES) send(`${node.slice(0, 2)}/trade`, `hosts/${node}`)
 }

@@ -111,12 +111,12 @@ function addFounding(network: Command): void {
     .option('--json', 'print one JSON object')
     .action(guarded(async (files, options) => (await import('./network-assemble.ts')).networkAssemble(files, options)))
   network
-    .command('check')
+    .command('review')
     .description('check genesis against your member file, and show what you agree to, with the fingerprint')
     .argument(...folder)
     .requiredOption('--member <file>', 'your own copy of the file that `baton member create` wrote')
     .option('--json', 'print one JSON object')
-    .action(guarded(async (from, options) => (await import('./network-check.ts')).networkCheck(from, options)))
+    .action(guarded(async (from, options) => (await import('./network-review.ts')).networkReview(from, options)))
   network
     .command('configure')
     .description(

@@ -25,7 +25,7 @@ export async function networkAssemble(files: readonly string[], options: Assembl
   for (const file of files) handedIn.push({ file, member: await readMemberFile(file) })
   const founding = assemble(handedIn, terms)
   writeNewFiles(options.out, foundingFiles(founding))
-  const check = `baton network check ${shellWord(options.out)} --member ITS-OWN-FILE`
+  const check = `baton network review ${shellWord(options.out)} --member ITS-OWN-FILE`
   showFounding(
     founding,
     `${options.out} written. It has no secret. Send it to every member, who runs: ${check}`,

@@ -5,7 +5,7 @@ import { shellWord } from '../../text/shell-word.ts'
 import { showFounding } from './show-founding.ts'
 
 /** @throws BatonError CONFIG_UNREADABLE, STATEMENT_INVALID, GENESIS_INVALID, BAD_REQUEST */
-export async function networkCheck(
+export async function networkReview(
   folder: string,
   options: OutputOptions & { readonly member: string },
 ): Promise<void> {
