@@ -260,6 +260,9 @@ export const LIMITS = {
   /** A compact JWS, in characters. A master table is larger: it carries the credentials of all clusters. */
   statementCharacters: 32 * 1024,
   masterTableCharacters: 224 * 1024,
+  /** An address statement, which contains a certificate. It must fit a header of a request (MB40). */
+  addressStatementCharacters: 12 * 1024,
+  addressesPerFrame: 64,
   /** A signed answer, which carries a view of the registry. It fits one frame together with the same answer in plain (RG12). */
   answerCharacters: 144 * 1024,
   /** The signed reports in one finding of the directory, in characters, together. */

@@ -47,6 +47,8 @@ export interface PeerLinksOptions {
   readonly answer?: InboundOptions['answer']
   /** ID9: identifies this process of the node. Without it, nothing is sent about the process, and the newest link of a pair wins. */
   readonly instance?: () => ProcessInstance
+  /** MB40: the address statement of this node. */
+  readonly ownAddress?: () => string
   /** ID9: how long an earlier process of a peer has to answer before a newcomer takes its place. */
   readonly answerMs?: number
   /** EL1: a link on which nothing has arrived for this long is closed. Default 3 s. */
@@ -108,6 +110,7 @@ class TlsPeerLinks implements TlsLinks {
       instance: () => options.instance?.() ?? null,
       earlier: (node, newcomer) => this.#earlier(node, newcomer),
       answer: options.answer,
+      onAddress: (node, statement) => options.handler.onAddress?.(node, statement),
       onOpened: (opened) => this.#opened(opened),
       onRefused: (refused) => options.handler.onRefused(refused),
     })
@@ -242,7 +245,8 @@ class TlsPeerLinks implements TlsLinks {
     if (peer === undefined) return { result: 'unreachable' }
     const { protocol = PEER_PROTOCOL, instance } = this.#options
     const said = instance?.() ?? null
-    return dial({ node, peer, tls: this.#tls, admission: this.#admission, protocol, instance: said, asks, signal })
+    const own = { tls: this.#tls, instance: said, ownAddress: asks ? this.#options.ownAddress?.() : undefined }
+    return dial({ ...own, node, peer, admission: this.#admission, protocol, asks, signal })
   }
 
   /**

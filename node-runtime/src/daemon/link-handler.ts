@@ -78,6 +78,7 @@ export function linkHandler(ports: LinkHandlerPorts): PeerLinksHandler {
       const cluster = linkedClusters.get(node)
       if (cluster !== undefined) enqueue({ kind: 'link', peer: node, cluster, up: false })
     },
+    onAddress: (node, statement) => void membership.addresses.take(node, [statement]),
     onTwin: (by, place) => twins?.tried(by, place),
     onRefused(refused) {
       const { reason, by, direction, why, address, node } = refused

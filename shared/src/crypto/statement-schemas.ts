@@ -5,6 +5,7 @@
 import { z } from 'zod'
 import * as id from '../id-schemas.ts'
 import { LIMITS } from '../limits.ts'
+import { REACH_FIELDS } from './reach.ts'
 import { OPERATOR_ROLES, type StatementKind, type StatementPayloads } from './statement-types.ts'
 
 const inCluster = { network: id.networkId, cluster: id.clusterId }
@@ -263,6 +264,8 @@ export const memberFile = z.object({ ...inCluster, hash: id.hash })
 
 export const answer = z.object({ statement: id.jws, nonce: id.count, reply: z.string() })
 
+export const address = z.object({ certificate: id.jws, issuedAt: id.unixMs, ...REACH_FIELDS })
+
 export const STATEMENT_SCHEMAS: { readonly [Kind in StatementKind]: z.ZodType<StatementPayloads[Kind]> } = {
   grant,
   reshape,
@@ -288,11 +291,13 @@ export const STATEMENT_SCHEMAS: { readonly [Kind in StatementKind]: z.ZodType<St
   memberKey,
   answer,
   memberFile,
+  address,
 }
 
 /** The longest compact JWS of a kind, in characters. */
 export function statementLimit(kind: StatementKind): number {
   if (kind === 'answer') return LIMITS.answerCharacters
+  if (kind === 'address') return LIMITS.addressStatementCharacters
   if (kind === 'findings') return LIMITS.findingsCharacters
   return kind === 'masterTable' ? LIMITS.masterTableCharacters : LIMITS.statementCharacters
 }

@@ -17,6 +17,7 @@ import type {
   UnixMs,
   Version,
 } from '../ids.ts'
+import type { Reach } from './reach.ts'
 import type { SessionProof } from './session-proof.ts'
 
 export type { SessionProof }
@@ -46,6 +47,7 @@ export const STATEMENT_TYPES = {
   memberKey: 'baton-member-key+jws',
   answer: 'baton-answer+jws',
   memberFile: 'baton-member-file+jws',
+  address: 'baton-address+jws',
 } as const
 export type StatementKind = keyof typeof STATEMENT_TYPES
 
@@ -83,6 +85,13 @@ export interface NodeCertificate {
   readonly renewUntil?: UnixMs | undefined
   /** The join token under which it was signed. Without it the owner has signed it. */
   readonly token?: Jws | undefined
+}
+
+/** Where a node listens for links. Signed by the node of the certificate, so that any peer can pass it on (MB40). */
+export interface NodeAddress extends Reach {
+  readonly certificate: Jws
+  /** Of two statements by one key, the later one counts. */
+  readonly issuedAt: UnixMs
 }
 
 /** A change of the sync set at the master's token. Signed by the master (RG4, ID4). */
@@ -414,6 +423,7 @@ export interface StatementPayloads {
   readonly memberKey: ArbiterKey
   readonly answer: Answer
   readonly memberFile: SignedMemberFile
+  readonly address: NodeAddress
 }
 
 /** What an arbiter node signs when it has accepted the value with this grant. The ballot keeps votes of different ballots apart (MJ1). */

@@ -22,6 +22,8 @@ export interface LinkedPeer {
   readonly certificate: NodeCertificate
   /** The agreed version of the peer protocol (PV1). */
   readonly protocol: number
+  /** The address at which this node has reached the peer. Missing when the peer has dialed. */
+  readonly dialed?: string
 }
 
 /**
@@ -85,6 +87,8 @@ export interface PeerLinksHandler {
   onClose(node: NodeId, reason: LinkCloseReason, said?: string): void
   /** ID9: a twin of this process has connected to that peer from `place`. The peer refuses the twin if this process answers in time. */
   onTwin?(by: NodeId, place: string): void
+  /** MB40: a node without a link has asked about a twin, and has shown this address statement. It is not verified. */
+  onAddress?(node: NodeId, statement: string): void
   onRefused(refused: RefusedLink): void
 }
 

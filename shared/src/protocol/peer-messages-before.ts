@@ -8,6 +8,7 @@ import { BARE_HEARTBEAT, type PeerFormats } from './peer-messages-codec.ts'
 
 export const PEER_MESSAGES_BEFORE: { readonly [version: number]: FormatsBefore } = {
   6: {
+    addresses: null,
     delayed: null,
     engineReport: null,
     heartbeat: BARE_HEARTBEAT,

@@ -276,6 +276,11 @@ export const PEER_MESSAGES: PeerFormats = {
       notices: f.list(LIMITS.notices, (item) => item.jws()),
     }),
   },
+  addresses: {
+    number: 45,
+    write: (m) => [m.statements],
+    read: (f) => ({ t: 'addresses', statements: f.list(LIMITS.addressesPerFrame, (item) => item.jws()) }),
+  },
   syncSet: {
     number: 26,
     write: (m) => [m.statement],

@@ -10,7 +10,7 @@ import type { ClusterId, Hash, Height, Jws, LogIndex, NodeId, Token } from '../i
 /**
  * 5: Baton 0.1.0.
  * 6: adds `showLog`, `logShown`, `wantActs`, `acts`, `wantState`, `statePage`, `wantEngineKey` and `engineKey`.
- * 7: Baton 0.3.0. Frames travel in the packets of `flow.ts`; adds `delayed`, `engineReport`, the page `piece`, two fields of `wantHeight`, and `nodes` in `heartbeat`.
+ * 7: Baton 0.3.0. Frames travel in the packets of `flow.ts`; adds `addresses`, `delayed`, `engineReport`, the page `piece`, two fields of `wantHeight`, and `nodes` in `heartbeat`.
  */
 export const PEER_PROTOCOL = { min: 5, max: 7 } as const
 /** The first version with `acts` (RG2). */
@@ -256,6 +256,12 @@ export interface Roster {
   readonly notices: readonly Jws[]
 }
 
+/** MB40: address statements of any nodes, which the receiver may not have. */
+export interface Addresses {
+  readonly t: 'addresses'
+  readonly statements: readonly Jws[]
+}
+
 /** The authority's statement of the sync set, between nodes of one cluster (RG4). Sent when a link opens and when the statement is new. */
 export interface SyncSetMessage {
   readonly t: 'syncSet'
@@ -313,6 +319,7 @@ export type PeerMessage =
   | RelayClaim
   | RelayReply
   | Roster
+  | Addresses
   | SyncSetMessage
   | ArbiterFrame
   | WantEngineKey

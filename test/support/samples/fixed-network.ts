@@ -186,6 +186,7 @@ export const PAYLOADS: StatementPayloads = {
     issuedAt: ISSUED,
     ballot: { counter: 12, node: C1A },
   },
+  address: { certificate: 'YQ.Yg.Yw' as Jws, issuedAt: 1_700_000_000_000 as UnixMs, address: 'c1-a.example:7001' },
   memberKey: {
     ...inCluster,
     node: C1A,

@@ -91,6 +91,7 @@ export const PEER_SAMPLES: { readonly [T in PeerMessage['t']]: Extract<PeerMessa
   logShown: { t: 'logShown', token, after: at(41, HASH_A), entries: [entry], last: true },
   wantState: { t: 'wantState', request: 6, page: 'entries', height: 8, after: 'r/a' },
   statePage: { t: 'statePage', request: 6, page: Uint8Array.of(1, 2) },
+  addresses: { t: 'addresses', statements: ['YQ.Yg.Yw' as Jws] },
   engineReport: { t: 'engineReport', report: '{}' },
   wantEngineKey: { t: 'wantEngineKey' },
   engineKey: { t: 'engineKey', key: '{}' },

@@ -61,14 +61,14 @@ export async function opened() {
   }
   const wire = {
     send(to: NodeId, message: PeerMessage) {
-      if (message.t !== 'roster') throw new Error('no roster')
-      sent.push({ to, nodes: message.nodes.length, notices: message.notices.length })
+      if (message.t === 'roster') sent.push({ to, nodes: message.nodes.length, notices: message.notices.length })
       return true
     },
   }
   const notices = new NodeNotices({ genesis: GENESIS, dataFolder, onTaken: () => {} })
   const config = {
     genesis: GENESIS,
+    dataFolder,
     node: 'c1-a',
     cluster: C1,
     peers: [],

@@ -5,6 +5,8 @@ import { LIMITS } from '@baton/shared/limits'
 export const LINK_PATH = '/peer'
 /** Header that tells the other side why a link was refused: one of `PEER_REFUSALS`. */
 export const REFUSAL_HEADER = 'x-baton-refused'
+/** MB40: header of a question about a twin, with the address statement of the asking node. */
+export const ADDRESS_HEADER = 'x-baton-address'
 
 /** From the TCP connection to the accepted upgrade: generous, because processes start together on a busy host. */
 export const HANDSHAKE_MS = 5_000

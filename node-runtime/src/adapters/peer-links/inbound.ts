@@ -16,7 +16,7 @@ import type { TlsIdentity } from '../../identity/load-identity.ts'
 import { ConnectionPlaces } from '../connection-places.ts'
 import { type Admission, admitInbound } from './admission.ts'
 import { Arrivals } from './arrivals.ts'
-import { LINK_PATH, PACKET_BYTES } from './constants.ts'
+import { ADDRESS_HEADER, LINK_PATH, PACKET_BYTES } from './constants.ts'
 import {
   EARLIER_HEADER,
   formatInstance,
@@ -62,6 +62,7 @@ export interface InboundOptions {
   readonly earlier: (node: NodeId, newcomer: Newcomer) => Promise<string | null>
   /** The answer to a plain request of an admitted node; null when there is none. */
   readonly answer?: ((path: string, from: NodeCertificate) => string | null) | undefined
+  readonly onAddress?: (node: NodeId, statement: string) => void
   readonly onOpened: (opened: OpenedSocket) => void
   readonly onRefused: (refused: RefusedLink) => void
 }
@@ -166,6 +167,8 @@ export function inboundLinks(options: InboundOptions): Inbound {
     if (!certificate) return
     const { node, cluster } = certificate
     if (request.url === QUESTION_PATH) {
+      const address = request.headers[ADDRESS_HEADER]
+      if (typeof address === 'string') options.onAddress?.(node, address)
       pending.delete(socket)
       sendRefusalAnswer(socket, 'wrong-direction', { [NO_TWIN_HEADER]: node })
       return

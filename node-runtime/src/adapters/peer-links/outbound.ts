@@ -13,7 +13,7 @@ import { http } from '../../http/node-http.ts'
 import type { TlsIdentity } from '../../identity/load-identity.ts'
 import { lookup } from '../../program/name-lookups.ts'
 import { type Admission, admitOutbound } from './admission.ts'
-import { HANDSHAKE_MS, LINK_PATH, PACKET_BYTES } from './constants.ts'
+import { ADDRESS_HEADER, HANDSHAKE_MS, LINK_PATH, PACKET_BYTES } from './constants.ts'
 import {
   EARLIER_HEADER,
   formatInstance,
@@ -47,6 +47,8 @@ export interface DialOptions {
   readonly instance: ProcessInstance | null
   /** Only asks whether there is a twin, and wants no link. */
   readonly asks?: boolean
+  /** MB40: the address statement of this node, for a peer that must dial it. */
+  readonly ownAddress?: string | undefined
   /** Aborts the attempt; its result is then `unreachable`. */
   readonly signal: AbortSignal
 }
@@ -142,7 +144,7 @@ type Upgraded =
 function upgrade(
   socket: TLSSocket,
   certificate: NodeCertificate,
-  { protocol, instance, asks = false }: DialOptions,
+  { protocol, instance, asks = false, ownAddress, peer: { address: dialed } }: DialOptions,
 ): Promise<Upgraded> {
   const { node, cluster } = certificate
   return new Promise((resolve) => {
@@ -155,6 +157,7 @@ function upgrade(
       headers: {
         [PROTOCOL_HEADER]: formatRange(protocol),
         ...(instance === null ? {} : { [INSTANCE_HEADER]: formatInstance(instance) }),
+        ...(ownAddress === undefined ? {} : { [ADDRESS_HEADER]: ownAddress }),
       },
       // Masking protects proxies from browsers (RFC 6455, section 10.3). Inside TLS there are none, and a zero mask costs nothing.
       generateMask: (mask) => void mask.fill(0),
@@ -173,7 +176,7 @@ function upgrade(
         webSocket.terminate()
         return resolve({ result: 'refused', reason: 'protocol', by: 'us', why: agreed.why })
       }
-      const peer = { node, cluster, certificate, protocol: agreed.protocol }
+      const peer = { node, cluster, certificate, protocol: agreed.protocol, dialed }
       resolve({ result: 'opened', opened: { peer, instance: theirs, webSocket, socket } })
     })
     webSocket.once('unexpected-response', (_request, response) => {

@@ -1,13 +1,15 @@
 /**
- * Knows where the nodes of the network listen. The configuration has priority, because the operator wrote it. The addresses of nodes that joined
- * later come from the registry (own cluster) and from the nodes of their cluster (other clusters). An address proves nothing; TLS does (ID5).
+ * Knows where the nodes of the network listen: from the configuration, and from what each node has signed (MB40). For nodes that sign nothing, because
+ * they run an older program, the registry (own cluster) and the nodes of their cluster (other clusters) tell. An address proves nothing; TLS does (ID5).
  * Several clusters may claim one name: the certificate that was seen on a link decides, and until then their addresses are tried in turn.
  */
+import type { Reach } from '@baton/shared/crypto/reach'
 import type { ClusterId, NodeId } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import type { PeerAddress } from '@baton/shared/ports/peer-links'
 import type { Roster } from '@baton/shared/protocol/peer'
 import type { NodeView } from '@baton/shared/protocol/registry-view'
+import { peerAddressOf } from './reach.ts'
 
 export interface AddressBookPorts {
   readonly self: NodeId
@@ -17,36 +19,92 @@ export interface AddressBookPorts {
   readonly advertised: string
 }
 
+/** MB41: which of two addresses of a node is dialed. The configured one may be outdated, or may be a proxy in front of the signed one. */
+export interface Route {
+  readonly node: NodeId
+  readonly configured: string
+  readonly signed: string
+  readonly use: 'configured' | 'signed'
+  /** `new`: it gets one more turn. `trying`: the other address is next. `works`: it has led to the node, and stays until an address changes. */
+  readonly state: 'new' | 'trying' | 'works'
+}
+
+/** What a cluster says about one of its nodes. */
+interface Claim {
+  readonly peer: Omit<PeerAddress, 'cluster'>
+  readonly isSigned: boolean
+}
+
 export class AddressBook {
   readonly #ports: AddressBookPorts
   readonly #configured: ReadonlyMap<NodeId, PeerAddress>
   /** For each name, the address from each cluster that claims it. The first one is tried now. */
-  readonly #claims = new Map<NodeId, ReadonlyMap<ClusterId, string>>()
+  readonly #claims = new Map<NodeId, ReadonlyMap<ClusterId, Claim>>()
   /** For each name, the cluster in the certificate that it was seen with. */
   readonly #proven = new Map<NodeId, ClusterId>()
+  readonly #routes: Map<NodeId, Route>
 
-  constructor(ports: AddressBookPorts) {
+  /** @param routes as `routes` has returned them before a restart */
+  constructor(ports: AddressBookPorts, routes: readonly Route[] = []) {
     this.#ports = ports
     this.#configured = new Map(ports.configured.map(({ node, address, cluster }) => [node, { address, cluster }]))
+    const fitting = routes.filter(({ node, configured }) => this.#configured.get(node)?.address === configured)
+    this.#routes = new Map(fitting.map((route) => [route.node, route]))
   }
 
   peers(): ReadonlyMap<NodeId, PeerAddress> {
     const learned = [...this.#claims].map(([node, claims]) => [node, this.#peerOf(node, claims)] as const)
-    return new Map([...learned, ...this.#configured])
+    return new Map([...this.#configured, ...learned])
+  }
+
+  routes(): readonly Route[] {
+    return [...this.#routes.values()]
   }
 
   /** True when the book has changed. */
   learn(cluster: ClusterId, nodes: readonly { readonly node: NodeId; readonly address: string }[]): boolean {
     let changed = false
     for (const { node, address } of nodes) {
-      if (node === this.#ports.self || this.#configured.has(node)) continue
-      const claims = this.#claims.get(node) ?? new Map<ClusterId, string>()
-      if (claims.get(cluster) === address) continue
-      if (!claims.has(cluster) && this.#claimsOf(cluster) >= LIMITS.nodesPerCluster) continue
-      this.#claims.set(node, new Map([...claims, [cluster, address]]))
-      changed = true
+      const known = this.#claims.get(node)?.get(cluster)
+      if (this.#configured.has(node) || known?.isSigned === true || known?.peer.address === address) continue
+      changed = this.#claim(cluster, node, { peer: { address }, isSigned: false }) || changed
     }
     return changed
+  }
+
+  /** Takes the newest statement of a node. False when the name is that of another cluster's node, or when its cluster has no place left. */
+  learnSigned(cluster: ClusterId, node: NodeId, reach: Reach): boolean {
+    const configured = this.#configured.get(node)
+    if (configured !== undefined && configured.cluster !== cluster) return false
+    const peer = peerAddressOf(reach, cluster === this.#ports.cluster)
+    if (!this.#claim(cluster, node, { peer, isSigned: true })) return false
+    const before = this.#routes.get(node)
+    if (configured !== undefined && before?.signed !== peer.address) {
+      const use = before === undefined ? 'configured' : 'signed'
+      this.#routes.set(node, { node, configured: configured.address, signed: peer.address, use, state: 'new' })
+    }
+    return true
+  }
+
+  /** The node has confirmed its signed address on a link that was dialed to `dialed`. True when that is new. */
+  reached(node: NodeId, dialed: string): boolean {
+    const route = this.#routes.get(node)
+    if (route === undefined || route.state === 'works' || ![route.configured, route.signed].includes(dialed))
+      return false
+    this.#routes.set(node, { ...route, use: dialed === route.configured ? 'configured' : 'signed', state: 'works' })
+    return true
+  }
+
+  /** Tries the other address of each node that has two, and no link. True when there are any. */
+  tryNextRoutes(isLinked: (node: NodeId) => boolean): boolean {
+    const open = this.routes().filter(
+      ({ node, configured, signed, state }) => configured !== signed && state !== 'works' && !isLinked(node),
+    )
+    for (const route of open) {
+      const other = route.use === 'signed' ? 'configured' : 'signed'
+      this.#routes.set(route.node, { ...route, use: route.state === 'new' ? route.use : other, state: 'trying' })
+    }
+    return open.length > 0
   }
 
   learnClusterNodes(nodes: readonly NodeView[]): boolean {
@@ -83,11 +141,21 @@ export class AddressBook {
     return [{ node: self, address: advertised }, ...others].slice(0, LIMITS.nodesPerCluster)
   }
 
-  #peerOf(node: NodeId, claims: ReadonlyMap<ClusterId, string>): PeerAddress {
-    const [claimant, address] = [...claims][0]!
+  #claim(cluster: ClusterId, node: NodeId, claim: Claim): boolean {
+    const claims = this.#claims.get(node) ?? new Map<ClusterId, Claim>()
+    const isFull = !claims.has(cluster) && this.#claimsOf(cluster) >= LIMITS.nodesPerCluster
+    if (node === this.#ports.self || isFull) return false
+    this.#claims.set(node, new Map([...claims, [cluster, claim]]))
+    return true
+  }
+
+  #peerOf(node: NodeId, claims: ReadonlyMap<ClusterId, Claim>): PeerAddress {
+    const [claimant, { peer }] = [...claims][0]!
+    const route = this.#routes.get(node)
+    if (route !== undefined) return { ...peer, address: route[route.use], cluster: claimant }
     const cluster = this.#proven.get(node)
-    if (cluster === undefined) return { address, cluster: claimant, claimed: true }
-    return { address: claims.get(cluster) ?? address, cluster }
+    if (cluster === undefined) return { ...peer, cluster: claimant, claimed: true }
+    return { ...(claims.get(cluster)?.peer ?? peer), cluster }
   }
 
   #claimsOf(cluster: ClusterId): number {

@@ -20,9 +20,10 @@ import type { NodeNotices } from '../../identity/node-notices.ts'
 import type { PeerWire } from '../peers/peer-wire.ts'
 import type { RefusalLog } from '../peers/refusal-log.ts'
 import type { NoteObstacle } from '../status/background-work.ts'
-import { AddressBook } from './address-book.ts'
+import type { AddressBook } from './address-book.ts'
 import { CertificateWatch } from './certificate-watch.ts'
 import { renewerOf, storeCertificate } from './open-identity.ts'
+import { SignedAddresses } from './signed-addresses.ts'
 
 export interface MembershipPorts {
   readonly config: NodeConfig
@@ -55,6 +56,7 @@ export interface MembershipPorts {
 const SWEEP_MS = 2_000
 
 export class Membership {
+  readonly addresses: SignedAddresses
   readonly book: AddressBook
   readonly #ports: MembershipPorts
   readonly #notices: NodeNotices
@@ -85,16 +87,18 @@ export class Membership {
       identity.certificateJws,
     )
     membership = new Membership(ports, watch)
+    await membership.addresses.sign(identity.certificateJws)
     return membership
   }
 
   private constructor(ports: MembershipPorts, watch: CertificateWatch) {
-    const { config, identity } = ports
+    const { identity } = ports
     this.#ports = ports
     this.#watch = watch
     this.#certificate = identity.certificateJws
-    const { node: self, cluster, peers: configured, advertise } = config
-    this.book = new AddressBook({ self, cluster, configured, advertised: advertise.peer })
+    const isRefused = (certificate: NodeCertificate) => this.objection(certificate) !== null
+    this.addresses = new SignedAddresses({ ...ports, keys: identity.keys, isRefused })
+    this.book = this.addresses.book
     this.#notices = ports.notices
   }
 
@@ -122,6 +126,7 @@ export class Membership {
   stop(): void {
     this.#watch.stop()
     clearInterval(this.#sweep)
+    this.addresses.store()
   }
 
   /**
@@ -198,6 +203,7 @@ export class Membership {
     const nodes = peer.cluster === this.#ports.config.cluster ? [] : this.book.own()
     const notices = this.#notices.all()
     if (nodes.length > 0 || notices.length > 0) this.#send(peer.node, { t: 'roster', nodes, notices })
+    this.addresses.linkOpened(peer)
   }
 
   async onRoster(from: NodeId, { nodes, notices }: Roster): Promise<void> {
@@ -233,6 +239,7 @@ export class Membership {
     this.#certificate = certificateJws
     const tls = await makeTlsIdentity(identity.keys, certificateJws, config)
     links().show(tls)
+    await this.addresses.sign(certificateJws)
     renewed({ keys: identity.keys, certificate, certificateJws, tls })
   }
 
@@ -277,6 +284,7 @@ export class Membership {
 
   #look(): void {
     if (this.book.tryNextClaims()) this.#dialBook()
+    this.addresses.look()
     this.#learnRevoked()
     this.#closeRevoked()
     const master = this.revokedMaster()

@@ -46,6 +46,7 @@ export interface PeerInboxPorts {
   /** MJ1: messages of an arbiter node. */
   readonly onArbiter: (from: NodeId, message: string) => Promise<void> | undefined
   readonly onRoster: (from: NodeId, message: Extract<PeerMessage, { t: 'roster' }>) => Promise<void>
+  readonly onAddresses?: (from: NodeId, statements: readonly Jws[]) => Promise<void>
   readonly onHeartbeat?: (from: NodeId, message: Extract<PeerMessage, { t: 'heartbeat' }>) => void
   readonly onWantHeight?: (from: NodeId) => void
   readonly onVote: (from: NodeId, message: Extract<PeerMessage, { t: 'vote' }>['vote']) => void
@@ -156,6 +157,8 @@ export class PeerInbox {
         return undefined
       case 'roster':
         return this.#ports.onRoster(from, message)
+      case 'addresses':
+        return this.#ports.onAddresses?.(from, message.statements)
       case 'relayClaim':
       case 'relayReply':
         this.#ports.onRelay(from, message)

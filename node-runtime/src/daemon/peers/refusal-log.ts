@@ -11,6 +11,7 @@ export interface LoggedRefusal {
   readonly event:
     | 'request-refused'
     | 'notice-refused'
+    | 'address-refused'
     | 'peer-message-refused'
     | 'link-refused'
     | 'link-silent'

@@ -38,6 +38,7 @@ export function trafficOf(
     case 'handover':
     case 'submitResult':
       return CHAIN
+    case 'addresses':
     case 'blocks':
     case 'statePage':
     case 'transactions':
