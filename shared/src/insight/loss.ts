@@ -18,7 +18,15 @@ import {
   stopped,
   unknown,
 } from './cluster-outcome.ts'
-import { type ClusterFacts, knowsRegistry, type NodeFacts, type Overview, reachEachOther, sitesOf } from './overview.ts'
+import {
+  type ClusterFacts,
+  knowsRegistry,
+  type NodeFacts,
+  type Overview,
+  reachEachOther,
+  sitesOf,
+  votersOf,
+} from './overview.ts'
 
 export interface LossExplanation {
   readonly clusters: readonly ClusterOutcome[]
@@ -31,7 +39,17 @@ export interface LossExplanation {
   readonly side: readonly SiteId[]
 }
 
+/** MB60: an observer has an outcome of its own, which does not affect the chain. */
 export function explainLoss(overview: Overview, loss: Loss): LossExplanation {
+  const ofVoters = explainVotes({ ...overview, clusters: votersOf(overview) }, loss)
+  const clusters = overview.clusters.map(
+    (facts) =>
+      ofVoters.clusters.find(({ cluster }) => cluster === facts.cluster) ?? clusterOutcome(overview, facts, loss),
+  )
+  return { ...ofVoters, clusters }
+}
+
+function explainVotes(overview: Overview, loss: Loss): LossExplanation {
   const each = withFallbacks(acrossCuts(overview, loss))
   const needed = quorum(each.length)
   // RC1: a recovery ends only if the other clusters have a quorum, so it cannot end a stall.

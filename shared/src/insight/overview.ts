@@ -48,6 +48,8 @@ export interface NodeFacts {
 
 export interface ClusterFacts {
   readonly cluster: ClusterId
+  /** It follows the chain, and does not vote. */
+  readonly observer?: true
   /** Who says this: the control plane, a node of the cluster, or a node of another one, which knows only the master and its own links. */
   readonly source: 'control-plane' | 'member' | 'outside' | 'nobody'
   readonly policy: ClusterPolicy
@@ -122,12 +124,18 @@ export function betweenSites(measured: readonly RoundTripsFrom[]): readonly Way[
   return [...slowest].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, way]) => way)
 }
 
-/** What genesis alone says about a cluster. */
-export function unknownCluster({ cluster, policy, arbiter }: GenesisCluster): ClusterFacts {
+export function votersOf({ clusters }: Pick<Overview, 'clusters'>): readonly ClusterFacts[] {
+  return clusters.filter(({ observer }) => observer !== true)
+}
+
+/** What the list of members alone says about a cluster. */
+export function unknownCluster(member: GenesisCluster & { readonly standing?: string }): ClusterFacts {
+  const { cluster, policy, arbiter, standing } = member
   const arbiters = arbiter?.members.map(({ node }) => node) ?? null
   const defaults = { recovering: false, frozen: null, pause: null, switchover: null, orders: [], graceMs: 0 }
   return {
     cluster,
+    ...(standing === 'observer' ? { observer: true } : {}),
     source: 'nobody',
     policy,
     arbiters,

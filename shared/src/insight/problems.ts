@@ -102,10 +102,10 @@ export function problemsOf(overview: Overview): readonly Problem[] {
     ...ofNetwork.map((code) => problem(code, null, network)),
     ...clusters.flatMap((facts, index) => [
       ...ofEngine(facts),
-      ...ofCluster(overview, facts, now[index]!),
+      ...ofCluster(overview, facts, now[index]!).map((one) => (facts.observer ? { ...one, broken: false } : one)),
       ...facts.nodes.flatMap((node) => ofNode(overview, facts, node)),
     ]),
-  ].sort((a, b) => ORDER.indexOf(a.code) - ORDER.indexOf(b.code))
+  ].sort((a, b) => Number(b.broken) - Number(a.broken) || ORDER.indexOf(a.code) - ORDER.indexOf(b.code))
 }
 
 export function lags({ up, lag }: NodeFacts): boolean {
@@ -150,6 +150,8 @@ function ofCluster(overview: Overview, facts: ClusterFacts, now: ClusterOutcome)
   const isWaiting = now.reasons.includes('master-waits')
   const isExplained =
     !isLed || isWaiting || recovering || pause !== null || frozen !== null || reasons.includes('no-control-plane')
+  // An auditor needs no standby.
+  const needsStandby = facts.observer !== true || nodes.length > 1
   const details: { [Code in ProblemCode]?: string | null | undefined } = {
     paused: pause && `${pause.by}: ${pause.why}`,
     frozen,
@@ -168,7 +170,7 @@ function ofCluster(overview: Overview, facts: ClusterFacts, now: ClusterOutcome)
     frozen: frozen !== null,
     'order-waits': orders.length > 0,
     paused: pause !== null,
-    'no-failover': knowsRegistry(facts) && outcome !== 'fails-over' && !isExplained,
+    'no-failover': needsStandby && knowsRegistry(facts) && outcome !== 'fails-over' && !isExplained,
   }).map((code) => problem(code, cluster, cluster, details[code]))
 }
 

@@ -36,9 +36,9 @@ const OVERRULED: readonly StopReason[] = ['recovery-needs-chain', 'needs-fencing
 
 /** Null while any of the lost nodes shows a sign of life, and if the clusters that could continue without them are too few. */
 function lostSide(overview: Overview, now: LossExplanation, running: readonly NodeFacts[]): LostSide | null {
-  const stuck = overview.clusters.filter((_, at) => {
+  const stuck = overview.clusters.filter(({ observer }, at) => {
     const { reasons } = now.clusters[at]!
-    return reasons.length > 0 && reasons.every((reason) => OVERRULED.includes(reason))
+    return observer !== true && reasons.length > 0 && reasons.every((reason) => OVERRULED.includes(reason))
   })
   // The sync set that a recovering cluster has lost is no longer in its registry view.
   const lost = stuck.flatMap(({ nodes, recovering }) =>

@@ -176,3 +176,22 @@ test('merged, each cluster is as its arbiter has it, and a node that answers is 
   expect([c1!.version, c2!.version]).toEqual([7, 5])
   expect(c2!.nodes[1]).toMatchObject({ up: true, obstacles: ['no-session'], health })
 })
+
+describe('an observer', () => {
+  const observer = { c4: { observer: true } }
+
+  test('[MB60] has no vote, so its loss is no problem of the chain', () => {
+    const { votes, chain, clusters } = lose({ nodes: ['c4-n1'] }, observer)
+    expect([votes.total, votes.needed, chain, clusters[3]!.outcome]).toEqual([3, 3, 'continues', 'fails-over'])
+    expect(lose({ nodes: ['c1-n1', 'c1-n2', 'c1-n3'] }, observer).chain).toBe('stops')
+    expect(problemsOf(overviewOf({ ...observer, 'c4-n1': { up: false } }))).toMatchObject([
+      { code: 'master-down', broken: false },
+    ])
+  })
+
+  test('[MB60] is a voter as soon as the highest node says so', () => {
+    const at = (node: string, height: number, changes: object) => overviewOf(changes, { node, chain: { height } })
+    const { clusters } = mergeOverviews([at('c4-n1', 5, observer), at('c1-n1', 9, { c4: { source: 'outside' } })])
+    expect(clusters.map((facts) => facts.observer)).toEqual([undefined, undefined, undefined, undefined])
+  })
+})

@@ -9,11 +9,13 @@ export function mergeOverviews(seen: readonly Overview[]): Overview {
   const first = seen[0]!
   const ofNodes = seen.filter(({ node }) => node !== null)
   const [chain = null] = [...ofNodes, first].flatMap((one) => one.chain ?? []).sort((a, b) => b.height - a.height)
-  const clusters = first.clusters.map(({ cluster }) => {
+  // A node that is behind may have an earlier list of members.
+  const listing = first.node === null ? first : (ofNodes.find((one) => one.chain === chain) ?? first)
+  const clusters = listing.clusters.map(({ cluster, observer }) => {
     const all = seen.flatMap(({ node, clusters }) =>
       clusters.filter((facts) => facts.cluster === cluster).map((facts) => ({ node, facts })),
     )
-    const best = all.map(({ facts }) => facts).sort(byKnowledge)[0]!
+    const { observer: _, ...best } = all.map(({ facts }) => facts).sort(byKnowledge)[0]!
     const nodes = best.nodes.map((facts): NodeFacts => {
       const own = all.find(({ node }) => node === facts.node)?.facts.nodes.find(({ node }) => node === facts.node)
       if (own === undefined) return facts
@@ -33,7 +35,7 @@ export function mergeOverviews(seen: readonly Overview[]): Overview {
         health: own.health,
       }
     })
-    return { ...best, nodes, lastEvent: all[0]!.facts.lastEvent }
+    return { ...best, ...(observer && { observer }), nodes, lastEvent: all[0]!.facts.lastEvent }
   })
   const controlPlaneUp = seen.some((one) => one.controlPlaneUp)
   const roundTrips = seen.flatMap((one) => one.roundTrips ?? [])
