@@ -143,6 +143,14 @@ export const LIMITS = {
   /** Actions in one transaction of format 2, and the values in its signed part. */
   transactionActions: 1_000,
   bundleValues: 16 * 1024,
+  /** CBOR values in one change of the members. */
+  changeValues: 1_024,
+  /** Changes that one member can have signed while they wait for more signatures (MB3). */
+  openChanges: 4,
+  /** An observer has caught up when it lacks at most this many blocks (MB5). */
+  caughtUpHeights: 64,
+  /** Longest time in which an owner can object to a claim that its key is lost (MB8). */
+  ownerKeyWaitMs: (366 * 24 * 3_600_000) as Ms,
   /** A payer's reference, and how long the ledger keeps it at least (LE23). */
   referenceCharacters: 140,
   referenceDays: 400,

@@ -1,4 +1,5 @@
 /** Measures what each stage costs a master for one transaction, in µs of its thread: with the real database, without sockets. */
+
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -14,12 +15,14 @@ import { RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-
 import { type ChainState, genesisChain } from '@baton/shared/core/ledger/chain'
 import { executeBlock } from '@baton/shared/core/ledger/execution/execute-block'
 import type { Action, Block, CommitCertificate } from '@baton/shared/core/ledger/types'
+import { foundingMembers } from '@baton/shared/core/members/member-list'
 import { toBase64Url } from '@baton/shared/crypto/bytes'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { Mastership } from '@baton/shared/crypto/statement-types'
 import type { ClusterId, Epoch, Generation, Jws, NetworkId, NodeId, PublicKey, Round } from '@baton/shared/ids'
 import type { Result } from '@baton/shared/result'
 import { openSqliteStore, type SqliteStore } from '../../node-runtime/src/adapters/sqlite-store.ts'
+import { FOUNDING } from '../unit/ledger/ledger-network.ts'
 import { round } from './statistics.ts'
 
 const NETWORK = 'bench' as NetworkId
@@ -82,10 +85,7 @@ function run(workload: string, store: SqliteStore): StageFigures[string] {
   const context = { hash: sha256, reader: store, application }
   const spent = new Map<string, number>()
   let chain: ChainState = genesisChain(sha256, {
-    network: NETWORK,
-    genesis: sha256(),
-    clusters: CLUSTERS,
-    owners: new Map(),
+    members: foundingMembers({ ...FOUNDING, network: NETWORK }, sha256()),
     application,
     rules: 2,
   })

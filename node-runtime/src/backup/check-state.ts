@@ -1,4 +1,5 @@
 /** BK3: checks every stored entry of the state: against the state tree of the tip, or against the blocks if the chain keeps it outside the tree. */
+
 import { setImmediate as nextIteration } from 'node:timers/promises'
 import { hashFromBytes, hashToBytes } from '@baton/shared/codec/hash-bytes'
 import { sameBytes } from '@baton/shared/codec/same-bytes'
@@ -29,8 +30,10 @@ import {
   stateRoot,
 } from '@baton/shared/core/ledger/state/state-tree'
 import { readRoots, rootsKey, TOKENS_KEY, writeTokens } from '@baton/shared/core/ledger/state/stored-chain'
+import { storedMembers } from '@baton/shared/core/ledger/state/stored-members'
 import { sha256 } from '@baton/shared/crypto/hash-node'
-import { type Genesis, ownersOf } from '@baton/shared/genesis'
+import type { Genesis } from '@baton/shared/genesis'
+import { membersOfGenesis } from '@baton/shared/genesis-schema'
 import type { Height } from '@baton/shared/ids'
 import type { ChainReader } from '@baton/shared/ports/node-store'
 import type { StoredFolder } from '../adapters/sqlite/stored-folder.ts'
@@ -145,6 +148,6 @@ function checkVotes(chain: ChainReader, genesis: Genesis): void {
 }
 
 function storedVotes(chain: ChainReader, genesis: Genesis): RulesVotes {
-  const clusters = genesis.clusters.map(({ cluster }) => cluster)
-  return loadVotes(sha256, genesisVotes(ownersOf(genesis), genesis.rules ?? 1), clusters, chain)
+  const members = storedMembers(sha256, membersOfGenesis(sha256, genesis), chain)
+  return loadVotes(sha256, genesisVotes(members, genesis.rules ?? 1), members, chain)
 }

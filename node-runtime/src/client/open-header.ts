@@ -1,23 +1,18 @@
 /** Checks, from genesis alone, that the network has decided a block header. */
-import { decodeCertificate } from '@baton/shared/codec/certificate'
-import { voteSignBytes } from '@baton/shared/codec/vote'
-import {
-  type DecidedHeader,
-  type OpenedHeader,
-  openDecidedHeader,
-} from '@baton/shared/core/ledger/proofs/decided-header'
+
+import { ZERO_HASH } from '@baton/shared/codec/hash-bytes'
+import type { DecidedHeader, OpenedHeader } from '@baton/shared/core/ledger/proofs/decided-header'
+import { foundingMembers, type MemberList } from '@baton/shared/core/members/member-list'
 import type { Trust } from '@baton/shared/crypto/authority-keys'
 import { fromBase64Url } from '@baton/shared/crypto/bytes'
-import { verifyCredential } from '@baton/shared/crypto/credential'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import { credential } from '@baton/shared/crypto/statement-schemas'
-import type { Credential, Mastership } from '@baton/shared/crypto/statement-types'
+import { verifyHeader } from '@baton/shared/crypto/verify-header'
 import { BatonError } from '@baton/shared/errors'
 import * as id from '@baton/shared/id-schemas'
 import type { Height } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import { z } from 'zod'
-import { ed25519Verifier } from '../adapters/verifier/verifier.ts'
 
 export const bytes = z.string().transform((text, context) => {
   const decoded = fromBase64Url(text)
@@ -47,27 +42,13 @@ export function readSaid<Read>(schema: z.ZodType<Read>, answer: unknown): Read {
 
 /** @throws BatonError PROOF_INVALID */
 export async function openHeader(genesis: Trust, said: DecidedHeader): Promise<OpenedHeader> {
-  const certificate = decodeCertificate(said.certificate)
-  if (!certificate.ok) throw notProven(`the certificate is not valid: ${certificate.why}`)
-  const masterships = await verifiedAll(genesis, said.credentials)
-  const late = await verifiedAll(genesis, certificate.value.credentials)
-  const clusters = genesis.clusters.map(({ cluster }) => cluster)
-  const open = openDecidedHeader(sha256, { network: genesis.network, clusters }, said, masterships, late)
-  if (!open.ok) throw notProven(open.why)
-  const verifier = ed25519Verifier()
-  const messages = open.value.checks.map(({ key, vote }) => {
-    return { key, message: voteSignBytes(genesis.network, vote), signature: vote.signature }
-  })
-  if ((await verifier.verifyAll(messages)).includes(false)) throw notProven('a signature of the certificate is wrong')
-  return open.value
+  const opened = await verifyHeader(sha256, foundersOf(genesis), genesis, said)
+  if (!opened.ok) throw notProven(opened.why)
+  return opened.value
 }
 
-async function verifiedAll(genesis: Trust, credentials: readonly Credential[]): Promise<readonly Mastership[]> {
-  const verified = await Promise.all(credentials.map((one) => verifyCredential(genesis, one)))
-  return verified.map((one) => {
-    if (!one.ok) throw notProven(`a credential is not valid: ${one.why}`)
-    return one.value
-  })
+export function foundersOf({ network, authorityKeys, clusters }: Trust): MemberList {
+  return foundingMembers({ network, authorityKeys, clusters, heartbeatBlockMs: 1 }, ZERO_HASH)
 }
 
 export function notProven(why: string): BatonError {

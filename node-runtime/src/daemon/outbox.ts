@@ -192,7 +192,7 @@ export class Outbox {
   ): Promise<void> {
     const { blocks, state } = this.#ports
     const { height } = block.header
-    const facts = await blocks.decided(block, certificate, state().chain.tokens)
+    const facts = await blocks.decided(block, certificate, state().chain.nextTokens)
     driver.enqueue(
       facts.ok
         ? { kind: 'certified', height, block: block.hash, ok: true, why: '', facts: facts.value }

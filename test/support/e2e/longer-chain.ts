@@ -2,6 +2,7 @@
  * Lengthens the chain of a stopped network by any number of blocks, signed by its masters, in a fraction of the time that their consensus would take.
  * All nodes get the same chain.
  */
+
 import { copyFileSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { decodeCertificate, encodeCertificate } from '@baton/shared/codec/certificate'
@@ -17,8 +18,8 @@ import type { Block, CommitCertificate, SignedTransaction } from '@baton/shared/
 import { signEd25519 } from '@baton/shared/crypto/ed25519'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import { generateKeyPair, importPrivateJwk, type KeyPair } from '@baton/shared/crypto/keys'
-import { type Genesis, ownersOf } from '@baton/shared/genesis'
-import { genesisHash } from '@baton/shared/genesis-schema'
+import type { Genesis } from '@baton/shared/genesis'
+import { membersOfGenesis } from '@baton/shared/genesis-schema'
 import type { ClusterId, Height, Round } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import { DATABASE_FILE } from '../../../node-runtime/src/adapters/sqlite/schema.ts'
@@ -97,16 +98,7 @@ async function extend(
 }
 
 function originOf(genesis: Genesis, application: RecordsAndTransfers) {
-  const { network, clusters, rules } = genesis
-  const names = clusters.map(({ cluster }) => cluster)
-  return {
-    network,
-    genesis: genesisHash(sha256, genesis),
-    clusters: names,
-    owners: ownersOf(genesis),
-    application,
-    rules,
-  }
+  return { members: membersOfGenesis(sha256, genesis), application, rules: genesis.rules }
 }
 
 async function importOf(client: KeyPair, chain: ChainState, records: number): Promise<SignedTransaction> {

@@ -3,11 +3,12 @@
 import type { AuditPolicy } from '@baton/shared/core/audit/policy'
 import { LAN_TIMEOUTS } from '@baton/shared/core/consensus/timeouts'
 import type { Application } from '@baton/shared/core/ledger/application'
+import { foundingMembers } from '@baton/shared/core/members/member-list'
 import type { CoreNodeConfig } from '@baton/shared/core/node/state'
 import { patienceMs } from '@baton/shared/core/waits'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { ClusterPolicy, Genesis } from '@baton/shared/genesis'
-import { ownersOf, POLICY_DEFAULTS } from '@baton/shared/genesis'
+import { POLICY_DEFAULTS } from '@baton/shared/genesis'
 import type { ClusterId, Ms, NetworkId, NodeId, SiteId } from '@baton/shared/ids'
 import type { PeerMessage } from '@baton/shared/protocol/peer'
 import type { Slander } from './directory.ts'
@@ -110,14 +111,11 @@ export function ownerOf(cluster: ClusterId): NodeId {
 
 export const GENESIS_HASH = sha256(Buffer.from('genesis of the world'))
 
-export function originOf({ network, clusters, rules }: Genesis, application: Application) {
+export function originOf(genesis: Genesis, application: Application) {
   return {
-    network,
-    genesis: GENESIS_HASH,
-    clusters: clusters.map(({ cluster }) => cluster),
-    owners: ownersOf({ clusters }),
+    members: foundingMembers(genesis, GENESIS_HASH),
     application,
-    rules,
+    rules: genesis.rules,
     buckets: BUCKETS,
   }
 }

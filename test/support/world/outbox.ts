@@ -77,7 +77,7 @@ export class Outbox {
         return
       case 'verifyCertificate': {
         const { block, certificate } = send
-        const checked = factsOfDecided(block, certificate, host.state.chain.tokens, this.#ports.signer)
+        const checked = factsOfDecided(block, certificate, host.state.chain.nextTokens, this.#ports.signer)
         host.feed({
           kind: 'certified',
           height: block.header.height,

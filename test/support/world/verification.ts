@@ -1,7 +1,7 @@
 /** What a driver verifies about blocks before the core sees them. */
 import { checkCertificate, lookupIn, type MastershipLookup } from '@baton/shared/core/ledger/blocks/check-certificate'
 import { openTransactions } from '@baton/shared/core/ledger/blocks/open-transactions'
-import { applyMasterships, type TokenTable } from '@baton/shared/core/ledger/blocks/tokens'
+import { applyMasterships, type TokenTable, tokensBefore } from '@baton/shared/core/ledger/blocks/tokens'
 import type { Block, CommitCertificate } from '@baton/shared/core/ledger/types'
 import type { BlockFacts } from '@baton/shared/core/node/facts'
 import type { CertifiedBlock } from '@baton/shared/core/node/io'
@@ -51,7 +51,7 @@ export function certifiedBlocks(
   signer: Signer = KEYED,
 ): readonly CertifiedBlock[] {
   const certified: CertifiedBlock[] = []
-  let table = chain.tokens
+  let table = chain.nextTokens
   let { height } = chain.tip
   for (const stored of blocks) {
     const block = blockOf(stored.block)
@@ -60,8 +60,8 @@ export function certifiedBlocks(
     if (block.header.height !== height + 1) break
     const checked = factsOfDecided(block, certificate, table, signer)
     if (checked === null) break
-    table = checked.after
     height = block.header.height
+    table = tokensBefore(sha256, checked.after, chain.members, height + 1)
     certified.push({ block, certificate, facts: checked.facts })
   }
   return certified

@@ -122,11 +122,10 @@ export async function realNode() {
     progress: () => ({ lastBlockMsAgo: null, stands: null }),
     notices: { aboutKeys: () => [] },
   })
-  const clusters = world.genesis.clusters.map(({ cluster }) => cluster)
   const service = {
     ...ofMainThread,
     ...transactionService({ ...shared, submissions, metrics: { add() {}, observe() {} }, now: () => world.now }),
-    ...chainService(host.store, storedBlocksOf(host.store), clusters, index),
+    ...chainService(host.store, storedBlocksOf(host.store), () => host.state.chain.members, index),
   }
 
   const listen = { host: '127.0.0.1', port: 0 }

@@ -13,8 +13,8 @@ import { finish } from '@baton/shared/core/long-work'
 import { signEd25519 } from '@baton/shared/crypto/ed25519'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { Mastership } from '@baton/shared/crypto/statement-types'
-import { type Genesis, ownersOf } from '@baton/shared/genesis'
-import { genesisHash } from '@baton/shared/genesis-schema'
+import type { Genesis } from '@baton/shared/genesis'
+import { membersOfGenesis } from '@baton/shared/genesis-schema'
 import type { ClusterId, Hash, Height } from '@baton/shared/ids'
 import { beforeAll, expect, test } from 'vitest'
 import { stringify } from '../../../node-runtime/src/api/answer.ts'
@@ -57,10 +57,7 @@ beforeAll(async () => {
   genesis = await signedGenesis()
   const application = new RecordsAndTransfers(genesis)
   const origin = {
-    network: NETWORK,
-    genesis: genesisHash(sha256, genesis),
-    clusters: CLUSTERS,
-    owners: ownersOf(genesis),
+    members: membersOfGenesis(sha256, genesis),
     application,
     buckets: 16,
   }
@@ -158,7 +155,7 @@ test('[API5] any other evidence is rejected', async () => {
   await expect(verifyProof(genesis, '0'.repeat(64) as Hash, answer)).rejects.toMatchObject({ code: 'PROOF_INVALID' })
 })
 
-const readings = () => new ChainReadings(sha256, store, storedBlocksOf(store, CLUSTERS), CLUSTERS)
+const readings = () => new ChainReadings(sha256, store, storedBlocksOf(store, chain.members), () => chain.members)
 const blockAnswer = (height: number, from = readings()): Answer =>
   JSON.parse(stringify(renderBlock(finish(from.block(height as Height))!)))
 

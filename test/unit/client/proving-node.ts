@@ -19,8 +19,8 @@ import type { CommitCertificate } from '@baton/shared/core/ledger/types'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { KeyPair } from '@baton/shared/crypto/keys'
 import { BatonError } from '@baton/shared/errors'
-import { type Genesis, ownersOf } from '@baton/shared/genesis'
-import { genesisHash } from '@baton/shared/genesis-schema'
+import type { Genesis } from '@baton/shared/genesis'
+import { genesisHash, membersOfGenesis } from '@baton/shared/genesis-schema'
 import type { Hash, Height } from '@baton/shared/ids'
 import { vi } from 'vitest'
 import { BatonClient, type BatonClientOptions } from '../../../node-runtime/src/client/baton-client.ts'
@@ -55,7 +55,7 @@ export async function provingNode(applicationOf = (genesis: Genesis): Applicatio
   const store = new MemoryStore()
   const context = { hash: sha256, reader: store, application }
   const signer = { network: genesis.network, genesis: genesisHash(sha256, genesis) }
-  let chain = genesisChain(sha256, { ...signer, clusters: CLUSTERS, owners: ownersOf(genesis), application, rules: 3 })
+  let chain = genesisChain(sha256, { members: membersOfGenesis(sha256, genesis), application, rules: 3 })
   const masterships = await Promise.all(CLUSTERS.map((cluster) => masterOf(genesis, cluster, 1)))
   let lastCommit: CommitCertificate | null = null
   let nonces = 0
@@ -68,7 +68,7 @@ export async function provingNode(applicationOf = (genesis: Genesis): Applicatio
   const api = await startApi(
     {
       ...memory,
-      ...chainService(store, storedBlocksOf(store, CLUSTERS), CLUSTERS, index),
+      ...chainService(store, storedBlocksOf(store, chain.members), () => chain.members, index),
       readableTip: () => chain.tip.height,
       status: () => ({ ...memory.status(), ...signer, height: chain.tip.height }),
       *query(path) {

@@ -8,6 +8,7 @@ import { transactionId } from '@baton/shared/codec/transaction'
 import { checkStoredBlock } from '@baton/shared/core/ledger/state/stored-block'
 import { writeRoots } from '@baton/shared/core/ledger/state/stored-chain'
 import { finish } from '@baton/shared/core/long-work'
+import { foundingMembers } from '@baton/shared/core/members/member-list'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { Height } from '@baton/shared/ids'
 import { expect, onTestFinished, test } from 'vitest'
@@ -18,6 +19,7 @@ import type { NodeService, TransactionService } from '../../../node-runtime/src/
 import { TimeSlices } from '../../../node-runtime/src/api/time-slices.ts'
 import type { ApiThreadSettings, MainThreadCalls } from '../../../node-runtime/src/daemon/api-thread/calls.ts'
 import { startApiThread } from '../../../node-runtime/src/daemon/api-thread/start.ts'
+import { GENESIS_HASH } from '../../support/world/network.ts'
 import { settledWorld, submitsUntilAcknowledged } from '../../support/world/settled.ts'
 import { createMemoryService } from '../api/memory-service.ts'
 
@@ -50,7 +52,7 @@ async function running(
     dataFolder,
     indexTransactions: true,
     connections: 64,
-    clusters: world.genesis.clusters.map(({ cluster }) => cluster),
+    founding: foundingMembers(world.genesis, GENESIS_HASH),
   }
   const load = async () => ({ isBusy: false, room: null })
   const failed = Promise.withResolvers<unknown>()

@@ -9,9 +9,8 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { Mempool } from '../../../node-runtime/src/daemon/transactions/mempool.ts'
 import { seedOr } from '../../checks/seed.ts'
-import { ALICE, BOB, bundle, CAROL, CLUSTERS, Ledger, ORIGIN, publicKey } from '../ledger/ledger-network.ts'
+import { ALICE, BOB, bundle, CAROL, CLUSTERS, Ledger, OWNERS, publicKey } from '../ledger/ledger-network.ts'
 
-const OWNERS = [...ORIGIN.owners.keys()]
 const genesis = {
   rules: 3,
   clusters: CLUSTERS.map((cluster, i) => ({ cluster, ownerKeys: [OWNERS[i]!] })) as never,

@@ -1,4 +1,5 @@
 /** ID4: thieves with the authority's key can sign any statement. Still, no peer accepts a node of theirs, and no block results from it. */
+
 import { X509Certificate } from 'node:crypto'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -13,8 +14,7 @@ import { verifyNotice } from '@baton/shared/crypto/notices'
 import { verifyOperatorToken } from '@baton/shared/crypto/operator-token'
 import type { Credential, Mastership, NodeCertificate } from '@baton/shared/crypto/statement-types'
 import { signStatement } from '@baton/shared/crypto/statements'
-import { ownersOf } from '@baton/shared/genesis'
-import { genesisHash } from '@baton/shared/genesis-schema'
+import { membersOfGenesis } from '@baton/shared/genesis-schema'
 import type { ClusterId, Jws, NodeId, UnixMs } from '@baton/shared/ids'
 import { expect, onTestFinished, test } from 'vitest'
 import { ed25519Verifier } from '../../../node-runtime/src/adapters/verifier/verifier.ts'
@@ -128,10 +128,7 @@ test('[ID4, ID7, ID8] the authority’s key cannot revoke nodes, create operator
 const CLUSTERS = [C1, C2]
 const application = new RecordsAndTransfers(GENESIS)
 const chain = genesisChain(sha256, {
-  network: NETWORK,
-  genesis: genesisHash(sha256, GENESIS),
-  clusters: CLUSTERS,
-  owners: ownersOf(GENESIS),
+  members: membersOfGenesis(sha256, GENESIS),
   application,
   buckets: 16,
 })

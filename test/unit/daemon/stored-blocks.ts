@@ -1,6 +1,6 @@
 /** The readers of the API thread over a store of a test. */
+import type { MemberList } from '@baton/shared/core/members/member-list'
 import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { ClusterId } from '@baton/shared/ids'
 import type { ChainReader } from '@baton/shared/ports/node-store'
 import { StoredBlocks } from '../../../node-runtime/src/daemon/api-thread/stored-blocks.ts'
 import { storedSignatures } from '../../../node-runtime/src/daemon/verification/stored-signatures.ts'
@@ -15,12 +15,12 @@ export const UNWATCHED = {
   load: async () => ({ isBusy: false, room: null }),
 }
 
-/** @param clusters missing for a simulated chain, whose certificates have no real signatures */
+/** @param members missing for a simulated chain, whose certificates have no real signatures */
 export function storedBlocksOf(
   reader: ChainReader,
-  clusters?: readonly ClusterId[],
+  members?: MemberList,
   failed: (error: unknown) => void = ignore,
 ): StoredBlocks {
-  const checkSignatures = clusters === undefined ? ignore : storedSignatures(reader, clusters)
+  const checkSignatures = members === undefined ? ignore : storedSignatures(reader, () => members)
   return new StoredBlocks({ hash: sha256, reader, checkSignatures, failed })
 }

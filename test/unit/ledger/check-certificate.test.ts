@@ -1,16 +1,16 @@
 import { checkCertificate, lookupIn } from '@baton/shared/core/ledger/blocks/check-certificate'
-import { applyMasterships, genesisTokens } from '@baton/shared/core/ledger/blocks/tokens'
+import { applyMasterships, emptyTokens } from '@baton/shared/core/ledger/blocks/tokens'
 import type { CommitCertificate } from '@baton/shared/core/ledger/types'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { Mastership } from '@baton/shared/crypto/statement-types'
 import type { Hash, Height, Round } from '@baton/shared/ids'
 import { expect, test } from 'vitest'
-import { CLUSTERS, certificateFor, mastership } from './ledger-network.ts'
+import { certificateFor, mastership, ORIGIN } from './ledger-network.ts'
 
 const BLOCK = 'cd'.repeat(32) as Hash
 /** The token table of the block: c1 at epoch 3, the others at 1. */
 const MASTERS = [mastership('c1', 3), mastership('c2'), mastership('c3'), mastership('c4')]
-const applied = applyMasterships(sha256, genesisTokens(sha256, CLUSTERS), MASTERS)
+const applied = applyMasterships(sha256, emptyTokens(sha256, ORIGIN.members, 1), MASTERS)
 if (!applied.ok) throw new Error(applied.why)
 const TABLE = applied.value
 

@@ -13,10 +13,11 @@ import type { RulesVersion } from '@baton/shared/core/ledger/execution/rules-vot
 import type { OwnedAction } from '@baton/shared/core/ledger/owned/types'
 import { loadChain } from '@baton/shared/core/ledger/state/stored-chain'
 import type { Action, CommitCertificate, SignedTransaction } from '@baton/shared/core/ledger/types'
+import { foundingMembers } from '@baton/shared/core/members/member-list'
 import { toBase64Url } from '@baton/shared/crypto/bytes'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { Mastership } from '@baton/shared/crypto/statement-types'
-import { POLICY_DEFAULTS } from '@baton/shared/genesis'
+import { type GenesisCluster, POLICY_DEFAULTS } from '@baton/shared/genesis'
 import type {
   ClusterId,
   Epoch,
@@ -44,11 +45,11 @@ export const ALICE = publicKey(2)
 export const BOB = publicKey(3)
 export const CAROL = publicKey(4)
 
-export const APPLICATION = new RecordsAndTransfers({
-  clusters: CLUSTERS.map((cluster) => ({
-    cluster,
-    ownerKeys: [OWNER],
-    founder: `${cluster}-a` as NodeId,
+export function clusterNamed(name: string, owner: PublicKey): GenesisCluster {
+  return {
+    cluster: name as ClusterId,
+    ownerKeys: [owner],
+    founder: `${name}-a` as NodeId,
     policy: {
       heartbeatMs: 50,
       suspectAfterMs: 500,
@@ -58,16 +59,19 @@ export const APPLICATION = new RecordsAndTransfers({
       durability: 'preferred',
       syncReplicas: 1,
     },
-  })),
-})
-export const ORIGIN = {
-  network: NETWORK,
-  genesis: GENESIS_HASH,
-  clusters: CLUSTERS,
-  owners: new Map(CLUSTERS.map((cluster, i) => [publicKey(31 + i), cluster])),
-  application: APPLICATION,
-  buckets: BUCKETS,
+  }
 }
+
+export const APPLICATION = new RecordsAndTransfers({ clusters: CLUSTERS.map((name) => clusterNamed(name, OWNER)) })
+/** The owners as the chain knows them. */
+export const OWNERS = CLUSTERS.map((_, at) => publicKey(31 + at))
+export const FOUNDING = {
+  network: NETWORK,
+  authorityKeys: [publicKey(30)],
+  heartbeatBlockMs: 10_000,
+  clusters: CLUSTERS.map((name, at) => clusterNamed(name, OWNERS[at]!)),
+}
+export const ORIGIN = { members: foundingMembers(FOUNDING, GENESIS_HASH), application: APPLICATION, buckets: BUCKETS }
 
 let nonces = 0
 /** A signed transaction. Its signature is arbitrary, because the ledger does not verify it. */

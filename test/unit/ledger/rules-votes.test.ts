@@ -5,10 +5,9 @@ import type { PublicKey } from '@baton/shared/ids'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { seedOr } from '../../checks/seed.ts'
-import { ALICE, CLUSTERS, Ledger, ORIGIN, publicKey, put, replaceMinter, signed } from './ledger-network.ts'
+import { ALICE, CLUSTERS, Ledger, OWNERS, publicKey, put, replaceMinter, signed } from './ledger-network.ts'
 
 const UNKNOWN = KNOWN_RULES + 1
-const OWNERS = [...ORIGIN.owners.keys()]
 const application = new RecordsAndTransfers({
   clusters: CLUSTERS.map((cluster, i) => ({ cluster, ownerKeys: [OWNERS[i]!] })) as never,
 })

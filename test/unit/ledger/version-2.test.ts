@@ -14,9 +14,8 @@ import { LIMITS } from '@baton/shared/limits'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { seedOr } from '../../checks/seed.ts'
-import { ALICE, BOB, bundle, CAROL, CLUSTERS, Ledger, ORIGIN, put, replaceMinter, signed } from './ledger-network.ts'
+import { ALICE, BOB, bundle, CAROL, CLUSTERS, Ledger, OWNERS, put, replaceMinter, signed } from './ledger-network.ts'
 
-const OWNERS = [...ORIGIN.owners.keys()]
 const clusters = CLUSTERS.map((cluster, i) => ({ cluster, ownerKeys: [OWNERS[i]!] })) as never
 const application = new RecordsAndTransfers({ clusters })
 const network = (rules: 1 | 2) =>

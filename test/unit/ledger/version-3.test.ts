@@ -9,9 +9,8 @@ import { queryView } from '@baton/shared/core/ledger/proofs/queries'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { Height } from '@baton/shared/ids'
 import { expect, test } from 'vitest'
-import { ALICE, BOB, bundle, CLUSTERS, Ledger, ORIGIN, put, signed } from './ledger-network.ts'
+import { ALICE, BOB, bundle, CLUSTERS, Ledger, OWNERS, put, signed } from './ledger-network.ts'
 
-const OWNERS = [...ORIGIN.owners.keys()]
 const clusters = CLUSTERS.map((cluster, i) => ({ cluster, ownerKeys: [OWNERS[i]!] })) as never
 const network = (rules: RulesVersion) =>
   new Ledger(new RecordsAndTransfers({ clusters, rules: rules === 1 ? undefined : rules }), undefined, rules)

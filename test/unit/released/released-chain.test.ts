@@ -15,6 +15,7 @@ import { verifyCredential } from '@baton/shared/crypto/credential'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import { peekNotice } from '@baton/shared/crypto/notices'
 import { BatonError } from '@baton/shared/errors'
+import { membersOfGenesis } from '@baton/shared/genesis-schema'
 import type { Hash, Height } from '@baton/shared/ids'
 import type { Result } from '@baton/shared/result'
 import { describe, expect, onTestFinished, test } from 'vitest'
@@ -84,10 +85,7 @@ describe.each(ANSWERED)('version $version', (release) => {
 
   test.each(nodes)('[HI3] no block of %s counts as damaged', async (node) => {
     const { config, store } = await open(release, node)
-    const blocks = storedBlocksOf(
-      store,
-      config.genesis.clusters.map(({ cluster }) => cluster),
-    )
+    const blocks = storedBlocksOf(store, membersOfGenesis(sha256, config.genesis))
     for (let height = firstBlock(store); height <= store.tip(); height++) {
       expect(finish(blocks.whole(height))?.parts.height).toBe(height)
     }
@@ -137,7 +135,7 @@ describe.each(ANSWERED)('version $version', (release) => {
       const bytes = blockTransaction(store.block(stored.height)!.bytes, stored.index)!
       return { signed: toBase64Url(bytes), receipt: valueIn(decodeReceipt(stored.receipt)) }
     }
-    const { network, genesis } = origin
+    const { network, genesis } = origin.members
     const client = {
       chainFacts: async () => ({ network, genesis, rules: 2, height: chain.tip.height }),
       // The last transaction is still on its way.

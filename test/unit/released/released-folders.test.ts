@@ -36,7 +36,7 @@ test.each(FOLDERS)(
       const stored = store.load()
       const last = stored.entries.at(-1) ?? stored.base
       expect({ own: stored.own, log: { index: last.index, hash: last.hash } }).toEqual({ own: held.own, log: held.log })
-      let previous: Hash = origin.genesis
+      let previous: Hash = origin.members.genesis
       for (let height = 1; height <= tip.height; height += 1) {
         const block = decodeStoredBlock(sha256, store.block(height as Height)!.bytes)
         if (!block.ok) throw new Error(`block ${height}: ${block.why}`)

@@ -1,6 +1,7 @@
 /** What the two threads of a node call on each other (API16). */
 
-import type { ClusterId, Height } from '@baton/shared/ids'
+import type { MemberList } from '@baton/shared/core/members/member-list'
+import type { Height } from '@baton/shared/ids'
 import type { LogFields } from '@baton/shared/ports/log'
 import type { SharedLimit } from '../../adapters/metrics/table.ts'
 import type { FilesInUse } from '../../api/access/access.ts'
@@ -13,7 +14,8 @@ import type { NodeLoad } from './transaction-index.ts'
 
 export interface ApiThreadSettings
   extends Pick<NodeConfig, 'api' | 'listen' | 'advertise' | 'dataFolder' | 'indexTransactions'> {
-  readonly clusters: readonly ClusterId[]
+  /** The members before any change. */
+  readonly founding: MemberList
   /** LM2. */
   readonly connections: number
   /** What the files under `[api]` contained for the API thread before this one. */

@@ -1,8 +1,8 @@
 /** What the API thread answers from the database alone. */
 
 import { transactionNotHere } from '@baton/shared/core/ledger/state/first-block'
+import type { MemberList } from '@baton/shared/core/members/member-list'
 import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { ClusterId } from '@baton/shared/ids'
 import type { ChainReader } from '@baton/shared/ports/node-store'
 import type { ChainService } from '../../api/node-service.ts'
 import { ChainReadings } from './read-chain.ts'
@@ -13,11 +13,11 @@ import { TransactionProofs } from './transaction-proofs.ts'
 export function chainService(
   reader: ChainReader,
   blocks: StoredBlocks,
-  clusters: readonly ClusterId[],
+  members: () => MemberList,
   index: Pick<TransactionIndex, 'find'> | null,
 ): ChainService {
   const proofs = new TransactionProofs(sha256, reader, blocks)
-  const readings = new ChainReadings(sha256, reader, blocks, clusters)
+  const readings = new ChainReadings(sha256, reader, blocks, members)
   return {
     transaction: (id) => proofs.prove(id),
     transactionsAt: (places) => readings.transactions(places),

@@ -3,6 +3,8 @@
 import { constants, getPriority, setPriority } from 'node:os'
 import { parentPort } from 'node:worker_threads'
 import { damagedHeightIn } from '@baton/shared/core/ledger/state/stored-block'
+import { followStored } from '@baton/shared/core/ledger/state/stored-members'
+import type { MemberList } from '@baton/shared/core/members/member-list'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { LogMethod } from '@baton/shared/ports/log'
 import type { ChainReader } from '@baton/shared/ports/node-store'
@@ -16,7 +18,7 @@ import { type ApiServer, serveApi } from '../../api/server.ts'
 import type { NoteObstacle, Work } from '../status/background-work.ts'
 import { storedSignatures } from '../verification/stored-signatures.ts'
 import { scanBlocks } from './block-scan.ts'
-import type { ApiThreadCalls, ApiThreadSettings, MainThreadCalls } from './calls.ts'
+import type { ApiThreadCalls, MainThreadCalls } from './calls.ts'
 import { openIndex } from './open-index.ts'
 import { StoredBlocks } from './stored-blocks.ts'
 import type { TransactionIndex } from './transaction-index.ts'
@@ -42,9 +44,10 @@ function runApiThread(port: NonNullable<typeof parentPort>): void {
       const changed = () => api?.accessChanged()
       access = await openAccess(settings, { log, inUse, changed, note: noteOf('reload') }, settings.apiTexts)
       index = openIndex(settings, reader, { load: mainThread.load, log, note: noteOf('index'), failed })
-      const checkSignatures = storedSignatures(reader, settings.clusters)
+      const members = followStored(sha256, settings.founding, reader)
+      const checkSignatures = storedSignatures(reader, members)
       const blocks = new StoredBlocks({ hash: sha256, reader, checkSignatures, failed })
-      api = await serveApi(mainThread, onDemand(reader, blocks, settings, index), {
+      api = await serveApi(mainThread, onDemand(reader, blocks, members, index), {
         listen: settings.listen.api,
         access,
         connections: settings.connections,
@@ -112,14 +115,12 @@ function yieldToMainThread(): void {
 function onDemand(
   reader: ChainReader,
   blocks: StoredBlocks,
-  settings: ApiThreadSettings,
+  members: () => MemberList,
   index: TransactionIndex | null,
 ): () => Promise<ChainService> {
   let made: Promise<ChainService> | undefined
   return () => {
-    made ??= import('./chain-service.ts').then(({ chainService }) =>
-      chainService(reader, blocks, settings.clusters, index),
-    )
+    made ??= import('./chain-service.ts').then(({ chainService }) => chainService(reader, blocks, members, index))
     return made
   }
 }

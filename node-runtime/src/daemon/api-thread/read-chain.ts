@@ -9,10 +9,11 @@ import { evidenceOf } from '@baton/shared/core/ledger/proofs/decided-header'
 import type { CheckedBlock } from '@baton/shared/core/ledger/state/stored-block'
 import { damaged } from '@baton/shared/core/ledger/state/stored-field'
 import type { LongWork } from '@baton/shared/core/long-work'
+import { type MemberList, votersAt } from '@baton/shared/core/members/member-list'
 import type { HashFunction } from '@baton/shared/core/step'
 import { peekGrant } from '@baton/shared/crypto/credential'
 import type { Credential } from '@baton/shared/crypto/statement-types'
-import type { ClusterId, Height, Jws } from '@baton/shared/ids'
+import type { Height, Jws } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import type { ChainReader } from '@baton/shared/ports/node-store'
 import type {
@@ -28,15 +29,15 @@ export class ChainReadings {
   readonly #hash: HashFunction
   readonly #reader: ChainReader
   readonly #blocks: StoredBlocks
-  readonly #clusters: readonly ClusterId[]
+  readonly #members: () => MemberList
   /** Consecutive blocks name the same masters. */
   readonly #holders = new Map<Jws, TokenHolder | null>()
 
-  constructor(hash: HashFunction, reader: ChainReader, blocks: StoredBlocks, clusters: readonly ClusterId[]) {
+  constructor(hash: HashFunction, reader: ChainReader, blocks: StoredBlocks, members: () => MemberList) {
     this.#hash = hash
     this.#reader = reader
     this.#blocks = blocks
-    this.#clusters = clusters
+    this.#members = members
   }
 
   /** Null above the tip. @throws BatonError NOT_HERE, STORAGE_DAMAGED */
@@ -99,7 +100,8 @@ export class ChainReadings {
     const certificate = decodeCertificate(bytes)
     if (!certificate.ok) throw damaged(`the certificate of block ${height}`)
     const { credentials } = certificate.value
-    return clusterVotes(this.#clusters, certificate.value, this.#holdersOf(table), this.#holdersOf(credentials))
+    const voters = votersAt(this.#members(), certificate.value.height)
+    return clusterVotes(voters, certificate.value, this.#holdersOf(table), this.#holdersOf(credentials))
   }
 
   /** Stored credentials were verified before. */

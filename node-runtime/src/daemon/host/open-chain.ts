@@ -1,10 +1,10 @@
 /** The chain that this node has stored or, without one, the state that genesis describes. */
+
 import type { Application } from '@baton/shared/core/ledger/application'
 import { genesisChain } from '@baton/shared/core/ledger/chain'
 import { loadChain } from '@baton/shared/core/ledger/state/stored-chain'
 import { sha256 } from '@baton/shared/crypto/hash-node'
-import { ownersOf } from '@baton/shared/genesis'
-import { genesisHash } from '@baton/shared/genesis-schema'
+import { membersOfGenesis } from '@baton/shared/genesis-schema'
 import type { SqliteStore } from '../../adapters/sqlite-store.ts'
 import type { NodeConfig } from '../../config/types.ts'
 import { bindNode } from './folder-owner.ts'
@@ -13,14 +13,7 @@ import { rulesEnd } from './known-rules.ts'
 /** @throws BatonError when the store belongs to another node or network, cannot be read, or needs a newer program */
 export function openChain(config: NodeConfig, application: Application, store: SqliteStore) {
   const { genesis } = config
-  const origin = {
-    network: genesis.network,
-    genesis: genesisHash(sha256, genesis),
-    clusters: genesis.clusters.map(({ cluster }) => cluster),
-    owners: ownersOf(genesis),
-    application,
-    rules: genesis.rules,
-  }
+  const origin = { members: membersOfGenesis(sha256, genesis), application, rules: genesis.rules }
   bindNode(store, config)
   const genesisState = genesisChain(sha256, origin)
   const chain = store.tip() === 0 ? genesisState : loadChain(sha256, origin, store)

@@ -51,9 +51,9 @@ export function apiPart(base: Base, needs: ApiNeeds): ApiPart {
   let thread: ApiThread | null = null
   return {
     async listen() {
-      const { api, listen, advertise, dataFolder, indexTransactions, genesis } = config
-      const clusters = genesis.clusters.map(({ cluster }) => cluster)
-      const settings = { api, listen, advertise, dataFolder, indexTransactions, clusters, apiTexts: kept.apiTexts }
+      const { api, listen, advertise, dataFolder, indexTransactions } = config
+      const founding = base.genesisState.members
+      const settings = { api, listen, advertise, dataFolder, indexTransactions, founding, apiTexts: kept.apiTexts }
       thread = await startApiThread({ ...settings, connections: base.files.clients }, calls, fail)
       return thread.address
     },

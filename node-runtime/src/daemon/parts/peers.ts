@@ -47,7 +47,7 @@ export function peerPart(base: Base, needs: PeerNeeds): PeerPart {
   const { membership, twins, onRelay, arbiterNode, state, enqueue, take, onState, onEngine } = needs
   const { mempool, filler, gossip, submissions, verifier } = needs.transactions
   const journal = config.voteJournal ? new VoteJournal(config.dataFolder) : null
-  const greetings = new Greetings({ genesis: origin.genesis, refusals })
+  const greetings = new Greetings({ genesis: origin.members.genesis, refusals })
   const wire = new PeerWire(
     () => links,
     metrics,

@@ -57,8 +57,7 @@ export function snapshotPart(base: Base, needs: SnapshotNeeds): SnapshotPart {
   const taker = new StateTaker({ ...here, ...asking, note: (why) => work.note('snapshot', why), taken: restart })
   const writing = { ...asking, store, commit, hash: sha256, log }
   const history = new HistoryFetcher({ ...writing, note: (why) => work.note('history', why) })
-  const clusters = config.genesis.clusters.map(({ cluster }) => cluster)
-  const checkSignatures = storedSignatures(store, clusters)
+  const checkSignatures = storedSignatures(store, () => state().chain.members)
   const repair = new BlockRepair({
     ...writing,
     slices,

@@ -2,9 +2,11 @@
  * Handles what arrives on peer links: decodes it, verifies it, and passes it to the node in the order of each link. A verification may take several
  * iterations of the event loop. Later messages on that link wait for it, except heartbeats and pre-votes.
  */
+
 import { decodeBlock } from '@baton/shared/codec/block'
 import { decodeCertificate } from '@baton/shared/codec/certificate'
 import type { Proposal, Vote } from '@baton/shared/core/consensus/messages'
+import { tokensBefore } from '@baton/shared/core/ledger/blocks/tokens'
 import type { CertifiedBlock, NodeInput } from '@baton/shared/core/node/io'
 import { mastershipOfVote } from '@baton/shared/core/node/peers/screen'
 import { signerOf } from '@baton/shared/core/node/peers/seen-acts'
@@ -316,8 +318,8 @@ export class PeerInbox {
   async #blocks(from: NodeId, message: Blocks): Promise<void> {
     const { state, enqueue, refused, hash, verifier } = this.#ports
     const certified: CertifiedBlock[] = []
-    const { tip, tokens } = state().chain
-    let table = tokens
+    const { tip, nextTokens, members } = state().chain
+    let table = nextTokens
     let height: number = tip.height
     for (const stored of message.blocks) {
       const block = decodeBlock(hash, stored.block)
@@ -330,11 +332,13 @@ export class PeerInbox {
       if (block.value.header.height !== height + 1) break
       const facts = await verifier.decided(block.value, certificate.value, table)
       if (!facts.ok) {
-        refused(from, facts.code, `block ${height + 1}: ${facts.why}`)
+        // MB4: an earlier block of this range may change the members. This node asks again when it has executed that block.
+        const isEarly = facts.code === 'PEER_UNEXPECTED' && certified.length > 0
+        if (!isEarly) refused(from, facts.code, `block ${height + 1}: ${facts.why}`)
         break
       }
-      table = facts.value.after
       height += 1
+      table = tokensBefore(hash, facts.value.after, members, height + 1)
       certified.push({ block: block.value, certificate: certificate.value, facts: facts.value })
     }
     enqueue({ kind: 'blocks', from, request: message.request, height: message.height as never, blocks: certified })

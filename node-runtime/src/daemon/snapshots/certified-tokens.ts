@@ -1,8 +1,10 @@
 /** The token table that belongs to what a peer has sent (LE20). */
-import { applyMasterships, genesisTokens, type TokenTable } from '@baton/shared/core/ledger/blocks/tokens'
+
+import { applyMasterships, emptyTokens, type TokenTable } from '@baton/shared/core/ledger/blocks/tokens'
 import type { HashFunction } from '@baton/shared/core/step'
 import type { Trust } from '@baton/shared/crypto/authority-keys'
 import type { Credential } from '@baton/shared/crypto/statement-types'
+import { foundersOf } from '../../client/open-header.ts'
 import type { Credentials } from '../verification/credentials.ts'
 import { accepted } from './accepted.ts'
 
@@ -19,7 +21,6 @@ export async function tokensAfter(
   given: readonly Credential[],
 ): Promise<TokenTable> {
   const verified = accepted(await credentials.verifyAll(given))
-  const clusters = genesis.clusters.map(({ cluster }) => cluster)
   const masterships = verified.map(({ mastership }) => mastership)
-  return accepted(applyMasterships(hash, before ?? genesisTokens(hash, clusters), masterships))
+  return accepted(applyMasterships(hash, before ?? emptyTokens(hash, foundersOf(genesis), 1), masterships))
 }

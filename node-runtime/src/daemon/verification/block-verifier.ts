@@ -107,7 +107,7 @@ export class BlockVerifier {
     const after = applyMasterships(this.#ports.hash, table, masterships.value)
     if (!after.ok) return after
     if (after.value.hash !== block.header.tokens)
-      return failure('PEER_MALFORMED', 'the token table is not the one of the header')
+      return failure('PEER_UNEXPECTED', 'the token table is not the one of the header')
     if (certificate.block !== block.hash || certificate.height !== block.header.height) {
       return failure('PEER_MALFORMED', 'the certificate is for another block')
     }

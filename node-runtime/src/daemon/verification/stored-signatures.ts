@@ -7,14 +7,14 @@ import { decodeCertificate } from '@baton/shared/codec/certificate'
 import { voteSignBytes } from '@baton/shared/codec/vote'
 import { checkCertificate, lookupIn } from '@baton/shared/core/ledger/blocks/check-certificate'
 import { credentialsAt } from '@baton/shared/core/ledger/blocks/token-history'
-import { applyMasterships, genesisTokens } from '@baton/shared/core/ledger/blocks/tokens'
+import { applyMasterships, emptyTokens } from '@baton/shared/core/ledger/blocks/tokens'
 import { type CheckedHeader, readOf } from '@baton/shared/core/ledger/state/stored-block'
 import { damagedBlock } from '@baton/shared/core/ledger/state/stored-field'
+import type { MemberList } from '@baton/shared/core/members/member-list'
 import { peekCertificate } from '@baton/shared/crypto/certificate-chain'
 import { peekGrant } from '@baton/shared/crypto/credential'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { Credential, Mastership } from '@baton/shared/crypto/statement-types'
-import type { ClusterId } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import type { ChainReader } from '@baton/shared/ports/node-store'
 import { ed25519Verifier } from '../../adapters/verifier/verifier.ts'
@@ -22,10 +22,9 @@ import { ed25519Verifier } from '../../adapters/verifier/verifier.ts'
 /** The check throws as `checkStoredBlock` does. It passes a block of a store that has no history of tokens. */
 export function storedSignatures(
   reader: Pick<ChainReader, 'stateValue'>,
-  clusters: readonly ClusterId[],
+  members: () => MemberList,
 ): (checked: CheckedHeader) => void {
   const verifier = ed25519Verifier()
-  const start = genesisTokens(sha256, clusters)
   /** By grant. Consecutive blocks name the same masters. */
   const known = new Map<string, Mastership>()
 
@@ -45,7 +44,7 @@ export function storedSignatures(
     const { height, network } = block.header
     const credentials = readOf(height, () => credentialsAt(reader, height))
     if (credentials === null) return
-    const table = applyMasterships(sha256, start, credentials.flatMap(mastershipIn))
+    const table = applyMasterships(sha256, emptyTokens(sha256, members(), height), credentials.flatMap(mastershipIn))
     const certificate = decodeCertificate(bytes)
     if (!table.ok || !certificate.ok) throw damagedBlock(height, 'its certificate or its credentials cannot be read')
     const late = certificate.value.credentials.flatMap(mastershipIn)

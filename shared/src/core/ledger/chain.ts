@@ -1,10 +1,12 @@
 /** The state of the chain at the tip, on which the next block is validated and executed. */
+
 import { encodeCanonical } from '../../codec/cbor.ts'
 import { hashToBytes } from '../../codec/hash-bytes.ts'
-import { type ClusterId, HASH_PATTERN, type Hash, type Height, type NetworkId, type PublicKey } from '../../ids.ts'
+import { HASH_PATTERN, type Hash, type Height, type NetworkId } from '../../ids.ts'
+import type { MemberList } from '../members/member-list.ts'
 import type { HashFunction } from '../step.ts'
 import type { Application } from './application.ts'
-import { genesisTokens, type TokenTable } from './blocks/tokens.ts'
+import { emptyTokens, type TokenTable } from './blocks/tokens.ts'
 import { genesisVotes, type RulesVersion, type RulesVotes } from './execution/rules-votes.ts'
 import { createStateTree, DEFAULT_BUCKETS, type StateTree, stateRoot } from './state/state-tree.ts'
 
@@ -37,7 +39,12 @@ export interface ChainState {
   /** Result hash before the first block. */
   readonly genesisResult: Hash
   readonly tip: ChainTip
+  /** With the changes that were executed up to the tip. They say who decides the next two heights. */
+  readonly members: MemberList
+  /** The table after the tip, with which the certificate of the tip is checked. */
   readonly tokens: TokenTable
+  /** The table to which the next block adds its credentials. It has the voters of that height. */
+  readonly nextTokens: TokenTable
   readonly tree: StateTree
   readonly treeVersion: number
   /** The members' votes on changes of the rules, counted up to the tip. */
@@ -45,12 +52,8 @@ export interface ChainState {
 }
 
 export interface ChainOrigin {
-  readonly network: NetworkId
-  /** Hash of the genesis document, which block 1 names as its previous block. */
-  readonly genesis: Hash
-  readonly clusters: readonly ClusterId[]
-  /** The cluster of each owner key of genesis. */
-  readonly owners: ReadonlyMap<PublicKey, ClusterId>
+  /** Before any change. Block 1 names its hash of genesis as the previous block. */
+  readonly members: MemberList
   readonly application: Application
   /** The version of the rules with which the network begins. Default: 1. */
   readonly rules?: RulesVersion | undefined
@@ -60,20 +63,32 @@ export interface ChainOrigin {
 
 /** The chain before its first block. */
 export function genesisChain(hash: HashFunction, origin: ChainOrigin): ChainState {
+  const { members } = origin
+  const { network, genesis } = members
   const tree = createStateTree(hash, origin.buckets ?? DEFAULT_BUCKETS)
   const layout = encodeCanonical(['baton-state/1', origin.application.snapshot, tree.buckets])
   const parts: ResultParts = {
-    previous: origin.genesis,
+    previous: genesis,
     state: stateRoot(tree),
     receipts: hash(layout),
     height: 0 as Height,
   }
   const genesisResult = resultHash(hash, parts)
-  const tip = { height: parts.height, hash: origin.genesis, time: 0, result: genesisResult, parts }
-  const tokens = genesisTokens(hash, origin.clusters)
-  const votes = genesisVotes(origin.owners, origin.rules ?? 1)
-  const { network, genesis } = origin
-  return { network, genesis, genesisResult, tip, tokens, tree, treeVersion: tree.version, votes }
+  const tip = { height: parts.height, hash: genesis, time: 0, result: genesisResult, parts }
+  const tokens = emptyTokens(hash, members, 1)
+  const votes = genesisVotes(members, origin.rules ?? 1)
+  return {
+    network,
+    genesis,
+    genesisResult,
+    tip,
+    members,
+    tokens,
+    nextTokens: tokens,
+    tree,
+    treeVersion: tree.version,
+    votes,
+  }
 }
 
 /** Hash over `previous result ‖ state root ‖ receipts root ‖ height`, with its own domain. */

@@ -5,7 +5,7 @@
 import { z } from 'zod'
 import type { Created } from '../../core/registry/types.ts'
 import { grant } from '../../crypto/statement-schemas.ts'
-import { clusterPolicySchema } from '../../genesis-schema.ts'
+import { clusterPolicySchema } from '../../genesis-cluster.ts'
 import * as id from '../../id-schemas.ts'
 import { LIMITS } from '../../limits.ts'
 import { nodeViewSchema, orderViewSchema, quarantineViewSchema, switchoverViewSchema } from '../control-schemas.ts'

@@ -1,4 +1,5 @@
 /** Earlier and damaged blocks come from a peer: real databases, keys, certificates and frames. */
+
 import { cpSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -16,8 +17,8 @@ import { checkStoredBlock } from '@baton/shared/core/ledger/state/stored-block'
 import type { CommitCertificate } from '@baton/shared/core/ledger/types'
 import { finish } from '@baton/shared/core/long-work'
 import { sha256 } from '@baton/shared/crypto/hash-node'
-import { type Genesis, ownersOf } from '@baton/shared/genesis'
-import { genesisHash } from '@baton/shared/genesis-schema'
+import type { Genesis } from '@baton/shared/genesis'
+import { genesisHash, membersOfGenesis } from '@baton/shared/genesis-schema'
 import type { Height, NodeId } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import type { LinkedPeer } from '@baton/shared/ports/peer-links'
@@ -55,9 +56,7 @@ async function storedChain(blocks: readonly (readonly Put[])[], application: App
   const context = { hash: sha256, reader: store, application }
   const masterships = await Promise.all(CLUSTERS.map((cluster) => masterOf(genesis, cluster, 1)))
   let chain: ChainState = genesisChain(sha256, {
-    ...head,
-    clusters: CLUSTERS,
-    owners: ownersOf(genesis),
+    members: membersOfGenesis(sha256, genesis),
     application,
     rules: 3,
   })
@@ -143,10 +142,10 @@ function fetching(chain: typeof small, end: number) {
 
 function repairing(store: SqliteStore, donor = copyOf(small)) {
   const { link, ports } = linkedWith(donor, store)
-  const checkSignatures = storedSignatures(store, CLUSTERS)
+  const checkSignatures = storedSignatures(store, () => membersOfGenesis(sha256, genesis))
   const repair = new BlockRepair({ ...ports, checkSignatures, slices: new TimeSlices(), metrics: { add() {} } })
   onTestFinished(() => repair.stop())
-  return { link, repair, blocks: storedBlocksOf(store, CLUSTERS, repair.failed) }
+  return { link, repair, blocks: storedBlocksOf(store, membersOfGenesis(sha256, genesis), repair.failed) }
 }
 
 /** Changes one bit, so many bytes before the end of the value. */

@@ -1,4 +1,5 @@
 /** One node takes the state of another one (LE20): real databases, keys and certificates; the link between them is a function that can alter pages. */
+
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -16,8 +17,8 @@ import { loadChain } from '@baton/shared/core/ledger/state/stored-chain'
 import type { CommitCertificate, SignedTransaction } from '@baton/shared/core/ledger/types'
 import type { NodeState } from '@baton/shared/core/node/state'
 import { sha256 } from '@baton/shared/crypto/hash-node'
-import { type Genesis, ownersOf } from '@baton/shared/genesis'
-import { genesisHash } from '@baton/shared/genesis-schema'
+import type { Genesis } from '@baton/shared/genesis'
+import { membersOfGenesis } from '@baton/shared/genesis-schema'
 import type { Height, NodeId, PublicKey } from '@baton/shared/ids'
 import type { LinkedPeer } from '@baton/shared/ports/peer-links'
 import type { PeerMessage, StatePage } from '@baton/shared/protocol/peer'
@@ -49,10 +50,7 @@ let runs = 0
 
 const application = () => new RecordsAndTransfers(genesis)
 const origin = () => ({
-  network: genesis.network,
-  genesis: genesisHash(sha256, genesis),
-  clusters: CLUSTERS,
-  owners: ownersOf(genesis),
+  members: membersOfGenesis(sha256, genesis),
   application: application(),
   rules: genesis.rules,
 })

@@ -12,6 +12,7 @@ import { toBase64Url } from '@baton/shared/crypto/bytes'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { Genesis } from '@baton/shared/genesis'
 import type { ClusterId, Hash, Height, NetworkId, PublicKey } from '@baton/shared/ids'
+import { ORIGIN } from '../ledger-network.ts'
 
 export const MEMBERS = ['c1', 'c2', 'c3'] as ClusterId[]
 export const [C1, C2, C3] = MEMBERS as [ClusterId, ClusterId, ClusterId]
@@ -25,7 +26,7 @@ export const OWNERS = [1, 2, 3].map(keyNumber)
 export const [OWNER1, OWNER2, OWNER3] = OWNERS as [PublicKey, PublicKey, PublicKey]
 export const [ALICE, BOB, CAROL] = [11, 12, 13].map(keyNumber) as [PublicKey, PublicKey, PublicKey]
 
-const NO_VOTES = { votes: genesisVotes(new Map(), 2) }
+const NO_VOTES = { votes: { ...genesisVotes(ORIGIN.members, 2), minters: new Map() } }
 
 export class Scene {
   readonly state = new Map<string, Uint8Array>()

@@ -1,4 +1,4 @@
-/** Ed25519 without WebCrypto. In the page, it takes the place of `crypto/ed25519.ts`, of `jose` and of the node's verifier. */
+/** Ed25519 without WebCrypto. In the page, it takes the place of `crypto/ed25519.ts` and of `jose`. */
 import { fromBase64Url, sameBytes, toHex, toUtf8 } from '@baton/shared/crypto/bytes'
 import { pointProblem, signatureProblem } from '@baton/shared/crypto/strict-ed25519'
 import { Point } from '@noble/ed25519'
@@ -39,10 +39,3 @@ export async function compactVerify(jws: string, key: string): Promise<void> {
 
 /** The page signs nothing. */
 export const CompactSign = undefined
-
-export function ed25519Verifier() {
-  return {
-    verifyAll: async (all: readonly { key: string; message: Uint8Array; signature: Uint8Array }[]) =>
-      all.map(({ key, message, signature }) => verifyEd25519(key, message, signature)),
-  }
-}

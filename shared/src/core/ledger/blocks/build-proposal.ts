@@ -44,8 +44,8 @@ export function buildProposal(
 ): BlockProposal {
   const { tip } = chain
   assert((input.lastCommit === null) === (tip.height === 0), 'a block has the certificate of the previous one')
-  const masterships = newMasterships(chain.tokens, input.masterships)
-  const tokens = applyMasterships(context.hash, chain.tokens, masterships)
+  const masterships = newMasterships(chain.nextTokens, input.masterships)
+  const tokens = applyMasterships(context.hash, chain.nextTokens, masterships)
   assert(tokens.ok, 'new masterships raise the table')
   const credentials = masterships.map(({ credential }) => credential)
   const { proposer, lastCommit } = input

@@ -34,7 +34,7 @@ export function checkCertificate(
     if (last !== null && byName(last, vote.cluster) >= 0) return failure('PEER_MALFORMED', 'votes are not sorted')
     last = vote.cluster
     const entry = table.entries.find(({ cluster }) => cluster === vote.cluster)
-    if (entry === undefined) return failure('PEER_MALFORMED', `${vote.cluster} is not a cluster of this network`)
+    if (entry === undefined) return failure('PEER_MALFORMED', `${vote.cluster} is not a voter at this height`)
     if (compareTokens(vote, entry) < 0) continue
     const named = table.masterships.get(vote.cluster)
     const mastership = named !== undefined && sameToken(named, vote) ? named : mastershipOf(vote.cluster, vote)

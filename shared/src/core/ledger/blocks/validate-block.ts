@@ -63,11 +63,11 @@ export function continuesChain(
     return refuse('result', `after height ${tip.height} this node has another result`, 'PEER_UNEXPECTED')
   }
   if (header.time < tip.time) return refuse('time', `time ${header.time} is before ${tip.time}`)
-  if (!chain.tokens.entries.some(({ cluster }) => cluster === header.proposer)) {
-    return refuse('proposer', `${header.proposer} is not a cluster of this network`)
+  if (!chain.nextTokens.entries.some(({ cluster }) => cluster === header.proposer)) {
+    return refuse('proposer', `${header.proposer} is not a voter at this height`)
   }
   if (!carriesExactly(block, masterships)) return refuse('tokens', 'not every credential is verified')
-  const tokens = applyMasterships(hash, chain.tokens, masterships)
+  const tokens = applyMasterships(hash, chain.nextTokens, masterships)
   if (!tokens.ok) return refuse('tokens', tokens.why, tokens.code)
   if (header.tokens !== tokens.value.hash) return refuse('tokens', 'the token table does not match the header')
   return { ok: true, tokens: tokens.value }

@@ -8,7 +8,7 @@ import { merkleRoot } from '../../merkle/merkle.ts'
 import type { HashFunction } from '../../step.ts'
 import type { Application } from '../application.ts'
 import { writeTokenHistory } from '../blocks/token-history.ts'
-import { applyMasterships } from '../blocks/tokens.ts'
+import { applyMasterships, tokensBefore } from '../blocks/tokens.ts'
 import { type ChainState, type ResultParts, resultHash } from '../chain.ts'
 import { chainInvariants } from '../invariants.ts'
 import { changeState, stateRoot } from '../state/state-tree.ts'
@@ -65,7 +65,7 @@ export function executeBlock(chain: ChainState, decided: DecidedBlock, context: 
   assert(chain.treeVersion === chain.tree.version, 'a block was already executed on this chain state')
   assert(header.height === chain.tip.height + 1 && header.previous === chain.tip.hash, 'the block continues the chain')
   assert(decided.transactions.length === block.transactions.length, 'a block is executed with its transactions')
-  const tokens = applyMasterships(hash, chain.tokens, decided.masterships)
+  const tokens = applyMasterships(hash, chain.nextTokens, decided.masterships)
   assert(tokens.ok && tokens.value.hash === header.tokens, 'the masterships of a decided block match its header')
 
   const rules = rulesAt(chain.votes, header.height)
@@ -101,14 +101,15 @@ export function executeBlock(chain: ChainState, decided: DecidedBlock, context: 
     if (value !== earlier.joining.get(key)) writes.push({ kind: 'state', key, value })
   }
   writes.push(...buckets, writeRoots(parts))
-  if (tokens.value !== chain.tokens) {
+  if (tokens.value.masterships !== chain.tokens.masterships) {
     writes.push(writeTokens(tokens.value), ...writeTokenHistory(tokens.value, header.height, reader))
   }
   writes.push({ kind: 'block', height: header.height, hash: block.hash, bytes: block.bytes, certificate, result })
   writes.push(...writeVotes(chain.votes, votes, header.height))
 
   const tip = { height: header.height, hash: block.hash, time: header.time, result, parts }
-  const next = { ...chain, tip, tokens: tokens.value, treeVersion: chain.tree.version, votes }
+  const nextTokens = tokensBefore(hash, tokens.value, chain.members, header.height + 1)
+  const next = { ...chain, tip, tokens: tokens.value, nextTokens, treeVersion: chain.tree.version, votes }
   const broken = chainInvariants(chain, next)
   assert(broken.length === 0, `after block ${header.height}: ${broken.join(', ')}`)
   return { chain: next, writes, receipts: executions.receipts, result }

@@ -3,15 +3,18 @@
  * the first height with that version. Only keys that mint for the cluster have a vote. The count depends on the stored chain alone, so it does not
  * matter when a node was upgraded to a program that counts.
  */
+
 import { decodeStoredBlock } from '../../../codec/block.ts'
 import { encodeCanonical } from '../../../codec/cbor.ts'
 import { containsText } from '../../../codec/contains-text.ts'
 import type { FieldReader } from '../../../codec/field-reader.ts'
 import { publicKeyBytes } from '../../../codec/public-key.ts'
 import { decodeReceipt } from '../../../codec/receipt.ts'
+import { ownersOf } from '../../../genesis.ts'
 import type { ClusterId, Height, PublicKey } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
 import type { ChainReader, LedgerWrite } from '../../../ports/node-store.ts'
+import { type MemberList, setAt, votersAt } from '../../members/member-list.ts'
 import type { HashFunction } from '../../step.ts'
 import { openTransactions } from '../blocks/open-transactions.ts'
 import { minterKey } from '../built-in/minters.ts'
@@ -55,9 +58,9 @@ export function isBeyondRules(chain: {
 }
 
 /** @param rules the version with which the network begins */
-export function genesisVotes(owners: ReadonlyMap<PublicKey, ClusterId>, rules: RulesVersion): RulesVotes {
+export function genesisVotes(members: MemberList, rules: RulesVersion): RulesVotes {
   const from = VERSIONS.filter((version) => version <= rules).map((version) => [version, 1 as Height] as const)
-  return { minters: owners, named: new Map(), from: new Map(from) }
+  return { minters: ownersOf({ clusters: setAt(members, 1).everyone }), named: new Map(), from: new Map(from) }
 }
 
 /** The first height with this version or a later one, which includes it: the members can skip a version. Null: they have agreed on none. */
@@ -171,15 +174,15 @@ function sorted<Key extends string | number, Value>(entries: ReadonlyMap<Key, Va
 export function loadVotes(
   hash: HashFunction,
   genesis: RulesVotes,
-  clusters: readonly ClusterId[],
+  members: MemberList,
   reader: ChainReader,
 ): RulesVotes {
   const stored = storedField(reader.stateValue(RULES_KEY), readStored)
-  if (stored === null && !hasVotes(genesis, clusters, reader)) return genesis
+  if (stored === null && !hasVotes(genesis, votersAt(members, 1), reader)) return genesis
   let votes = stored?.votes ?? genesis
   const tip = reader.tip()
   for (let height = (stored?.upTo ?? 0) + 1; height <= tip; height++) {
-    votes = countStored(hash, votes, clusters.length, height as Height, reader)
+    votes = countStored(hash, votes, votersAt(members, height).length, height as Height, reader)
   }
   return votes
 }

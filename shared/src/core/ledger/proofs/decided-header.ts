@@ -4,15 +4,18 @@ import { decodeStoredBlock } from '../../../codec/block.ts'
 import { encodeHeader, readHeader } from '../../../codec/block-header.ts'
 import { decodeCertificate } from '../../../codec/certificate.ts'
 import { decodeFields } from '../../../codec/decode-fields.ts'
+import type { FieldReader } from '../../../codec/field-reader.ts'
 import type { Credential, Mastership } from '../../../crypto/statement-types.ts'
-import type { ClusterId, Hash, Height, NetworkId } from '../../../ids.ts'
+import type { Hash, Height } from '../../../ids.ts'
+import { LIMITS } from '../../../limits.ts'
 import type { ChainReader } from '../../../ports/node-store.ts'
 import { failure, type Result, success } from '../../../result.ts'
+import { type MemberList, votersAt } from '../../members/member-list.ts'
 import type { HashFunction } from '../../step.ts'
 import { checkCertificate, lookupIn, type VoteCheck } from '../blocks/check-certificate.ts'
 import { type ClusterVote, clusterVotes } from '../blocks/cluster-votes.ts'
 import { credentialsAt } from '../blocks/token-history.ts'
-import { applyMasterships, genesisTokens } from '../blocks/tokens.ts'
+import { applyMasterships, emptyTokens } from '../blocks/tokens.ts'
 import type { Block, BlockHeader } from '../types.ts'
 
 export interface DecidedHeader {
@@ -40,6 +43,18 @@ export function evidenceOf(
   return credentials && { header: encodeHeader(block.header), certificate, credentials }
 }
 
+export function writeDecidedHeader({ header, certificate, credentials }: DecidedHeader): readonly unknown[] {
+  return [header, certificate, credentials.map((one) => [one.grant, one.certificate])]
+}
+
+export function readDecidedHeader(fields: FieldReader): DecidedHeader {
+  return {
+    header: fields.bytes(LIMITS.blockBytes),
+    certificate: fields.bytes(LIMITS.blockBytes),
+    credentials: fields.list(LIMITS.clusters, (item) => item.array((pair) => pair.credential())),
+  }
+}
+
 export interface OpenedHeader {
   readonly hash: Hash
   readonly header: BlockHeader
@@ -54,7 +69,7 @@ export interface OpenedHeader {
  */
 export function openDecidedHeader(
   hash: HashFunction,
-  network: { readonly network: NetworkId; readonly clusters: readonly ClusterId[] },
+  members: MemberList,
   said: DecidedHeader,
   masterships: readonly Mastership[],
   late: readonly Mastership[],
@@ -64,18 +79,18 @@ export function openDecidedHeader(
   const certificate = decodeCertificate(said.certificate)
   if (!certificate.ok) return certificate
   const blockHash = hash(said.header)
-  if (header.value.network !== network.network)
+  if (header.value.network !== members.network)
     return failure('PEER_MALFORMED', `the header is of network ${header.value.network}`)
   if (certificate.value.block !== blockHash || certificate.value.height !== header.value.height) {
     return failure('PEER_MALFORMED', 'the certificate is for another block')
   }
-  const table = applyMasterships(hash, genesisTokens(hash, network.clusters), masterships)
+  const table = applyMasterships(hash, emptyTokens(hash, members, header.value.height), masterships)
   if (!table.ok) return table
   if (table.value.hash !== header.value.tokens) {
     return failure('PEER_MALFORMED', 'the credentials do not match the token table that the header names')
   }
   const check = checkCertificate(certificate.value, table.value, lookupIn(late))
   if (!check.ok) return check
-  const votes = clusterVotes(network.clusters, certificate.value, masterships, late)
+  const votes = clusterVotes(votersAt(members, header.value.height), certificate.value, masterships, late)
   return success({ hash: blockHash, header: header.value, votes, checks: check.checks })
 }

@@ -14,10 +14,15 @@ import type { LongWork } from '../../long-work.ts'
 import { merkleRoot } from '../../merkle/merkle.ts'
 import type { HashFunction } from '../../step.ts'
 import { type ResultParts, resultHash } from '../chain.ts'
-import { type DecidedHeader, decidedHeader, type OpenedHeader } from '../proofs/decided-header.ts'
+import {
+  type DecidedHeader,
+  decidedHeader,
+  type OpenedHeader,
+  readDecidedHeader,
+  writeDecidedHeader,
+} from '../proofs/decided-header.ts'
 import type { Block } from '../types.ts'
 import { firstBlock } from './first-block.ts'
-import { readDecidedHeader, writeDecidedHeader } from './state-pages.ts'
 import { type CheckedBlock, checkStoredBlock, damagedHeightIn } from './stored-block.ts'
 import { writeRoots } from './stored-chain.ts'
 

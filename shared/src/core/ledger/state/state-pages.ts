@@ -4,7 +4,6 @@ import { decodeBlock } from '../../../codec/block.ts'
 import { encodeCanonical } from '../../../codec/cbor.ts'
 import { encodeCertificate } from '../../../codec/certificate.ts'
 import { decodeFields } from '../../../codec/decode-fields.ts'
-import type { FieldReader } from '../../../codec/field-reader.ts'
 import { hashToBytes } from '../../../codec/hash-bytes.ts'
 import type { Hash, Height } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
@@ -17,7 +16,13 @@ import { type ResultParts, resultHash } from '../chain.ts'
 import { CREATOR_PREFIX, endOf, JOINED_KEY } from '../execution/earlier-records.ts'
 import { IDS_PREFIX, idsIn, NO_RECEIPT } from '../execution/executed-ids.ts'
 import { VOTES_KEY } from '../execution/rules-votes.ts'
-import { type DecidedHeader, decidedHeader, type OpenedHeader } from '../proofs/decided-header.ts'
+import {
+  type DecidedHeader,
+  decidedHeader,
+  type OpenedHeader,
+  readDecidedHeader,
+  writeDecidedHeader,
+} from '../proofs/decided-header.ts'
 import type { Block } from '../types.ts'
 import { readResultParts, writeRoots, writeTokens } from './stored-chain.ts'
 
@@ -73,18 +78,6 @@ export function decodeStateHead(page: Uint8Array): Result<StateHead> {
     proof: fields.array(readDecidedHeader),
     next: fields.nullable(() => fields.array(readDecidedHeader)),
   }))
-}
-
-export function writeDecidedHeader({ header, certificate, credentials }: DecidedHeader): readonly unknown[] {
-  return [header, certificate, credentials.map((one) => [one.grant, one.certificate])]
-}
-
-export function readDecidedHeader(fields: FieldReader): DecidedHeader {
-  return {
-    header: fields.bytes(LIMITS.blockBytes),
-    certificate: fields.bytes(LIMITS.blockBytes),
-    credentials: fields.list(LIMITS.clusters, (item) => item.array((pair) => pair.credential())),
-  }
 }
 
 /** A height whose result the network has certified, with its two blocks. */

@@ -1,4 +1,5 @@
 /** The chain's own entries in a node's store, and how a starting node loads the chain from them. */
+
 import { decodeStoredBlock } from '../../../codec/block.ts'
 import { encodeCanonical } from '../../../codec/cbor.ts'
 import type { FieldReader } from '../../../codec/field-reader.ts'
@@ -8,12 +9,13 @@ import type { Epoch, Generation, Hash, Height, PublicKey } from '../../../ids.ts
 import { LIMITS } from '../../../limits.ts'
 import type { ChainReader, LedgerWrite } from '../../../ports/node-store.ts'
 import type { HashFunction } from '../../step.ts'
-import { applyMasterships, byName, type TokenTable } from '../blocks/tokens.ts'
+import { applyMasterships, byName, emptyTokens, type TokenTable, tokensBefore } from '../blocks/tokens.ts'
 import { type ChainOrigin, type ChainState, genesisChain, type ResultParts, resultHash } from '../chain.ts'
 import { loadVotes } from '../execution/rules-votes.ts'
 import { SYSTEM_PREFIX } from '../types.ts'
 import { createStateTree, stateRoot } from './state-tree.ts'
 import { damaged, storedField } from './stored-field.ts'
+import { storedMembers } from './stored-members.ts'
 
 export const TOKENS_KEY = `${SYSTEM_PREFIX}tokens`
 const PUBLIC_KEY_CHARACTERS = 43
@@ -34,11 +36,13 @@ export function loadChain(hash: HashFunction, origin: ChainOrigin, reader: Chain
   const parts = readResultParts(reader, start.genesisResult, height)
   if (parts.state !== stateRoot(tree)) throw damaged(`the state at height ${height} is not the one that was executed`)
   if (resultHash(hash, parts) !== stored.result) throw damaged(`the result of height ${height} is not its parts' hash`)
-  const tokens = readTokens(hash, start.tokens, reader)
+  const members = storedMembers(hash, start.members, reader)
+  const tokens = readTokens(hash, emptyTokens(hash, members, height), reader)
   if (tokens.hash !== block.value.header.tokens) throw damaged(`the token table is not the one of block ${height}`)
   const tip = { height, hash: stored.hash, time: block.value.header.time, result: stored.result, parts }
-  const votes = loadVotes(hash, start.votes, origin.clusters, reader)
-  return { ...start, tip, tokens, tree, treeVersion: tree.version, votes }
+  const votes = loadVotes(hash, start.votes, members, reader)
+  const nextTokens = tokensBefore(hash, tokens, members, height + 1)
+  return { ...start, tip, members, tokens, nextTokens, tree, treeVersion: tree.version, votes }
 }
 
 /** The parts of the result hash of an executed height above 0. Throws `STORAGE_DAMAGED`. */
@@ -87,11 +91,11 @@ export function writeTokens(table: TokenTable) {
   return { kind: 'state', key: TOKENS_KEY, value: encodeCanonical([rows]) } satisfies LedgerWrite
 }
 
-function readTokens(hash: HashFunction, genesis: TokenTable, reader: ChainReader): TokenTable {
+function readTokens(hash: HashFunction, empty: TokenTable, reader: ChainReader): TokenTable {
   const masterships = storedField(reader.stateValue(TOKENS_KEY), (fields) =>
     fields.list(LIMITS.clusters, (item) => item.array(readMastership)),
   )
-  const table = applyMasterships(hash, genesis, masterships ?? [])
+  const table = applyMasterships(hash, empty, masterships ?? [])
   if (!table.ok) throw damaged(`the token table: ${table.why}`)
   return table.value
 }

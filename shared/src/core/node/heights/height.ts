@@ -168,7 +168,7 @@ function knowsLess(state: NodeState, tokens: readonly TokenEntry[], height: Heig
 
 /** The token table after a valid block. */
 function tokensAfter(step: CurrentStep, facts: BlockFacts): readonly TokenEntry[] {
-  const table = applyMasterships(step.context.hash, step.state.chain.tokens, facts.masterships)
+  const table = applyMasterships(step.context.hash, step.state.chain.nextTokens, facts.masterships)
   assert(table.ok, 'the masterships of a valid block fit the token table')
   return table.value.entries
 }

@@ -104,7 +104,7 @@ function certificateOf(
   votes: readonly Vote[],
 ): CommitCertificate {
   const body = step.state.log.bodies.get(block)
-  const applied = applyMasterships(step.context.hash, step.state.chain.tokens, body?.facts.masterships ?? [])
+  const applied = applyMasterships(step.context.hash, step.state.chain.nextTokens, body?.facts.masterships ?? [])
   assert(applied.ok, 'the masterships of a decided block fit the token table')
   const table = new Map(applied.value.entries.map((entry) => [entry.cluster, entry]))
   const { masterships, superseded } = step.state.peers

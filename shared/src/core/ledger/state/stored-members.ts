@@ -1,0 +1,47 @@
+/** The executed changes of the members, as entries of the state tree. */
+import { encodeCanonical } from '../../../codec/cbor.ts'
+import { encodeChange, executedChangeSchema, readChange } from '../../../codec/member-change.ts'
+import type { ChainReader } from '../../../ports/node-store.ts'
+import type { ExecutedChange } from '../../members/change.ts'
+import type { MemberList } from '../../members/member-list.ts'
+import { withChange } from '../../members/next-set.ts'
+import type { HashFunction } from '../../step.ts'
+import { SYSTEM_PREFIX } from '../types.ts'
+import { damaged, storedField } from './stored-field.ts'
+
+export const MEMBERS_PREFIX = `${SYSTEM_PREFIX}members/`
+
+export function changeEntry(executed: ExecutedChange): readonly [key: string, value: Uint8Array] {
+  return [MEMBERS_PREFIX + executed.change.number, encodeCanonical([encodeChange(executed)])]
+}
+
+/** `known` with the later changes that the store has. Costs one read if there are none. Throws `STORAGE_DAMAGED`. */
+export function storedMembers(
+  hash: HashFunction,
+  known: MemberList,
+  reader: Pick<ChainReader, 'stateValue'>,
+): MemberList {
+  let members = known
+  for (;;) {
+    const number = members.changes.length + 1
+    const stored = reader.stateValue(MEMBERS_PREFIX + number)
+    const executed = storedField(stored, (fields) => readChange(fields, executedChangeSchema))
+    if (executed === null) return members
+    const next = withChange(hash, members, executed)
+    if (!next.ok) throw damaged(`change ${number} of the members: ${next.why}`)
+    members = next.value
+  }
+}
+
+/** For a reader of a store that another part writes. */
+export function followStored(
+  hash: HashFunction,
+  founding: MemberList,
+  reader: Pick<ChainReader, 'stateValue'>,
+): () => MemberList {
+  let members = founding
+  return () => {
+    members = storedMembers(hash, members, reader)
+    return members
+  }
+}

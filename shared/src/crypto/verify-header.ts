@@ -1,0 +1,104 @@
+/** Verifies that the members of its height have decided a header, and with such headers the series of changes from genesis (MB6). */
+import { decodeCertificate } from '../codec/certificate.ts'
+import { voteSignBytes } from '../codec/vote.ts'
+import { decodeChangeProof } from '../core/ledger/proofs/change-proof.ts'
+import { type DecidedHeader, type OpenedHeader, openDecidedHeader } from '../core/ledger/proofs/decided-header.ts'
+import { type MemberList, newestSet } from '../core/members/member-list.ts'
+import { withChange } from '../core/members/next-set.ts'
+import type { HashFunction } from '../core/step.ts'
+import { type Failure, failure, type Result, success } from '../result.ts'
+import type { Trust } from './authority-keys.ts'
+import { verifyCredential } from './credential.ts'
+import { verifyEd25519 } from './ed25519.ts'
+import type { Credential, Mastership } from './statement-types.ts'
+
+/**
+ * Fails with `PROOF_INVALID`, and never throws.
+ * @param trust must know every member of the list
+ */
+export async function verifyHeader(
+  hash: HashFunction,
+  members: MemberList,
+  trust: Trust,
+  said: DecidedHeader,
+): Promise<Result<OpenedHeader>> {
+  const certificate = decodeCertificate(said.certificate)
+  if (!certificate.ok) return invalid(`the certificate is not valid: ${certificate.why}`)
+  const masterships = await verifyAll(trust, said.credentials)
+  if (!masterships.ok) return masterships
+  const late = await verifyAll(trust, certificate.value.credentials)
+  if (!late.ok) return late
+  const opened = openDecidedHeader(hash, members, said, masterships.value, late.value)
+  if (!opened.ok) return invalid(opened.why)
+  const valid = await Promise.all(
+    opened.value.checks.map(({ key, vote }) =>
+      verifyEd25519(key, voteSignBytes(members.network, vote), vote.signature),
+    ),
+  )
+  return valid.includes(false) ? invalid('a signature of the certificate is wrong') : opened
+}
+
+export interface Followed {
+  /** With every change that was proven. */
+  readonly members: MemberList
+  /** The proofs of the changes that were added. */
+  readonly proofs: readonly Uint8Array[]
+  /** Why the next proof was refused; null: none was. */
+  readonly refusal: Failure | null
+}
+
+/**
+ * Adds changes to a list by their encoded proofs, which come from any source. Skips those that the list has, and stops at the first one that is not
+ * valid. Never throws.
+ * @param trustOf the keys for the credentials of the members of a list
+ */
+export async function followChanges(
+  hash: HashFunction,
+  known: MemberList,
+  said: Iterable<Uint8Array>,
+  trustOf: (members: MemberList) => Trust | Promise<Trust>,
+): Promise<Followed> {
+  let members = known
+  const proofs: Uint8Array[] = []
+  for (const bytes of said) {
+    const next = await follow(hash, members, bytes, trustOf)
+    if (!next.ok) {
+      const refusal = invalid(`change ${newestSet(members).number + 1} of the members is not proven: ${next.why}`)
+      return { members, proofs, refusal }
+    }
+    if (next.value !== members) proofs.push(bytes)
+    members = next.value
+  }
+  return { members, proofs, refusal: null }
+}
+
+async function follow(
+  hash: HashFunction,
+  members: MemberList,
+  bytes: Uint8Array,
+  trustOf: (members: MemberList) => Trust | Promise<Trust>,
+): Promise<Result<MemberList>> {
+  const proof = decodeChangeProof(bytes)
+  if (!proof.ok) return proof
+  const { executed, announcement } = proof.value
+  if (executed.change.number <= newestSet(members).number) return success(members)
+  const next = withChange(hash, members, executed)
+  if (!next.ok) return next
+  // At the height of the announcement the longer list has the earlier voters, and expects this change in the header.
+  const opened = await verifyHeader(hash, next.value, await trustOf(members), announcement)
+  if (!opened.ok) return opened
+  return opened.value.header.height === executed.height + 1 ? next : invalid('the header does not announce it')
+}
+
+async function verifyAll(trust: Trust, credentials: readonly Credential[]): Promise<Result<readonly Mastership[]>> {
+  const masterships: Mastership[] = []
+  for (const one of await Promise.all(credentials.map((credential) => verifyCredential(trust, credential)))) {
+    if (!one.ok) return invalid(`a credential is not valid: ${one.why}`)
+    masterships.push(one.value)
+  }
+  return success(masterships)
+}
+
+function invalid(why: string): Failure {
+  return failure('PROOF_INVALID', why)
+}

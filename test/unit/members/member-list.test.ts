@@ -1,0 +1,103 @@
+import { changeHash, encodeChange } from '@baton/shared/codec/member-change'
+import type { Change } from '@baton/shared/core/members/change'
+import {
+  keysOf,
+  listUpTo,
+  type MemberList,
+  memberIn,
+  newestSet,
+  nextChange,
+  presentIn,
+  standingAt,
+  votersAt,
+  votersIn,
+} from '@baton/shared/core/members/member-list'
+import { changeProblem, withChange } from '@baton/shared/core/members/next-set'
+import { areEnough, isAsked, neededFor, signingKeys } from '@baton/shared/core/members/signers'
+import { sha256 } from '@baton/shared/crypto/hash-node'
+import type { ClusterId, Height, NodeId, UnixMs } from '@baton/shared/ids'
+import { LIMITS } from '@baton/shared/limits'
+import { expect, test } from 'vitest'
+import { CLUSTERS, clusterNamed, FOUNDING, ORIGIN, OWNERS, publicKey } from '../ledger/ledger-network.ts'
+
+const [C1, C2, C3, C4] = CLUSTERS as [ClusterId, ClusterId, ClusterId, ClusterId]
+const NEWCOMER = clusterNamed('c0', publicKey(40))
+const C0 = NEWCOMER.cluster
+const ADMIT = { kind: 'admit', member: NEWCOMER } as const
+const PROMOTE = { kind: 'promote', cluster: C0, nodeKeys: [publicKey(41)] } as const
+const eject = (cluster: ClusterId) => ({ kind: 'remove', cluster, reason: 'ejected' }) as const
+
+function attempt(list: MemberList, what: Change['what'], height: number) {
+  return withChange(sha256, list, { change: nextChange(list, what), height: height as Height, time: 0, signers: [] })
+}
+
+/** Executes change N at height 10 × N. */
+function after(...whats: Change['what'][]): MemberList {
+  return whats.reduce((list, what, at) => {
+    const next = attempt(list, what, 10 * (at + 1))
+    if (!next.ok) throw new Error(next.why)
+    return next.value
+  }, ORIGIN.members)
+}
+
+const problemOf = (list: MemberList, what: Change['what']) => changeProblem(list, nextChange(list, what), 0)
+
+test('[MB1] the list names the voters and the standing of each member at every height', () => {
+  const list = after(ADMIT, PROMOTE, { kind: 'activate', cluster: C0 }, eject(C2))
+  const standings = [11, 12, 31, 32].map((height) => standingAt(list, C0, height))
+  expect(standings).toEqual([null, 'observer', 'observer', 'voter'])
+  expect([31, 32, 41, 42].map((height) => votersAt(list, height).join(' '))).toEqual([
+    'c1 c2 c3 c4',
+    'c0 c1 c2 c3 c4',
+    'c0 c1 c2 c3 c4',
+    'c0 c1 c3 c4',
+  ])
+  expect(memberIn(newestSet(list), C2)).toMatchObject({ standing: 'former', since: 42, ownerKeys: [OWNERS[1]] })
+  const early = newestSet(listUpTo(list, 29))
+  expect([early.number, presentIn(early).length, votersIn(early).length]).toEqual([2, 5, 4])
+})
+
+test('[MB2] a change fits only at its own place in one network, and until it expires', () => {
+  const list = after(ADMIT)
+  const change = nextChange(list, PROMOTE)
+  const abandoned = changeHash(sha256, nextChange(ORIGIN.members, eject(C1)))
+  expect(changeProblem(list, change, 0)).toBeNull()
+  expect(changeProblem(list, { ...change, genesis: abandoned }, 0)).toMatch(/another network/)
+  expect(changeProblem(list, { ...change, number: 1 }, 0)).toMatch(/next one must be 2/)
+  expect(changeProblem(list, { ...change, previous: abandoned }, 0)).toMatch(/follows another change/)
+  expect(changeProblem(list, { ...change, expiresAt: 5 as UnixMs }, 6)).toMatch(/expired/)
+  expect(encodeChange({ ...change, expiresAt: undefined })).toEqual(encodeChange(change))
+  expect([attempt(list, PROMOTE, 11).ok, attempt(list, PROMOTE, 12).ok]).toEqual([false, true])
+})
+
+test('[MB2] a newcomer has nothing of a member, a former member or the authority', () => {
+  const list = after(eject(C4))
+  const admit = (member: typeof NEWCOMER) => problemOf(list, { kind: 'admit', member })
+  expect(admit(NEWCOMER)).toBeNull()
+  expect(admit({ ...NEWCOMER, cluster: C1 })).toMatch(/admitted already/)
+  expect(admit({ ...NEWCOMER, cluster: C4 })).toMatch(/never used again/)
+  expect(admit({ ...NEWCOMER, ownerKeys: [OWNERS[3]!] })).toMatch(/is or was a key/)
+  expect(admit({ ...NEWCOMER, ownerKeys: FOUNDING.authorityKeys })).toMatch(/is or was a key/)
+  expect(admit({ ...NEWCOMER, founder: 'c1-a' as NodeId })).toMatch(/founder of two/)
+  const many = Array.from({ length: LIMITS.clusters - 4 }, (_, at) => clusterNamed(`m${at}`, publicKey(100 + at)))
+  const full = after(...many.map((member) => ({ kind: 'admit', member }) as const))
+  expect(problemOf(full, ADMIT)).toMatch(/at most 64/)
+})
+
+test('[MB2] only a promoted observer becomes a voter, a former member never, and the last voter stays', () => {
+  expect(problemOf(after(ADMIT), { kind: 'activate', cluster: C0 })).toMatch(/not an observer that was promoted/)
+  expect(problemOf(after(ADMIT, PROMOTE, eject(C0)), { kind: 'activate', cluster: C0 })).toMatch(/former/)
+  expect(problemOf(ORIGIN.members, { ...PROMOTE, cluster: C1 })).toMatch(/votes already/)
+  expect(problemOf(ORIGIN.members, PROMOTE)).toMatch(/not a member/)
+  expect(problemOf(after(ADMIT, eject(C2), eject(C3), eject(C4)), eject(C1))).toMatch(/last member/)
+})
+
+test('[MB3] observers do not count, and a member that leaves signs that itself', () => {
+  const set = newestSet(after(ADMIT))
+  const ejection = neededFor(set, eject(C4))
+  expect([areEnough(ejection, [C1, C2, C3]), areEnough(ejection, [C0, C1, C2])]).toEqual([true, false])
+  const exit = neededFor(set, { kind: 'remove', cluster: C0, reason: 'leaves' })
+  expect([areEnough(exit, [C1, C2, C3]), areEnough(exit, [C0, C1, C2, C3])]).toEqual([false, true])
+  expect([isAsked(ejection, C0), isAsked(exit, C0)]).toEqual([false, true])
+  expect(signingKeys(set, new Map()).get(keysOf(memberIn(set, C0)!)[0]!)).toBe(C0)
+})
