@@ -11,7 +11,6 @@ export function coreConfig(config: NodeConfig): CoreNodeConfig {
   const { genesis, timing, consensus } = config
   return {
     genesis,
-    clusters: genesis.clusters.map(({ cluster }) => cluster).sort(),
     election: {
       network: genesis.network,
       cluster: config.cluster,

@@ -6,14 +6,14 @@ export const AUDIT_MUTANTS: readonly Mutant[] = [
     'one-accuser-is-enough',
     'an accusation by a single cluster counts',
     'audit/evidence.ts',
-    'if (accusers.length <= faultsTolerated(state.clusters.length)) return unchanged(withCounter(state, next))',
+    'if (accusers.length <= liarsAt(state, height)) return unchanged(withCounter(state, next))',
     'if (accusers.length < 1) return unchanged(withCounter(state, next))',
   ),
   mutant(
     'one-witness-is-enough',
     'a missed height counts when a single other cluster reports it',
     'audit/missed-votes.ts',
-    'const needed = faultsTolerated(state.clusters.length) + 1',
+    'const needed = liarsAt(state, height) + 1',
     'const needed = 1',
   ),
   mutant(
@@ -48,8 +48,8 @@ export const AUDIT_MUTANTS: readonly Mutant[] = [
     'agreement-of-one',
     'results are compared with that of a single cluster',
     'audit/results.ts',
-    'const agreed = agreement(all, quorum(clusters.length))',
-    'const agreed = agreement(all, 1)',
+    'quorum(voters.length))',
+    '1)',
   ),
   mutant(
     'order-outlives-the-switch',

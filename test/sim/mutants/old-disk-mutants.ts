@@ -177,8 +177,8 @@ const READ: readonly Mutant[] = [
     'others-not-believed',
     'a returning master continues although other clusters have seen acts that its log lacks',
     MASTER,
-    'if (missing === undefined) return',
-    'if (true) return',
+    'if (missing !== undefined) {',
+    'if (missing === null) {',
     under('putBackMember', 2, { network: [4, 2] }),
   ),
 ]

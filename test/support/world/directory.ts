@@ -3,7 +3,9 @@
  * send them. It sends orders and news of silent clusters to the authorities. Only the master table and the standing
  * order are on its disk.
  */
+
 import { createAudit, step } from '@baton/shared/core/audit/machine'
+import { decidedHeight } from '@baton/shared/core/audit/members'
 import type { AuditPolicy } from '@baton/shared/core/audit/policy'
 import type {
   ActiveOrder,
@@ -15,6 +17,7 @@ import type {
   Reporter,
   ResultEntry,
 } from '@baton/shared/core/audit/types'
+import type { MemberList } from '@baton/shared/core/members/member-list'
 import type { NodeEvent, NodeSend } from '@baton/shared/core/node/io'
 import { findingOf } from '@baton/shared/core/node/results/findings'
 import { dueReport, type Gathered, gather, reportEveryMs } from '@baton/shared/core/node/results/reporting'
@@ -55,6 +58,7 @@ const DECIDED_MS = 1_000
 export interface DirectoryPorts {
   readonly schedule: Schedule
   readonly policy: Partial<AuditPolicy> & Pick<AuditPolicy, 'recoverAfterMs'>
+  readonly founders: MemberList
   readonly preferredSite: SiteId | null
   readonly hosts: ReadonlyMap<NodeId, Host>
   readonly authorities: ReadonlyMap<ClusterId, WorldAuthority>
@@ -126,7 +130,13 @@ export class WorldDirectory {
   hearCut(cluster: ClusterId, cut: Cut | null): void {
     const { schedule, authorities, preferredSite } = this.#ports
     const masters = [...this.#masters.values()].map(({ by, recovering }) => ({ ...by, recovering }))
-    const context = { now: schedule.now, clusters: [...authorities.keys()], masters, preferredSite }
+    const context = {
+      now: schedule.now,
+      members: this.state.members,
+      decided: decidedHeight(this.state),
+      masters,
+      preferredSite,
+    }
     const { witness, move } = hearCut(this.#witness, cluster, cut, context)
     this.#witness = witness
     if (move !== null) this.#carry(() => authorities.get(cluster)!.input({ kind: 'move', ...move }))
@@ -243,8 +253,8 @@ export class WorldDirectory {
   }
 
   #create(): AuditState {
-    const { authorities, policy } = this.#ports
-    return createAudit([...authorities.keys()], policy, this.#orderOnDisk)
+    const { founders, policy } = this.#ports
+    return createAudit(founders, policy, this.#orderOnDisk)
   }
 }
 

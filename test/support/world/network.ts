@@ -124,7 +124,6 @@ export function coreConfigOf(genesis: Genesis, host: Host): CoreNodeConfig {
   const { policy } = genesis.clusters.find(({ cluster }) => cluster === host.cluster)!
   return {
     genesis,
-    clusters: genesis.clusters.map(({ cluster }) => cluster).sort(),
     election: {
       network: genesis.network,
       cluster: host.cluster,

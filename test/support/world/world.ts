@@ -21,7 +21,7 @@ import type { Engines } from './engines.ts'
 import { Host } from './host.ts'
 import { Inbox } from './inbox.ts'
 import { type Adversity, Links } from './links.ts'
-import { genesisOf, ownerOf, siteOf, type WorldOptions } from './network.ts'
+import { genesisOf, originOf, ownerOf, siteOf, type WorldOptions } from './network.ts'
 import { openHost } from './open-host.ts'
 import { Outbox } from './outbox.ts'
 import { Random } from './random.ts'
@@ -177,6 +177,7 @@ export class World {
     this.directory = new WorldDirectory({
       schedule,
       policy: { ...options.audit, recoverAfterMs },
+      founders: originOf(this.genesis, this.application).members,
       preferredSite: this.genesis.preferredSite ?? null,
       hosts,
       authorities,

@@ -1,8 +1,10 @@
 /** Negative controls: the simulator's invariants, which count errors independently, detect an audit that misbehaves. */
+
 import { createAudit, step } from '@baton/shared/core/audit/machine'
 import type { AuditInput, AuditSend, AuditStep } from '@baton/shared/core/audit/types'
 import type { Hash, Height, Instant, Round } from '@baton/shared/ids'
 import { expect, test } from 'vitest'
+import { founders } from '../../support/samples/member-lists.ts'
 import { Audits } from '../../support/world/invariants/audits.ts'
 import type { InvariantName } from '../../support/world/invariants/scene.ts'
 import { by, SEVEN } from './fixture.ts'
@@ -17,7 +19,7 @@ function watched(tampered: (done: AuditStep, input: AuditInput) => AuditStep) {
     authorities: new Map(),
     breach: (invariant) => found.push(invariant),
   })
-  let state = createAudit(SEVEN)
+  let state = createAudit(founders(7))
   const send = (input: AuditInput) => {
     const done = tampered(step(state, input, { now: 1_000 as Instant }), input)
     state = done.state

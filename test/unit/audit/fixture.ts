@@ -1,4 +1,5 @@
 /** An audit under test. Every step is checked against the invariants. */
+
 import { brokenInvariants } from '@baton/shared/core/audit/invariants'
 import { createAudit, step } from '@baton/shared/core/audit/machine'
 import type { AuditPolicy } from '@baton/shared/core/audit/policy'
@@ -13,6 +14,7 @@ import type {
 } from '@baton/shared/core/audit/types'
 import type { ClusterId, Epoch, Generation, Hash, Height, Instant, NodeId, Round } from '@baton/shared/ids'
 import { expect } from 'vitest'
+import { founders } from '../../support/samples/member-lists.ts'
 
 export const CLUSTERS = ['c1', 'c2', 'c3', 'c4'] as ClusterId[]
 export const SEVEN = ['c1', 'c2', 'c3', 'c4', 'c5', 'c6', 'c7'] as ClusterId[]
@@ -41,7 +43,7 @@ export class AuditUnderTest {
 
   /** Starts with the master of each cluster at epoch 1. */
   constructor(clusters: readonly ClusterId[] = CLUSTERS, policy: Partial<AuditPolicy> = {}) {
-    this.state = createAudit(clusters, policy)
+    this.state = createAudit(founders(clusters.length), policy)
     for (const cluster of clusters) this.master(cluster)
   }
 

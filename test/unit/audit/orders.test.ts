@@ -1,6 +1,7 @@
 import { createAudit } from '@baton/shared/core/audit/machine'
 import { LIMITS } from '@baton/shared/limits'
 import { describe, expect, test } from 'vitest'
+import { founders } from '../../support/samples/member-lists.ts'
 import { AuditUnderTest, by, CLUSTERS, entry, SEVEN } from './fixture.ts'
 
 const WINDOW = 600_000
@@ -127,7 +128,7 @@ describe('an automatic order', () => {
   test('[NW5] survives a restart of the audit, which gives no second one', () => {
     const audit = new AuditUnderTest(SEVEN)
     const order = { id: 'c7-4-threshold', node: by('c7', 4).node, cause: 'threshold', why: '3 × equivocation' } as const
-    audit.state = createAudit(SEVEN, {}, { by: by('c7', 4), order, bars: true })
+    audit.state = createAudit(founders(7), {}, { by: by('c7', 4), order, bars: true })
     audit.sends.length = 0
     for (const cluster of SEVEN.slice(0, 6)) audit.master(cluster)
     errors(audit, 'c2', 3)

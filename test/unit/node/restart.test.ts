@@ -52,7 +52,7 @@ test('[RG2] each input leads each phase only to the phase in the table', () => {
     copying: { kind: 'copying', token },
     reading: { kind: 'reading', unguarded: false, toldAt },
     checking: { kind: 'checking', witnesses: noWitnesses(toldAt), toldAt },
-    executing: { kind: 'executing', height: 0 as Height, toldAt },
+    executing: { kind: 'executing', height: 0 as Height, answered: new Set(), toldAt },
     current: { kind: 'current' },
   }
   const inputs: readonly RestartInput[] = [

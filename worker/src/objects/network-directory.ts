@@ -122,10 +122,10 @@ export class NetworkDirectory extends DurableObject<Env> implements DirectoryApi
   async cut(cluster: ClusterId, cut: Cut | null): Promise<Result<Move | null>> {
     const config = this.#open()
     if (!config.ok) return config
-    const { clusters, preferredSite = null } = config.value.genesis
+    const { preferredSite = null } = config.value.genesis
     const { witness, move } = hearCut(this.#witness, cluster, cut, {
       now: this.#clock.now(),
-      clusters: clusters.map((one) => one.cluster),
+      ...this.#audience(config.value).chain,
       masters: this.#masters.all(),
       preferredSite,
     })

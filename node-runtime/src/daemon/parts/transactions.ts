@@ -5,13 +5,13 @@ import { storedState } from '@baton/shared/core/ledger/execution/block-state'
 import { type Demands, ownedDemands, PLAIN_DEMANDS } from '@baton/shared/core/ledger/owned/demands'
 import { certifiedParts } from '@baton/shared/core/ledger/proofs/queries'
 import type { NodeInput } from '@baton/shared/core/node/io'
+import { votingMasters } from '@baton/shared/core/node/peers/masters'
 import type { NodeState } from '@baton/shared/core/node/state'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import { ed25519Verifier } from '../../adapters/verifier/verifier.ts'
 import type { TransactionService } from '../../api/node-service.ts'
 import { TimeSlices } from '../../api/time-slices.ts'
 import type { PeerWire } from '../peers/peer-wire.ts'
-import { foreignMasters } from '../status/known-masters.ts'
 import { BlockFiller } from '../transactions/block-filler.ts'
 import { CertifyingBlock } from '../transactions/certifying-block.ts'
 import { Gossip, type GossipPorts, nextProposer } from '../transactions/gossip.ts'
@@ -55,7 +55,7 @@ export function transactionPart(base: Base, needs: TransactionNeeds): Transactio
   const slices = new TimeSlices(base.reached)
   const verifier = ed25519Verifier()
   const gossip = new Gossip({
-    masters: () => foreignMasters(state()),
+    masters: () => votingMasters(state()).map(({ node }) => node),
     proposer: () => nextProposer(state()),
     mempool,
     send,

@@ -1,6 +1,8 @@
 /** Notices when the chain has stalled: a block is due and does not come. An idle chain makes a block every `heartbeatBlockMs`. */
+
 import type { NodeEvent } from '@baton/shared/core/node/io'
 import { type NodeState, tipHeight } from '@baton/shared/core/node/state'
+import { hasLeft, membersNow, votersNow } from '@baton/shared/core/node/voters'
 import type { Epoch, Height, Instant, UnixMs } from '@baton/shared/ids'
 import type { ChainProgress } from '../../api/node-service.ts'
 import { explainMissing, missingVotes } from './missing-votes.ts'
@@ -43,8 +45,8 @@ export class ChainWatch {
 
   progress(): ChainProgress {
     const { state, now, wallNow } = this.#ports
-    const { config, chain } = state()
-    const { length: clusters } = config.clusters
+    const { chain } = state()
+    const { length: clusters } = votersNow(state())
     // Before the first block of this process, the date in the block has to do: it comes from another host's clock.
     const last = this.#block?.wall ?? (chain.tip.height === 0 ? null : Math.min(chain.tip.time, wallNow()))
     const lastBlockMsAgo = last === null ? null : wallNow() - last
@@ -63,20 +65,21 @@ export class ChainWatch {
   }
 
   #dueSince(): number {
-    const { consensus, config } = this.#ports.state()
-    if (consensus.kind === 'waiting') return Number.POSITIVE_INFINITY
+    const state = this.#ports.state()
+    const { consensus, config } = state
+    if (consensus.kind === 'waiting' || hasLeft(state)) return Number.POSITIVE_INFINITY
     if (consensus.kind === 'running' && consensus.height === this.#voting?.height) return this.#voting.since
     const last = this.#block?.at ?? this.#startedAt
     // In a network of one cluster, no other master makes the next block, and a new one waits for its whole time again.
-    return Math.max(last, config.clusters.length === 1 ? this.#mastership.at : last) + config.heartbeatBlockMs
+    return Math.max(last, votersNow(state).length === 1 ? this.#mastership.at : last) + config.heartbeatBlockMs
   }
 }
 
 const ALONE = 'this node has no link with any other member. Either it is cut off, or none of them runs'
 
-function isAlone({ config, peers: { links } }: NodeState): boolean {
-  const { cluster } = config.election
-  return config.clusters.length > 1 && [...links.values()].every((other) => other === cluster)
+function isAlone(state: NodeState): boolean {
+  const { cluster } = state.config.election
+  return membersNow(state).length > 1 && [...state.peers.links.values()].every((other) => other === cluster)
 }
 
 /** A node in reach has decided a later block: the chain moves, and only this node lags. */

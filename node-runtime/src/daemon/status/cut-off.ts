@@ -1,9 +1,11 @@
 /** Whether a node is cut off from its master or from the chain. Heartbeats and links show that long before a block is missed. */
+
 import { heardAsMasterAt } from '@baton/shared/core/election/detection'
 import { latest } from '@baton/shared/core/election/known'
 import { isStalled } from '@baton/shared/core/election/reporting'
 import { quorum } from '@baton/shared/core/ledger/types'
-import { isLeading, type NodeState } from '@baton/shared/core/node/state'
+import { isLeading, type NodeState, tipHeight } from '@baton/shared/core/node/state'
+import { hasLeft, votersNow } from '@baton/shared/core/node/voters'
 import { patienceMs } from '@baton/shared/core/waits'
 import type { Instant, NodeId, SiteId } from '@baton/shared/ids'
 import type { PeerLinks } from '@baton/shared/ports/peer-links'
@@ -30,11 +32,14 @@ export function missesSite({ peers: { links } }: NodeState, sites: ReadonlyMap<N
 /** Null if this node hears the masters of enough clusters to decide a block. */
 export function whyNoQuorum(state: NodeState, links: HeardLinks): string | null {
   const { config, peers } = state
-  const unreached = config.clusters.filter((cluster) => {
+  if (hasLeft(state))
+    return `${config.election.cluster} is a former member: its chain ends at height ${tipHeight(state)}`
+  const voters = votersNow(state)
+  const unreached = voters.filter((cluster) => {
     const master = peers.masterships.get(cluster)?.node
     return master === config.election.node ? !isLeading(state) : master === undefined || !links.isHeard(master)
   })
-  const { length: all } = config.clusters
+  const { length: all } = voters
   if (all - unreached.length >= quorum(all)) return null
   const needed = `${quorum(all)} of ${all} votes are needed`
   return `this node reaches no master of ${unreached.join(', ')}, and ${needed}: either the chain has stalled, or this node is cut off from it`

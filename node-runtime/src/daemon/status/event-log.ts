@@ -2,6 +2,7 @@
 import { unreachable } from '@baton/shared/assert'
 import type { ConsensusEvent } from '@baton/shared/core/consensus/types'
 import type { ElectionEvent } from '@baton/shared/core/election/outputs'
+import type { Standing } from '@baton/shared/core/members/member-list'
 import type { NodeEvent } from '@baton/shared/core/node/io'
 import { isLeading, type NodeState } from '@baton/shared/core/node/state'
 import { formatToken, type NodeId } from '@baton/shared/ids'
@@ -26,6 +27,12 @@ const STEPPED_DOWN: Readonly<Record<string, string>> = {
   tokenConflict: 'two nodes were granted the same epoch',
   stopping: 'this node is stopping',
   logLost: 'it has an old disk',
+}
+
+const STANDINGS: Readonly<Record<Standing, string>> = {
+  observer: 'this cluster is an observer: it follows the chain, and does not vote',
+  voter: 'this cluster votes',
+  former: 'this cluster is a former member: it gets no further blocks, and keeps those that it has',
 }
 
 export function logEvent(log: Log, event: NodeEvent): void {
@@ -112,6 +119,10 @@ export function describe(event: NodeEvent): Line {
         `a proposal of ${cluster} is refused: ${why}`,
       )
     }
+    case 'standing-changed': {
+      const { standing, height } = event
+      return line('info', 'standing-changed', { standing, height }, `from height ${height} on, ${STANDINGS[standing]}`)
+    }
     case 'recovery-began': {
       const { token, height } = event
       return line(
@@ -171,7 +182,12 @@ export function describe(event: NodeEvent): Line {
         `this node has sent its whole log to ${event.to}`,
       )
     case 'credential-refused':
-      return line('error', 'credential-refused', {}, 'a credential in the log does not verify')
+      return line(
+        'warn',
+        'credential-refused',
+        {},
+        'a credential in the log does not verify. That is harmless if it is of a newcomer whose admission this node has not seen yet',
+      )
     case 'certificate-refused':
       return line(
         'error',

@@ -49,8 +49,3 @@ export function knownMasters(
     ...(notices.length === 0 ? {} : { notices }),
   }
 }
-
-/** The masters of the other clusters. */
-export function foreignMasters({ peers: { masterships }, election }: NodeState): readonly NodeId[] {
-  return [...masterships].flatMap(([cluster, { node }]) => (cluster === election.config.cluster ? [] : [node]))
-}

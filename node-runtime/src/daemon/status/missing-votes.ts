@@ -1,8 +1,10 @@
 /** Which members do not vote, and why, as far as one node can see it. */
+
 import type { RunningState } from '@baton/shared/core/consensus/types'
 import { awaited } from '@baton/shared/core/guard/returning'
 import { faultsTolerated, quorum } from '@baton/shared/core/ledger/types'
 import { isLeading, type NodeState } from '@baton/shared/core/node/state'
+import { votersNow } from '@baton/shared/core/node/voters'
 import type { ClusterId } from '@baton/shared/ids'
 import type { MissingVote } from '../../api/node-service.ts'
 import { needsEveryNode } from './wait.ts'
@@ -12,15 +14,16 @@ import { needsEveryNode } from './wait.ts'
  * not explain why the chain has stalled: its recovery may have ended.
  */
 export function missingVotes(state: NodeState): readonly MissingVote[] {
-  const { consensus, config } = state
+  const { consensus } = state
+  const voters = votersNow(state)
   const missing = (whyOf: (cluster: ClusterId) => string | null): readonly MissingVote[] =>
-    config.clusters.flatMap((cluster) => {
+    voters.flatMap((cluster) => {
       const why = whyOf(cluster)
       return why === null ? [] : [{ cluster, why }]
     })
   if (consensus.kind === 'running') return missing((cluster) => silence(state, consensus, cluster))
   const gone = missing((cluster) => absence(state, cluster))
-  if (gone.length > faultsTolerated(config.clusters.length)) return gone
+  if (gone.length > faultsTolerated(voters.length)) return gone
   return missing((cluster) => absence(state, cluster) ?? recovery(state, cluster))
 }
 

@@ -1,4 +1,5 @@
 /** What a restarted node or a recovering master waits for, for its health and for its reports to the arbiter. */
+
 import { requiredOthers, unheldFor } from '@baton/shared/core/guard/held'
 import { awaited } from '@baton/shared/core/guard/returning'
 import { faultsTolerated } from '@baton/shared/core/ledger/types'
@@ -6,6 +7,7 @@ import { awaitsFallback, mayFallBack, missingLogs } from '@baton/shared/core/nod
 import { unheardNodes } from '@baton/shared/core/node/restart/known-nodes'
 import { silentClusters } from '@baton/shared/core/node/restart/master'
 import type { NodeState } from '@baton/shared/core/node/state'
+import { votersNow } from '@baton/shared/core/node/voters'
 import { patienceMs } from '@baton/shared/core/waits'
 import type { Instant, NodeId } from '@baton/shared/ids'
 import type { Wait } from '@baton/shared/protocol/wait'
@@ -33,7 +35,6 @@ export function lateNodes({ guard, config }: NodeState, now: Instant): readonly 
 }
 
 function ofRestart(state: NodeState, now: Instant): Found | null {
-  const { config } = state
   const { phase } = state.restart
   switch (phase.kind) {
     case 'asking':
@@ -43,7 +44,7 @@ function ofRestart(state: NodeState, now: Instant): Found | null {
     case 'reading':
       return forNodes('logs', state, neededLogs(state))
     case 'checking':
-      return { kind: 'answers', on: [], away: [], clusters: silentClusters(config, phase) }
+      return { kind: 'answers', on: [], away: [], clusters: silentClusters(state, phase) }
     case 'executing':
       return { kind: 'blocks', on: [], away: [], height: phase.height }
     case 'current':
@@ -85,7 +86,7 @@ function ofRecovery(
     ...forNodes('recovery', state, missingLogs(state)),
     ...(horizon === null ? {} : { height: horizon + 1 }),
     ...(awaitsFallback(state, now) ? { fallbackMs: Math.max(0, Math.ceil(leftMs)) } : {}),
-    ...(faultsTolerated(config.clusters.length) === 0 ? { isNeeded: true } : {}),
+    ...(faultsTolerated(votersNow(state).length) === 0 ? { isNeeded: true } : {}),
   }
 }
 

@@ -2,9 +2,11 @@
  * Sends clients' transactions to the other masters. Under a light load only the next proposer gets them at once: the others then see them for the
  * first time in its block. All get a transaction that has waited for a moment, and all get many at once, so that they can verify them ahead of the block.
  */
+
 import { proposer } from '@baton/shared/core/consensus/proposer'
 import type { SignedTransaction } from '@baton/shared/core/ledger/types'
 import { type NodeState, tipHeight } from '@baton/shared/core/node/state'
+import { votersOf } from '@baton/shared/core/node/voters'
 import type { Height, NodeId, Round } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import type { PeerMessage } from '@baton/shared/protocol/peer'
@@ -17,7 +19,7 @@ const FRAME_BYTES = 16 * 1024
 const ROOM_MS = 10
 
 export interface GossipPorts {
-  /** The masters of the other clusters. */
+  /** The masters of the other voters. */
   readonly masters: () => readonly NodeId[]
   /** See `nextProposer`. */
   readonly proposer: () => NodeId | null
@@ -174,7 +176,7 @@ export function nextProposer(state: NodeState): NodeId | null {
   ) {
     round = consensus.round
   } else if (consensus.kind === 'running' || consensus.kind === 'decided') height = consensus.height + 1
-  const cluster = proposer(config.clusters, height as Height, round as Round)
+  const cluster = proposer(votersOf(state, height as Height), height as Height, round as Round)
   const node = heights.leaderless.has(cluster) ? undefined : peers.masterships.get(cluster)?.node
   return node !== undefined && (node === config.election.node || peers.links.has(node)) ? node : null
 }

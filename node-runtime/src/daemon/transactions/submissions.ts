@@ -12,6 +12,7 @@ import { misfitIn } from '@baton/shared/core/ledger/blocks/fits-chain'
 import type { Receipt, SignedTransaction } from '@baton/shared/core/ledger/types'
 import { type LongWork, withoutYield } from '@baton/shared/core/long-work'
 import { isLeading, type NodeState } from '@baton/shared/core/node/state'
+import { hasLeft, isVoter } from '@baton/shared/core/node/voters'
 import type { HashFunction } from '@baton/shared/core/step'
 import { BatonError, isErrorCode } from '@baton/shared/errors'
 import type { Hash, Height, NodeId } from '@baton/shared/ids'
@@ -120,6 +121,7 @@ export class Submissions {
     const decoded = decodeSigned(hash, new Uint8Array(bytes))
     if (!decoded.ok) throw submissionError(decoded.code, decoded.why)
     const signed = decoded.value
+    if (hasLeft(state())) throw formerMember(state())
     if (isLeading(state())) {
       const done = await this.#accept(signed)
       if (done !== null) return done
@@ -354,6 +356,7 @@ export class Submissions {
     for (const waiting of this.#waiting.all()) {
       const isHere = mempool.get(waiting.id) !== undefined || waiting.executedAt !== null
       if (now - waiting.since > WAIT_MS) this.#giveUp(waiting)
+      else if (isLeading(state()) && isHere && !isVoter(state())) this.#passOn(waiting, now)
       else if (isLeading(state()) ? isHere || waiting.isTakenIn : waiting.asked !== null) continue
       else if (isLeading(state())) this.#takeIn(waiting)
       else this.#forward(waiting)
@@ -361,7 +364,26 @@ export class Submissions {
     }
   }
 
+  /** MB21: only voters propose, and gossip may be dropped. So any other master repeats it, after pauses that double. */
+  #passOn(waiting: Waiting, now: number): void {
+    const { state, mempool, spread } = this.#ports
+    const signed = mempool.get(waiting.id)
+    if (signed === undefined) return
+    if (hasLeft(state())) {
+      mempool.remove([waiting.id])
+      this.#waiting.settle(waiting, {
+        ok: false,
+        error: unknownOutcome(waiting.id, 'this member has left the network'),
+      })
+    } else if (now - waiting.since >= LIMITS.gossipWaitMs * 2 ** waiting.repeats) {
+      waiting.repeats += 1
+      spread(signed)
+    }
+  }
+
   #giveUp(waiting: Waiting): void {
+    // A client that asks again must cause new gossip.
+    if (!isVoter(this.#ports.state())) this.#ports.mempool.remove([waiting.id])
     const stalled = this.#ports.whyStalled?.() ?? null
     const because = stalled === null ? '' : `, because the chain has stalled: ${stalled}`
     const error =
@@ -391,6 +413,12 @@ export class Submissions {
         waiting.isTakenIn = false
       })
   }
+}
+
+function formerMember({ config }: NodeState): BatonError {
+  return new BatonError('NOT_MASTER', `${config.election.cluster} is a former member, and takes no transactions`, {
+    remedy: 'Send it to a node of a present member: a transaction is executed once.',
+  })
 }
 
 function submitted(receipt: Receipt): Submitted {

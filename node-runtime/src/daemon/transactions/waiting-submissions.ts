@@ -27,6 +27,8 @@ export interface Waiting {
   executedAt: Height | null
   /** On its way into the mempool of this master. */
   isTakenIn: boolean
+  /** How often an observer has repeated its gossip. */
+  repeats: number
 }
 
 export class WaitingSubmissions {
@@ -56,7 +58,15 @@ export class WaitingSubmissions {
       return known
     }
     const since = performance.now()
-    const waiting: Waiting = { id, since, clients: [client], asked: null, executedAt: null, isTakenIn: false }
+    const waiting: Waiting = {
+      id,
+      since,
+      clients: [client],
+      asked: null,
+      executedAt: null,
+      isTakenIn: false,
+      repeats: 0,
+    }
     this.#all.set(id, waiting)
     return waiting
   }

@@ -1,14 +1,16 @@
 /** NW5: counts the errors of each master. A counter starts at zero with the master's grant, and an error counts for the length of the window. */
+
 import { type ClusterId, compareTokens, type Instant, sameToken } from '../../ids.ts'
 import { LIMITS } from '../../limits.ts'
 import { stepOf, unchanged } from '../step.ts'
+import { presentClusters, presentVoters } from './members.ts'
 import type { ErrorKind } from './policy.ts'
 import type { AuditEvent, AuditInput, AuditState, AuditStep, CountedError, Counter, Reporter } from './types.ts'
 
 /** Starts a new counter for a higher token, and ends an order against the previous master. Under the same token only `recovering` can change. */
 export function beginCounter(state: AuditState, input: Extract<AuditInput, { kind: 'master' }>): AuditStep {
   const { by, recovering } = input
-  if (!state.clusters.includes(by.cluster)) return unchanged(state, unknown(by.cluster))
+  if (!presentClusters(state).includes(by.cluster)) return unchanged(state, unknown(by.cluster))
   const known = state.counters.get(by.cluster)
   const order = known === undefined ? 1 : compareTokens(by, known.by)
   if (order < 0 || (order === 0 && known?.recovering === recovering)) return unchanged(state)
@@ -35,7 +37,7 @@ export function counterOf(state: AuditState, by: Reporter): Counter | null {
   return counter !== undefined && sameToken(counter.by, by) && counter.by.node === by.node ? counter : null
 }
 
-/** Counts an error. Returns an event when the errors reach the threshold, once. */
+/** Counts an error. Returns an event when the errors reach the threshold, once. An observer's errors harm no other member, and do not count. */
 export function count(
   state: AuditState,
   by: Reporter,
@@ -43,7 +45,7 @@ export function count(
   now: Instant,
 ): { readonly state: AuditState; readonly events: readonly AuditEvent[] } {
   const counter = counterOf(state, by)
-  if (counter === null) return { state, events: [] }
+  if (counter === null || !presentVoters(state).includes(by.cluster)) return { state, events: [] }
   const errors = [...counter.errors, { at: now, kind }].slice(-LIMITS.auditErrors)
   const passed = scoreOf(state, errors) >= state.policy.threshold
   const next = withCounter(state, { ...counter, errors, passed })

@@ -1,9 +1,10 @@
 /** NW4: evidence, which proves an error by itself, and accusations, which count only when enough clusters make them. */
 import { compareTokens, type Instant } from '../../ids.ts'
 import { LIMITS } from '../../limits.ts'
-import { faultsTolerated } from '../ledger/types.ts'
+import { votersAt } from '../members/member-list.ts'
 import { stepOf, unchanged } from '../step.ts'
 import { count, counterOf, unknown, withCounter } from './counters.ts'
+import { liarsAt, presentClusters } from './members.ts'
 import type { ErrorKind } from './policy.ts'
 import type { AuditEvent, AuditInput, AuditState, AuditStep, Counter } from './types.ts'
 
@@ -12,7 +13,7 @@ type Input<Name extends AuditInput['kind']> = Extract<AuditInput, { readonly kin
 /** Counts two different signed messages for one act. If they have different tokens, the error counts against the later master. */
 export function prove(state: AuditState, { act, first, second }: Input<'evidence'>, now: Instant): AuditStep {
   const { cluster } = first.by
-  if (!state.clusters.includes(cluster)) return unchanged(state, unknown(cluster))
+  if (!presentClusters(state).includes(cluster)) return unchanged(state, unknown(cluster))
   if (second.by.cluster !== cluster || first.value === second.value) {
     return unchanged(state, { code: 'BAD_REQUEST', why: 'the two messages do not contradict each other' })
   }
@@ -23,11 +24,11 @@ export function prove(state: AuditState, { act, first, second }: Input<'evidence
   return countOnce(state, counter, key, 'equivocation', { event: 'equivocation', by, ...act }, now)
 }
 
-/** Counts an accusation when the masters of more than f other clusters have made it, because at least one of them is correct. */
+/** Counts an accusation when the masters of more than f other voters of its height have made it, because at least one of them is correct. */
 export function accuse(state: AuditState, input: Input<'accusation'>, now: Instant): AuditStep {
   const { by, against, height, round } = input
   for (const { cluster } of [by, against]) {
-    if (!state.clusters.includes(cluster)) return unchanged(state, unknown(cluster))
+    if (!presentClusters(state).includes(cluster)) return unchanged(state, unknown(cluster))
   }
   if (by.cluster === against.cluster)
     return unchanged(state, { code: 'BAD_REQUEST', why: 'a cluster cannot accuse itself' })
@@ -39,8 +40,9 @@ export function accuse(state: AuditState, input: Input<'accusation'>, now: Insta
   // Limited for each accusing cluster, so that one that sends many accusations displaces only its own.
   const accused = new Map(counter.accused).set(by.cluster, [...said, key].slice(-LIMITS.auditAccusations))
   const next = { ...counter, accused }
-  const accusers = state.clusters.filter((cluster) => accused.get(cluster)?.includes(key))
-  if (accusers.length <= faultsTolerated(state.clusters.length)) return unchanged(withCounter(state, next))
+  const voters = votersAt(state.members, height).filter((voter) => presentClusters(state).includes(voter))
+  const accusers = voters.filter((cluster) => accused.get(cluster)?.includes(key))
+  if (accusers.length <= liarsAt(state, height)) return unchanged(withCounter(state, next))
   const event = { event: 'invalid-proposal', by: against, height, round, accusers } as const
   return countOnce(withCounter(state, next), next, key, 'invalid-proposal', event, now)
 }

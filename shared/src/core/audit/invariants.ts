@@ -1,8 +1,9 @@
 /** Invariants of every audit step. Checked in production and in unit, property and simulation tests. */
+
 import { compareTokens } from '../../ids.ts'
 import { LIMITS } from '../../limits.ts'
-import { faultsTolerated } from '../ledger/types.ts'
 import { scoreOf } from './counters.ts'
+import { presentClusters, presentFaults } from './members.ts'
 import type { AuditState, AuditStep } from './types.ts'
 
 /** The broken invariants of one step, as `RULE: what is wrong`. */
@@ -36,7 +37,7 @@ function brokenOrders(before: AuditState, step: AuditStep): readonly string[] {
   const ended = before.activeOrder !== null && step.write.some(({ order }) => order === null)
   if (orders.length > 1 || (before.activeOrder !== null && !ended))
     broken.push('NW5: a second order was given while one is active')
-  if (state.passes.size > faultsTolerated(state.clusters.length))
+  if (state.passes.size > presentFaults(state))
     broken.push('NW5: an order was given although there are too many suspects')
   for (const { cluster, order } of orders) {
     const counter = state.counters.get(cluster)
@@ -62,6 +63,7 @@ function brokenEvents(before: AuditState, { state, events }: AuditStep): readonl
     }
   }
   for (const [cluster, counter] of before.counters) {
+    if (!presentClusters(state).includes(cluster)) continue
     const now = state.counters.get(cluster)
     if (now === undefined || compareTokens(now.by, counter.by) < 0)
       broken.push('NW5: a counter went back to a lower token')

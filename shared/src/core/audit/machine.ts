@@ -2,11 +2,13 @@
  * The audit of a network: a pure machine that compares the results of all masters and orders the replacement of a faulty one. SPEC.md describes
  * it. Each step first processes its input, and then checks whether an order or a message to an authority is due.
  */
-import type { ClusterId, Instant } from '../../ids.ts'
+import type { Instant } from '../../ids.ts'
+import type { MemberList } from '../members/member-list.ts'
 import type { Moment } from '../step.ts'
 import { unchanged } from '../step.ts'
 import { beginCounter, forgetOld } from './counters.ts'
 import { accuse, prove } from './evidence.ts'
+import { learnMembers } from './members.ts'
 import { endOrder, order, orderTaken, sayAgain } from './orders.ts'
 import { AUDIT_DEFAULTS, type AuditPolicy } from './policy.ts'
 import { takeReport } from './results.ts'
@@ -23,6 +25,7 @@ type Cell<Name extends InputName> = (
 /** The function that handles each input. The compiler reports a missing one. */
 export const TRANSITIONS: { readonly [Name in InputName]: Cell<Name> } = {
   master: beginCounter,
+  members: learnMembers,
   report: takeReport,
   evidence: prove,
   accusation: accuse,
@@ -33,12 +36,12 @@ export const TRANSITIONS: { readonly [Name in InputName]: Cell<Name> } = {
 
 /** The state of an audit that starts. `activeOrder` is the stored order, if one was given and is not known to have ended. */
 export function createAudit(
-  clusters: readonly ClusterId[],
+  members: MemberList,
   policy: Partial<AuditPolicy> = {},
   activeOrder: ActiveOrder | null = null,
 ): AuditState {
   return {
-    clusters: [...clusters].sort(),
+    members,
     policy: { ...AUDIT_DEFAULTS, ...policy },
     reports: new Map(),
     counters: new Map(),

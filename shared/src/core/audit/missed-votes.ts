@@ -1,11 +1,13 @@
 /** NW5: heights that were decided without a cluster's vote. Only many in a row count as an error, and they never bar a node: it may just be slow. */
-import { type Height, type Instant, sameToken } from '../../ids.ts'
-import { faultsTolerated, quorum } from '../ledger/types.ts'
+import { type ClusterId, type Height, type Instant, sameToken } from '../../ids.ts'
+import { quorum } from '../ledger/types.ts'
+import { votersAt } from '../members/member-list.ts'
 import { count, withCounter } from './counters.ts'
+import { liarsAt } from './members.ts'
 import type { AuditEvent, AuditState, Counter, Report, Reporter } from './types.ts'
 
 /**
- * Judges a height once, when more than two thirds of the clusters have reported it. A master missed the height when more than f other clusters say
+ * Judges a height once, when more than two thirds of its voters have reported it. A master missed the height when more than f other voters say
  * so for its token. A vote, a gap between the judged heights or a recovery ends the row.
  */
 export function judgeMissed(
@@ -13,9 +15,10 @@ export function judgeMissed(
   height: Height,
   now: Instant,
 ): { readonly state: AuditState; readonly events: readonly AuditEvent[] } {
-  const reports = reportsAt(state, height)
-  if (reports.length < quorum(state.clusters.length)) return { state, events: [] }
-  const needed = faultsTolerated(state.clusters.length) + 1
+  const voters = votersAt(state.members, height)
+  const reports = reportsAt(state.reports, voters, height)
+  if (reports.length < quorum(voters.length)) return { state, events: [] }
+  const needed = liarsAt(state, height) + 1
   let next = state
   const events: AuditEvent[] = []
   for (const { by } of state.counters.values()) {
@@ -40,7 +43,11 @@ function rowBefore({ missed }: Counter, height: Height): number {
   return missed.height === height - 1 ? missed.inARow : 0
 }
 
-/** The reports of all clusters for a height. */
-export function reportsAt(state: Pick<AuditState, 'clusters' | 'reports'>, height: Height): readonly Report[] {
-  return state.clusters.flatMap((cluster) => state.reports.get(cluster)?.get(height) ?? [])
+/** The reports of these clusters for a height. */
+export function reportsAt(
+  reports: AuditState['reports'],
+  clusters: readonly ClusterId[],
+  height: Height,
+): readonly Report[] {
+  return clusters.flatMap((cluster) => reports.get(cluster)?.get(height) ?? [])
 }

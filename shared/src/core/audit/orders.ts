@@ -1,14 +1,14 @@
 /** NW5: gives one automatic order at a time. Gives none when more than f clusters are suspect, because the wrong ones cannot be told apart then. */
 import { formatToken, type Instant } from '../../ids.ts'
 import { LIMITS } from '../../limits.ts'
-import { faultsTolerated } from '../ledger/types.ts'
 import { stepOf, unchanged } from '../step.ts'
 import { describe, scoreOf, withCounter } from './counters.ts'
+import { presentFaults } from './members.ts'
 import type { AuditInput, AuditState, AuditStep, CountedError, Counter } from './types.ts'
 
 /** Gives an order or raises an alert if the counters demand it. Runs after every input. */
 export function order(state: AuditState, now: Instant): AuditStep {
-  if (state.passes.size > faultsTolerated(state.clusters.length)) return alert(state)
+  if (state.passes.size > presentFaults(state)) return alert(state)
   const calm = state.alerted ? { ...state, alerted: false } : state
   const suspect = nextSuspect(calm)
   return suspect === null || calm.activeOrder !== null ? unchanged(calm) : orderAgainst(calm, suspect, now)

@@ -1,9 +1,12 @@
 /** Compares the results that the clusters' masters report for each height (NW4). */
+
 import { type ClusterId, compareTokens, type Hash, type Height, type Instant } from '../../ids.ts'
 import { LIMITS } from '../../limits.ts'
 import { quorum } from '../ledger/types.ts'
+import { votersAt } from '../members/member-list.ts'
 import { stepOf, unchanged } from '../step.ts'
 import { count, unknown } from './counters.ts'
+import { presentClusters } from './members.ts'
 import { judgeMissed, reportsAt } from './missed-votes.ts'
 import { hear } from './silence.ts'
 import type {
@@ -21,7 +24,7 @@ import type {
 /** Stores a verified report, compares its results, and judges its heights for missed votes. A repeated report changes nothing. */
 export function takeReport(state: AuditState, input: Extract<AuditInput, { kind: 'report' }>, now: Instant): AuditStep {
   const { by, results, missed, heard } = input
-  if (!state.clusters.includes(by.cluster)) return unchanged(state, unknown(by.cluster))
+  if (!presentClusters(state).includes(by.cluster)) return unchanged(state, unknown(by.cluster))
   const { resultsPerReport, missedRuns, clusters } = LIMITS
   if (results.length > resultsPerReport || missed.length > missedRuns || heard.length > clusters) {
     return unchanged(state, {
@@ -35,7 +38,7 @@ export function takeReport(state: AuditState, input: Extract<AuditInput, { kind:
   if (heights.length === 0) return unchanged(next)
   forgetOldest(own)
   const reports = new Map(state.reports).set(by.cluster, own)
-  const found = heights.flatMap((height) => compare(state.clusters, reports, height))
+  const found = heights.flatMap((height) => compare(state, reports, height))
   next = { ...next, reports }
   const events: AuditEvent[] = []
   for (const mismatch of found) {
@@ -68,15 +71,16 @@ function forgetOldest(own: Map<Height, Report>): void {
   for (const height of [...own.keys()].sort((a, b) => a - b).slice(0, excess)) own.delete(height)
 }
 
-/** Returns the results of `height` that differ from the agreed one, and marks them as found in `reports`. */
+/** Returns the results of `height` that differ from the one on which its voters agree, and marks them as found in `reports`. */
 function compare(
-  clusters: readonly ClusterId[],
+  state: Pick<AuditState, 'members'>,
   reports: Map<ClusterId, ReadonlyMap<Height, Report>>,
   height: Height,
 ): ResultMismatch[] {
-  const all = reportsAt({ clusters, reports }, height)
-  const agreed = agreement(all, quorum(clusters.length))
+  const voters = votersAt(state.members, height)
+  const agreed = agreement(reportsAt(reports, voters, height), quorum(voters.length))
   if (agreed === null) return []
+  const all = reportsAt(reports, presentClusters(state), height)
   const { block, result } = agreed.report
   const wrong = all.filter((other) => !(other.block === block && other.result === result) && !other.found)
   for (const other of wrong) {

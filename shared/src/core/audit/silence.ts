@@ -1,7 +1,9 @@
 /** RG6: finds out since when other clusters have received no vote of a cluster, and tells its authority. */
+
 import { type ClusterId, compareTokens, type Instant } from '../../ids.ts'
 import { faultsTolerated } from '../ledger/types.ts'
 import { stepOf, unchanged } from '../step.ts'
+import { presentClusters, presentVoters } from './members.ts'
 import type { AuditSend, AuditState, AuditStep, ForeignSilenceOf, HeardEntry, Hearsay, Reporter } from './types.ts'
 
 /** Stores when a master last heard each other cluster. Replaces its previous report. */
@@ -12,7 +14,7 @@ export function hear(state: AuditState, by: Reporter, heard: readonly HeardEntry
   if (order < 0) return state
   const since = new Map<ClusterId, { at: Instant; never: boolean }>()
   for (const { cluster, forMs } of heard) {
-    if (cluster === by.cluster || !state.clusters.includes(cluster)) continue
+    if (cluster === by.cluster || !presentClusters(state).includes(cluster)) continue
     if (forMs !== null) since.set(cluster, { at: (now - forMs) as Instant, never: false })
     else {
       // The master has heard nothing since its process started, and does not report when that was. So the silence counts from its first such report.
@@ -23,13 +25,20 @@ export function hear(state: AuditState, by: Reporter, heard: readonly HeardEntry
   return { ...state, hearsay: new Map(state.hearsay).set(by.cluster, { by, at: now, since }) }
 }
 
-/** How long none of the other masters has heard a vote of this cluster. Only reports from the last third of `recoverAfter` count. */
+/**
+ * How long no master of another voter has heard a vote of this cluster. Only reports from the last third of `recoverAfter` count. An observer has no
+ * votes, so its own reports end its silence (MB25).
+ */
 export function foreignSilence(state: AuditState, cluster: ClusterId, now: Instant): ForeignSilenceOf {
+  const voters = presentVoters(state)
   const words = [...state.hearsay.values()].flatMap((word) => {
+    if (!voters.includes(word.by.cluster)) return []
     return now - word.at > state.policy.recoverAfterMs / 3 ? [] : silenceIn(word, cluster)
   })
-  const clusters = state.clusters.length
-  return { reporters: words.length, clusters, silentForMs: words.length === 0 ? 0 : Math.floor(Math.min(...words)) }
+  const own = voters.includes(cluster) ? undefined : state.hearsay.get(cluster)
+  const silences = own === undefined ? words : [...words, now - own.at]
+  const silentForMs = words.length === 0 ? 0 : Math.floor(Math.min(...silences))
+  return { reporters: words.length, clusters: voters.length, silentForMs }
 }
 
 /** The silence up to the time of the report. What happened after the report is unknown. */
@@ -43,7 +52,7 @@ export function tellSilence(state: AuditState, now: Instant): AuditStep {
   const { recoverAfterMs } = state.policy
   const send: AuditSend[] = []
   const told = new Map(state.told)
-  for (const cluster of state.clusters) {
+  for (const cluster of presentClusters(state)) {
     const silence = foreignSilence(state, cluster, now)
     const silent = silence.silentForMs >= recoverAfterMs && silence.reporters > faultsTolerated(silence.clusters)
     const last = told.get(cluster)

@@ -2,6 +2,7 @@
 
 import type { ClusterId, Epoch, Generation, Hash, Height, Instant, NodeId, Round } from '../../ids.ts'
 import type { OrderView } from '../../protocol/registry-view.ts'
+import type { MemberList } from '../members/member-list.ts'
 import type { Step } from '../step.ts'
 import type { AuditPolicy, ErrorKind } from './policy.ts'
 
@@ -50,6 +51,8 @@ export interface ConsensusAct {
 export type AuditInput =
   /** The master with the highest token that the directory knows for its cluster. */
   | { readonly kind: 'master'; readonly by: Reporter; readonly recovering: boolean }
+  /** The list with all changes that the directory has verified. A list without a further change is ignored. */
+  | { readonly kind: 'members'; readonly members: MemberList }
   /** Up to `LIMITS.resultsPerReport` heights. A repeat changes nothing. */
   | {
       readonly kind: 'report'
@@ -126,8 +129,7 @@ export interface Hearsay {
 }
 
 export interface AuditState {
-  /** Sorted. */
-  readonly clusters: readonly ClusterId[]
+  readonly members: MemberList
   readonly policy: AuditPolicy
   /** The newest reports of each cluster by height, at most `LIMITS.auditHeights` per cluster, so that none can displace another's. */
   readonly reports: ReadonlyMap<ClusterId, ReadonlyMap<Height, Report>>

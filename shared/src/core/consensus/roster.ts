@@ -14,7 +14,7 @@ export interface Roster {
   readonly oneCorrect: number
 }
 
-/** Stops the process on an empty or unsorted list, because the list comes from genesis and never from a peer. */
+/** Stops the process on an empty or unsorted list, because the list comes from the chain and never from a peer. */
 export function rosterOf(clusters: readonly ClusterId[]): Roster {
   assert(clusters.length > 0, 'a network has at least one cluster')
   const positions = new Map<ClusterId, number>()

@@ -26,7 +26,7 @@ export function startHeight(before: ConsensusState, input: InputOf<'start'>, ste
   assert(resume === null || resume.height === height, 'resume from log entries of this height')
   cancelTimers(before, step)
   const roster = rosterFor(before, input)
-  assert(roster.positions.has(self), 'this cluster is one of the network')
+  assert(!mayVote || roster.positions.has(self), 'MB20: only a voter of the height votes')
   const setting: HeightSetting = { roster, self, mayVote, timeouts: input.timeouts ?? LAN_TIMEOUTS }
   const waiting: WaitingState = { kind: 'waiting', height, setting, tokens: new Map() }
   if (resume === null) return waiting

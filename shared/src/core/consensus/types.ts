@@ -13,7 +13,7 @@ import type { VoteKeeper } from './vote-keeper.ts'
 export interface HeightSetting {
   readonly roster: Roster
   readonly self: ClusterId
-  /** False: the machine only observes. It follows and decides, but requests no vote and no proposal (RC2). */
+  /** False: the machine only observes. It follows and decides, but requests no vote and no proposal (RC2, MB21). */
   readonly mayVote: boolean
   readonly timeouts: ConsensusTimeouts
 }

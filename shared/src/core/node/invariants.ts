@@ -1,7 +1,9 @@
 /** Invariants across the machines of a node. They are asserted after every step, in production and in tests. */
+
 import { compareTokens, sameToken } from '../../ids.ts'
 import type { NodeStep } from './current-step.ts'
 import type { NodeState } from './state.ts'
+import { votersOf } from './voters.ts'
 
 /** The first broken invariant of a step from `before`, as a sentence that names its rule; null when all hold. */
 export function brokenNode(before: NodeState, { state, send }: NodeStep): string | null {
@@ -15,6 +17,7 @@ export function brokenNode(before: NodeState, { state, send }: NodeStep): string
   return (
     brokenRecovery(state) ??
     brokenRoles(state) ??
+    brokenVoters(state) ??
     brokenReleases(state) ??
     brokenChain(before, state) ??
     brokenTokens(before, state)
@@ -47,6 +50,13 @@ function brokenRecovery({ recovery, consensus, guard, log: { outgoingTransfer } 
     return 'RC2: a recovering master votes'
   }
   return null
+}
+
+function brokenVoters(state: NodeState): string | null {
+  const { consensus } = state
+  if (consensus.kind === 'idle') return null
+  const isRight = consensus.setting.roster.clusters === votersOf(state, consensus.height)
+  return isRight ? null : 'MB20: consensus counts other clusters than the voters of its height'
 }
 
 function brokenReleases({ log: { releases }, guard }: NodeState): string | null {

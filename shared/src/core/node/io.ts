@@ -20,6 +20,7 @@ import type { GuardEvent } from '../guard/machine-types.ts'
 import type { Application } from '../ledger/application.ts'
 import type { BlockFault } from '../ledger/blocks/judgement.ts'
 import type { Block, CommitCertificate, Receipt, SignedTransaction } from '../ledger/types.ts'
+import type { Standing } from '../members/member-list.ts'
 import type { RecoveredBy } from '../registry/messages.ts'
 import type { SignLock, SignPlace, SignRequest } from '../signer/sign-rules.ts'
 import type { HashFunction, Moment } from '../step.ts'
@@ -259,6 +260,8 @@ export type NodeEvent =
       readonly transactions: number
     }
   | { readonly kind: 'executed'; readonly height: Height; readonly result: Hash }
+  /** MB20: what this cluster is from `height` on. */
+  | { readonly kind: 'standing-changed'; readonly standing: Standing; readonly height: Height }
   | { readonly kind: 'promoted'; readonly token: Token; readonly height: Height; readonly resumed: boolean }
   | { readonly kind: 'stepped-down'; readonly token: Token; readonly why: string }
   /** RG2: a returning master does not lead yet. It waits for the logs of the nodes `logs` and for answers from `clusters`. */

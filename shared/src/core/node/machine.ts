@@ -11,9 +11,15 @@ import { reject, stepOf } from '../step.ts'
 import { afterStep } from './after-step.ts'
 import { beginStep, type CurrentStep, type NodeStep } from './current-step.ts'
 import { executeNext, receiveCertified } from './heights/execute.ts'
-import { receiveProposal, receiveSigned, receiveTransactions, receiveVote, suspectCluster } from './heights/height.ts'
+import {
+  beginRound,
+  receiveProposal,
+  receiveSigned,
+  receiveTransactions,
+  receiveVote,
+  suspectCluster,
+} from './heights/height.ts'
 import { fetchIfBehind, repairHeight } from './heights/repair.ts'
-import { runConsensus } from './heights/run-consensus.ts'
 import { timeOut } from './heights/timeouts.ts'
 import { brokenNode } from './invariants.ts'
 import type { NodeContext, NodeInput } from './io.ts'
@@ -116,7 +122,7 @@ function handle(step: CurrentStep, input: NodeInput): void {
       receiveTransactions(step, input)
       return
     case 'work':
-      if (isLeading(step.state) && step.state.consensus.kind === 'waiting') runConsensus(step, { kind: 'work' })
+      beginRound(step)
       return
     case 'signed':
       if (!isLeading(step.state) || compareTokens(input.token, step.state.guard.token) !== 0) return
@@ -197,7 +203,7 @@ function timer(step: CurrentStep, name: Extract<NodeInput, { kind: 'timer' }>['n
       runGuard(step, { kind: 'timer' })
       return
     case 'heartbeatBlock':
-      if (isLeading(step.state) && step.state.consensus.kind === 'waiting') runConsensus(step, { kind: 'work' })
+      beginRound(step)
       return
     case 'repair':
       repairHeight(step)

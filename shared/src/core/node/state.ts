@@ -1,7 +1,7 @@
 /** The state of one node: that of each machine, and one slice for each folder. */
 
 import type { Genesis } from '../../genesis.ts'
-import type { ClusterId, Height } from '../../ids.ts'
+import type { Height } from '../../ids.ts'
 import type { ConsensusTimeouts } from '../consensus/timeouts.ts'
 import type { ConsensusState } from '../consensus/types.ts'
 import type { ElectionConfig, ElectionState } from '../election/types.ts'
@@ -18,8 +18,6 @@ import type { ResultsState } from './results/types.ts'
 
 export interface CoreNodeConfig {
   readonly genesis: Genesis
-  /** All clusters of the network, sorted. Each has one vote. */
-  readonly clusters: readonly ClusterId[]
   readonly election: ElectionConfig
   readonly guard: GuardPolicy
   readonly timeouts: ConsensusTimeouts

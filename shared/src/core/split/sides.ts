@@ -31,7 +31,7 @@ export function votingTogether<One extends Linkable>(voters: readonly One[], quo
  * The side on which the chain should continue; null if none has a quorum. Of several, the one with most voters at the preferred site, then the
  * largest, then the one with most masters, then the one with the master of the earliest cluster.
  *
- * @param voters in the order of genesis
+ * @param voters in the order of admission
  */
 export function bestSide(voters: readonly Voter[], quorum: number, preferred: SiteId | null): Side | null {
   const rank = (side: Side): readonly number[] => [

@@ -1,8 +1,18 @@
 /** SP2, SP3: the directory as the witness of a split. It hears which masters are stranded, chooses one side, and names the masters that move. */
-import { type ClusterId, type Instant, type Ms, type NodeId, type SiteId, sameToken, type Token } from '../../ids.ts'
+import {
+  type ClusterId,
+  type Height,
+  type Instant,
+  type Ms,
+  type NodeId,
+  type SiteId,
+  sameToken,
+  type Token,
+} from '../../ids.ts'
 import { LIMITS } from '../../limits.ts'
 import { quorum } from '../ledger/types.ts'
-import { bestSide, type Side, type Voter } from './sides.ts'
+import { type MemberList, type MemberSet, newestSet, setAt, votersIn } from '../members/member-list.ts'
+import { areLinked, bestSide, type Side, type Voter } from './sides.ts'
 
 /** What an authority says of its cluster while the master reports that it is stranded. */
 export interface Cut {
@@ -24,7 +34,14 @@ export interface Move {
 /** In memory only. A directory that has started again waits again. */
 export interface Witness {
   readonly heard: ReadonlyMap<ClusterId, Heard>
-  readonly choice: { readonly side: Side; readonly until: Instant } | null
+  readonly choice: Choice | null
+}
+
+interface Choice {
+  readonly side: Side
+  /** The voters of which the side is a quorum. */
+  readonly among: readonly ClusterId[]
+  readonly until: Instant
 }
 
 interface Heard {
@@ -42,8 +59,9 @@ export interface KnownMaster extends Token {
 
 export interface WitnessContext {
   readonly now: Instant
-  /** In the order of genesis. */
-  readonly clusters: readonly ClusterId[]
+  readonly members: MemberList
+  /** The chain has reached at least this height (`decidedHeight` of the audit). */
+  readonly decided: Height
   readonly masters: readonly KnownMaster[]
   readonly preferredSite: SiteId | null
 }
@@ -57,24 +75,48 @@ export function hearCut(
   cut: Cut | null,
   context: WitnessContext,
 ): { readonly witness: Witness; readonly move: Move | null } {
-  const { now, clusters, preferredSite } = context
+  const { now } = context
   const heard = heardNow(before.heard, cluster, cut, context)
   const since = heard.get(cluster)?.partedSince ?? null
   if (cut === null || since === null || now - since < LIMITS.splitWaitMs) {
     return { witness: { ...before, heard }, move: null }
   }
   // Moves of two choices could cross, and leave half of the masters on each side. So the moves of one have ended before the next is made.
-  let { choice } = before
-  if (choice === null || now >= choice.until + LIMITS.splitLateMs) {
-    const side = bestSide(votersOf(heard, context), quorum(clusters.length), preferredSite)
-    choice = side && { side, until: (now + LIMITS.splitMoveMs) as Instant }
-  }
-  const witness = { heard, choice }
-  const chosen = choice?.side.find((voter) => voter.cluster === cluster)
+  const stands = before.choice !== null && now < before.choice.until + LIMITS.splitLateMs
+  const choice = stands ? before.choice : choose(heard, context)
+  // A choice that only an observer has asked for would make the voters wait.
+  const isVoter = openSets(context).some(({ voters }) => voters.includes(cluster))
+  const witness = { heard, choice: isVoter ? choice : before.choice }
+  const chosen = choice === null ? undefined : placeOn(choice, cluster, cut)
   const moves = cut.voters.some(({ node, isMaster }) => node === chosen?.node && !isMaster)
   if (choice === null || chosen === undefined || !moves || now >= choice.until) return { witness, move: null }
   const withinMs = Math.ceil(choice.until - now) as Ms
-  return { witness, move: { token: cut.token, to: chosen.node, withinMs, why: describe(choice.side, clusters.length) } }
+  return { witness, move: { token: cut.token, to: chosen.node, withinMs, why: describe(choice) } }
+}
+
+/**
+ * MB26: the sets for whose quorum the chain may be waiting. They differ by at most one voter, so each quorum of one of them is a quorum of the other
+ * too. That one comes first.
+ */
+function openSets({ members, decided }: WitnessContext): readonly MemberSet[] {
+  const spare = ({ voters }: MemberSet) => voters.length - quorum(voters.length)
+  const sets = [...new Set([setAt(members, decided + 1), newestSet(members)])]
+  return sets.sort((a, b) => spare(a) - spare(b) || b.voters.length - a.voters.length)
+}
+
+function choose(heard: Witness['heard'], context: WitnessContext): Choice | null {
+  for (const set of openSets(context)) {
+    const among = votersIn(set).map(({ cluster }) => cluster)
+    const side = bestSide(votersOf(among, heard, context), quorum(among.length), context.preferredSite)
+    if (side !== null) return { side, among, until: (context.now + LIMITS.splitMoveMs) as Instant }
+  }
+  return null
+}
+
+/** The node of a cluster on the chosen side. An observer has one if it is linked with a quorum there; its master comes first. */
+function placeOn({ side, among }: Choice, cluster: ClusterId, cut: Cut): Voter | undefined {
+  if (among.includes(cluster)) return side.find((voter) => voter.cluster === cluster)
+  return cut.voters.find((node) => side.filter((voter) => areLinked(node, voter)).length >= quorum(among.length))
 }
 
 /** What is old, or was said under another token than that of the known master, is forgotten. */
@@ -96,7 +138,11 @@ function heardNow(
 }
 
 /** A master that is not said to be stranded reaches a quorum, and stays where it is (SP3). A recovering master does not vote. */
-function votersOf(heard: Witness['heard'], { clusters, masters }: WitnessContext): readonly Voter[] {
+function votersOf(
+  clusters: readonly ClusterId[],
+  heard: Witness['heard'],
+  { masters }: WitnessContext,
+): readonly Voter[] {
   return clusters.flatMap((cluster): readonly Voter[] => {
     const master = masters.find((one) => one.cluster === cluster)
     if (master === undefined || master.recovering) return []
@@ -105,8 +151,8 @@ function votersOf(heard: Witness['heard'], { clusters, masters }: WitnessContext
 }
 
 /** Names few sites, because the sentence is sent to nodes, which limit its length. */
-function describe(side: Side, clusters: number): string {
+function describe({ side, among }: Choice): string {
   const sites = [...new Set(side.flatMap(({ site }) => site ?? []))].sort()
   const named = `${sites.slice(0, 3).join(', ')}${sites.length > 3 ? ' and others' : ''}`
-  return `the network is split, and ${side.length} of ${clusters} clusters can vote at ${sites.length > 1 ? 'the sites' : 'site'} ${named}`
+  return `the network is split, and ${side.length} of ${among.length} clusters can vote at ${sites.length > 1 ? 'the sites' : 'site'} ${named}`
 }

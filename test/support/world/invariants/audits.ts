@@ -1,4 +1,5 @@
 /** NW4, NW5: checks who is charged with errors and ordered out, against what was reported to the directory and what the nodes really did. */
+import { presentVoters } from '@baton/shared/core/audit/members'
 import { AUDIT_DEFAULTS } from '@baton/shared/core/audit/policy'
 import type { ActiveOrder, AuditEvent, AuditInput, AuditStep, Reporter } from '@baton/shared/core/audit/types'
 import { faultsTolerated } from '@baton/shared/core/ledger/types'
@@ -37,7 +38,8 @@ export class Audits {
   }
 
   stepped(input: AuditInput, step: AuditStep): void {
-    const { clusters, policy } = step.state
+    const { policy } = step.state
+    const clusters = presentVoters(step.state)
     this.#errors ??= new ErrorCount(clusters, { ...AUDIT_DEFAULTS, ...policy })
     const errors = this.#errors
     const now = this.#scene.now()
@@ -91,7 +93,7 @@ export class Audits {
   #orderedAtOnce({ state }: AuditStep): void {
     const errors = this.#errors!
     const now = this.#scene.now()
-    if (this.#activeOrder !== null || this.#passed.size > faultsTolerated(state.clusters.length)) return
+    if (this.#activeOrder !== null || this.#passed.size > faultsTolerated(presentVoters(state).length)) return
     for (const cluster of this.#passed.keys()) {
       const score = errors.score(cluster, now)
       const by = errors.master(cluster)

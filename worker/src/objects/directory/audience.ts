@@ -87,6 +87,10 @@ export class Audience {
     return answer
   }
 
+  get chain(): Audit['chain'] {
+    return this.#audit.chain
+  }
+
   /** The table has a new master, which ends an order against the last one (RG9). */
   masterChanged(): void {
     this.#follow(this.#audit.learnMasters())

@@ -2,13 +2,18 @@
  * Runs the audit machine over the directory's database. Reports are kept only in memory, because written rows are the
  * largest cost of the platform. The active order is written, and every finding becomes an event (RG11).
  */
+
 import { assert } from '@baton/shared/assert'
 import { brokenInvariants } from '@baton/shared/core/audit/invariants'
 import { createAudit, step } from '@baton/shared/core/audit/machine'
+import { decidedHeight } from '@baton/shared/core/audit/members'
 import type { ActiveOrder, AuditEvent, AuditState, AuditStep, AuditWrite } from '@baton/shared/core/audit/types'
+import type { WitnessContext } from '@baton/shared/core/split/witness'
+import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { EventBudget } from '@baton/shared/event-budget'
 import type { Genesis } from '@baton/shared/genesis'
 import { auditPolicyOf } from '@baton/shared/genesis-audit'
+import { membersOfGenesis } from '@baton/shared/genesis-schema'
 import type { ClusterId, Jws } from '@baton/shared/ids'
 import type { Clock } from '@baton/shared/ports/clock'
 import { appendEvent } from '../../adapters/event-log.ts'
@@ -43,8 +48,12 @@ export class Audit {
     const { sql, genesis } = parts
     const stored = readMeta(sql, ACTIVE_ORDER)
     const activeOrder = stored === null ? null : (JSON.parse(stored) as ActiveOrder)
-    const clusters = genesis.clusters.map(({ cluster }) => cluster)
-    this.#state = createAudit(clusters, auditPolicyOf(genesis), activeOrder)
+    this.#state = createAudit(membersOfGenesis(sha256, genesis), auditPolicyOf(genesis), activeOrder)
+  }
+
+  /** MB26: the members, and how far the chain has come. */
+  get chain(): Pick<WitnessContext, 'members' | 'decided'> {
+    return { members: this.#state.members, decided: decidedHeight(this.#state) }
   }
 
   /** The active order, if there is one. */

@@ -2,8 +2,10 @@
  * NW4, NW5: keeps the signed reports behind the audit's results. An event about a master includes them, so that anyone
  * can verify that the directory has not invented it. In memory only, like the audit's reports.
  */
+
 import { reportsAt } from '@baton/shared/core/audit/missed-votes'
 import type { AuditEvent, AuditInput, AuditState } from '@baton/shared/core/audit/types'
+import { votersAt } from '@baton/shared/core/members/member-list'
 import { type ClusterId, type Height, type Jws, sameToken, type Token } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 
@@ -56,7 +58,7 @@ export class SaidResults {
   #missed(state: AuditState, { by, upTo }: Extract<Compared, { event: 'missed-votes' }>): readonly Jws[] {
     const heights = Array.from({ length: state.policy.missedInARow }, (_, back) => (upTo - back) as Height)
     return heights.flatMap((height) =>
-      reportsAt(state, height)
+      reportsAt(state.reports, votersAt(state.members, height), height)
         .filter(({ missed }) => missed.some((run) => run.cluster === by.cluster && sameToken(run, by)))
         .flatMap((report) => this.#at(report.by.cluster, height)),
     )

@@ -9,6 +9,7 @@ import { type BlockRefusal, refuse } from '../../ledger/blocks/judgement.ts'
 import type { Block } from '../../ledger/types.ts'
 import { type CurrentStep, setHeights } from '../current-step.ts'
 import { type NodeState, tipHeight } from '../state.ts'
+import { votersNow } from '../voters.ts'
 import { type Dating, UNDATED } from './types.ts'
 
 /** A correct clock is tried again after this many own blocks at the latest. */
@@ -23,7 +24,7 @@ const TURNS_CHECKED = 4
 export function isAhead(state: NodeState, { round }: Proposal, { header }: Block, clock: number): BlockRefusal | null {
   const { time } = header
   if (time <= state.chain.tip.time || time <= clock + LIMITS.blockAheadMs) return null
-  if (round >= TURNS_CHECKED * state.config.clusters.length) return null
+  if (round >= TURNS_CHECKED * votersNow(state).length) return null
   const seconds = Math.round((time - clock) / 1_000)
   return refuse('clock', `it is dated ${seconds} s ahead of this node's clock, so one of the two clocks is wrong`)
 }

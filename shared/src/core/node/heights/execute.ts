@@ -8,6 +8,7 @@ import { continuesChain } from '../../ledger/blocks/validate-block.ts'
 import { executeBlock } from '../../ledger/execution/execute-block.ts'
 import { isBeyondRules } from '../../ledger/execution/rules-votes.ts'
 import type { Block, SignedTransaction } from '../../ledger/types.ts'
+import type { Standing } from '../../members/member-list.ts'
 import type { HashFunction } from '../../step.ts'
 import { type CurrentStep, later } from '../current-step.ts'
 import type { NodeInput } from '../io.ts'
@@ -20,7 +21,8 @@ import { dropNamed } from '../peers/superseded.ts'
 import { recoveryAdvanced } from '../recovery/recovery.ts'
 import { noteDiffering, sayResult } from '../results/results.ts'
 import { tipHeight } from '../state.ts'
-import { dropEarly, startHeight } from './height.ts'
+import { standingNow } from '../voters.ts'
+import { dropEarly, restOfConsensus, startHeight } from './height.ts'
 
 /** Executes the block after the tip if it is decided, its body is here and its certificate is verified. Otherwise requests what is missing. */
 export function executeNext(step: CurrentStep): void {
@@ -62,6 +64,7 @@ export function executeNext(step: CurrentStep): void {
   )
   step.write.push(...done.writes)
   learnFrom(step, block)
+  const stood = standingNow(step.state)
   step.state = { ...step.state, chain: done.chain }
   forgetExecuted(step, height, decided.index)
   dropEarly(step, height)
@@ -75,12 +78,21 @@ export function executeNext(step: CurrentStep): void {
     result: done.result,
   })
   sayResult(step, height, block.hash, done.result)
+  followStanding(step, stood)
   compactLog(step, height)
   recoveryAdvanced(step)
   startHeight(step)
   catchUpAfterBlock(step)
   if (step.state.log.decided.has(height + 1)) later(step, { kind: 'execute' })
   else fillGap(step)
+}
+
+/** MB20, MB22: this cluster may have another standing at the next height than at the executed one. */
+function followStanding(step: CurrentStep, stood: Standing | null): void {
+  const standing = standingNow(step.state)
+  if (standing === null || standing === stood) return
+  step.events.push({ kind: 'standing-changed', standing, height: (tipHeight(step.state) + 1) as Height })
+  if (standing === 'former') restOfConsensus(step)
 }
 
 /** NW1: requests verification of credentials in the block that this node does not know yet. */

@@ -5,13 +5,13 @@ import { decodeCertificate } from '../../../codec/certificate.ts'
 import type { Mastership } from '../../../crypto/statement-types.ts'
 import { type ClusterId, compareTokens, type Height, type Ms, type NodeId, type Round } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
-import type { Proposal } from '../../consensus/messages.ts'
+import type { Proposal, Vote } from '../../consensus/messages.ts'
 import { withoutTable } from '../../consensus/proposal-book.ts'
 import { resumeFrom } from '../../consensus/resume.ts'
 import { prevotesFor } from '../../consensus/vote-keeper.ts'
 import { buildProposal } from '../../ledger/blocks/build-proposal.ts'
 import { type BlockRefusal, refuse } from '../../ledger/blocks/judgement.ts'
-import { applyMasterships } from '../../ledger/blocks/tokens.ts'
+import { applyMasterships, entryOf } from '../../ledger/blocks/tokens.ts'
 import { type BlockJudgement, validateBlock } from '../../ledger/blocks/validate-block.ts'
 import { isBeyondRules } from '../../ledger/execution/rules-votes.ts'
 import type { Block, CommitCertificate, TokenEntry } from '../../ledger/types.ts'
@@ -28,6 +28,7 @@ import { showSuperseded } from '../peers/superseded.ts'
 import { bindingActs } from '../recovery/binding-acts.ts'
 import { noteHeard } from '../results/heard.ts'
 import { isLeading, type NodeState, tipHeight } from '../state.ts'
+import { hasLeft, isVoter, mayVoteAt, membersNow, votersNow } from '../voters.ts'
 import { dateOf, isAhead, noteDated } from './block-date.ts'
 import { noteActing, noteLeaderless } from './lost-turns.ts'
 import { runConsensus } from './run-consensus.ts'
@@ -41,7 +42,7 @@ export const REPAIR_MS = 250 as Ms
 export function startHeight(step: CurrentStep): void {
   const { state } = step
   const height = (tipHeight(state) + 1) as Height
-  if (isBeyondRules(state.chain)) return
+  if (isBeyondRules(state.chain) || hasLeft(state)) return
   if (!isLeading(state) || state.log.decided.size > 0 || state.log.unverified.size > 0 || isReplaced(state)) return
   if (state.consensus.kind !== 'idle' && state.consensus.height === height) return
   const entries = bindingActs(state)
@@ -51,10 +52,10 @@ export function startHeight(step: CurrentStep): void {
   runConsensus(step, {
     kind: 'start',
     height,
-    clusters: state.config.clusters,
+    clusters: votersNow(state),
     self: state.config.election.cluster,
     resume: resumeFrom(entries),
-    mayVote: state.recovery === null,
+    mayVote: isVoter(state) && state.recovery === null,
     timeouts: state.config.timeouts,
   })
   setTimer(step, 'heartbeatBlock', state.config.heartbeatBlockMs as never)
@@ -67,7 +68,7 @@ export function startHeight(step: CurrentStep): void {
 
 /** NW1, RC1: a block names a higher token of this cluster. Its grant is still being verified. */
 function isReplaced({ chain, guard, config }: NodeState): boolean {
-  const named = chain.tokens.entries.find(({ cluster }) => cluster === config.election.cluster)
+  const named = entryOf(chain.tokens, config.election.cluster)
   return named !== undefined && compareTokens(named, guard.token) > 0
 }
 
@@ -93,7 +94,7 @@ export function restOfConsensus(step: CurrentStep): void {
 
 export function receiveVote(step: CurrentStep, input: Extract<NodeInput, { kind: 'vote' }>): void {
   const { from, vote, verified = true } = input
-  if (isClaiming(step.state)) keepEarly(step, vote.height, input)
+  if (isClaiming(step.state)) keepEarly(step, vote, input)
   if (!screenVote(step, from, vote, verified)) return
   noteHeight(step, from, vote.height - 1)
   noteActing(step, vote.cluster, from)
@@ -101,18 +102,18 @@ export function receiveVote(step: CurrentStep, input: Extract<NodeInput, { kind:
   const before = step.state.consensus
   if (place === 'current') runConsensus(step, { kind: 'vote', vote })
   noteHeard(step, vote.cluster, from, step.state.consensus !== before)
-  if (place === 'early') keepEarly(step, vote.height, input)
+  if (place === 'early') keepEarly(step, vote, input)
 }
 
 export function receiveProposal(step: CurrentStep, input: Extract<NodeInput, { kind: 'proposal' }>): void {
   const { from, proposal, block, facts, clock } = input
-  if (isClaiming(step.state)) keepEarly(step, proposal.height, input)
+  if (isClaiming(step.state)) keepEarly(step, proposal, input)
   if (!screenProposal(step, from, proposal)) return
   noteHeight(step, from, proposal.height - 1)
   noteActing(step, proposal.cluster, from)
   noteHeard(step, proposal.cluster, from, false)
   const place = placeOf(step, proposal.height)
-  if (place === 'early') keepEarly(step, proposal.height, input)
+  if (place === 'early') keepEarly(step, proposal, input)
   if (place !== 'current') return
   const judged = judge(step, block, facts)
   const refusal = judged.ok
@@ -180,12 +181,12 @@ function placeOf(step: CurrentStep, height: Height): 'past' | 'current' | 'early
   return 'early'
 }
 
-/** Keeps messages of the next heights, no more than one height can have. They are screened when their height starts. */
-function keepEarly(step: CurrentStep, height: Height, message: NodeInput): void {
+/** Keeps messages of the next heights, no more than one height can have. They are screened when their height starts, with its voters (MB20). */
+function keepEarly(step: CurrentStep, { cluster, height }: Vote | Proposal, message: NodeInput): void {
   const tip = tipHeight(step.state)
-  if (height <= tip || height > tip + LIMITS.heightsAhead) return
+  if (height <= tip || height > tip + LIMITS.heightsAhead || !mayVoteAt(step.state, cluster, height)) return
   const kept = step.state.heights.early.get(height) ?? []
-  if (kept.length >= step.state.config.clusters.length * 8) return
+  if (kept.length >= membersNow(step.state).length * 8) return
   setHeights(step, { early: new Map(step.state.heights.early).set(height, [...kept, message]) })
 }
 
@@ -286,10 +287,15 @@ export function suspectCluster(step: CurrentStep, cluster: ClusterId): void {
 
 /** RC2: only a recovering master may ask for a block when no transaction waits. */
 export function receiveWantBlock(step: CurrentStep, from: NodeId, height: number): void {
-  const { consensus, peers } = step.state
+  const { peers } = step.state
   const cluster = peers.links.get(from)
   const mastership = cluster === undefined ? undefined : peers.masterships.get(cluster)
   if (mastership?.node !== from || !mastership.recovering) return
-  if (!isLeading(step.state) || height !== tipHeight(step.state) + 1 || consensus.kind !== 'waiting') return
-  runConsensus(step, { kind: 'work' })
+  if (height === tipHeight(step.state) + 1) beginRound(step)
+}
+
+/** A block is wanted. An observer cannot bring one about, so it waits for the first act of a voter (MB21). */
+export function beginRound(step: CurrentStep): void {
+  const { state } = step
+  if (isLeading(state) && isVoter(state) && state.consensus.kind === 'waiting') runConsensus(step, { kind: 'work' })
 }

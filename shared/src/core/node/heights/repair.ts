@@ -1,13 +1,15 @@
 /** How a master recovers from lost messages. Links drop, and peers repeat a message only on request. */
 
-import type { Height, Ms } from '../../../ids.ts'
+import type { Ms } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
 import { setTimer } from '../../step.ts'
 import type { CurrentStep } from '../current-step.ts'
 import { startCatchUp } from '../log/fetch-blocks.ts'
 import { extensionMs } from '../peers/extension.ts'
 import { wantCurrentHeight } from '../peers/masters.ts'
+import { highestPeerHeight } from '../peers/peer-heights.ts'
 import { isLeading, tipHeight } from '../state.ts'
+import { hasLeft } from '../voters.ts'
 import { REPAIR_MS } from './height.ts'
 
 const IDLE_REPAIR_MS = 1_000 as Ms
@@ -17,7 +19,7 @@ const FETCH_MS = 1_000 as Ms
 /** Asks the other masters about a height that takes long. Each new height restarts this timer. */
 export function repairHeight(step: CurrentStep): void {
   const { consensus, heights } = step.state
-  if (!isLeading(step.state)) return
+  if (!isLeading(step.state) || hasLeft(step.state)) return
   // An idle master also asks, but less often. Otherwise it would notice a missed decision only with the next block.
   setTimer(step, 'repair', consensus.kind === 'waiting' ? IDLE_REPAIR_MS : REPAIR_MS)
   const patience = fetchIfBehind(step) ? FETCH_MS : REPAIR_MS
@@ -26,9 +28,10 @@ export function repairHeight(step: CurrentStep): void {
 
 /** GU5: fetches the missing blocks if a peer is known to have decided more. Returns whether one has. */
 export function fetchIfBehind(step: CurrentStep): boolean {
-  const ahead = Math.max(0, ...step.state.peers.heights.values())
+  const ahead = highestPeerHeight(step.state)
+  if (hasLeft(step.state)) return false
   if (ahead <= tipHeight(step.state) || step.state.log.decided.has(tipHeight(step.state) + 1)) return false
-  if (step.state.log.catchUp === null && !awaitsProposal(step, ahead)) startCatchUp(step, ahead as Height)
+  if (step.state.log.catchUp === null && !awaitsProposal(step, ahead)) startCatchUp(step, ahead)
   return true
 }
 

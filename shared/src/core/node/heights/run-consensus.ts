@@ -16,6 +16,7 @@ import { logBody, logDecided, logPolka } from '../log/log-entries.ts'
 import { writeEntry } from '../log/run-guard.ts'
 import { wantCurrentHeight } from '../peers/masters.ts'
 import { isLeading } from '../state.ts'
+import { votersOf } from '../voters.ts'
 import { noteLeaderless } from './lost-turns.ts'
 
 export function runConsensus(step: CurrentStep, input: ConsensusInput): void {
@@ -31,7 +32,7 @@ export function runConsensus(step: CurrentStep, input: ConsensusInput): void {
       runConsensus(step, { kind: 'suspectProposer', cluster: event.proposer })
     }
     if (event.kind === 'timedOut' && event.timeout === 'propose') {
-      noteLeaderless(step, proposer(step.state.config.clusters, event.height, event.round))
+      noteLeaderless(step, proposer(votersOf(step.state, event.height), event.height, event.round))
     }
     if (event.kind === 'commitWithoutBlock') wantCurrentHeight(step)
   }

@@ -10,6 +10,7 @@ import { noteClaimant } from '../peers/claimants.ts'
 import { noteHeight } from '../peers/peer-heights.ts'
 import { resendHeight } from '../peers/show-height.ts'
 import { isLeading, tipHeight } from '../state.ts'
+import { hasLeft } from '../voters.ts'
 import { askForBlocks, nearestPeers, noteAnswer } from './fetch-blocks.ts'
 import { keepBody, keepDecided } from './interpret.ts'
 import { logDecided } from './log-entries.ts'
@@ -74,8 +75,7 @@ export function catchUpAfterBlock(step: CurrentStep): void {
   if (running === null) return
   const tip = tipHeight(step.state)
   if (tip >= running.target) {
-    setLog(step, { catchUp: null })
-    setTimer(step, 'blocks', null)
+    endCatchUp(step)
     if (running.base !== null) runGuard(step, { kind: 'rebase', base: running.base })
     return
   }
@@ -88,5 +88,12 @@ export function catchUpTimeout(step: CurrentStep): void {
   if (running === null) return
   const failed = new Set(running.failed).add(running.peer)
   const left = nearestPeers(step, { ...running, failed }).length > 0
-  askForBlocks(step, { ...running, failed: left ? failed : new Set() })
+  // MB22: the other members give a former member no more blocks.
+  if (!left && hasLeft(step.state)) endCatchUp(step)
+  else askForBlocks(step, { ...running, failed: left ? failed : new Set() })
+}
+
+function endCatchUp(step: CurrentStep): void {
+  setLog(step, { catchUp: null })
+  setTimer(step, 'blocks', null)
 }

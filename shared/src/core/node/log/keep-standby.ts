@@ -7,8 +7,9 @@ import type { Instant, NodeId } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
 import { linkSilenceMs, patienceMs } from '../../waits.ts'
 import { type CurrentStep, setLog } from '../current-step.ts'
-import { askForActs, isQuorum } from '../peers/act-questions.ts'
+import { askForActs } from '../peers/act-questions.ts'
 import { clusterLedBy } from '../peers/masters.ts'
+import { isQuorumWith, otherVotersBut } from '../voters.ts'
 import { runGuard } from './run-guard.ts'
 import type { Keeping } from './types.ts'
 
@@ -26,7 +27,7 @@ export function tendSilent(step: CurrentStep): void {
   const heard = recovery === null ? askForActs(step, known) : null
   // The limit leaves the arbiter time to choose a side, once the silent links have closed. So time without the arbiter does not count.
   const since = election.authority.linkUp ? known.since : now
-  const isReached = heard === null || (isQuorum(step.state, heard.answered) && now >= known.notBefore)
+  const isReached = heard === null || (isQuorumWith(step.state, heard.answered) && now >= known.notBefore)
   if (isReached || now - since >= linkSilenceMs(step.state.config.genesis) + LIMITS.splitKeepMs) {
     setLog(step, { keeping: null })
     runGuard(step, { kind: 'timer' }, { removesSilent: true })
@@ -36,10 +37,7 @@ export function tendSilent(step: CurrentStep): void {
   const awaited = new Map([...peers.masterships.values()].map(({ node }) => [node, known.awaited.get(node) ?? now]))
   setLog(step, { keeping: { ...heard, since, awaited, isTold } })
   if (isTold === known.isTold) return
-  const clusters = step.state.config.clusters.filter(
-    (one) => one !== election.config.cluster && !heard.answered.has(one),
-  )
-  step.events.push({ kind: 'standby-kept', nodes: silent, clusters })
+  step.events.push({ kind: 'standby-kept', nodes: silent, clusters: otherVotersBut(step.state, heard.answered) })
 }
 
 /** The master of another cluster has answered. An answer that comes after the wait has ended is ignored. */

@@ -1,4 +1,5 @@
 /** Entries that a master writes besides its acts: block bodies, polkas, decisions, and tokens of other clusters. */
+
 import { assert } from '../../../assert.ts'
 import { encodeCertificate } from '../../../codec/certificate.ts'
 import type { Mastership } from '../../../crypto/statement-types.ts'
@@ -8,6 +9,7 @@ import type { CommitCertificate } from '../../ledger/types.ts'
 import { type CurrentStep, later } from '../current-step.ts'
 import { isNamed } from '../peers/superseded.ts'
 import { workingHeight } from '../recovery/epoch-ack.ts'
+import { hasLeft } from '../voters.ts'
 import { keepBody, keepDecided } from './interpret.ts'
 import { writeEntry } from './run-guard.ts'
 
@@ -58,6 +60,6 @@ export function logTokens(step: CurrentStep): void {
   const { config, peers, log } = step.state
   for (const [cluster, mastership] of peers.masterships) {
     const isDue = !isNamed(step.state, mastership) || (mastership.recovering && !log.heldTokens.has(cluster))
-    if (isDue && cluster !== config.election.cluster) logToken(step, mastership)
+    if (isDue && cluster !== config.election.cluster && !hasLeft(step.state, cluster)) logToken(step, mastership)
   }
 }

@@ -3,12 +3,12 @@
  * answer in `seen-acts.ts`.
  */
 
-import type { ClusterId, Instant } from '../../../ids.ts'
-import { quorum } from '../../ledger/types.ts'
+import type { Instant } from '../../../ids.ts'
 import { patienceMs } from '../../waits.ts'
 import { type CurrentStep, sendTo } from '../current-step.ts'
 import type { NodeInput } from '../io.ts'
 import { type NodeState, tipHeight } from '../state.ts'
+import { isQuorumWith, otherVotersBut } from '../voters.ts'
 import { clusterLedBy } from './masters.ts'
 import type { ActQuestions, Witnesses } from './types.ts'
 
@@ -46,15 +46,10 @@ export function hearActs(state: NodeState, known: Witnesses, input: Extract<Node
 }
 
 /**
- * True if all clusters have answered, or more than two thirds have and `patience` has passed. The others get that time because one of
+ * True if all voters have answered, or more than two thirds have and `patience` has passed. The others get that time because one of
  * them may be the only one that has seen an act.
  */
 export function hasAnswers(state: NodeState, now: Instant, { since, answered }: ActQuestions): boolean {
-  const { clusters, election } = state.config
-  return 1 + answered.size === clusters.length || (now - since >= patienceMs(election) && isQuorum(state, answered))
-}
-
-/** Whether these clusters and this node's own are more than two thirds. */
-export function isQuorum({ config }: NodeState, answered: ReadonlySet<ClusterId>): boolean {
-  return 1 + answered.size >= quorum(config.clusters.length)
+  if (otherVotersBut(state, answered).length === 0) return true
+  return now - since >= patienceMs(state.config.election) && isQuorumWith(state, answered)
 }

@@ -1,15 +1,16 @@
 /** The masters of the other clusters, and messages to all of them. */
 
+import type { Mastership } from '../../../crypto/statement-types.ts'
 import type { ClusterId, Height, Instant, NodeId, Round } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
 import type { WantHeight } from '../../../protocol/peer.ts'
 import { allProposals } from '../../consensus/proposal-book.ts'
 import { proposer } from '../../consensus/proposer.ts'
 import { allVotes } from '../../consensus/vote-keeper.ts'
-import { quorum } from '../../ledger/types.ts'
 import type { Report } from '../../registry/messages.ts'
 import { type CurrentStep, sendTo, setPeers } from '../current-step.ts'
 import type { NodeState } from '../state.ts'
+import { hasLeft, isQuorumWith, votersNow } from '../voters.ts'
 import { extensionMs, lastMoved } from './extension.ts'
 
 /** The other cluster whose master this linked node is; null if it is none. */
@@ -26,18 +27,26 @@ export function foreignMasters(state: NodeState): readonly NodeId[] {
     .filter((node) => clusterLedBy(state, node) !== null)
 }
 
-/** Whether this master and those that it is linked with are more than two thirds. */
-export function reachesQuorum(state: NodeState): boolean {
-  return 1 + foreignMasters(state).length >= quorum(state.config.clusters.length)
+/** The masters of the other voters, linked or not. */
+export function votingMasters(state: NodeState): readonly Mastership[] {
+  const voters = votersNow(state)
+  const own = state.config.election.cluster
+  return [...state.peers.masterships.values()].filter(({ cluster }) => cluster !== own && voters.includes(cluster))
 }
 
-/** SP2: a report names the links of this node only while one with a master, or with a node of its sync set, is missing. */
+/** Whether this master and those that it is linked with are more than two thirds of the voters. */
+export function reachesQuorum(state: NodeState): boolean {
+  const linked = votingMasters(state).filter(({ node }) => clusterLedBy(state, node) !== null)
+  return isQuorumWith(state, new Set(linked.map(({ cluster }) => cluster)))
+}
+
+/** SP2: a report names the links of this node only while one with a voting master, its own master or a node of its sync set is missing. */
 export function reportedLinks(state: NodeState): Pick<Report, 'links' | 'stranded'> {
   const { election } = state
   const { masterships, links } = state.peers
   const isReached = (node: NodeId) => node === election.config.node || links.has(node)
-  const masters = [...masterships.values()].map(({ node }) => node)
-  if (masters.every(isReached) && (election.view?.syncSet ?? []).every(isReached)) return {}
+  const masters = [...votingMasters(state), masterships.get(election.config.cluster)].flatMap((one) => one?.node ?? [])
+  if (hasLeft(state) || [...masters, ...(election.view?.syncSet ?? [])].every(isReached)) return {}
   const stranded = election.role.kind === 'master' && !reachesQuorum(state)
   return { links: [...links.keys()], ...(stranded ? { stranded } : {}) }
 }
@@ -64,7 +73,7 @@ export function wantedHeight(step: CurrentStep): WantHeight {
 /** FL2: the master that is asked for the proposals of others. They take turns, and none is asked while the proposer's own copy is on its way. */
 function nextRelay(step: CurrentStep, { height, round }: WantHeight): NodeId | undefined {
   const { state } = step
-  const turn = proposer(state.config.clusters, height as Height, round as Round)
+  const turn = proposer(votersNow(state), height as Height, round as Round)
   const movedAt = Math.max(state.peers.delays.arrivingAt, lastMoved(state, [turn])) as Instant
   if (extensionMs(step, state.peers.delays.since, movedAt) > 0) return undefined
   const others = foreignMasters(step.state).filter((node) => state.peers.links.get(node) !== turn)

@@ -1,9 +1,9 @@
 /** The heights that peers are known to have decided. */
 
-import type { Ms, NodeId } from '../../../ids.ts'
+import type { Height, Ms, NodeId } from '../../../ids.ts'
 import { setTimer } from '../../step.ts'
 import { type CurrentStep, setPeers } from '../current-step.ts'
-import { isLeading, tipHeight } from '../state.ts'
+import { isLeading, type NodeState, tipHeight } from '../state.ts'
 
 const LAG_MS = 20
 
@@ -14,6 +14,11 @@ export function noteHeight(step: CurrentStep, peer: NodeId, height: number): voi
   // A peer has decided a height that this master has not. Usually this master decides it a moment later; if not, it fetches the block.
   setPeers(step, { lagging: true })
   setTimer(step, 'lag', LAG_MS as Ms)
+}
+
+/** One peer's word, which may be a lie: good for asking for blocks, and for nothing else. */
+export function highestPeerHeight({ peers }: NodeState): Height {
+  return Math.max(0, ...peers.heights.values()) as Height
 }
 
 /** The `lag` timer has fired. */

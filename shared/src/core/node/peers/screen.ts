@@ -4,6 +4,7 @@ import type { Mastership } from '../../../crypto/statement-types.ts'
 import { type ClusterId, compareTokens, type Height, type NodeId, sameToken, type Token } from '../../../ids.ts'
 import type { Proposal, Vote } from '../../consensus/messages.ts'
 import { allProposals } from '../../consensus/proposal-book.ts'
+import { entryOf } from '../../ledger/blocks/tokens.ts'
 import { reject } from '../../step.ts'
 import { type CurrentStep, sendTo } from '../current-step.ts'
 import { isLeading, type NodeState } from '../state.ts'
@@ -21,7 +22,7 @@ export function mastershipOfVote(state: NodeState, vote: Vote): Mastership | nul
   const known = state.peers.masterships.get(vote.cluster)
   if (known === undefined) return null
   // The chain may name a higher token than the known one, whose credential is still being verified.
-  const named = state.chain.tokens.entries.find(({ cluster }) => cluster === vote.cluster)
+  const named = entryOf(state.chain.tokens, vote.cluster)
   if (named !== undefined && compareTokens(vote, named) < 0) return null
   const order = compareTokens(vote, known)
   if (order >= 0) return order === 0 ? known : null

@@ -7,6 +7,7 @@ import type { Mastership } from '../../../crypto/statement-types.ts'
 import { type ClusterId, compareTokens, type NodeId, sameToken, type Token } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
 import type { Vote } from '../../consensus/messages.ts'
+import { entryOf } from '../../ledger/blocks/tokens.ts'
 import { type CurrentStep, sendTo, setPeers } from '../current-step.ts'
 import type { NodeState } from '../state.ts'
 
@@ -55,7 +56,7 @@ export function showSuperseded(step: CurrentStep, to: NodeId, votes: readonly Vo
 }
 
 /** Whether the chain names this token or a higher one. */
-export function isNamed({ chain }: NodeState, { cluster, ...token }: Mastership): boolean {
-  const named = chain.tokens.entries.find((entry) => entry.cluster === cluster)
+export function isNamed({ chain }: NodeState, { cluster, ...token }: Token & { cluster: ClusterId }): boolean {
+  const named = entryOf(chain.tokens, cluster)
   return named !== undefined && compareTokens(token, named) <= 0
 }

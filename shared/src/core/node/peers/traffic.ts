@@ -3,11 +3,13 @@ import type { NodeId } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
 import type { Traffic } from '../../../protocol/flow.ts'
 import type { PeerMessage } from '../../../protocol/peer.ts'
-import { rosterOf } from '../../consensus/roster.ts'
 import { requiredOthers } from '../../guard/held.ts'
 import type { GuardState } from '../../guard/state.ts'
+import { quorum } from '../../ledger/types.ts'
 import type { NodeInput } from '../io.ts'
 import type { NodeState } from '../state.ts'
+import { votersNow } from '../voters.ts'
+import { votingMasters } from './masters.ts'
 
 const URGENT: Traffic = { lane: 'urgent' }
 const CHAIN: Traffic = { lane: 'chain' }
@@ -57,14 +59,10 @@ export function trafficOf(
  *
  * @param windowOf the window of the link with a node; null without a link or without flow control
  */
-export function proposedBytes(
-  { guard, config, peers: { masterships } }: NodeState,
-  windowOf: (node: NodeId) => number | null,
-): number {
-  const masters = [...masterships.values()].filter(({ cluster }) => cluster !== config.election.cluster)
+export function proposedBytes(state: NodeState, windowOf: (node: NodeId) => number | null): number {
   const windows = (nodes: readonly NodeId[]) => nodes.map((node) => windowOf(node) ?? LIMITS.proposedBytes)
-  const fastest = windows(masters.map(({ node }) => node)).sort((a, b) => b - a)
-  const needed = [...windows(standbysOf(guard)), ...fastest.slice(0, rosterOf(config.clusters).quorum - 1)]
+  const fastest = windows(votingMasters(state).map(({ node }) => node)).sort((a, b) => b - a)
+  const needed = [...windows(standbysOf(state.guard)), ...fastest.slice(0, quorum(votersNow(state).length) - 1)]
   return Math.min(LIMITS.proposedBytes, WINDOWS_PER_BLOCK * Math.min(...needed))
 }
 

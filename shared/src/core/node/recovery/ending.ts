@@ -8,6 +8,7 @@ import { reachesQuorum } from '../peers/masters.ts'
 import { decidedElsewhere } from '../results/results.ts'
 import { type NodeState, tipHeight } from '../state.ts'
 import { bindingActs, isLogged, logsRead } from './binding-acts.ts'
+import type { Recovery } from './types.ts'
 
 /** Null while the recovery lasts. */
 export function recoveredBy(state: NodeState, now: Instant): RecoveredBy | null {
@@ -18,10 +19,19 @@ export function recoveredBy(state: NodeState, now: Instant): RecoveredBy | null 
   if (log !== null && missing.length === 0) return { kind: 'log', from: log.from }
   const tip = tipHeight(state)
   const { horizon, heldHeight, stillSince } = recovery
-  if (horizon !== null && tip > horizon && heldHeight > horizon) return { kind: 'height', height: tip }
+  if (horizon !== null && tip > horizon && heldHeight > horizon && isFenced(recovery))
+    return { kind: 'height', height: tip }
   // Up to the last tick only: after a stall of this process, other inputs may come before the election has noticed it.
   const isDue = election.lastTickAt - Math.max(stillSince, election.awakeSince) >= config.election.recoverAfterMs
   return log !== null && isDue && awaitsFallback(state, now) ? { kind: 'log', from: log.from, missing } : null
+}
+
+/**
+ * MB23: a held block names this master's token, so its predecessor starts no later height. The block of H + 1 does that for a voter, but voters
+ * refuse no block for the sake of an observer.
+ */
+function isFenced({ namedAt, heldHeight }: Recovery): boolean {
+  return namedAt !== null && heldHeight >= namedAt
 }
 
 /** The last clean sync set, whose logs count, if the registry shows it at this master's token. */

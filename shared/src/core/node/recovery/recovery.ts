@@ -3,18 +3,28 @@
  * this is enough.
  */
 
-import { type Height, type LogIndex, type Ms, type NodeId, sameToken, type Token } from '../../../ids.ts'
+import {
+  type ClusterId,
+  type Height,
+  type LogIndex,
+  type Ms,
+  type NodeId,
+  sameToken,
+  type Token,
+} from '../../../ids.ts'
 import type { EpochAck } from '../../../protocol/peer.ts'
 import { NO_TOKEN } from '../../election/known.ts'
-import { quorum } from '../../ledger/types.ts'
 import { reject, setTimer } from '../../step.ts'
 import { type CurrentStep, sendTo, setRecovery } from '../current-step.ts'
 import type { NodeInput } from '../io.ts'
 import type { IncomingTransfer } from '../log/types.ts'
 import { askForActs, hasAnswers, hearActs, noWitnesses } from '../peers/act-questions.ts'
 import { clusterLedBy, foreignMasters } from '../peers/masters.ts'
+import { isNamed } from '../peers/superseded.ts'
 import { type NodeState, tipHeight } from '../state.ts'
+import { hasLeft, isQuorumOf, otherVotersBut, votersOf } from '../voters.ts'
 import { awaitsFallback, heldLog, recoveredBy } from './ending.ts'
+import type { Recovery } from './types.ts'
 
 /** The end of the recovery is reported again after this long, until the registry shows it. */
 const SAY_AGAIN_MS = 1_000
@@ -29,6 +39,7 @@ export function beginRecovery(step: CurrentStep, token: Token): void {
   setRecovery(step, {
     acks: new Map(),
     horizon: null,
+    namedAt: namedAt(state, token),
     heldHeight: 0,
     origin,
     incoming: new Map(),
@@ -68,8 +79,15 @@ export function receiveEpochAck(step: CurrentStep, from: NodeId, { cluster, toke
 export function recoveryAdvanced(step: CurrentStep): void {
   const { recovery } = step.state
   if (recovery === null) return
-  setRecovery(step, { ...recovery, stillSince: step.context.now, quietSince: step.context.now })
+  const { now } = step.context
+  const named = recovery.namedAt ?? namedAt(step.state, step.state.guard.token)
+  setRecovery(step, { ...recovery, namedAt: named, stillSince: now, quietSince: now })
   settleHorizon(step)
+}
+
+/** The tip, if the chain names this token of the own cluster. */
+function namedAt(state: NodeState, token: Token): Height | null {
+  return isNamed(state, { cluster: state.config.election.cluster, ...token }) ? tipHeight(state) : null
 }
 
 /** GU1: the decision of this height is held, so a successor would have it too. */
@@ -79,20 +97,25 @@ export function recoveryHolds(step: CurrentStep, height: Height): void {
   setRecovery(step, { ...recovery, heldHeight: height })
 }
 
-/** RC1: H is the highest acknowledged height, once the heights of more than two thirds of all clusters count. */
+/**
+ * RC1: H is the highest acknowledged height, once the heights of more than two thirds of the voters of H + 1 count. Any higher H is as safe, and
+ * is taken if the voters have changed since the acknowledgements (MB23).
+ */
 function settleHorizon(step: CurrentStep): void {
-  const { recovery, config } = step.state
+  const { state } = step
+  const { recovery } = state
   if (recovery === null || recovery.horizon !== null) return
-  const heights = countedAcks(step.state)
-  if (heights.length < quorum(config.clusters.length)) return
-  const horizon = Math.max(...heights) as Height
+  const acks = countedAcks(state)
+  const candidates = [Math.max(0, ...acks.values()), tipHeight(state) + 1] as Height[]
+  const horizon = candidates.find((height) => isQuorumOf(votersOf(state, (height + 1) as Height), acks))
+  if (horizon === undefined) return
   setRecovery(step, { ...recovery, horizon })
   step.events.push({ kind: 'recovery-horizon', token: step.state.guard.token, height: horizon })
 }
 
 /** An acknowledged height counts once this node has executed the one below. So no master can name a height that the chain has not reached. */
-function countedAcks(state: NodeState): readonly number[] {
-  return [...(state.recovery?.acks.values() ?? [])].filter((height) => height - 1 <= tipHeight(state))
+function countedAcks(state: NodeState): ReadonlyMap<ClusterId, number> {
+  return new Map([...(state.recovery?.acks ?? [])].filter(([, height]) => height - 1 <= tipHeight(state)))
 }
 
 /** RC3: a log may come from an old disk, so the other clusters say which acts of this cluster they have seen. */
@@ -127,7 +150,7 @@ export function sayRecovered(step: CurrentStep): void {
 /** Called periodically: asks for missing acknowledgements and blocks, and raises the alert of RC4. */
 export function tendRecovery(step: CurrentStep): void {
   const { recovery, config, consensus, peers } = step.state
-  if (recovery === null) return
+  if (recovery === null || hasLeft(step.state)) return
   setTimer(step, 'tend', TEND_MS)
   const fallsBack = awaitsFallback(step.state, step.context.now)
   if (!fallsBack) setRecovery(step, { ...recovery, stillSince: step.context.now })
@@ -141,11 +164,14 @@ export function tendRecovery(step: CurrentStep): void {
       sendTo(step, node, { t: 'inform', credentials: [own.credential] })
     }
   }
-  const wanted = recovery.horizon === null ? Math.max(0, ...recovery.acks.values()) - 1 : recovery.horizon + 1
-  if (tip < wanted && consensus.kind === 'waiting') {
+  if (needsBlock(recovery, tip) && consensus.kind === 'waiting') {
     for (const node of foreignMasters(step.state)) sendTo(step, node, { t: 'wantBlock', height: tip + 1 })
   }
   if (!fallsBack) raiseAlert(step)
+}
+
+function needsBlock({ horizon, acks, namedAt }: Recovery, tip: Height): boolean {
+  return horizon === null ? tip < Math.max(0, ...acks.values()) - 1 : tip <= horizon || namedAt === null
 }
 
 /** RC4: only an operator's override can end this wait. */
@@ -153,9 +179,7 @@ function raiseAlert(step: CurrentStep): void {
   const { recovery, config, guard } = step.state
   if (recovery === null || step.context.now - recovery.quietSince < config.election.recoverAfterMs) return
   setRecovery(step, { ...recovery, quietSince: step.context.now })
-  const missing = config.clusters.filter(
-    (cluster) => cluster !== config.election.cluster && !recovery.acks.has(cluster),
-  )
+  const missing = otherVotersBut(step.state, recovery.acks)
   step.events.push({ kind: 'recovery-stuck', token: guard.token, height: tipHeight(step.state), missing })
 }
 

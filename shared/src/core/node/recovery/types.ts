@@ -9,6 +9,8 @@ export interface Recovery {
   readonly acks: ReadonlyMap<ClusterId, number>
   /** RC1: H; null until it is known. */
   readonly horizon: Height | null
+  /** MB23: the first tip at which the chain named this master's token; null until then. */
+  readonly namedAt: Height | null
   /** The highest height whose decision the required set holds. */
   readonly heldHeight: number
   /** What this node's own log was before the grant. It may be the log of a node of the last clean sync set (RC3). */

@@ -1,4 +1,5 @@
 /** RG2: the phases of a returning master. While it lacks a log, the election asks for a recovery (`election/renewal.ts`). */
+
 import { type ClusterId, compareTokens, type NodeId, type Token } from '../../../ids.ts'
 import type { Proposal, Vote } from '../../consensus/messages.ts'
 import { awaited } from '../../guard/returning.ts'
@@ -7,9 +8,11 @@ import type { CurrentStep } from '../current-step.ts'
 import { startCatchUp } from '../log/fetch-blocks.ts'
 import { runGuard } from '../log/run-guard.ts'
 import { askForActs, hasAnswers, hearActs, noWitnesses } from '../peers/act-questions.ts'
+import { highestPeerHeight } from '../peers/peer-heights.ts'
 import { isLogged } from '../recovery/binding-acts.ts'
 import { decidedElsewhere } from '../results/results.ts'
 import { type NodeState, tipHeight } from '../state.ts'
+import { hasLeft, isQuorumWith, otherVotersBut } from '../voters.ts'
 import type { Restart, RestartInput, Verdict } from './types.ts'
 
 type Phase<Name extends Restart['kind']> = Extract<Restart, { readonly kind: Name }>
@@ -49,11 +52,20 @@ export function hearWitness({ state }: CurrentStep, phase: Phase<'checking'>, in
 export function checkActs(step: CurrentStep, phase: Phase<'checking'>): Restart | Verdict {
   const witnesses = askForActs(step, phase.witnesses)
   const { state } = step
-  if (!isSettled(state) || !hasAnswers(state, step.context.now, witnesses)) return waits(step, { ...phase, witnesses })
+  const { now } = step.context
+  const isAnswered = hasLeft(state) || hasAnswers(state, now, witnesses)
+  const isLate = now - witnesses.since >= patienceMs(state.config.election)
+  if (!isSettled(state) || !(isAnswered || isLate)) return waits(step, { ...phase, witnesses })
   const missing = missingAct(state, witnesses.seen)
-  if (missing === undefined) return { kind: 'executing', height: decidedElsewhere(state), toldAt: phase.toldAt }
-  const what = `${'type' in missing ? missing.type : 'proposal'} at height ${missing.height}, round ${missing.round}`
-  return { kind: 'giveUp', why: `its log lacks a ${what}, which another cluster has seen` }
+  if (missing !== undefined) {
+    const what = `${'type' in missing ? missing.type : 'proposal'} at height ${missing.height}, round ${missing.round}`
+    return { kind: 'giveUp', why: `its log lacks a ${what}, which another cluster has seen` }
+  }
+  const { answered } = witnesses
+  if (isAnswered) return { kind: 'executing', height: decidedElsewhere(state), answered, toldAt: phase.toldAt }
+  // MB24: the voters that do not answer may have left. Only the blocks show that.
+  startCatchUp(step, highestPeerHeight(state))
+  return waits(step, { ...phase, witnesses })
 }
 
 export function executeBlocks(step: CurrentStep, phase: Phase<'executing'>): Restart | Verdict {
@@ -61,7 +73,11 @@ export function executeBlocks(step: CurrentStep, phase: Phase<'executing'>): Res
   startCatchUp(step, phase.height)
   // The last block must be on disk before it can be written into the log.
   const isStored = tip === 0 || step.context.chain.block(tip) !== null
-  return tip >= phase.height && isStored && isSettled(step.state) ? { kind: 'lead' } : waits(step, phase)
+  const isDone = tip >= phase.height || hasLeft(step.state)
+  if (!isDone || !isStored || !isSettled(step.state)) return waits(step, phase)
+  if (hasLeft(step.state) || isQuorumWith(step.state, phase.answered)) return { kind: 'lead' }
+  // MB24: these blocks have changed the voters.
+  return { kind: 'checking', witnesses: noWitnesses(step.context.now), toldAt: phase.toldAt }
 }
 
 /** Decided heights are executed first. Acts at those heights bind nothing any more, and may come from a predecessor without a log (RC3). */
@@ -70,19 +86,18 @@ function isSettled({ log: { decided, unverified, resync } }: NodeState): boolean
 }
 
 function waits(step: CurrentStep, phase: Returning): Restart | Verdict {
-  const { guard, config, log } = step.state
+  const { guard, log } = step.state
   const { now } = step.context
   if (log.resync !== null) return { kind: 'giveUp', why: log.resync }
   if (now - phase.toldAt < TELL_MS) return phase
-  const clusters = silentClusters(config, phase)
+  const clusters = silentClusters(step.state, phase)
   step.events.push({ kind: 'return-waits', token: guard.token, logs: awaited(guard), clusters })
   return { ...phase, toldAt: now }
 }
 
 /** The clusters whose answer a returning master waits for. */
-export function silentClusters({ clusters, election }: NodeState['config'], phase: Restart): readonly ClusterId[] {
-  if (phase.kind !== 'checking') return []
-  return clusters.filter((one) => one !== election.cluster && !phase.witnesses.answered.has(one))
+export function silentClusters(state: NodeState, phase: Restart): readonly ClusterId[] {
+  return phase.kind === 'checking' ? otherVotersBut(state, phase.witnesses.answered) : []
 }
 
 /** An act of this cluster above the tip that others have seen and this log lacks. */

@@ -22,7 +22,7 @@ export type Restart =
   /** It compares its log with the acts that the other clusters have seen. */
   | ({ readonly kind: 'checking'; readonly witnesses: Witnesses } & Returning)
   /** They report no acts at the heights that they have decided, up to `height`. So it executes those first. */
-  | ({ readonly kind: 'executing'; readonly height: Height } & Returning)
+  | ({ readonly kind: 'executing'; readonly height: Height; readonly answered: Witnesses['answered'] } & Returning)
   /** The process has led, or has had the whole log of a leading master. It has everything that an old disk forgets. */
   | { readonly kind: 'current' }
 

@@ -4,6 +4,7 @@ import type { ClusterId, NodeId } from '../../../ids.ts'
 import type { HeardEntry } from '../../audit/types.ts'
 import { type CurrentStep, setResults } from '../current-step.ts'
 import type { NodeState } from '../state.ts'
+import { membersNow } from '../voters.ts'
 
 /** Times are updated at most this often: votes come by the thousand, and silence is measured in seconds. */
 const RESOLUTION_MS = 100
@@ -23,12 +24,11 @@ export function noteHeard(step: CurrentStep, cluster: ClusterId, from: NodeId, f
  * Silence in ms. A cluster that was never heard counts as silent since this node began to lead. It is left out until that is `recoverAfter`
  * ago: the directory takes the shortest silence, so a new master would hold up the recovery of clusters that were lost together with its own.
  */
-export function heardOf(
-  { config: { clusters, election }, results: { heardAt, leadingSince } }: NodeState,
-  now: number,
-): readonly HeardEntry[] {
+export function heardOf(state: NodeState, now: number): readonly HeardEntry[] {
+  const { election } = state.config
+  const { heardAt, leadingSince } = state.results
   const hasListened = now - leadingSince >= election.recoverAfterMs
-  return clusters
+  return membersNow(state)
     .filter((cluster) => cluster !== election.cluster && (hasListened || heardAt.has(cluster)))
     .map((cluster) => ({ cluster, forMs: Math.max(0, Math.floor(now - (heardAt.get(cluster) ?? leadingSince))) }))
 }

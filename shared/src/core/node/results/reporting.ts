@@ -1,9 +1,11 @@
 /** A master's report to the directory: its results, collected over some seconds (NW4), and when it last heard the other clusters (RG6). */
+
 import type { ResultReport } from '../../../crypto/statement-types.ts'
 import { type Height, type Instant, sameToken } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
 import type { MissedRun, ResultEntry } from '../../audit/types.ts'
 import { isLeading, type NodeState } from '../state.ts'
+import { hasLeft } from '../voters.ts'
 import { heardOf } from './heard.ts'
 
 export interface Gathered {
@@ -52,7 +54,7 @@ export function dueReport(
   now: Instant,
   connected: boolean,
 ): { readonly gathered: Gathered; readonly report: ResultReport | null } {
-  if (!isLeading(state)) return { gathered: { ...gathered, results: [], missed: [] }, report: null }
+  if (!isLeading(state) || hasLeft(state)) return { gathered: { ...gathered, results: [], missed: [] }, report: null }
   const { network, cluster, node, recoverAfterMs } = state.config.election
   const { results, missed, reportedAt } = gathered
   const due = connected && (isTelling(gathered) || now - reportedAt >= gatherForMs(recoverAfterMs))

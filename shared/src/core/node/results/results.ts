@@ -7,6 +7,7 @@ import { silentClusters } from '../../consensus/vote-keeper.ts'
 import { faultsTolerated } from '../../ledger/types.ts'
 import { type CurrentStep, setResults } from '../current-step.ts'
 import { isLeading, type NodeState } from '../state.ts'
+import { votersNow } from '../voters.ts'
 import { tellResult } from './other-than-master.ts'
 
 /**
@@ -66,14 +67,15 @@ function sayNone(step: CurrentStep, upTo: Height): void {
 }
 
 /**
- * The height that masters of more than f other clusters have decided. So f lying masters cannot make this node report heights that do not
+ * The height that masters of more than f other voters have decided. So f lying masters cannot make this node report heights that do not
  * exist.
  */
-export function decidedElsewhere({ peers: { masterships, heights }, config }: NodeState): Height {
-  const { cluster: own } = config.election
+export function decidedElsewhere(state: NodeState): Height {
+  const { masterships, heights } = state.peers
+  const voters = votersNow(state)
   const known = [...masterships.values()].flatMap(({ cluster, node }) =>
-    cluster === own ? [] : [heights.get(node) ?? 0],
+    cluster === state.config.election.cluster || !voters.includes(cluster) ? [] : [heights.get(node) ?? 0],
   )
   known.sort((a, b) => b - a)
-  return (known[faultsTolerated(config.clusters.length)] ?? 0) as Height
+  return (known[faultsTolerated(voters.length)] ?? 0) as Height
 }
