@@ -289,6 +289,8 @@ export const LIMITS = {
   engineKeyCharacters: 4_096,
   /** What a node tells its cluster about its engine, as JSON. */
   engineReportCharacters: 16_384,
+  /** Runs of heights in one `attendance`. */
+  voteRuns: 256,
   /** The date of a vote or proposal as a foreign engine encodes it, in bytes. */
   signDateBytes: 32,
   /** Transactions in one batch request to a node's HTTP API, and the batch in bytes. */

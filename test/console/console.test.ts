@@ -120,7 +120,7 @@ describe('the pages', () => {
       await page.getByRole('searchbox').fill(text)
       await page.keyboard.press('Enter')
     }
-    await shows(card(page, 'Last blocks'), /Transactions: \d+( c\d(-n\d)? (signed|missing)){4}/)
+    await shows(card(page, 'Last blocks'), /Transactions: \d+( c\d(-n\d)? (signed|voted late)){4}/)
     await search(String(height))
     await shows(card(page, `Block ${height}`), `put ${key} accepted`)
     await search(key)

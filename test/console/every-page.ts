@@ -22,6 +22,7 @@ export async function visitEveryPage(
     now: '',
     cluster: '',
     'what-if': 'site=x',
+    availability: '',
     ledger: 'q=invoice/',
     transaction: `id=${scene.record.id}`,
     events: 'kind=acts',

@@ -9,6 +9,7 @@ import type { Hono, HonoRequest } from 'hono'
 import type { z } from 'zod'
 import { type Answer, answerJson, answerText, reply, stringify } from './answer.ts'
 import type { ApiPorts } from './api-ports.ts'
+import { withLateVotes } from './availability.ts'
 import { STREAM_HEADERS } from './block-stream/subscriber.ts'
 import { Subscribers } from './block-stream/subscribers.ts'
 import type { BlockSummary, ChainService, Search } from './node-service.ts'
@@ -74,11 +75,9 @@ export function ledgerRoutes(app: Hono<NodeRequest>, ports: ApiPorts): void {
   get('GET /v1/transactions', searchAnswer)
   get('GET /v1/transactions/:id', transactionAnswer)
   get('GET /v1/blocks', ({ chain, read }, { from, to }) => read((tip) => blocksAnswer(chain, rangeOf(from, to, tip))))
-  get('GET /v1/blocks/summaries', ({ chain, read }, { to, limit }) =>
-    read((tip) => summariesAnswer(chain, upTo(to ?? tip, tip), limit)),
-  )
-  get('GET /v1/blocks/latest', ({ chain, read }) => read((tip) => blockAnswer(chain, tip)))
-  get('GET /v1/blocks/:height', ({ chain, read }, { height }) => read(() => blockAnswer(chain, height)))
+  get('GET /v1/blocks/summaries', summariesAnswer)
+  get('GET /v1/blocks/latest', (reading) => blockAnswer(reading, null))
+  get('GET /v1/blocks/:height', (reading, { height }) => blockAnswer(reading, height))
   get('GET /v1/blocks/:height/header', ({ chain, read }, { height }) => read(() => headerAnswer(chain, height)))
   app.get('/v1/query', async ({ req: request, env }) => {
     const { path } = parametersOf('GET /v1/query', request)
@@ -170,11 +169,16 @@ async function searchAnswer({ chain, read }: Reading, given: Given<'GET /v1/tran
   })
 }
 
-function* blockAnswer(chain: ChainService, height: Height): LongWork<Answer> {
-  const found = yield* chain.block(height)
-  if (found === null) throw new BatonError('NOT_FOUND', `this node has no block at height ${height}`)
-  yield
-  return answerJson(200, renderBlock(found))
+/** @param asked null: the tip */
+async function blockAnswer({ mainThread, chain, source, read }: Reading, asked: Height | null): Promise<Answer> {
+  const height = asked ?? (await mainThread.readableTip())
+  const [run = null] = await mainThread.votesAt(source, [height])
+  return read(function* () {
+    const found = yield* chain.block(height)
+    if (found === null) throw new BatonError('NOT_FOUND', `this node has no block at height ${height}`)
+    yield
+    return answerJson(200, renderBlock({ ...found, votes: withLateVotes(found.votes, run) }))
+  })
 }
 
 /** Each block becomes text in a step of its own, because a page can have megabytes. */
@@ -197,8 +201,17 @@ function* blocksAnswer(chain: ChainService, { from, to }: BlockRange): LongWork<
   return answerText(`{"blocks":[${texts.join(',')}],"next":${height <= to ? height : null}}`)
 }
 
+async function summariesAnswer(reading: Reading, { to, limit }: Given<'GET /v1/blocks/summaries'>): Promise<Answer> {
+  const { mainThread, chain, source, read } = reading
+  const found = await read((tip) => summariesOf(chain, upTo(to ?? tip, tip), limit))
+  const heights = found.map(({ height }) => height)
+  const runs = await mainThread.votesAt(source, heights)
+  const blocks = found.map((block, index) => ({ ...block, votes: withLateVotes(block.votes, runs[index] ?? null) }))
+  return answerJson(200, { blocks })
+}
+
 /** Newest first. Ends early where the history of this node begins. */
-function* summariesAnswer(chain: ChainService, to: Height, limit: number): LongWork<Answer> {
+function* summariesOf(chain: ChainService, to: Height, limit: number): LongWork<readonly BlockSummary[]> {
   const blocks: BlockSummary[] = []
   for (let height = to; height > Math.max(0, to - limit); height--) {
     const summary = height === to ? chain.summary(height) : unlessLacking(() => chain.summary(height))
@@ -206,7 +219,7 @@ function* summariesAnswer(chain: ChainService, to: Height, limit: number): LongW
     blocks.push(summary)
     yield
   }
-  return answerJson(200, { blocks })
+  return blocks
 }
 
 function unlessLacking<Value>(read: () => Value): Value | null {

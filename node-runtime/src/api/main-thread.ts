@@ -7,7 +7,7 @@ import { type LongWork, withoutYield } from '@baton/shared/core/long-work'
 import type { OperatorAction } from '@baton/shared/core/registry/messages'
 import type { OperatorRole, OperatorToken } from '@baton/shared/crypto/statement-types'
 import { BatonError } from '@baton/shared/errors'
-import type { Hash, Jws } from '@baton/shared/ids'
+import type { Hash, Height, Jws } from '@baton/shared/ids'
 import { type Answer, answerJson, masterHeaders, type ReportError, toBatonError } from './answer.ts'
 import type { NodeService, TransactionService } from './node-service.ts'
 import type { OperatorService } from './operator-service.ts'
@@ -28,6 +28,8 @@ export function mainThreadOf(
     master: async () => service.master(),
     readableTip: async () => service.readableTip(),
     state: (source: string, path: StatePath) => inSlice(source, () => STATE_ANSWERS[path](service)),
+    votesAt: (source: string, heights: readonly Height[]) =>
+      inSlice(source, () => heights.map((height) => service.votesAt(height))),
     waits: (source: string, id: Hash) => inSlice(source, () => transactions.waits(id)),
     query: async (source: string, path: string) => answerJson(200, await slices.run(source, service.query(path))),
     async submit(source: string, transaction: ArrayBuffer) {
@@ -58,6 +60,8 @@ const STATE_ANSWERS = {
   '/v1/masters': (service) => answerJson(200, service.masters(), masterHeaders(service.master())),
   '/v1/status': (service) => answerJson(200, service.status(), masterHeaders(service.master())),
   '/v1/overview': (service) => answerJson(200, service.overview()),
+  '/v1/availability/hour': (service) => answerJson(200, service.availability('hour')),
+  '/v1/availability/day': (service) => answerJson(200, service.availability('day')),
   '/v1/genesis': (service) => answerJson(200, service.genesis()),
   '/health'(service) {
     const health = service.health()

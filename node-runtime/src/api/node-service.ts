@@ -29,8 +29,10 @@ import type {
 import type { Overview, RoundTrips } from '@baton/shared/insight/overview'
 import type { Voting } from '@baton/shared/insight/voting'
 import type { EngineReport } from '@baton/shared/protocol/engine-report'
+import type { VoteRun } from '@baton/shared/protocol/peer'
 import type { QuarantineView } from '@baton/shared/protocol/registry-view'
 import type { Split } from '@baton/shared/protocol/split'
+import type { Availability, AvailabilityTotals, Period, SeenVote } from './availability.ts'
 import type { OperatorService } from './operator-service.ts'
 
 /** The master of this node's cluster as this node knows it. */
@@ -67,7 +69,7 @@ export interface DecidedBlock {
 export interface BlockSummary extends Pick<Block['header'], 'height' | 'time' | 'proposer'> {
   readonly hash: Hash
   readonly transactions: number
-  readonly votes: readonly ClusterVote[]
+  readonly votes: readonly SeenVote[]
 }
 
 export interface ExecutedTransaction {
@@ -196,6 +198,8 @@ export interface NodeStatus {
   readonly roundTrips?: RoundTrips
   /** What the control plane says. Missing if this node misses too little to ask, or has got no answer. */
   readonly split?: Split | null | undefined
+  /** The votes of each member. Missing in answers of older versions. */
+  readonly lastDay?: AvailabilityTotals
   readonly mempool: number
   readonly uptimeMs: number
   readonly residentBytes: number
@@ -294,6 +298,9 @@ export interface NodeService {
   query(path: string): LongWork<QueryAnswer>
   status(): NodeStatus
   overview(): Overview
+  availability(period: Period): Availability
+  /** AV1. Null: only the certificate is known. */
+  votesAt(height: Height): VoteRun | null
   genesis(): Genesis
   health(): Health
   /** True while this node may act as master of its cluster. */

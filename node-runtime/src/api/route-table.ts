@@ -95,6 +95,8 @@ export const ROUTES = {
   'GET /v1/masters': { id: 'getMasters', summary: 'The masters and nodes that this node knows' },
   'GET /v1/status': { id: 'getStatus', summary: 'The state of this node' },
   'GET /v1/overview': { id: 'getOverview', summary: 'The network as this node sees it, for the console' },
+  'GET /v1/availability/hour': { id: 'getLastHour', summary: 'Votes, outages and latency of the last hour' },
+  'GET /v1/availability/day': { id: 'getLastDay', summary: 'Votes, outages and latency of the last day' },
   'GET /v1/genesis': { id: 'getGenesis', summary: 'The genesis document' },
   'GET /openapi.json': { id: 'getOpenApi', summary: 'This document' },
   'GET /console/': { id: 'getConsole', summary: 'The web console' },

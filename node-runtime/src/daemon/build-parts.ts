@@ -5,8 +5,10 @@
 import type { NodeInput } from '@baton/shared/core/node/io'
 import type { NodeState } from '@baton/shared/core/node/state'
 import type { PeerLinks } from '@baton/shared/ports/peer-links'
+import type { AvailabilityRecorder } from './availability/recorder.ts'
 import type { GoingHome } from './home/going-home.ts'
 import { type ApiPart, apiPart } from './parts/api.ts'
+import { availabilityPart } from './parts/availability.ts'
 import type { Base } from './parts/base.ts'
 import { type ControlPart, controlPart } from './parts/control.ts'
 import { type EnginePart, enginePart } from './parts/engine.ts'
@@ -30,6 +32,7 @@ export interface Parts {
   readonly api: ApiPart
   readonly home: GoingHome
   readonly snapshots: SnapshotPart
+  readonly availability: AvailabilityRecorder
 }
 
 /**
@@ -57,7 +60,9 @@ export async function buildParts(
     alerts: () => status.alerts,
   })
   const { membership, twins } = identity
+  const availability = availabilityPart(base, { state, send, chain: () => status.chain })
   const transactions: TransactionPart = transactionPart(base, {
+    clientWaited: (ms) => availability.clientWaited(ms),
     state,
     enqueue,
     send,
@@ -79,6 +84,7 @@ export async function buildParts(
   })
   const { onRelay, arbiterNode, bridge } = control
   const peers: PeerPart = peerPart(base, {
+    availability,
     membership,
     twins,
     transactions,
@@ -93,6 +99,7 @@ export async function buildParts(
     linkOpened: (peer) => engine.linkOpened(peer),
   })
   const machine: MachinePart = machinePart(base, {
+    availability,
     transactions,
     control,
     peers,
@@ -119,7 +126,17 @@ export async function buildParts(
   const { commitExecuted } = machine.driver
   const snapshots = snapshotPart(base, { state, send, linked, slices, commitExecuted, restart })
   const { repair } = snapshots
-  const status = statusPart(base, { repair, state, commitExecuted, membership, mempool, control, peers, engine })
+  const status: StatusPart = statusPart(base, {
+    availability,
+    repair,
+    state,
+    commitExecuted,
+    membership,
+    mempool,
+    control,
+    peers,
+    engine,
+  })
   const api = apiPart(base, {
     node: status.service,
     transactions: transactions.service,
@@ -130,6 +147,18 @@ export async function buildParts(
   })
   const alerts = () => status.alerts.reasons()
   const home = homePart(base, { state, links: peers.links, alerts, arbiter: arbiterNode ?? bridge })
-  const parts: Parts = { identity, transactions, control, peers, machine, engine, status, api, home, snapshots }
+  const parts: Parts = {
+    identity,
+    transactions,
+    control,
+    peers,
+    machine,
+    engine,
+    status,
+    api,
+    home,
+    snapshots,
+    availability,
+  }
   return parts
 }

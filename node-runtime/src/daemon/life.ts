@@ -86,6 +86,7 @@ async function start({ config, log, chain, files }: Base, parts: Parts): Promise
   status.start()
   home.start()
   snapshots.start()
+  parts.availability.start()
   const { height } = chain.tip
   const addresses = {
     api: `${config.listen.api.host}:${port}`,
@@ -108,6 +109,7 @@ async function stop({ config, log, store }: Base, parts: Parts, why?: ErrorCode)
     stopStep('the links', PART_STOP_MS, log, () => peers.stop(why)),
     stopStep('the arbiter', PART_STOP_MS, log, () => control.stop()),
     stopStep('the alerts', PART_STOP_MS, log, () => status.stop()),
+    stopStep('the record of availability', PART_STOP_MS, log, () => parts.availability.stop()),
     stopStep('the API', PART_STOP_MS, log, () => api.stop()),
     stopStep('the copies of the state', PART_STOP_MS, log, () => copiesClosed),
   ])

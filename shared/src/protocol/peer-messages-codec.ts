@@ -3,7 +3,7 @@ import type { FieldReader } from '../codec/field-reader.ts'
 import { hashToBytes } from '../codec/hash-bytes.ts'
 import * as part from '../codec/wire-parts.ts'
 import { LIMITS } from '../limits.ts'
-import { type PeerMessage, STATE_PAGES } from './peer.ts'
+import { CHAIN_SIGHTS, type PeerMessage, STATE_PAGES, type VoteRun } from './peer.ts'
 
 type Message<T extends PeerMessage['t']> = Extract<PeerMessage, { readonly t: T }>
 
@@ -355,10 +355,30 @@ export const PEER_MESSAGES: PeerFormats = {
     write: (m) => [m.report],
     read: (f) => ({ t: 'engineReport', report: f.text(LIMITS.engineReportCharacters) }),
   },
+  attendance: {
+    number: 50,
+    write: (m) => [
+      m.runs.map(({ from, to, complete, missing }) => [from, to - from, complete, missing]),
+      CHAIN_SIGHTS.indexOf(m.chain),
+      m.absent,
+    ],
+    read: (f) => ({
+      t: 'attendance',
+      runs: f.list(LIMITS.voteRuns, (runs) => runs.array(readVoteRun)),
+      chain: f.indexOf(CHAIN_SIGHTS),
+      absent: f.list(LIMITS.clusters, (names) => names.cluster()),
+    }),
+  },
   wantEngineKey: { number: 35, write: () => [], read: () => ({ t: 'wantEngineKey' }) },
   engineKey: {
     number: 36,
     write: (m) => [m.key],
     read: (f) => ({ t: 'engineKey', key: f.text(LIMITS.engineKeyCharacters) }),
   },
+}
+
+function readVoteRun(f: FieldReader): VoteRun {
+  const from = f.integer(1, Number.MAX_SAFE_INTEGER)
+  const to = from + f.integer(0, Number.MAX_SAFE_INTEGER - from)
+  return { from, to, complete: f.boolean(), missing: f.list(LIMITS.clusters, (names) => names.cluster()) }
 }

@@ -10,7 +10,7 @@ import type { ClusterId, Hash, Height, Jws, LogIndex, NodeId, Token } from '../i
 /**
  * 5: Baton 0.1.0.
  * 6: adds `showLog`, `logShown`, `wantActs`, `acts`, `wantState`, `statePage`, `wantEngineKey` and `engineKey`.
- * 7: Baton 0.3.0. Frames travel in the packets of `flow.ts`; adds `addresses`, `delayed`, `engineReport`, the page `piece`, two fields of `wantHeight`, and `nodes` in `heartbeat`.
+ * 7: Baton 0.3.0. Frames travel in the packets of `flow.ts`; adds `addresses`, `attendance`, `delayed`, `engineReport`, the page `piece`, two fields of `wantHeight`, and `nodes` in `heartbeat`.
  */
 export const PEER_PROTOCOL = { min: 5, max: 7 } as const
 /** The first version with `acts` (RG2). */
@@ -291,6 +291,25 @@ export interface EngineReportMessage {
   readonly report: string
 }
 
+/** AV1: the votes for the blocks `from` to `to`. The clusters in `missing` have not voted. Unless the run is `complete`, the others are unknown. */
+export interface VoteRun {
+  readonly from: number
+  readonly to: number
+  readonly complete: boolean
+  readonly missing: readonly ClusterId[]
+}
+/** `unseen`: the master is cut off or catches up. */
+export const CHAIN_SIGHTS = ['unseen', 'moves', 'stalled'] as const
+/** AV2: every second, from a master to the nodes of its cluster. Only shown to people. */
+export interface Attendance {
+  readonly t: 'attendance'
+  /** Those since the last message. */
+  readonly runs: readonly VoteRun[]
+  readonly chain: (typeof CHAIN_SIGHTS)[number]
+  /** The members without which the chain has stalled. */
+  readonly absent: readonly ClusterId[]
+}
+
 export type PeerMessage =
   | Hello
   | Heartbeat
@@ -325,4 +344,5 @@ export type PeerMessage =
   | WantEngineKey
   | EngineKey
   | EngineReportMessage
+  | Attendance
   | Executed

@@ -92,6 +92,12 @@ export const PEER_SAMPLES: { readonly [T in PeerMessage['t']]: Extract<PeerMessa
   wantState: { t: 'wantState', request: 6, page: 'entries', height: 8, after: 'r/a' },
   statePage: { t: 'statePage', request: 6, page: Uint8Array.of(1, 2) },
   addresses: { t: 'addresses', statements: ['YQ.Yg.Yw' as Jws] },
+  attendance: {
+    t: 'attendance',
+    runs: [{ from: 7, to: 9, complete: true, missing: ['c2' as never] }],
+    chain: 'stalled',
+    absent: ['c3' as never],
+  },
   engineReport: { t: 'engineReport', report: '{}' },
   wantEngineKey: { t: 'wantEngineKey' },
   engineKey: { t: 'engineKey', key: '{}' },

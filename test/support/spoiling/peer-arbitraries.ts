@@ -156,6 +156,20 @@ export const PEER_ARBITRARIES: { readonly [T in PeerMessage['t']]: Arbitrary<Of<
     after: fc.constantFrom('', 'r/a'),
   }),
   statePage: any<Of<'statePage'>>({ t: fc.constant('statePage'), request: count, page: fc.uint8Array() }),
+  attendance: any<Of<'attendance'>>({
+    t: fc.constant('attendance'),
+    runs: fc.array(
+      fc.record({
+        from: fc.integer({ min: 1, max: 9 }),
+        to: fc.integer({ min: 9 }),
+        complete: fc.boolean(),
+        missing: fc.array(fc.constantFrom('c1', 'c2'), { maxLength: 3 }),
+      }),
+      { maxLength: 3 },
+    ),
+    chain: fc.constantFrom('unseen', 'moves', 'stalled'),
+    absent: fc.array(fc.constantFrom('c1', 'c2'), { maxLength: 3 }),
+  }),
   engineReport: any<Of<'engineReport'>>({ t: fc.constant('engineReport'), report: fc.string({ maxLength: 40 }) }),
   wantEngineKey: any<Of<'wantEngineKey'>>({ t: fc.constant('wantEngineKey') }),
   engineKey: any<Of<'engineKey'>>({ t: fc.constant('engineKey'), key: fc.string({ maxLength: 40 }) }),

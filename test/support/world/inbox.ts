@@ -71,6 +71,7 @@ export class Inbox {
       case 'engineKey':
       case 'addresses':
       case 'engineReport':
+      case 'attendance':
       case 'arbiter':
         return
       default:

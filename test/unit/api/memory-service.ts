@@ -71,6 +71,8 @@ export function createMemoryService(node = 'c1-n1'): MemoryService {
       chain: null,
       clusters: [],
     }),
+    availability: () => ({ node: node as never, knownMs: 0, members: [], slotMs: 60_000, slots: [] }),
+    votesAt: () => null,
     genesis: () => ({ network: service.known.network }) as ReturnType<NodeService['genesis']>,
     waits: (id) => service.waiting.has(id),
     search: () => null,

@@ -16,6 +16,7 @@ import type { OperatorService } from '../../../node-runtime/src/api/operator-ser
 import { chainService } from '../../../node-runtime/src/daemon/api-thread/chain-service.ts'
 import { TransactionIndex } from '../../../node-runtime/src/daemon/api-thread/transaction-index.ts'
 import { ArbiterOperators } from '../../../node-runtime/src/daemon/arbiter/arbiter-operators.ts'
+import { AvailabilityRecorder } from '../../../node-runtime/src/daemon/availability/recorder.ts'
 import { nodeService } from '../../../node-runtime/src/daemon/status/node-service.ts'
 import { Mempool } from '../../../node-runtime/src/daemon/transactions/mempool.ts'
 import { Submissions } from '../../../node-runtime/src/daemon/transactions/submissions.ts'
@@ -92,6 +93,19 @@ export async function realNode() {
     log: { warn: (fields) => reported.push(fields) },
   })
 
+  const chain = { progress: () => ({ lastBlockMsAgo: null, stands: null }), isInTouch: () => true }
+  const availability = new AvailabilityRecorder({
+    dataFolder: folder,
+    genesis: host.state.chain.genesis,
+    state: shared.state,
+    chain: () => chain,
+    send: () => false,
+    wallNow: Date.now,
+    log: { warn: (fields) => reported.push(fields) },
+    noteObstacle: () => {},
+  })
+  availability.tick()
+
   const ofMainThread = nodeService({
     ...shared,
     config: {
@@ -119,12 +133,19 @@ export async function realNode() {
     version: '',
     peers: () => new Map(),
     greetings: { apiAddresses: new Map(), sites: new Map(), ended: new Map(), programsOf: () => ({}) },
-    progress: () => ({ lastBlockMsAgo: null, stands: null }),
+    progress: chain.progress,
+    availability,
     notices: { aboutKeys: () => [] },
   })
   const service = {
     ...ofMainThread,
-    ...transactionService({ ...shared, submissions, metrics: { add() {}, observe() {} }, now: () => world.now }),
+    ...transactionService({
+      ...shared,
+      submissions,
+      metrics: { add() {}, observe() {} },
+      now: () => world.now,
+      waited() {},
+    }),
     ...chainService(host.store, storedBlocksOf(host.store), () => host.state.chain.members, index),
   }
 
@@ -164,6 +185,8 @@ export async function realNode() {
     'GET /v1/query': [{ path: '/v1/query?path=record/key' }, { path: '/v1/query?path=history/key' }],
     'GET /v1/masters': [{ path: '/v1/masters' }],
     'GET /v1/overview': [{ path: '/v1/overview' }],
+    'GET /v1/availability/hour': [{ path: '/v1/availability/hour' }],
+    'GET /v1/availability/day': [{ path: '/v1/availability/day' }],
     'GET /v1/genesis': [{ path: '/v1/genesis' }],
     'GET /v1/blocks/summaries': [{ path: '/v1/blocks/summaries?to=1&limit=2' }],
     'GET /v1/status': [{ path: '/v1/status' }],

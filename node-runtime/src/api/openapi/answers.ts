@@ -95,7 +95,8 @@ const certificate = named(
     credentials: z.array(credential),
   }),
 )
-const vote = named('Vote', z.object({ cluster: text, signed: flag, node: text.nullable(), ...token }))
+const late = flag.optional().describe('Without `signed`: whether the vote came later. Missing while that is unknown.')
+const vote = named('Vote', z.object({ cluster: text, signed: flag, late, node: text.nullable(), ...token }))
 const parts = named('ResultParts', z.object({ previous: hash, state: hash, receipts: hash, height: count }))
 const decidedHeader = named(
   'DecidedHeader',
@@ -144,6 +145,23 @@ const queryAnswer = z.object({
   reads: z.object({ result: parts, entries: z.array(z.object(entry)) }).optional(),
 })
 
+const tally = named(
+  'MemberTally',
+  z.object({ cluster: text, voted: count, missed: count, outageMs: count, switches: count }),
+)
+const totals = z.object({ knownMs: count, members: z.array(tally) })
+const latency = named('Latency', z.object({ median: count, p99: count, longest: count }).describe('In milliseconds.'))
+const slot = totals.extend({
+  from: time,
+  unknownMs: count,
+  stalledMs: count,
+  blocks: count,
+  transactions: count,
+  blockLatency: latency.nullable(),
+  clientLatency: latency.nullable(),
+})
+const availability = named('Availability', totals.extend({ node: text, slotMs: count, slots: z.array(slot) }))
+
 const role = z.enum(['master', 'standby', 'ordinary', 'starting', 'stopped'])
 const status = z.object({
   network: text,
@@ -188,6 +206,7 @@ const status = z.object({
     controlPlaneMs: z.number().nullable(),
   }),
   split: splitSchema.nullable().optional(),
+  lastDay: totals,
   mempool: count,
   uptimeMs: count,
   residentBytes: count,
@@ -283,6 +302,8 @@ export const ANSWERS: { readonly [Name in RouteName]: RouteAnswer } = {
   'GET /v1/overview': {
     body: named('Overview', z.looseObject({ network: text, at: time, clusters: z.array(anyObject) })),
   },
+  'GET /v1/availability/hour': { body: availability },
+  'GET /v1/availability/day': { body: availability },
   'GET /v1/genesis': { body: named('Genesis', z.object(genesisSchema.shape)) },
   'GET /openapi.json': { body: named('OpenApi', z.looseObject({ openapi: text })) },
   'GET /console/': { body: 'text/html' },

@@ -52,10 +52,13 @@ function formatProven(block: Proven): string {
 
 function headLines(
   { height, hash, previous, time, proposer }: Pick<ShownBlock, 'height' | 'hash'> & ShownBlock['header'],
-  votes: readonly { cluster: string; node: string | null; epoch: number; signed: boolean }[],
+  votes: readonly { cluster: string; node: string | null; epoch: number; signed: boolean; late?: boolean }[],
 ): readonly string[] {
   const signed = votes.filter((vote) => vote.signed)
-  const missing = votes.filter((vote) => !vote.signed)
+  const others = (heading: string, late: boolean | undefined, note = '') => {
+    const names = votes.filter((vote) => !vote.signed && vote.late === late).map(({ cluster, node }) => node ?? cluster)
+    return names.length === 0 ? [] : [`${heading.padEnd(14)}${names.join(', ')}${note}`]
+  }
   return [
     `block         ${height}`,
     `hash          ${hash}`,
@@ -63,9 +66,9 @@ function headLines(
     `time          ${new Date(time).toISOString()}`,
     `proposer      ${proposer}`,
     `votes         ${signed.map(({ cluster, node, epoch }) => `${node ?? cluster} (epoch ${epoch})`).join(', ')}`,
-    ...(missing.length === 0
-      ? []
-      : [`missing       ${missing.map(({ cluster, node }) => node ?? cluster).join(', ')}`]),
+    ...others('late', true),
+    ...others('missing', false),
+    ...others('missing', undefined, ' (or late)'),
   ]
 }
 

@@ -76,9 +76,12 @@ const { outputFiles, metafile } = await build({
 
 const files = Object.fromEntries(outputFiles.map(({ path, text }) => [basename(path), text]))
 const html = join(PAGE, 'index.html')
-// Of several chunks, the page loads the largest ahead.
+// Of several chunks, the page loads the largest ones ahead.
 const bySize = Object.keys(files).sort((a, b) => files[b]!.length - files[a]!.length)
-const hashed = (_: string, name: string) => bySize.find((file) => file.startsWith(`${name}-`))!
+function hashed(_: string, name: string): string {
+  const index = bySize.findIndex((file) => file.startsWith(`${name}-`))
+  return bySize.splice(index, 1)[0]!
+}
 files['index.html'] = readFileSync(html, 'utf8').replace(/\{(main|chunk|style|icon)\}/g, hashed)
 const paths = [...Object.keys(metafile.inputs), relative(ROOT, html), relative(ROOT, import.meta.filename)]
 const sources = Object.fromEntries(paths.map((path) => [path, statSync(join(ROOT, path)).mtimeMs]))

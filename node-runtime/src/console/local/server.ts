@@ -77,6 +77,7 @@ function routes({ sources, genesis, steer, report }: LocalConsoleOptions, key: s
     } satisfies LocalOverview)
   })
   if (genesis !== null) app.get('/v1/genesis', () => json(genesis))
+  app.get('/v1/availability/:period{hour|day}', async (context) => json(await sources.longestRecord(pathOf(context))))
   for (const path of OF_NODES) app.get(`/v1/${path}`, async (context) => json(await sources.read(pathOf(context))))
   for (const path of [`${NETWORK}/events/newest`, `${CLUSTER}/events/newest`, `${CLUSTER}/switches`]) {
     app.get(path, async (context) => json(await sources.ask(context.req.param('cluster') ?? null, pathOf(context))))

@@ -26,8 +26,11 @@ type Look = Omit<LocalOverview, 'operators' | 'demo'>
 const NODE_LOOK_MS = 2_000
 const AUTHORITY_LOOK_MS = 4_000
 const READ_MS = 5_000
+/** Records that differ by less count as equal, so that the page does not jump between nodes. */
+const EQUAL_RECORDS_MS = 5_000
 
 const anyObject = z.looseObject({})
+const recordSchema = z.looseObject({ knownMs: z.number() })
 /** Enough that the answer of one wrong node cannot break the merge. */
 const nodeSchema = z.looseObject({
   node: z.string(),
@@ -101,10 +104,7 @@ export class Sources {
   /** Asks one node after another, because a node may lack old blocks, the newest one, or the index. @throws BatonError of a node */
   async read(path: string): Promise<unknown> {
     const errors: BatonError[] = []
-    for (const node of (this.#readers.length > 0 ? this.#readers : this.#nodes()).slice(
-      0,
-      LIMITS.consoleReadAttempts,
-    )) {
+    for (const node of this.#firstReaders()) {
       try {
         return await node.request({ method: 'GET', path })
       } catch (error) {
@@ -116,6 +116,16 @@ export class Sources {
       errors.find(({ details }) => details?.state === 'waiting' || details?.state === 'decided') ??
       errors.find(({ code }) => code === 'NOT_FOUND')
     throw told ?? errors[0] ?? new BatonError('UNREACHABLE', 'no node is known', { remedy: 'give --url' })
+  }
+
+  /** The availability as that node tells it which knows most of the period. @throws BatonError of a node */
+  async longestRecord(path: string): Promise<unknown> {
+    const asked = this.#firstReaders().map((node) => node.request({ method: 'GET', path, withinMs: NODE_LOOK_MS }))
+    const records = (await Promise.allSettled(asked)).flatMap((one) =>
+      one.status === 'fulfilled' ? (recordSchema.safeParse(one.value).data ?? []) : [],
+    )
+    const most = Math.max(...records.map(({ knownMs }) => knownMs))
+    return records.find(({ knownMs }) => knownMs >= most - EQUAL_RECORDS_MS) ?? this.read(path)
   }
 
   /** @param cluster whose token is sent; null: any @throws BatonError of the control plane */
@@ -149,6 +159,10 @@ export class Sources {
 
   async close(): Promise<void> {
     await Promise.all([...this.#endpoints.values()].map((node) => node.close()))
+  }
+
+  #firstReaders(): readonly Endpoint[] {
+    return (this.#readers.length > 0 ? this.#readers : this.#nodes()).slice(0, LIMITS.consoleReadAttempts)
   }
 
   async #centralOverview(): Promise<Overview | null> {

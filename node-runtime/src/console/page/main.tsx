@@ -3,6 +3,7 @@ import type { Overview } from '@baton/shared/insight/overview'
 import { effect } from '@preact/signals'
 import { type FunctionComponent, render } from 'preact'
 import { useErrorBoundary, useLayoutEffect, useRef } from 'preact/hooks'
+import { Availability } from './availability/on-demand.tsx'
 import { Cluster } from './pages/cluster.tsx'
 import { Events } from './pages/events.tsx'
 import { Ledger } from './pages/ledger.tsx'
@@ -25,7 +26,7 @@ const PAGES: { readonly [Name in PageName]?: FunctionComponent<{ seen: Overview 
   cluster: Cluster,
   'what-if': WhatIf,
   // The control plane has no blocks, and its page may not ask nodes.
-  ...(place !== 'control-plane' && { ledger: Ledger, transaction: Transaction }),
+  ...(place !== 'control-plane' && { availability: Availability, ledger: Ledger, transaction: Transaction }),
   events: Events,
   ...(place === 'control-plane' && { 'sign-in': SignIn }),
 }

@@ -5,6 +5,7 @@ import { patienceMs } from '@baton/shared/core/waits'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import { nodeSigner } from '../../adapters/signer.ts'
 import { stallDetector } from '../../adapters/stall-detector.ts'
+import type { AvailabilityRecorder } from '../availability/recorder.ts'
 import { Driver, type DriverPorts } from '../driver.ts'
 import { rulesEnd } from '../host/known-rules.ts'
 import { underThisKey } from '../host/under-this-key.ts'
@@ -28,6 +29,7 @@ export interface MachineNeeds extends Pick<OutboxPorts, 'engine' | 'fetchesBlock
   readonly transactions: Pick<TransactionPart, 'mempool' | 'filler' | 'certifying' | 'gossip' | 'submissions'>
   readonly control: Pick<ControlPart, 'bridge' | 'arbiterNode' | 'clocks' | 'results' | 'findings'>
   readonly peers: Pick<PeerPart, 'links' | 'wire' | 'blocks' | 'inbox'>
+  readonly availability: Pick<AvailabilityRecorder, 'observe'>
   /** Called with each event of the machine, after it is counted and logged. */
   readonly observe: DriverPorts['observe']
   /** Called when this process has not run for longer than others wait for it. */
@@ -71,7 +73,10 @@ export function machinePart(base: Base, needs: MachineNeeds): MachinePart {
     hash: sha256,
     store,
     application,
-    perform: (send, to) => outbox.perform(send, to),
+    perform(send, to) {
+      outbox.perform(send, to)
+      needs.availability.observe(send)
+    },
     checkStall: () => void stalls.check(),
     flush: () => links.flush(),
     executed: (transactions, ms) => mempool.executed(transactions, ms),

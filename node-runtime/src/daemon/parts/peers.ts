@@ -8,6 +8,7 @@ import type { LinkedPeer } from '@baton/shared/ports/peer-links'
 import { peerLinks, type TlsLinks } from '../../adapters/peer-links.ts'
 import { engineSettingsAnswer } from '../../network/engine-settings.ts'
 import type { ArbiterNode } from '../arbiter/arbiter-node.ts'
+import type { AvailabilityRecorder } from '../availability/recorder.ts'
 import { linkHandler } from '../link-handler.ts'
 import type { Membership } from '../membership/membership.ts'
 import { Greetings } from '../peers/greetings.ts'
@@ -37,6 +38,7 @@ export interface PeerNeeds extends Pick<PeerInboxPorts, 'state' | 'enqueue' | 'o
   readonly linkOpened: (peer: LinkedPeer) => void
   readonly pageArriving: (from: NodeId) => void
   readonly membership: Membership
+  readonly availability: Pick<AvailabilityRecorder, 'heard' | 'onPeer'>
   readonly twins: Pick<TwinWatch, 'peers' | 'ofLinks'>
   readonly transactions: Pick<TransactionPart, 'mempool' | 'filler' | 'gossip' | 'submissions' | 'verifier'>
   readonly arbiterNode: ArbiterNode | null
@@ -88,7 +90,11 @@ export function peerPart(base: Base, needs: PeerNeeds): PeerPart {
     onHeartbeat: heartbeatGaps({ state, now: clock.now, metrics }),
     wallNow: clock.wallNow,
     onWantHeight: (from) => gossip.offer(from, mempool.transactions()),
-    onVote: (from, vote) => journal?.record(from, vote),
+    onVote(from, vote) {
+      journal?.record(from, vote)
+      needs.availability.heard(vote)
+    },
+    onAttendance: (from, message) => needs.availability.onPeer(from, message),
     refused,
     endLink: (peer) => links.terminate(peer),
   })

@@ -6,6 +6,7 @@ import { splitAnswerSchema } from '@baton/shared/protocol/split-schema'
 import type { NodeService } from '../../api/node-service.ts'
 import { AuthorityHttp } from '../../http/authority-http.ts'
 import { VERSION } from '../../program/version.ts'
+import type { AvailabilityRecorder } from '../availability/recorder.ts'
 import { DiskRoomWatch } from '../host/disk-room.ts'
 import type { Membership } from '../membership/membership.ts'
 import type { Alerts } from '../status/alerts.ts'
@@ -45,6 +46,7 @@ export interface StatusNeeds {
   readonly control: Pick<ControlPart, 'control' | 'arbiterNode' | 'clocks' | 'bridge'>
   readonly peers: Pick<PeerPart, 'links' | 'greetings'>
   readonly engine: EnginePart
+  readonly availability: AvailabilityRecorder
 }
 
 export function statusPart(base: Base, needs: StatusNeeds): StatusPart {
@@ -97,6 +99,7 @@ export function statusPart(base: Base, needs: StatusNeeds): StatusPart {
     metrics: () => renderMetrics(metrics, state(), { mempool, store, ...watched }),
     split,
     progress: () => chain.progress(),
+    availability: needs.availability,
     roundTrips: () => distances.roundTrips(),
     engine,
     reasons: () => alerts.reasons(),

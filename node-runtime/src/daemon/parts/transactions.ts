@@ -41,6 +41,7 @@ export interface TransactionNeeds {
   readonly hasRoom: GossipPorts['hasRoom']
   /** Why the chain has stalled, or null. */
   readonly whyStalled: () => string | null
+  readonly clientWaited: (ms: number) => void
 }
 
 export function transactionPart(base: Base, needs: TransactionNeeds): TransactionPart {
@@ -84,7 +85,7 @@ export function transactionPart(base: Base, needs: TransactionNeeds): Transactio
     certifying,
     gossip,
     submissions,
-    service: transactionService({ submissions, mempool, metrics, now: clock.now }),
+    service: transactionService({ submissions, mempool, metrics, now: clock.now, waited: needs.clientWaited }),
     slices,
     verifier,
     stop() {

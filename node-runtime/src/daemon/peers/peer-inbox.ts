@@ -50,6 +50,7 @@ export interface PeerInboxPorts {
   readonly onRoster: (from: NodeId, message: Extract<PeerMessage, { t: 'roster' }>) => Promise<void>
   readonly onAddresses?: (from: NodeId, statements: readonly Jws[]) => Promise<void>
   readonly onHeartbeat?: (from: NodeId, message: Extract<PeerMessage, { t: 'heartbeat' }>) => void
+  readonly onAttendance?: (from: NodeId, message: Extract<PeerMessage, { t: 'attendance' }>) => void
   readonly onWantHeight?: (from: NodeId) => void
   readonly onVote: (from: NodeId, message: Extract<PeerMessage, { t: 'vote' }>['vote']) => void
   readonly wallNow: () => UnixMs
@@ -177,6 +178,9 @@ export class PeerInbox {
       case 'engineKey':
       case 'engineReport':
         this.#ports.onEngine(from, message)
+        return undefined
+      case 'attendance':
+        this.#ports.onAttendance?.(from, message)
         return undefined
       case 'arbiter':
         return this.#ports.onArbiter(from, message.message)

@@ -14,6 +14,7 @@ const WORKS = {
   reload: 'a file under [api] cannot be taken, so its old content stays in use',
   checkpoint: 'the journal of the database is not emptied, so it grows and commits become slower',
   'engine-list': 'the list of the nodes that have an engine cannot be stored, so a restart would forget it',
+  availability: 'the record of availability cannot be saved, so a restart loses its newest part',
   webhook: 'alerts do not reach the webhook',
 } as const
 

@@ -58,6 +58,13 @@ export class ChainWatch {
     return { lastBlockMsAgo, stands: { since, missing, why } }
   }
 
+  /** False if this node has a sign that the chain moves without it, or may be cut off from all others. */
+  isInTouch(): boolean {
+    const { state, now, continuesBeyond } = this.#ports
+    const hasNewBlock = this.#block !== null && now() - this.#block.at < LATE_MS
+    return !isAlone(state()) && !continuesBeyond() && (hasNewBlock || !isBehind(state()))
+  }
+
   /** The reason of an alert, or null. */
   alert(): string | null {
     const { stands } = this.progress()

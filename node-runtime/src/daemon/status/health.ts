@@ -69,6 +69,7 @@ export type ReasonCode =
   | 'reload-stuck'
   | 'checkpoint-stuck'
   | 'engine-list-stuck'
+  | 'availability-stuck'
   | 'webhook-stuck'
   // From events (`alerts.ts`).
   | 'recovery-stuck'

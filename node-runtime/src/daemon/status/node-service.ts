@@ -20,6 +20,7 @@ import type { ChainProgress, MasterAddress, NodeRole, NodeService, NodeStatus } 
 import type { OperatorService } from '../../api/operator-service.ts'
 import type { NodeConfig } from '../../config/types.ts'
 import type { NodeNotices } from '../../identity/node-notices.ts'
+import type { AvailabilityRecorder } from '../availability/recorder.ts'
 import type { EnginePart } from '../parts/engine.ts'
 import type { Greetings } from '../peers/greetings.ts'
 import type { BlockRepair } from '../snapshots/block-repair.ts'
@@ -47,6 +48,7 @@ export interface NodeServicePorts {
   readonly progress: () => ChainProgress
   /** What the control plane has told of a split; undefined: nothing. */
   readonly split: () => Split | null | undefined
+  readonly availability: Pick<AvailabilityRecorder, 'view' | 'lastDay' | 'runAt'>
   readonly roundTrips: () => RoundTrips
   readonly engine: Pick<EnginePart, 'report' | 'reports' | 'voting'>
   /** The current problems of this node. */
@@ -149,6 +151,7 @@ export function nodeService(ports: NodeServicePorts): NodeService {
         unreached: unreached.map((node) => ({ node, site: siteOf(ports, node) })),
       },
       roundTrips: ports.roundTrips(),
+      lastDay: ports.availability.lastDay(),
       mempool: ports.mempool.size,
       uptimeMs: Math.round(ports.now() - startedAt),
       residentBytes: process.memoryUsage.rss(),
@@ -183,6 +186,8 @@ export function nodeService(ports: NodeServicePorts): NodeService {
     },
     status,
     overview: () => nodeOverview(ports),
+    availability: (period) => ports.availability.view(period),
+    votesAt: (height) => ports.availability.runAt(height),
     genesis: () => config.genesis,
     health: () => ({ voting: ports.engine.voting(), ...healthOf(ports.reasons(), !isLeading(state())) }),
     isMaster: () => isLeading(state()),

@@ -11,6 +11,8 @@ export interface TransactionServicePorts {
   readonly mempool: Pick<Mempool, 'get'>
   readonly metrics: Pick<Metrics, 'add' | 'observe'>
   readonly now: () => Instant
+  /** Called when a client gets its receipt, or has waited for it in vain. */
+  readonly waited: (ms: number) => void
 }
 
 export function transactionService({
@@ -18,6 +20,7 @@ export function transactionService({
   mempool,
   metrics,
   now,
+  waited,
 }: TransactionServicePorts): TransactionService {
   return {
     async submit(transaction, source) {
@@ -26,9 +29,12 @@ export function transactionService({
         const submitted = await submissions.submit(transaction, source)
         metrics.add('baton_submissions_total', 1, { outcome: 'acknowledged' })
         metrics.observe('baton_submission_seconds', (now() - began) / 1_000)
+        waited(now() - began)
         return submitted
       } catch (error) {
-        metrics.add('baton_submissions_total', 1, { outcome: error instanceof BatonError ? error.code : 'INTERNAL' })
+        const outcome = error instanceof BatonError ? error.code : 'INTERNAL'
+        metrics.add('baton_submissions_total', 1, { outcome })
+        if (outcome === 'NOT_HELD') waited(now() - began)
         throw error
       }
     },

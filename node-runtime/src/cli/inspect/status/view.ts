@@ -11,6 +11,7 @@ import { masterlessLines, networkTable, nodeTable, problemLines, problemsOf } fr
 import { splitIn, splitLines } from './split-lines.ts'
 import { mastersElsewhere, type Start } from './start.ts'
 import type { Survey, Surveyed, Surveyor } from './survey.ts'
+import { voteShareLines } from './vote-shares.ts'
 import { absentOf, votingLines, votingsIn } from './voting-lines.ts'
 
 const CUT_OFF =
@@ -50,7 +51,7 @@ export async function viewNodes(urls: readonly string[], json: boolean): Promise
   )
   const last =
     split !== null ? splitLines(split) : chain === null ? [] : [chainLine(chain, Date.now(), ofEngines.length > 0)]
-  return { lines: [...ofEngines, nodeTable(told), ...explained, ...last], ...found }
+  return { lines: [...ofEngines, nodeTable(told), ...explained, ...voteShareLines(statuses), ...last], ...found }
 }
 
 export async function viewNetwork(surveyor: Surveyor, start: Start, json: boolean): Promise<View> {
@@ -91,7 +92,13 @@ export async function viewNetwork(surveyor: Surveyor, start: Start, json: boolea
     ...problemLines(nodes, saidAbove, beyond),
   ]
   const table = networkTable(nodes, Math.max(...statuses.map(({ height }) => height)), beyond)
-  const parts = [ofEngines, first, [table], problems, roundTripLines(statuses)].filter((part) => part.length > 0)
+  const parts = [
+    ofEngines,
+    first,
+    [table],
+    problems,
+    [...voteShareLines(statuses), ...roundTripLines(statuses)],
+  ].filter((part) => part.length > 0)
   return { lines: [parts.map((part) => part.join('\n')).join('\n\n')], ...found }
 }
 

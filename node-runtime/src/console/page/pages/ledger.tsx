@@ -26,7 +26,7 @@ export function Ledger({ seen }: { seen: Overview }) {
     <>
       <Search label={t().ledger.what} value={text} search={search} />
       {text !== '' && <Findings key={`${repeats} ${text}`} text={text} />}
-      <Strip height={seen.chain?.height} />
+      <Strip at={seen.at} />
     </>
   )
 }
@@ -63,27 +63,24 @@ function Findings({ text }: { text: string }) {
   )
 }
 
-function Strip({ height }: { height: number | undefined }) {
+/** @param at of the overview: late votes change the strip without a new block */
+function Strip({ at }: { at: number }) {
   const { ledger } = t()
   // The strip does not move while a link in it has the focus, which would be lost with its block.
   const [held, setHeld] = useState<number | undefined>()
   const { value, refusal } = useReading<{ blocks: readonly BlockSummary[] }>(
     `blocks/summaries?limit=${STRIP_BLOCKS}`,
-    held ?? height,
+    held ?? at,
   )
-  const signers = new Set(
-    value?.blocks.flatMap(({ votes }) => votes.filter(({ signed }) => signed).map(({ cluster }) => cluster)),
-  )
-  const absent =
-    value?.blocks[STRIP_BLOCKS - 1]?.votes.map(({ cluster }) => cluster).filter((cluster) => !signers.has(cluster)) ??
-    []
+  const counted = value?.blocks.find(({ votes }) => votes.every(({ signed, late }) => signed || late !== undefined))
+  const absent = counted?.votes.filter(({ late }) => late === false).map(({ cluster }) => cluster) ?? []
   return (
     <Card title={ledger.last}>
       {absent.length > 0 && <Mark tone="warn">{ledger.absent(absent.join(', '))}</Mark>}
       {value ? (
         <ol
           class="strip"
-          onFocusIn={() => setHeld(held ?? height)}
+          onFocusIn={() => setHeld(held ?? at)}
           onFocusOut={({ currentTarget, relatedTarget }) =>
             currentTarget.contains(relatedTarget as Node | null) || setHeld(undefined)
           }

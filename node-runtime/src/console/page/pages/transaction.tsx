@@ -65,8 +65,12 @@ function Decided({ id, told }: { id: Hash; told: Told }) {
   const summary = useReading<{ blocks: readonly BlockSummary[] }>(`blocks/summaries?to=${told.height}&limit=1`)
   // The readable fields of an answer are not covered by its proof. So after a check, only what was decoded from proven bytes is shown.
   const proven = checked?.proven?.shows as Proven | undefined
-  const shown = proven ?? { ...told, time: told.block.header.time, votes: summary.value?.blocks[0]?.votes }
-  const { height, index, transaction, receipt, votes } = shown
+  const shown = proven ?? { ...told, time: told.block.header.time }
+  const { height, index, transaction, receipt } = shown
+  const said = summary.value?.blocks[0]?.votes
+  // Only the node knows what became of a vote that the proof lacks.
+  const saidOf = (cluster: string) => said?.find((vote) => vote.cluster === cluster && !vote.signed)
+  const votes = proven?.votes.map((vote) => (vote.signed ? vote : (saidOf(vote.cluster) ?? vote))) ?? said
   const isRefused = receipt?.ok === false
   return (
     <>

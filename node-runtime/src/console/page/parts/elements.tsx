@@ -4,10 +4,10 @@ import { useId } from 'preact/hooks'
 import type { Refusal } from '../state/session.ts'
 import { t } from '../text/language.ts'
 
-export type Tone = 'good' | 'warn' | 'bad' | 'plain' | 'absent'
+export type Tone = 'good' | 'warn' | 'bad' | 'plain'
 type Parent<Props = unknown> = Props & { readonly children?: ComponentChildren }
 
-const SIGNS: Record<Tone, string> = { good: '✓', warn: '!', bad: '✕', plain: '?', absent: '–' }
+const SIGNS: Record<Tone, string> = { good: '✓', warn: '!', bad: '✕', plain: '?' }
 
 export function Mark({ tone, children }: Parent<{ tone: Tone }>) {
   return (

@@ -1,6 +1,6 @@
 /** What the pages of the ledger and of a transaction both show. */
-import type { ClusterVote } from '@baton/shared/core/ledger/blocks/cluster-votes'
 import type { Receipt } from '@baton/shared/core/ledger/types'
+import type { SeenVote } from '../../../api/availability.ts'
 import { href } from '../state/route.ts'
 import { number, t } from '../text/language.ts'
 import { Form, Mark, Said } from './elements.tsx'
@@ -47,15 +47,17 @@ export function Result({ receipt }: { receipt: Receipt }) {
   )
 }
 
-export function Votes({ votes, short = false }: { votes: readonly ClusterVote[]; short?: boolean }) {
+export function Votes({ votes, short = false }: { votes: readonly SeenVote[]; short?: boolean }) {
   const { ledger, words } = t()
   return (
     <ul class="votes">
-      {votes.map(({ cluster, signed, node, epoch }) => (
+      {votes.map(({ cluster, signed, late, node, epoch }) => (
         <li key={cluster}>
-          <Mark tone={signed ? 'good' : 'absent'}>
+          <Mark tone={signed || late ? 'good' : late === false ? 'warn' : 'plain'}>
             {node ?? cluster}{' '}
-            <span class={short && signed ? 'unseen' : ''}>{signed ? ledger.signed : ledger.missing}</span>
+            <span class={short && (signed || late) ? 'unseen' : ''}>
+              {signed ? ledger.signed : late ? ledger.late : late === false ? ledger.missing : words.unknown}
+            </span>
             {!short && (
               <span class="soft">
                 {' '}

@@ -1,0 +1,81 @@
+/** The texts of this page in both languages. They come with the page. */
+import { language } from '../text/language.ts'
+
+const en = {
+  period: 'Period',
+  hour: 'Last hour',
+  day: 'Last day',
+  seenBy: (node: string, known: string, slot: string) =>
+    `${node} has seen ${known} of this period. Each bar is ${slot}.`,
+  votes: 'Votes, switches and outages',
+  states: {
+    good: 'all votes',
+    partly: 'partly unknown',
+    missed: 'some votes missing',
+    outage: 'outage',
+    unknown: 'unknown',
+    none: 'no vote in the network',
+  },
+  chain: 'Chain',
+  moves: 'no stall',
+  stalled: 'stalled',
+  switch: 'switch',
+  share: (share: string, blocks: string) => `voted for ${share} of ${blocks} blocks`,
+  blocks: (blocks: string) => `${blocks} blocks`,
+  out: (span: string) => `out for ${span}`,
+  stalledFor: (span: string) => `stalled for ${span}`,
+  switches: (count: number) => (count === 1 ? '1 switch' : `${count} switches`),
+  unknownFor: (span: string) => `${span} unknown`,
+  asText: (name: string) => `${name} as text`,
+  details: 'Details',
+  transactions: 'Transactions in each bar',
+  blockLatency: 'Latency of blocks',
+  blockNote: 'From the proposal of a block until this node has executed it.',
+  clientLatency: 'Latency of clients',
+  clientNote: (node: string) => `How long the clients of ${node} have waited for a transaction.`,
+  median: 'median',
+  p99: '99th percentile',
+  longest: 'longest',
+  nothing: 'Nothing was measured in this period.',
+}
+
+const zh: typeof en = {
+  period: '时段',
+  hour: '最近一小时',
+  day: '最近一天',
+  seenBy: (node, known, slot) => `${node} 观察到此时段中的 ${known}。每根柱代表 ${slot}。`,
+  votes: '投票、切换与中断',
+  states: {
+    good: '全部投票',
+    partly: '部分未知',
+    missed: '部分投票缺席',
+    outage: '中断',
+    unknown: '未知',
+    none: '无投票权',
+  },
+  chain: '链',
+  moves: '未停滞',
+  stalled: '停滞',
+  switch: '切换',
+  share: (share, blocks) => `${blocks} 个区块中投票率 ${share}`,
+  blocks: (blocks) => `${blocks} 个区块`,
+  out: (span) => `中断 ${span}`,
+  stalledFor: (span) => `停滞 ${span}`,
+  switches: (count) => `切换 ${count} 次`,
+  unknownFor: (span) => `${span} 未知`,
+  asText: (name) => `${name}（文字形式）`,
+  details: '详情',
+  transactions: '每根柱的交易数',
+  blockLatency: '区块延迟',
+  blockNote: '从区块被提议到本节点执行完毕。',
+  clientLatency: '客户端延迟',
+  clientNote: (node) => `${node} 的客户端等待一笔交易的时间。`,
+  median: '中位数',
+  p99: '第 99 百分位',
+  longest: '最长',
+  nothing: '此时段内没有测量数据。',
+}
+
+export function texts(): typeof en {
+  return language.value === 'zh-Hans' ? zh : en
+}
