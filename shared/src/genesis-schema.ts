@@ -1,7 +1,7 @@
 /** Reads the genesis document and checks its shape, keys, duplicates and timings (ID1, ID6). */
 import { z } from 'zod'
 import { encodeCanonical } from './codec/cbor.ts'
-import { SETTINGS } from './core/ledger/owned/types.ts'
+import { SETTINGS } from './core/ledger/owned/setting-names.ts'
 import { foundingMembers, type MemberList } from './core/members/member-list.ts'
 import { repeatedAmong } from './core/members/repeated.ts'
 import type { HashFunction } from './core/step.ts'

@@ -1,6 +1,6 @@
 /** The genesis document: what all members of a network agree on before it starts (ID1). */
 import type { ErrorKind } from './core/audit/policy.ts'
-import type { SettingName } from './core/ledger/owned/types.ts'
+import type { SettingName } from './core/ledger/owned/setting-names.ts'
 import type { ClusterId, NetworkId, NodeId, PublicKey, SiteId } from './ids.ts'
 
 export interface Genesis {

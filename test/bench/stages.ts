@@ -99,7 +99,7 @@ function run(workload: string, store: SqliteStore): StageFigures[string] {
   }
   const step = (received: readonly Uint8Array[]) => {
     const batch = timed('decode', () => received.map((bytes) => value(decodeSigned(sha256, bytes))))
-    timed('admit', () => batch.map((signed) => admitTransaction(chain, signed, store, application)))
+    timed('admit', () => batch.map((signed) => admitTransaction(sha256, chain, signed, store, application)))
     const mempool = new Map(batch.map((signed) => [signed.id, signed]))
     const input = { proposer: CLUSTERS[0]!, time: 0, transactions: batch, masterships: MASTERS, lastCommit }
     const proposal = timed('propose', () => buildProposal(chain, input, context))

@@ -1,7 +1,7 @@
 /** Tables that list everything there is: the documents and the code must name the same. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { SETTINGS } from '@baton/shared/core/ledger/owned/types'
+import { SETTINGS } from '@baton/shared/core/ledger/owned/setting-names'
 import { genesisAuditSchema } from '@baton/shared/genesis-audit'
 import { clusterPolicySchema } from '@baton/shared/genesis-cluster'
 import { LIMITS } from '@baton/shared/limits'

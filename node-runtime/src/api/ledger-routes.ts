@@ -79,6 +79,7 @@ export function ledgerRoutes(app: Hono<NodeRequest>, ports: ApiPorts): void {
   get('GET /v1/blocks/latest', (reading) => blockAnswer(reading, null))
   get('GET /v1/blocks/:height', (reading, { height }) => blockAnswer(reading, height))
   get('GET /v1/blocks/:height/header', ({ chain, read }, { height }) => read(() => headerAnswer(chain, height)))
+  get('GET /v1/members', ({ chain, read }) => read((tip) => membersAnswer(chain, tip)))
   app.get('/v1/query', async ({ req: request, env }) => {
     const { path } = parametersOf('GET /v1/query', request)
     const source = sourceOf(env.incoming)
@@ -229,6 +230,12 @@ function unlessLacking<Value>(read: () => Value): Value | null {
     if (error instanceof BatonError && error.code === 'NOT_HERE') return null
     throw error
   }
+}
+
+function* membersAnswer(chain: ChainService, tip: Height): LongWork<Answer> {
+  const found = chain.members(tip)
+  yield
+  return answerJson(200, found)
 }
 
 function* headerAnswer(chain: ChainService, height: Height): LongWork<Answer> {

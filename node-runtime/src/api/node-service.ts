@@ -10,6 +10,9 @@ import type { QueryAnswer } from '@baton/shared/core/ledger/proofs/queries'
 import type { ProvenTransaction } from '@baton/shared/core/ledger/proofs/transaction-proof'
 import type { AnyTransaction, Block, Receipt } from '@baton/shared/core/ledger/types'
 import type { LongWork } from '@baton/shared/core/long-work'
+import type { Change, ExecutedChange, Motion } from '@baton/shared/core/members/change'
+import type { MemberSet } from '@baton/shared/core/members/member-list'
+import type { Needed } from '@baton/shared/core/members/signers'
 import type { Credential } from '@baton/shared/crypto/statement-types'
 import type { BatonError, ErrorCode } from '@baton/shared/errors'
 import type { Genesis } from '@baton/shared/genesis'
@@ -252,6 +255,23 @@ export interface MastersAnswer {
   readonly notices?: readonly Jws[]
 }
 
+/** `GET /v1/members`. Nothing in it is proven: the proofs of the changes come with `GET /v1/masters`. */
+export interface MembersAnswer {
+  readonly height: Height
+  /** The newest set. It decides the blocks from `set.from` on. */
+  readonly set: MemberSet
+  readonly changes: readonly ExecutedChange[]
+  /** The changes with the next number that have signatures on the chain, but too few. */
+  readonly open: readonly {
+    readonly hash: Hash
+    readonly change: Change<Motion>
+    readonly signers: readonly ClusterId[]
+    readonly needed: Needed
+  }[]
+  /** The member for which each key signs changes. */
+  readonly keys: Readonly<Record<PublicKey, ClusterId>>
+}
+
 /** What the API thread reads from the database by itself (API16). What needs a block that this node lacks throws NOT_HERE (HI4). */
 export interface ChainService {
   /** Null when no decided block on this node contains the transaction. */
@@ -270,6 +290,7 @@ export interface ChainService {
   summary(height: Height): BlockSummary | null
   /** The header of a block, with everything that proves it from genesis. Null when this node does not have it. */
   header(height: Height): DecidedHeader | null
+  members(tip: Height): MembersAnswer
 }
 
 /** Takes the transactions of clients, on the main thread. */

@@ -92,6 +92,7 @@ export const ROUTES = {
     summary: 'A value of the present state, with its proof',
     query: z.object({ path: queryPath.describe('KIND/KEY, such as `record/invoice-1`.') }),
   },
+  'GET /v1/members': { id: 'getMembers', summary: 'The members, their changes, and the changes that lack signatures' },
   'GET /v1/masters': { id: 'getMasters', summary: 'The masters and nodes that this node knows' },
   'GET /v1/status': { id: 'getStatus', summary: 'The state of this node' },
   'GET /v1/overview': { id: 'getOverview', summary: 'The network as this node sees it, for the console' },

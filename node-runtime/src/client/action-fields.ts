@@ -1,7 +1,7 @@
 /** The fields of each action, in a JSON line and in a call of the library. Names and meanings are those of `Action` and `OwnedAction`. */
 import { parseAccount } from '@baton/shared/codec/account'
+import { SETTINGS } from '@baton/shared/core/ledger/owned/setting-names'
 import type { OwnedAction, PlainAction } from '@baton/shared/core/ledger/owned/types'
-import { SETTINGS } from '@baton/shared/core/ledger/owned/types'
 import type { Action } from '@baton/shared/core/ledger/types'
 import { HASH_PATTERN, NAME_PATTERN } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'

@@ -92,12 +92,12 @@ function actionOf(kind: string, fields: unknown, name: string, known: Fields): C
 }
 
 /** Whether only a transaction of format 1 can have these actions. */
-export function needsFormat1(actions: readonly AnyAction[]): actions is readonly [Action] {
+export function needsFormat1(actions: readonly { readonly kind: string }[]): actions is readonly [Action] {
   return actions.some(({ kind }) => Object.hasOwn(FORMAT_1_FIELDS, kind))
 }
 
 /** Whether a transaction of format 1 can have these actions. */
-export function fitsFormat1(actions: readonly AnyAction[]): actions is readonly [Action] {
+export function fitsFormat1(actions: readonly { readonly kind: string }[]): actions is readonly [Action] {
   return actions.length === 1 && Object.hasOwn(FORMAT_1, actions[0]!.kind)
 }
 

@@ -1,9 +1,10 @@
 import { encodeCanonical } from '@baton/shared/codec/cbor'
 import type { UsedReference } from '@baton/shared/core/ledger/owned/references'
+import type { MemberAction } from '@baton/shared/core/members/change'
 import { BatonError, isErrorCode } from '@baton/shared/errors'
 import type { Genesis } from '@baton/shared/genesis'
 import type { Hash, NetworkId } from '@baton/shared/ids'
-import type { Health, NodeStatus, QueryAnswer, Search, Submitted } from '../api/node-service.ts'
+import type { Health, MembersAnswer, NodeStatus, QueryAnswer, Search, Submitted } from '../api/node-service.ts'
 import type { ApplicationModule } from '../application/module.ts'
 import type { SigningKey } from '../identity/signing-key.ts'
 import { checked } from '../text/check-input.ts'
@@ -371,6 +372,17 @@ export class BatonClient {
   /** Proves an answer with its results, and returns the proof as the text of a file for `verifyProofFile`. @throws BatonError as `provenQuery` */
   async proof(subject: Subject, options?: CallOptions & Freshness): Promise<SavedProof> {
     return this.#proven.proof(checked(takes.subject, subject, 'subject'), takes.options(options, takes.STATE_OPTIONS))
+  }
+
+  /** The members and the changes that lack signatures, as one node says. Nothing is verified. */
+  async members(options?: CallOptions): Promise<MembersAnswer> {
+    return (await this.#get('/v1/members', options)) as MembersAnswer
+  }
+
+  /** Signs and submits an action about members. The commands of `baton member` make these. @internal */
+  async sendMemberAction(key: SigningKey, action: MemberAction, options?: CallOptions): Promise<Submitted> {
+    const transaction = transactionFor(await this.chainFacts(options), key.publicKey, [action])
+    return this.submit((await signTransaction(key, transaction)).bytes, options)
   }
 
   /** The status of the first node that answers. */

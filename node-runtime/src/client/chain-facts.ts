@@ -1,7 +1,9 @@
 /** What a client must know of a chain to sign for it, and which format of transactions follows from it. */
+
 import { needsVersion3 } from '@baton/shared/core/ledger/owned/needs-version-3'
-import type { OwnedAction } from '@baton/shared/core/ledger/owned/types'
+import type { BundleAction } from '@baton/shared/core/ledger/owned/types'
 import type { Action, AnyTransaction } from '@baton/shared/core/ledger/types'
+import type { MemberAction } from '@baton/shared/core/members/change'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import { BatonError } from '@baton/shared/errors'
 import type { Genesis } from '@baton/shared/genesis'
@@ -47,7 +49,10 @@ export function factsOf(status: NodeStatus, known: Genesis | null = null): Chain
 }
 
 /** The format of a transaction with these actions: 2 wherever the network knows it. Fails with BAD_REQUEST. */
-function formatFor({ rules }: Pick<ChainFacts, 'rules'>, actions: readonly AnyAction[]): Result<1 | 2> {
+function formatFor(
+  { rules }: Pick<ChainFacts, 'rules'>,
+  actions: readonly (AnyAction | MemberAction)[],
+): Result<1 | 2> {
   if (needsFormat1(actions)) {
     if (actions.length === 1) return success(1)
     return failure('BAD_REQUEST', 'a transfer or mint must be the only action of its transaction: use pay or issue')
@@ -66,7 +71,7 @@ function formatFor({ rules }: Pick<ChainFacts, 'rules'>, actions: readonly AnyAc
 export function transactionFor(
   facts: ChainFacts,
   sender: PublicKey,
-  actions: readonly AnyAction[],
+  actions: readonly (AnyAction | MemberAction)[],
   { nonce = freshNonce(), until = facts.height + HEIGHTS_AHEAD }: SignOptions = {},
 ): AnyTransaction {
   const { network, genesis } = facts
@@ -74,7 +79,7 @@ export function transactionFor(
   if (!format.ok) throw new BatonError(format.code, format.why, { remedy: NEEDS_VOTES })
   if (format.value === 1) return { network, sender, nonce, action: actions[0] as Action }
   if (genesis === null) throw new BatonError('BAD_REQUEST', 'the node has an older program, without version 2')
-  return { network, genesis, sender, nonce, until: until as Height, actions: actions as readonly OwnedAction[] }
+  return { network, genesis, sender, nonce, until: until as Height, actions: actions as readonly BundleAction[] }
 }
 
 const NEEDS_VOTES = 'see `baton rules` for how the members agree on a new version'

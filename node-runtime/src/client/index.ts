@@ -21,7 +21,15 @@ export { generateKeyPair, type KeyPair } from '@baton/shared/crypto/keys'
 export { BatonError, type ErrorCode } from '@baton/shared/errors'
 export type { Genesis } from '@baton/shared/genesis'
 export type { ClusterId, Hash, NetworkId, NodeId, PublicKey } from '@baton/shared/ids'
-export type { FoundTransaction, Health, NodeStatus, QueryAnswer, Search, Submitted } from '../api/node-service.ts'
+export type {
+  FoundTransaction,
+  Health,
+  MembersAnswer,
+  NodeStatus,
+  QueryAnswer,
+  Search,
+  Submitted,
+} from '../api/node-service.ts'
 export { loadKey } from '../identity/load-key.ts'
 export type { ExternalKey } from '../identity/signing-key.ts'
 export { readAccount } from './account.ts'

@@ -1,11 +1,14 @@
 /** Encodes the signed part of transactions of format 2. The signature follows it, as in format 1. */
+
 import type { Bundle } from '../core/ledger/owned/types.ts'
+import { isMemberAction, MEMBER_ACTIONS } from '../core/members/change.ts'
 import { LIMITS } from '../limits.ts'
 import { failure, type Result } from '../result.ts'
 import { encodeCanonical } from './cbor.ts'
 import { decodeFields } from './decode-fields.ts'
-import type { FieldReader } from './field-reader.ts'
+import { type FieldReader, MalformedField } from './field-reader.ts'
 import { hashToBytes } from './hash-bytes.ts'
+import { encodeMemberAction, readMemberAction } from './member-action.ts'
 import { encodeOwnedAction, readActions, readOwnedAction } from './owned-action.ts'
 import { publicKeyBytes } from './public-key.ts'
 
@@ -17,7 +20,9 @@ const DOMAIN = 'baton-tx/2'
  */
 export function encodeBundle(bundle: Bundle): Uint8Array {
   const { network, genesis, sender, nonce, until, actions } = bundle
-  const encoded = actions.map(encodeOwnedAction)
+  const encoded = actions.map((action) =>
+    isMemberAction(action) ? encodeMemberAction(action) : encodeOwnedAction(action),
+  )
   if (!isWellFormed([nonce, encoded])) throw new TypeError('the transaction contains text that is not valid Unicode')
   return encodeCanonical([DOMAIN, network, hashToBytes(genesis), publicKeyBytes(sender), nonce, until, encoded])
 }
@@ -36,8 +41,18 @@ function readBundle(fields: FieldReader): Bundle {
     sender: fields.publicKey(),
     nonce: fields.text(LIMITS.nonceCharacters),
     until: fields.height(),
-    actions: readActions(fields, readOwnedAction),
+    actions: readBundleActions(fields),
   }
+}
+
+function readBundleActions(fields: FieldReader): Bundle['actions'] {
+  const actions = readActions(fields, (item) =>
+    item.isOneOf(MEMBER_ACTIONS) ? readMemberAction(item) : readOwnedAction(item),
+  )
+  if (actions.length > 1 && actions.some(isMemberAction)) {
+    throw new MalformedField('an action about members must be the only one of its transaction')
+  }
+  return actions
 }
 
 function isWellFormed(value: unknown): boolean {

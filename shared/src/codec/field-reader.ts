@@ -80,6 +80,11 @@ export class FieldReader {
     return typeof this.#fields[this.#at] === 'string'
   }
 
+  /** Whether the next field is one of these. Does not read it. */
+  isOneOf(choices: readonly string[]): boolean {
+    return choices.includes(this.#fields[this.#at] as string)
+  }
+
   text(characters: number): string {
     const value = this.#next()
     return typeof value === 'string' && value.length <= characters ? value : this.#fail(`text up to ${characters}`)

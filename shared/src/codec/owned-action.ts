@@ -1,13 +1,7 @@
 /** Encodes the actions of transactions of format 2, as `[kind, ...fields]`. */
 import { unreachable } from '../assert.ts'
-import {
-  type AssetTerms,
-  type OwnedAction,
-  type Party,
-  type PlainAction,
-  SETTINGS,
-  type Writers,
-} from '../core/ledger/owned/types.ts'
+import { SETTINGS } from '../core/ledger/owned/setting-names.ts'
+import type { AssetTerms, OwnedAction, Party, PlainAction, Writers } from '../core/ledger/owned/types.ts'
 import { LIMITS } from '../limits.ts'
 import { type FieldReader, MalformedField } from './field-reader.ts'
 import { hashToBytes } from './hash-bytes.ts'
@@ -88,10 +82,7 @@ export function readOwnedAction(fields: FieldReader): OwnedAction {
   }
 }
 
-export function readActions<Action extends OwnedAction>(
-  fields: FieldReader,
-  read: (fields: FieldReader) => Action,
-): readonly Action[] {
+export function readActions<Action>(fields: FieldReader, read: (fields: FieldReader) => Action): readonly Action[] {
   const actions = fields.list(LIMITS.transactionActions, (item) => item.array(read))
   if (actions.length === 0) throw new MalformedField('there are no actions')
   return actions

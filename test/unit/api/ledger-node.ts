@@ -24,7 +24,7 @@ export async function startLedgerNode(rules: RulesVersion) {
   async function execute(bytes: Uint8Array): Promise<Submitted> {
     const transaction = decodeSigned(sha256, bytes)
     if (!transaction.ok) throw new BatonError(transaction.code, transaction.why)
-    const admission = admitTransaction(ledger.chain, transaction.value, ledger.store, APPLICATION)
+    const admission = admitTransaction(sha256, ledger.chain, transaction.value, ledger.store, APPLICATION)
     if (!admission.ok) throw new BatonError(admission.code, admission.why)
     const receipt = admission.kind === 'executed' ? admission.receipt : ledger.run(transaction.value).receipts[0]!
     decided.set(receipt.id, { shownAs: (await show(bytes)).id, receipt })

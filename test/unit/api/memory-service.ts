@@ -1,8 +1,10 @@
 /** A node in memory for tests of the HTTP API. Every transaction gets a block of its own. */
+
 import { createHash } from 'node:crypto'
 import { encodeCertificate } from '@baton/shared/codec/certificate'
 import type { AnswerProof } from '@baton/shared/core/ledger/proofs/queries'
 import type { Block, Receipt } from '@baton/shared/core/ledger/types'
+import { newestSet } from '@baton/shared/core/members/member-list'
 import { BatonError } from '@baton/shared/errors'
 import type { Hash, Height, NetworkId, Round } from '@baton/shared/ids'
 import type {
@@ -15,6 +17,7 @@ import type {
   Submitted,
   TransactionService,
 } from '../../../node-runtime/src/api/node-service.ts'
+import { ORIGIN } from '../ledger/ledger-network.ts'
 
 export interface MemoryService extends NodeService, TransactionService, ChainService {
   readonly submitted: Uint8Array[]
@@ -62,6 +65,7 @@ export function createMemoryService(node = 'c1-n1'): MemoryService {
       return find(id)
     },
     header: () => null,
+    members: (height) => ({ height, set: newestSet(ORIGIN.members), changes: [], open: [], keys: {} }),
     summary: () => null,
     overview: () => ({
       network: service.known.network,

@@ -33,7 +33,7 @@ test('[HI4] a node calls a transaction unknown, or only expired, if its state ha
   const expired = bundle(ALICE, [{ kind: 'put', key: 'k', value: 'v' }])
   const said = () => [
     transactionNotHere(ledger.store, sha256()),
-    admitTransaction(chain, expired, ledger.store, APPLICATION),
+    admitTransaction(sha256, chain, expired, ledger.store, APPLICATION),
   ]
   tookStateOf(ledger, FORGETS - 1)
   expect(said()).toMatchObject([null, { why: expect.stringMatching(/^EXPIRED: [^.]*$/) }])

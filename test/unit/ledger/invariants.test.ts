@@ -26,7 +26,7 @@ test('[LE9] each names the violation', () => {
     ['time-never-falls', { ...after, tip: { ...tip, time: 0 } }],
     ['results-are-chained', { ...after, tip: { ...tip, parts: before.tip.parts } }],
     ['tokens-never-fall', { ...after, tokens: { ...tokens, entries: lowered } }],
-    ['clusters-never-change', { ...after, tokens: { ...tokens, entries: tokens.entries.slice(1) } }],
+    ['voters-follow-the-list', { ...after, tokens: { ...tokens, entries: tokens.entries.slice(1) } }],
   ]
   for (const [name, state] of broken) expect(chainInvariants(before, state)).toEqual([name])
 })

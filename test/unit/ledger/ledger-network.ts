@@ -10,7 +10,7 @@ import { RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-
 import { type ChainState, genesisChain } from '@baton/shared/core/ledger/chain'
 import { type ExecutedBlock, executeBlock } from '@baton/shared/core/ledger/execution/execute-block'
 import type { RulesVersion } from '@baton/shared/core/ledger/execution/rules-votes'
-import type { OwnedAction } from '@baton/shared/core/ledger/owned/types'
+import type { BundleAction } from '@baton/shared/core/ledger/owned/types'
 import { loadChain } from '@baton/shared/core/ledger/state/stored-chain'
 import type { Action, CommitCertificate, SignedTransaction } from '@baton/shared/core/ledger/types'
 import { foundingMembers } from '@baton/shared/core/members/member-list'
@@ -89,7 +89,7 @@ export function signed(
 /** A signed transaction of format 2. */
 export function bundle(
   sender: PublicKey,
-  actions: readonly OwnedAction[],
+  actions: readonly BundleAction[],
   { until = 1_000, genesis = GENESIS_HASH }: { readonly until?: number; readonly genesis?: Hash } = {},
 ): SignedTransaction {
   const head = { network: NETWORK, genesis, sender, nonce: `n${nonces++}`, until: until as Height }

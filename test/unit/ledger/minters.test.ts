@@ -112,7 +112,7 @@ test('[LE5, LE13] admission refuses a replacement that is signed by a key that c
   const ledger = new Ledger(application)
   codes(ledger, [OWNER, replaceMinter(ALICE)])
   const admit = (sender: PublicKey, action: Action) =>
-    admitTransaction(ledger.chain, signed(sender, action), ledger.store, application)
+    admitTransaction(sha256, ledger.chain, signed(sender, action), ledger.store, application)
   for (const [sender, action, why] of [
     [OWNER, mint(BOB, 1), /^NOT_A_MINTER/],
     [OWNER, replaceMinter(BOB), /^NOT_A_MINTER/],

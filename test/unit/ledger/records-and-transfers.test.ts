@@ -298,7 +298,7 @@ test('[LE6] transfers and accounts have the same result, however the transaction
 test('[LE4] admission answers a repeated transaction with the first receipt', () => {
   const ledger = new Ledger()
   const tx = signed(OWNER, mint(ALICE, 5))
-  const admit = () => admitTransaction(ledger.chain, tx, ledger.store, APPLICATION)
+  const admit = () => admitTransaction(sha256, ledger.chain, tx, ledger.store, APPLICATION)
   expect(admit()).toEqual({ ok: true, kind: 'new' })
   const [receipt] = ledger.run(tx).receipts
   expect(admit()).toEqual({ ok: true, kind: 'executed', receipt })
@@ -309,7 +309,7 @@ test('[LE5] admission refuses exactly the transactions that can no longer succee
   run(ledger, OWNER, mint(ALICE, 5), put('k', '1'), put('k', '2'))
   run(ledger, ALICE, transfer(BOB, 1, 0))
   const admit = (sender: PublicKey, action: Action, network?: NetworkId) =>
-    admitTransaction(ledger.chain, signed(sender, action, 'n', network), ledger.store, APPLICATION)
+    admitTransaction(sha256, ledger.chain, signed(sender, action, 'n', network), ledger.store, APPLICATION)
   expect(admit(ALICE, transfer(BOB, 1, 0))).toMatchObject({ code: 'TRANSACTION_REJECTED', why: /^WRONG_SEQUENCE/ })
   expect(admit(ALICE, put('k', 'x', 1))).toMatchObject({ code: 'TRANSACTION_REJECTED', why: /^VERSION_CONFLICT/ })
   expect(admit(BOB, mint(BOB, 1))).toMatchObject({ code: 'TRANSACTION_REJECTED', why: /^NOT_A_MINTER/ })

@@ -22,7 +22,7 @@ const network = (rules: 1 | 2) =>
   new Ledger(rules === 2 ? new RecordsAndTransfers({ clusters, rules }) : application, undefined, rules)
 const write = (key: string, value = '') => ({ kind: 'put', key, value }) as const
 const admit = (ledger: Ledger, transaction: SignedTransaction) =>
-  admitTransaction(ledger.chain, transaction, ledger.store, application)
+  admitTransaction(sha256, ledger.chain, transaction, ledger.store, application)
 
 test('[LE9] a transaction of format 2 is valid only under version 2, in its own network, and up to its last height', () => {
   const ledger = network(2)

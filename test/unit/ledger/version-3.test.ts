@@ -53,7 +53,7 @@ test.each(NEW_PARTS)(
   (action) => {
     const ledger = network(2)
     const early = bundle(ALICE, [{ kind: 'put', key: 'a', value: '' }, action])
-    const admitted = () => admitTransaction(ledger.chain, early, ledger.store, ledger.application)
+    const admitted = () => admitTransaction(sha256, ledger.chain, early, ledger.store, ledger.application)
     const judged = () => {
       const proposed = {
         ...ledger.propose([bundle(BOB, [{ kind: 'put', key: 'b', value: '' }])]),

@@ -211,6 +211,37 @@ const status = z.object({
   uptimeMs: count,
   residentBytes: count,
 })
+const change = named(
+  'Change',
+  z.object({
+    genesis: hash,
+    number: count,
+    previous: hash,
+    expiresAt: time.optional(),
+    what: z.looseObject({ kind: text }),
+  }),
+)
+const names = z.array(text)
+const members = z.object({
+  height: count,
+  set: z.object({
+    number: count,
+    hash,
+    from: count.describe('The first height that this set decides.'),
+    voters: names,
+    observers: names,
+    everyone: z.array(
+      z.looseObject({ cluster: text, standing: z.enum(['observer', 'voter', 'former']), since: count }),
+    ),
+    policy: anyObject,
+  }),
+  changes: z.array(z.object({ change, height: count, time, signers: names })),
+  open: z.array(
+    z.object({ hash, change, signers: names, needed: z.object({ among: names, count, also: text.nullable() }) }),
+  ),
+  keys: z.record(text, text).describe('The member for which each key signs changes.'),
+})
+
 const masters = z.object({
   network: text,
   masters: z.array(
@@ -297,6 +328,7 @@ export const ANSWERS: { readonly [Name in RouteName]: RouteAnswer } = {
   'GET /v1/blocks/:height': { body: block },
   'GET /v1/blocks/:height/header': { body: decidedHeader },
   'GET /v1/query': { body: named('QueryAnswer', queryAnswer) },
+  'GET /v1/members': { body: named('Members', members) },
   'GET /v1/masters': { body: named('Masters', masters) },
   'GET /v1/status': { body: named('Status', status) },
   'GET /v1/overview': {

@@ -1,4 +1,6 @@
-import { actionsOf, type TransactionPart } from '@baton/shared/core/ledger/types'
+import type { BundleAction } from '@baton/shared/core/ledger/owned/types'
+import type { Action } from '@baton/shared/core/ledger/types'
+import { actionsOf } from '@baton/shared/core/ledger/types'
 import { BatonError } from '@baton/shared/errors'
 import type { ShownBlock } from '../../client/block-range.ts'
 import type { ProvenBlock } from '../../client/proven-block.ts'
@@ -85,7 +87,9 @@ function lineOf({ id, transaction, receipt }: ShownBlock['executed'][number]): s
   return `  ${id}  ${what}${receipt.ok ? '' : `: refused, ${receipt.code}`}`
 }
 
-function objectOf(action: TransactionPart['action']): string {
+function objectOf(action: Action | BundleAction): string {
+  if ('change' in action) return `${action.change.number} (${action.change.what.kind})`
+  if ('cluster' in action) return action.cluster
   if ('to' in action) return `to ${action.to}`
   const { key, asset, proposal, namespace, setting } = action as Readonly<Record<string, unknown>>
   return JSON.stringify(key ?? asset ?? proposal ?? namespace ?? setting ?? '')

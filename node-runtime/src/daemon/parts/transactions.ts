@@ -8,10 +8,12 @@ import type { NodeInput } from '@baton/shared/core/node/io'
 import { votingMasters } from '@baton/shared/core/node/peers/masters'
 import type { NodeState } from '@baton/shared/core/node/state'
 import { sha256 } from '@baton/shared/crypto/hash-node'
+import { nodeSigner } from '../../adapters/signer.ts'
 import { ed25519Verifier } from '../../adapters/verifier/verifier.ts'
 import type { TransactionService } from '../../api/node-service.ts'
 import { TimeSlices } from '../../api/time-slices.ts'
 import type { PeerWire } from '../peers/peer-wire.ts'
+import { Activation } from '../transactions/activation.ts'
 import { BlockFiller } from '../transactions/block-filler.ts'
 import { CertifyingBlock } from '../transactions/certifying-block.ts'
 import { Gossip, type GossipPorts, nextProposer } from '../transactions/gossip.ts'
@@ -51,6 +53,7 @@ export function transactionPart(base: Base, needs: TransactionNeeds): Transactio
   const filler = new BlockFiller(mempool, core.timeouts.proposeMs, config.gatherMs)
   const certifying = new CertifyingBlock(
     () => state().chain.tip.height > 0 && certifiedParts(sha256, store, state().chain) === null,
+    () => state().chain.nextTokens.announces !== null,
     () => enqueue({ kind: 'work' }),
   )
   const slices = new TimeSlices(base.reached)
@@ -79,6 +82,12 @@ export function transactionPart(base: Base, needs: TransactionNeeds): Transactio
     whyStalled,
     slices,
   })
+  const activation = new Activation({
+    state,
+    signer: nodeSigner(base.identity.keys),
+    submissions,
+    note: (why) => base.work.note('activation', why),
+  })
   return {
     mempool,
     filler,
@@ -89,6 +98,7 @@ export function transactionPart(base: Base, needs: TransactionNeeds): Transactio
     slices,
     verifier,
     stop() {
+      activation.stop()
       filler.stop()
       certifying.stop()
       gossip.stop()

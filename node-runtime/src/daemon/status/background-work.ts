@@ -15,6 +15,7 @@ const WORKS = {
   checkpoint: 'the journal of the database is not emptied, so it grows and commits become slower',
   'engine-list': 'the list of the nodes that have an engine cannot be stored, so a restart would forget it',
   availability: 'the record of availability cannot be saved, so a restart loses its newest part',
+  activation: 'this observer was promoted, but does not get its vote',
   webhook: 'alerts do not reach the webhook',
 } as const
 

@@ -66,6 +66,7 @@ export type ReasonCode =
   | 'scan-stuck'
   | 'index-stuck'
   | 'renewal-stuck'
+  | 'activation-stuck'
   | 'reload-stuck'
   | 'checkpoint-stuck'
   | 'engine-list-stuck'

@@ -6,17 +6,23 @@ import { LIMITS } from '@baton/shared/limits'
 
 export class CertifyingBlock {
   readonly #isNeeded: () => boolean
+  readonly #isUrgent: () => boolean
   readonly #ask: () => void
   #timer: NodeJS.Timeout | undefined
 
-  /** @param ask begins the height, if it still waits for work */
-  constructor(isNeeded: () => boolean, ask: () => void) {
+  /**
+   * @param isUrgent MB4: the block announces a change of the members, which is in force only after it
+   * @param ask begins the height, if it still waits for work
+   */
+  constructor(isNeeded: () => boolean, isUrgent: () => boolean, ask: () => void) {
     this.#isNeeded = isNeeded
+    this.#isUrgent = isUrgent
     this.#ask = ask
   }
 
   heightStarted(): void {
     this.stop()
+    if (this.#isUrgent()) this.#ask()
     this.#timer = setTimeout(() => {
       if (this.#isNeeded()) this.#ask()
     }, LIMITS.certifyAfterMs)

@@ -23,7 +23,7 @@ import type { PeerMessage, Submit, SubmitResult } from '@baton/shared/protocol/p
 import type { ReportLimit } from '../../adapters/metrics/table.ts'
 import type { Submitted } from '../../api/node-service.ts'
 import { TimeSlices } from '../../api/time-slices.ts'
-import { signedMessage } from '../verification/block-verifier.ts'
+import { verifyTransactions } from '../verification/transaction-signatures.ts'
 import type { Mempool } from './mempool.ts'
 import { submissionError, unknownOutcome } from './submission-remedies.ts'
 import { type Outcome, type Waiting, WaitingSubmissions } from './waiting-submissions.ts'
@@ -78,6 +78,11 @@ export class Submissions {
 
   get open(): number {
     return this.#open.total
+  }
+
+  /** The last height that the required set has on disk. */
+  get heldHeight(): Height {
+    return this.#held as Height
   }
 
   /** Whether a client of this node waits for this transaction. */
@@ -154,7 +159,7 @@ export class Submissions {
       if (fresh.length === 0) return
       // A proposal often overtakes the gossip of its transactions. They are then verified with the block, and not a second time.
       const isWanted = (at: number) => !this.#ports.mempool.isProposed(fresh[at]!.id)
-      const valid = await this.#ports.verifier.verifyAll(fresh.map(signedMessage), { isWanted })
+      const valid = await verifyTransactions(this.#ports.hash, this.#ports.verifier, fresh, { isWanted })
       for (const [i, signed] of fresh.entries()) if (valid[i] === true) this.#enter(signed)
       this.#ports.hasWork()
     } catch (error) {
@@ -266,18 +271,18 @@ export class Submissions {
 
   /** Puts a transaction into this master's mempool. Returns the answer if it is already executed and held, else null. */
   async #accept(signed: SignedTransaction): Promise<Submitted | null> {
-    const { state, reader, application, verifier, mempool, spread, hasWork } = this.#ports
+    const { hash, state, reader, application, verifier, mempool, spread, hasWork } = this.#ports
     if (mempool.get(signed.id) !== undefined) return null
-    const admission = admitTransaction(state().chain, signed, reader, application)
+    const admission = admitTransaction(hash, state().chain, signed, reader, application)
     if (!admission.ok) throw submissionError(admission.code, admission.why)
     if (admission.kind === 'executed') {
       return admission.receipt.height <= this.#held ? submitted(admission.receipt) : null
     }
     const full = () => submissionError('MEMPOOL_FULL', `${mempool.size} transactions are already waiting`)
     if (!mempool.hasRoomFor(signed)) throw full()
-    const [valid] = await verifier.verifyAll([signedMessage(signed)])
+    const [valid] = await verifyTransactions(hash, verifier, [signed])
     if (valid !== true) {
-      throw submissionError('TRANSACTION_SIGNATURE', `the signature of transaction ${signed.id} is not valid`)
+      throw submissionError('TRANSACTION_SIGNATURE', `a signature of transaction ${signed.id} is not valid`)
     }
     const entered = this.#enter(signed)
     if (entered === 'full') throw full()

@@ -1,6 +1,5 @@
 /** Collects the facts by which the core judges a block: signatures of transactions, credentials, certificates. */
 
-import { transactionSignBytes } from '@baton/shared/codec/transaction'
 import { proposalSignBytes, voteSignBytes } from '@baton/shared/codec/vote'
 import type { Proposal, Vote } from '@baton/shared/core/consensus/messages'
 import { checkCertificate, lookupIn } from '@baton/shared/core/ledger/blocks/check-certificate'
@@ -16,6 +15,7 @@ import type { Hash, NetworkId, PublicKey } from '@baton/shared/ids'
 import type { Verifier } from '@baton/shared/ports/signing'
 import { failure, type Result, success } from '@baton/shared/result'
 import type { Credentials } from './credentials.ts'
+import { verifyTransactions } from './transaction-signatures.ts'
 
 /** Number of verified votes to remember: the same precommits come again in the certificate of the next block, and a new master gets each vote from all others. */
 const REMEMBERED_VOTES = 4_096
@@ -88,7 +88,7 @@ export class BlockVerifier {
     const masterships = await this.#masterships(block)
     if (!masterships.ok) return masterships
     if (unverified.length > 0) {
-      const valid = await verifier.verifyAll(unverified.map(signedMessage), { isUrgent: true })
+      const valid = await verifyTransactions(hash, verifier, unverified, { isUrgent: true })
       const wrong = valid.indexOf(false)
       if (wrong !== -1) return failure('PEER_SIGNATURE', `transaction ${unverified[wrong]?.id} has a wrong signature`)
     }
@@ -168,12 +168,4 @@ export class BlockVerifier {
 function voteKey(key: PublicKey, vote: Vote): string {
   const { cluster, generation, epoch, height, round, type, block, signature } = vote
   return `${key} ${cluster} ${generation}.${epoch} ${height}/${round} ${type} ${block} ${toHex(signature)}`
-}
-
-export function signedMessage(signed: SignedTransaction): {
-  key: PublicKey
-  message: Uint8Array
-  signature: Uint8Array
-} {
-  return { key: signed.transaction.sender, message: transactionSignBytes(signed), signature: signed.signature }
 }

@@ -15,6 +15,16 @@ export interface StateView {
   creator?(record: string): PublicKey | null
   /** From version 2 of the rules on: the cluster for which a key could mint at the end of the previous block; null: for none. */
   mintsFor?(key: PublicKey): ClusterId | null
+  /** From version 3 of the rules on: the members at the height of the block. Null: those of genesis, with their keys. */
+  changedMembers?(): ChangedMembers | null
+}
+
+export interface ChangedMembers {
+  readonly voters: readonly ClusterId[]
+  /** Also observers and former members. */
+  readonly everyone: readonly ClusterId[]
+  /** Keys that minted until their member left, or until they were replaced as lost. */
+  readonly ended: readonly PublicKey[]
 }
 
 /** `value: null` removes the key. Keys that begin with `sys/` belong to the chain, and writing them fails. */

@@ -1,17 +1,20 @@
 /** Invariants of the ledger. Each check returns the names of the broken ones. Used in production, tests and the simulator. */
+
 import { compareTokens, type PublicKey } from '../../ids.ts'
+import { votersAt } from '../members/member-list.ts'
 import type { StateView } from './application.ts'
+import { entryOf } from './blocks/tokens.ts'
 import { ACCOUNT_PREFIX, decodeAccount, readMinted } from './built-in/transfers.ts'
 import type { ChainState } from './chain.ts'
 import { readAsset, readBalance } from './owned/assets.ts'
-import type { SignedTransaction } from './types.ts'
+import type { SignedTransaction, TokenEntry } from './types.ts'
 
 export type LedgerInvariant =
   | 'tip-rises-by-one'
   | 'time-never-falls'
   | 'results-are-chained'
   | 'tokens-never-fall'
-  | 'clusters-never-change'
+  | 'voters-follow-the-list'
   | 'balances-sum-to-minted'
   | 'balances-sum-to-issued'
   | 'ids-are-unique'
@@ -22,11 +25,13 @@ export function chainInvariants(before: ChainState, after: ChainState): readonly
   if (after.tip.height !== before.tip.height + 1) broken.push('tip-rises-by-one')
   if (after.tip.time < before.tip.time) broken.push('time-never-falls')
   if (after.tip.parts.previous !== before.tip.result) broken.push('results-are-chained')
-  const old = before.tokens.entries
-  const table = after.tokens.entries
-  if (table.length !== old.length || table.some(({ cluster }, i) => cluster !== old[i]!.cluster)) {
-    broken.push('clusters-never-change')
-  } else if (table.some((entry, i) => compareTokens(entry, old[i]!) < 0)) broken.push('tokens-never-fall')
+  const voters = votersAt(after.members, after.tip.height)
+  const { entries, observers } = after.tokens
+  if (entries.length !== voters.length || entries.some(({ cluster }, i) => cluster !== voters[i])) {
+    broken.push('voters-follow-the-list')
+  }
+  const hasFallen = (entry: TokenEntry) => compareTokens(entry, entryOf(before.tokens, entry.cluster) ?? entry) < 0
+  if (entries.some(hasFallen) || observers.some(hasFallen)) broken.push('tokens-never-fall')
   return broken
 }
 

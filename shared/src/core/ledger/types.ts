@@ -1,7 +1,9 @@
 /** Types of the chain: transactions, blocks and certificates. Their encodings are in `codec/`. */
+
 import type { Credential } from '../../crypto/statement-types.ts'
 import type { ClusterId, Epoch, Generation, Hash, Height, NetworkId, PublicKey, Round } from '../../ids.ts'
-import type { Bundle, OwnedAction } from './owned/types.ts'
+import { isMemberAction, type MemberAction } from '../members/change.ts'
+import type { Bundle, BundleAction, OwnedAction } from './owned/types.ts'
 
 /** The signed part of a transaction of format 1. Its hash is the transaction's id, and each id executes only once. */
 export interface Transaction {
@@ -122,8 +124,19 @@ export function isBundle(transaction: AnyTransaction): transaction is Bundle {
   return 'actions' in transaction
 }
 
-export function actionsOf(transaction: AnyTransaction): readonly (Action | OwnedAction)[] {
+export function actionsOf(transaction: AnyTransaction): readonly (Action | BundleAction)[] {
   return isBundle(transaction) ? transaction.actions : [transaction.action]
+}
+
+/** Null for a transaction that the application executes. */
+export function memberActionOf(transaction: AnyTransaction): MemberAction | null {
+  const first = isBundle(transaction) ? transaction.actions[0]! : transaction.action
+  return isMemberAction(first) ? first : null
+}
+
+/** The actions that the application executes: all, unless the transaction is about members. */
+export function applicationActions(transaction: AnyTransaction): readonly TransactionPart['action'][] {
+  return memberActionOf(transaction) === null ? (actionsOf(transaction) as readonly TransactionPart['action'][]) : []
 }
 
 /** A transaction with one of its actions, as the application executes it. */

@@ -75,3 +75,9 @@ export type MemberAction =
   | { readonly kind: 'activate'; readonly cluster: ClusterId; readonly height: Height }
   /** Sent by the owner whose key is claimed to be lost, and by the claimed key. */
   | { readonly kind: 'keep-owner' | 'replace-owner'; readonly cluster: ClusterId }
+
+export const MEMBER_ACTIONS = ['sign-change', 'activate', 'keep-owner', 'replace-owner'] as const
+
+export function isMemberAction(action: { readonly kind: string }): action is MemberAction {
+  return (MEMBER_ACTIONS as readonly string[]).includes(action.kind)
+}

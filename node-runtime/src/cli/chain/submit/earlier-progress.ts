@@ -3,7 +3,7 @@
  * edited since, so the chain is asked what each transaction has done (CLI22).
  */
 import { decodeSigned, encodeTransaction } from '@baton/shared/codec/transaction'
-import { type AnyTransaction, actionsOf } from '@baton/shared/core/ledger/types'
+import { type AnyTransaction, applicationActions } from '@baton/shared/core/ledger/types'
 import { toBase64Url, toUtf8 } from '@baton/shared/crypto/bytes'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import { BatonError } from '@baton/shared/errors'
@@ -156,7 +156,7 @@ async function inFlightOfFormat1(search: Search, rules: number, lastOrder: numbe
 
 function asSent(transaction: AnyTransaction, lines: readonly Unfinished[]): Sent {
   const unsigned = encodeTransaction(transaction)
-  const pays = actionsOf(transaction).some(isPayment)
+  const pays = applicationActions(transaction).some(isPayment)
   return { sent: sha256(unsigned), lines: lines.map(({ digest }) => digest), pays, unsigned: toBase64Url(unsigned) }
 }
 
@@ -165,7 +165,7 @@ function linesOf({ bytes }: Decided, { sent }: Named, run: string): readonly str
   const signed = decodeSigned(sha256, bytes)
   if (!signed.ok || !signed.value.transaction.nonce.startsWith(`${run}-`))
     return [digestOf({ kind: 'signed', bytes }, null)]
-  const all = actionsOf(signed.value.transaction)
+  const all = applicationActions(signed.value.transaction)
   const lines = sent !== null && sent.orders.length > 1 ? all.map((action) => [action]) : [all]
   return lines.map((actions) => digestOf({ kind: 'actions', actions }, signed.value.transaction.sender))
 }

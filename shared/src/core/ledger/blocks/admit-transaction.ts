@@ -1,14 +1,17 @@
 /** Decides whether a transaction may enter a mempool. */
+
 import { decodeReceipt } from '../../../codec/receipt.ts'
 import type { Height } from '../../../ids.ts'
 import type { ChainReader } from '../../../ports/node-store.ts'
 import { type Failure, failure } from '../../../result.ts'
+import type { HashFunction } from '../../step.ts'
 import type { Application, CheckResult } from '../application.ts'
 import type { ChainState } from '../chain.ts'
 import { storedState } from '../execution/block-state.ts'
+import { checkMemberAction } from '../execution/member-actions.ts'
 import { rulesAt } from '../execution/rules-votes.ts'
 import { firstBlock, lacksIds } from '../state/first-block.ts'
-import { actionsOf, partOf, type Receipt, type SignedTransaction, senderOf } from '../types.ts'
+import { applicationActions, memberActionOf, partOf, type Receipt, type SignedTransaction, senderOf } from '../types.ts'
 import { type Misfit, misfitIn } from './fits-chain.ts'
 
 /** `executed`: the transaction is already in the chain, so a retry is answered with its first receipt. */
@@ -22,7 +25,8 @@ export type Admission =
  * transaction cannot succeed any more.
  */
 export function admitTransaction(
-  chain: Pick<ChainState, 'network' | 'genesis' | 'votes' | 'tip'>,
+  hash: HashFunction,
+  chain: Pick<ChainState, 'network' | 'genesis' | 'votes' | 'tip' | 'members'>,
   signed: SignedTransaction,
   reader: Pick<ChainReader, 'transaction' | 'stateValue'>,
   application: Application,
@@ -42,7 +46,11 @@ export function admitTransaction(
       : failure('STORAGE_DAMAGED', `the receipt of ${signed.id}: ${receipt.why}`)
   }
   if (misfit !== null) return failure('TRANSACTION_REJECTED', misfit.why + doubtAbout(misfit, reader))
-  const check = checkAll(chain, height, signed, reader, application)
+  const action = memberActionOf(signed.transaction)
+  const check =
+    action === null
+      ? checkAll(chain, height, signed, reader, application)
+      : checkMemberAction(hash, chain, reader, signed.transaction.sender, action)
   return check.ok ? { ok: true, kind: 'new' } : failure('TRANSACTION_REJECTED', `${check.code}: ${check.why}`)
 }
 
@@ -70,7 +78,7 @@ function checkAll(
     )
     if (!accepted.ok) return accepted
   }
-  for (const action of actionsOf(signed.transaction)) {
+  for (const action of applicationActions(signed.transaction)) {
     const check = application.check(partOf(signed.transaction, action), view)
     if (!check.ok) return check
   }

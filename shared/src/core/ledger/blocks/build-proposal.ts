@@ -9,7 +9,7 @@ import { LIMITS } from '../../../limits.ts'
 import type { ChainReader } from '../../../ports/node-store.ts'
 import type { HashFunction } from '../../step.ts'
 import type { ChainState } from '../chain.ts'
-import type { Block, CommitCertificate, SignedTransaction } from '../types.ts'
+import { type Block, type CommitCertificate, memberActionOf, type SignedTransaction } from '../types.ts'
 import { misfitIn } from './fits-chain.ts'
 import { applyMasterships, newMasterships } from './tokens.ts'
 
@@ -88,6 +88,8 @@ function select(
     const size = signed.bytes.length + LENGTH_BYTES
     if (size > left) break
     const fits = misfitIn(chain, height, signed) === null && !chosen.has(signed.id)
+    // MB2: it waits for the next block, when the change before it is in force.
+    if (chain.nextTokens.announces !== null && memberActionOf(signed.transaction) !== null) continue
     if (!fits || reader.transaction(signed.id) !== null) continue
     chosen.set(signed.id, signed)
     left -= size

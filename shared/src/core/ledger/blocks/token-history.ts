@@ -7,7 +7,7 @@ import { LIMITS } from '../../../limits.ts'
 import type { ChainReader, LedgerWrite } from '../../../ports/node-store.ts'
 import { storedField } from '../state/stored-field.ts'
 import { SYSTEM_PREFIX } from '../types.ts'
-import { byName, type TokenTable } from './tokens.ts'
+import { credentialsOf, type TokenTable } from './tokens.ts'
 
 /** Height of the last block that changed the table. */
 export const CHANGED_KEY = `${SYSTEM_PREFIX}tokens-changed`
@@ -24,9 +24,7 @@ export function writeTokenHistory(table: TokenTable, height: Height, reader: Rea
 
 /** @param before height of the previous row; 0: there is none */
 export function tokenHistoryRow(table: TokenTable, height: Height, before: Height) {
-  const credentials = [...table.masterships.values()]
-    .sort((a, b) => byName(a.cluster, b.cluster))
-    .map(({ credential }) => [credential.grant, credential.certificate])
+  const credentials = credentialsOf(table).map(({ grant, certificate }) => [grant, certificate])
   return { kind: 'state', key: historyKey(height), value: encodeCanonical([before, credentials]) } satisfies LedgerWrite
 }
 

@@ -3,7 +3,7 @@
 import { encodeCanonical } from '../../../codec/cbor.ts'
 import { hashToBytes } from '../../../codec/hash-bytes.ts'
 import { encodeChange } from '../../../codec/member-change.ts'
-import type { Mastership } from '../../../crypto/statement-types.ts'
+import type { Credential, Mastership } from '../../../crypto/statement-types.ts'
 import { type ClusterId, compareTokens, type Epoch, type Generation, type Hash, type Token } from '../../../ids.ts'
 import { failure, type Result, success } from '../../../result.ts'
 import { announcedAt, type MemberList, setAt } from '../../members/member-list.ts'
@@ -91,6 +91,11 @@ export function newMasterships(table: TokenTable, known: Iterable<Mastership>): 
     if (current !== undefined && compareTokens(mastership, current) > 0) best.set(mastership.cluster, mastership)
   }
   return [...best.values()].sort((a, b) => byName(a.cluster, b.cluster))
+}
+
+/** Sorted by cluster. */
+export function credentialsOf({ masterships }: TokenTable): readonly Credential[] {
+  return [...masterships.values()].sort((a, b) => byName(a.cluster, b.cluster)).map(({ credential }) => credential)
 }
 
 /** The entry that this mastership may raise. */

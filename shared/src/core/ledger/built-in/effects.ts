@@ -1,7 +1,7 @@
 /** What a transaction did, from the transaction and its receipt. An approval names only its proposal, and does what that proposal has. */
 import type { Hash, PublicKey } from '../../../ids.ts'
 import type { PlainAction } from '../owned/types.ts'
-import { type Action, type AnyTransaction, actionsOf, type Receipt } from '../types.ts'
+import { type Action, type AnyTransaction, actionsOf, applicationActions, type Receipt } from '../types.ts'
 
 /** An action that took effect. */
 export interface Effect {
@@ -23,20 +23,22 @@ export type Proposals = (id: Hash) => AnyTransaction | null
 export function effectsOf(transaction: AnyTransaction, receipt: Receipt, proposals: Proposals): readonly Effect[] {
   if (!receipt.ok) return []
   const { sender } = transaction
-  return withData(actionsOf(transaction), receipt.data).flatMap(({ action, data }, part): readonly Effect[] => {
-    if (action.kind === 'withdraw') return []
-    if (action.kind !== 'propose' && action.kind !== 'approve') {
-      return [{ part, action, signer: sender, proposal: null, data }]
-    }
-    if (!isExecuted(data)) return []
-    const proposal = action.kind === 'approve' ? action.proposal : null
-    const made = proposal === null ? transaction : proposals(proposal)
-    if (made === null) return []
-    const proposed = actionsOf(made).flatMap((one) => (one.kind === 'propose' ? [one.actions] : []))
-    // Of several proposals in one transaction, all but the last were executed at once.
-    const actions = action.kind === 'propose' ? action.actions : (proposed.at(-1) ?? [])
-    return withData(actions, data.data).map((one) => ({ part, ...one, signer: made.sender, proposal }))
-  })
+  return withData(applicationActions(transaction), receipt.data).flatMap(
+    ({ action, data }, part): readonly Effect[] => {
+      if (action.kind === 'withdraw') return []
+      if (action.kind !== 'propose' && action.kind !== 'approve') {
+        return [{ part, action, signer: sender, proposal: null, data }]
+      }
+      if (!isExecuted(data)) return []
+      const proposal = action.kind === 'approve' ? action.proposal : null
+      const made = proposal === null ? transaction : proposals(proposal)
+      if (made === null) return []
+      const proposed = actionsOf(made).flatMap((one) => (one.kind === 'propose' ? [one.actions] : []))
+      // Of several proposals in one transaction, all but the last were executed at once.
+      const actions = action.kind === 'propose' ? action.actions : (proposed.at(-1) ?? [])
+      return withData(actions, data.data).map((one) => ({ part, ...one, signer: made.sender, proposal }))
+    },
+  )
 }
 
 /** The proposals that approvals of this transaction have executed. */

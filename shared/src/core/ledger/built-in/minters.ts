@@ -1,5 +1,5 @@
 /**
- * Minters: the owner keys of genesis, and the keys that minters have named to replace them. Only transactions change the minters, so that all nodes
+ * Minters: the owner keys of the voters, and the keys that minters have named to replace them. Only transactions change the minters, so that all nodes
  * know the same ones at every height. Notices of new owner keys (ID1) have no effect here, because they reach each node at a different time.
  */
 import { parseAccount } from '../../../codec/account.ts'
@@ -34,7 +34,7 @@ export class Minters {
 
   mints(key: PublicKey, view: StateView): boolean {
     const known = this.#of(key, view)
-    return known !== null && known.replacedBy === null
+    return known !== null && known.replacedBy === null && !hasEnded(key, view)
   }
 
   /** A refusal is final, because a key that has been a minter can never become one again. */
@@ -64,8 +64,18 @@ export class Minters {
     const stored = storedField(view.get(minterKey(key)), (fields) => ({
       replacedBy: fields.nullable(() => fields.publicKey()),
     }))
-    return stored ?? (this.#ofGenesis.has(key) ? { replacedBy: null } : null)
+    return stored ?? (this.#ofGenesis.has(key) || cameLater(key, view) ? { replacedBy: null } : null)
   }
+}
+
+/** MB7, MB8: its member has left, or it was replaced as lost. */
+export function hasEnded(key: PublicKey, view: StateView): boolean {
+  return view.changedMembers?.()?.ended.includes(key) ?? false
+}
+
+/** Whether a change of the members has made the key a minter. */
+function cameLater(key: PublicKey, view: StateView): boolean {
+  return view.changedMembers?.() != null && (view.mintsFor?.(key) != null || hasEnded(key, view))
 }
 
 export function notMinter() {

@@ -1,7 +1,7 @@
 /** What a transaction can be found by, besides its sender: the records and the accounts that it names. */
 import { isMember } from '../../../codec/owned-action.ts'
 import type { PublicKey } from '../../../ids.ts'
-import { type AnyTransaction, actionsOf, type TransactionPart } from '../types.ts'
+import { type AnyTransaction, applicationActions, type TransactionPart } from '../types.ts'
 import type { Effect } from './effects.ts'
 
 export interface Named {
@@ -12,7 +12,7 @@ export interface Named {
 /** An approval names only its proposal: `namedBy` has what it did. */
 export function namedIn(transaction: AnyTransaction): Named {
   const named = { records: new Set<string>(), accounts: new Set<PublicKey>() }
-  for (const action of actionsOf(transaction)) collect(action, transaction.sender, named)
+  for (const action of applicationActions(transaction)) collect(action, transaction.sender, named)
   return named
 }
 

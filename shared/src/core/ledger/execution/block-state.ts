@@ -2,7 +2,7 @@
 
 import type { ClusterId, Height, PublicKey } from '../../../ids.ts'
 import type { ChainReader } from '../../../ports/node-store.ts'
-import type { StateView, StateWrite, TipView } from '../application.ts'
+import type { ChangedMembers, StateView, StateWrite, TipView } from '../application.ts'
 import type { ChainState } from '../chain.ts'
 import { SYSTEM_PREFIX } from '../types.ts'
 import { readCreator } from './earlier-records.ts'
@@ -18,6 +18,7 @@ export function storedState(
     get: (key) => (key.startsWith(SYSTEM_PREFIX) ? null : reader.stateValue(key)),
     creator: (record) => readCreator(record, (key) => reader.stateValue(key)),
     mintsFor: (key) => chain.votes.minters.get(key) ?? null,
+    changedMembers: () => chain.votes.changed ?? null,
   }
 }
 
@@ -57,6 +58,10 @@ export class BlockState implements StateView {
 
   mintsFor(key: PublicKey): ClusterId | null {
     return this.#chain.votes.minters.get(key) ?? null
+  }
+
+  changedMembers(): ChangedMembers | null {
+    return this.#chain.votes.changed ?? null
   }
 
   apply(writes: readonly StateWrite[]): void {

@@ -1,6 +1,6 @@
 /** The state as the actions of one transaction change it. Nothing is written when one of them fails. */
 import type { ClusterId, PublicKey } from '../../../ids.ts'
-import type { StateView, StateWrite } from '../application.ts'
+import type { ChangedMembers, StateView, StateWrite } from '../application.ts'
 
 export class Draft implements StateView {
   readonly #base: StateView
@@ -21,6 +21,10 @@ export class Draft implements StateView {
 
   mintsFor(key: PublicKey): ClusterId | null {
     return this.#base.mintsFor?.(key) ?? null
+  }
+
+  changedMembers(): ChangedMembers | null {
+    return this.#base.changedMembers?.() ?? null
   }
 
   set(key: string, value: Uint8Array | null): void {

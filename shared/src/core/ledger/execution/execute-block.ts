@@ -1,25 +1,31 @@
 /** Executes a decided block, and returns its receipts, its result hash and everything that must be stored. */
+
 import { assert } from '../../../assert.ts'
+import { encodeHeader } from '../../../codec/block-header.ts'
 import { decodeReceipt, encodeReceipt } from '../../../codec/receipt.ts'
 import type { Mastership } from '../../../crypto/statement-types.ts'
 import type { Hash } from '../../../ids.ts'
 import type { ChainReader, LedgerWrite } from '../../../ports/node-store.ts'
+import type { ExecutedChange } from '../../members/change.ts'
+import { announcedAt } from '../../members/member-list.ts'
 import { merkleRoot } from '../../merkle/merkle.ts'
 import type { HashFunction } from '../../step.ts'
 import type { Application } from '../application.ts'
 import { writeTokenHistory } from '../blocks/token-history.ts'
-import { applyMasterships, tokensBefore } from '../blocks/tokens.ts'
+import { applyMasterships, credentialsOf, type TokenTable, tokensBefore } from '../blocks/tokens.ts'
 import { type ChainState, type ResultParts, resultHash } from '../chain.ts'
 import { chainInvariants } from '../invariants.ts'
+import { encodeChangeProof, writeChangeProof } from '../proofs/change-proof.ts'
 import { changeState, stateRoot } from '../state/state-tree.ts'
 import { writeRoots, writeTokens } from '../state/stored-chain.ts'
 import { damaged } from '../state/stored-field.ts'
-import type { Block, Receipt, SignedTransaction } from '../types.ts'
+import { type Block, memberActionOf, type Receipt, type SignedTransaction } from '../types.ts'
 import { BlockState } from './block-state.ts'
 import { earlierRecords } from './earlier-records.ts'
-import { executeTransaction } from './execute-transaction.ts'
+import { checkedExecution, executeTransaction } from './execute-transaction.ts'
 import { idChanges, repeatedReceipt } from './executed-ids.ts'
-import { countVotes, rulesAt, voteChanges, writeVotes } from './rules-votes.ts'
+import { MemberChanges } from './member-actions.ts'
+import { countVotes, rulesAt, voteChanges, votesAfterChange, writeVotes } from './rules-votes.ts'
 
 /** A decided block that continues the chain (`continuesChain`). */
 export interface DecidedBlock {
@@ -71,15 +77,19 @@ export function executeBlock(chain: ChainState, decided: DecidedBlock, context: 
   const rules = rulesAt(chain.votes, header.height)
   const earlier = earlierRecords(chain, hash, reader)
   const state = new BlockState(reader, chain, earlier.found)
-  const executions = executeAll(decided, rules, state, context)
-  const votes = countVotes(
+  const changing = new MemberChanges(hash, chain, reader)
+  const executions = executeAll(decided, rules, { state, changing }, context)
+  const { members } = changing
+  const counted = countVotes(
     chain.votes,
     tokens.value.entries.length,
     header.height,
     decided.transactions,
     (index) => executions.receipts[index]!,
   )
-  const changes = new Map([...earlier.joining, ...state.changes()])
+  const announced = announcedAt(members, header.height)
+  const votes = announced === null ? counted : votesAfterChange(counted, members, header.height)
+  const changes = new Map([...earlier.joining, ...state.changes(), ...changing.entries])
   if (rules >= 2) {
     const own = [
       ...idChanges(header.height, executions.executed, reader),
@@ -104,18 +114,29 @@ export function executeBlock(chain: ChainState, decided: DecidedBlock, context: 
   if (tokens.value.masterships !== chain.tokens.masterships) {
     writes.push(writeTokens(tokens.value), ...writeTokenHistory(tokens.value, header.height, reader))
   }
+  if (announced !== null) writes.push(proofWrite(announced, decided, tokens.value))
   writes.push({ kind: 'block', height: header.height, hash: block.hash, bytes: block.bytes, certificate, result })
   writes.push(...writeVotes(chain.votes, votes, header.height))
 
   const tip = { height: header.height, hash: block.hash, time: header.time, result, parts }
-  const nextTokens = tokensBefore(hash, tokens.value, chain.members, header.height + 1)
-  const next = { ...chain, tip, tokens: tokens.value, nextTokens, treeVersion: chain.tree.version, votes }
+  const nextTokens = tokensBefore(hash, tokens.value, members, header.height + 1)
+  const next = { ...chain, tip, members, tokens: tokens.value, nextTokens, treeVersion: chain.tree.version, votes }
   const broken = chainInvariants(chain, next)
   assert(broken.length === 0, `after block ${header.height}: ${broken.join(', ')}`)
   return { chain: next, writes, receipts: executions.receipts, result }
 }
 
-function executeAll(decided: DecidedBlock, rules: number, state: BlockState, context: ExecuteContext): Executions {
+function proofWrite(executed: ExecutedChange, { block, certificate }: DecidedBlock, tokens: TokenTable): LedgerWrite {
+  const announcement = { header: encodeHeader(block.header), certificate, credentials: credentialsOf(tokens) }
+  return writeChangeProof(executed.change.number, encodeChangeProof({ executed, announcement }))
+}
+
+function executeAll(
+  decided: DecidedBlock,
+  rules: number,
+  { state, changing }: { readonly state: BlockState; readonly changing: MemberChanges },
+  context: ExecuteContext,
+): Executions {
   const { height, time } = decided.block.header
   const receipts: Receipt[] = []
   const encoded: Uint8Array[] = []
@@ -134,7 +155,12 @@ function executeAll(decided: DecidedBlock, rules: number, state: BlockState, con
       encoded.push(rules >= 2 ? encodeReceipt(again) : stored)
       continue
     }
-    const execution = executeTransaction(signed, { id, height, index, time, rules }, state, context.application)
+    const place = { id, height, index, time, rules }
+    const action = memberActionOf(signed.transaction)
+    const execution =
+      action === null
+        ? executeTransaction(signed, place, state, context.application)
+        : checkedExecution(changing.execute(signed.transaction.sender, action, place), place)
     first.set(id, index)
     executed.push(signed)
     receipts.push(execution.receipt)

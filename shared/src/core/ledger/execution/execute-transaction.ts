@@ -4,6 +4,7 @@ import { BatonError, ERROR_CODES } from '../../../errors.ts'
 import { LIMITS } from '../../../limits.ts'
 import type { Application, ExecutionContext, ExecutionOutcome, StateView } from '../application.ts'
 import {
+  applicationActions,
   isBundle,
   partOf,
   type Receipt,
@@ -51,7 +52,9 @@ export function executeTransaction(
     application.execute(partOf(transaction, action), context, view)
   return attempt(
     () =>
-      isBundle(transaction) ? executeAll(transaction.actions, execute, state) : execute(transaction.action, state),
+      isBundle(transaction)
+        ? executeAll(applicationActions(transaction), execute, state)
+        : execute(transaction.action, state),
     context,
     state,
     checkedExecution,

@@ -14,8 +14,9 @@ import { ownersOf } from '../../../genesis.ts'
 import type { ClusterId, Height, PublicKey } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
 import type { ChainReader, LedgerWrite } from '../../../ports/node-store.ts'
-import { type MemberList, setAt, votersAt } from '../../members/member-list.ts'
+import { keysOf, type MemberList, setAt, votersAt } from '../../members/member-list.ts'
 import type { HashFunction } from '../../step.ts'
+import type { ChangedMembers } from '../application.ts'
 import { openTransactions } from '../blocks/open-transactions.ts'
 import { minterKey } from '../built-in/minters.ts'
 import { recordKey } from '../built-in/records.ts'
@@ -41,6 +42,8 @@ export interface RulesVotes {
   readonly named: ReadonlyMap<string, Height>
   /** The first height of each version on which the members have agreed. Nothing changes it any more. */
   readonly from: ReadonlyMap<number, Height>
+  /** The members for the next block. Missing: those of genesis. */
+  readonly changed?: ChangedMembers
 }
 
 export interface NextRules {
@@ -112,7 +115,22 @@ export function countVotes(
     }
   }
   if (minters === votes.minters && named === votes.named) return votes
-  return { minters, named, from: agreed(votes.from, named, clusters, height) }
+  return { ...votes, minters, named, from: agreed(votes.from, named, clusters, height) }
+}
+
+/** MB7: the votes after the block that announces a change. Only the voters of the next height mint, and only their votes count. */
+export function votesAfterChange(votes: RulesVotes, members: MemberList, height: Height): RulesVotes {
+  const { voters, everyone, number } = setAt(members, height + 1)
+  const { what } = members.changes[number - 1]!.change
+  const hasNewKeys = what.kind === 'activate' || what.kind === 'replace-owner'
+  const renewed = hasNewKeys ? everyone.find(({ cluster }) => cluster === what.cluster) : undefined
+  const stays = (cluster: ClusterId) => voters.includes(cluster) && cluster !== renewed?.cluster
+  const minters = new Map([...votes.minters].filter(([, cluster]) => stays(cluster)))
+  if (renewed?.standing === 'voter') for (const key of keysOf(renewed)) minters.set(key, renewed.cluster)
+  const ended = [...(votes.changed?.ended ?? []), ...votes.minters.keys()].filter((key) => !minters.has(key)).sort()
+  const named = new Map([...votes.named].filter(([name]) => voters.includes(name.split('/')[1] as ClusterId)))
+  const changed = { voters, everyone: everyone.map(({ cluster }) => cluster), ended }
+  return { minters, named, from: agreed(votes.from, named, voters.length, height), changed }
 }
 
 /** Null withdraws the vote. */
@@ -154,12 +172,13 @@ export function writeVotes(before: RulesVotes, votes: RulesVotes, height: Height
 }
 
 /** Sorted, because a node that has counted everything itself has them in another order than one that has loaded them. */
-export function encodeVotes(height: Height, { minters, named, from }: RulesVotes): Uint8Array {
+export function encodeVotes(height: Height, { minters, named, from, changed }: RulesVotes): Uint8Array {
   return encodeCanonical([
     height,
     sorted(minters).map(([key, cluster]) => [publicKeyBytes(key), cluster]),
     sorted(named),
     sorted(from),
+    ...(changed === undefined ? [] : [changed.voters, changed.everyone, changed.ended.map(publicKeyBytes)]),
   ])
 }
 
@@ -205,7 +224,12 @@ function readStored(fields: FieldReader): { readonly upTo: Height; readonly vote
     item.array((pair) => [pair.text(LIMITS.recordKeyCharacters), pair.height()] as const),
   )
   const from = fields.list(VERSIONS.length, (item) => item.array((pair) => [pair.count(), pair.height()] as const))
-  return { upTo, votes: { minters: new Map(minters), named: new Map(named), from: new Map(from) } }
+  const votes = { minters: new Map(minters), named: new Map(named), from: new Map(from) }
+  if (!fields.hasMore()) return { upTo, votes }
+  const names = () => fields.list(LIMITS.clusters, (item) => item.cluster())
+  const [voters, everyone] = [names(), names()]
+  const ended = fields.list(LIMITS.cborValues, (item) => item.publicKey())
+  return { upTo, votes: { ...votes, changed: { voters, everyone, ended } } }
 }
 
 function hasVotes({ minters }: RulesVotes, clusters: readonly ClusterId[], reader: ChainReader): boolean {

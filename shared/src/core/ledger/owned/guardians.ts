@@ -27,12 +27,15 @@ export interface Guarded {
 
 /** Null: the guardian is not fixed yet. */
 export function readGuarded(view: StateView, key: PublicKey): Guarded | null {
-  return storedField(view.get(guardedKey(key)), (fields) => ({
+  const stored = storedField(view.get(guardedKey(key)), (fields) => ({
     guardian: fields.nullable(() => fields.cluster()),
     frozen: fields.boolean(),
     successor: fields.nullable(() => fields.publicKey()),
     earlier: fields.list(LIMITS.earlierKeys, (item) => item.publicKey()),
   }))
+  // LE26. Any member can freeze the published key of a newcomer before it becomes an owner key.
+  const isOwnerKey = stored?.frozen && view.changedMembers?.() != null && view.mintsFor?.(key) != null
+  return isOwnerKey ? { ...stored, frozen: false, successor: null } : stored
 }
 
 export function guardedOf(view: StateView, key: PublicKey, members: Members): Guarded {

@@ -57,9 +57,8 @@ export function neededAmong(
   }
 
   const needed = new Set([approved[0], ...approved.filter((key) => asked.parties.has(key))])
-  const agentsOf = new Set(
-    [...members.names].filter((member) => asked.mostMembers || asked.parties.has(`member:${member}`)),
-  )
+  const needsMost = asked.mostMembers || [...asked.parties].some((party) => members.hasLeft(party, draft))
+  const agentsOf = new Set(members.voters(draft).filter((member) => needsMost || asked.parties.has(`member:${member}`)))
   // A key that is a writer itself does not also sign for its member.
   for (const key of approved.filter((one) => !asked.parties.has(one))) {
     for (const { member, agent } of members.admissionsOf(key, draft)) {

@@ -4,10 +4,10 @@
  */
 import { unreachable } from '../../../assert.ts'
 import type { Action } from '../types.ts'
-import type { OwnedAction } from './types.ts'
+import type { BundleAction } from './types.ts'
 
 /** Names the first action or field that needs version 3, such as `the action freeze`. Null: version 2 has all of it. */
-export function needsVersion3(actions: readonly (Action | OwnedAction)[]): string | null {
+export function needsVersion3(actions: readonly (Action | BundleAction)[]): string | null {
   for (const action of actions) {
     const part = newPartOf(action)
     if (part !== null) return part
@@ -15,7 +15,7 @@ export function needsVersion3(actions: readonly (Action | OwnedAction)[]): strin
   return null
 }
 
-function newPartOf(action: Action | OwnedAction): string | null {
+function newPartOf(action: Action | BundleAction): string | null {
   switch (action.kind) {
     case 'set':
       return action.setting === 'member-units' ? 'the setting member-units' : null
@@ -26,6 +26,10 @@ function newPartOf(action: Action | OwnedAction): string | null {
     case 'entrust':
     case 'move-balance':
     case 'move-record':
+    case 'sign-change':
+    case 'activate':
+    case 'keep-owner':
+    case 'replace-owner':
       return `the action ${action.kind}`
     case 'asset':
     case 'give':

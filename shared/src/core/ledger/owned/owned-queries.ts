@@ -11,8 +11,9 @@ import { admissionsKey, type Members } from './members.ts'
 import { namespaceKey, readNamespace, readRecovery, recoveryKey } from './owned-records.ts'
 import { proposalKey, readProposal } from './proposals.ts'
 import { readReference, referenceKey } from './references.ts'
+import { SETTINGS } from './setting-names.ts'
 import { type Settings, settingKey } from './settings.ts'
-import { type Party, SETTINGS } from './types.ts'
+import type { Party } from './types.ts'
 
 interface OwnParts {
   readonly members: Members

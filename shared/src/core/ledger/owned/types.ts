@@ -1,5 +1,8 @@
 /** Transactions of format 2, and what their actions may name. */
+
 import type { ClusterId, Hash, Height, NetworkId, PublicKey } from '../../../ids.ts'
+import type { MemberAction } from '../../members/change.ts'
+import type { SettingName } from './setting-names.ts'
 
 /** A key, or a member: any agent of the member signs for it. */
 export type Party = PublicKey | `member:${ClusterId}`
@@ -91,13 +94,7 @@ export type ProposalAction =
 
 export type OwnedAction = PlainAction | ProposalAction
 
-/**
- * `unknown-keys`: 1 if keys that no member has admitted may write. `format-1`: 1 if transactions of format 1 are accepted. `units`: how many units of
- * the network may exist. `member-units`: how many of them each member may mint, from version 3 of the ledger rules on.
- * `member-bytes`, `unknown-bytes`: bytes of transactions a day for each member, and for all unknown keys together.
- */
-export const SETTINGS = ['unknown-keys', 'format-1', 'units', 'member-bytes', 'unknown-bytes', 'member-units'] as const
-export type SettingName = (typeof SETTINGS)[number]
+export type BundleAction = OwnedAction | MemberAction
 
 /** The signed part of a transaction of format 2. All its actions take effect, or none. */
 export interface Bundle {
@@ -108,5 +105,5 @@ export interface Bundle {
   readonly nonce: string
   /** The last height at which it can be executed. */
   readonly until: Height
-  readonly actions: readonly OwnedAction[]
+  readonly actions: readonly BundleAction[]
 }

@@ -43,8 +43,12 @@ export function notingView(view: QueryView, keys: Set<string>): QueryView {
     },
     mintsFor(key) {
       note(minterKey(key))
-      if (view.get(minterKey(key)) !== null) note(VOTES_KEY)
+      note(VOTES_KEY)
       return view.mintsFor?.(key) ?? null
+    },
+    changedMembers() {
+      note(VOTES_KEY)
+      return view.changedMembers?.() ?? null
     },
   }
 }
@@ -72,6 +76,7 @@ function provenView({ entries, executed, owners }: ProvenFacts, stop: (lack: Rer
   const entry = (key: string) => (entries.has(key) ? (entries.get(key) ?? null) : lacking(`the entry ${key}`))
   // The chain's own entries join the tree only under version 2 of the rules, so their absence proves nothing.
   const chainEntry = (key: string) => entries.get(key) ?? lacking(`the entry ${key}`)
+  const votes = () => votesIn(chainEntry(VOTES_KEY), 0 as Height).votes
   return {
     get rules() {
       return lacking('the version of the ledger rules')
@@ -79,10 +84,11 @@ function provenView({ entries, executed, owners }: ProvenFacts, stop: (lack: Rer
     get: (key) => (key.startsWith(SYSTEM_PREFIX) ? null : entry(key)),
     creator: (record) => readCreator(record, chainEntry),
     mintsFor(key) {
-      // A key without an entry has neither replaced a minter nor been replaced (LE13).
-      if (entry(minterKey(key)) === null) return owners.get(key) ?? null
-      return votesIn(chainEntry(VOTES_KEY), 0 as Height).votes.minters.get(key) ?? null
+      // Before version 2, a key without an entry has neither replaced a minter nor been replaced (LE13).
+      if (entry(VOTES_KEY) === null && entry(minterKey(key)) === null) return owners.get(key) ?? null
+      return votes().minters.get(key) ?? null
     },
+    changedMembers: () => (entry(VOTES_KEY) === null ? null : (votes().changed ?? null)),
     executed: (id) => executed.get(id) ?? stop({ kind: 'needs-transaction', id }),
   }
 }

@@ -25,6 +25,7 @@ import {
 } from '../proofs/decided-header.ts'
 import type { Block } from '../types.ts'
 import { readResultParts, writeRoots, writeTokens } from './stored-chain.ts'
+import { MEMBERS_PREFIX } from './stored-members.ts'
 
 /** Where a page goes on, and where the range ends. Keys of the chain that are not in the state tree are left out. */
 export const STATE_RANGES: readonly (readonly [after: string, end: string])[] = [
@@ -33,6 +34,7 @@ export const STATE_RANGES: readonly (readonly [after: string, end: string])[] = 
   [IDS_PREFIX, endOf(IDS_PREFIX)],
   // A range without its first key: the names below it are free.
   [`${JOINED_KEY.slice(0, -1)}c`, `${JOINED_KEY}!`],
+  [MEMBERS_PREFIX, endOf(MEMBERS_PREFIX)],
   [`${VOTES_KEY.slice(0, -1)}r`, `${VOTES_KEY}!`],
   ['sys/\u{10ffff}', '\u{10ffff}\u{10ffff}'],
 ]

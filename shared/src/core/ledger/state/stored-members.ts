@@ -1,8 +1,13 @@
-/** The executed changes of the members, as entries of the state tree. */
+/** The executed changes of the members, and those that wait for signatures, as entries of the state tree. */
+
 import { encodeCanonical } from '../../../codec/cbor.ts'
-import { encodeChange, executedChangeSchema, readChange } from '../../../codec/member-change.ts'
+import { hashToBytes } from '../../../codec/hash-bytes.ts'
+import { encodeChange, executedChangeSchema, motionSchema, readChange } from '../../../codec/member-change.ts'
+import { publicKeyBytes } from '../../../codec/public-key.ts'
+import type { Hash, PublicKey } from '../../../ids.ts'
+import { LIMITS } from '../../../limits.ts'
 import type { ChainReader } from '../../../ports/node-store.ts'
-import type { ExecutedChange } from '../../members/change.ts'
+import type { Change, ExecutedChange, Motion } from '../../members/change.ts'
 import type { MemberList } from '../../members/member-list.ts'
 import { withChange } from '../../members/next-set.ts'
 import type { HashFunction } from '../../step.ts'
@@ -10,6 +15,36 @@ import { SYSTEM_PREFIX } from '../types.ts'
 import { damaged, storedField } from './stored-field.ts'
 
 export const MEMBERS_PREFIX = `${SYSTEM_PREFIX}members/`
+export const OPEN_CHANGES_KEY = `${MEMBERS_PREFIX}open`
+
+/** A change with the next number that lacks signatures. */
+export interface OpenChange {
+  readonly change: Change<Motion>
+  readonly hash: Hash
+  /** The keys that have signed it. */
+  readonly keys: readonly PublicKey[]
+}
+
+/** Oldest first. Throws `STORAGE_DAMAGED`. */
+export function readOpenChanges(reader: Pick<ChainReader, 'stateValue'>): readonly OpenChange[] {
+  const stored = storedField(reader.stateValue(OPEN_CHANGES_KEY), (fields) =>
+    fields.list(LIMITS.clusters * LIMITS.openChanges, (item) =>
+      item.array((open) => ({
+        change: readChange(open, motionSchema),
+        hash: open.hash(),
+        keys: open.list(LIMITS.clusters, (key) => key.publicKey()),
+      })),
+    ),
+  )
+  return stored ?? []
+}
+
+export function encodeOpenChanges(open: readonly OpenChange[]): Uint8Array | null {
+  if (open.length === 0) return null
+  return encodeCanonical([
+    open.map(({ change, hash, keys }) => [encodeChange(change), hashToBytes(hash), keys.map(publicKeyBytes)]),
+  ])
+}
 
 export function changeEntry(executed: ExecutedChange): readonly [key: string, value: Uint8Array] {
   return [MEMBERS_PREFIX + executed.change.number, encodeCanonical([encodeChange(executed)])]
