@@ -21,7 +21,7 @@ export const genesisAuditSchema = z.strictObject({
 })
 
 /** The network's policy: values of genesis, defaults for the rest. */
-export function auditPolicyOf({ audit = {}, clusters }: Pick<Genesis, 'audit' | 'clusters'>): AuditPolicy {
+export function auditPolicyOf({ audit = {} }: Pick<Genesis, 'audit'>): AuditPolicy {
   const { windowMs, threshold, weights, missedInARow } = audit
   return {
     windowMs: windowMs ?? AUDIT_DEFAULTS.windowMs,
@@ -33,12 +33,12 @@ export function auditPolicyOf({ audit = {}, clusters }: Pick<Genesis, 'audit' | 
       'missed-votes': weights?.['missed-votes'] ?? AUDIT_DEFAULTS.weights['missed-votes'],
     },
     missedInARow: missedInARow ?? AUDIT_DEFAULTS.missedInARow,
-    recoverAfterMs: Math.min(...clusters.map(({ policy }) => policy.recoverAfterMs)),
+    recoverAfterMs: AUDIT_DEFAULTS.recoverAfterMs,
   }
 }
 
 /** One line that names the values that do not fit, or null. A threshold that the stored errors cannot reach would never order a switch. */
-export function auditProblem(genesis: Pick<Genesis, 'audit' | 'clusters'>): string | null {
+export function auditProblem(genesis: Pick<Genesis, 'audit'>): string | null {
   const { threshold, weights } = auditPolicyOf(genesis)
   const heaviest = Math.max(...Object.values(weights))
   if (heaviest * LIMITS.auditErrors >= threshold) return null

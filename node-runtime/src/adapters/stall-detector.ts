@@ -14,24 +14,38 @@ export interface StallDetector {
 
 export interface StallOptions {
   readonly clock: Clock
-  /** A gap between two iterations longer than this is a stall. */
-  readonly thresholdMs: Ms
+  /** A gap between two iterations longer than this is a stall. A new value counts from the next check on. */
+  readonly thresholdMs: () => Ms
   /** Called at the end of every stall with its length. */
   readonly onStall: (lengthMs: number) => void
 }
 
 export function stallDetector({ clock, thresholdMs, onStall }: StallOptions): StallDetector {
-  const tickMs = Math.max(5, Math.floor(thresholdMs / 4))
   let last: Instant = clock.now()
+  let limitMs = 0
   let timer: NodeJS.Timeout | null = null
+
+  function watch(): void {
+    stop()
+    limitMs = thresholdMs()
+    timer = setInterval(check, Math.max(5, Math.floor(limitMs / 4))).unref()
+  }
+
+  function stop(): void {
+    if (timer !== null) clearInterval(timer)
+    timer = null
+  }
 
   function check(): number {
     const now = clock.now()
     const gap = now - last
     last = now
+    if (timer === null) return 0
+    const isStall = gap > limitMs
     // While the driver checks, the timer need not wake the process.
-    timer?.refresh()
-    if (timer === null || gap <= thresholdMs) return 0
+    if (thresholdMs() === limitMs) timer.refresh()
+    else watch()
+    if (!isStall) return 0
     onStall(gap)
     return gap
   }
@@ -39,12 +53,9 @@ export function stallDetector({ clock, thresholdMs, onStall }: StallOptions): St
   return {
     start() {
       last = clock.now()
-      timer ??= setInterval(check, tickMs).unref()
+      watch()
     },
-    stop() {
-      if (timer !== null) clearInterval(timer)
-      timer = null
-    },
+    stop,
     check,
   }
 }

@@ -52,6 +52,7 @@ export function resolveConfig(raw: RawConfig, file: string, genesis: Genesis): N
     home: homeOf(raw.election?.home ?? true, founder),
     homeAfterMs: (raw.debug?.homeAfterMs ?? LIMITS.homeAfterMs) as Ms,
     consensus: consensusDefaults(timing.heartbeatMs!, raw.consensus ?? {}),
+    consensusSet: raw.consensus ?? {},
     gatherMs: (raw.consensus?.gatherMs ?? LIMITS.gatherMs) as Ms,
     application: genesis.application,
     applicationFile: APPLICATION_FILE.test(raw.application ?? '') ? resolve(folder, raw.application!) : null,

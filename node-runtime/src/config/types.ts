@@ -115,6 +115,8 @@ export interface NodeConfig {
   /** How long there must be no obstacle before a master goes home. */
   readonly homeAfterMs: Ms
   readonly consensus: ConsensusConfig
+  /** Those of them that the file sets. The others follow the heartbeat of a changed policy. */
+  readonly consensusSet: { readonly [Key in keyof ConsensusConfig]?: number | undefined }
   /** How long a proposal may wait for more transactions. */
   readonly gatherMs: Ms
   readonly application: string

@@ -1,14 +1,23 @@
 /** The part of the configuration that the machines need. */
 
 import { assert } from '@baton/shared/assert'
+import { type KnownPolicies, withPolicies } from '@baton/shared/core/node/policies'
 import type { CoreNodeConfig } from '@baton/shared/core/node/state'
 import { patienceMs } from '@baton/shared/core/waits'
+import type { Trust } from '@baton/shared/crypto/authority-keys'
 import type { Ms } from '@baton/shared/ids'
 import type { NodeConfig } from '../config/types.ts'
 import { storedEngineNodes } from './engine/engine-nodes.ts'
+import { knownPolicies } from './policy-in-force.ts'
 
-export function coreConfig(config: NodeConfig): CoreNodeConfig {
-  const { genesis, timing, consensus } = config
+/** @param trust has the policies that owners have signed since genesis */
+export function coreConfig(config: NodeConfig, trust: Trust = config.genesis): CoreNodeConfig {
+  const known = knownPolicies(config, trust)
+  return withPolicies(configured(config, known), known)
+}
+
+function configured(config: NodeConfig, known: KnownPolicies): CoreNodeConfig {
+  const { genesis, timing } = config
   return {
     genesis,
     election: {
@@ -21,7 +30,7 @@ export function coreConfig(config: NodeConfig): CoreNodeConfig {
       heartbeatMs: timing.heartbeatMs,
       suspectAfterMs: timing.suspectAfterMs,
       masterTtlMs: timing.masterTtlMs,
-      recoverAfterMs: recoverAfterOf(config),
+      recoverAfterMs: recoverAfterOf(config, known),
     },
     guard: {
       self: config.node,
@@ -29,14 +38,7 @@ export function coreConfig(config: NodeConfig): CoreNodeConfig {
       syncReplicas: config.syncReplicas,
       suspectAfter: patienceMs(timing),
     },
-    timeouts: {
-      proposeMs: consensus.proposeMs,
-      proposeDeltaMs: consensus.proposeStepMs,
-      prevoteMs: consensus.prevoteMs,
-      prevoteDeltaMs: consensus.prevoteStepMs,
-      precommitMs: consensus.precommitMs,
-      precommitDeltaMs: consensus.precommitStepMs,
-    },
+    ...known,
     heartbeatBlockMs: genesis.heartbeatBlockMs,
     home: config.home,
     // SG7.
@@ -46,8 +48,8 @@ export function coreConfig(config: NodeConfig): CoreNodeConfig {
 }
 
 /** RG6: the same value for the whole cluster, because the authority waits as long. */
-function recoverAfterOf({ genesis, cluster }: NodeConfig): Ms {
-  const own = genesis.clusters.find((one) => one.cluster === cluster)
-  assert(own !== undefined, `the genesis does not name the cluster ${cluster}`)
+function recoverAfterOf({ cluster }: NodeConfig, { policies }: KnownPolicies): Ms {
+  const own = policies.get(cluster)
+  assert(own !== undefined, `the network has no cluster ${cluster}`)
   return own.policy.recoverAfterMs as Ms
 }

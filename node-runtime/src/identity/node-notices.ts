@@ -17,6 +17,8 @@ import { reasonOf } from '../config/file-error.ts'
 
 export const NOTICES_FILE = 'notices.jws'
 
+const NOT_ABOUT_KEYS: ReadonlySet<string | null> = new Set([STATEMENT_TYPES.revocation, STATEMENT_TYPES.policy])
+
 export interface NodeNoticesPorts {
   readonly genesis: Genesis
   readonly dataFolder: string
@@ -62,7 +64,7 @@ export class NodeNotices {
 
   /** The notices about keys: a client needs them to verify masters. */
   aboutKeys(): readonly Jws[] {
-    return this.all().filter((statement) => typeOf(statement) !== STATEMENT_TYPES.revocation)
+    return this.all().filter((statement) => !NOT_ABOUT_KEYS.has(typeOf(statement)))
   }
 
   all(): readonly Jws[] {

@@ -39,7 +39,7 @@ export function openKeyFile(file: string): Promise<KeyPair> {
 
 type OwnerKind = Extract<
   StatementKind,
-  'certificate' | 'joinToken' | 'operatorToken' | 'revocation' | 'authorityKeys' | 'memberKey'
+  'certificate' | 'joinToken' | 'operatorToken' | 'revocation' | 'authorityKeys' | 'memberKey' | 'policy'
 >
 
 /**

@@ -7,7 +7,7 @@
 import type { Genesis, GenesisCluster } from '../genesis.ts'
 import { clusterOf } from '../genesis-schema.ts'
 import { type ClusterId, compareTokens, type NodeId, type PublicKey, type Token, type UnixMs } from '../ids.ts'
-import type { AuthorityKeys, RetiredKey } from './statement-types.ts'
+import type { AuthorityKeys, PolicyChange, RetiredKey } from './statement-types.ts'
 
 /**
  * The keys that statements are verified with: genesis, and later changes by its owners. A genesis document is itself a
@@ -21,6 +21,8 @@ export interface Trust extends Pick<Genesis, 'network' | 'authorityKeys'> {
   readonly ownerKeyEnds?: readonly OwnerKeyEnd[]
   /** Replaced keys of arbiter nodes (MJ1), in the order of replacement. Default: none. */
   readonly formerArbiterKeys?: readonly FormerArbiterKey[]
+  /** The newest change of each cluster's policy (PO1). Read it with `policyOf`. Default: none. */
+  readonly policyChanges?: ReadonlyMap<ClusterId, PolicyChange>
 }
 
 /**

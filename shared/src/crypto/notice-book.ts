@@ -1,12 +1,14 @@
 /** All notices that a process knows, and the keys that follow from genesis and these notices (ID1, ID8). */
+
 import { unreachable } from '../assert.ts'
-import type { Jws, UnixMs } from '../ids.ts'
+import type { ClusterId, Jws, UnixMs } from '../ids.ts'
 import type { Failure } from '../result.ts'
 import { withArbiterKeys } from './arbiter-keys.ts'
 import { type Trust, trustAfter } from './authority-keys.ts'
 import { type Notice, Revocations, verifyNotice } from './notices.ts'
 import { withOwnerKeys } from './owner-keys.ts'
-import type { ArbiterKey, AuthorityKeys, OwnerRotation } from './statement-types.ts'
+import { withPolicyChange } from './policy-changes.ts'
+import type { ArbiterKey, AuthorityKeys, OwnerRotation, PolicyChange } from './statement-types.ts'
 
 export interface VerifiedNotice {
   readonly statement: Jws
@@ -30,6 +32,7 @@ export class NoticeBook {
   readonly #changes: AuthorityKeys[] = []
   readonly #rotations: OwnerRotation[] = []
   readonly #arbiterKeys: ArbiterKey[] = []
+  #policyChanges: ReadonlyMap<ClusterId, PolicyChange> = new Map()
   #trust: Trust
 
   constructor(genesis: Trust, notices: readonly Notice[] = []) {
@@ -41,6 +44,7 @@ export class NoticeBook {
   /** A live view: notices added later show up in it. */
   get trust(): Trust {
     const now = () => this.#trust
+    const policyChanges = () => this.#policyChanges
     return {
       network: this.#genesis.network,
       get clusters() {
@@ -58,6 +62,9 @@ export class NoticeBook {
       get formerArbiterKeys() {
         return now().formerArbiterKeys ?? []
       },
+      get policyChanges() {
+        return policyChanges()
+      },
     }
   }
 
@@ -69,6 +76,9 @@ export class NoticeBook {
     switch (notice.kind) {
       case 'revocation':
         this.revocations.add(notice.payload)
+        return
+      case 'policy':
+        this.#policyChanges = withPolicyChange(this.#policyChanges, notice.payload)
         return
       case 'authorityKeys':
         this.#changes.push(notice.payload)
@@ -99,7 +109,7 @@ export class NoticeBook {
       before = left.length
       refused = []
       for (const statement of left) {
-        const notice = await verifyNotice(scratch.#trust, statement, now)
+        const notice = await verifyNotice(scratch.trust, statement, now)
         if (!notice.ok) {
           refused.push({ statement, refusal: notice })
           continue
@@ -117,6 +127,7 @@ export class NoticeBook {
     copy.#changes.push(...this.#changes)
     copy.#rotations.push(...this.#rotations)
     copy.#arbiterKeys.push(...this.#arbiterKeys)
+    copy.#policyChanges = this.#policyChanges
     copy.#trust = this.#trust
     return copy
   }

@@ -3,7 +3,9 @@
  * authorities and all nodes store them. Each verifies them up to the owner's key, so it does not matter who delivers
  * them.
  */
+
 import { unreachable } from '../assert.ts'
+import type { GenesisCluster } from '../genesis.ts'
 import { clusterOf } from '../genesis-schema.ts'
 import type { ClusterId, UnixMs } from '../ids.ts'
 import { LIMITS } from '../limits.ts'
@@ -11,12 +13,14 @@ import { type Failure, failure, type Result, success } from '../result.ts'
 import { arbiterKeyProblem } from './arbiter-keys.ts'
 import { knownKeys, type Trust } from './authority-keys.ts'
 import { endOfOwnerKey, rotationProblem } from './owner-keys.ts'
+import { policyChangeProblem } from './policy-changes.ts'
 import {
   type ArbiterKey,
   type AuthorityKeys,
   type JoinToken,
   type NodeCertificate,
   type OwnerRotation,
+  type PolicyChange,
   type Revocation,
   STATEMENT_TYPES,
 } from './statement-types.ts'
@@ -26,6 +30,7 @@ export type Notice =
   | { readonly kind: 'revocation'; readonly payload: Revocation }
   | { readonly kind: 'authorityKeys'; readonly payload: AuthorityKeys }
   | { readonly kind: 'memberKey'; readonly payload: ArbiterKey }
+  | { readonly kind: 'policy'; readonly payload: PolicyChange }
   /** Countersigned by the authority. */
   | { readonly kind: 'ownerRotation'; readonly payload: OwnerRotation }
 
@@ -39,6 +44,10 @@ export function peekNotice(jws: string): Result<Notice> {
     case STATEMENT_TYPES.memberKey: {
       const read = peekStatement('memberKey', jws)
       return read.ok ? success({ kind: 'memberKey', payload: read.payload }) : read
+    }
+    case STATEMENT_TYPES.policy: {
+      const read = peekStatement('policy', jws)
+      return read.ok ? success({ kind: 'policy', payload: read.payload }) : read
     }
     case STATEMENT_TYPES.recordedRotation: {
       const outer = peekStatement('recordedRotation', jws)
@@ -74,13 +83,18 @@ export async function verifyNotice(trust: Trust, jws: string, now: UnixMs | null
   if (read.value.kind === 'ownerRotation') return verifyRotation(trust, jws, read.value)
   const verified = await verifySigned(read.value.kind, jws, cluster.ownerKeys)
   if (!verified.ok) return verified
-  const problem = read.value.kind === 'memberKey' ? arbiterKeyProblem(trust, read.value.payload) : null
+  const problem = contentProblem(trust, cluster, read.value)
   if (problem !== null) return invalid(problem)
   const end = endOfOwnerKey(trust, payload.cluster, verified.signer)
   if (now === null || end === null || now < end) return read
   return invalid(
     `the owner key that signed the notice was replaced and was valid only until ${new Date(end).toISOString()}`,
   )
+}
+
+function contentProblem(trust: Trust, cluster: GenesisCluster, { kind, payload }: Notice): string | null {
+  if (kind === 'memberKey') return arbiterKeyProblem(trust, payload)
+  return kind === 'policy' ? policyChangeProblem(trust, cluster, payload) : null
 }
 
 async function verifyRotation(

@@ -2,7 +2,9 @@
  * Schemas of the statement payloads. Unknown fields are accepted and dropped from the parsed payload, because versions N
  * and N−1 read each other. Nothing is lost: the signed text itself is stored and passed on.
  */
+
 import { z } from 'zod'
+import { clusterPolicySchema } from '../genesis-schema.ts'
 import * as id from '../id-schemas.ts'
 import { LIMITS } from '../limits.ts'
 import { REACH_FIELDS } from './reach.ts'
@@ -73,6 +75,7 @@ export const claim = z.object({
   restarted: z.literal(true).optional(),
   recover: z.literal(true).optional(),
   signs: z.literal(true).optional(),
+  durability: clusterPolicySchema.shape.durability.optional(),
 })
 
 export const resignation = z.object({
@@ -262,6 +265,14 @@ export const memberKey = z.object({
 
 export const memberFile = z.object({ ...inCluster, hash: id.hash })
 
+export const policy = z.object({
+  ...inCluster,
+  sequence: z.int().positive(),
+  policy: clusterPolicySchema,
+  reason: z.string().max(LIMITS.operatorTextCharacters),
+  issuedAt: id.unixMs,
+})
+
 export const answer = z.object({ statement: id.jws, nonce: id.count, reply: z.string() })
 
 export const address = z.object({ certificate: id.jws, issuedAt: id.unixMs, ...REACH_FIELDS })
@@ -289,6 +300,7 @@ export const STATEMENT_SCHEMAS: { readonly [Kind in StatementKind]: z.ZodType<St
   recordedRotation,
   grantVote,
   memberKey,
+  policy,
   answer,
   memberFile,
   address,

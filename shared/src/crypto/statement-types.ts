@@ -2,6 +2,9 @@
  * The signed statements of Baton: compact JWS (Ed25519) with these payloads. `typ` in the protected header names the
  * kind, so that a statement cannot be accepted as one of another kind.
  */
+
+import type { NumberedPolicy } from '../cluster-policy.ts'
+import type { ClusterPolicy } from '../genesis.ts'
 import type {
   ClusterId,
   Epoch,
@@ -45,6 +48,7 @@ export const STATEMENT_TYPES = {
   recordedRotation: 'baton-recorded-rotation+jws',
   grantVote: 'baton-grant-vote+jws',
   memberKey: 'baton-member-key+jws',
+  policy: 'baton-policy+jws',
   answer: 'baton-answer+jws',
   memberFile: 'baton-member-file+jws',
   address: 'baton-address+jws',
@@ -142,6 +146,8 @@ export interface Claim {
   readonly recover?: true | undefined
   /** With `restarted`: the cluster signs for a foreign engine, so only an operator lets it recover. */
   readonly signs?: true | undefined
+  /** PO4: that of the newest policy that the claimant has. Missing: it knows no change. */
+  readonly durability?: ClusterPolicy['durability'] | undefined
 }
 
 /** The registry's decision on a claim or reshape that another node has carried. Signed by the authority (RG12). */
@@ -421,6 +427,7 @@ export interface StatementPayloads {
   readonly recordedRotation: RecordedRotation
   readonly grantVote: GrantVote
   readonly memberKey: ArbiterKey
+  readonly policy: PolicyChange
   readonly answer: Answer
   readonly memberFile: SignedMemberFile
   readonly address: NodeAddress
@@ -429,6 +436,13 @@ export interface StatementPayloads {
 /** What an arbiter node signs when it has accepted the value with this grant. The ballot keeps votes of different ballots apart (MJ1). */
 export interface GrantVote extends Grant {
   readonly ballot: { readonly counter: number; readonly node: NodeId }
+}
+
+/** The whole policy of a cluster from now on (PO1). Signed by its owner. */
+export interface PolicyChange extends NumberedPolicy {
+  readonly network: NetworkId
+  readonly cluster: ClusterId
+  readonly reason: string
 }
 
 /** The owner of the cluster replaces the key `from` of an arbiter node by `to` (MJ1). Signed by the owner; cannot be undone. */

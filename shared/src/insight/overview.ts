@@ -1,4 +1,5 @@
 /** The state of a network for people: facts and codes, from which a reader makes sentences in any language. Nothing is decided by it. */
+import type { NumberedPolicy } from '../cluster-policy.ts'
 import { areLinked } from '../core/split/sides.ts'
 import type { ClusterPolicy, GenesisCluster } from '../genesis.ts'
 import type { ClusterId, NetworkId, NodeId, SiteId, UnixMs, Version } from '../ids.ts'
@@ -42,6 +43,8 @@ export interface NodeFacts {
   readonly waits?: Wait | undefined
   /** What it reports now of its foreign engine. */
   readonly engine?: EngineReport | undefined
+  /** PO6: the number of the policy that it has. Null: its program takes no change. Absent: it does not tell now. */
+  readonly policyNumber?: number | null
   /** Reasons and warnings of its `/health`, if the node itself was asked. */
   readonly health: readonly { readonly code: string; readonly why: string }[]
 }
@@ -52,7 +55,11 @@ export interface ClusterFacts {
   readonly observer?: true
   /** Who says this: the control plane, a node of the cluster, or a node of another one, which knows only the master and its own links. */
   readonly source: 'control-plane' | 'member' | 'outside' | 'nobody'
+  /** The policy in force, and its number. Older versions lack the number. */
   readonly policy: ClusterPolicy
+  readonly policyNumber?: number
+  /** The number of the policy that the arbiter has recorded. */
+  readonly recordedPolicy?: number
   /** Null: the control plane is the arbiter (MJ1). */
   readonly arbiters: readonly NodeId[] | null
   readonly master: { readonly node: NodeId; readonly epoch: number; readonly since: UnixMs | null } | null
@@ -147,6 +154,15 @@ export function unknownCluster(member: GenesisCluster & { readonly standing?: st
   }
 }
 
+export function policyFacts({ policy, sequence }: NumberedPolicy): Pick<ClusterFacts, 'policy' | 'policyNumber'> {
+  return { policy, policyNumber: sequence }
+}
+
+/** PO6: the nodes that are heard and have an earlier policy than their cluster. */
+export function nodesBehindPolicy({ nodes, policyNumber = 0 }: ClusterFacts): readonly NodeFacts[] {
+  return nodes.filter((node) => node.up && node.policyNumber !== undefined && (node.policyNumber ?? 0) < policyNumber)
+}
+
 /** Whether the facts include the sync set, bars and pauses. */
 export function knowsRegistry({ source }: ClusterFacts): boolean {
   return source === 'control-plane' || source === 'member'
@@ -163,7 +179,7 @@ export function sitesOf(nodes: readonly NodeFacts[]): readonly SiteId[] {
 
 export type SeenNode = Pick<
   NodeFacts,
-  'up' | 'unheardMs' | 'links' | 'height' | 'lag' | 'obstacles' | 'waits' | 'engine' | 'health'
+  'up' | 'unheardMs' | 'links' | 'height' | 'lag' | 'obstacles' | 'waits' | 'engine' | 'health' | 'policyNumber'
 >
 
 /** The facts that a registry has. @param see what the caller hears of each node */
@@ -185,6 +201,7 @@ export function registryFacts(
   return {
     master: { node: master, epoch, since },
     version,
+    recordedPolicy: view.policy ?? 0,
     nodes,
     recovering,
     frozen,

@@ -104,6 +104,7 @@ export const registryViewSchema = z.object({
   frozen: id.why.nullable(),
   reshape: id.jws.nullable().optional(),
   recorded: id.jws.nullable().optional(),
+  policy: id.count.optional(),
   credential,
 })
 
@@ -217,6 +218,7 @@ export const reportSchema = z.object({
     .max(LIMITS.clusters * LIMITS.nodesPerCluster)
     .optional(),
   stranded: z.boolean().optional(),
+  policy: id.count.optional(),
   // A newer node may know another kind of wait. Its report must still count.
   waits: waitSchema.optional().catch(undefined),
 })

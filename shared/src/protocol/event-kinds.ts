@@ -63,6 +63,7 @@ const KINDS: { readonly [Kind in RegistryEventKind | IdentityEventKind]: true } 
   'operator-refused': true,
   'report-conflict': true,
   revoked: true,
+  'policy-changed': true,
   joined: true,
   'join-refused': true,
   'session-refused': true,

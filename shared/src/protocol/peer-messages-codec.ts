@@ -1,7 +1,9 @@
 /** The fields of every peer message: one row per type. The numbers identify types in frames and never change. */
+
 import type { FieldReader } from '../codec/field-reader.ts'
 import { hashToBytes } from '../codec/hash-bytes.ts'
 import * as part from '../codec/wire-parts.ts'
+import type { Ms } from '../ids.ts'
 import { LIMITS } from '../limits.ts'
 import { CHAIN_SIGHTS, type PeerMessage, STATE_PAGES, type VoteRun } from './peer.ts'
 
@@ -16,6 +18,7 @@ export interface MessageFormat<M> {
 const ROLES = ['follower', 'master'] as const
 /** Reasons are for people. A long one is cut, because the receiver would refuse the message. */
 const cut = (why: string) => why.slice(0, LIMITS.whyCharacters)
+const DAY_MS = 86_400_000
 const CODE_CHARACTERS = 64
 const PROGRAM_CHARACTERS = 64
 
@@ -48,6 +51,17 @@ export const BARE_HEARTBEAT: PeerFormats['heartbeat'] = {
   }),
 }
 
+/** PO3: these fields end a heartbeat once its sender has a changed policy. */
+function writePolicy({ policy }: Message<'heartbeat'>): readonly number[] {
+  return policy === undefined ? [] : [policy.sequence, policy.heartbeatMs, policy.suspectAfterMs]
+}
+
+function readPolicy(f: FieldReader): Pick<Message<'heartbeat'>, 'policy'> {
+  if (!f.hasMore()) return {}
+  const ms = () => f.integer(1, DAY_MS) as Ms
+  return { policy: { sequence: f.count(), heartbeatMs: ms(), suspectAfterMs: ms() } }
+}
+
 export const PEER_MESSAGES: PeerFormats = {
   hello: {
     number: 1,
@@ -70,8 +84,12 @@ export const PEER_MESSAGES: PeerFormats = {
   },
   heartbeat: {
     number: 2,
-    write: (m) => [...BARE_HEARTBEAT.write(m), m.nodes.slice(0, LIMITS.nodesPerCluster)],
-    read: (f) => ({ ...BARE_HEARTBEAT.read(f), nodes: f.list(LIMITS.nodesPerCluster, (item) => item.node()) }),
+    write: (m) => [...BARE_HEARTBEAT.write(m), m.nodes.slice(0, LIMITS.nodesPerCluster), ...writePolicy(m)],
+    read: (f) => ({
+      ...BARE_HEARTBEAT.read(f),
+      nodes: f.list(LIMITS.nodesPerCluster, (item) => item.node()),
+      ...readPolicy(f),
+    }),
   },
   preVote: {
     number: 3,

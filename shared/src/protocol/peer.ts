@@ -5,12 +5,12 @@
 import type { Proposal, Vote } from '../core/consensus/messages.ts'
 import type { GuardMessage, LogEntry, LogPosition } from '../core/guard/types.ts'
 import type { Credential } from '../crypto/statement-types.ts'
-import type { ClusterId, Hash, Height, Jws, LogIndex, NodeId, Token } from '../ids.ts'
+import type { ClusterId, Hash, Height, Jws, LogIndex, Ms, NodeId, Token } from '../ids.ts'
 
 /**
  * 5: Baton 0.1.0.
  * 6: adds `showLog`, `logShown`, `wantActs`, `acts`, `wantState`, `statePage`, `wantEngineKey` and `engineKey`.
- * 7: Baton 0.3.0. Frames travel in the packets of `flow.ts`; adds `addresses`, `attendance`, `delayed`, `engineReport`, the page `piece`, two fields of `wantHeight`, and `nodes` in `heartbeat`.
+ * 7: Baton 0.3.0. Frames travel in the packets of `flow.ts`; adds `addresses`, `attendance`, `delayed`, `engineReport`, the page `piece`, two fields of `wantHeight`, and `nodes` and `policy` in `heartbeat`.
  */
 export const PEER_PROTOCOL = { min: 5, max: 7 } as const
 /** The first version with `acts` (RG2). */
@@ -25,6 +25,8 @@ export const ENGINE_KEY_SINCE = 6
 export const ENGINE_REPORT_SINCE = 7
 /** The first version in which `relayClaim` may come from another cluster or hold a reshape, and its answer may be signed (RG12). */
 export const CARRIES_SINCE = 7
+/** The first version whose program takes changes of policies (PO1). */
+export const POLICY_SINCE = 7
 
 /** The first message on a link, in both directions. */
 export interface Hello {
@@ -54,6 +56,8 @@ export interface Heartbeat {
   readonly electable: boolean
   /** RG2: the other nodes of the cluster that the sender has stored. */
   readonly nodes: readonly NodeId[]
+  /** PO3: the number and the timings of the sender's policy. Missing while it knows no change. */
+  readonly policy?: { readonly sequence: number; readonly heartbeatMs: Ms; readonly suspectAfterMs: Ms }
 }
 
 /** GU4: the master's result of a height, sent to the nodes of its cluster. */

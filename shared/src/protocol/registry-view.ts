@@ -98,6 +98,8 @@ export interface RegistryView {
    * is frozen or being restored. Older authorities do not send it.
    */
   readonly recorded?: Jws | null | undefined
+  /** The number of the policy that the registry enforces; missing before the first change (PO6). */
+  readonly policy?: number | undefined
   /** The recorded master's grant and certificate. */
   readonly credential: Credential
 }

@@ -27,6 +27,7 @@ export const SIGNERS = {
   recordedRotation: AUTHORITY,
   grantVote: NODE,
   memberKey: OWNER_C1,
+  policy: OWNER_C1,
   address: NODE,
   answer: AUTHORITY,
   memberFile: OWNER_C1,

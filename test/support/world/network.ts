@@ -7,6 +7,7 @@ import { foundingMembers } from '@baton/shared/core/members/member-list'
 import type { CoreNodeConfig } from '@baton/shared/core/node/state'
 import { patienceMs } from '@baton/shared/core/waits'
 import { sha256 } from '@baton/shared/crypto/hash-node'
+import { policiesOf } from '@baton/shared/crypto/policy-changes'
 import type { ClusterPolicy, Genesis } from '@baton/shared/genesis'
 import { POLICY_DEFAULTS } from '@baton/shared/genesis'
 import type { ClusterId, Ms, NetworkId, NodeId, SiteId } from '@baton/shared/ids'
@@ -124,6 +125,7 @@ export function coreConfigOf(genesis: Genesis, host: Host): CoreNodeConfig {
   const { policy } = genesis.clusters.find(({ cluster }) => cluster === host.cluster)!
   return {
     genesis,
+    policies: policiesOf(genesis),
     election: {
       network: genesis.network,
       cluster: host.cluster,

@@ -50,7 +50,7 @@ describe('[EL2] the stall detector', () => {
     let now = 0
     const stalls: number[] = []
     const clock = { now: () => now as Instant, wallNow: systemClock.wallNow }
-    const detector = stallDetector({ clock, thresholdMs: 500 as Ms, onStall: (ms) => void stalls.push(ms) })
+    const detector = stallDetector({ clock, thresholdMs: () => 500 as Ms, onStall: (ms) => void stalls.push(ms) })
     detector.start()
     now = 400
     expect(detector.check()).toBe(0)
@@ -63,7 +63,11 @@ describe('[EL2] the stall detector', () => {
 
   test('notices a blocked event loop without being asked', async () => {
     const stalls: number[] = []
-    const detector = stallDetector({ clock: systemClock, thresholdMs: 50 as Ms, onStall: (ms) => void stalls.push(ms) })
+    const detector = stallDetector({
+      clock: systemClock,
+      thresholdMs: () => 50 as Ms,
+      onStall: (ms) => void stalls.push(ms),
+    })
     detector.start()
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 120)
     await untilTrue('noticed', () => stalls.length > 0)

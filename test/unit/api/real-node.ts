@@ -119,7 +119,7 @@ export async function realNode() {
     } as never,
     store: host.store,
     commitExecuted: () => {},
-    links: { open: () => [], isHeard: () => false } as never,
+    links: { open: () => [], isHeard: () => false, protocolOf: () => null } as never,
     now: () => world.now,
     authorityConnected: () => true,
     arbiterNode: { up: true, operators },
@@ -135,7 +135,7 @@ export async function realNode() {
     greetings: { apiAddresses: new Map(), sites: new Map(), ended: new Map(), programsOf: () => ({}) },
     progress: chain.progress,
     availability,
-    notices: { aboutKeys: () => [] },
+    notices: { aboutKeys: () => [], trust: world.genesis },
   })
   const service = {
     ...ofMainThread,

@@ -8,7 +8,7 @@ import { DistanceWatch } from '../../../node-runtime/src/daemon/status/distance-
 function watch(preset: TimingPreset, links: Record<string, number | null>, planeMs = 30, needsControlPlane = true) {
   let now = 0
   const distances = new DistanceWatch({
-    timing: TIMING_PRESETS[preset],
+    timing: () => TIMING_PRESETS[preset],
     links: {
       open: () => Object.keys(links).map((node) => ({ node, certificate: { site: node[0] } }) as LinkedPeer),
       roundTripMs: (node) => links[node] ?? null,

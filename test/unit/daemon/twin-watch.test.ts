@@ -1,6 +1,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { BatonError } from '@baton/shared/errors'
+import { TIMING_PRESETS } from '@baton/shared/genesis'
 import type { ClusterId, NodeId } from '@baton/shared/ids'
 import type { Log } from '@baton/shared/ports/log'
 import { describe, expect, test } from 'vitest'
@@ -22,8 +23,8 @@ function watchOf(node: TestNode, dataFolder: string, peers: readonly TestNode[])
       cluster: C1,
       dataFolder,
       advertise: { peer: '192.0.2.1:7000', api: '192.0.2.1:8000' },
-      timing: { suspectAfterMs: 500 } as never,
     },
+    timing: () => TIMING_PRESETS.lan,
     log: SILENT,
     fail: (error) => void failures.push(error),
     membership: { book: { peers: () => peersOf(peers) } },

@@ -4,7 +4,7 @@ import { electionStep } from '@baton/shared/core/election/machine'
 import type { ElectionStep } from '@baton/shared/core/election/outputs'
 import { TRANSITIONS } from '@baton/shared/core/election/transitions'
 import type { ElectionState, Role } from '@baton/shared/core/election/types'
-import type { Instant, Jws } from '@baton/shared/ids'
+import type { Instant, Jws, Ms } from '@baton/shared/ids'
 import { describe, expect, it } from 'vitest'
 import { A, B, C, grantOf, heartbeatOf, LoneNode, MASTER_TTL, token, viewOf } from './lone-node.ts'
 
@@ -63,6 +63,10 @@ function inputs(node: LoneNode): Record<Exclude<InputName, 'started'>, ElectionI
     authorityUp: { kind: 'authorityUp' },
     authorityDown: { kind: 'authorityDown' },
     revoked: { kind: 'revoked', nodes: [A, B] },
+    configured: {
+      kind: 'configured',
+      config: { ...node.state.settings, heartbeatMs: 10 as Ms, suspectAfterMs: 40 as Ms },
+    },
     sessionClosed: { kind: 'sessionClosed', node: A },
     wantReport: { kind: 'wantReport' },
     heardByAuthority: { kind: 'heardByAuthority', report: 1, version: 1 as never },

@@ -1,7 +1,7 @@
 import { guardStep, TRANSITIONS } from '@baton/shared/core/guard/machine'
 import type { GuardInput } from '@baton/shared/core/guard/machine-types'
 import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { Height, LogIndex } from '@baton/shared/ids'
+import type { Height, LogIndex, Ms } from '@baton/shared/ids'
 import { expect, test } from 'vitest'
 import { A, B, C, GuardBench, led, required, token } from './bench.ts'
 
@@ -30,6 +30,7 @@ const INPUTS: { readonly [N in Name]: Extract<GuardInput, { readonly kind: N }> 
   registry: { kind: 'registry', token: token(1), version: 11 as never, syncSet: [A] },
   candidates: { kind: 'candidates', nodes: [B] },
   authorityUp: { kind: 'authorityUp' },
+  policy: { kind: 'policy', policy: { self: A, durability: 'required', syncReplicas: 2, suspectAfter: 500 as Ms } },
   compact: { kind: 'compact', upTo: 0 as LogIndex },
   timer: { kind: 'timer' },
 }

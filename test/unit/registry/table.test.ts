@@ -1,6 +1,6 @@
 import { TRANSITIONS } from '@baton/shared/core/registry/machine'
 import type { RegistryInput } from '@baton/shared/core/registry/messages'
-import type { Jws, LogIndex, Ms } from '@baton/shared/ids'
+import type { Jws, LogIndex, Ms, UnixMs } from '@baton/shared/ids'
 import { expect, test } from 'vitest'
 import {
   A,
@@ -22,6 +22,14 @@ const INPUTS: { readonly [Name in RegistryInput['kind']]: Extract<RegistryInput,
   create: { kind: 'create', network: NETWORK, cluster: CLUSTER, founder: A, policy: POLICY },
   memberSeen: { kind: 'memberSeen', member: registeredNode(B), nonce: 'n' },
   revoked: { kind: 'revoked', id: 'r-1', node: B, key: registeredNode(B).key, by: 'the owner', why: 'a test' },
+  policy: {
+    kind: 'policy',
+    sequence: 1,
+    issuedAt: 1 as UnixMs,
+    policy: POLICY,
+    why: 'a test',
+    firstDurability: 'preferred',
+  },
   sessionOpened: { kind: 'sessionOpened', node: B, session: 's' },
   sessionClosed: { kind: 'sessionClosed', node: B, session: 's' },
   report: {

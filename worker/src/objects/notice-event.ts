@@ -19,6 +19,8 @@ function whyOf({ kind, payload }: Notice): string {
       return `owner key ${payload.from} is replaced by ${payload.to} and stays valid until ${new Date(payload.until).toISOString()}`
     case 'memberKey':
       return `the key ${payload.from} of the arbiter node ${payload.node} is replaced by ${payload.to}: ${payload.reason}`
+    case 'policy':
+      return `policy ${payload.sequence}: ${payload.reason}`
     default:
       return unreachable(kind)
   }

@@ -2,6 +2,7 @@
  * Connects the node with the arbiter machine that runs in it (MJ1). What the node asks of its arbiter goes to that machine, and decisions come back
  * as if an authority had sent them. Signatures of peers are verified here, before the machine sees them.
  */
+
 import { valueToShow } from '@baton/shared/core/arbiter/learner'
 import type { ArbiterEvent, ArbiterMessage, ArbiterSend } from '@baton/shared/core/arbiter/messages'
 import type { Accepted, ArbiterConfig, RegisterValue } from '@baton/shared/core/arbiter/types'
@@ -10,6 +11,7 @@ import type { OperatorInput, Outcome, RegistryInput, RequestRef } from '@baton/s
 import type { RegisteredNode } from '@baton/shared/core/registry/types'
 import { peekGrant } from '@baton/shared/crypto/credential'
 import type { Revocations } from '@baton/shared/crypto/notices'
+import { policyInputs } from '@baton/shared/crypto/policy-changes'
 import { verifyRegisterValue } from '@baton/shared/crypto/register-value'
 import { revokedInputs } from '@baton/shared/crypto/revoked-nodes'
 import type { Claim, Mastership, Resignation } from '@baton/shared/crypto/statement-types'
@@ -199,6 +201,7 @@ export class ArbiterNode implements Arbiter, ArbiterNodeHandler {
     const member = this.#ports.self()
     if (member.certificate !== this.#driver.state.config.self.certificate)
       this.#driver.feed({ kind: 'self', self: member })
+    this.#keepPace()
     this.#enforce()
     this.#showProven()
     this.#driver.feed({ kind: 'report', report })
@@ -265,13 +268,22 @@ export class ArbiterNode implements Arbiter, ArbiterNodeHandler {
   }
 
   /**
-   * ID8: a node with a revoked key is never elected, and a revoked master is replaced by an order. This is repeated with every report until it is
-   * recorded.
+   * ID8: a node with a revoked key is never elected, and a revoked master is replaced by an order. PO1: the newest policy counts. This is repeated
+   * with every report until it is recorded.
    */
   #enforce(): void {
     const { decided, proposal, asks, up } = this.#driver.state
     if (decided === null || !up || proposal !== null || asks.length > 0) return
-    for (const input of revokedInputs(decided.value.registry, this.#ports.revocations)) this.#ask(input)
+    const { registry } = decided.value
+    const { revocations, trust } = this.#ports
+    for (const input of [...revokedInputs(registry, revocations), ...policyInputs(registry, trust)]) this.#ask(input)
+  }
+
+  #keepPace(): void {
+    const { trust, config } = this.#ports
+    const policy = trust.policyChanges?.get(config.cluster)?.policy
+    if (policy !== undefined && policy !== this.#driver.state.config.policy)
+      this.#driver.feed({ kind: 'policy', policy })
   }
 
   get #node(): NodeId {

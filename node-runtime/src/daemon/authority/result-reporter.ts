@@ -14,15 +14,19 @@ export interface ResultReporter {
 export interface ResultReporterPorts {
   readonly state: () => NodeState
   readonly now: () => Instant
-  readonly everyMs: number
+  readonly everyMs: () => number
   readonly control: ControlLink
   readonly privateKey: Parameters<typeof signStatement>[2]
 }
 
 export function resultReporter({ state, now, everyMs, control, privateKey }: ResultReporterPorts): ResultReporter {
   let gathered: Gathered = { results: [], missed: [], reportedAt: now() }
-  const timer = setInterval(() => void report(), everyMs)
-  timer.unref()
+  let timer = setTimeout(look, everyMs()).unref()
+
+  function look(): void {
+    timer = setTimeout(look, everyMs()).unref()
+    void report()
+  }
 
   async function report(): Promise<void> {
     const due = dueReport(state(), gathered, now(), control.connected)
@@ -35,6 +39,6 @@ export function resultReporter({ state, now, everyMs, control, privateKey }: Res
     take(entry, missed) {
       gathered = gather(gathered, entry, missed)
     },
-    stop: () => clearInterval(timer),
+    stop: () => clearTimeout(timer),
   }
 }

@@ -39,6 +39,12 @@ export function logNotice(log: Log, notice: Notice): void {
       )
       return
     }
+    case 'policy': {
+      const { sequence, policy, reason } = payload
+      const fields = { event: 'policy', of: cluster, sequence, policy, reason }
+      log.info(fields, `the owner of ${cluster} has signed policy ${sequence} for its cluster: ${reason}`)
+      return
+    }
     default:
       unreachable(kind)
   }

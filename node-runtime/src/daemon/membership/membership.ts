@@ -19,6 +19,7 @@ import { makeTlsIdentity, type NodeIdentity } from '../../identity/load-identity
 import type { NodeNotices } from '../../identity/node-notices.ts'
 import type { PeerWire } from '../peers/peer-wire.ts'
 import type { RefusalLog } from '../peers/refusal-log.ts'
+import { hasNewerPolicy, knownPolicies } from '../policy-in-force.ts'
 import type { NoteObstacle } from '../status/background-work.ts'
 import type { AddressBook } from './address-book.ts'
 import { CertificateWatch } from './certificate-watch.ts'
@@ -188,6 +189,7 @@ export class Membership {
       this.#ports.refusals.refused({ event: 'notice-refused', kind: 'forged', source, ...refusal })
     }
     if (fresh.length === 0) return
+    this.#learnPolicies()
     this.#learnRevoked()
     this.#closeRevoked()
     this.#ports.authority().learnAgain()
@@ -282,7 +284,15 @@ export class Membership {
     return newest
   }
 
+  /** PO1. */
+  #learnPolicies(): void {
+    const { config, state, enqueue } = this.#ports
+    const { trust } = this.#notices
+    if (hasNewerPolicy(trust, state().config)) enqueue({ kind: 'policies', ...knownPolicies(config, trust) })
+  }
+
   #look(): void {
+    this.#learnPolicies()
     if (this.book.tryNextClaims()) this.#dialBook()
     this.addresses.look()
     this.#learnRevoked()

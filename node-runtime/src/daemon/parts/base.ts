@@ -17,6 +17,7 @@ import { openChain } from '../host/open-chain.ts'
 import { logNotice } from '../membership/log-notice.ts'
 import { openIdentity } from '../membership/open-identity.ts'
 import { RefusalLog } from '../peers/refusal-log.ts'
+import { timingInForce } from '../policy-in-force.ts'
 import { BackgroundWork } from '../status/background-work.ts'
 import { startMetrics } from '../status/node-metrics.ts'
 import { Credentials } from '../verification/credentials.ts'
@@ -51,7 +52,7 @@ export async function openBase(config: NodeConfig, log: Log, kept: Kept) {
   const opened = openChain(config, application, store)
   const credentials = new Credentials(notices.trust)
   const refusals = new RefusalLog({ log, now: clock.now })
-  const core = coreConfig(config)
+  const core = coreConfig(config, notices.trust)
   const files = nodeFiles(config)
   const { warning, ...numbers } = files
   if (warning !== null) log.warn({ event: 'few-open-files', ...numbers }, warning)
@@ -60,7 +61,9 @@ export async function openBase(config: NodeConfig, log: Log, kept: Kept) {
   return {
     config,
     kept,
+    /** As at the start. The state of the machine has the present values. */
     core,
+    timing: () => timingInForce(config, notices.trust),
     log,
     clock,
     notices,

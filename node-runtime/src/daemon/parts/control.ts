@@ -3,8 +3,10 @@
 import { relaysReshapes } from '@baton/shared/core/election/reporting'
 import type { NodeInput } from '@baton/shared/core/node/io'
 import { shownBy } from '@baton/shared/core/node/log/recorded-reshape'
+import { shortestRecoverAfterMs } from '@baton/shared/core/node/policies'
 import { reportEveryMs } from '@baton/shared/core/node/results/reporting'
 import type { NodeState } from '@baton/shared/core/node/state'
+import { policiesOf } from '@baton/shared/crypto/policy-changes'
 import type { ControlLink } from '@baton/shared/ports/control-link'
 import type { PeerLinks } from '@baton/shared/ports/peer-links'
 import type { EngineReport } from '@baton/shared/protocol/engine-report'
@@ -54,7 +56,7 @@ export interface ControlNeeds {
 }
 
 export function controlPart(base: Base, needs: ControlNeeds): ControlPart {
-  const { config, log, clock, notices, identity, credentials, metrics, core } = base
+  const { config, log, clock, notices, identity, credentials, metrics } = base
   const { membership, twins, state, enqueue, send, linked, refused, engineReport, fail } = needs
   const { privateKey } = identity.keys
   const clocks = new ClockWatch(clock)
@@ -118,9 +120,9 @@ export function controlPart(base: Base, needs: ControlNeeds): ControlPart {
           onTime: clocks.heard,
         })
   bridge.attach(control)
-  const everyMs = reportEveryMs(core.election.recoverAfterMs)
+  const everyMs = () => reportEveryMs(shortestRecoverAfterMs(policiesOf(notices.trust)))
   const results = resultReporter({ state, now: clock.now, everyMs, control, privateKey })
-  const findings = findingsReporter({ state, everyMs, control, privateKey })
+  const findings = findingsReporter({ state, everyMs: everyMs(), control, privateKey })
   const poll = masterPoll(control)
   return {
     control,

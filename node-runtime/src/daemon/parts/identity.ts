@@ -36,7 +36,7 @@ export async function identityPart(base: Base, needs: IdentityNeeds): Promise<Id
     log,
     refusals,
   })
-  const twins = new TwinWatch({ config, log, fail, membership, links, alerts })
+  const twins = new TwinWatch({ config, timing: base.timing, log, fail, membership, links, alerts })
   return {
     membership,
     twins,

@@ -106,11 +106,11 @@ export function machinePart(base: Base, needs: MachineNeeds): MachinePart {
   }
   const stalls = stallDetector({
     clock,
-    thresholdMs: config.timing.suspectAfterMs,
+    thresholdMs: () => driver.state.election.config.suspectAfterMs,
     onStall: (ms) => {
       metrics.observe('baton_stall_seconds', ms / 1_000)
       driver.enqueueFirst({ kind: 'stalled', ms })
-      if (ms > patienceMs(config.timing)) onStall()
+      if (ms > patienceMs(base.timing())) onStall()
     },
   })
   return {

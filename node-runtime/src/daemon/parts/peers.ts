@@ -1,7 +1,9 @@
 /** The links to the other nodes, and what arrives over them. */
 
-import { linkSilenceMs } from '@baton/shared/core/waits'
+import { linkSilenceIn } from '@baton/shared/core/node/policies'
+import { patienceMs } from '@baton/shared/core/waits'
 import { sha256 } from '@baton/shared/crypto/hash-node'
+import { policiesOf } from '@baton/shared/crypto/policy-changes'
 import type { ErrorCode } from '@baton/shared/errors'
 import type { NodeId } from '@baton/shared/ids'
 import type { LinkedPeer } from '@baton/shared/ports/peer-links'
@@ -129,8 +131,16 @@ export function peerPart(base: Base, needs: PeerNeeds): PeerPart {
     clock,
     listen: config.listen.peer,
     strangers: base.files.strangers,
-    silentMs: linkSilenceMs(config.genesis),
-    progressMs: config.timing.heartbeatMs,
+    // These follow the policies (PO1).
+    get silentMs() {
+      return linkSilenceIn(policiesOf(notices.trust))
+    },
+    get progressMs() {
+      return base.timing().heartbeatMs
+    },
+    get answerMs() {
+      return patienceMs(base.timing())
+    },
     peers: membership.book.peers(),
     ownAddress: () => membership.addresses.own,
     handler,

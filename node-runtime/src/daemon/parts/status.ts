@@ -69,7 +69,7 @@ export function statusPart(base: Base, needs: StatusNeeds): StatusPart {
   const split = () => splits.told()
   const continuesBeyond = () => lacksQuorum() && split()?.state === 'continues'
   const chain = new ChainWatch({ state, continuesBeyond, ...clock })
-  const { timing } = config
+  const { timing } = base
   const needsControlPlane = config.genesis.clusters.some((one) => one.cluster === config.cluster && !one.arbiter)
   const distances = new DistanceWatch({ timing, links, control, needsControlPlane, now: clock.now })
   const watched = { links, control, arbiterNode, membership, disk, clocks, distances, engine, work, repair }

@@ -1,15 +1,15 @@
 /** The round trips from this node to the sites and to the control plane, and whether its timings allow for them. */
+
 import { patienceMs } from '@baton/shared/core/waits'
-import { type ClusterPolicy, TIMING_PRESETS } from '@baton/shared/genesis'
+import { TIMING_PRESETS } from '@baton/shared/genesis'
 import type { Instant, SiteId } from '@baton/shared/ids'
 import type { RoundTrips } from '@baton/shared/insight/overview'
 import type { ControlLink } from '@baton/shared/ports/control-link'
 import type { PeerLinks } from '@baton/shared/ports/peer-links'
-
-type Timing = Pick<ClusterPolicy, 'heartbeatMs' | 'suspectAfterMs' | 'masterTtlMs'>
+import type { Timing } from '../policy-in-force.ts'
 
 export interface DistanceWatchPorts {
-  readonly timing: Timing
+  readonly timing: () => Timing
   readonly links: Pick<PeerLinks, 'open' | 'roundTripMs'>
   readonly control: Pick<ControlLink, 'roundTripMs'>
   /** False if the cluster is its own arbiter: then nothing waits for the control plane. */
@@ -48,7 +48,7 @@ export class DistanceWatch {
     const { timing, needsControlPlane, now } = this.#ports
     const { sites, controlPlaneMs } = this.roundTrips()
     const needed = { sites, controlPlaneMs: needsControlPlane ? controlPlaneMs : null }
-    const ways = tooFar(timing, needed)
+    const ways = tooFar(timing(), needed)
     this.#tooFarSince = ways.length === 0 ? null : (this.#tooFarSince ?? now())
     if (this.#tooFarSince === null || now() - this.#tooFarSince < WARN_AFTER_MS) return null
     const [preset] = Object.entries(TIMING_PRESETS).find(([, other]) => tooFar(other, needed).length === 0) ?? []
@@ -61,7 +61,7 @@ export class DistanceWatch {
  * A pre-vote waits one heartbeat for the answers of peers (EL3). The timeouts of votes are at least two heartbeats, which must cover the way to a standby and
  * back, and then to the other masters. The answer to a master's report must come before the answer to its last one is too old (RG3).
  */
-function tooFar(timing: Timing, { sites, controlPlaneMs }: RoundTrips): readonly string[] {
+export function tooFar(timing: Timing, { sites, controlPlaneMs }: RoundTrips): readonly string[] {
   const toControlPlaneMs = Math.floor(patienceMs(timing) - timing.masterTtlMs / 3)
   const ways = [
     ...sites.map(({ site, ms }) => ({ to: `site ${site}`, ms, limitMs: timing.heartbeatMs })),

@@ -65,7 +65,7 @@ export function nodeAlerts(parts: NodeAlertsParts): { readonly alerts: Alerts; r
         majority: arbiterNode,
         now: clock.now(),
         wallNow: clock.wallNow(),
-        patienceMs: patienceMs(config.timing),
+        patienceMs: patienceMs(state().config.election),
         certificateAlert: membership.alert(),
         revokedMaster: membership.revokedMaster(),
         stuck: parts.work.stuck(),

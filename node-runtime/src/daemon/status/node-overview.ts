@@ -1,7 +1,9 @@
 /** The network as one node sees it: its own cluster from the registry and from heartbeats, the others from their grants and its links. */
+
 import { electable } from '@baton/shared/core/election/candidates'
 import { type NodeState, tipHeight } from '@baton/shared/core/node/state'
 import { peekGrant } from '@baton/shared/crypto/credential'
+import { policyOf } from '@baton/shared/crypto/policy-changes'
 import type { Credential } from '@baton/shared/crypto/statement-types'
 import type { ClusterId, NodeId, SiteId, UnixMs } from '@baton/shared/ids'
 import {
@@ -9,10 +11,12 @@ import {
   type NodeFacts,
   namesOf,
   type Overview,
+  policyFacts,
   registryFacts,
   type SeenNode,
   unknownCluster,
 } from '@baton/shared/insight/overview'
+import { POLICY_SINCE } from '@baton/shared/protocol/peer'
 import type { NodeServicePorts } from './node-service.ts'
 import { waitOf } from './wait.ts'
 
@@ -29,14 +33,15 @@ export function nodeOverview(ports: NodeServicePorts): Overview {
   const waits = waitOf(state, ports.now()) ?? undefined
   const withLinks = (facts: NodeFacts): NodeFacts =>
     facts.node === config.node ? { ...facts, links, waits } : { ...facts, up: facts.up || beyond.includes(facts.node) }
-  const clusters = config.genesis.clusters.map((known): ClusterFacts => {
+  const clusters = config.genesis.clusters.map((listed): ClusterFacts => {
+    const known = { ...unknownCluster(listed), ...policyFacts(policyOf(ports.notices.trust, listed)) }
     if (known.cluster === config.cluster && view !== null) {
       const own = registryFacts(view, { now: at, since: grantedAt(view.credential) }, (node) => see(ports, state, node))
-      return { ...unknownCluster(known), ...own, source: 'member' }
+      return { ...known, ...own, source: 'member' }
     }
     const held = state.peers.masterships.get(known.cluster)
     const master = held === undefined ? null : { node: held.node, epoch: held.epoch, since: grantedAt(held.credential) }
-    return { ...unknownCluster(known), source: 'outside', master, nodes: linked.get(known.cluster) ?? [] }
+    return { ...known, source: 'outside', master, nodes: linked.get(known.cluster) ?? [] }
   })
   const chain = { height: tipHeight(state), lastBlockMsAgo, stands: stands !== null }
   return {
@@ -59,7 +64,7 @@ export function siteOf({ config, greetings, state }: NodeServicePorts, node: Nod
   return greetings.sites.get(node) ?? state().election.view?.members.find((one) => one.node === node)?.site ?? null
 }
 
-function see({ config, now, reasons, engine }: NodeServicePorts, state: NodeState, node: NodeId): SeenNode {
+function see({ config, now, reasons, engine, links }: NodeServicePorts, state: NodeState, node: NodeId): SeenNode {
   const { election } = state
   const isSelf = node === config.node
   const peer = election.peers.get(node)
@@ -72,14 +77,21 @@ function see({ config, now, reasons, engine }: NodeServicePorts, state: NodeStat
   const unelectable = isSelf ? !electable({ ...election, log }) : up && peer?.heartbeat?.electable === false
   const obstacles = namesOf({ revoked: election.revoked.has(node), restarted, unelectable })
   const report = engine.reports().find((one) => one.node === node)
+  const told = takesChanges(links.protocolOf(node)) ? (peer?.heartbeat?.policy?.sequence ?? 0) : null
+  const policyNumber = isSelf ? (election.config.change?.sequence ?? 0) : told
   return {
     up,
     height,
     lag: up && height !== null ? top - height : null,
     obstacles,
+    ...(up ? { policyNumber } : {}),
     engine: report,
     health: isSelf ? reasons() : [],
   }
+}
+
+function takesChanges(protocol: number | null): boolean {
+  return protocol !== null && protocol >= POLICY_SINCE
 }
 
 function linkedNodes(ports: NodeServicePorts, state: NodeState): ReadonlyMap<ClusterId, readonly NodeFacts[]> {

@@ -58,7 +58,7 @@ export interface NodeServicePorts {
   readonly version: string
   /** All other nodes: those in the configuration, and those that joined later (ID3). */
   readonly peers: () => ReadonlyMap<NodeId, PeerAddress>
-  readonly notices: Pick<NodeNotices, 'aboutKeys'>
+  readonly notices: Pick<NodeNotices, 'aboutKeys' | 'trust'>
   /** API addresses, sites, program versions and last errors of other nodes, as they have told them. */
   readonly greetings: Pick<Greetings, 'apiAddresses' | 'sites' | 'ended' | 'programsOf'>
 }
@@ -93,7 +93,7 @@ export function nodeService(ports: NodeServicePorts): NodeService {
   }
 
   function isStalled(): boolean {
-    return unheldFor(state().guard, ports.now()) >= patienceMs(config.timing)
+    return unheldFor(state().guard, ports.now()) >= patienceMs(state().config.election)
   }
 
   function status(): NodeStatus {

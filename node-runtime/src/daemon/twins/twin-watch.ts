@@ -16,12 +16,14 @@ import { systemClock } from '../../adapters/clock.ts'
 import type { TlsLinks } from '../../adapters/peer-links.ts'
 import type { NodeConfig } from '../../config/types.ts'
 import type { AddressBook } from '../membership/address-book.ts'
+import type { Timing } from '../policy-in-force.ts'
 import type { Alerts } from '../status/alerts.ts'
 import { forgetStopReason, readStopReason, writeStopReason } from './stop-reason.ts'
 import { outvoted, type Voter } from './votes.ts'
 
 export interface TwinWatchPorts {
-  readonly config: Pick<NodeConfig, 'cluster' | 'dataFolder' | 'advertise' | 'timing'>
+  readonly config: Pick<NodeConfig, 'cluster' | 'dataFolder' | 'advertise'>
+  readonly timing: () => Timing
   readonly log: Log
   /** Ends this process. */
   readonly fail: (error: BatonError) => void
@@ -62,8 +64,8 @@ export class TwinWatch {
 
   /** For the links: other members do not see the name of this host. */
   get ofLinks() {
-    const { advertise, timing } = this.#ports.config
-    return { instance: () => ({ id: this.#id, place: advertise.peer }), answerMs: patienceMs(timing) }
+    const { advertise } = this.#ports.config
+    return { instance: () => ({ id: this.#id, place: advertise.peer }) }
   }
 
   /** For the sessions with the authority. */
@@ -83,7 +85,7 @@ export class TwinWatch {
         `this node had stopped itself, and asks whether it may run now: ${why}`,
       )
     }
-    const patience = before === null ? Math.min(patienceMs(config.timing), WORD_MS_MAX) : CERTAIN_MS
+    const patience = before === null ? Math.min(patienceMs(this.#ports.timing()), WORD_MS_MAX) : CERTAIN_MS
     const word = await within(patience, this.#word.promise)
     if (word instanceof BatonError) throw this.#remember(word)
     if (before !== null && word !== 'welcome') await this.#askPeers(before.why)

@@ -133,6 +133,9 @@ function handle(step: CurrentStep, input: ArbiterInput): void {
       setState(step, { config: { ...config, self: input.self } })
       return
     }
+    case 'policy':
+      setState(step, { config: { ...step.state.config, policy: input.policy } })
+      return
     case 'timer':
       if (input.name === 'recall') onRecallTimer(step)
       else onProposalTimer(step)

@@ -1,4 +1,5 @@
 /** Inputs and outputs of the arbiter machine. */
+import type { ClusterPolicy } from '../../genesis.ts'
 import type { Instant, Jws, NodeId, Version } from '../../ids.ts'
 import type { RegistryContext, RegistryEvent, RegistryInput, RegistrySend, Report } from '../registry/messages.ts'
 import type { ForeignSilence, RegisteredNode } from '../registry/types.ts'
@@ -50,6 +51,8 @@ export type ArbiterInput =
   | { readonly kind: 'remembered' }
   /** This node's certificate or configuration has changed. */
   | { readonly kind: 'self'; readonly self: RegisteredNode }
+  /** This node has a new policy. It sets the pace at once: with the old one, no round may be long enough to record it (PO1). */
+  | { readonly kind: 'policy'; readonly policy: ClusterPolicy }
   | { readonly kind: 'timer'; readonly name: ArbiterTimer }
 
 /** Replaces the single stored row. */

@@ -31,6 +31,18 @@ export function beginCounter(state: AuditState, input: Extract<AuditInput, { kin
   return stepOf(next, { write: ended ? [{ kind: 'activeOrder', order: null }] : [] })
 }
 
+/** PO8: errors count by the policy under which they were made. So other weights or another threshold start every counter at zero, and order nothing. */
+export function takePolicy(state: AuditState, { policy }: Extract<AuditInput, { kind: 'policy' }>): AuditStep {
+  const kinds = Object.keys(policy.weights) as ErrorKind[]
+  const { threshold, weights } = state.policy
+  const isSameScore = policy.threshold === threshold && kinds.every((kind) => policy.weights[kind] === weights[kind])
+  if (isSameScore) return unchanged({ ...state, policy })
+  const counters = [...state.counters].map(
+    ([cluster, one]) => [cluster, { ...one, errors: [], passed: false }] as const,
+  )
+  return unchanged({ ...state, policy, counters: new Map(counters), passes: new Map() })
+}
+
 /** The counter of this master, or null if it is not the current one: errors of earlier masters are discarded. */
 export function counterOf(state: AuditState, by: Reporter): Counter | null {
   const counter = state.counters.get(by.cluster)

@@ -6,7 +6,7 @@ import type { Instant } from '../../ids.ts'
 import type { MemberList } from '../members/member-list.ts'
 import type { Moment } from '../step.ts'
 import { unchanged } from '../step.ts'
-import { beginCounter, forgetOld } from './counters.ts'
+import { beginCounter, forgetOld, takePolicy } from './counters.ts'
 import { accuse, prove } from './evidence.ts'
 import { learnMembers } from './members.ts'
 import { endOrder, order, orderTaken, sayAgain } from './orders.ts'
@@ -31,6 +31,7 @@ export const TRANSITIONS: { readonly [Name in InputName]: Cell<Name> } = {
   accusation: accuse,
   orderTaken,
   orderEnded: endOrder,
+  policy: takePolicy,
   tick: (state) => unchanged(state),
 }
 

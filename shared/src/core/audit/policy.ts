@@ -1,4 +1,5 @@
 /** The policy of the audit: how errors are weighted, and when a switch is ordered. */
+import type { ClusterId } from '../../ids.ts'
 
 export interface AuditPolicy {
   /** How long an error counts. */
@@ -10,6 +11,8 @@ export interface AuditPolicy {
   readonly missedInARow: number
   /** An authority is told that its cluster is silent when the silence has lasted this long (RG6). */
   readonly recoverAfterMs: number
+  /** Replaces `recoverAfterMs` for these clusters. */
+  readonly recoverAfterOf?: ReadonlyMap<ClusterId, number>
 }
 
 export const AUDIT_DEFAULTS: AuditPolicy = {

@@ -33,12 +33,16 @@ export function foreignSilence(state: AuditState, cluster: ClusterId, now: Insta
   const voters = presentVoters(state)
   const words = [...state.hearsay.values()].flatMap((word) => {
     if (!voters.includes(word.by.cluster)) return []
-    return now - word.at > state.policy.recoverAfterMs / 3 ? [] : silenceIn(word, cluster)
+    return now - word.at > recoverAfter(state, cluster) / 3 ? [] : silenceIn(word, cluster)
   })
   const own = voters.includes(cluster) ? undefined : state.hearsay.get(cluster)
   const silences = own === undefined ? words : [...words, now - own.at]
   const silentForMs = words.length === 0 ? 0 : Math.floor(Math.min(...silences))
   return { reporters: words.length, clusters: voters.length, silentForMs }
+}
+
+function recoverAfter({ policy }: AuditState, cluster: ClusterId): number {
+  return policy.recoverAfterOf?.get(cluster) ?? policy.recoverAfterMs
 }
 
 /** The silence up to the time of the report. What happened after the report is unknown. */
@@ -49,10 +53,10 @@ function silenceIn({ at, since }: Hearsay, cluster: ClusterId): readonly number[
 
 /** Tells an authority when its cluster has been silent for `recoverAfter`, repeats that while it lasts, and reports its end at once. */
 export function tellSilence(state: AuditState, now: Instant): AuditStep {
-  const { recoverAfterMs } = state.policy
   const send: AuditSend[] = []
   const told = new Map(state.told)
   for (const cluster of presentClusters(state)) {
+    const recoverAfterMs = recoverAfter(state, cluster)
     const silence = foreignSilence(state, cluster, now)
     const silent = silence.silentForMs >= recoverAfterMs && silence.reporters > faultsTolerated(silence.clusters)
     const last = told.get(cluster)

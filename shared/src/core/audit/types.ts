@@ -81,6 +81,8 @@ export type AuditInput =
   | { readonly kind: 'orderTaken'; readonly id: string }
   /** The order has ended without a switch: the registry refused it, or an operator resolved it. */
   | { readonly kind: 'orderEnded'; readonly id: string }
+  /** The members have changed the policy of the audit, or an owner the `recoverAfter` of its cluster. */
+  | { readonly kind: 'policy'; readonly policy: AuditPolicy }
   | { readonly kind: 'tick' }
 
 export interface Report extends ResultEntry {

@@ -55,7 +55,7 @@ export function makeClaim(
   now: Instant,
   drops: boolean,
 ): Claim {
-  const { network, cluster, node } = state.config
+  const { network, cluster, node, change } = state.config
   const { durableIndex, restarted } = state.log
   const token = nextToken(known.token)
   const recover = restarted !== undefined && drops
@@ -72,6 +72,7 @@ export function makeClaim(
     ...(restarted === undefined ? {} : { restarted: true }),
     ...(recover ? { recover } : {}),
     ...(restarted?.signs ? { signs: true } : {}),
+    ...(change === undefined ? {} : { durability: change.durability }),
   }
 }
 

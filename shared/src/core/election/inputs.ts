@@ -8,7 +8,7 @@ import type { OwnToken } from '../../ports/node-store.ts'
 import type { Heartbeat, PreVote, PreVoteAnswer } from '../../protocol/peer.ts'
 import type { RegistryView } from '../../protocol/registry-view.ts'
 import type { ElectionTimer } from './outputs.ts'
-import type { KnownGrant, LogStatus } from './types.ts'
+import type { ElectionConfig, KnownGrant, LogStatus } from './types.ts'
 
 /** A grant arrives as `grantSeen` before the `claimReply`, which only says how the arbiter judged the claim. */
 export type ElectionInput =
@@ -68,6 +68,8 @@ export type ElectionInput =
   | { readonly kind: 'authorityDown' }
   /** ID8: all nodes of this cluster that are known to have a revoked key. Fed after the start and after every change. */
   | { readonly kind: 'revoked'; readonly nodes: readonly NodeId[] }
+  /** The policy of the cluster has changed (PO1). */
+  | { readonly kind: 'configured'; readonly config: ElectionConfig }
   /** A hint from the arbiter: its session with `node` has closed. */
   | { readonly kind: 'sessionClosed'; readonly node: NodeId }
   /** RG3: the arbiter asks for a report now. */

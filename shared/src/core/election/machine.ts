@@ -18,6 +18,7 @@ import { NO_TOKEN } from './known.ts'
 import { onLogStatus } from './log-status.ts'
 import { endMastership, onGrantSeen } from './mastership.ts'
 import type { ElectionStep, ElectionTimer } from './outputs.ts'
+import { keepPace, onConfigured } from './pace.ts'
 import { onPreVote, onPreVoteAnswer, onRoundOver, withdrawObjections } from './pre-vote.ts'
 import { obeyOrder } from './registry-orders.ts'
 import { onRevoked, renewToken } from './renewal.ts'
@@ -31,6 +32,7 @@ import { adoptView } from './view.ts'
 export function initialElection(config: ElectionConfig): ElectionState {
   const never = Number.NEGATIVE_INFINITY as Instant
   return {
+    settings: config,
     config,
     nonceSeed: '',
     role: { kind: 'starting' },
@@ -92,12 +94,14 @@ function handle(step: CurrentStep, input: ElectionInput): void {
       return
     case 'linkDown':
       onLinkDown(step, input)
+      keepPace(step)
       return
     case 'probeResult':
       onProbeResult(step, input)
       return
     case 'heartbeat':
       onHeartbeat(step, input)
+      keepPace(step)
       return
     case 'preVote':
       onPreVote(step, input)
@@ -119,6 +123,9 @@ function handle(step: CurrentStep, input: ElectionInput): void {
       return
     case 'revoked':
       onRevoked(step, input)
+      return
+    case 'configured':
+      onConfigured(step, input)
       return
     case 'sessionClosed':
       onSessionClosed(step, input)

@@ -60,6 +60,7 @@ export function spokenRole(state: ElectionState): 'master' | 'follower' {
 }
 
 export function heartbeatOf(state: ElectionState, now: Instant): Heartbeat {
+  const { change, heartbeatMs, suspectAfterMs } = state.settings
   return {
     t: 'heartbeat',
     token: state.own?.token ?? NO_TOKEN,
@@ -71,6 +72,7 @@ export function heartbeatOf(state: ElectionState, now: Instant): Heartbeat {
     priority: state.config.priority,
     electable: electable(state),
     nodes: state.log.nodes ?? [],
+    ...(change === undefined ? {} : { policy: { sequence: change.sequence, heartbeatMs, suspectAfterMs } }),
   }
 }
 
@@ -106,6 +108,7 @@ export function sendReport(step: CurrentStep): void {
       heardSyncSetMs: heardSyncSetMs(state, now),
       complete: state.log.complete,
       longest: state.longest,
+      policy: config.change?.sequence ?? 0,
       ...(state.log.restarted === undefined ? {} : { restarted: true }),
       ...(authority.roundTripMs === null ? {} : { roundTripMs: Math.round(authority.roundTripMs) }),
     },

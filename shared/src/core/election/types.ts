@@ -1,5 +1,7 @@
 /** The state of the election machine: the role of a node, and what it knows (EL1–EL8). */
+
 import type { Claim, Mastership } from '../../crypto/statement-types.ts'
+import type { ClusterPolicy } from '../../genesis.ts'
 import type { ClusterId, Instant, Jws, LogIndex, Ms, NetworkId, NodeId, SiteId, Token, Version } from '../../ids.ts'
 import type { OwnToken } from '../../ports/node-store.ts'
 import type { Heartbeat } from '../../protocol/peer.ts'
@@ -18,7 +20,16 @@ export interface ElectionConfig {
   readonly masterTtlMs: Ms
   /** RG6: silence of the whole sync set before a node outside it claims. */
   readonly recoverAfterMs: Ms
+  /** Missing until the owner changes the policy of the cluster (PO1). */
+  readonly change?: {
+    readonly sequence: number
+    readonly durability: ClusterPolicy['durability']
+    /** The timings of this node before any change. */
+    readonly firstPace: Pace
+  }
 }
+
+export type Pace = Pick<ElectionConfig, 'heartbeatMs' | 'suspectAfterMs'>
 
 /** Result of the last attempt to open a TCP connection to a peer whose link is down (EL1). */
 export type Probe = 'none' | 'pending' | 'refused' | 'open' | 'timeout'
@@ -146,6 +157,9 @@ export type Role =
 export type RoleName = Role['kind']
 
 export interface ElectionState {
+  /** As the driver has given them. */
+  readonly settings: ElectionConfig
+  /** The settings, at the pace that suits all linked peers (PO3). */
   readonly config: ElectionConfig
   /** Random, unique per process start: makes the claim nonces of this process its own (EL5). */
   readonly nonceSeed: string

@@ -2,7 +2,7 @@
 import type { Height, LogIndex, NodeId, Token, Version } from '../../ids.ts'
 import type { LogBase, LogReader, PromiseWrite } from '../../ports/node-store.ts'
 import type { HashFunction, Moment, MutableStep, Step } from '../step.ts'
-import type { GuardState } from './state.ts'
+import type { GuardPolicy, GuardState } from './state.ts'
 import type { EntryKind, GuardMessage, LogEntry, RequiredSet } from './types.ts'
 
 export type GuardInput =
@@ -38,6 +38,8 @@ export type GuardInput =
   | { readonly kind: 'candidates'; readonly nodes: readonly NodeId[] }
   /** The arbiter can be reached again: repeat unanswered requests. */
   | { readonly kind: 'authorityUp' }
+  /** The policy of the cluster has changed (PO1). */
+  | { readonly kind: 'policy'; readonly policy: GuardPolicy }
   /** GU6: entries up to here are decided and executed. */
   | { readonly kind: 'compact'; readonly upTo: LogIndex }
   | { readonly kind: 'timer' }

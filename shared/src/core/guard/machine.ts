@@ -45,6 +45,7 @@ const IN_ANY_ROLE = {
   seal,
   message: receive,
   compact,
+  policy: takePolicy,
 } as const
 
 /** The handler of each input in each role. The compiler rejects a missing one. */
@@ -148,6 +149,12 @@ function loseMaster(state: GuardState, { peer }: Input<'linkDown'> | Input<'dead
 function lead(state: GuardState, { required, nonce }: Input<'lead'>, context: GuardContext): GuardStep {
   assert(compareTokens(required.token, state.token) >= 0, 'a grant below the promised token reached the guard')
   return startLeading(state, required, nonce, context)
+}
+
+/** What is held stays held. A master acts at once: it may now hold entries alone, or want another sync set. */
+function takePolicy(state: GuardState, { policy }: Input<'policy'>, context: GuardContext): GuardStep {
+  const next = { ...state, policy }
+  return state.role.kind === 'leading' ? lookAround(next, context, false) : unchanged(next)
 }
 
 function seal(state: GuardState): GuardStep {

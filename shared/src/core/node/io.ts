@@ -25,6 +25,7 @@ import type { RecoveredBy } from '../registry/messages.ts'
 import type { SignLock, SignPlace, SignRequest } from '../signer/sign-rules.ts'
 import type { HashFunction, Moment } from '../step.ts'
 import type { BlockFacts } from './facts.ts'
+import type { KnownPolicies } from './policies.ts'
 
 /** A verified mastership and the contents of its grant. */
 export interface VerifiedGrant {
@@ -77,6 +78,8 @@ export type NodeInput =
   | Extract<ElectionInput, { readonly kind: ElectionOnly }>
   /** First input after `openNode`. `nonceSeed` is random and unique per process start (EL5). */
   | { readonly kind: 'start'; readonly nonceSeed: string }
+  /** The driver has stored a newer policy of some cluster (PO1). */
+  | ({ readonly kind: 'policies' } & KnownPolicies)
   /** `untold`: the program of this peer is too old to say which acts it has seen (`ACTS_SINCE`). */
   | {
       readonly kind: 'link'

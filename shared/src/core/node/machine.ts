@@ -38,6 +38,7 @@ import { noteEngine, runElection, startElection } from './mastership/run-electio
 import { changeLink, receivePlain, receiveProbe } from './peer-inputs.ts'
 import { followChainElsewhere } from './peers/chain-elsewhere.ts'
 import { endLag, noteHeight } from './peers/peer-heights.ts'
+import { type KnownPolicies, withPolicies } from './policies.ts'
 import { noteArriving, noteSending } from './progress.ts'
 import { hearWitness, tendRecovery } from './recovery/recovery.ts'
 import { storeNodes } from './restart/known-nodes.ts'
@@ -59,6 +60,9 @@ function handle(step: CurrentStep, input: NodeInput): void {
   switch (input.kind) {
     case 'start':
       start(step, input.nonceSeed)
+      return
+    case 'policies':
+      takePolicies(step, input)
       return
     case 'link':
       changeLink(step, input)
@@ -174,6 +178,14 @@ function start(step: CurrentStep, nonceSeed: string): void {
   const credentials = [...step.state.log.unverified.values()]
   if (credentials.length > 0) step.send.push({ kind: 'verifyCredentials', credentials })
   executeNext(step)
+}
+
+/** A height that runs keeps its timeouts. */
+function takePolicies(step: CurrentStep, known: KnownPolicies): void {
+  const config = withPolicies(step.state.config, known)
+  step.state = { ...step.state, config }
+  runGuard(step, { kind: 'policy', policy: config.guard })
+  runElection(step, { kind: 'configured', config: config.election })
 }
 
 function showRegistry(step: CurrentStep, view: RegistryView): void {

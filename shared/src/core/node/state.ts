@@ -1,7 +1,8 @@
 /** The state of one node: that of each machine, and one slice for each folder. */
 
+import type { NumberedPolicy } from '../../cluster-policy.ts'
 import type { Genesis } from '../../genesis.ts'
-import type { Height } from '../../ids.ts'
+import type { ClusterId, Height } from '../../ids.ts'
 import type { ConsensusTimeouts } from '../consensus/timeouts.ts'
 import type { ConsensusState } from '../consensus/types.ts'
 import type { ElectionConfig, ElectionState } from '../election/types.ts'
@@ -18,6 +19,8 @@ import type { ResultsState } from './results/types.ts'
 
 export interface CoreNodeConfig {
   readonly genesis: Genesis
+  /** The newest policy of each cluster. `policies.ts` derives the next three from that of this cluster. */
+  readonly policies: ReadonlyMap<ClusterId, NumberedPolicy>
   readonly election: ElectionConfig
   readonly guard: GuardPolicy
   readonly timeouts: ConsensusTimeouts

@@ -2,6 +2,7 @@
  * The registry of one cluster's mastership: a pure machine that decides claims, changes of the sync set and operations. SPEC.md
  * describes it. The driver verifies signatures before a step, and applies the writes of a step in one transaction (RG7).
  */
+
 import { stepOf } from '../step.ts'
 import { verified } from './eligibility/bars.ts'
 import { frozenRefusal, whyFrozen } from './eligibility/freeze.ts'
@@ -19,6 +20,7 @@ import { revoke } from './nodes/revoke.ts'
 import { closeSession, openSession } from './nodes/sessions.ts'
 import { operator } from './operators/operator.ts'
 import { directoryKnows, shown } from './operators/restore.ts'
+import { changePolicy } from './policy.ts'
 import { type Request, refuse, refuseRequest } from './refused-request.ts'
 import { recovered } from './sync-set/recovered.ts'
 import { confirm, reshape } from './sync-set/requests.ts'
@@ -43,6 +45,7 @@ export const TRANSITIONS: {
     create,
     memberSeen: notCreated,
     revoked: notCreated,
+    policy: notCreated,
     sessionOpened: notCreated,
     sessionClosed: notCreated,
     report: notCreated,
@@ -64,6 +67,7 @@ export const TRANSITIONS: {
     create: nothing,
     memberSeen: registerBeforeFounding,
     revoked: revoke,
+    policy: changePolicy,
     sessionOpened: openSession,
     sessionClosed: closeSession,
     report: hearReport,
@@ -85,6 +89,7 @@ export const TRANSITIONS: {
     create: nothing,
     memberSeen: (state, input) => registerNode(state, input.member),
     revoked: revoke,
+    policy: changePolicy,
     sessionOpened: openSession,
     sessionClosed: closeSession,
     report: hearReport,

@@ -21,7 +21,15 @@ import type { OrderView, SwitchoverView } from '../../protocol/registry-view.ts'
 import type { Wait } from '../../protocol/wait.ts'
 import type { Move } from '../split/witness.ts'
 import type { Moment, Step } from '../step.ts'
-import type { Acknowledged, Created, ForeignSilence, RegisteredNode, RegistryState, StoredGrant } from './types.ts'
+import type {
+  Acknowledged,
+  Created,
+  ForeignSilence,
+  RecordedChange,
+  RegisteredNode,
+  RegistryState,
+  StoredGrant,
+} from './types.ts'
 
 /** Where a reply goes: the session or HTTP request that asked, and the number it gave the request. */
 export interface RequestRef {
@@ -56,6 +64,8 @@ export interface Report {
   readonly links?: readonly NodeId[] | undefined
   /** SP2: with `links`, from a master that is linked with the masters of no quorum. */
   readonly stranded?: boolean | undefined
+  /** PO6: the number of the policy that the node has. Nodes before 0.3.0 name none, and take no change. */
+  readonly policy?: number | undefined
   /** Added by the driver, for operators. Older arbiters ignore it. */
   readonly waits?: Wait | undefined
   /** Only from a node with a foreign engine. Older authorities ignore it. */
@@ -118,6 +128,8 @@ export type RegistryInput =
       readonly by: string
       readonly why: string
     }
+  /** The owner has changed the policy of the cluster (PO1). */
+  | ({ readonly kind: 'policy'; readonly policy: ClusterPolicy; readonly why: string } & RecordedChange)
   | { readonly kind: 'sessionOpened'; readonly node: NodeId; readonly session: string }
   | { readonly kind: 'sessionClosed'; readonly node: NodeId; readonly session: string }
   | { readonly kind: 'report'; readonly node: NodeId; readonly session: string; readonly report: Report }
@@ -290,6 +302,7 @@ export type RegistryEventKind =
   | 'operator-refused'
   | 'report-conflict'
   | 'revoked'
+  | 'policy-changed'
 
 export type RegistryEvidence =
   | { readonly kind: 'claim'; readonly claim: Omit<Claim, 'evidence'>; readonly given: ClaimEvidence }
@@ -316,6 +329,12 @@ export type RegistryEvidence =
   | { readonly kind: 'asked'; readonly token: Token; readonly id: string; readonly to: NodeId }
   | { readonly kind: 'session'; readonly member: Omit<RegisteredNode, 'certificate'> }
   | { readonly kind: 'revoked'; readonly id: string; readonly node: NodeId; readonly key: PublicKey }
+  | {
+      readonly kind: 'policy'
+      readonly sequence: number
+      readonly before: ClusterPolicy
+      readonly policy: ClusterPolicy
+    }
 
 export interface RegistrySummary {
   readonly generation: Generation | null

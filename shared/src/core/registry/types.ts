@@ -1,5 +1,6 @@
 /** State of one cluster's mastership: the registry, which the authority stores, and the hearing, which it keeps in memory only. */
 
+import type { NumberedPolicy } from '../../cluster-policy.ts'
 import type { Grant, NodeCertificate, Reshape } from '../../crypto/statement-types.ts'
 import type { ClusterPolicy } from '../../genesis.ts'
 import type {
@@ -81,12 +82,19 @@ export interface Switches {
   readonly living: readonly UnixMs[]
 }
 
+export interface RecordedChange extends Pick<NumberedPolicy, 'sequence' | 'issuedAt'> {
+  /** What a node keeps that knows no change (PO4). */
+  readonly firstDurability: ClusterPolicy['durability']
+}
+
 interface Registered {
   readonly network: NetworkId
   readonly cluster: ClusterId
   /** The node that is granted epoch 1 (RG2). */
   readonly founder: NodeId
   readonly policy: ClusterPolicy
+  /** The change that `policy` comes from; missing before the first (PO1). */
+  readonly policyChange?: RecordedChange | undefined
   readonly generation: Generation
   readonly version: Version
   readonly members: ReadonlyMap<NodeId, RegisteredNode>
@@ -171,6 +179,7 @@ export interface HeardReport {
   /** RG2: the node reports that its process is not current. */
   readonly restarted: boolean
   /** As in the report. */
+  readonly policy?: number | undefined
   readonly waits?: Wait | undefined
   /** When `acknowledged` was last written to disk. */
   readonly writtenAt: Instant

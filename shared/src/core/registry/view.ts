@@ -9,7 +9,7 @@ import type { FoundedRegistry, RegisteredNode, StoredGrant } from './types.ts'
 export function viewOf(registry: FoundedRegistry, credential: Credential): RegistryView {
   const { network, cluster, generation, epoch, version, master, syncSet, coming, recovery, bars, orders, pause } =
     registry
-  const { quarantine, switchover } = registry
+  const { quarantine, switchover, policyChange } = registry
   const nodes = [...registry.members.values()].sort((a, b) => (a.node < b.node ? -1 : 1)).map(nodeView)
   return {
     network,
@@ -30,6 +30,7 @@ export function viewOf(registry: FoundedRegistry, credential: Credential): Regis
     switchover,
     frozen: whyFrozen(registry),
     reshape: registry.reshape,
+    ...(policyChange === undefined ? {} : { policy: policyChange.sequence }),
     credential,
   }
 }

@@ -25,6 +25,9 @@ const registered = {
   cluster: id.clusterId,
   founder: id.nodeId,
   policy: clusterPolicySchema,
+  policyChange: z
+    .object({ sequence: id.count, issuedAt: id.unixMs, firstDurability: clusterPolicySchema.shape.durability })
+    .optional(),
   generation: id.generation,
   version: id.version,
   members: z.array(registeredNodeSchema).max(nodes),

@@ -7,9 +7,12 @@ import { assert } from '@baton/shared/assert'
 import { brokenInvariants } from '@baton/shared/core/audit/invariants'
 import { createAudit, step } from '@baton/shared/core/audit/machine'
 import { decidedHeight } from '@baton/shared/core/audit/members'
-import type { ActiveOrder, AuditEvent, AuditState, AuditStep, AuditWrite } from '@baton/shared/core/audit/types'
 import type { WitnessContext } from '@baton/shared/core/split/witness'
 import { sha256 } from '@baton/shared/crypto/hash-node'
+import type { AuditPolicy } from '@baton/shared/core/audit/policy'
+import type { ActiveOrder, AuditEvent, AuditState, AuditStep, AuditWrite } from '@baton/shared/core/audit/types'
+import type { Trust } from '@baton/shared/crypto/authority-keys'
+import { policiesOf } from '@baton/shared/crypto/policy-changes'
 import type { EventBudget } from '@baton/shared/event-budget'
 import type { Genesis } from '@baton/shared/genesis'
 import { auditPolicyOf } from '@baton/shared/genesis-audit'
@@ -29,6 +32,8 @@ const ACTIVE_ORDER = 'standing-order'
 export interface AuditParts {
   readonly sql: Sql
   readonly genesis: Genesis
+  /** A live view. */
+  readonly trust: Trust
   readonly masters: MasterList
   readonly clock: Clock
   readonly budget: EventBudget<ClusterId>
@@ -42,13 +47,15 @@ export class Audit {
   #state: AuditState
   /** Version of the master table that the machine knows. */
   #version = -1
+  /** The changes of policies that the machine knows. */
+  #changes: Trust['policyChanges']
 
   constructor(parts: AuditParts) {
     this.#parts = parts
     const { sql, genesis } = parts
     const stored = readMeta(sql, ACTIVE_ORDER)
     const activeOrder = stored === null ? null : (JSON.parse(stored) as ActiveOrder)
-    this.#state = createAudit(membersOfGenesis(sha256, genesis), auditPolicyOf(genesis), activeOrder)
+    this.#state = createAudit(membersOfGenesis(sha256, genesis), this.#policy(), activeOrder)
   }
 
   /** MB26: the members, and how far the chain has come. */
@@ -84,7 +91,21 @@ export class Audit {
    * @param notes further events to record
    */
   take(verified: Verified, notes: readonly object[] = []): readonly AuditStep[] {
-    return [...this.learnMasters(), this.#step(verified, notes)]
+    return [...this.#learnPolicy(), ...this.learnMasters(), this.#step(verified, notes)]
+  }
+
+  #learnPolicy(): readonly AuditStep[] {
+    const { policyChanges } = this.#parts.trust
+    if (policyChanges === this.#changes) return []
+    const taken = this.#step({ input: { kind: 'policy', policy: this.#policy() } })
+    this.#changes = policyChanges
+    return [taken]
+  }
+
+  #policy(): AuditPolicy {
+    const { genesis, trust } = this.#parts
+    const times = [...policiesOf(trust)].map(([cluster, { policy }]) => [cluster, policy.recoverAfterMs] as const)
+    return { ...auditPolicyOf(genesis), recoverAfterOf: new Map(times) }
   }
 
   #step({ input, evidence, statement }: Verified, notes: readonly object[] = []): AuditStep {

@@ -29,6 +29,10 @@ export function whatEnds({ kind, payload }: Notice, listed: ListedNodes | null):
       const ended = retired.length === 0 ? 'no key ends' : `${retired.join(', ')} can sign no new grants`
       return [`the owner of ${cluster} agrees that ${payload.keys.join(', ')} are the keys of the authority: ${ended}`]
     }
+    case 'policy':
+      return [
+        `policy ${payload.sequence} of ${cluster} replaces all earlier ones, unchecked: \`baton policy send\` checks it against the running cluster`,
+      ]
     default:
       return unreachable(kind)
   }

@@ -5,11 +5,12 @@
 
 import type { Instant, NodeId } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
-import { linkSilenceMs, patienceMs } from '../../waits.ts'
+import { patienceMs } from '../../waits.ts'
 import { type CurrentStep, setLog } from '../current-step.ts'
 import { askForActs } from '../peers/act-questions.ts'
 import { clusterLedBy } from '../peers/masters.ts'
 import { isQuorumWith, otherVotersBut } from '../voters.ts'
+import { linkSilenceIn } from '../policies.ts'
 import { runGuard } from './run-guard.ts'
 import type { Keeping } from './types.ts'
 
@@ -28,7 +29,7 @@ export function tendSilent(step: CurrentStep): void {
   // The limit leaves the arbiter time to choose a side, once the silent links have closed. So time without the arbiter does not count.
   const since = election.authority.linkUp ? known.since : now
   const isReached = heard === null || (isQuorumWith(step.state, heard.answered) && now >= known.notBefore)
-  if (isReached || now - since >= linkSilenceMs(step.state.config.genesis) + LIMITS.splitKeepMs) {
+  if (isReached || now - since >= linkSilenceIn(step.state.config.policies) + LIMITS.splitKeepMs) {
     setLog(step, { keeping: null })
     runGuard(step, { kind: 'timer' }, { removesSilent: true })
     return

@@ -1,10 +1,12 @@
 /** RC3: what ends a recovery. The proof is held, so it is valid for a successor as well. */
+
 import { type Instant, type NodeId, sameToken } from '../../../ids.ts'
 import type { LastClean } from '../../../protocol/registry-view.ts'
 import type { RecoveredBy } from '../../registry/messages.ts'
 import type { TransferMark } from '../log/types.ts'
 import { hasAnswers } from '../peers/act-questions.ts'
 import { reachesQuorum } from '../peers/masters.ts'
+import { policyIn } from '../policies.ts'
 import { decidedElsewhere } from '../results/results.ts'
 import { type NodeState, tipHeight } from '../state.ts'
 import { bindingActs, isLogged, logsRead } from './binding-acts.ts'
@@ -77,8 +79,7 @@ function witnessedLog(state: NodeState, now: Instant): TransferMark | null {
 
 /** Whether the cluster may end a recovery with some logs missing. A validator of a foreign engine pays for a second signature. */
 export function mayFallBack({ config }: NodeState): boolean {
-  const own = config.genesis.clusters.find(({ cluster }) => cluster === config.election.cluster)
-  return config.signs !== true && own?.policy.recovery === 'automatic'
+  return config.signs !== true && policyIn(config, config.election.cluster)?.recovery === 'automatic'
 }
 
 /** Whether the time for the fallback runs: a log is at hand, and this master would see it if the chain went on. */

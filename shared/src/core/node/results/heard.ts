@@ -3,6 +3,7 @@
 import type { ClusterId, NodeId } from '../../../ids.ts'
 import type { HeardEntry } from '../../audit/types.ts'
 import { type CurrentStep, setResults } from '../current-step.ts'
+import { policyIn } from '../policies.ts'
 import type { NodeState } from '../state.ts'
 import { membersNow } from '../voters.ts'
 
@@ -21,14 +22,14 @@ export function noteHeard(step: CurrentStep, cluster: ClusterId, from: NodeId, f
 }
 
 /**
- * Silence in ms. A cluster that was never heard counts as silent since this node began to lead. It is left out until that is `recoverAfter`
+ * Silence in ms. A cluster that was never heard counts as silent since this node began to lead. It is left out until that is its `recoverAfter`
  * ago: the directory takes the shortest silence, so a new master would hold up the recovery of clusters that were lost together with its own.
  */
 export function heardOf(state: NodeState, now: number): readonly HeardEntry[] {
   const { election } = state.config
   const { heardAt, leadingSince } = state.results
-  const hasListened = now - leadingSince >= election.recoverAfterMs
+  const hasListened = (to: ClusterId) => now - leadingSince >= (policyIn(state.config, to) ?? election).recoverAfterMs
   return membersNow(state)
-    .filter((cluster) => cluster !== election.cluster && (hasListened || heardAt.has(cluster)))
+    .filter((cluster) => cluster !== election.cluster && (hasListened(cluster) || heardAt.has(cluster)))
     .map((cluster) => ({ cluster, forMs: Math.max(0, Math.floor(now - (heardAt.get(cluster) ?? leadingSince))) }))
 }

@@ -4,6 +4,7 @@ import type { ResultReport } from '../../../crypto/statement-types.ts'
 import { type Height, type Instant, sameToken } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
 import type { MissedRun, ResultEntry } from '../../audit/types.ts'
+import { shortestRecoverAfterMs } from '../policies.ts'
 import { isLeading, type NodeState } from '../state.ts'
 import { hasLeft } from '../voters.ts'
 import { heardOf } from './heard.ts'
@@ -55,9 +56,10 @@ export function dueReport(
   connected: boolean,
 ): { readonly gathered: Gathered; readonly report: ResultReport | null } {
   if (!isLeading(state) || hasLeft(state)) return { gathered: { ...gathered, results: [], missed: [] }, report: null }
-  const { network, cluster, node, recoverAfterMs } = state.config.election
+  const { network, cluster, node } = state.config.election
   const { results, missed, reportedAt } = gathered
-  const due = connected && (isTelling(gathered) || now - reportedAt >= gatherForMs(recoverAfterMs))
+  const due =
+    connected && (isTelling(gathered) || now - reportedAt >= gatherForMs(shortestRecoverAfterMs(state.config.policies)))
   if (!due) return { gathered, report: null }
   const { generation, epoch } = state.guard.token
   return {

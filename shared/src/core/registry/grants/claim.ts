@@ -1,4 +1,5 @@
 /** Decides a claim: whether the claimant becomes master (RG1, RG2, RG3, RG6, EL6). */
+
 import type { Claim, Resignation } from '../../../crypto/statement-types.ts'
 import { compareTokens, type Epoch, type NodeId, sameToken } from '../../../ids.ts'
 import { LIMITS } from '../../../limits.ts'
@@ -11,6 +12,7 @@ import { recoveryRefusal } from '../eligibility/recovery.ts'
 import { needsRecovery, RECOVERS_AFTER_RESTART, restartRefusal } from '../eligibility/restarted.ts'
 import { settlingRefusal } from '../eligibility/switches.ts'
 import type { Refusal, RegistryContext } from '../messages.ts'
+import { durabilityRefusal } from '../policy.ts'
 import type { FoundedRegistry, Hearing, RegisteredNode } from '../types.ts'
 
 export type ClaimVerdict =
@@ -33,7 +35,7 @@ export function judgeClaim(
   }
   if (registered === undefined) return refuse(refusal('UNKNOWN_NODE', `${claim.node} has never registered`))
   if (isRepeat(registry, claim)) return { kind: 'repeat' }
-  const wrong = tokenRefusal(registry, claim) ?? placeRefusal(registry, claim)
+  const wrong = tokenRefusal(registry, claim) ?? placeRefusal(registry, claim) ?? durabilityRefusal(registry, claim)
   if (wrong !== null) return refuse(wrong)
   const barred = electionRefusal(
     registry,

@@ -42,6 +42,7 @@ export function hearReport(state: State, input: Input<'report'>, context: Regist
     complete: complete && report.complete !== false,
     resyncs: report.complete === false,
     restarted: report.restarted === true,
+    ...(report.policy === undefined ? {} : { policy: report.policy }),
     ...(report.waits === undefined ? {} : { waits: report.waits }),
     writtenAt,
   }

@@ -45,6 +45,13 @@ function recoveredRefusal(registry: FoundedRegistry, who: string, token: Token, 
     return refusal('NOT_CURRENT_MASTER', `epoch ${registry.epoch} belongs to ${registry.master}`)
   }
   if (registry.recovery === null || by.kind === 'height') return null
+  // PO4: the master may not have this policy yet.
+  if (by.missing !== undefined && registry.policy.recovery === 'operator') {
+    return refusal(
+      'NOT_ELECTABLE',
+      'the policy allows no fallback: only an operator ends the recovery without all logs',
+    )
+  }
   const { lastClean } = registry.recovery
   if (lastClean.syncSet.includes(by.from)) return null
   return refusal('STATEMENT_INVALID', `${by.from} was not in the sync set of the last clean epoch`)

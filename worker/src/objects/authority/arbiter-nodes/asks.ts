@@ -19,7 +19,7 @@ export interface Asked {
 
 export interface AsksParts {
   readonly nodes: MajorityArbiter['members']
-  readonly policy: ClusterPolicy
+  readonly policy: () => ClusterPolicy
   readonly clock: Clock
   readonly sockets: Pick<Sockets, 'open' | 'send'>
   readonly registry: () => Registry
@@ -83,7 +83,7 @@ export class Asks {
         this.#waiting.delete(request)
         resolve(asked)
       }
-      const timer = setTimeout(() => answer(null), askMs(this.#parts.policy) + ON_THE_WAY_MS)
+      const timer = setTimeout(() => answer(null), askMs(this.#parts.policy()) + ON_THE_WAY_MS)
       this.#waiting.set(request, { session, answer })
       this.#parts.sockets.send(session, { t: 'ask', request, ask })
     })

@@ -1,6 +1,8 @@
 /** MJ1: the control plane's side of a cluster with arbiter nodes. It mirrors their decisions and submits orders and operations to them. */
+
 import type { Trust } from '@baton/shared/crypto/authority-keys'
 import { verifyCredential } from '@baton/shared/crypto/credential'
+import { policyOf } from '@baton/shared/crypto/policy-changes'
 import { type ProvenValue, verifyRegisterValue } from '@baton/shared/crypto/register-value'
 import type { GenesisCluster } from '@baton/shared/genesis'
 import type { Clock } from '@baton/shared/ports/clock'
@@ -42,7 +44,13 @@ export class RemoteArbiter {
     const { cluster, clock, sockets, mirror } = parts
     const nodes = cluster.arbiter?.members ?? []
     const registry = () => mirror.state.registry
-    this.asks = new Asks({ nodes: nodes, policy: cluster.policy, clock, sockets, registry })
+    this.asks = new Asks({
+      nodes: nodes,
+      policy: () => policyOf(parts.trust, cluster).policy,
+      clock,
+      sockets,
+      registry,
+    })
   }
 
   /** An arbiter node reports a decided registry. Nothing unverified is stored. */

@@ -1,9 +1,11 @@
 /** Verifies and stores owner-signed notices at a cluster's authority (ID8). */
+
 import type { RegistryInput } from '@baton/shared/core/registry/messages'
 import type { Registry } from '@baton/shared/core/registry/types'
 import type { Trust } from '@baton/shared/crypto/authority-keys'
 import { NoticeBook, type RefusedNotice } from '@baton/shared/crypto/notice-book'
 import { type Notice, peekNotice, type Revocations } from '@baton/shared/crypto/notices'
+import { policyInputs } from '@baton/shared/crypto/policy-changes'
 import { revokedInputs } from '@baton/shared/crypto/revoked-nodes'
 import type { Jws, UnixMs } from '@baton/shared/ids'
 import type { Clock } from '@baton/shared/ports/clock'
@@ -66,9 +68,9 @@ export class Notices {
     return { taken, refused }
   }
 
-  /** Registry inputs for all known revocations. They are applied again at every start, so a crash in between loses nothing. */
+  /** Registry inputs for all known revocations, and for the newest policy. They are applied again at every start, so a crash in between loses nothing. */
   inputsFor(registry: Registry): readonly RegistryInput[] {
-    return revokedInputs(registry, this.revocations)
+    return [...revokedInputs(registry, this.revocations), ...policyInputs(registry, this.trust)]
   }
 
   all(): readonly Jws[] {

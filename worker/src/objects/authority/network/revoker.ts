@@ -81,7 +81,7 @@ export class Revoker {
     if (this.#parts.directory.noticesThere !== this.#parts.notices.count) await this.poll()
   }
 
-  /** Bars revoked nodes from election and closes their sessions. A revoked master keeps its session until another node is master (RG9). */
+  /** Records a new policy. Bars revoked nodes from election and closes their sessions. A revoked master keeps its session until another node is master (RG9). */
   enforce(): void {
     const { notices, decider, sockets, settle } = this.#parts
     const inputs = notices.inputsFor(decider.state.registry)

@@ -3,9 +3,10 @@
 import { assert } from '@baton/shared/assert'
 import type { ActiveAlert } from '@baton/shared/core/registry/alerts'
 import type { RegistryInput } from '@baton/shared/core/registry/messages'
+import { recordedPolicy } from '@baton/shared/core/registry/policy'
 import type { GenesisCluster } from '@baton/shared/genesis'
 import { type ClusterExplanation, explainCluster } from '@baton/shared/insight/explain-cluster'
-import { type ClusterFacts, registryFacts, unknownCluster } from '@baton/shared/insight/overview'
+import { type ClusterFacts, policyFacts, registryFacts, unknownCluster } from '@baton/shared/insight/overview'
 import type { Clock } from '@baton/shared/ports/clock'
 import type { RegistryView } from '@baton/shared/protocol/registry-view'
 import { lastEvent } from '../../../adapters/event-log.ts'
@@ -61,8 +62,16 @@ export class Insight {
     if (registry.status !== 'founded') return { facts: known, top: null }
     const times = { now: clock.wallNow(), since: registry.lastGrant.issuedAt }
     const recorded = registryFacts(await credentials.view(registry), times, (node) => sightings.see(registry, node))
-    const graceMs = known.arbiters === null ? cluster.policy.startupGraceMs - (clock.now() - hearing.startedAt) : 0
-    return { facts: { ...known, ...recorded, graceMs: Math.max(0, Math.ceil(graceMs)) }, top: sightings.top() }
+    const graceMs = known.arbiters === null ? registry.policy.startupGraceMs - (clock.now() - hearing.startedAt) : 0
+    return {
+      facts: {
+        ...known,
+        ...recorded,
+        ...policyFacts(recordedPolicy(registry)),
+        graceMs: Math.max(0, Math.ceil(graceMs)),
+      },
+      top: sightings.top(),
+    }
   }
 
   /** The outcome that an operation would have. Changes nothing. */

@@ -102,6 +102,7 @@ export class Sightings {
       up,
       unheardMs: Math.round(now - lastSign),
       ...told,
+      ...(report === null ? {} : { policyNumber: report.policy ?? null }),
       waits,
       height,
       lag: up ? lag : null,

@@ -15,7 +15,7 @@ import type { Sql } from '../../../adapters/sql.ts'
 
 type Registered = Pick<
   UnfoundedRegistry,
-  'network' | 'cluster' | 'founder' | 'policy' | 'bars' | 'quarantine' | 'frozen'
+  'network' | 'cluster' | 'founder' | 'policy' | 'policyChange' | 'bars' | 'quarantine' | 'frozen'
 > & {
   readonly restore: { readonly shown: readonly (readonly [NodeId, Shown])[]; readonly elsewhere: Grant | null } | null
 }
@@ -100,9 +100,9 @@ export function loadRegistry(sql: Sql): Registry {
 }
 
 function writeCluster(sql: Sql, registry: UnfoundedRegistry | FoundedRegistry): void {
-  const { network, cluster, founder, policy, bars, quarantine, frozen, generation, version } = registry
+  const { network, cluster, founder, policy, policyChange, bars, quarantine, frozen, generation, version } = registry
   const restore = registry.restore === null ? null : { ...registry.restore, shown: [...registry.restore.shown] }
-  const registered: Registered = { network, cluster, founder, policy, bars, quarantine, frozen, restore }
+  const registered: Registered = { network, cluster, founder, policy, policyChange, bars, quarantine, frozen, restore }
   sql.run(
     `INSERT INTO cluster (only, generation, version, registered, founded) VALUES (1, ?, ?, ?, ?)
      ON CONFLICT (only) DO UPDATE SET generation = excluded.generation, version = excluded.version,

@@ -1,8 +1,9 @@
 /** Turns a new socket into a session: challenge, proof, admission (ID5). */
 
 import { peekCertificate } from '@baton/shared/crypto/certificate-chain'
+import { policyOf } from '@baton/shared/crypto/policy-changes'
 import type { ErrorCode } from '@baton/shared/errors'
-import type { GenesisCluster } from '@baton/shared/genesis'
+import type { ClusterPolicy, GenesisCluster } from '@baton/shared/genesis'
 import type { Jws, UnixMs } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import type { Clock } from '@baton/shared/ports/clock'
@@ -53,7 +54,11 @@ export class Entrance {
 
   constructor(parts: EntranceParts) {
     this.#parts = parts
-    this.#twins = new Twins(parts.sockets, Math.max(parts.cluster.policy.suspectAfterMs, LIMITS.twinAnswerMs))
+    this.#twins = new Twins(parts.sockets, () => Math.max(this.#policy().suspectAfterMs, LIMITS.twinAnswerMs))
+  }
+
+  #policy(): ClusterPolicy {
+    return policyOf(this.#parts.admission.genesis, this.#parts.cluster).policy
   }
 
   /** ID9: the process of a session answers that it runs. */
@@ -96,7 +101,7 @@ export class Entrance {
   async #enter(socket: WebSocket, challenged: Challenged, greeted: Greeted, { masters, table }: Tables): Promise<void> {
     const { id, source, challenge } = challenged
     const { registered, chain, protocol, instance } = greeted
-    const { cluster, clock, decider, admission, enrolment } = this.#parts
+    const { clock, decider, admission, enrolment } = this.#parts
     const { node } = registered
     const objection = await this.#twins.objection({ node, instance, source })
     if (!this.#parts.sockets.has(socket)) return
@@ -112,7 +117,7 @@ export class Entrance {
     if (taken.rejected !== undefined) return this.refuse(socket, taken.rejected.code, taken.rejected.why, node)
     const opened = { phase: 'open', id, node, openedAt: clock.wallNow(), protocol, shown: false } as const
     this.#parts.sockets.keep(socket, { ...opened, instance, source })
-    const graceMs = Math.max(0, cluster.policy.startupGraceMs - (clock.now() - decider.state.hearing.startedAt))
+    const graceMs = Math.max(0, this.#policy().startupGraceMs - (clock.now() - decider.state.hearing.startedAt))
     await this.#parts.outbox.deliver(taken, (state) => {
       this.#parts.sockets.welcome(id, { t: 'welcome', state, masters, graceMs })
       if (table !== masters) this.#parts.sockets.send(id, { t: 'masters', table })

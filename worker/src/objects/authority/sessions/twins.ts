@@ -16,11 +16,11 @@ export interface Newcomer {
 
 export class Twins {
   readonly #sockets: Sockets
-  readonly #answerMs: number
+  readonly #answerMs: () => number
   /** By question: the session that was asked, and the callback for its answer. */
   readonly #asked = new Map<string, { readonly session: string; readonly settle: (answered: boolean) => void }>()
 
-  constructor(sockets: Sockets, answerMs: number) {
+  constructor(sockets: Sockets, answerMs: () => number) {
     this.#sockets = sockets
     this.#answerMs = answerMs
     sockets.onGone((session) => {
@@ -51,7 +51,7 @@ export class Twins {
         this.#asked.delete(question)
         resolve(answered)
       }
-      const deadline = setTimeout(settle, this.#answerMs, false)
+      const deadline = setTimeout(settle, this.#answerMs(), false)
       this.#asked.set(question, { session, settle })
       this.#sockets.send(session, { t: 'twin', question, place })
     })

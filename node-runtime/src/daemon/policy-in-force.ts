@@ -1,0 +1,41 @@
+/** What follows for a node from the policies that it knows (PO1). */
+import { isNewerPolicy } from '@baton/shared/cluster-policy'
+import type { ConsensusTimeouts } from '@baton/shared/core/consensus/timeouts'
+import type { KnownPolicies } from '@baton/shared/core/node/policies'
+import type { Trust } from '@baton/shared/crypto/authority-keys'
+import { policiesOf } from '@baton/shared/crypto/policy-changes'
+import type { ClusterPolicy } from '@baton/shared/genesis'
+import { consensusDefaults } from '../config/consensus-defaults.ts'
+import type { NodeConfig } from '../config/types.ts'
+
+export type Timing = Pick<ClusterPolicy, 'heartbeatMs' | 'suspectAfterMs' | 'masterTtlMs'>
+
+/** Those of the file until the owner has changed the policy. */
+export function timingInForce(config: NodeConfig, trust: Trust): Timing {
+  return trust.policyChanges?.get(config.cluster)?.policy ?? config.timing
+}
+
+export function knownPolicies(config: NodeConfig, trust: Trust): KnownPolicies {
+  return { policies: policiesOf(trust), timeouts: timeoutsInForce(config, trust) }
+}
+
+/** Whether `trust` has a policy that the node's machine lacks. */
+export function hasNewerPolicy(trust: Trust, { policies }: Pick<KnownPolicies, 'policies'>): boolean {
+  return [...policiesOf(trust)].some(([cluster, newest]) => {
+    const known = policies.get(cluster)
+    return known === undefined || isNewerPolicy(newest, known)
+  })
+}
+
+function timeoutsInForce(config: NodeConfig, trust: Trust): ConsensusTimeouts {
+  const changed = trust.policyChanges?.get(config.cluster)?.policy
+  const times = changed === undefined ? config.consensus : consensusDefaults(changed.heartbeatMs, config.consensusSet)
+  return {
+    proposeMs: times.proposeMs,
+    proposeDeltaMs: times.proposeStepMs,
+    prevoteMs: times.prevoteMs,
+    prevoteDeltaMs: times.prevoteStepMs,
+    precommitMs: times.precommitMs,
+    precommitDeltaMs: times.precommitStepMs,
+  }
+}
