@@ -44,6 +44,7 @@ export function mainThreadOf(
       )
       return { results: await Promise.all(outcomes), master: service.master() }
     },
+    takeNotice: (source: string, statement: Jws) => inSlice(source, () => service.takeNotice(statement)),
     checkArbiter: (source: string, network: string, cluster: string) =>
       inSlice(source, () => checkArbiter(service, network, cluster)),
     admit: (source: string, token: Jws, needed: OperatorRole) =>
@@ -63,6 +64,7 @@ const STATE_ANSWERS = {
   '/v1/availability/hour': (service) => answerJson(200, service.availability('hour')),
   '/v1/availability/day': (service) => answerJson(200, service.availability('day')),
   '/v1/genesis': (service) => answerJson(200, service.genesis()),
+  '/v1/notices': (service) => answerJson(200, { notices: service.notices() }),
   '/health'(service) {
     const health = service.health()
     return answerJson(health.healthy ? 200 : 503, health)

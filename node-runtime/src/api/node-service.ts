@@ -15,7 +15,7 @@ import type { MemberSet } from '@baton/shared/core/members/member-list'
 import type { Needed } from '@baton/shared/core/members/signers'
 import type { Credential } from '@baton/shared/crypto/statement-types'
 import type { BatonError, ErrorCode } from '@baton/shared/errors'
-import type { Genesis } from '@baton/shared/genesis'
+import type { ClusterPolicy, Genesis } from '@baton/shared/genesis'
 import type {
   ClusterId,
   Epoch,
@@ -175,6 +175,8 @@ export interface NodeStatus {
   /** Hash of the genesis document, which transactions of format 2 name. Missing in answers of older versions, like `rules`. */
   readonly genesis?: Hash
   readonly rules?: RulesStatus
+  /** PO6: the newest policy of its cluster that this node has. Missing in answers of older versions, which take no change. */
+  readonly policy?: { readonly number: number } & ClusterPolicy
   readonly durableIndex: number
   readonly heldIndex: number
   /** RG2: since its start, this node has led or got the log of its master. Missing in answers of older versions. */
@@ -323,6 +325,10 @@ export interface NodeService {
   /** AV1. Null: only the certificate is known. */
   votesAt(height: Height): VoteRun | null
   genesis(): Genesis
+  /** All notices of owners that this node has. */
+  notices(): readonly Jws[]
+  /** Stores a notice and passes it on. False if it was known. @throws BatonError STATEMENT_INVALID, BAD_REQUEST, BUSY */
+  takeNotice(statement: Jws): Promise<boolean>
   health(): Health
   /** True while this node may act as master of its cluster. */
   isMaster(): boolean

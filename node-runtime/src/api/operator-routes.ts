@@ -75,7 +75,7 @@ export function operatorRoutes(app: Hono<NodeRequest>, { mainThread, refused }: 
 }
 
 /** Hono's `bodyLimit` fails without a `content-length`: it gives the global `Request` an object of the adapter, which is not a `Request`. */
-async function bodyOf(request: IncomingMessage, refused: ReportRefusal): Promise<string> {
+export async function bodyOf(request: IncomingMessage, refused: ReportRefusal): Promise<string> {
   const body = await readBody(request, LIMITS.controlBodyBytes, refused)
   return Buffer.from(body.buffer, body.byteOffset, body.byteLength).toString()
 }

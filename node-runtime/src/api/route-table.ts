@@ -1,4 +1,5 @@
 /** API18: every route of a node, with what it takes. Requests are checked against this table, and the OpenAPI document is made from it. */
+import { jws } from '@baton/shared/id-schemas'
 import type { Height } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import { z } from 'zod'
@@ -12,7 +13,7 @@ export interface Route {
   readonly query?: z.ZodObject
   readonly header?: z.ZodObject
   /** `cbor` says what the body is as `application/cbor`. */
-  readonly body?: { readonly json: z.ZodObject; readonly cbor: string }
+  readonly body?: { readonly json: z.ZodObject; readonly cbor?: string }
 }
 
 const signed = z.string().describe('The signed transaction in unpadded base64url.')
@@ -21,6 +22,8 @@ const from = height()
   .describe('The first height.')
 const to = height().optional().describe('The last height. Default: the tip.')
 const cluster = z.object({ network: z.string(), cluster: z.string() })
+
+export const noticeBody = z.object({ statement: jws.describe('The signed notice.') })
 
 /** A route with a fixed path comes before one with a parameter in that place. */
 export const ROUTES = {
@@ -99,6 +102,12 @@ export const ROUTES = {
   'GET /v1/availability/hour': { id: 'getLastHour', summary: 'Votes, outages and latency of the last hour' },
   'GET /v1/availability/day': { id: 'getLastDay', summary: 'Votes, outages and latency of the last day' },
   'GET /v1/genesis': { id: 'getGenesis', summary: 'The genesis document' },
+  'GET /v1/notices': { id: 'getNotices', summary: 'All notices of owners that this node has' },
+  'POST /v1/notices': {
+    id: 'sendNotice',
+    summary: 'Hand over a notice of an owner, which this node stores and passes on',
+    body: { json: noticeBody },
+  },
   'GET /openapi.json': { id: 'getOpenApi', summary: 'This document' },
   'GET /console/': { id: 'getConsole', summary: 'The web console' },
   'GET /health': { id: 'getHealth', summary: 'Whether this node is healthy' },

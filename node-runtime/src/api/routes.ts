@@ -1,14 +1,15 @@
 /** All routes except the submission of transactions (`submit-handler.ts`). Slow work runs in the slices of `time-slices.ts`. */
 
 import { BatonError } from '@baton/shared/errors'
+import { parseJson } from '@baton/shared/json-text'
 import { httpDisagreement } from '@baton/shared/protocol/http'
 import { Hono } from 'hono'
 import { type Answer, answerError, answerJson, reply } from './answer.ts'
 import type { ApiPorts } from './api-ports.ts'
 import { ledgerRoutes } from './ledger-routes.ts'
 import { STATE_PATHS } from './main-thread.ts'
-import { type NodeRequest, operatorRoutes } from './operator-routes.ts'
-import { ROUTES } from './route-table.ts'
+import { bodyOf, type NodeRequest, operatorRoutes } from './operator-routes.ts'
+import { noticeBody, ROUTES } from './route-table.ts'
 import { serveConsole } from './serve-console.ts'
 import { sourceOf } from './time-slices.ts'
 
@@ -20,6 +21,11 @@ export function createRoutes(ports: ApiPorts): Hono<NodeRequest> {
   for (const path of STATE_PATHS) {
     app.get(path, async ({ env }) => reply(await mainThread.state(sourceOf(env.incoming), path)))
   }
+  app.post('/v1/notices', async ({ env }) => {
+    const body = parseJson(noticeBody, await bodyOf(env.incoming, ports.refused), 'BAD_REQUEST', 'the body')
+    if (!body.ok) throw new BatonError(body.code, body.why)
+    return reply(answerJson(200, { added: await mainThread.takeNotice(sourceOf(env.incoming), body.value.statement) }))
+  })
   operatorRoutes(app, ports)
 
   let document: Promise<Answer> | undefined

@@ -20,6 +20,9 @@ const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   join: ['baton join --token-file c1.token --data /var/lib/baton/c1-n4 --node c1-n4 --host c1-n4.x.example.org'],
   switchover: ['baton switchover c1 --to c1-n2', 'baton switchover c1 --at 2026-11-30T02:00:00Z'],
   pause: ["baton pause c1 --for 2h --reason 'firewall'"],
+  'policy change': [
+    "baton policy change --cluster c1 --durability required --standbys 2 --reason 'third site' --dry-run",
+  ],
   'rules vote': ['baton rules vote 3 --at 50000 --owner-key owners/c1.key.pem'],
   submit: [
     'baton submit receivables.jsonl --key client.json --url host1:7101,host2:7101',

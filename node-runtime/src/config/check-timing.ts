@@ -41,7 +41,7 @@ export function checkTiming(config: PartialConfig, genesis: Genesis | null): Pro
   if (problems.length === 0 && isOfPreset && (value.suspectAfterMs ?? 0) < (policy?.suspectAfterMs ?? 0)) {
     problems.push({
       path: path('suspectAfterMs'),
-      message: `${name('suspectAfterMs')} must not be below the genesis policy of cluster ${config.cluster}, suspectAfterMs = ${policy?.suspectAfterMs}: a faster preset needs a new network`,
+      message: `${name('suspectAfterMs')} must not be below the genesis policy of cluster ${config.cluster}, suspectAfterMs = ${policy?.suspectAfterMs}: the owner changes the preset with \`baton policy change\``,
     })
   }
   return problems

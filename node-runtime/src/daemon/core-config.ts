@@ -1,7 +1,8 @@
 /** The part of the configuration that the machines need. */
 
 import { assert } from '@baton/shared/assert'
-import { type KnownPolicies, withPolicies } from '@baton/shared/core/node/policies'
+import type { KnownPolicies } from '@baton/shared/core/node/io'
+import { withPolicies } from '@baton/shared/core/node/policies'
 import type { CoreNodeConfig } from '@baton/shared/core/node/state'
 import { patienceMs } from '@baton/shared/core/waits'
 import type { Trust } from '@baton/shared/crypto/authority-keys'

@@ -1,7 +1,7 @@
 /** What follows for a node from the policies that it knows (PO1). */
-import { isNewerPolicy } from '@baton/shared/cluster-policy'
+import { isNewerPolicy } from '@baton/shared/core/cluster-policy'
 import type { ConsensusTimeouts } from '@baton/shared/core/consensus/timeouts'
-import type { KnownPolicies } from '@baton/shared/core/node/policies'
+import type { KnownPolicies } from '@baton/shared/core/node/io'
 import type { Trust } from '@baton/shared/crypto/authority-keys'
 import { policiesOf } from '@baton/shared/crypto/policy-changes'
 import type { ClusterPolicy } from '@baton/shared/genesis'

@@ -24,6 +24,8 @@ const nodeSchema = z.object({
   reportAgeMs: z.number().nullable(),
   /** Control planes of earlier versions leave it out. */
   joinToken: z.string().nullable().optional(),
+  noFailover: z.boolean().optional(),
+  policyNumber: id.count.nullish(),
 })
 const admittedSchema = z.object({
   cluster: id.clusterId,
@@ -34,6 +36,7 @@ const admittedSchema = z.object({
   revoked: z.boolean(),
 })
 const nodesSchema = z.object({
+  recordedPolicy: id.count.optional(),
   nodes: z.array(nodeSchema).max(LIMITS.nodesPerCluster),
   /** Control planes of earlier versions do not list them. */
   neverStarted: z.array(admittedSchema).max(LIMITS.nodesPerCluster).default([]),
@@ -45,6 +48,8 @@ export type ListedNode = Readonly<z.infer<typeof nodeSchema>>
 export type AdmittedNode = Readonly<z.infer<typeof admittedSchema>>
 
 export interface ListedNodes {
+  /** Missing: the control plane is older than 0.3.0, and takes no change of a policy. */
+  readonly recordedPolicy?: number | undefined
   readonly nodes: readonly ListedNode[]
   readonly neverStarted: readonly AdmittedNode[]
 }

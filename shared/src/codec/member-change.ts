@@ -28,7 +28,7 @@ export const networkPolicySchema = z
     audit: genesisAuditSchema.optional(),
     ownerKeyWaitMs: z.int().min(1_000).max(LIMITS.ownerKeyWaitMs),
   })
-  .check(checkedBy(({ audit }) => auditProblem({ audit, clusters: [] })))
+  .check(checkedBy(({ audit }) => auditProblem({ audit })))
 
 const MOTIONS = [
   z.strictObject({ kind: z.literal('admit'), member: genesisClusterSchema.check(checkedBy(clusterProblem)) }),

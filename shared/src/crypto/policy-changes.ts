@@ -1,15 +1,26 @@
 /** The policies that follow from the owners' notices (PO1). */
-import { firstPolicy, isNewerPolicy, type NumberedPolicy, policyProblem } from '../cluster-policy.ts'
+
+import { firstPolicy, isNewerPolicy, type NumberedPolicy } from '../core/cluster-policy.ts'
 import type { RegistryInput } from '../core/registry/messages.ts'
 import { recordedPolicy } from '../core/registry/policy.ts'
 import type { Registry } from '../core/registry/types.ts'
-import type { GenesisCluster } from '../genesis.ts'
-import { clusterOf } from '../genesis-schema.ts'
+import type { ClusterPolicy, GenesisCluster } from '../genesis.ts'
+import { timingProblem } from '../genesis-timings.ts'
 import type { ClusterId } from '../ids.ts'
 import type { Trust } from './authority-keys.ts'
 import type { PolicyChange } from './statement-types.ts'
 
 type Changes = Pick<Trust, 'policyChanges'>
+
+/**
+ * PO2: other members bear these values too. `masterTtlMs` sets the pace of calls to the control plane and how long every link may be silent, and
+ * `recoverAfterMs` how often all masters report.
+ */
+const BOUNDS = [
+  { field: 'heartbeatMs', least: 10, most: 3_000 },
+  { field: 'masterTtlMs', least: 1_000, most: 20_000 },
+  { field: 'recoverAfterMs', least: 5_000, most: 86_400_000 },
+] as const
 
 /** The policy in force, as far as the notices in `trust` tell. */
 export function policyOf(trust: Changes, { cluster, policy }: GenesisCluster): NumberedPolicy {
@@ -39,12 +50,25 @@ export function policyChangeProblem(trust: Trust, known: GenesisCluster, change:
   return policyProblem(change.policy, known.policy)
 }
 
+/** PO2: why an owner cannot change to this policy, as one line; null if it can. @param first its values are allowed even beyond the bounds */
+export function policyProblem(policy: ClusterPolicy, first: ClusterPolicy): string | null {
+  if (policy.durability === 'required' && policy.syncReplicas === 0) {
+    return 'durability "required" needs at least 1 standby, but syncReplicas is 0'
+  }
+  for (const { field, least, most } of BOUNDS) {
+    const value = policy[field]
+    if (value !== first[field] && (value < least || value > most)) {
+      return `${field} (${value}) must be from ${least} to ${most}`
+    }
+  }
+  return timingProblem(policy)
+}
+
 /** The input that records the newest policy, unless the registry has it. For the authority and for arbiter nodes alike. */
-export function policyInputs(registry: Registry, trust: Trust): readonly RegistryInput[] {
+export function policyInputs(registry: Registry, trust: Changes): readonly RegistryInput[] {
   if (registry.status === 'absent') return []
   const change = trust.policyChanges?.get(registry.cluster)
-  const first = clusterOf(trust, registry.cluster)?.policy
-  if (change === undefined || first === undefined || !isNewerPolicy(change, recordedPolicy(registry))) return []
+  if (change === undefined || !isNewerPolicy(change, recordedPolicy(registry))) return []
   const { sequence, issuedAt, policy, reason } = change
-  return [{ kind: 'policy', sequence, issuedAt, policy, why: reason, firstDurability: first.durability }]
+  return [{ kind: 'policy', sequence, issuedAt, policy, why: reason }]
 }

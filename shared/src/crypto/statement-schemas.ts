@@ -4,7 +4,7 @@
  */
 
 import { z } from 'zod'
-import { clusterPolicySchema } from '../genesis-schema.ts'
+import { clusterPolicySchema } from '../genesis-cluster.ts'
 import * as id from '../id-schemas.ts'
 import { LIMITS } from '../limits.ts'
 import { REACH_FIELDS } from './reach.ts'
@@ -75,7 +75,7 @@ export const claim = z.object({
   restarted: z.literal(true).optional(),
   recover: z.literal(true).optional(),
   signs: z.literal(true).optional(),
-  durability: clusterPolicySchema.shape.durability.optional(),
+  policy: z.object({ sequence: id.count, durability: clusterPolicySchema.shape.durability }).optional(),
 })
 
 export const resignation = z.object({

@@ -3,7 +3,7 @@
  * kind, so that a statement cannot be accepted as one of another kind.
  */
 
-import type { NumberedPolicy } from '../cluster-policy.ts'
+import type { NumberedPolicy } from '../core/cluster-policy.ts'
 import type { ClusterPolicy } from '../genesis.ts'
 import type {
   ClusterId,
@@ -146,8 +146,8 @@ export interface Claim {
   readonly recover?: true | undefined
   /** With `restarted`: the cluster signs for a foreign engine, so only an operator lets it recover. */
   readonly signs?: true | undefined
-  /** PO4: that of the newest policy that the claimant has. Missing: it knows no change. */
-  readonly durability?: ClusterPolicy['durability'] | undefined
+  /** PO4: the newest policy that the claimant has. Missing: it knows no change. */
+  readonly policy?: { readonly sequence: number; readonly durability: ClusterPolicy['durability'] } | undefined
 }
 
 /** The registry's decision on a claim or reshape that another node has carried. Signed by the authority (RG12). */

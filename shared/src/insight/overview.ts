@@ -1,5 +1,5 @@
 /** The state of a network for people: facts and codes, from which a reader makes sentences in any language. Nothing is decided by it. */
-import type { NumberedPolicy } from '../cluster-policy.ts'
+import type { NumberedPolicy } from '../core/cluster-policy.ts'
 import { areLinked } from '../core/split/sides.ts'
 import type { ClusterPolicy, GenesisCluster } from '../genesis.ts'
 import type { ClusterId, NetworkId, NodeId, SiteId, UnixMs, Version } from '../ids.ts'
@@ -158,9 +158,12 @@ export function policyFacts({ policy, sequence }: NumberedPolicy): Pick<ClusterF
   return { policy, policyNumber: sequence }
 }
 
-/** PO6: the nodes that are heard and have an earlier policy than their cluster. */
-export function nodesBehindPolicy({ nodes, policyNumber = 0 }: ClusterFacts): readonly NodeFacts[] {
-  return nodes.filter((node) => node.up && node.policyNumber !== undefined && (node.policyNumber ?? 0) < policyNumber)
+/** PO6: whether the node is heard, and has an earlier policy than its cluster. */
+export function lacksPolicy(
+  cluster: Pick<ClusterFacts, 'policyNumber'>,
+  node: Pick<NodeFacts, 'policyNumber'>,
+): boolean {
+  return node.policyNumber !== undefined && (node.policyNumber ?? 0) < (cluster.policyNumber ?? 0)
 }
 
 /** Whether the facts include the sync set, bars and pauses. */

@@ -4,7 +4,15 @@ import type { ClusterId } from '../ids.ts'
 import { LIMITS } from '../limits.ts'
 import { type ClusterOutcome, NO_LOSS, withoutMaster } from './cluster-outcome.ts'
 import { explainLoss } from './loss.ts'
-import { type ClusterFacts, knowsRegistry, type NodeFacts, namesOf, type Overview, reachEachOther } from './overview.ts'
+import {
+  type ClusterFacts,
+  knowsRegistry,
+  lacksPolicy,
+  type NodeFacts,
+  namesOf,
+  type Overview,
+  reachEachOther,
+} from './overview.ts'
 import { missesMany, VOTING_ALERTS, type Voting, votingIn } from './voting.ts'
 
 /** A vote is missing now. */
@@ -40,6 +48,7 @@ const AT_RISK = [
   'node-cut-off',
   'node-barred',
   'node-lags',
+  'node-old-policy',
   'node-unhealthy',
 ] as const
 const ORDER = [...BROKEN, ...AT_RISK]
@@ -184,6 +193,7 @@ function ofNode({ controlPlaneUp, chain, split }: Overview, of: ClusterFacts, fa
     'node-down': !up && role !== 'master',
     'node-cut-off': missesMaster(of, facts) && !split,
     'node-barred': obstacles.includes('barred'),
+    'node-old-policy': lacksPolicy(of, facts),
     'node-lags': lags(facts) && !missesMaster(of, facts),
   })
   const ofNetwork: readonly string[] = namesOf({

@@ -135,7 +135,9 @@ export async function realNode() {
     greetings: { apiAddresses: new Map(), sites: new Map(), ended: new Map(), programsOf: () => ({}) },
     progress: chain.progress,
     availability,
-    notices: { aboutKeys: () => [], trust: world.genesis },
+    notices: { aboutKeys: () => [], all: () => [], trust: world.genesis },
+    // `daemon/membership.test.ts` has the notices that are stored.
+    takeNotice: async () => false,
   })
   const service = {
     ...ofMainThread,
@@ -188,6 +190,8 @@ export async function realNode() {
     'GET /v1/overview': [{ path: '/v1/overview' }],
     'GET /v1/availability/hour': [{ path: '/v1/availability/hour' }],
     'GET /v1/availability/day': [{ path: '/v1/availability/day' }],
+    'GET /v1/notices': [{ path: '/v1/notices' }],
+    'POST /v1/notices': [{ path: '/v1/notices', type: 'application/json', body: { statement: 'a.b.c' } }],
     'GET /v1/genesis': [{ path: '/v1/genesis' }],
     'GET /v1/blocks/summaries': [{ path: '/v1/blocks/summaries?to=1&limit=2' }],
     'GET /v1/status': [{ path: '/v1/status' }],

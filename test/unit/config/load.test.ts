@@ -143,7 +143,7 @@ const TABLE: readonly [what: string, edit: (text: string) => string, problems: r
     'a preset that suspects a master sooner than genesis does',
     (text) => `${text}[timing]\npreset = "fast"\n`,
     [
-      '31: suspectAfterMs = 40 (preset "fast") must not be below the genesis policy of cluster c1, suspectAfterMs = 500: a faster preset needs a new network',
+      '31: suspectAfterMs = 40 (preset "fast") must not be below the genesis policy of cluster c1, suspectAfterMs = 500: the owner changes the preset with `baton policy change`',
     ],
   ],
   [

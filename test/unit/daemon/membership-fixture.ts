@@ -1,10 +1,12 @@
 /** The membership of a node as its daemon runs it, with a real folder. Its links and messages are lists. */
+
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { NodeInput } from '@baton/shared/core/node/io'
 import { peekCertificate, verifyCertificate } from '@baton/shared/crypto/certificate-chain'
 import type { KeyPair } from '@baton/shared/crypto/keys'
+import { policiesOf } from '@baton/shared/crypto/policy-changes'
 import type { Mastership, NodeCertificate } from '@baton/shared/crypto/statement-types'
 import { signStatement } from '@baton/shared/crypto/statements'
 import type { Jws, NodeId, PublicKey } from '@baton/shared/ids'
@@ -12,6 +14,7 @@ import type { LinkedPeer } from '@baton/shared/ports/peer-links'
 import type { PeerMessage } from '@baton/shared/protocol/peer'
 import type { NodeView } from '@baton/shared/protocol/registry-view'
 import { onTestFinished } from 'vitest'
+import { consensusDefaults } from '../../../node-runtime/src/config/consensus-defaults.ts'
 import { Membership, type MembershipPorts } from '../../../node-runtime/src/daemon/membership/membership.ts'
 import type { LoggedRefusal } from '../../../node-runtime/src/daemon/peers/refusal-log.ts'
 import { NodeNotices } from '../../../node-runtime/src/identity/node-notices.ts'
@@ -72,6 +75,8 @@ export async function opened() {
     node: 'c1-a',
     cluster: C1,
     peers: [],
+    consensus: consensusDefaults(50, {}),
+    consensusSet: {},
     advertise: { peer: 'self:1' },
     authorityUrl: 'http://127.0.0.1:1',
   }
@@ -79,7 +84,11 @@ export async function opened() {
     config,
     identity: { keys: NODE, certificateJws: own.jws },
     notices,
-    state: () => ({ peers: { masterships }, election: { view: { orders } } }),
+    state: () => ({
+      config: { policies: policiesOf(GENESIS) },
+      peers: { masterships },
+      election: { view: { orders } },
+    }),
     enqueue: (input: NodeInput) => void fed.push(input),
     authority: () => ({ tellNotices: (fresh: readonly Jws[]) => void told.push(fresh), learnAgain: () => {} }),
     links: () => links,

@@ -108,6 +108,9 @@ export interface KnownNode extends HeardNode {
   readonly role: 'master' | 'standby' | 'ordinary'
   /** The id of the join token that admitted the node; null when the owner has signed its certificate directly. */
   readonly joinToken: string | null
+  readonly noFailover: boolean
+  /** PO6: the number of the policy that it has. Null: its program takes no change. Absent: it is not heard now. */
+  readonly policyNumber?: number | null
 }
 
 /** A node that may open a session and has never done so. */
@@ -122,6 +125,8 @@ export interface AdmittedNode {
 }
 
 export interface KnownNodes {
+  /** The number of the policy that the arbiter has recorded. */
+  readonly recordedPolicy: number
   readonly nodes: readonly KnownNode[]
   /** The most recent ones, at most as many as a cluster can have. */
   readonly neverStarted: readonly AdmittedNode[]

@@ -48,6 +48,7 @@ const nodes = createRoute({
       'Nodes',
       z
         .object({
+          recordedPolicy: z.int().openapi({ description: 'The number of the policy that the arbiter has recorded.' }),
           nodes: z.array(
             z.object({
               cluster: z.string(),
@@ -63,6 +64,11 @@ const nodes = createRoute({
               session: z.enum(['open', 'closed', 'none']),
               reportAgeMs: z.number().nullable(),
               joinToken: joinToken.openapi({ description: 'Null when the owner has signed the certificate directly.' }),
+              noFailover: z.boolean(),
+              policyNumber: z.int().nullish().openapi({
+                description:
+                  'The number of the policy that it has. Null: its program takes no change. Absent: it is not heard.',
+              }),
             }),
           ),
           neverStarted: z

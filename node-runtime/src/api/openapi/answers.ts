@@ -1,5 +1,7 @@
 /** What each route answers. Answers may gain fields, so no object is closed. A test holds real answers against these schemas. */
+
 import { ERROR_CODES, type ErrorCode } from '@baton/shared/errors'
+import { clusterPolicySchema } from '@baton/shared/genesis-cluster'
 import { genesisSchema } from '@baton/shared/genesis-schema'
 import { HASH_PATTERN } from '@baton/shared/ids'
 import { votingSchema } from '@baton/shared/insight/voting-schema'
@@ -184,6 +186,7 @@ const status = z.object({
   }),
   genesis: hash.describe('What a transaction of format 2 names.'),
   rules: z.object({ version: count, known: count, named: z.record(text, count), from: z.record(text, count) }),
+  policy: z.object({ number: count, ...clusterPolicySchema.shape }),
   durableIndex: count,
   heldIndex: count,
   current: flag,
@@ -337,6 +340,8 @@ export const ANSWERS: { readonly [Name in RouteName]: RouteAnswer } = {
   'GET /v1/availability/hour': { body: availability },
   'GET /v1/availability/day': { body: availability },
   'GET /v1/genesis': { body: named('Genesis', z.object(genesisSchema.shape)) },
+  'GET /v1/notices': { body: named('Notices', z.object({ notices: z.array(text) })) },
+  'POST /v1/notices': { body: named('NoticeTaken', z.object({ added: flag.describe('False: it was known.') })) },
   'GET /openapi.json': { body: named('OpenApi', z.looseObject({ openapi: text })) },
   'GET /console/': { body: 'text/html' },
   'GET /health': { body: health, orNot: true },

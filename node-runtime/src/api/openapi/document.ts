@@ -98,7 +98,10 @@ function parametersOf(place: 'path' | 'query' | 'header', schema: z.ZodObject | 
 
 function requestBodyOf({ json, cbor }: NonNullable<Route['body']>): object {
   const bytes = { type: 'string', format: 'binary', description: cbor }
-  return { required: true, content: { ...jsonOf(inline(json)), 'application/cbor': { schema: bytes } } }
+  return {
+    required: true,
+    content: { ...jsonOf(inline(json)), ...(cbor && { 'application/cbor': { schema: bytes } }) },
+  }
 }
 
 function jsonOf(schema: object): object {

@@ -4,7 +4,14 @@ import { guarded } from '../../program/command-io.ts'
 import { readDuration } from '../duration.ts'
 import { collect, URL_HELP } from '../node-urls.ts'
 import { addEvictAndClear } from '../operate/commands.ts'
-import { externalKeyOptions, OWNER_KEY_OPTION, signerHelp, takingJoinToken, wholeNumber } from '../options.ts'
+import {
+  externalKeyOptions,
+  OWNER_KEY_OPTION,
+  signerHelp,
+  takingJoinToken,
+  wholeNumber,
+  wholeNumberFromZero,
+} from '../options.ts'
 
 /** For what can never be undone. */
 const DRY_RUN = ['--dry-run', 'show what would end, and change nothing'] as const
@@ -19,6 +26,7 @@ export function addCommands(program: Command): void {
   addOwner(program)
   addAuthority(program)
   addRules(program)
+  addPolicy(program)
 }
 
 function addNode(program: Command): void {
@@ -219,6 +227,47 @@ function addRules(program: Command): void {
     .option('--yes', 'vote although some nodes do not answer, or although the height is close')
     .option('--json', 'print one JSON object')
     .action(guarded(async (version, options) => (await import('./rules-vote.ts')).rulesVote(version, options)))
+}
+
+function addPolicy(program: Command): void {
+  const policy = program.command('policy').description('show and change the policies of clusters and of the network')
+  const asking = (command: Command) =>
+    command
+      .option('--authority-url <url>', 'address of the control plane (default: $BATON_AUTHORITY_URL)')
+      .option('--url <address>', 'API address of a node of the cluster, in place of the control plane', collect)
+      .option('--json', 'print JSON')
+  const choice = (flags: string, description: string, choices: readonly string[]) =>
+    new Option(flags, description).choices(choices)
+  const dryRun = ['--dry-run', 'show what would change, and change nothing'] as const
+  asking(policy.command('show', { isDefault: true }))
+    .description('show the policies in force, and the nodes that lack them')
+    .option('--genesis <file>', 'genesis document of the network', 'genesis.json')
+    .option('--cluster <name>', 'only this cluster')
+    .action(guarded(async (options) => (await import('./policy-show.ts')).policyShow(options)))
+  asking(signed(policy.command('change')))
+    .description('change the policy of your cluster while it runs; what no option names stays as it is')
+    .requiredOption('--cluster <name>', 'cluster of the owner')
+    .requiredOption('--reason <text>', 'reason, visible to all members')
+    .addOption(choice('--preset <name>', 'timing between the hosts', ['fast', 'lan', 'metro', 'wan']))
+    .option('--heartbeat-ms <ms>', 'time between heartbeats, in place of that of the preset', wholeNumber)
+    .option('--suspect-after-ms <ms>', 'silence after which a master is suspected', wholeNumber)
+    .option('--master-ttl-ms <ms>', 'silence after which the arbiter gives a master up', wholeNumber)
+    .addOption(choice('--durability <kind>', 'whether a master goes on without a standby', ['preferred', 'required']))
+    .option('--standbys <n>', 'standbys that must have a log entry on disk', wholeNumberFromZero)
+    .addOption(choice('--recovery <kind>', 'who lets the cluster recover', ['automatic', 'operator']))
+    .option('--recover-after <time>', 'silence of the whole sync set before a recovery, such as 30s', duration)
+    .option('--settle-time <time>', 'wait before an unforced switch back, such as 5m', duration)
+    .option('--switches-per-hour <n>', 'unforced switches away from a living master', wholeNumber)
+    .addOption(choice('--bars-end <kind>', 'what ends the bar on a node', ['verified', 'operator']))
+    .option('--out <file>', 'file for the signed policy; without an address, it is sent later with `baton policy send`')
+    .option(...dryRun)
+    .action(guarded(async (options) => (await import('./policy-change.ts')).policyChange(options)))
+  asking(policy.command('send'))
+    .description('check and send a policy that was signed on an offline machine')
+    .argument('<file>', 'file written by `baton policy change --out`')
+    .option('--genesis <file>', 'genesis document of the network', 'genesis.json')
+    .option(...dryRun)
+    .action(guarded(async (file, options) => (await import('./policy-send.ts')).policySend(file, options)))
 }
 
 function revoking(command: Command): Command {

@@ -43,7 +43,7 @@ const roundTripsSchema = z.object({
   sites: z.array(z.object({ site: z.string(), ms: z.number() })),
   controlPlaneMs: z.number().nullable(),
 })
-const overviewSchema = z.looseObject({
+export const overviewSchema = z.looseObject({
   network: z.string(),
   clusters: z.array(z.looseObject({ nodes: z.array(nodeSchema) })).max(LIMITS.clusters),
   roundTrips: z.array(roundTripsSchema).max(1).default([]),

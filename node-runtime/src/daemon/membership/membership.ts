@@ -6,7 +6,9 @@ import type { NodeInput } from '@baton/shared/core/node/io'
 import type { NodeState } from '@baton/shared/core/node/state'
 import { peekCertificate, replacedBy } from '@baton/shared/crypto/certificate-chain'
 import type { NodeCertificate, Revocation } from '@baton/shared/crypto/statement-types'
+import { BatonError } from '@baton/shared/errors'
 import type { ClusterId, Jws, NodeId, UnixMs } from '@baton/shared/ids'
+import { LIMITS } from '@baton/shared/limits'
 import type { Log } from '@baton/shared/ports/log'
 import type { LinkedPeer, RefusedLink } from '@baton/shared/ports/peer-links'
 import type { Roster } from '@baton/shared/protocol/peer'
@@ -188,13 +190,30 @@ export class Membership {
     for (const { refusal } of refused) {
       this.#ports.refusals.refused({ event: 'notice-refused', kind: 'forged', source, ...refusal })
     }
-    if (fresh.length === 0) return
+    if (fresh.length > 0) this.#spread(fresh, from !== null)
+  }
+
+  /** A notice from a client of the API. False if it was known. @throws BatonError STATEMENT_INVALID, BAD_REQUEST, BUSY */
+  async takeNotice(statement: Jws): Promise<boolean> {
+    if (this.#sweep === undefined) throw new BatonError('BUSY', 'this node is still starting')
+    const { fresh, refused } = await this.#notices.take([statement], this.#ports.wallNow())
+    const [first] = refused
+    if (first !== undefined) throw new BatonError(first.refusal.code, first.refusal.why)
+    if (fresh.length > 0) this.#spread(fresh, true)
+    if (this.#notices.all().includes(statement)) return fresh.length > 0
+    throw new BatonError(
+      'BAD_REQUEST',
+      `its cluster has no place left among the ${LIMITS.notices} notices of the network`,
+    )
+  }
+
+  #spread(fresh: readonly Jws[], tellsAuthority: boolean): void {
     this.#learnPolicies()
     this.#learnRevoked()
     this.#closeRevoked()
     this.#ports.authority().learnAgain()
     void this.#watch.look()
-    if (from !== null) this.#ports.authority().tellNotices(fresh)
+    if (tellsAuthority) this.#ports.authority().tellNotices(fresh)
     for (const { node } of this.#ports.links().open()) this.#send(node, { t: 'roster', nodes: [], notices: fresh })
   }
 

@@ -106,6 +106,7 @@ export function statusPart(base: Base, needs: StatusNeeds): StatusPart {
     version: VERSION,
     peers: () => membership.book.peers(),
     notices,
+    takeNotice: (statement) => membership.takeNotice(statement),
     greetings,
     work,
     repair,

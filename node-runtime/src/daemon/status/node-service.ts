@@ -58,7 +58,8 @@ export interface NodeServicePorts {
   readonly version: string
   /** All other nodes: those in the configuration, and those that joined later (ID3). */
   readonly peers: () => ReadonlyMap<NodeId, PeerAddress>
-  readonly notices: Pick<NodeNotices, 'aboutKeys' | 'trust'>
+  readonly notices: Pick<NodeNotices, 'aboutKeys' | 'all' | 'trust'>
+  readonly takeNotice: NodeService['takeNotice']
   /** API addresses, sites, program versions and last errors of other nodes, as they have told them. */
   readonly greetings: Pick<Greetings, 'apiAddresses' | 'sites' | 'ended' | 'programsOf'>
 }
@@ -130,6 +131,7 @@ export function nodeService(ports: NodeServicePorts): NodeService {
         named: Object.fromEntries(chain.votes.named),
         from: Object.fromEntries(chain.votes.from),
       },
+      policy: policy(),
       durableIndex: durableIndex(guard),
       heldIndex: guard.role.kind === 'leading' ? guard.role.held : guard.knownHeld,
       current: isCurrent(state()),
@@ -156,6 +158,14 @@ export function nodeService(ports: NodeServicePorts): NodeService {
       uptimeMs: Math.round(ports.now() - startedAt),
       residentBytes: process.memoryUsage.rss(),
     }
+  }
+
+  /** Before the first change, the file of this node may replace values of genesis. */
+  function policy(): NonNullable<NodeStatus['policy']> {
+    const { policies, election, guard } = state().config
+    const { sequence, policy } = policies.get(config.cluster)!
+    const { heartbeatMs, suspectAfterMs } = election
+    return { number: sequence, ...policy, heartbeatMs, suspectAfterMs, syncReplicas: guard.syncReplicas }
   }
 
   function arbiter(): NodeStatus['arbiter'] {
@@ -189,6 +199,8 @@ export function nodeService(ports: NodeServicePorts): NodeService {
     availability: (period) => ports.availability.view(period),
     votesAt: (height) => ports.availability.runAt(height),
     genesis: () => config.genesis,
+    notices: () => ports.notices.all(),
+    takeNotice: ports.takeNotice,
     health: () => ({ voting: ports.engine.voting(), ...healthOf(ports.reasons(), !isLeading(state())) }),
     isMaster: () => isLeading(state()),
     isStandby,

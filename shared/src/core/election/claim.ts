@@ -72,7 +72,7 @@ export function makeClaim(
     ...(restarted === undefined ? {} : { restarted: true }),
     ...(recover ? { recover } : {}),
     ...(restarted?.signs ? { signs: true } : {}),
-    ...(change === undefined ? {} : { durability: change.durability }),
+    ...(change === undefined ? {} : { policy: { sequence: change.sequence, durability: change.durability } }),
   }
 }
 

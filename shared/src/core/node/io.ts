@@ -12,7 +12,9 @@ import type { Lane } from '../../protocol/flow.ts'
 import type { PeerMessage } from '../../protocol/peer.ts'
 import type { RegistryView } from '../../protocol/registry-view.ts'
 import type { MissedRun, ResultEntry } from '../audit/types.ts'
+import type { NumberedPolicy } from '../cluster-policy.ts'
 import type { Proposal, Vote } from '../consensus/messages.ts'
+import type { ConsensusTimeouts } from '../consensus/timeouts.ts'
 import type { ConsensusEvent } from '../consensus/types.ts'
 import type { ElectionInput } from '../election/inputs.ts'
 import type { ElectionEvent } from '../election/outputs.ts'
@@ -25,7 +27,12 @@ import type { RecoveredBy } from '../registry/messages.ts'
 import type { SignLock, SignPlace, SignRequest } from '../signer/sign-rules.ts'
 import type { HashFunction, Moment } from '../step.ts'
 import type { BlockFacts } from './facts.ts'
-import type { KnownPolicies } from './policies.ts'
+
+/** The newest policy of each cluster, and the timeouts of consensus that suit that of this one. */
+export interface KnownPolicies {
+  readonly policies: ReadonlyMap<ClusterId, NumberedPolicy>
+  readonly timeouts: ConsensusTimeouts
+}
 
 /** A verified mastership and the contents of its grant. */
 export interface VerifiedGrant {

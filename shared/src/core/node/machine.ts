@@ -35,10 +35,10 @@ import { signedBefore, signForEngine } from './log/sign-for-engine.ts'
 import { endRecovery } from './mastership/leadership.ts'
 import { learnGrants } from './mastership/mastership.ts'
 import { noteEngine, runElection, startElection } from './mastership/run-election.ts'
+import { takePolicies } from './mastership/take-policies.ts'
 import { changeLink, receivePlain, receiveProbe } from './peer-inputs.ts'
 import { followChainElsewhere } from './peers/chain-elsewhere.ts'
 import { endLag, noteHeight } from './peers/peer-heights.ts'
-import { type KnownPolicies, withPolicies } from './policies.ts'
 import { noteArriving, noteSending } from './progress.ts'
 import { hearWitness, tendRecovery } from './recovery/recovery.ts'
 import { storeNodes } from './restart/known-nodes.ts'
@@ -178,14 +178,6 @@ function start(step: CurrentStep, nonceSeed: string): void {
   const credentials = [...step.state.log.unverified.values()]
   if (credentials.length > 0) step.send.push({ kind: 'verifyCredentials', credentials })
   executeNext(step)
-}
-
-/** A height that runs keeps its timeouts. */
-function takePolicies(step: CurrentStep, known: KnownPolicies): void {
-  const config = withPolicies(step.state.config, known)
-  step.state = { ...step.state, config }
-  runGuard(step, { kind: 'policy', policy: config.guard })
-  runElection(step, { kind: 'configured', config: config.election })
 }
 
 function showRegistry(step: CurrentStep, view: RegistryView): void {

@@ -1,11 +1,12 @@
 /** The policies of the clusters in the configuration of a node (PO1). */
+
 import type { ClusterPolicy } from '../../genesis.ts'
 import type { ClusterId, Ms } from '../../ids.ts'
 import { linkSilenceMs, patienceMs } from '../waits.ts'
+import type { KnownPolicies } from './io.ts'
 import type { CoreNodeConfig } from './state.ts'
 
 type Policies = CoreNodeConfig['policies']
-export type KnownPolicies = Pick<CoreNodeConfig, 'policies' | 'timeouts'>
 
 /** From the first change on, the policy of its cluster replaces the timings and the replication that the node was configured with. */
 export function withPolicies(config: CoreNodeConfig, { policies, timeouts }: KnownPolicies): CoreNodeConfig {

@@ -1,8 +1,8 @@
 /** The state of one node: that of each machine, and one slice for each folder. */
 
-import type { NumberedPolicy } from '../../cluster-policy.ts'
 import type { Genesis } from '../../genesis.ts'
 import type { ClusterId, Height } from '../../ids.ts'
+import type { NumberedPolicy } from '../cluster-policy.ts'
 import type { ConsensusTimeouts } from '../consensus/timeouts.ts'
 import type { ConsensusState } from '../consensus/types.ts'
 import type { ElectionConfig, ElectionState } from '../election/types.ts'

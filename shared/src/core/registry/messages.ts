@@ -19,17 +19,10 @@ import type {
 import type { EngineReport } from '../../protocol/engine-report.ts'
 import type { OrderView, SwitchoverView } from '../../protocol/registry-view.ts'
 import type { Wait } from '../../protocol/wait.ts'
+import type { NumberedPolicy } from '../cluster-policy.ts'
 import type { Move } from '../split/witness.ts'
 import type { Moment, Step } from '../step.ts'
-import type {
-  Acknowledged,
-  Created,
-  ForeignSilence,
-  RecordedChange,
-  RegisteredNode,
-  RegistryState,
-  StoredGrant,
-} from './types.ts'
+import type { Acknowledged, Created, ForeignSilence, RegisteredNode, RegistryState, StoredGrant } from './types.ts'
 
 /** Where a reply goes: the session or HTTP request that asked, and the number it gave the request. */
 export interface RequestRef {
@@ -129,7 +122,7 @@ export type RegistryInput =
       readonly why: string
     }
   /** The owner has changed the policy of the cluster (PO1). */
-  | ({ readonly kind: 'policy'; readonly policy: ClusterPolicy; readonly why: string } & RecordedChange)
+  | ({ readonly kind: 'policy'; readonly why: string } & NumberedPolicy)
   | { readonly kind: 'sessionOpened'; readonly node: NodeId; readonly session: string }
   | { readonly kind: 'sessionClosed'; readonly node: NodeId; readonly session: string }
   | { readonly kind: 'report'; readonly node: NodeId; readonly session: string; readonly report: Report }

@@ -1,8 +1,9 @@
 /** The policy that the registry enforces, and its change by the owner (PO1, PO4). */
-import { describeChanges, firstPolicy, isNewerPolicy, type NumberedPolicy } from '../../cluster-policy.ts'
+
 import type { Claim } from '../../crypto/statement-types.ts'
 import type { Version } from '../../ids.ts'
 import { LIMITS } from '../../limits.ts'
+import { describeChanges, firstPolicy, isNewerPolicy, type NumberedPolicy } from '../cluster-policy.ts'
 import { stepOf } from '../step.ts'
 import { refusal } from './eligibility/electable.ts'
 import type { Refusal, RegistryInput, RegistryStep } from './messages.ts'
@@ -20,13 +21,13 @@ export function recordedPolicy({ policy, policyChange }: Created): NumberedPolic
 export function changePolicy(state: RegistryState & { readonly registry: Created }, input: Input): RegistryStep {
   const before = state.registry
   if (!isNewerPolicy(input, recordedPolicy(before))) return stepOf(state)
-  const { sequence, issuedAt, policy, firstDurability } = input
+  const { sequence, issuedAt, policy } = input
   const version = (before.version + 1) as Version
   const registry = withinSwitchLimit({
     ...before,
     version,
     policy,
-    policyChange: { sequence, issuedAt, firstDurability },
+    policyChange: { sequence, issuedAt, requiredSince: requiredSince(before, input) },
   })
   const { write, send } = changed(registry)
   const why = `policy ${sequence}: ${describeChanges(before.policy, policy)} (${input.why})`
@@ -41,6 +42,12 @@ export function changePolicy(state: RegistryState & { readonly registry: Created
   )
 }
 
+/** A policy that this registry has skipped may have been `preferred`. */
+function requiredSince(before: Created, { sequence }: Input): number {
+  const wasRequired = before.policy.durability === 'required' && sequence <= recordedPolicy(before).sequence + 1
+  return wasRequired ? (before.policyChange?.requiredSince ?? 0) : sequence
+}
+
 /** EL8: only as many switches are remembered as the policy allows. */
 function withinSwitchLimit(registry: Created): Created {
   if (registry.status !== 'founded') return registry
@@ -51,7 +58,9 @@ function withinSwitchLimit(registry: Created): Created {
 /** PO4: a node that has missed a change to `required` would go on alone as master. */
 export function durabilityRefusal({ policy, policyChange }: Created, claim: Claim): Refusal | null {
   if (policyChange === undefined || policy.durability !== 'required') return null
-  if ((claim.durability ?? policyChange.firstDurability) === 'required') return null
+  // An owner may have signed two policies with one number.
+  if ((claim.policy?.sequence ?? 0) >= policyChange.requiredSince && claim.policy?.durability !== 'preferred')
+    return null
   const why = `${claim.node} does not have policy ${policyChange.sequence} yet, which requires a standby`
   return refusal('NOT_ELECTABLE', why, policy.suspectAfterMs)
 }

@@ -1,6 +1,5 @@
 /** State of one cluster's mastership: the registry, which the authority stores, and the hearing, which it keeps in memory only. */
 
-import type { NumberedPolicy } from '../../cluster-policy.ts'
 import type { Grant, NodeCertificate, Reshape } from '../../crypto/statement-types.ts'
 import type { ClusterPolicy } from '../../genesis.ts'
 import type {
@@ -25,6 +24,7 @@ import type {
   SwitchoverView,
 } from '../../protocol/registry-view.ts'
 import type { Wait } from '../../protocol/wait.ts'
+import type { NumberedPolicy } from '../cluster-policy.ts'
 
 /** A registered node. Its certificate was verified up to the cluster's owner key when the node opened a session. */
 export interface RegisteredNode extends NodeView, Pick<NodeCertificate, 'key' | 'expiresAt'> {
@@ -83,8 +83,8 @@ export interface Switches {
 }
 
 export interface RecordedChange extends Pick<NumberedPolicy, 'sequence' | 'issuedAt'> {
-  /** What a node keeps that knows no change (PO4). */
-  readonly firstDurability: ClusterPolicy['durability']
+  /** While durability is `required`: all policies from this number on have had it (PO4). */
+  readonly requiredSince: number
 }
 
 interface Registered {

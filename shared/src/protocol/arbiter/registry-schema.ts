@@ -25,9 +25,7 @@ const registered = {
   cluster: id.clusterId,
   founder: id.nodeId,
   policy: clusterPolicySchema,
-  policyChange: z
-    .object({ sequence: id.count, issuedAt: id.unixMs, firstDurability: clusterPolicySchema.shape.durability })
-    .optional(),
+  policyChange: z.object({ sequence: id.count, issuedAt: id.unixMs, requiredSince: id.count }).optional(),
   generation: id.generation,
   version: id.version,
   members: z.array(registeredNodeSchema).max(nodes),

@@ -270,6 +270,7 @@ export class Authority {
     const { state } = this.#decider
     const { cluster, genesis, revocations } = this.#admission
     return {
+      recordedPolicy: state.registry.status === 'absent' ? 0 : (state.registry.policyChange?.sequence ?? 0),
       nodes: knownNodes(cluster, state, this.#parts.clock.now()),
       neverStarted: neverStarted({ cluster, trust: genesis, revocations, state, uses: this.#enrolment.uses() }),
     }

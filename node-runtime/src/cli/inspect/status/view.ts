@@ -1,4 +1,5 @@
 /** What `baton status` prints: a few named nodes, or a whole network. */
+
 import { quorum } from '@baton/shared/core/ledger/types'
 import { VOTING_ALERTS } from '@baton/shared/insight/voting'
 import type { Split } from '@baton/shared/protocol/split'
@@ -7,6 +8,7 @@ import { askNode, type Told } from './ask-node.ts'
 import { chainLine, chainOf } from './chain-line.ts'
 import { roundTripLines, unreachedLines } from './link-lines.ts'
 import { type OwnNode, whySilent } from './own-node.ts'
+import { policyLines } from './policy-lines.ts'
 import { masterlessLines, networkTable, nodeTable, problemLines, problemsOf } from './render.ts'
 import { splitIn, splitLines } from './split-lines.ts'
 import { mastersElsewhere, type Start } from './start.ts'
@@ -51,7 +53,17 @@ export async function viewNodes(urls: readonly string[], json: boolean): Promise
   )
   const last =
     split !== null ? splitLines(split) : chain === null ? [] : [chainLine(chain, Date.now(), ofEngines.length > 0)]
-  return { lines: [...ofEngines, nodeTable(told), ...explained, ...voteShareLines(statuses), ...last], ...found }
+  return {
+    lines: [
+      ...ofEngines,
+      nodeTable(told),
+      ...explained,
+      ...policyLines(statuses),
+      ...voteShareLines(statuses),
+      ...last,
+    ],
+    ...found,
+  }
 }
 
 export async function viewNetwork(surveyor: Surveyor, start: Start, json: boolean): Promise<View> {
@@ -97,6 +109,7 @@ export async function viewNetwork(surveyor: Surveyor, start: Start, json: boolea
     first,
     [table],
     problems,
+    policyLines(statuses),
     [...voteShareLines(statuses), ...roundTripLines(statuses)],
   ].filter((part) => part.length > 0)
   return { lines: [parts.map((part) => part.join('\n')).join('\n\n')], ...found }

@@ -96,6 +96,13 @@ function OneCluster({ seen, facts }: Shown) {
           <small>{operation.as(operator.name)}</small>
         </Card>
       )}
+      <Card title={texts.policy(facts.policyNumber ?? 0)}>
+        <p class="soft">
+          {Object.entries(facts.policy)
+            .map(([field, value]) => `${field} ${typeof value === 'number' ? number(value) : value}`)
+            .join(' · ')}
+        </p>
+      </Card>
       <Card title={texts.switches}>
         {operator ? <Switches seen={seen} facts={facts} /> : <p class="soft">{needsToken[place]}</p>}
       </Card>

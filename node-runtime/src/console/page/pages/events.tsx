@@ -26,6 +26,7 @@ const GROUPS = new Map<'switches' | 'acts' | 'refusals', typeof EVENT_KINDS>([
       'evicted',
       'bar-lifted',
       'revoked',
+      'policy-changed',
       'fencing-confirmed',
       'data-loss-allowed',
       'recovery-ended',

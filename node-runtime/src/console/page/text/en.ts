@@ -160,6 +160,7 @@ export const en = {
     'node-down': (name: string) => `${name} is down.`,
     'node-cut-off': (name: string) => `${name} runs, but has no link with its master.`,
     'node-barred': (name: string) => `${name} is barred from election.`,
+    'node-old-policy': (name: string) => `${name} lacks the newest policy of its cluster.`,
     'node-lags': (name: string) => `${name} lags behind its cluster.`,
     'node-unhealthy': (name: string) => `${name} reports a problem.`,
   },
@@ -194,6 +195,7 @@ export const en = {
     'node-down': 'Start it, or check its network.',
     'node-cut-off': 'Check the network between them.',
     'node-barred': 'Wait until it has verified the chain, or clear it.',
+    'node-old-policy': 'If this lasts, upgrade it, or check its links.',
     'node-lags': 'If it does not catch up, check its disk and network.',
     'node-unhealthy': 'See its log.',
   },
@@ -232,6 +234,7 @@ export const en = {
   },
   cluster: {
     all: 'Clusters',
+    policy: (number: number) => (number === 0 ? 'Policy of genesis' : `Policy ${number}`),
     none: (name: string) => `The network has no cluster ${name}.`,
     yes: (name: string, to: string) => `${name} could fail over now, to ${to}.`,
     when: (master: string, after: string) =>

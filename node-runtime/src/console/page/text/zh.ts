@@ -162,6 +162,7 @@ export const zh: Dictionary = {
     'node-down': (name) => `${name} 已离线。`,
     'node-cut-off': (name) => `${name} 正在运行，但与其主节点没有连接。`,
     'node-barred': (name) => `${name} 已被禁止参选。`,
+    'node-old-policy': (name) => `${name} 尚未获得所在集群的最新策略。`,
     'node-lags': (name) => `${name} 落后于所在集群。`,
     'node-unhealthy': (name) => `${name} 报告了问题。`,
   },
@@ -194,6 +195,7 @@ export const zh: Dictionary = {
     'node-down': '请启动该节点或检查其网络。',
     'node-cut-off': '请检查它们之间的网络。',
     'node-barred': '请等待它验证完链，或手动解除禁选。',
+    'node-old-policy': '如果一直如此，请升级该节点或检查其连接。',
     'node-lags': '如果它一直追不上，请检查其磁盘和网络。',
     'node-unhealthy': '请查看该节点的日志。',
   },
@@ -232,6 +234,7 @@ export const zh: Dictionary = {
   },
   cluster: {
     all: '集群列表',
+    policy: (number) => (number === 0 ? '创世文件中的策略' : `策略 ${number}`),
     none: (name) => `网络中没有集群 ${name}。`,
     yes: (name, to) => `${name} 现在可以故障切换到 ${to}。`,
     when: (master, after) => `如果 ${master} 的进程退出，立即切换；如果它失去响应，约 ${after}后切换。`,

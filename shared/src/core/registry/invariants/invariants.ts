@@ -1,6 +1,9 @@
 /** Invariants of every registry step. Checked in production and in unit, property and simulation tests. */
+
 import { compareTokens } from '../../../ids.ts'
+import { isNewerPolicy } from '../../cluster-policy.ts'
 import type { RegistryStep } from '../messages.ts'
+import { recordedPolicy } from '../policy.ts'
 import { type Created, type FoundedRegistry, type RegistryState, tokenOf } from '../types.ts'
 import { brokenActiveOrders, brokenOrders } from './order-invariants.ts'
 import { brokenFreeze, brokenSuccession } from './succession-invariants.ts'
@@ -17,6 +20,7 @@ export function brokenInvariants(before: RegistryState, step: RegistryStep): rea
   if (was.status !== 'absent' && is.status !== 'absent') {
     if (registryDiffers(was, is) && is.version <= was.version) broken.push('RG1: a change did not raise the version')
     if (!registryDiffers(was, is) && is.version !== was.version) broken.push('RG1: the version rose without a change')
+    if (isNewerPolicy(recordedPolicy(was), recordedPolicy(is))) broken.push('PO1: an earlier policy came back')
     broken.push(...brokenFreeze(was, is, grants))
   }
   if (was.status === 'founded' && is.status === 'founded') {

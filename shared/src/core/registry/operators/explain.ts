@@ -1,5 +1,7 @@
 /** Explains to operators whether the cluster could fail over now, to which node, and what is missing. Decides nothing. */
+
 import { formatToken, type Instant, type NodeId } from '../../../ids.ts'
+import { describeLag, describePolicy } from '../../cluster-policy.ts'
 import { areLinked } from '../../split/sides.ts'
 import { electionRefusal, hasRestarted, logIsShort } from '../eligibility/electable.ts'
 import { whyFrozen } from '../eligibility/freeze.ts'
@@ -74,6 +76,7 @@ export function explain(
       masterLine(registry, hearing, masterHeardMs),
       ...candidates.map(candidateLine),
       ...activeOperations(registry, hearing, context),
+      ...policyLines(registry, hearing, context),
     ],
     candidates,
     switchover: switchoverNow(registry, hearing, context, ofEngine),
@@ -105,6 +108,18 @@ function cutLines(registry: FoundedRegistry, hearing: Hearing, context: Registry
     `${master} reaches too few masters to decide a block: they are down, or beyond a cut. baton status says which.`,
     ...lines,
   ]
+}
+
+/** PO6. Nothing while the cluster has the policy of genesis. */
+function policyLines(registry: FoundedRegistry, hearing: Hearing, { now }: RegistryContext): readonly string[] {
+  const { policy, policyChange, members } = registry
+  if (policyChange === undefined) return []
+  const behind = [...members.keys()].sort().flatMap((node) => {
+    const report = freshReport(registry, hearing, node, now)
+    const isBehind = report !== null && (report.policy ?? 0) < policyChange.sequence
+    return isBehind ? [`${describeLag(node, report.policy ?? null)}.`] : []
+  })
+  return [`Policy ${policyChange.sequence} is in force: ${describePolicy(policy)}.`, ...behind]
 }
 
 function switchoverNow(

@@ -1,4 +1,5 @@
 /** `baton node list`: the nodes of a cluster with the contents of their certificates and their connections, and admitted ones that never started. */
+import { freshReport } from '@baton/shared/core/registry/nodes/cut'
 import type { RegisteredNode, RegistryState } from '@baton/shared/core/registry/types'
 import type { Trust } from '@baton/shared/crypto/authority-keys'
 import { peekCertificate } from '@baton/shared/crypto/certificate-chain'
@@ -23,12 +24,15 @@ export function knownNodes(cluster: ClusterId, state: RegistryState, now: Instan
   return sorted.map((registered) => {
     const { key, peerAddress, apiAddress, expiresAt, revoked = false, node, certificate } = registered
     const said = { key, peerAddress, apiAddress, expiresAt, revoked, barred: registry.bars.includes(node) }
+    const report = registry.status === 'founded' ? freshReport(registry, state.hearing, node, now) : null
     return {
       cluster,
       ...heardNode(state, registered, now),
       ...said,
       role: roleOf(registered),
       joinToken: joinTokenOf(certificate),
+      noFailover: registered.noFailover,
+      ...(report === null ? {} : { policyNumber: report.policy ?? null }),
     }
   })
 }

@@ -1,7 +1,6 @@
-/** The policy of a cluster as its owner changes it (PO1, PO2): which change counts, which is allowed, and what it changes. */
-import type { ClusterPolicy } from './genesis.ts'
-import { timingProblem } from './genesis-timings.ts'
-import type { UnixMs } from './ids.ts'
+/** The policy of a cluster as its owner changes it (PO1): which change counts, and what it changes. */
+import { type ClusterPolicy, TIMING_PRESETS } from '../genesis.ts'
+import type { UnixMs } from '../ids.ts'
 
 export interface NumberedPolicy {
   /** 0: the policy with which the cluster was admitted. Then one more for each change. */
@@ -11,7 +10,7 @@ export interface NumberedPolicy {
   readonly policy: ClusterPolicy
 }
 
-export const POLICY_FIELDS = [
+const POLICY_FIELDS = [
   'heartbeatMs',
   'suspectAfterMs',
   'masterTtlMs',
@@ -27,16 +26,6 @@ export const POLICY_FIELDS = [
 
 export type PolicyField = (typeof POLICY_FIELDS)[number]
 
-/**
- * PO2: other members bear these values too. `masterTtlMs` sets the pace of calls to the control plane and how long every link may be silent, and
- * `recoverAfterMs` how often all masters report.
- */
-const BOUNDS = [
-  { field: 'heartbeatMs', least: 10, most: 3_000 },
-  { field: 'masterTtlMs', least: 1_000, most: 20_000 },
-  { field: 'recoverAfterMs', least: 5_000, most: 86_400_000 },
-] as const
-
 export function firstPolicy(policy: ClusterPolicy): NumberedPolicy {
   return { sequence: 0, issuedAt: 0 as UnixMs, policy }
 }
@@ -47,20 +36,6 @@ export function isNewerPolicy(a: NumberedPolicy, b: NumberedPolicy): boolean {
   if (order !== 0) return order > 0
   const [field] = changedFields(b.policy, a.policy)
   return field !== undefined && policyValue(a.policy, field) > policyValue(b.policy, field)
-}
-
-/** PO2: why an owner cannot change to this policy, as one line; null if it can. @param first its values are allowed even beyond the bounds */
-export function policyProblem(policy: ClusterPolicy, first: ClusterPolicy): string | null {
-  if (policy.durability === 'required' && policy.syncReplicas === 0) {
-    return 'durability "required" needs at least 1 standby, but syncReplicas is 0'
-  }
-  for (const { field, least, most } of BOUNDS) {
-    const value = policy[field]
-    if (value !== first[field] && (value < least || value > most)) {
-      return `${field} (${value}) must be from ${least} to ${most}`
-    }
-  }
-  return timingProblem(policy)
 }
 
 export function policyValue(policy: ClusterPolicy, field: PolicyField): number | string {
@@ -77,4 +52,27 @@ export function describeChanges(before: ClusterPolicy, after: ClusterPolicy): st
     (one) => `${one} ${policyValue(before, one)} → ${policyValue(after, one)}`,
   )
   return changes.length === 0 ? 'the same values' : changes.join(', ')
+}
+
+/** The name of the preset with these timings, or the timings. */
+export function describeTimings({ heartbeatMs, suspectAfterMs, masterTtlMs }: ClusterPolicy): string {
+  const [preset] =
+    Object.entries(TIMING_PRESETS).find(
+      ([, its]) =>
+        its.heartbeatMs === heartbeatMs && its.suspectAfterMs === suspectAfterMs && its.masterTtlMs === masterTtlMs,
+    ) ?? []
+  return preset ?? `${heartbeatMs}/${suspectAfterMs}/${masterTtlMs} ms`
+}
+
+/** Such as `timings wan, durability required, 2 standbys, recovery automatic`. */
+export function describePolicy(policy: ClusterPolicy): string {
+  const { durability, syncReplicas, recovery } = policy
+  const standbys = `${syncReplicas} standby${syncReplicas === 1 ? '' : 's'}`
+  return `timings ${describeTimings(policy)}, durability ${durability}, ${standbys}, recovery ${recovery}`
+}
+
+/** PO6. @param number null: the node's program takes no change */
+export function describeLag(node: string, number: number | null): string {
+  if (number === null) return `${node} keeps the policy of genesis, because its program is older than 0.3.0: upgrade it`
+  return `${node} still has policy ${number}: it gets the new one from the control plane or any linked node`
 }

@@ -1,0 +1,103 @@
+/** `baton policy change`: the owner signs the next policy of its cluster (PO1). */
+import { resolve } from 'node:path'
+import { changedFields } from '@baton/shared/core/cluster-policy'
+import { policyOf, policyProblem } from '@baton/shared/crypto/policy-changes'
+import { BatonError } from '@baton/shared/errors'
+import { type ClusterPolicy, type Genesis, TIMING_PRESETS, type TimingPreset } from '@baton/shared/genesis'
+import { clusterPolicySchema } from '@baton/shared/genesis-cluster'
+import type { UnixMs } from '@baton/shared/ids'
+import { explainIssues } from '@baton/shared/json-text'
+import { LIMITS } from '@baton/shared/limits'
+import { writeNewFile } from '../../config/write-files.ts'
+import { askNotices, noticesIn } from '../../identity/known-notices.ts'
+import { type OwnerKeyOptions, ownerSigner, signAsOwner } from '../../identity/owner-signer.ts'
+import { print, printJson } from '../../program/command-io.ts'
+import { shellWord } from '../../text/shell-word.ts'
+import { genesisOf } from './genesis-option.ts'
+import { clusterIn, type DeliveryOptions, deliver, mayChange } from './policy/deliver.ts'
+import { type PolicySource, type SourceOptions, withSource } from './policy/source.ts'
+
+/** Durations are in ms. */
+interface ValueOptions
+  extends Partial<
+    Pick<
+      ClusterPolicy,
+      'heartbeatMs' | 'suspectAfterMs' | 'masterTtlMs' | 'durability' | 'recovery' | 'switchesPerHour' | 'barsEnd'
+    >
+  > {
+  readonly preset?: TimingPreset
+  readonly standbys?: number
+  readonly recoverAfter?: number
+  readonly settleTime?: number
+}
+
+export interface ChangeOptions extends ValueOptions, SourceOptions, DeliveryOptions, OwnerKeyOptions {
+  readonly genesis: string
+  readonly cluster: string
+  readonly reason: string
+  readonly out?: string
+}
+
+/** @throws BatonError */
+export async function policyChange(options: ChangeOptions): Promise<void> {
+  const values = valuesOf(options)
+  if (options.reason.length > LIMITS.operatorTextCharacters) {
+    throw new BatonError('BAD_REQUEST', `--reason is longer than ${LIMITS.operatorTextCharacters} characters`)
+  }
+  const genesis = genesisOf(options.genesis)
+  const isOffline = options.out !== undefined && options.authorityUrl === undefined && options.url === undefined
+  if (isOffline) await change(genesis, values, null, options)
+  else await withSource(genesis, options, (source) => change(genesis, values, source, options))
+}
+
+async function change(
+  genesis: Genesis,
+  values: Partial<ClusterPolicy>,
+  source: PolicySource | null,
+  options: ChangeOptions,
+): Promise<void> {
+  const { reason, out, json, ownerChanges } = options
+  const known = source === null ? await noticesIn(genesis, ownerChanges) : await askNotices(source, genesis)
+  const listed = clusterIn(known.trust, options.cluster)
+  const { cluster } = listed
+  const before = policyOf(known.trust, listed)
+  const policy = checked(changed(before.policy, values), listed.policy)
+  if (changedFields(before.policy, policy).length === 0) {
+    if (json === true) return printJson({ cluster, sequence: before.sequence, policy, changes: [] })
+    return print(`${cluster} already has these values: nothing was changed`)
+  }
+  const issuedAt = Date.now() as UnixMs
+  const next = { network: genesis.network, cluster, sequence: before.sequence + 1, policy, reason, issuedAt }
+  if (!(await mayChange(known, next, source, options))) return
+  const statement = await signAsOwner(genesis, 'policy', next, await ownerSigner(options), ownerChanges)
+  if (out !== undefined) writeNewFile(resolve(out), `${statement}\n`)
+  if (source !== null) return deliver(genesis, source, { statement, change: next }, options)
+  if (json === true) return printJson({ cluster, sequence: next.sequence, policy, file: resolve(out!) })
+  print(`${resolve(out!)} written. Next: baton policy send ${shellWord(out!)} --authority-url URL`)
+}
+
+function valuesOf(options: ValueOptions): Partial<ClusterPolicy> {
+  const { preset, heartbeatMs, suspectAfterMs, masterTtlMs, durability, recovery, switchesPerHour, barsEnd } = options
+  const { standbys: syncReplicas, recoverAfter: recoverAfterMs, settleTime: settleTimeMs } = options
+  const timings = { heartbeatMs, suspectAfterMs, masterTtlMs }
+  const others = { durability, syncReplicas, recoverAfterMs, recovery, settleTimeMs, switchesPerHour, barsEnd }
+  const given = Object.entries({ ...timings, ...others }).filter(([, value]) => value !== undefined)
+  if (given.length > 0 || preset !== undefined)
+    return { ...(preset && TIMING_PRESETS[preset]), ...Object.fromEntries(given) }
+  throw new BatonError('BAD_REQUEST', 'name what changes, such as --preset, --durability or --standbys', {
+    remedy: 'see `baton policy change --help`',
+  })
+}
+
+/** The grace of an arbiter that starts follows `masterTtlMs`, as in a new network. */
+function changed(before: ClusterPolicy, values: Partial<ClusterPolicy>): ClusterPolicy {
+  const after = { ...before, ...values }
+  return after.masterTtlMs === before.masterTtlMs ? after : { ...after, startupGraceMs: 2 * after.masterTtlMs }
+}
+
+function checked(policy: ClusterPolicy, first: ClusterPolicy): ClusterPolicy {
+  const parsed = clusterPolicySchema.safeParse(policy)
+  const problem = parsed.success ? policyProblem(policy, first) : explainIssues(parsed.error)
+  if (problem === null) return policy
+  throw new BatonError('BAD_REQUEST', `the policy is not valid: ${problem}`, { remedy: 'nothing was changed' })
+}

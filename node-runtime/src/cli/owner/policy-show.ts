@@ -1,0 +1,77 @@
+/** `baton policy show`: the policy of each cluster, and who lacks it (PO6). */
+import { describeLag, describeTimings } from '@baton/shared/core/cluster-policy'
+import { policyOf } from '@baton/shared/crypto/policy-changes'
+import type { ClusterPolicy } from '@baton/shared/genesis'
+import type { ClusterId } from '@baton/shared/ids'
+import { lacksPolicy } from '@baton/shared/insight/overview'
+import { askNotices } from '../../identity/known-notices.ts'
+import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
+import { formatTable } from '../../text/table.ts'
+import { genesisOf } from './genesis-option.ts'
+import { clusterIn } from './policy/deliver.ts'
+import { type ClusterNow, type SourceOptions, withSource } from './policy/source.ts'
+
+export interface ShowOptions extends SourceOptions, OutputOptions {
+  readonly genesis: string
+  readonly cluster?: string
+}
+
+interface Shown {
+  readonly cluster: ClusterId
+  readonly sequence: number
+  readonly policy: ClusterPolicy
+  /** Null: a node of another cluster was asked. */
+  readonly now: ClusterNow | null
+}
+
+const HEADING = [
+  'CLUSTER',
+  'POLICY',
+  'TIMINGS',
+  'DURABILITY',
+  'STANDBYS',
+  'RECOVERY',
+  'RECOVER AFTER',
+  'SETTLE TIME',
+  'SWITCHES/H',
+  'BARS END',
+]
+
+/** @throws BatonError */
+export async function policyShow(options: ShowOptions): Promise<void> {
+  const genesis = genesisOf(options.genesis)
+  const shown = await withSource(genesis, options, async (source) => {
+    const { trust } = await askNotices(source, genesis)
+    const clusters = options.cluster === undefined ? trust.clusters : [clusterIn(trust, options.cluster)]
+    const all: Shown[] = []
+    for (const listed of clusters) {
+      const { sequence, policy } = policyOf(trust, listed)
+      all.push({ cluster: listed.cluster, sequence, policy, now: await source.cluster(listed.cluster) })
+    }
+    return all
+  })
+  if (options.json === true) {
+    for (const { now, ...one } of shown) printJson({ ...one, recordedPolicy: now?.recordedPolicy, nodes: now?.nodes })
+    return
+  }
+  print(formatTable([HEADING, ...shown.map(row)]))
+  for (const line of shown.flatMap(lagLines)) print(line)
+}
+
+function row({ cluster, sequence, policy }: Shown): string[] {
+  const { durability, syncReplicas, recovery, recoverAfterMs, settleTimeMs, switchesPerHour, barsEnd } = policy
+  const times = [recoverAfterMs, settleTimeMs].map((ms) => `${ms / 1_000} s`)
+  const values = [describeTimings(policy), durability, syncReplicas, recovery, ...times, switchesPerHour]
+  return [cluster, sequence, ...values, barsEnd ?? 'verified'].map(String)
+}
+
+function lagLines({ cluster, sequence, now }: Shown): readonly string[] {
+  if (now === null || sequence === 0) return []
+  return [
+    ...(now.recordedPolicy < sequence ? [`the arbiter of ${cluster} still has policy ${now.recordedPolicy}`] : []),
+    ...now.nodes.flatMap((one) => {
+      if (one.policyNumber === undefined) return [`${one.node} is not heard, so its policy is unknown`]
+      return lacksPolicy({ policyNumber: sequence }, one) ? [describeLag(one.node, one.policyNumber)] : []
+    }),
+  ]
+}

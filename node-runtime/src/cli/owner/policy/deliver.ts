@@ -1,0 +1,131 @@
+/** What `baton policy change` and `baton policy send` share: the review of a change, and the wait until it is in force (PO5, PO6). */
+import { changedFields, describeLag, type NumberedPolicy } from '@baton/shared/core/cluster-policy'
+import type { Trust } from '@baton/shared/crypto/authority-keys'
+import { hasRoomForNotice } from '@baton/shared/crypto/notice-room'
+import { peekNotice } from '@baton/shared/crypto/notices'
+import { policyOf } from '@baton/shared/crypto/policy-changes'
+import type { PolicyChange } from '@baton/shared/crypto/statement-types'
+import { BatonError } from '@baton/shared/errors'
+import type { Genesis, GenesisCluster } from '@baton/shared/genesis'
+import { clusterOf } from '@baton/shared/genesis-schema'
+import type { ClusterId, Jws } from '@baton/shared/ids'
+import { lacksPolicy } from '@baton/shared/insight/overview'
+import { askNotices, type KnownNotices } from '../../../identity/known-notices.ts'
+import { type OutputOptions, print, printJson } from '../../../program/command-io.ts'
+import { lookUntil } from '../../operate/look-until.ts'
+import { type Review, reviewChange } from './review.ts'
+import type { ClusterNow, PolicySource } from './source.ts'
+
+export interface DeliveryOptions extends OutputOptions {
+  readonly dryRun?: boolean
+}
+
+const IN_FORCE_MS = 20_000
+/** Places among the notices that changes of the policy leave to revocations. */
+const SPARE_NOTICES = 8
+
+/** @throws BatonError UNKNOWN_CLUSTER */
+export function clusterIn(trust: Trust, cluster: string): GenesisCluster {
+  const known = clusterOf(trust, cluster as ClusterId)
+  if (known !== null) return known
+  const names = trust.clusters.map((one) => one.cluster).join(', ')
+  throw new BatonError('UNKNOWN_CLUSTER', `the network has no cluster ${cluster}, only ${names}`)
+}
+
+/**
+ * Prints what the change does. Returns false after a dry run.
+ * @param source null: offline
+ * @throws BatonError BAD_REQUEST when the change must not be made
+ */
+export async function mayChange(
+  known: KnownNotices,
+  change: PolicyChange,
+  source: PolicySource | null,
+  { dryRun = false, json }: DeliveryOptions,
+): Promise<boolean> {
+  const { cluster, sequence, policy } = change
+  const listed = clusterIn(known.trust, cluster)
+  const now = source === null ? null : await seen(source, cluster)
+  const review = reviewChange(listed, policyOf(known.trust, listed), policy, now)
+  const refusals = [
+    ...review.refusals,
+    ...(leavesRoom(known, cluster) ? [] : [`${cluster} needs its last places among the notices for revocations`]),
+  ]
+  if (json !== true) printReview(`${dryRun ? 'dry run: ' : ''}policy ${sequence} of ${cluster}`, review)
+  else if (dryRun) printJson({ dryRun, cluster, sequence, policy, ...review, refusals })
+  else for (const warning of review.warnings) process.stderr.write(`${JSON.stringify({ warning })}\n`)
+  if (refusals.length === 0) return !dryRun
+  throw new BatonError('BAD_REQUEST', `the change is refused: ${refusals.join('; ')}`, {
+    remedy: 'nothing was changed',
+  })
+}
+
+/** Sends the change, and waits for the arbiter and the nodes that are heard. @throws BatonError UNREACHABLE if it is not in force in time */
+export async function deliver(
+  genesis: Genesis,
+  source: PolicySource,
+  { statement, change }: { readonly statement: Jws; readonly change: PolicyChange },
+  { json }: OutputOptions,
+): Promise<void> {
+  const { cluster, sequence, policy } = change
+  await source.notice(statement)
+  const behind = ({ nodes }: ClusterNow) => nodes.filter((node) => lacksPolicy({ policyNumber: sequence }, node))
+  const isThere = (now: ClusterNow) =>
+    now.recordedPolicy >= sequence && behind(now).every(({ policyNumber }) => policyNumber === null)
+  const now =
+    (await lookUntil(IN_FORCE_MS, () => seen(source, cluster).then((one) => (isThere(one) ? one : null)))) ??
+    (await seen(source, cluster))
+  const { trust } = await askNotices(source, genesis)
+  checkCounts(change, policyOf(trust, clusterIn(trust, cluster)))
+  const master = now.nodes.find(({ role }) => role === 'master')
+  const lacking = [
+    ...(now.recordedPolicy >= sequence ? [] : ['the arbiter']),
+    ...((master?.policyNumber ?? 0) >= sequence ? [] : [`the master${master === undefined ? '' : ` ${master.node}`}`]),
+  ]
+  const lags = behind(now).map(({ node, policyNumber }) => describeLag(node, policyNumber ?? null))
+  if (lacking.length > 0) {
+    throw new BatonError(
+      'UNREACHABLE',
+      `policy ${sequence} of ${cluster} was sent, but ${lacking.join(' and ')} did not confirm it`,
+      {
+        remedy: [...lags, 'it stays valid, and needs no repeat: `baton policy show` says who has it'].join('; '),
+      },
+    )
+  }
+  if (json === true)
+    return printJson({ cluster, sequence, policy, inForce: true, behind: behind(now).map(({ node }) => node) })
+  print(`policy ${sequence} of ${cluster} is in force`)
+  for (const line of lags) print(line)
+}
+
+/** Two holders of the owner key may have signed at once. */
+function checkCounts(change: PolicyChange, newest: NumberedPolicy): void {
+  if (newest.sequence !== change.sequence || changedFields(newest.policy, change.policy).length === 0) return
+  throw new BatonError(
+    'STALE_VERSION',
+    `another policy ${change.sequence} of ${change.cluster} was signed later, and counts`,
+    {
+      remedy: 'see `baton policy show`, and repeat the change if it is still needed',
+    },
+  )
+}
+
+async function seen(source: PolicySource, cluster: ClusterId): Promise<ClusterNow> {
+  const now = await source.cluster(cluster)
+  if (now !== null) return now
+  throw new BatonError('BAD_REQUEST', `the node that was asked does not know the registry of ${cluster}`, {
+    remedy: `give --url with a node of ${cluster} that has reached its arbiter since its start, or --authority-url`,
+  })
+}
+
+function leavesRoom({ trust, statements }: KnownNotices, cluster: ClusterId): boolean {
+  const held = statements.map(peekNotice).flatMap((read) => (read.ok ? [read.value.payload.cluster] : []))
+  return hasRoomForNotice([...held, ...Array<ClusterId>(SPARE_NOTICES).fill(cluster)], cluster, trust.clusters.length)
+}
+
+function printReview(title: string, { changes, effects, warnings }: Review): void {
+  print(title)
+  for (const { field, from, to } of changes) print(`  ${field}: ${from} → ${to}`)
+  for (const effect of effects) print(`  ${effect}`)
+  for (const warning of warnings) print(`  warning: ${warning}`)
+}

@@ -1,0 +1,135 @@
+/** Where the commands of `baton policy` read the notices and the state of a cluster, and hand a change over: the control plane, or a node. */
+import { BatonError } from '@baton/shared/errors'
+import type { Genesis } from '@baton/shared/genesis'
+import * as id from '@baton/shared/id-schemas'
+import type { ClusterId, Jws } from '@baton/shared/ids'
+import { knowsRegistry, type NodeFacts, type RoundTrips } from '@baton/shared/insight/overview'
+import { z } from 'zod'
+import { Endpoint, type EndpointRequest } from '../../../client/endpoint.ts'
+import { normalizeUrl } from '../../../client/node-url.ts'
+import { overviewSchema } from '../../../console/local/sources.ts'
+import { IdentityClient } from '../../../identity/identity-client.ts'
+import { apiCredentials } from '../../api-credentials.ts'
+import { nodeUrls } from '../../node-urls.ts'
+
+export interface SourceOptions {
+  readonly authorityUrl?: string
+  readonly url?: readonly string[]
+}
+
+/** A node that is not heard has no `policyNumber`. */
+export interface PolicyNode extends Pick<NodeFacts, 'node' | 'role' | 'policyNumber'> {
+  /** False if it is revoked, barred or has `noFailover`. */
+  readonly mayStandBy: boolean
+}
+
+export interface ClusterNow {
+  /** The number of the policy that the arbiter has recorded. */
+  readonly recordedPolicy: number
+  readonly nodes: readonly PolicyNode[]
+  /** Only a node has measured them. */
+  readonly roundTrips: RoundTrips | null
+}
+
+/** Every call throws BatonError. */
+export interface PolicySource {
+  notices(): Promise<readonly Jws[]>
+  notice(statement: Jws): Promise<boolean>
+  /** Null: the node that was asked does not know the registry of this cluster. */
+  cluster(cluster: ClusterId): Promise<ClusterNow | null>
+}
+
+const ANSWER_MS = 5_000
+const noticesSchema = z.object({ notices: z.array(id.jws) })
+
+/** Runs `work`, and closes the connections. Without options, the environment names the source. */
+export async function withSource<Result>(
+  genesis: Genesis,
+  { authorityUrl, url }: SourceOptions,
+  work: (source: PolicySource) => Promise<Result>,
+): Promise<Result> {
+  if (authorityUrl !== undefined && url !== undefined) {
+    throw new BatonError('BAD_REQUEST', 'give either --authority-url or --url')
+  }
+  const controlPlane = url === undefined ? (authorityUrl ?? process.env.BATON_AUTHORITY_URL ?? '') : ''
+  if (controlPlane !== '') return work(throughControlPlane(new IdentityClient(controlPlane, genesis.network)))
+  const credentials = apiCredentials()
+  const nodes = nodeUrls(url).map(
+    (one) =>
+      new Endpoint(normalizeUrl(one, credentials.tls === undefined ? 'http' : 'https'), {
+        connections: 1,
+        attemptMs: ANSWER_MS,
+        ...credentials,
+      }),
+  )
+  try {
+    return await work(throughNodes(nodes, genesis))
+  } finally {
+    await Promise.all(nodes.map((node) => node.close()))
+  }
+}
+
+function throughControlPlane(client: IdentityClient): PolicySource {
+  return {
+    notices: () => client.notices(),
+    notice: (statement) => client.notice(statement),
+    async cluster(cluster) {
+      const { recordedPolicy, nodes } = await client.allNodes(cluster)
+      if (recordedPolicy === undefined) throw tooOld('the control plane')
+      const seen = nodes.map(({ node, role, policyNumber, revoked, barred, noFailover }) => ({
+        node,
+        role,
+        ...(policyNumber === undefined ? {} : { policyNumber }),
+        mayStandBy: !revoked && !barred && noFailover !== true,
+      }))
+      return { recordedPolicy, nodes: seen, roundTrips: null }
+    },
+  }
+}
+
+function throughNodes(nodes: readonly Endpoint[], { network }: Genesis): PolicySource {
+  /** The first node that answers is asked from then on. */
+  let asked = nodes
+  async function ask<T>(schema: z.ZodType<T>, request: EndpointRequest): Promise<T> {
+    const [node, ...others] = asked as [Endpoint, ...Endpoint[]]
+    try {
+      const answer = schema.safeParse(await node.request(request))
+      if (answer.success) return answer.data
+      throw new BatonError('UNREACHABLE', `the answer of ${node.url} is not that of a node`)
+    } catch (error) {
+      if (others.length === 0)
+        throw error instanceof BatonError && error.code === 'NOT_FOUND' ? tooOld(node.url) : error
+      asked = others
+      return ask(schema, request)
+    }
+  }
+  return {
+    notices: async () => (await ask(noticesSchema, { method: 'GET', path: '/v1/notices' })).notices,
+    async notice(statement) {
+      const body = Buffer.from(JSON.stringify({ statement }))
+      const request = { method: 'POST', path: '/v1/notices', body, contentType: 'application/json' } as const
+      return (await ask(z.object({ added: z.boolean() }), request)).added
+    },
+    async cluster(cluster) {
+      const overview = await ask(overviewSchema, { method: 'GET', path: '/v1/overview' })
+      if (overview.network !== network) {
+        throw new BatonError('BAD_REQUEST', `the node belongs to the network ${overview.network}, not to ${network}`)
+      }
+      const facts = overview.clusters.find((one) => one.cluster === cluster)
+      if (facts === undefined || !knowsRegistry(facts)) return null
+      const seen = facts.nodes.map(({ node, role, policyNumber, obstacles }) => ({
+        node,
+        role,
+        ...(policyNumber === undefined ? {} : { policyNumber }),
+        mayStandBy: !obstacles.some((one) => one === 'revoked' || one === 'barred' || one === 'no-failover'),
+      }))
+      return { recordedPolicy: facts.recordedPolicy ?? 0, nodes: seen, roundTrips: overview.roundTrips?.[0] ?? null }
+    },
+  }
+}
+
+function tooOld(who: string): BatonError {
+  return new BatonError('PROTOCOL_VERSION', `${who} is older than 0.3.0, and takes no change of a policy`, {
+    remedy: 'upgrade it first (docs/upgrades.md)',
+  })
+}
