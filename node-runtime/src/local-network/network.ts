@@ -49,7 +49,7 @@ export interface DemoNetworkOptions {
   readonly majorities?: readonly string[]
   /** Timing of all clusters. */
   readonly preset: TimingPreset
-  /** Replaces single values of the preset. They are part of genesis, so they cannot be changed later. */
+  /** Replaces single values of the preset. */
   readonly policy?: Partial<ClusterPolicy>
   readonly settings?: NodeSettings
   /** Nodes reach the other site through `siteLink`, which can be cut. */

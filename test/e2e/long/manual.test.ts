@@ -109,6 +109,17 @@ test('reading.md exports what the chain has', async () => {
   expect(readFileSync(at('receivables.csv'), 'utf8')).toContain('receivable/AR-00123')
 })
 
+test('policies.md changes the policy of a cluster', async () => {
+  copyFileSync(at('trade/owners/c1.key.pem'), at('c1.key.pem'))
+  await reader.follow('docs/policies.md', [
+    { command: 'baton policy show', shows: /c1 +0 +/ },
+    { command: 'baton policy change', shows: /dry run: policy 1 of c1/ },
+    { command: 'baton policy change', shows: /policy 1 of c1 is in force/ },
+    { command: 'baton policy change', shows: /c1 already has these values/ },
+    { command: 'baton policy send', shows: /policy 2 of c1 is in force/ },
+  ])
+})
+
 test('keys.md joins a node and replaces every kind of key', async () => {
   let publicKey = ''
   const words = () => ({ 'PUBLIC-KEY': publicKey })

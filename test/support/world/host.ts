@@ -3,6 +3,7 @@
  * What they stream leaves at once. Their writes are committed together, and only then does the rest leave. A crash
  * before the commit loses the writes, but not the streams.
  */
+import type { NumberedPolicy } from '@baton/shared/core/cluster-policy'
 import { NO_TOKEN } from '@baton/shared/core/election/known'
 import type { Application } from '@baton/shared/core/ledger/application'
 import type { SignedTransaction } from '@baton/shared/core/ledger/types'
@@ -72,6 +73,8 @@ export class Host {
   diskSlowness = 1
   /** ID8: nodes of its cluster whose key is revoked, as stored on its disk. After a wipe the host is told again. */
   revoked: ReadonlySet<NodeId> = new Set()
+  /** PO1: the changed policies on its disk. A disk that is replaced has none. */
+  policies: ReadonlyMap<ClusterId, NumberedPolicy> = new Map()
   /** The disk was emptied or put back, and part of its content is still missing. */
   wiped = false
   /** The disk was replaced by an empty one, not by an older copy, so the node can tell that its log is lost. */
@@ -176,6 +179,7 @@ export class Host {
     const promised = this.disk.own?.token ?? NO_TOKEN
     if (compareTokens(promised, this.#forgotUnder) > 0) this.#forgotUnder = promised
     this.disk = disk.copy()
+    this.policies = new Map()
     this.lostDisks += 1
     // A newer copy does not make up for an older one, whose log others may have read meanwhile. Only entries from a master do.
     if (this.wiped) this.#forgotUpTo = Math.max(this.#forgotUpTo, this.#lastIndex() + 1)

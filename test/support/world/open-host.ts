@@ -1,8 +1,10 @@
 /** The state of a node when its process starts, read from its disk. */
+
 import type { Application } from '@baton/shared/core/ledger/application'
 import { genesisChain } from '@baton/shared/core/ledger/chain'
 import { loadChain } from '@baton/shared/core/ledger/state/stored-chain'
 import { openNode } from '@baton/shared/core/node/open'
+import { withPolicies } from '@baton/shared/core/node/policies'
 import type { NodeState } from '@baton/shared/core/node/state'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { Genesis } from '@baton/shared/genesis'
@@ -14,5 +16,10 @@ import { coreConfigOf, originOf } from './network.ts'
 export function openHost(genesis: Genesis, application: Application, host: Host, store: MemoryStore): NodeState {
   const origin = originOf(genesis, application)
   const chain = store.tip() === 0 ? genesisChain(sha256, origin) : loadChain(sha256, origin, store)
-  return openNode(coreConfigOf(genesis, host), store.load(), chain, sha256, host.clock.now())
+  const configured = coreConfigOf(genesis, host)
+  const config = withPolicies(configured, {
+    ...configured,
+    policies: new Map([...configured.policies, ...host.policies]),
+  })
+  return openNode(config, store.load(), chain, sha256, host.clock.now())
 }

@@ -27,6 +27,7 @@ import { ForeignTokens } from './invariants/foreign-tokens.ts'
 import { Held } from './invariants/held.ts'
 import { LivingMasters } from './invariants/living-masters.ts'
 import { Masterships } from './invariants/masterships.ts'
+import { StricterPolicies } from './invariants/policies.ts'
 import { Recoveries } from './invariants/recovery.ts'
 import { RecoveryEnds, signedAct } from './invariants/recovery-ends.ts'
 import { RevokedKeys } from './invariants/revoked-keys.ts'
@@ -65,6 +66,7 @@ export class Watch {
   readonly #counted: CountedVotes
   readonly #revoked: RevokedKeys
   readonly #stolen: StolenGrants
+  readonly #policies: StricterPolicies
   readonly #signatures: Signatures
   readonly #breach: Scene['breach']
   readonly #hosts: Scene['hosts']
@@ -100,6 +102,7 @@ export class Watch {
     this.#wholeness = new Wholeness(scene, this.#held)
     this.#revoked = new RevokedKeys(scene)
     this.#stolen = new StolenGrants(scene)
+    this.#policies = new StricterPolicies(scene)
     this.#signatures = new Signatures(scene)
     this.#breach = scene.breach
     this.#hosts = ports.hosts
@@ -146,6 +149,7 @@ export class Watch {
     this.#stolen.stepped(host, before, input, step)
     this.#foreign.stepped(host, before, step.state)
     this.#masterships.stepped(host, before, step)
+    this.#policies.stepped(host, before, step)
     if (input.kind === 'vote') this.#counted.stepped(host, before, input, step)
     this.#ends.stepped(host, step)
     this.#fallbacks.stepped(host, before, input, step)
@@ -160,6 +164,7 @@ export class Watch {
     if (this.#lying.has(cluster)) return
     this.#livingMasters.stepped(cluster, before, input, step)
     this.#rulings.stepped(cluster, before, input, step)
+    this.#policies.registryStepped(cluster, before.registry, step)
     this.#recoveries.registryStepped(cluster, before.registry, input, step.state.registry)
     this.#ends.registryStepped(cluster, before.registry, input, step.state.registry)
     this.#fallbacks.registryStepped(before.registry, input, step)

@@ -2,6 +2,7 @@
  * A whole network in one thread and virtual time: the real node and registry machines, their disks, links and sessions,
  * and faults on command. All decisions are made by production code.
  */
+
 import type { Application } from '@baton/shared/core/ledger/application'
 import { RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-and-transfers'
 import type { SignedTransaction } from '@baton/shared/core/ledger/types'
@@ -24,6 +25,7 @@ import { type Adversity, Links } from './links.ts'
 import { genesisOf, originOf, ownerOf, siteOf, type WorldOptions } from './network.ts'
 import { openHost } from './open-host.ts'
 import { Outbox } from './outbox.ts'
+import { WorldPolicies } from './policies.ts'
 import { Random } from './random.ts'
 import { Schedule } from './schedule.ts'
 import { Ed25519Signer, KeyedHashSigner, type Signer } from './signatures.ts'
@@ -41,6 +43,7 @@ export class World {
   readonly authorities = new Map<ClusterId, WorldAuthority>()
   readonly application: RecordsAndTransfers
   readonly watch: Watch
+  readonly policies = new WorldPolicies(this)
   readonly directory: WorldDirectory
   readonly signer: Signer
   readonly wire: SiteWire | null
@@ -176,7 +179,7 @@ export class World {
     const { recoverAfterMs } = this.genesis.clusters[0]!.policy
     this.directory = new WorldDirectory({
       schedule,
-      policy: { ...options.audit, recoverAfterMs },
+      policy: { ...options.audit, recoverAfterMs, recoverAfterOf: this.policies.recoverAfterOf },
       founders: originOf(this.genesis, this.application).members,
       preferredSite: this.genesis.preferredSite ?? null,
       hosts,

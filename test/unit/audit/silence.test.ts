@@ -82,3 +82,13 @@ test('[RG6] an authority is told repeatedly of a long silence that more than f m
   audit.report(by('c4'), [], [heard('c1', 5)])
   expect(told(audit)).toHaveLength(3)
 })
+
+test('[PO2, RG6] the short recoverAfter of one cluster does not make the reports about another one stale', () => {
+  const audit = new AuditUnderTest()
+  const recoverAfterOf = new Map([['c3' as ClusterId, 6_000]])
+  audit.send({ kind: 'policy', policy: { ...audit.state.policy, recoverAfterOf } })
+  for (const reporter of ['c2', 'c4']) audit.report(by(reporter), [], [heard('c1', 7_000), heard('c3', 7_000)])
+  expect(told(audit).map(({ cluster }) => cluster)).toEqual(['c3'])
+  audit.now += 2_001
+  expect([silenceOf(audit, 'c1').reporters, silenceOf(audit, 'c3').reporters]).toEqual([2, 0])
+})

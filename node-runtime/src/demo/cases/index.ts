@@ -9,6 +9,7 @@ import { masterAndStandbyKilled } from './master-and-standby-killed.ts'
 import { masterFrozen } from './master-frozen.ts'
 import { masterKilled } from './master-killed.ts'
 import { planned } from './planned.ts'
+import { policyChanges } from './policy-changes.ts'
 import { siteLost } from './site-lost.ts'
 import { siteSilent } from './site-silent.ts'
 import { sitesSplit } from './sites-split.ts'
@@ -23,6 +24,7 @@ export const CASES: readonly DemoCase[] = [
   wrongResults,
   masterAndStandbyKilled,
   planned,
+  policyChanges,
   siteSilent,
   sitesSplit,
   join,

@@ -39,6 +39,7 @@ export type InvariantName =
   | 'SG2 the lock of an engine survives a switch'
   | 'RG3 a master that is heard is not replaced'
   | 'RG5 required durability needs two disks'
+  | 'PO4 a stricter policy outlasts a switch'
   | 'EL2 nothing is signed after a resignation'
   | 'RC1 acknowledges a recovering epoch only when it is held'
   | 'RC1 a recovering cluster acknowledges nothing'
