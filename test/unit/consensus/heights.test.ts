@@ -1,4 +1,5 @@
 import { consensusStep, IDLE } from '@baton/shared/core/consensus/machine'
+import { proposer } from '@baton/shared/core/consensus/proposer'
 import { TRANSITIONS } from '@baton/shared/core/consensus/transitions'
 import type { ConsensusInput, StateName } from '@baton/shared/core/consensus/types'
 import type { Height, Instant } from '@baton/shared/ids'
@@ -67,6 +68,23 @@ test('[RC2] an observer follows and decides, but requests no vote and no block',
   expect(bench.running.locked).toBeNull()
   bench.votes([C2, C3, C4], 'precommit', 0, A)
   expect(bench.asked()).toEqual(['decide 0 a c2,c3,c4'])
+})
+
+test('[MB20, MB21] a cluster that is no voter of the height decides by the voters alone, and cannot start it with a vote', () => {
+  const bench = new Bench(C4)
+  const start = { kind: 'start', height: HEIGHT, clusters: [C1, C2, C3], self: C4, resume: null } as const
+  expect(() => bench.give({ ...start, mayVote: true })).toThrow('only a voter')
+  bench.give({ ...start, mayVote: false })
+  bench.give({
+    kind: 'proposal',
+    proposal: proposal(proposer(start.clusters, HEIGHT, round(0)), 0, A),
+    valid: true,
+    tokens: [],
+  })
+  bench.votes([C1, C2, C4], 'precommit', 0, A)
+  expect(bench.asked()).toEqual([])
+  bench.votes([C3], 'precommit', 0, A)
+  expect(bench.asked()).toEqual(['decide 0 a c1,c2,c3'])
 })
 
 test('[NW3] every cell of the transition table is reached, and no step leaves the table', () => {
