@@ -347,6 +347,8 @@ export const LIMITS = {
   /** Clusters in a network, nodes in a cluster. */
   clusters: 64,
   nodesPerCluster: 32,
+  /** RL2: the relays that one node names. */
+  relays: 4,
   /** Log entries, their bytes, and blocks in one catch-up message. */
   appendEntries: 256,
   appendBytes: 2 * 1024 * 1024,

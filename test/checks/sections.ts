@@ -90,7 +90,7 @@ export function fullParts(seed: number): readonly Section[] {
       name: 'manual',
       needs: ['promtool', 'systemd-analyze', 'java', 'python-cryptography'],
       commands: ['node test/monitoring/promtool.ts'],
-      files: long('manual', 'one-machine', 'samples', 'systemd-unit', 'control-plane'),
+      files: long('manual', 'firewalls', 'one-machine', 'samples', 'systemd-unit', 'control-plane'),
     },
     { name: 'founding', needs: ['softhsm', 'opensc'], files: long('founding') },
     { name: 'languages', needs: ['java', 'python-cryptography'], files: long('languages', 'subscribe') },

@@ -18,6 +18,7 @@ const RUNTIME_FOLDERS = [
   'input',
   'identity',
   'adapters',
+  'relay',
   'application',
   'engines',
   'api',

@@ -61,7 +61,7 @@ export class ConnectionPlaces {
   }
 }
 
-/** Names a connection. The TLS socket above it has the same ends. */
-export function endsOf({ localAddress, remoteAddress, remotePort }: Socket): string {
-  return `${localAddress} ${remoteAddress} ${remotePort}`
+/** Names an open connection. A TLS socket has the ends of the connection below it. */
+export function endsOf({ localAddress, localPort, remoteAddress, remotePort }: Socket): string {
+  return `${localAddress} ${localPort} ${remoteAddress} ${remotePort}`
 }

@@ -22,6 +22,7 @@ const PEERS_PART = 1 / 5
 /** With fewer connections a port would be of no use. */
 const CONNECTIONS_MIN = 8
 const ENTRANCE_CONNECTIONS_MAX = 8_192
+const RELAY_STREAMS_MAX = 8_192
 const RAISE = 'raise it to 65536: LimitNOFILE= of systemd, --ulimit nofile= of Docker, or ulimit -n'
 
 let known: number | null | undefined
@@ -58,6 +59,20 @@ export function entranceFiles(limit = openFilesLimit()): {
   const connections = within(((limit ?? Number.MAX_SAFE_INTEGER) - OWN_FILES) / 2, ENTRANCE_CONNECTIONS_MAX)
   const warning = `the control plane may open only ${limit} files, so it accepts ${connections} connections, not ${ENTRANCE_CONNECTIONS_MAX}: ${RAISE}`
   return { connections, warning: connections < ENTRANCE_CONNECTIONS_MAX ? warning : null }
+}
+
+/** The connections that a relay accepts: those that have not proved who they are, and streams, which have two each. */
+export function relayFiles(limit = openFilesLimit()): {
+  readonly strangers: number
+  readonly streams: number
+  readonly warning: string | null
+} {
+  const shared = (limit ?? Number.MAX_SAFE_INTEGER) - OWN_FILES
+  const strangers = within(shared / 4, STRANGERS_MAX)
+  // A third of the rest is left for sessions.
+  const streams = within((shared - strangers) / 3, RELAY_STREAMS_MAX)
+  const warning = `this relay may open only ${limit} files, so it carries ${streams} streams, not ${RELAY_STREAMS_MAX}: ${RAISE}`
+  return { strangers, streams, warning: streams < RELAY_STREAMS_MAX ? warning : null }
 }
 
 function within(files: number, most: number): number {

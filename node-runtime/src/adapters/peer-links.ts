@@ -1,31 +1,43 @@
 /** Links to all peers over mutually authenticated TLS 1.3 (ID5). Implements the port in `shared/src/ports/peer-links.ts`. */
 
+import { randomBytes } from 'node:crypto'
 import type { Trust } from '@baton/shared/crypto/authority-keys'
 import type { ProcessInstance } from '@baton/shared/crypto/session-proof'
 import type { NodeCertificate } from '@baton/shared/crypto/statement-types'
-import type { NodeId } from '@baton/shared/ids'
+import type { ClusterId, NodeId } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import type { Clock } from '@baton/shared/ports/clock'
 import type {
   LinkCloseReason,
   LinkedPeer,
+  MissingLink,
   PeerAddress,
   PeerLinks,
   PeerLinksHandler,
+  ProbeResult,
 } from '@baton/shared/ports/peer-links'
 import type { Traffic } from '@baton/shared/protocol/flow'
 import { PEER_PROTOCOL } from '@baton/shared/protocol/peer'
 import type { ProtocolRange } from '@baton/shared/protocol/versions'
 import type { TlsIdentity } from '../identity/load-identity.ts'
 import type { Admission, Objection } from './peer-links/admission.ts'
-import { ANSWER_MS, HANDSHAKE_MS, PROBE_MS, PROGRESS_MS, STRANGERS_MAX } from './peer-links/constants.ts'
+import {
+  ANSWER_MS,
+  HANDSHAKE_MS,
+  LOOKS_PER_SILENCE,
+  PROBE_MS,
+  PROGRESS_MS,
+  STRANGERS_MAX,
+} from './peer-links/constants.ts'
 import { Dialer } from './peer-links/dialer.ts'
-import { type Inbound, type InboundOptions, inboundLinks, type Newcomer } from './peer-links/inbound.ts'
-import { twinQuestion } from './peer-links/instance.ts'
+import { type Earlier, earlierThan, type Newcomer } from './peer-links/earlier.ts'
+import { type Inbound, type InboundOptions, inboundLinks } from './peer-links/inbound.ts'
 import { Link, type LinkHandler, type OpenedSocket } from './peer-links/link.ts'
-import { type DialResult, dial } from './peer-links/outbound.ts'
+import { type DialResult, dial, type LinkRequest } from './peer-links/outbound.ts'
 import { probeAddress } from './peer-links/probe.ts'
+import { Route } from './peer-links/route.ts'
 import { type TwinAnswer, TwinQuestions } from './peer-links/twin-questions.ts'
+import { type Detours, type ProxyOf, type Way, wayTo } from './peer-links/way.ts'
 
 export interface PeerLinksOptions {
   readonly self: NodeId
@@ -36,6 +48,8 @@ export interface PeerLinksOptions {
   readonly listen: { readonly host: string; readonly port: number }
   readonly peers: ReadonlyMap<NodeId, PeerAddress>
   readonly handler: PeerLinksHandler
+  /** How this node reaches other members, and is reached by them. Default: directly, in both directions. */
+  readonly outside?: Outside
   /** Default: the versions that this program supports. */
   readonly protocol?: ProtocolRange
   /** A connection that has not become a link after this time is closed. Default 5 s. */
@@ -55,6 +69,15 @@ export interface PeerLinksOptions {
   readonly silentMs?: number
   /** FL3: how often the progress of a slow frame is reported. Default 50 ms. */
   readonly progressMs?: number
+}
+
+export interface Outside {
+  /** The cluster of this node. Its nodes connect to each other directly. */
+  readonly cluster: ClusterId
+  /** RL1: other members cannot connect to this node. */
+  readonly isDialOnly: boolean
+  readonly proxyOf: ProxyOf
+  readonly detours: Detours
 }
 
 /** Links that can show a renewed certificate and distinguish the processes of a node. */
@@ -78,17 +101,22 @@ class TlsPeerLinks implements TlsLinks {
   readonly #admission: Admission
   readonly #inbound: Inbound
   readonly #links = new Map<NodeId, Link>()
+  readonly #routes = new Map<NodeId, Route>()
   readonly #dialers = new Map<NodeId, Dialer>()
   readonly #questions: TwinQuestions
+  readonly #series = randomBytes(12).toString('base64url')
+  #attempts = 0
   #asked = 0
   #peers: ReadonlyMap<NodeId, PeerAddress>
   #tls: TlsIdentity
   #running = false
+  #looking: NodeJS.Timeout | undefined
 
   constructor(options: PeerLinksOptions) {
     this.#options = options
     this.#tls = options.tls
-    this.#peers = options.peers
+    this.#peers = new Map()
+    this.setPeers(options.peers)
     this.#admission = {
       genesis: options.genesis,
       self: options.self,
@@ -106,6 +134,13 @@ class TlsPeerLinks implements TlsLinks {
       protocol: options.protocol ?? PEER_PROTOCOL,
       handshakeMs: options.handshakeMs ?? HANDSHAKE_MS,
       strangers: options.strangers ?? STRANGERS_MAX,
+      isClosedTo: (cluster) => this.#isClosedTo(cluster),
+      onRequest: (node, { asks, isDialOnly }) => {
+        this.#routes.get(node)?.heard(isDialOnly)
+        if (asks) this.#routes.get(node)?.asked()
+        // The peer may have stopped to dial by itself.
+        if (asks) this.#dialers.get(node)?.dial()
+      },
       hasRoomFor: (certificate) => this.#hasRoomFor(certificate),
       instance: () => options.instance?.() ?? null,
       earlier: (node, newcomer) => this.#earlier(node, newcomer),
@@ -116,8 +151,8 @@ class TlsPeerLinks implements TlsLinks {
     })
     this.#questions = new TwinQuestions({
       peers: () => this.#peers,
-      silent: (node) => node < options.self && !this.#links.has(node),
-      ask: (peer, signal) => this.#dial(peer, signal, true),
+      silent: (node) => this.#routes.get(node)?.waits === true && !this.#links.has(node),
+      ask: (peer, signal) => this.#ask(peer, signal),
       onTwin: (refused) => options.handler.onRefused(refused),
     })
   }
@@ -142,11 +177,17 @@ class TlsPeerLinks implements TlsLinks {
   show(tls: TlsIdentity): void {
     this.#tls = tls
     this.#inbound.show(tls)
+    this.#options.outside?.detours.show(tls)
   }
 
   async start(): Promise<void> {
     await this.#inbound.start()
     this.#running = true
+    this.#options.outside?.detours.start({
+      onCall: (connection, relay) => this.#inbound.take(connection, relay),
+      onChange: () => this.#dialAll(),
+    })
+    this.#look()
     this.setPeers(this.#peers)
     if (this.#options.instance !== undefined) this.#questions.start()
   }
@@ -155,9 +196,11 @@ class TlsPeerLinks implements TlsLinks {
     this.#questions.stop()
     if (!this.#running) return
     this.#running = false
+    clearTimeout(this.#looking)
     for (const dialer of this.#dialers.values()) dialer.stop()
     this.#dialers.clear()
     await Promise.all([...this.#links.values()].map((link) => link.closeInOrder(why)))
+    this.#options.outside?.detours.stop()
     await this.#inbound.stop()
   }
 
@@ -201,6 +244,10 @@ class TlsPeerLinks implements TlsLinks {
     return this.#links.get(node)?.peer.protocol ?? null
   }
 
+  whyMissing(node: NodeId): MissingLink | null {
+    return this.#links.has(node) ? null : (this.#routes.get(node)?.whyMissing() ?? null)
+  }
+
   open() {
     return [...this.#links.values()].map((link) => link.peer)
   }
@@ -208,60 +255,138 @@ class TlsPeerLinks implements TlsLinks {
   setPeers(peers: ReadonlyMap<NodeId, PeerAddress>): void {
     const gone = [...this.#peers.keys()].filter((node) => !peers.has(node))
     this.#peers = new Map(peers)
-    if (!this.#running) return
+    this.#options.outside?.detours.setPeers(this.#peers)
     for (const node of gone) {
       this.#dialers.get(node)?.stop()
       this.#dialers.delete(node)
+      this.#routes.delete(node)
       this.#links.get(node)?.close('removed')
     }
     for (const node of peers.keys()) {
-      // The lower id dials, so that two links between the same two nodes never cross.
-      if (node <= this.#options.self || this.#dialers.has(node)) continue
-      const dialer = this.#dialerOf(node)
-      this.#dialers.set(node, dialer)
-      if (!this.#links.has(node)) dialer.dial()
+      if (node === this.#options.self) continue
+      const route = this.#routes.get(node) ?? this.#routeTo(node)
+      this.#routes.set(node, route)
+      if (this.#running && !this.#dialers.has(node)) this.#dialers.set(node, this.#dialerOf(node, route))
     }
+    this.#dialAll()
   }
 
   terminate(node: NodeId): void {
     this.#links.get(node)?.close('terminated')
   }
 
-  async probe(node: NodeId, timeoutMs: number = PROBE_MS) {
+  /** RL6: a connection through a relay would only show that the relay listens. */
+  async probe(node: NodeId, timeoutMs: number = PROBE_MS): Promise<ProbeResult> {
     const peer = this.#peers.get(node)
-    return peer === undefined ? 'timeout' : probeAddress(peer.address, timeoutMs)
+    if (peer === undefined) return 'timeout'
+    const direct = probeAddress(peer.address, timeoutMs)
+    const relay = this.#routes.get(node)?.lastRelay ?? null
+    const ended = relay === null ? undefined : this.#options.outside?.detours.hasEnded(node, relay, timeoutMs)
+    if (ended === undefined) return direct
+    const told = ended.then((hasEnded) => (hasEnded ? 'refused' : direct))
+    return Promise.race([told, direct.then((result) => (result === 'timeout' ? told : result))])
   }
 
-  #dialerOf(node: NodeId): Dialer {
+  /** It follows the policies of the members. */
+  #silentMs(): number {
+    return this.#options.silentMs ?? LIMITS.linkSilentMs
+  }
+
+  #isOutside(cluster: ClusterId): boolean {
+    return (this.#options.outside?.cluster ?? cluster) !== cluster
+  }
+
+  #isClosedTo(cluster: ClusterId): boolean {
+    return this.#options.outside?.isDialOnly === true && this.#isOutside(cluster)
+  }
+
+  /** A route lives only as long as its node is a peer. */
+  #routeTo(node: NodeId): Route {
+    const { self, outside } = this.#options
+    const peer = () => this.#peers.get(node)!
+    return new Route({
+      isLower: self < node,
+      isClosedToPeer: () => this.#isClosedTo(peer().cluster),
+      isSaidClosed: () => peer().dialOnly === true && this.#isOutside(peer().cluster),
+      link: () => this.#links.get(node),
+      direct: () => wayTo(peer().address, this.#isOutside(peer().cluster) ? outside?.proxyOf(peer().address) : null),
+      relays: () => outside?.detours.waysTo(node) ?? [],
+    })
+  }
+
+  #dialerOf(node: NodeId, route: Route): Dialer {
     return new Dialer({
-      attempt: (signal) => this.#dial(node, signal),
+      wanted: () => route.wanted(),
+      attempt: (way, signal, mayAsk) =>
+        this.#dial(node, way, signal, () => (mayAsk() ? this.#requestLink(node) : null)),
       onOpened: (opened) => this.#opened(opened),
       onRefused: (refused) => this.#options.handler.onRefused(refused),
     })
   }
 
-  async #dial(node: NodeId, signal: AbortSignal, asks = false): Promise<DialResult> {
-    const peer = this.#peers.get(node)
-    if (peer === undefined) return { result: 'unreachable' }
-    const { protocol = PEER_PROTOCOL, instance } = this.#options
-    const said = instance?.() ?? null
-    const own = { tls: this.#tls, instance: said, ownAddress: asks ? this.#options.ownAddress?.() : undefined }
-    return dial({ ...own, node, peer, admission: this.#admission, protocol, asks, signal })
+  #dialAll(): void {
+    for (const dialer of this.#dialers.values()) dialer.dial()
   }
 
-  /**
-   * ID9: a process closes its old link before it opens a new one, so an old link that still answers belongs to another process. A dead socket costs
-   * one round trip, because the other host resets it. The newcomer has to wait only if that host does not answer at all.
-   */
-  async #earlier(node: NodeId, newcomer: Newcomer): Promise<string | null> {
-    const link = this.#links.get(node)
+  /** RL5: watches the links that this node has dialed, and that have another way. */
+  #look(): void {
+    this.#looking = setTimeout(() => this.#look(), this.#silentMs() / LOOKS_PER_SILENCE).unref()
+    for (const [node, link] of this.#links) {
+      const { dialed, relay } = link.peer
+      if (dialed === undefined || (relay === undefined && !this.#options.outside?.detours.waysTo(node).length)) continue
+      link.look()
+      this.#dialers.get(node)?.dial()
+    }
+  }
+
+  /** ID9: asks on every way at once. The first answer of the peer itself counts. */
+  async #ask(node: NodeId, stopped: AbortSignal): Promise<DialResult> {
+    const answered = new AbortController()
+    const stop = () => answered.abort()
+    stopped.addEventListener('abort', stop, { once: true })
+    const question = () => ({ kind: 'question', ownAddress: this.#options.ownAddress?.() }) as const
+    const asked = (this.#routes.get(node)?.ways() ?? []).map(async (way) => {
+      const answer = await this.#dial(node, way, answered.signal, question)
+      if (answer.result !== 'no-twin' && (answer.result !== 'refused' || answer.refused.by === 'us')) throw answer
+      return answer
+    })
+    const answer = await Promise.any(asked).catch(() => ({ result: 'unreachable' }) as const)
+    stopped.removeEventListener('abort', stop)
+    stop()
+    return answer
+  }
+
+  async #dial(node: NodeId, way: Way, signal: AbortSignal, request: () => LinkRequest | null): Promise<DialResult> {
+    const [peer, route] = [this.#peers.get(node), this.#routes.get(node)]
+    if (peer === undefined || route === undefined) return { result: 'unreachable' }
+    const { protocol = PEER_PROTOCOL, instance } = this.#options
+    const own = { tls: this.#tls, instance: instance?.() ?? null, isDialOnly: this.#isClosedTo(peer.cluster) }
+    const onDialOnly = (isDialOnly: boolean) => route.heard(isDialOnly)
+    const result = await dial({
+      ...own,
+      node,
+      peer,
+      way,
+      admission: this.#admission,
+      protocol,
+      request,
+      onDialOnly,
+      signal,
+    })
+    if (!signal.aborted && this.#routes.get(node) === route) route.attempted(way, result)
+    return result
+  }
+
+  /** RL5: a request that replaces an open link is announced there. */
+  #requestLink(node: NodeId): LinkRequest {
+    const attempt = { series: this.#series, number: ++this.#attempts }
+    this.#links.get(node)?.announce(attempt)
+    return { kind: 'link', attempt }
+  }
+
+  #earlier(node: NodeId, newcomer: Newcomer): Promise<Earlier> {
     const { answerMs = ANSWER_MS } = this.#options
-    if (link === undefined || link.instance === null) return null
-    // It asks because it had no link, and may have opened this one meanwhile.
-    if (newcomer.asks && link.instance.id === newcomer.id) return null
-    const question = twinQuestion(++this.#asked, newcomer.place)
-    const answered = await link.answers(question, Math.min(answerMs, HANDSHAKE_MS / 2))
-    return answered ? link.place() : null
+    return earlierThan(newcomer, this.#links.get(node), ++this.#asked, Math.min(answerMs, HANDSHAKE_MS / 2))
   }
 
   /** LM3: an owner can certify any number of nodes. */
@@ -270,7 +395,7 @@ class TlsPeerLinks implements TlsLinks {
     return others.length < LIMITS.nodesPerCluster
   }
 
-  /** The newest accepted link of a peer stays: its dialer has already given up an older one, or the older one does not answer. */
+  /** The newest accepted link of a peer stays: its dialer has given up an older one, or the older one does not answer. */
   #opened(opened: OpenedSocket): void {
     const { node } = opened.peer
     if (!this.#running) {
@@ -284,9 +409,10 @@ class TlsPeerLinks implements TlsLinks {
       onClose: (reason, said) => this.#closed(link, reason, said),
       onTwin: (place) => this.#options.handler.onTwin?.(node, place),
     }
-    const { silentMs = LIMITS.linkSilentMs, progressMs = PROGRESS_MS } = this.#options
-    const link = new Link(opened, handler, { silentMs, progressMs })
+    const { progressMs = PROGRESS_MS } = this.#options
+    const link = new Link(opened, handler, { silentMs: () => this.#silentMs(), progressMs })
     this.#links.set(node, link)
+    this.#routes.get(node)?.opened(link)
     this.#options.handler.onOpen(opened.peer)
     link.begin()
   }
@@ -294,7 +420,9 @@ class TlsPeerLinks implements TlsLinks {
   #closed(link: Link, reason: LinkCloseReason, said: string): void {
     const { node } = link.peer
     if (this.#links.get(node) === link) this.#links.delete(node)
+    this.#routes.get(node)?.closed(link, reason)
+    this.#dialers.get(node)?.linkClosed()
     this.#options.handler.onClose(node, reason, said)
-    if (this.#running) this.#dialers.get(node)?.dial()
+    if (reason !== 'replaced') this.#dialers.get(node)?.dial()
   }
 }

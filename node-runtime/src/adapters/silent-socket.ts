@@ -2,7 +2,8 @@
 import type { Socket } from 'node:net'
 
 export interface SilenceOptions {
-  readonly silentMs: number
+  /** A function is asked again at each look. */
+  readonly silentMs: number | (() => number)
   /**
    * Called at regular times, to send something that the other side must answer. Without it, the other side must send by itself.
    * @param isQuiet there was no sign of life since the last call
@@ -27,14 +28,17 @@ export function watchSilence(socket: Socket, { silentMs, ping, awaited, onSilent
   let lastSign = signOfLife()
   let looks = 0
   let quietLooks = 0
-  const timer = setInterval(() => {
+  const lookLater = () => setTimeout(look, (typeof silentMs === 'number' ? silentMs : silentMs()) / LOOKS).unref()
+  function look(): void {
+    if (socket.destroyed) return
     const sign = signOfLife()
     quietLooks = sign === lastSign ? quietLooks + 1 : 0
     lastSign = sign
-    if (socket.destroyed) clearInterval(timer)
-    else if (quietLooks >= LOOKS) {
-      clearInterval(timer)
-      onSilent()
-    } else if (++looks % LOOKS_PER_PING === 0) ping?.(quietLooks >= LOOKS_PER_PING)
-  }, silentMs / LOOKS).unref()
+    if (quietLooks >= LOOKS) onSilent()
+    else {
+      lookLater()
+      if (++looks % LOOKS_PER_PING === 0) ping?.(quietLooks >= LOOKS_PER_PING)
+    }
+  }
+  lookLater()
 }

@@ -31,10 +31,12 @@ import type {
 } from '@baton/shared/ids'
 import type { Overview, RoundTrips } from '@baton/shared/insight/overview'
 import type { Voting } from '@baton/shared/insight/voting'
+import type { MissingLink } from '@baton/shared/ports/peer-links'
 import type { EngineReport } from '@baton/shared/protocol/engine-report'
 import type { VoteRun } from '@baton/shared/protocol/peer'
 import type { QuarantineView } from '@baton/shared/protocol/registry-view'
 import type { Split } from '@baton/shared/protocol/split'
+import type { RelayReport } from '../relay/node/relay-report.ts'
 import type { Availability, AvailabilityTotals, Period, SeenVote } from './availability.ts'
 import type { OperatorService } from './operator-service.ts'
 
@@ -198,8 +200,10 @@ export interface NodeStatus {
     readonly configured: number
     readonly programs: Readonly<Record<string, number>>
     /** The peers without a link, or with one that has fallen silent. Missing in answers of older versions, like `roundTrips`. */
-    readonly unreached?: readonly { readonly node: NodeId; readonly site: SiteId | null }[]
+    readonly unreached?: readonly ({ readonly node: NodeId; readonly site: SiteId | null } & Partial<MissingLink>)[]
   }
+  /** RL7. Missing in answers of older versions. */
+  readonly links?: RelayReport
   readonly roundTrips?: RoundTrips
   /** What the control plane says. Missing if this node misses too little to ask, or has got no answer. */
   readonly split?: Split | null | undefined

@@ -2,7 +2,7 @@ import { formatAddress, isWildcard, parseAddress } from './address.ts'
 import type { PartialConfig } from './partial.ts'
 import type { Problem } from './problems.ts'
 
-/** Listening and advertised addresses. */
+/** Listening and advertised addresses, and those of relays. */
 export function checkAddresses(config: PartialConfig): Problem[] {
   const problems: Problem[] = []
   const { peer, api } = config.listen ?? {}
@@ -33,6 +33,11 @@ export function checkAddresses(config: PartialConfig): Problem[] {
         message: `advertise.${key} = "${advertised}" must be an address that other hosts can reach, not a wildcard`,
       })
     }
+  }
+  for (const relay of config.links?.relays ?? []) {
+    if (!isWildcard(parseAddress(relay ?? '')?.host ?? '')) continue
+    const message = `links.relays has "${relay}", but needs the address that this host reaches, not a wildcard`
+    problems.push({ path: ['links', 'relays'], message })
   }
   return problems
 }

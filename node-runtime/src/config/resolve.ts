@@ -34,11 +34,21 @@ export function resolveConfig(raw: RawConfig, file: string, genesis: Genesis): N
       peer: raw.advertise?.peer ?? formatAddress(peer),
       api: raw.advertise?.api ?? formatAddress(api),
     },
+    links: {
+      dialOnly: raw.links?.dialOnly ?? false,
+      relays: raw.links?.relays ?? [],
+      proxy: raw.links?.proxy ?? false,
+    },
     api: { names: raw.api?.names ?? null, files: filesOf(raw.api, folder) },
     authorityUrl: raw.authority?.url.replace(/\/+$/, '') ?? null,
     peers: (raw.peers ?? [])
       .filter(({ node }) => node !== raw.node)
-      .map(({ node, cluster, address }) => ({ node: node as NodeId, cluster: cluster as ClusterId, address })),
+      .map(({ node, cluster, address, dialOnly }) => ({
+        node: node as NodeId,
+        cluster: cluster as ClusterId,
+        address,
+        ...(dialOnly ? { dialOnly } : {}),
+      })),
     timing: {
       preset: raw.timing?.preset ?? 'genesis',
       heartbeatMs: timing.heartbeatMs as Ms,

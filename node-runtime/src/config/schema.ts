@@ -52,6 +52,17 @@ export const configSchema = z.strictObject({
   application: application.optional(),
   listen: z.strictObject({ peer: address, api: address }),
   advertise: z.strictObject({ peer: address.optional(), api: address.optional() }).optional(),
+  links: z
+    .strictObject({
+      dialOnly: z.boolean('must be true or false').optional(),
+      relays: z
+        .array(address, 'must be a list of "host:port"')
+        .max(LIMITS.relays, `must name at most ${LIMITS.relays} relays`)
+        .refine((relays) => new Set(relays).size === relays.length, 'must not name a relay twice')
+        .optional(),
+      proxy: z.boolean('must be true or false').optional(),
+    })
+    .optional(),
   api: z
     .strictObject({
       names: z.array(hostName, 'must be a list of host names').max(LIMITS.apiNames).optional(),
@@ -143,7 +154,10 @@ export const configSchema = z.strictObject({
     })
     .optional(),
   peers: z
-    .array(z.strictObject({ node: name, cluster: name, address }), 'must be a list of [[peers]] tables')
+    .array(
+      z.strictObject({ node: name, cluster: name, address, dialOnly: z.boolean('must be true or false').optional() }),
+      'must be a list of [[peers]] tables',
+    )
     .max(LIMITS.clusters * LIMITS.nodesPerCluster)
     .optional(),
 })
@@ -155,6 +169,7 @@ export const KNOWN_KEYS: Readonly<Record<string, readonly string[]>> = {
   '': Object.keys(configSchema.shape),
   listen: Object.keys(configSchema.shape.listen.shape),
   advertise: Object.keys(configSchema.shape.advertise.unwrap().shape),
+  links: Object.keys(configSchema.shape.links.unwrap().shape),
   api: Object.keys(configSchema.shape.api.unwrap().shape),
   authority: Object.keys(configSchema.shape.authority.unwrap().shape),
   timing: Object.keys(configSchema.shape.timing.unwrap().shape),

@@ -16,6 +16,18 @@ export interface PeerConfig {
   readonly cluster: ClusterId
   /** `host:port`. */
   readonly address: string
+  /** RL1: it accepts no connections of other members. */
+  readonly dialOnly?: true
+}
+
+/** How this node reaches the others. */
+export interface LinksConfig {
+  /** RL1: other members cannot connect to this node. Its own cluster can. */
+  readonly dialOnly: boolean
+  /** `host:port` of each, the preferred one first. */
+  readonly relays: readonly string[]
+  /** Other members and relays are dialed through the proxy of `HTTPS_PROXY`. */
+  readonly proxy: boolean
 }
 
 /** Who may use the HTTP API. Paths are absolute. */
@@ -95,6 +107,7 @@ export interface NodeConfig {
   readonly listen: { readonly peer: Address; readonly api: Address }
   /** The addresses that other nodes use, `host:port`; default: the listen addresses. */
   readonly advertise: { readonly peer: string; readonly api: string }
+  readonly links: LinksConfig
   readonly api: ApiConfig
   /** `http://` or `https://` address of the control plane, without a slash at its end. */
   /** Null: the network has no control plane. */

@@ -16,6 +16,20 @@ import { CERTIFICATE_OID } from './x509-oid.ts'
 export async function createX509(keys: KeyPair, certificate: Jws): Promise<string> {
   const read = peekCertificate(certificate)
   if (!read.ok) throw new BatonError('IDENTITY_INVALID', `the node certificate cannot be read: ${read.why}`)
+  const { node, issuedAt, expiresAt } = read.value
+  return selfSigned(keys, { name: node, from: issuedAt, until: expiresAt, certificate })
+}
+
+interface Subject {
+  readonly name: string
+  readonly from: number
+  readonly until: number
+  /** A relay has none. */
+  readonly certificate?: Jws
+}
+
+/** Returns PEM. */
+export async function selfSigned(keys: KeyPair, { name, from, until, certificate }: Subject): Promise<string> {
   // The library registers its parts with reflect-metadata, which must be loaded first.
   await import('reflect-metadata')
   const { Extension, X509CertificateGenerator } = await import('@peculiar/x509')
@@ -28,12 +42,13 @@ export async function createX509(keys: KeyPair, certificate: Jws): Promise<strin
   )
   const x509 = await X509CertificateGenerator.createSelfSigned({
     serialNumber: '01',
-    name: `CN=${read.value.node}`,
-    notBefore: new Date(read.value.issuedAt),
-    notAfter: new Date(read.value.expiresAt),
+    name: `CN=${name}`,
+    notBefore: new Date(from),
+    notAfter: new Date(until),
     signingAlgorithm: { name: 'Ed25519' },
     keys: { privateKey: keys.privateKey, publicKey },
-    extensions: [new Extension(CERTIFICATE_OID, false, new TextEncoder().encode(certificate))],
+    extensions:
+      certificate === undefined ? [] : [new Extension(CERTIFICATE_OID, false, new TextEncoder().encode(certificate))],
   })
   return `${x509.toString('pem')}\n`
 }

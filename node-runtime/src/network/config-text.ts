@@ -1,6 +1,6 @@
 /** The TOML configuration of one node, with comments for its operator. */
 import { isLoopback, parseAddress } from '../config/address.ts'
-import type { ConsensusConfig, LogLevel } from '../config/types.ts'
+import type { ConsensusConfig, LinksConfig, LogLevel } from '../config/types.ts'
 import type { NodeAddresses } from './addresses.ts'
 import type { EngineTable } from './engine-settings.ts'
 
@@ -21,12 +21,18 @@ export interface ConfigTextInput {
   readonly priority: number
   readonly addresses: NodeAddresses
   readonly authorityUrl: string | null
-  readonly peers: readonly { readonly node: string; readonly cluster: string; readonly address: string }[]
+  readonly peers: readonly {
+    readonly node: string
+    readonly cluster: string
+    readonly address: string
+    readonly dialOnly?: boolean
+  }[]
+  readonly links?: Pick<LinksConfig, 'dialOnly' | 'relays'>
   readonly settings: NodeSettings
 }
 
 export function configText(input: ConfigTextInput): string {
-  const { network, node, cluster, site, priority, addresses, authorityUrl, peers, settings } = input
+  const { network, node, cluster, site, priority, addresses, authorityUrl, peers, links, settings } = input
   const { listen, advertise } = addresses
   const different = listen.peer !== advertise.peer || listen.api !== advertise.api
   const lines = [
@@ -53,6 +59,10 @@ export function configText(input: ConfigTextInput): string {
           setting('api', advertise.api),
         ]
       : []),
+    ...tableOf('links', {
+      dialOnly: links?.dialOnly || undefined,
+      relays: links?.relays.length ? links.relays : undefined,
+    }),
     '',
     '[api]',
     ...(isLoopback(parseAddress(listen.api)?.host ?? '')
@@ -87,6 +97,7 @@ export function configText(input: ConfigTextInput): string {
       setting('node', peer.node),
       setting('cluster', peer.cluster),
       setting('address', peer.address),
+      ...(peer.dialOnly ? [setting('dialOnly', true)] : []),
       '',
     ]),
   ]

@@ -9,6 +9,7 @@ import { createX509 } from '../identity/x509-create.ts'
 import { x509FileOf } from '../identity/x509-file.ts'
 import type { AddressOf } from './addresses.ts'
 import type { NodeSettings } from './config-text.ts'
+import { checkLinksPlan, isDialOnly, type LinksPlan } from './links-plan.ts'
 import { type ClusterTerms, genesisText, type NetworkTerms, newGenesis, policyOf } from './new-genesis.ts'
 import { CERTIFICATE_FILE, CONFIG_FILE, firstCertificate, KEY_FILE, publicNodeFiles } from './node-folder.ts'
 import { type ClusterPlan, checkPlan, type NodePlan } from './plan.ts'
@@ -21,6 +22,7 @@ export interface NetworkOptions extends NetworkTerms, ClusterTerms {
   readonly addressOf: AddressOf
   /** Null: the network has no control plane. */
   readonly authorityUrl: string | null
+  readonly links?: LinksPlan
   readonly settings?: NodeSettings
   /** Text of the bundled Worker: also writes the folder that `wrangler deploy` takes. */
   readonly worker?: string
@@ -63,6 +65,7 @@ export interface NodeFiles {
  */
 export async function createNetwork(options: NetworkOptions): Promise<NetworkFiles> {
   checkPlan(options.network, options.clusters, options.preferredSite)
+  checkLinksPlan(options.links ?? {}, options.clusters)
   const folder = resolve(options.out)
   const now = options.now ?? Date.now()
   const authority = await generateKeyPair()
@@ -147,14 +150,20 @@ async function nodeFiles(
   places: readonly Place[],
   { owner, genesisText, now }: { owner: KeyPair; genesisText: string; now: number },
 ): Promise<FileToWrite[]> {
-  const { network, authorityUrl, settings = {} } = options
+  const { network, authorityUrl, settings = {}, links: plan = {} } = options
   const payload = firstCertificate({ ...place, network, key: place.keys.publicKey }, now)
   const certificate = await signStatement('certificate', payload, owner.privateKey)
-  const peers = places.map(({ node, cluster, addresses }) => ({ node, cluster, address: addresses.advertise.peer }))
+  const peers = places.map(({ node, cluster, addresses }) => ({
+    node,
+    cluster,
+    address: addresses.advertise.peer,
+    dialOnly: isDialOnly(plan, cluster),
+  }))
+  const links = { dialOnly: isDialOnly(plan, place.cluster), relays: plan.relays ?? [] }
   const files = [
     { path: KEY_FILE, content: await exportPrivateJwk(place.keys), secret: true },
     { path: x509FileOf(CERTIFICATE_FILE), content: await createX509(place.keys, certificate) },
-    ...publicNodeFiles(genesisText, certificate, { ...place, network, authorityUrl, peers, settings }),
+    ...publicNodeFiles(genesisText, certificate, { ...place, network, authorityUrl, peers, links, settings }),
   ]
   return files.map((file) => ({ ...file, path: `nodes/${place.node}/${file.path}` }))
 }

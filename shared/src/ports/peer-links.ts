@@ -1,6 +1,6 @@
 /**
  * Authenticated links between the nodes of a network (ID5). There is at most one per pair; the node with the lower id
- * dials. Frames arrive whole and at most once, and those of one lane in order (FL1). Frames still queued when a link closes are lost.
+ * dials, unless the other one only dials (RL1). Frames arrive whole and at most once, and those of one lane in order (FL1). Frames still queued when a link closes are lost.
  */
 import type { NodeCertificate } from '../crypto/statement-types.ts'
 import type { ClusterId, NodeId } from '../ids.ts'
@@ -13,6 +13,10 @@ export interface PeerAddress {
   readonly cluster: ClusterId
   /** Set when only nodes of that cluster have announced the address: a node of another cluster may have the same name. */
   readonly claimed?: true
+  /** RL1: it accepts no connections of other members. */
+  readonly dialOnly?: true | undefined
+  /** RL2: `host:port` of the relays that it names. */
+  readonly relays?: readonly string[] | undefined
 }
 
 export interface LinkedPeer {
@@ -22,8 +26,18 @@ export interface LinkedPeer {
   readonly certificate: NodeCertificate
   /** The agreed version of the peer protocol (PV1). */
   readonly protocol: number
-  /** The address at which this node has reached the peer. Missing when the peer has dialed. */
+  /** The address of the peer when this node dialed it, also through a relay. Missing when the peer has dialed. */
   readonly dialed?: string
+  /** RL2: `host:port` of the relay that carries the link. Missing on a direct link. */
+  readonly relay?: string
+}
+
+/** What a node knows about a link that it lacks. */
+export interface MissingLink {
+  /** The peer has shown lately that it runs. */
+  readonly runs: boolean
+  /** With the remedy. */
+  readonly why: string
 }
 
 /**
@@ -127,12 +141,14 @@ export interface PeerLinks {
   isHeard(node: NodeId): boolean
   /** The protocol version of the open link; null when there is none. */
   protocolOf(node: NodeId): number | null
+  /** Null with a link, and when nothing is known about the cause. */
+  whyMissing(node: NodeId): MissingLink | null
   /** The nodes with an open link. */
   open(): readonly LinkedPeer[]
   /** Replaces the set of peers: dials new ones, closes links to removed ones. */
   setPeers(peers: ReadonlyMap<NodeId, PeerAddress>): void
   /** Closes the link at once, then dials again. */
   terminate(node: NodeId): void
-  /** Opens a plain TCP connection to the peer's address. Unknown peers give `timeout`. */
+  /** Opens a plain TCP connection to the peer's address, and asks the relay of its last link (RL6). Unknown peers give `timeout`. */
   probe(node: NodeId, timeoutMs?: number): Promise<ProbeResult>
 }

@@ -19,6 +19,8 @@ export const ACTS_SINCE = 6
 export const STATE_SINCE = 6
 /** The first version with flow control (FL1). */
 export const FLOW_SINCE = 7
+/** The first version in which a node that only dials opens its links whatever its id (RL1). */
+export const DIAL_ONLY_SINCE = 7
 /** The first version with `engineKey`. */
 export const ENGINE_KEY_SINCE = 6
 /** The first version with `engineReport` (SG7). */

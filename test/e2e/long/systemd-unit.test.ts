@@ -4,7 +4,8 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { systemdUnit, unitText } from '../../../node-runtime/src/program/systemd-unit.ts'
+import { systemdUnit } from '../../../node-runtime/src/program/systemd-unit.ts'
+import { relayUnit } from '../../../node-runtime/src/relay/server/unit.ts'
 
 const UNIT = systemdUnit('trade', 'c1-n1')
 /** Of 100: 0 is a service that may do nothing, 96 one without any restriction. */
@@ -29,16 +30,9 @@ function written(name: string, text: string): string {
   return file
 }
 
-test('[CLI4] systemd accepts the unit of a node, and that of another command, without a warning', () => {
-  const other = unitText({
-    name: 'baton-other',
-    user: 'baton',
-    description: 'Another command',
-    start: 'baton other',
-    folder: '/var/lib/baton/other',
-    stop: 'Answers open requests first.',
-  })
-  for (const file of [written('baton', UNIT), written('baton-other', other)]) {
+test('[CLI4] systemd accepts the unit of a node, and that of a relay, without a warning', () => {
+  const relay = relayUnit('trade', { host: '::', port: 7400 }, { host: '127.0.0.1', port: 7401 })
+  for (const file of [written('baton', UNIT), written('baton-relay', relay)]) {
     expect(run('systemd-analyze', 'verify', '--man=no', file)).toEqual({ status: 0, said: '' })
   }
 })

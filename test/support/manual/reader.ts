@@ -8,7 +8,7 @@ import { page, type ShellBlock, shellBlocksOf } from '../../tidy/markdown.ts'
 import { ManualHost, replaced, type Typed } from './host.ts'
 
 /** Runs until it is stopped. */
-const SERVER = /^baton (run|control-plane run|network run) /
+const SERVER = /^baton (run|control-plane run|network run|relay run) /
 /** Changes the host itself, which the test does not: systemd is the map of services below. */
 const HOST_SETUP = /^(systemd-sysusers|chown|cp \S+ \/etc\/systemd\/system\/)/
 const SERVICE = /^(?:systemctl daemon-reload && )?systemctl (start|stop|restart|enable --now) baton$/

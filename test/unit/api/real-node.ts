@@ -120,6 +120,7 @@ export async function realNode() {
     store: host.store,
     commitExecuted: () => {},
     links: { open: () => [], isHeard: () => false, protocolOf: () => null } as never,
+    relayReport: () => ({ dialOnly: false, relays: [], relayed: [] }),
     now: () => world.now,
     authorityConnected: () => true,
     arbiterNode: { up: true, operators },

@@ -155,6 +155,28 @@ c1-n1  no link with site y (c1-n2): check`)
     )
   })
 
+  it('[RL7] names a closed port and the relays, and advises to start no node that has shown that it runs', async () => {
+    const unreached = ['c2-n1', 'c2-n2'].map((node) => ({ node, site: null, runs: true, why: 'open its port' }))
+    const tells = (node: string, other: string, problem: string | null) => () => {
+      const links = {
+        relays: [
+          { address: 'r:1', problem: null },
+          { address: 'r:2', problem },
+        ],
+        relayed: [{ node: other, relay: 'r:1', aroundCut: true }],
+      }
+      return statusOf(node, { peers: { unreached }, links } as never)
+    }
+    services[0]!.status = tells('c1-n1', 'c1-n2', 'it is silent')
+    services[1]!.status = tells('c1-n2', 'c1-n1', null)
+    const { stdout } = await runBaton(['status', '--url', url(0)])
+    expect(stdout).toContain('c1-n1, c1-n2  no link with c2-n1, c2-n2: open its port')
+    expect(stdout).not.toMatch(/start|down, or cut off|c2.* silent/i)
+    expect(stdout).toContain(
+      'Relay r:1 carries 1 link, 1 around a cut.\nRelay r:2 carries 0 links. No session with c1-n1: it is silent.',
+    )
+  })
+
   it('calls no node ok that is cut off, and does not take its word that the chain moves', async () => {
     const warnings = [{ code: 'no-quorum', why: 'too few' }]
     for (const service of services) service.health = () => ({ healthy: true, reasons: [], warnings })

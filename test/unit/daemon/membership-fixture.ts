@@ -78,6 +78,7 @@ export async function opened() {
     consensus: consensusDefaults(50, {}),
     consensusSet: {},
     advertise: { peer: 'self:1' },
+    links: { relays: [] },
     authorityUrl: 'http://127.0.0.1:1',
   }
   const ports = {

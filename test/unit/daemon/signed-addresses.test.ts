@@ -49,7 +49,7 @@ async function started(dataFolder = folder(), configured = 'old:1') {
   const revoked = new Set<string>()
   const peers = [{ node: C2A, cluster: C2, address: configured }]
   const addresses = new SignedAddresses({
-    config: { node: C1A, cluster: C1, peers, advertise: { peer: 'self:1' }, dataFolder },
+    config: { node: C1A, cluster: C1, peers, advertise: { peer: 'self:1' }, links: { relays: [] }, dataFolder },
     keys: NODE,
     links: () => ({ open: () => open, setPeers() {} }),
     wire: () => ({ send: (to: NodeId, { statements }: Addresses) => sent.push([to, statements]) }),

@@ -135,6 +135,8 @@ export const METRICS = {
 
   // links
   baton_peers_connected: { type: 'gauge', help: 'Open peer links', labels: [] },
+  baton_peers_relayed: { type: 'gauge', help: 'Open peer links that go through a relay', labels: [] },
+  baton_relay_connected: { type: 'gauge', help: '1 while a session with this relay is open', labels: ['relay'] },
   baton_round_trip_seconds: {
     type: 'gauge',
     help: 'Round trip of the slowest link to each site in reach, and to the control plane',

@@ -23,7 +23,10 @@ export interface Admission {
 }
 
 /** The certificate whose key the other side has proved to hold, for either direction. */
-async function checkSocket(socket: TLSSocket, { genesis, clock, objection }: Admission): Promise<PeerCheck> {
+export async function checkSocket(
+  socket: TLSSocket,
+  { genesis, clock, objection }: Pick<Admission, 'genesis' | 'clock' | 'objection'>,
+): Promise<PeerCheck> {
   // A resumed session repeats an old proof, and the key may have been replaced or expired since.
   if (socket.isSessionReused()) return refuse('tls-resumed', 'the TLS session was resumed')
   if (socket.getProtocol() !== 'TLSv1.3') return refuse('tls', `${socket.getProtocol()} instead of TLSv1.3`)

@@ -3,6 +3,10 @@ import { LIMITS } from '@baton/shared/limits'
 
 /** Path of the upgrade request. */
 export const LINK_PATH = '/peer'
+/** RL1: the same, from a node with the higher id that only dials. An older program refuses the path, and takes nobody for a twin. */
+export const REVERSE_PATH = '/peer/reverse'
+/** RL1: header of a request or an answer whose sender accepts no connection of the other side. */
+export const DIAL_ONLY_HEADER = 'x-baton-dial-only'
 /** Header that tells the other side why a link was refused: one of `PEER_REFUSALS`. */
 export const REFUSAL_HEADER = 'x-baton-refused'
 /** MB40: header of a question about a twin, with the address statement of the asking node. */
@@ -27,6 +31,10 @@ export const PACKET_BYTES = LIMITS.peerFrameBytes + 1
 
 /** The first redial is immediate. Later pauses double between these limits, each ± half. */
 export const REDIAL_MS = { first: 50, max: 1_000 } as const
+/** RL5: an attempt on one way gets this long before the next way is tried beside it. */
+export const HEAD_START_MS = 300
+/** RL5: a link that could move is looked at this often in the time that it may be silent. */
+export const LOOKS_PER_SILENCE = 12
 export const PROBE_MS = 300
 
 /** ID9: how long this node waits for a peer that should dial it before it asks that peer about a twin, and the pause before it asks again. */

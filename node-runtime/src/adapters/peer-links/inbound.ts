@@ -1,23 +1,26 @@
 /** Incoming links: TLS server → certificate check → HTTP upgrade → WebSocket. Nothing is parsed before the check. */
 import type { IncomingMessage } from 'node:http'
-import { type AddressInfo, createServer, type Socket } from 'node:net'
-import { createServer as createTlsServer, type TLSSocket } from 'node:tls'
+import type { AddressInfo, Socket } from 'node:net'
+import type { TLSSocket } from 'node:tls'
 import type { ProcessInstance } from '@baton/shared/crypto/session-proof'
 import type { NodeCertificate } from '@baton/shared/crypto/statement-types'
-import type { NodeId } from '@baton/shared/ids'
+import type { ClusterId, NodeId } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import type { RefusedLink } from '@baton/shared/ports/peer-links'
+import { DIAL_ONLY_SINCE } from '@baton/shared/protocol/peer'
 import { placeOf, twinRefusal } from '@baton/shared/protocol/twins'
 import type { ProtocolRange } from '@baton/shared/protocol/versions'
 import { WebSocketServer } from 'ws'
 import type { Address } from '../../config/types.ts'
 import { http } from '../../http/node-http.ts'
 import type { TlsIdentity } from '../../identity/load-identity.ts'
-import { ConnectionPlaces } from '../connection-places.ts'
+import { endsOf } from '../connection-places.ts'
+import { SecurePort } from '../secure-port.ts'
 import { type Admission, admitInbound } from './admission.ts'
-import { Arrivals } from './arrivals.ts'
-import { ADDRESS_HEADER, LINK_PATH, PACKET_BYTES } from './constants.ts'
+import { ADDRESS_HEADER, DIAL_ONLY_HEADER, LINK_PATH, PACKET_BYTES, REVERSE_PATH } from './constants.ts'
+import type { Earlier, Newcomer } from './earlier.ts'
 import {
+  attemptIn,
   EARLIER_HEADER,
   formatInstance,
   INSTANCE_HEADER,
@@ -29,7 +32,6 @@ import type { OpenedSocket } from './link.ts'
 import { listenForPeers } from './listen-for-peers.ts'
 import { NodeQueues } from './node-queues.ts'
 import { refusalIn, remoteAddress, remoteHost, sendRefusalAnswer } from './refusals.ts'
-import { secureContext } from './tls-options.ts'
 import { agreeOn, formatRange, PROTOCOL_HEADER } from './versions.ts'
 
 export interface Inbound {
@@ -37,13 +39,10 @@ export interface Inbound {
   start(): Promise<void>
   stop(): Promise<void>
   port(): number
+  /** Takes a paused connection that a peer has made through this relay. */
+  take(connection: Socket, relay: string): void
   /** Shows this certificate on new connections. */
   show(tls: TlsIdentity): void
-}
-
-export interface Newcomer extends ProcessInstance {
-  /** It only asks whether there is a twin, and wants no link. */
-  readonly asks: boolean
 }
 
 export interface InboundOptions {
@@ -55,11 +54,15 @@ export interface InboundOptions {
   readonly handshakeMs: number
   /** Connections that are not links yet. They are counted apart from links, so that a flood of them does not affect links. */
   readonly strangers: number
+  /** RL1: this node accepts no connections of that cluster. */
+  readonly isClosedTo: (cluster: ClusterId) => boolean
+  /** Called for each link and question of a process that is no twin. */
+  readonly onRequest: (node: NodeId, request: { readonly asks: boolean; readonly isDialOnly: boolean }) => void
   readonly hasRoomFor: (certificate: NodeCertificate) => boolean
   /** Null: nothing is sent about the process (ID9). */
   readonly instance: () => ProcessInstance | null
-  /** ID9: the place of an earlier process of this node that has a link here and answers; null if there is none. Never rejects. */
-  readonly earlier: (node: NodeId, newcomer: Newcomer) => Promise<string | null>
+  /** ID9: whether an earlier process of this node has a link here and answers. Never rejects. */
+  readonly earlier: (node: NodeId, newcomer: Newcomer) => Promise<Earlier>
   /** The answer to a plain request of an admitted node; null when there is none. */
   readonly answer?: ((path: string, from: NodeCertificate) => string | null) | undefined
   readonly onAddress?: (node: NodeId, statement: string) => void
@@ -72,12 +75,8 @@ export function inboundLinks(options: InboundOptions): Inbound {
   const said = { [PROTOCOL_HEADER]: formatRange(protocol) }
   /** Sockets that are not links yet, with their certificate once it is checked. */
   const pending = new Map<TLSSocket, NodeCertificate | null>()
-  /** Every connection below TLS, even if it never sends anything. */
-  const connections = new Set<Socket>()
-  const strangers = new ConnectionPlaces(options.strangers, (gone) => {
-    const why = `more than ${options.strangers} connections had not proved who they are: of the address with the most, the oldest was closed`
-    report({ reason: 'timeout', why, by: 'us', address: remoteAddress(gone), node: null })
-  })
+  /** The relay of each connection that came through one, by its ends. */
+  const relays = new Map<string, string>()
   const queues = new NodeQueues()
   const upgrader = new WebSocketServer({
     noServer: true,
@@ -85,7 +84,8 @@ export function inboundLinks(options: InboundOptions): Inbound {
     perMessageDeflate: false,
     maxPayload: PACKET_BYTES,
   })
-  upgrader.on('headers', (headers) => {
+  upgrader.on('headers', (headers, { socket }) => {
+    for (const [name, value] of Object.entries(dialOnlyFor(socket as TLSSocket))) headers.push(`${name}: ${value}`)
     headers.push(`${PROTOCOL_HEADER}: ${formatRange(protocol)}`)
     const own = instance()
     if (own !== null) headers.push(`${INSTANCE_HEADER}: ${formatInstance(own)}`)
@@ -97,27 +97,12 @@ export function inboundLinks(options: InboundOptions): Inbound {
     notUpgraded(request)
     response.writeHead(426, { connection: 'close' }).end()
   })
-  const secure = createTlsServer({
-    ...secureContext(tls),
-    requestCert: true,
-    rejectUnauthorized: false,
-    handshakeTimeout: handshakeMs,
-  })
-  const arrivals = new Arrivals((connection) => secure.emit('connection', connection))
-  const server = createServer({ pauseOnConnect: true }, (connection) => {
-    connections.add(connection)
-    connection.once('close', () => connections.delete(connection))
-    connection.on('error', () => connection.destroy())
-    strangers.add(connection)
-    arrivals.add(connection)
-  })
-  secure.on('secureConnection', (socket) => void admit(socket))
-  secure.on('tlsClientError', (error: NodeJS.ErrnoException, socket) => {
-    // Node does not close a connection whose handshake has timed out.
-    socket.destroy()
-    // A client that connects and leaves is a probe, not a failed link.
-    if (error.code === 'ECONNRESET') return
-    report({ reason: 'tls', why: error.message, by: 'us', address: remoteAddress(socket), node: null })
+  const port = new SecurePort({
+    tls,
+    handshakeMs,
+    strangers: options.strangers,
+    onSecured: (socket) => void admit(socket),
+    onFailed: (failure) => report({ ...failure, by: 'us', node: null }),
   })
   upgrades.on('clientError', (error, socket) => {
     refuseAdmitted(socket as TLSSocket, error.message)
@@ -125,7 +110,7 @@ export function inboundLinks(options: InboundOptions): Inbound {
   })
   upgrades.on('upgrade', (request, stream, head) => {
     const socket = stream as TLSSocket
-    if (request.url !== LINK_PATH && request.url !== QUESTION_PATH) {
+    if (![LINK_PATH, REVERSE_PATH, QUESTION_PATH].includes(request.url ?? '')) {
       refuseAdmitted(socket, `it requested the unknown path ${request.url?.slice(0, 64)}`)
       sendRefusalAnswer(socket, 'protocol')
       return
@@ -142,6 +127,7 @@ export function inboundLinks(options: InboundOptions): Inbound {
       socket.destroy()
       return
     }
+    if (request.url !== QUESTION_PATH && !acceptsDirection(request, socket, certificate, agreed.protocol)) return
     if (newcomer === null) {
       open(request, socket, head, agreed.protocol)
       return
@@ -150,32 +136,59 @@ export function inboundLinks(options: InboundOptions): Inbound {
       if (!pending.has(socket)) return
       const asks = request.url === QUESTION_PATH
       const place = placeOf(newcomer, remoteHost(socket))
-      const known = await earlier(certificate.node, { id: newcomer.id, place, asks })
+      const known = await earlier(certificate.node, {
+        id: newcomer.id,
+        place,
+        asks,
+        attempt: attemptIn(request.headers),
+      })
       if (!pending.has(socket)) return
-      if (known === null) {
-        open(request, socket, head, agreed.protocol)
-        return
+      if (known.kind === 'none') open(request, socket, head, agreed.protocol)
+      else if (known.kind === 'later-attempt') socket.destroy()
+      else {
+        refuseAdmitted(socket, twinRefusal(certificate.node, known.place, place), 'identity-in-use')
+        sendRefusalAnswer(socket, 'identity-in-use', { [EARLIER_HEADER]: known.place })
       }
-      refuseAdmitted(socket, twinRefusal(certificate.node, known, place), 'identity-in-use')
-      sendRefusalAnswer(socket, 'identity-in-use', { [EARLIER_HEADER]: known })
     })
   })
 
-  /** A node that dials this one must have the lower id. In the other direction this node dials; otherwise two links would cross. */
+  /**
+   * RL1: only one of two nodes may open their link, or two links would cross. The one with the higher id decides: it dials if it only dials. An older
+   * program refuses that, so it may dial whenever it gets through.
+   */
+  function acceptsDirection(
+    request: IncomingMessage,
+    socket: TLSSocket,
+    { node, cluster }: NodeCertificate,
+    agreed: number,
+  ): boolean {
+    const isHigher = node > admission.self
+    if (isHigher && request.url !== REVERSE_PATH) {
+      refuseAdmitted(socket, `${node} must wait until ${admission.self} dials it`, 'wrong-direction')
+    } else if (!options.isClosedTo(cluster) || agreed < DIAL_ONLY_SINCE || (isHigher && relays.has(endsOf(socket)))) {
+      return true
+    }
+    sendRefusalAnswer(socket, 'wrong-direction', dialOnlyFor(socket))
+    pending.delete(socket)
+    return false
+  }
+
+  function dialOnlyFor(socket: TLSSocket): Record<string, string> {
+    const cluster = pending.get(socket)?.cluster
+    return cluster !== undefined && options.isClosedTo(cluster) ? { [DIAL_ONLY_HEADER]: '1' } : {}
+  }
+
   function open(request: IncomingMessage, socket: TLSSocket, head: Buffer, agreed: number): void {
     const certificate = pending.get(socket)
     if (!certificate) return
     const { node, cluster } = certificate
-    if (request.url === QUESTION_PATH) {
+    const asks = request.url === QUESTION_PATH
+    options.onRequest(node, { asks, isDialOnly: request.headers[DIAL_ONLY_HEADER] !== undefined })
+    if (asks) {
       const address = request.headers[ADDRESS_HEADER]
       if (typeof address === 'string') options.onAddress?.(node, address)
+      sendRefusalAnswer(socket, 'wrong-direction', { [NO_TWIN_HEADER]: node, ...dialOnlyFor(socket) })
       pending.delete(socket)
-      sendRefusalAnswer(socket, 'wrong-direction', { [NO_TWIN_HEADER]: node })
-      return
-    }
-    if (node > admission.self) {
-      refuseAdmitted(socket, `${node} must wait until ${admission.self} dials it`, 'wrong-direction')
-      sendRefusalAnswer(socket, 'wrong-direction')
       return
     }
     if (!options.hasRoomFor(certificate)) {
@@ -185,17 +198,16 @@ export function inboundLinks(options: InboundOptions): Inbound {
     }
     upgrader.handleUpgrade(request, socket, head, (webSocket) => {
       pending.delete(socket)
-      strangers.release(socket)
-      const peer = { node, cluster, certificate, protocol: agreed }
-      onOpened({ peer, instance: instanceIn(request.headers), webSocket, socket })
+      port.release(socket)
+      const relay = relays.get(endsOf(socket))
+      const peer = { node, cluster, certificate, protocol: agreed, ...(relay === undefined ? {} : { relay }) }
+      onOpened({ peer, instance: instanceIn(request.headers), attempt: attemptIn(request.headers), webSocket, socket })
     })
   }
 
   async function admit(socket: TLSSocket): Promise<void> {
     const address = remoteAddress(socket)
     pending.set(socket, null)
-    socket.setNoDelay(true)
-    socket.on('error', () => socket.destroy())
     const deadline = setTimeout(() => {
       if (!pending.has(socket)) return
       report({
@@ -251,13 +263,15 @@ export function inboundLinks(options: InboundOptions): Inbound {
   }
 
   return {
-    start: () => listenForPeers(server, listen),
-    stop: () =>
-      new Promise((resolve) => {
-        server.close(() => resolve())
-        for (const connection of connections) connection.destroy()
-      }),
-    port: () => (server.address() as AddressInfo).port,
-    show: (next) => secure.setSecureContext(secureContext(next)),
+    start: () => listenForPeers(port.server, listen),
+    stop: () => port.stop(),
+    port: () => (port.server.address() as AddressInfo).port,
+    take(connection, relay) {
+      const ends = endsOf(connection)
+      relays.set(ends, relay)
+      connection.once('close', () => relays.delete(ends))
+      port.take(connection)
+    },
+    show: (next) => port.show(next),
   }
 }

@@ -13,6 +13,8 @@ export const QUESTION_PATH = '/twin'
 export const NO_TWIN_HEADER = 'x-baton-no-twin'
 /** Header of a refusal with the reason `identity-in-use`: where the earlier process runs. */
 export const EARLIER_HEADER = 'x-baton-earlier'
+/** Header of a request for a link, with its `Attempt`. */
+export const ATTEMPT_HEADER = 'x-baton-attempt'
 
 const INSTANCE = /^([\w-]{1,64}) ([\x20-\x7e]+)$/
 const QUESTION = 'baton-twin'
@@ -36,4 +38,30 @@ export function twinQuestion(number: number, place: string): string {
 /** Where the twin runs, from the payload of a ping; null for any other ping. */
 export function twinIn(ping: string): string | null {
   return /^baton-twin \d+ ([\x20-\x7e]+)$/.exec(ping)?.[1] ?? null
+}
+
+/** RL5: the requests of one process for links are numbered. Unlike the id of the process, the name of the series outlasts a stall. */
+export interface Attempt {
+  readonly series: string
+  readonly number: number
+}
+
+export function formatAttempt({ series, number }: Attempt): string {
+  return `${series} ${number}`
+}
+
+export function attemptIn(headers: IncomingHttpHeaders): Attempt | null {
+  const match = /^([\w-]{1,64}) (\d{1,15})$/.exec(String(headers[ATTEMPT_HEADER] ?? ''))
+  return match === null ? null : { series: match[1]!, number: Number(match[2]) }
+}
+
+/** The payload of a ping that announces an attempt to replace the link. */
+export function moveAnnouncement({ number }: Attempt): string {
+  return `baton-moves ${number}`
+}
+
+/** The number of that attempt; null for any other ping. */
+export function moveIn(ping: string): number | null {
+  const number = /^baton-moves (\d{1,15})$/.exec(ping)?.[1]
+  return number === undefined ? null : Number(number)
 }

@@ -11,8 +11,8 @@ import type { RawData, WebSocket } from 'ws'
 import { RoundTrip } from '../round-trip.ts'
 import { watchSilence } from '../silent-socket.ts'
 import { answers } from './answers.ts'
-import { FAREWELL_MS } from './constants.ts'
-import { twinIn } from './instance.ts'
+import { FAREWELL_MS, LOOKS_PER_SILENCE } from './constants.ts'
+import { type Attempt, moveAnnouncement, moveIn, twinIn } from './instance.ts'
 import { remoteAddress, remoteHost } from './refusals.ts'
 
 /** An upgraded WebSocket over a checked TLS socket. */
@@ -20,6 +20,8 @@ export interface OpenedSocket {
   readonly peer: LinkedPeer
   /** Identifies this process of the peer; null: an older program does not send it (ID9). */
   readonly instance: ProcessInstance | null
+  /** With which the peer has opened the link. Missing if this node has dialed, or the peer runs an older program. */
+  readonly attempt?: Attempt | null
   readonly webSocket: WebSocket
   readonly socket: TLSSocket
 }
@@ -34,7 +36,7 @@ export interface LinkHandler {
 }
 
 export interface LinkTimes {
-  readonly silentMs: number
+  readonly silentMs: () => number
   readonly progressMs: number
 }
 
@@ -43,10 +45,15 @@ const CLOSE_GOING_AWAY = 1_001
 const CLOSE_ABNORMAL = 1_006
 const STILL_OURS = 'baton-still-ours'
 const HOW_FAR = 'baton-how-far'
+/** RL5: a link fails after so many looks without a byte, or, through a relay, without an answer to a ping. */
+const FAILING_LOOKS = { quiet: LOOKS_PER_SILENCE / 3, unanswered: LOOKS_PER_SILENCE } as const
 
 export class Link {
   readonly peer: LinkedPeer
   readonly instance: ProcessInstance | null
+  readonly attempt: Attempt | null
+  /** RL5: the number of the last attempt with which the other side wanted to replace this link. */
+  announced = 0
   readonly #webSocket: WebSocket
   readonly #socket: TLSSocket
   readonly #handler: LinkHandler
@@ -55,6 +62,8 @@ export class Link {
   readonly #roundTrip = new RoundTrip()
   /** How many bytes had arrived when nothing had followed a ping. */
   #quietAt: number | null = null
+  /** RL5: the bytes that had arrived at the last look, and the looks since the last byte, and since the ping that is timed. */
+  readonly #looks = { bytes: 0, quiet: 0, unanswered: 0 }
   #isTiming = false
   /** Packets withheld until the other side has confirmed this link; null: nothing is withheld. */
   #withheld: Uint8Array[] | null = null
@@ -63,12 +72,13 @@ export class Link {
   #ended = false
 
   constructor(
-    { peer, instance, webSocket, socket }: OpenedSocket,
+    { peer, instance, attempt = null, webSocket, socket }: OpenedSocket,
     handler: LinkHandler,
     { silentMs, progressMs }: LinkTimes,
   ) {
     this.peer = peer
     this.instance = instance
+    this.attempt = attempt
     this.#webSocket = webSocket
     this.#socket = socket
     this.#handler = handler
@@ -88,7 +98,9 @@ export class Link {
       this.#end(error.code?.startsWith('WS_ERR_') ? 'protocol' : 'lost')
     })
     webSocket.on('ping', (data) => {
-      const place = twinIn(data.toString('latin1'))
+      const text = data.toString('latin1')
+      this.announced = moveIn(text) ?? this.announced
+      const place = twinIn(text)
       if (place !== null && !this.#ended) handler.onTwin(place)
     })
     webSocket.on('close', (code, said) => this.#end(code === CLOSE_ABNORMAL ? 'lost' : 'closed', said.toString()))
@@ -138,6 +150,27 @@ export class Link {
 
   isHeard(): boolean {
     return this.#quietAt !== this.#socket.bytesRead
+  }
+
+  /** RL5: call it `LOOKS_PER_SILENCE` times in the time that the link may be silent. A stall of this process counts as one look. */
+  look(): void {
+    const looks = this.#looks
+    looks.quiet = looks.bytes === this.#socket.bytesRead ? looks.quiet + 1 : 0
+    looks.bytes = this.#socket.bytesRead
+    if (this.#isTiming) looks.unanswered++
+    if (looks.quiet === 1) this.#webSocket.ping()
+  }
+
+  /** Whether another way is worth a try. A relay can be slow without being silent, so there a ping must also be answered in time. */
+  isFailing(): boolean {
+    const { bytes, quiet, unanswered } = this.#looks
+    if (quiet >= FAILING_LOOKS.quiet && bytes === this.#socket.bytesRead) return true
+    return this.peer.relay !== undefined && unanswered >= FAILING_LOOKS.unanswered
+  }
+
+  /** RL5: tells the other side that this process is about to replace the link. */
+  announce(attempt: Attempt): void {
+    this.#webSocket.ping(moveAnnouncement(attempt))
   }
 
   /** ID9: whether the process at the other end answers within `boundMs`. */
@@ -196,6 +229,7 @@ export class Link {
     do {
       const sentAt = performance.now()
       if (!(await answers(this.#webSocket, HOW_FAR, null))) return
+      this.#looks.unanswered = 0
       this.#roundTrip.answered(performance.now() - sentAt)
     } while (this.#roundTrip.ms === null)
     this.#isTiming = false

@@ -1,5 +1,6 @@
-/** One attempt at a link: TCP → TLS → certificate check → upgrade request. The upgrade is not requested before the check. */
+/** One attempt at a link: a connection on one way → TLS → certificate check → upgrade request. The upgrade is not requested before the check. */
 import type { IncomingMessage } from 'node:http'
+import type { Socket } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { connect, type TLSSocket } from 'node:tls'
 import type { ProcessInstance } from '@baton/shared/crypto/session-proof'
@@ -8,14 +9,15 @@ import type { NodeId } from '@baton/shared/ids'
 import type { PeerAddress, RefusedLink } from '@baton/shared/ports/peer-links'
 import type { ProtocolRange } from '@baton/shared/protocol/versions'
 import { type ClientOptions, WebSocket } from 'ws'
-import { parseAddress } from '../../config/address.ts'
 import { http } from '../../http/node-http.ts'
 import type { TlsIdentity } from '../../identity/load-identity.ts'
-import { lookup } from '../../program/name-lookups.ts'
 import { type Admission, admitOutbound } from './admission.ts'
-import { ADDRESS_HEADER, HANDSHAKE_MS, LINK_PATH, PACKET_BYTES } from './constants.ts'
+import { ADDRESS_HEADER, DIAL_ONLY_HEADER, HANDSHAKE_MS, LINK_PATH, PACKET_BYTES, REVERSE_PATH } from './constants.ts'
 import {
+  ATTEMPT_HEADER,
+  type Attempt,
   EARLIER_HEADER,
+  formatAttempt,
   formatInstance,
   INSTANCE_HEADER,
   instanceIn,
@@ -26,48 +28,67 @@ import type { OpenedSocket } from './link.ts'
 import { refusalIn, sendRefusalRequest } from './refusals.ts'
 import { diallingContext } from './tls-options.ts'
 import { type AgreedProtocol, agreeOn, formatRange, PROTOCOL_HEADER } from './versions.ts'
+import { type Way, wayTo } from './way.ts'
 
-/** `unreachable`: no answer, or the connection was lost. There is nothing to report. */
-export type DialResult =
+export type DialResult = Answered | { readonly result: 'refused'; readonly refused: RefusedLink }
+
+type Answered =
   | { readonly result: 'opened'; readonly opened: OpenedSocket }
-  | { readonly result: 'refused'; readonly refused: RefusedLink }
   /** ID9, the answer to a question: no twin of this process has a link there. */
   | { readonly result: 'no-twin' }
-  | { readonly result: 'unreachable' }
+  /** The link is wanted no more, or the other side only dials and wants none on this way. */
+  | { readonly result: 'needless' }
+  /** RL1: the other side does not know that a node with a higher id may dial. */
+  | { readonly result: 'too-old' }
+  /** No answer, or the connection was lost. There is nothing to report. `why`: of the way, if that could not be opened. */
+  | { readonly result: 'unreachable'; readonly why?: string }
 
 const UNREACHABLE: DialResult = { result: 'unreachable' }
 
 export interface DialOptions {
   readonly node: NodeId
   readonly peer: PeerAddress
+  readonly way: Way
   readonly tls: TlsIdentity
   readonly admission: Admission
   readonly protocol: ProtocolRange
   /** Null: nothing is sent about the process (ID9). */
   readonly instance: ProcessInstance | null
-  /** Only asks whether there is a twin, and wants no link. */
-  readonly asks?: boolean
-  /** MB40: the address statement of this node, for a peer that must dial it. */
-  readonly ownAddress?: string | undefined
+  /** RL1: this node accepts no connection of that peer. */
+  readonly isDialOnly: boolean
+  /** Called after the handshake. Null: the attempt ends there. */
+  readonly request: () => LinkRequest | null
+  /** Called with what the answer says about the peer. */
+  readonly onDialOnly: (isDialOnly: boolean) => void
   /** Aborts the attempt; its result is then `unreachable`. */
   readonly signal: AbortSignal
 }
 
-type Target = Pick<DialOptions, 'node' | 'peer' | 'tls' | 'admission' | 'signal'>
+export type LinkRequest =
+  | { readonly kind: 'link'; readonly attempt: Attempt }
+  /** Only asks whether there is a twin. `ownAddress`: the address statement of this node, for a peer that must dial it (MB40). */
+  | { readonly kind: 'question'; readonly ownAddress: string | undefined }
+
+type Target = Pick<DialOptions, 'node' | 'peer' | 'way' | 'tls' | 'admission' | 'signal'>
 
 const ANSWER_BYTES = 65_536
 
 /** Never rejects; ends within `HANDSHAKE_MS`. */
 export function dial(options: DialOptions): Promise<DialResult> {
-  return onChecked(options, async (socket, certificate) => {
-    const upgraded = await upgrade(socket, certificate, options)
+  return onChecked(options, async (socket, certificate): Promise<DialResult> => {
+    const request = options.request()
+    if (request === null) {
+      socket.destroy()
+      return { result: 'needless' }
+    }
+    const upgraded = await upgrade(socket, certificate, request, options)
     return upgraded.result === 'refused' ? refusal(options, upgraded) : upgraded
   })
 }
 
 /** Asks a node without a link. Null when it gives no answer, as an older node does. Never rejects; ends within `HANDSHAKE_MS`. */
-export async function askPeer(target: Target, path: string): Promise<string | null> {
-  const answer = await onChecked(target, (socket) =>
+export async function askPeer(target: Omit<Target, 'way'>, path: string): Promise<string | null> {
+  const answer = await onChecked({ ...target, way: wayTo(target.peer.address) }, (socket) =>
     new Promise<string | null>((resolve) => {
       const read = async (response: IncomingMessage) => {
         const isGood = response.statusCode === 200 && Number(response.headers['content-length']) <= ANSWER_BYTES
@@ -79,8 +100,8 @@ export async function askPeer(target: Target, path: string): Promise<string | nu
   return typeof answer === 'string' ? answer : null
 }
 
-function refusal({ node, peer }: Target, { reason, why, by }: Pick<RefusedLink, 'reason' | 'why' | 'by'>): DialResult {
-  return { result: 'refused', refused: { reason, why, by, direction: 'outbound', address: peer.address, node } }
+function refusal({ node, way }: Target, { reason, why, by }: Pick<RefusedLink, 'reason' | 'why' | 'by'>): DialResult {
+  return { result: 'refused', refused: { reason, why, by, direction: 'outbound', address: way.address, node } }
 }
 
 /** Connects, checks which node answers, and only then goes on with `use`. */
@@ -88,21 +109,18 @@ async function onChecked<Result>(
   options: Target,
   use: (socket: TLSSocket, certificate: NodeCertificate) => Promise<Result>,
 ): Promise<Result | DialResult> {
-  const { node, peer, admission, signal } = options
-  const target = parseAddress(peer.address)
-  if (target === null || signal.aborted) return UNREACHABLE
-  const socket = connect({
-    secureContext: diallingContext(options.tls),
-    host: target.host,
-    port: target.port,
-    lookup,
-    rejectUnauthorized: false,
-    checkServerIdentity: () => undefined,
-  })
-  const abandon = () => socket.destroy()
+  const { node, peer, way, admission, signal } = options
+  if (signal.aborted) return UNREACHABLE
+  const attempt = new AbortController()
+  const abandon = () => attempt.abort()
   signal.addEventListener('abort', abandon, { once: true })
   const deadline = setTimeout(abandon, HANDSHAKE_MS)
   try {
+    const connection = await way.open(attempt.signal).catch((error: Error) => error)
+    if (attempt.signal.aborted) return UNREACHABLE
+    if (connection instanceof Error) return { result: 'unreachable', why: connection.message }
+    if (connection.destroyed) return UNREACHABLE
+    const socket = beginHandshake(connection, options.tls)
     const tlsProblem = await secured(socket)
     if (tlsProblem !== null)
       return isTlsError(tlsProblem)
@@ -121,10 +139,14 @@ async function onChecked<Result>(
   }
 }
 
+function beginHandshake(connection: Socket, tls: TlsIdentity): TLSSocket {
+  const checks = { rejectUnauthorized: false, checkServerIdentity: () => undefined }
+  return connect({ socket: connection, secureContext: diallingContext(tls), ...checks })
+}
+
 /** Null when the handshake has succeeded, else the error that ended it. */
 function secured(socket: TLSSocket): Promise<NodeJS.ErrnoException | null> {
   return new Promise((resolve) => {
-    socket.setNoDelay(true)
     socket.once('secureConnect', () => resolve(null))
     // This handler is never removed: a TLS alert can arrive after the handshake, because the server checks the client last.
     socket.on('error', (error) => {
@@ -135,18 +157,53 @@ function secured(socket: TLSSocket): Promise<NodeJS.ErrnoException | null> {
   })
 }
 
-type Upgraded =
-  | { readonly result: 'opened'; readonly opened: OpenedSocket }
-  | ({ readonly result: 'refused' } & Pick<RefusedLink, 'reason' | 'by' | 'why'>)
-  | { readonly result: 'no-twin' }
-  | { readonly result: 'unreachable' }
+type Upgraded = Answered | ({ readonly result: 'refused' } & Pick<RefusedLink, 'reason' | 'by' | 'why'>)
+
+function pathOf(request: LinkRequest, { node, admission }: DialOptions): string {
+  if (request.kind === 'question') return QUESTION_PATH
+  return admission.self < node ? LINK_PATH : REVERSE_PATH
+}
+
+function headersOf(request: LinkRequest, { protocol, instance, isDialOnly }: DialOptions): Record<string, string> {
+  const headers = {
+    [PROTOCOL_HEADER]: formatRange(protocol),
+    [INSTANCE_HEADER]: instance === null ? undefined : formatInstance(instance),
+    [DIAL_ONLY_HEADER]: isDialOnly ? '1' : undefined,
+    ...(request.kind === 'link'
+      ? { [ATTEMPT_HEADER]: formatAttempt(request.attempt) }
+      : { [ADDRESS_HEADER]: request.ownAddress }),
+  }
+  return Object.fromEntries(
+    Object.entries(headers).flatMap(([name, value]) => (value === undefined ? [] : [[name, value]])),
+  )
+}
+
+/** What an answer means that is no upgrade. */
+function declined({ headers }: IncomingMessage, path: string, { node, protocol, onDialOnly }: DialOptions): Upgraded {
+  const reason = refusalIn(headers) ?? 'protocol'
+  if (reason === 'wrong-direction') onDialOnly(headers[DIAL_ONLY_HEADER] !== undefined)
+  if (path === QUESTION_PATH && headers[NO_TWIN_HEADER] !== undefined) return { result: 'no-twin' }
+  if (reason === 'wrong-direction' && headers[DIAL_ONLY_HEADER] !== undefined) return { result: 'needless' }
+  if (reason === 'protocol' && path === REVERSE_PATH && headers[PROTOCOL_HEADER] === undefined)
+    return { result: 'too-old' }
+  if (reason === 'identity-in-use') {
+    const earlier = String(headers[EARLIER_HEADER] ?? 'an unknown place')
+    return { result: 'refused', reason, by: 'them', why: `another process with this node's key runs at ${earlier}` }
+  }
+  const spoken = reason === 'protocol' ? agreeOn(protocol, headers, node) : null
+  const why = spoken?.ok === false ? spoken.why : 'it does not accept the certificate of this node'
+  return { result: 'refused', reason, by: 'them', why }
+}
 
 function upgrade(
   socket: TLSSocket,
   certificate: NodeCertificate,
-  { protocol, instance, asks = false, ownAddress, peer: { address: dialed } }: DialOptions,
+  request: LinkRequest,
+  dialing: DialOptions,
 ): Promise<Upgraded> {
   const { node, cluster } = certificate
+  const { protocol, way, onDialOnly } = dialing
+  const path = pathOf(request, dialing)
   return new Promise((resolve) => {
     const options: ClientOptions = {
       // ws uses the checked socket; the URL is only text in the request.
@@ -154,19 +211,16 @@ function upgrade(
       perMessageDeflate: false,
       maxPayload: PACKET_BYTES,
       followRedirects: false,
-      headers: {
-        [PROTOCOL_HEADER]: formatRange(protocol),
-        ...(instance === null ? {} : { [INSTANCE_HEADER]: formatInstance(instance) }),
-        ...(ownAddress === undefined ? {} : { [ADDRESS_HEADER]: ownAddress }),
-      },
+      headers: headersOf(request, dialing),
       // Masking protects proxies from browsers (RFC 6455, section 10.3). Inside TLS there are none, and a zero mask costs nothing.
       generateMask: (mask) => void mask.fill(0),
     }
-    const webSocket = new WebSocket(`ws://peer${asks ? QUESTION_PATH : LINK_PATH}`, options)
+    const webSocket = new WebSocket(`ws://peer${path}`, options)
     let agreed: AgreedProtocol = { ok: false, why: 'the answer to the upgrade was not read' }
     let theirs: ProcessInstance | null = null
     webSocket.once('upgrade', (response) => {
       theirs = instanceIn(response.headers)
+      onDialOnly(response.headers[DIAL_ONLY_HEADER] !== undefined)
       agreed = agreeOn(protocol, response.headers, node)
     })
     webSocket.once('open', () => {
@@ -176,24 +230,12 @@ function upgrade(
         webSocket.terminate()
         return resolve({ result: 'refused', reason: 'protocol', by: 'us', why: agreed.why })
       }
-      const peer = { node, cluster, certificate, protocol: agreed.protocol, dialed }
+      const through = way.kind === 'relay' ? { relay: way.address } : {}
+      const peer = { node, cluster, certificate, protocol: agreed.protocol, dialed: dialing.peer.address, ...through }
       resolve({ result: 'opened', opened: { peer, instance: theirs, webSocket, socket } })
     })
     webSocket.once('unexpected-response', (_request, response) => {
-      const { headers } = response
-      const reason = refusalIn(headers) ?? 'protocol'
-      const spoken = reason === 'protocol' ? agreeOn(protocol, headers, node) : null
-      const why = spoken?.ok === false ? spoken.why : 'it does not accept the certificate of this node'
-      if (asks && headers[NO_TWIN_HEADER] !== undefined) resolve({ result: 'no-twin' })
-      else if (reason === 'identity-in-use') {
-        const earlier = String(headers[EARLIER_HEADER] ?? 'an unknown place')
-        resolve({
-          result: 'refused',
-          reason,
-          by: 'them',
-          why: `another process with this node's key runs at ${earlier}`,
-        })
-      } else resolve({ result: 'refused', reason, by: 'them', why })
+      resolve(declined(response, path, dialing))
       socket.destroy()
     })
     webSocket.on('error', () => resolve({ result: 'unreachable' }))

@@ -10,7 +10,11 @@ export function sendRefusalAnswer(
   reason: PeerRefusal,
   more: Readonly<Record<string, string>> = {},
 ): void {
-  const headers = Object.entries({ [REFUSAL_HEADER]: reason, ...more, 'content-length': '0', connection: 'close' })
+  sendForbidden(socket, { [REFUSAL_HEADER]: reason, ...more })
+}
+
+export function sendForbidden(socket: TLSSocket, said: Readonly<Record<string, string>>): void {
+  const headers = Object.entries({ ...said, 'content-length': '0', connection: 'close' })
   const lines = headers.map(([name, value]) => `${name}: ${value}\r\n`)
   sendLast(socket, `HTTP/1.1 403 Forbidden\r\n${lines.join('')}\r\n`)
 }
@@ -30,9 +34,10 @@ export function refusalIn(headers: IncomingHttpHeaders): PeerRefusal | null {
 }
 
 /** Unread data would make the kernel reset the connection and discard the text, so it is read and thrown away. */
-function sendLast(socket: TLSSocket, text: string): void {
+export function sendLast(socket: TLSSocket, text = ''): void {
+  if (socket.destroyed) return
   socket.resume()
-  socket.end(text)
+  if (socket.writable) socket.end(text)
   const impatience = setTimeout(() => socket.destroy(), FAREWELL_MS)
   socket.once('close', () => clearTimeout(impatience))
 }

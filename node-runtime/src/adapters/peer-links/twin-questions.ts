@@ -1,5 +1,5 @@
 /**
- * ID9: a node waits for peers with a lower id to dial it. They never dial a twin of a running node, because they already have a link with that node.
+ * ID9: a node waits for some peers to dial it, mostly those with a lower id. They never dial a twin of a running node, because they already have a link with that node.
  * So a node that has had no link with such a peer for a while asks it whether it knows a twin.
  */
 import type { ClusterId, NodeId } from '@baton/shared/ids'

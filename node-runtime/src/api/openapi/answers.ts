@@ -202,8 +202,15 @@ const status = z.object({
     connected: count,
     configured: count,
     programs: z.record(text, count),
-    unreached: z.array(z.object({ node: text, site: text.nullable() })),
+    unreached: z.array(z.object({ node: text, site: text.nullable(), runs: flag.optional(), why: text.optional() })),
   }),
+  links: z
+    .object({
+      dialOnly: flag,
+      relays: z.array(z.object({ address: text, own: flag, problem: text.nullable() })),
+      relayed: z.array(z.object({ node: text, relay: text, aroundCut: flag })),
+    })
+    .optional(),
   roundTrips: z.object({
     sites: z.array(z.object({ site: text, ms: z.number() })),
     controlPlaneMs: z.number().nullable(),

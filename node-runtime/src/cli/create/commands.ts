@@ -13,6 +13,7 @@ export function addCommands(program: Command): void {
   addMember(program)
   addNetwork(program)
   addControlPlane(program)
+  addRelay(program)
 }
 
 /** `baton demo`: what `npm start` runs. */
@@ -88,6 +89,12 @@ function addNetwork(program: Command): void {
       'clusters, separated by commas, or all: a majority of their own nodes decides which node is master, not the control plane; permanent',
       list,
     )
+    .option(
+      '--dial-only <clusters>',
+      'clusters, separated by commas, or all: other members cannot connect to their nodes',
+      list,
+    )
+    .option('--relays <addresses>', 'host:port of the relays that all nodes use, separated by commas', list)
   networkTerms(clusterTerms(init))
     .option('--json', 'print the result as one JSON object')
     .action(guarded(async (options) => (await import('./network-init.ts')).networkInit(options)))
@@ -97,6 +104,14 @@ function addNetwork(program: Command): void {
     .argument('<folder>', 'folder written by `baton network init`')
     .option('--no-control-plane', 'run only the nodes')
     .action(guarded(async (folder, options) => (await import('./network-run.ts')).networkRun(folder, options)))
+  network
+    .command('firewall')
+    .description('print the connections that the firewalls of a member must allow')
+    .argument('[config]', 'configuration of one of its nodes', 'baton.toml')
+    .option('--json', 'print one JSON object')
+    .action(
+      guarded(async (config, options) => (await import('./network-firewall.ts')).networkFirewall(config, options)),
+    )
   addFounding(network)
 }
 
@@ -196,12 +211,7 @@ function addControlPlane(program: Command): void {
       '--client-address-header <name>',
       'header in which the proxy in front names the client, such as X-Forwarded-For',
     )
-    .addOption(
-      new Option(
-        '--wait',
-        'wait for a port that is not free yet, however long it takes; without it, give up after 5 s',
-      ).env('BATON_WAIT'),
-    )
+    .addOption(waitOption())
     .option('--alert-webhook <url>', 'address to which alerts are posted')
     .option('--alert-secret <file>', 'file with the secret that signs them, at least 16 characters')
     .action(guarded(async (folder, options) => (await import('./control-plane-run.ts')).run(folder, options)))
@@ -212,4 +222,27 @@ function addControlPlane(program: Command): void {
     .requiredOption('--out <folder>', 'new folder for the copy')
     .option('--json', 'print one JSON object')
     .action(guarded(async (data, options) => (await import('./control-plane-backup.ts')).backup(data, options)))
+}
+
+function addRelay(program: Command): void {
+  const group = program.command('relay').description('join the links of nodes that cannot connect to each other')
+  const ofRelay = (command: Command) =>
+    command
+      .requiredOption('--listen <address>', 'host:port for the nodes, such as 0.0.0.0:7400')
+      .option('--genesis <file>', 'genesis document of the network', 'genesis.json')
+      .option('--monitor <address>', 'host:port for /health and /metrics, without TLS')
+  ofRelay(group.command('run'))
+    .description('run a relay on this host; it needs no key, and cannot read what it passes on')
+    .option('--data <folder>', 'folder for what it learns about revoked keys and members', 'relay-data')
+    .addOption(waitOption())
+    .action(guarded(async (options) => (await import('./relay.ts')).relayRun(options)))
+  ofRelay(group.command('write'))
+    .description('write the folder of a relay, with its systemd unit, to be copied to its host')
+    .argument('<folder>')
+    .action(guarded(async (folder, options) => (await import('./relay.ts')).relayWrite(folder, options)))
+}
+
+function waitOption(): Option {
+  const description = 'wait for a port that is not free yet, however long it takes; without it, give up after 5 s'
+  return new Option('--wait', description).env('BATON_WAIT')
 }

@@ -4,6 +4,7 @@ import { authorityUrlOf } from '../../http/authority-url.ts'
 import { addressesFrom } from '../../network/addresses.ts'
 import { createNetwork } from '../../network/init.ts'
 import { LAYOUTS, planLayout } from '../../network/layouts.ts'
+import type { LinksPlan } from '../../network/links-plan.ts'
 import { nextSteps } from '../../network/next-steps.ts'
 import { withMajorities } from '../../network/plan.ts'
 import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
@@ -15,7 +16,7 @@ import {
   oneOf,
 } from './genesis-options.ts'
 
-export interface NetworkInitOptions extends OutputOptions, NetworkTermOptions, ClusterTermOptions {
+export interface NetworkInitOptions extends OutputOptions, NetworkTermOptions, ClusterTermOptions, LinksPlan {
   readonly network: string
   readonly out: string
   readonly authorityUrl: string
@@ -46,6 +47,7 @@ export async function networkInit(options: NetworkInitOptions): Promise<void> {
     clusters,
     addressOf: addressesFrom(host, basePort, clusters),
     authorityUrl,
+    links: { dialOnly: options.dialOnly, relays: options.relays },
     worker: await bundledWorker(),
     ...clusterTermsOf(options),
     ...networkTermsOf(options),

@@ -9,12 +9,13 @@ import { LIMITS } from '@baton/shared/limits'
 import type { PeerAddress } from '@baton/shared/ports/peer-links'
 import type { Roster } from '@baton/shared/protocol/peer'
 import type { NodeView } from '@baton/shared/protocol/registry-view'
+import type { PeerConfig } from '../../config/types.ts'
 import { peerAddressOf } from './reach.ts'
 
 export interface AddressBookPorts {
   readonly self: NodeId
   readonly cluster: ClusterId
-  readonly configured: readonly { readonly node: NodeId; readonly cluster: ClusterId; readonly address: string }[]
+  readonly configured: readonly PeerConfig[]
   /** The address that this node advertises. */
   readonly advertised: string
 }
@@ -47,7 +48,7 @@ export class AddressBook {
   /** @param routes as `routes` has returned them before a restart */
   constructor(ports: AddressBookPorts, routes: readonly Route[] = []) {
     this.#ports = ports
-    this.#configured = new Map(ports.configured.map(({ node, address, cluster }) => [node, { address, cluster }]))
+    this.#configured = new Map(ports.configured.map(({ node, ...peer }) => [node, peer]))
     const fitting = routes.filter(({ node, configured }) => this.#configured.get(node)?.address === configured)
     this.#routes = new Map(fitting.map((route) => [route.node, route]))
   }
@@ -76,7 +77,7 @@ export class AddressBook {
   learnSigned(cluster: ClusterId, node: NodeId, reach: Reach): boolean {
     const configured = this.#configured.get(node)
     if (configured !== undefined && configured.cluster !== cluster) return false
-    const peer = peerAddressOf(reach, cluster === this.#ports.cluster)
+    const peer = peerAddressOf(reach)
     if (!this.#claim(cluster, node, { peer, isSigned: true })) return false
     const before = this.#routes.get(node)
     if (configured !== undefined && before?.signed !== peer.address) {

@@ -3,11 +3,12 @@ import type { Reach } from '@baton/shared/crypto/reach'
 import type { PeerAddress } from '@baton/shared/ports/peer-links'
 import type { NodeConfig } from '../../config/types.ts'
 
-export function reachOf({ advertise }: Pick<NodeConfig, 'advertise'>): Reach {
-  return { address: advertise.peer }
+export function reachOf({ advertise, links }: Pick<NodeConfig, 'advertise' | 'links'>): Reach {
+  const { dialOnly, relays } = links
+  return { address: advertise.peer, ...(dialOnly ? { dialOnly } : {}), ...(relays.length > 0 ? { relays } : {}) }
 }
 
 /** How this node dials a peer that has signed `reach`. */
-export function peerAddressOf({ address }: Reach, _isOfOwnCluster: boolean): Omit<PeerAddress, 'cluster'> {
-  return { address }
+export function peerAddressOf({ address, dialOnly, relays }: Reach): Omit<PeerAddress, 'cluster'> {
+  return { address, ...(dialOnly && { dialOnly }), ...(relays && { relays }) }
 }

@@ -101,7 +101,8 @@ export class SignedAddresses {
     // A copy of this node has signed another address, or this node did when its clock was ahead.
     if (this.#newest.get(nameOf(this.#ports.config)) !== this.#own) void this.sign(this.#own!.said.certificate)
     const open = links().open()
-    if (this.book.tryNextRoutes((node) => open.some((peer) => peer.node === node))) links().setPeers(this.book.peers())
+    if (this.book.tryNextRoutes((node) => open.some((peer) => peer.node === node && peer.relay === undefined)))
+      links().setPeers(this.book.peers())
     for (const peer of open) this.#send(peer, [...this.#newest.values()])
     this.store()
   }
@@ -167,7 +168,7 @@ export class SignedAddresses {
 
   #cameOver(link: LinkedPeer, signed: Signed): void {
     this.#crossedOn(link).add(signed)
-    if (nameOf(signed.by) !== nameOf(link) || link.dialed === undefined) return
+    if (nameOf(signed.by) !== nameOf(link) || link.dialed === undefined || link.relay !== undefined) return
     this.#hasNews = this.book.reached(link.node, link.dialed) || this.#hasNews
   }
 

@@ -7,8 +7,11 @@ import { policiesOf } from '@baton/shared/crypto/policy-changes'
 import type { ErrorCode } from '@baton/shared/errors'
 import type { NodeId } from '@baton/shared/ids'
 import type { LinkedPeer } from '@baton/shared/ports/peer-links'
-import { peerLinks, type TlsLinks } from '../../adapters/peer-links.ts'
+import { type Outside, peerLinks, type TlsLinks } from '../../adapters/peer-links.ts'
 import { engineSettingsAnswer } from '../../network/engine-settings.ts'
+import { linksProxy } from '../../relay/node/links-proxy.ts'
+import { NodeRelays } from '../../relay/node/node-relays.ts'
+import { cutPeers, lostRelays, type RelayReport, relayReport } from '../../relay/node/relay-report.ts'
 import type { ArbiterNode } from '../arbiter/arbiter-node.ts'
 import type { AvailabilityRecorder } from '../availability/recorder.ts'
 import { linkHandler } from '../link-handler.ts'
@@ -29,6 +32,7 @@ export interface PeerPart {
   readonly inbox: PeerInbox
   readonly blocks: BlockVerifier
   readonly greetings: Greetings
+  readonly relayReport: () => RelayReport
   /** Reports that a message of a peer was refused. */
   readonly refused: (from: NodeId, code: ErrorCode, why: string) => void
   /** Tells the other nodes why, if this node ends by itself. Resolves when all links are closed. */
@@ -124,6 +128,7 @@ export function peerPart(base: Base, needs: PeerNeeds): PeerPart {
     arbiterNode,
     twins: twins.peers,
   })
+  const outside = outsideOf(base)
   const links: TlsLinks = peerLinks({
     self: config.node,
     genesis: notices.trust,
@@ -144,12 +149,28 @@ export function peerPart(base: Base, needs: PeerNeeds): PeerPart {
     peers: membership.book.peers(),
     ownAddress: () => membership.addresses.own,
     handler,
+    outside,
     answer: engineSettingsAnswer(config),
     objection: (certificate) => membership.objection(certificate),
     ...twins.ofLinks,
   })
+  const {
+    cluster,
+    links: { dialOnly },
+  } = config
+  const report = () =>
+    relayReport({
+      cluster,
+      dialOnly,
+      relays: outside.detours.states(),
+      open: links.open(),
+      peers: membership.book.peers(),
+    })
+  base.work.watch('relay', () => lostRelays(report()))
+  base.work.watch('direct-link', () => cutPeers(report()))
   return {
     links,
+    relayReport: report,
     wire,
     inbox,
     blocks,
@@ -160,4 +181,21 @@ export function peerPart(base: Base, needs: PeerNeeds): PeerPart {
       journal?.close()
     },
   }
+}
+
+/** @throws BatonError CONFIG_INVALID */
+function outsideOf({ config, identity, notices, refusals }: Base): Outside & { readonly detours: NodeRelays } {
+  const proxyOf = linksProxy(config.links, process.env)
+  const detours = new NodeRelays({
+    own: config.links.relays,
+    tls: identity.tls,
+    proxyOf,
+    statements: () => notices.all(),
+    silentMs: () => linkSilenceIn(policiesOf(notices.trust)),
+    onLost(relay, why) {
+      const sentence = `this node has no session with the relay ${relay}, and keeps trying: ${why}`
+      refusals.refused({ event: 'relay-lost', kind: 'session', source: relay, why, sentence })
+    },
+  })
+  return { cluster: config.cluster, isDialOnly: config.links.dialOnly, proxyOf, detours }
 }

@@ -44,7 +44,7 @@ export interface StatusNeeds {
   readonly mempool: Mempool
   readonly repair: SnapshotPart['repair']
   readonly control: Pick<ControlPart, 'control' | 'arbiterNode' | 'clocks' | 'bridge'>
-  readonly peers: Pick<PeerPart, 'links' | 'greetings'>
+  readonly peers: Pick<PeerPart, 'links' | 'greetings' | 'relayReport'>
   readonly engine: EnginePart
   readonly availability: AvailabilityRecorder
 }
@@ -53,7 +53,7 @@ export function statusPart(base: Base, needs: StatusNeeds): StatusPart {
   const { config, log, clock, notices, application, metrics, store, refusals, work } = base
   const { state, commitExecuted, membership, mempool, repair, engine } = needs
   const { control, arbiterNode, clocks, bridge } = needs.control
-  const { links, greetings } = needs.peers
+  const { links, greetings, relayReport } = needs.peers
   const disk = new DiskRoomWatch(config.dataFolder)
   work.watch('checkpoint', () => checkpointObstacle(config.dataFolder))
   const http =
@@ -92,11 +92,12 @@ export function statusPart(base: Base, needs: StatusNeeds): StatusPart {
     hash: sha256,
     commitExecuted,
     links,
+    relayReport,
     mempool,
     now: clock.now,
     authorityConnected: () => control.connected,
     arbiterNode,
-    metrics: () => renderMetrics(metrics, state(), { mempool, store, ...watched }),
+    metrics: () => renderMetrics(metrics, state(), { mempool, store, relayReport, ...watched }),
     split,
     progress: () => chain.progress(),
     availability: needs.availability,

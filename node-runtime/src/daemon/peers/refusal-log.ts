@@ -15,6 +15,7 @@ export interface LoggedRefusal {
     | 'peer-message-refused'
     | 'link-refused'
     | 'link-silent'
+    | 'relay-lost'
     | 'operator-refused'
     | 'other-genesis'
   /** What was wrong, in one word. */

@@ -16,6 +16,8 @@ const WORKS = {
   'engine-list': 'the list of the nodes that have an engine cannot be stored, so a restart would forget it',
   availability: 'the record of availability cannot be saved, so a restart loses its newest part',
   activation: 'this observer was promoted, but does not get its vote',
+  relay: 'this node has no session with a relay, so no link can use that relay',
+  'direct-link': 'the direct way to these nodes is cut, and their links depend on a relay',
   webhook: 'alerts do not reach the webhook',
 } as const
 

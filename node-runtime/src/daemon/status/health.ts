@@ -71,6 +71,8 @@ export type ReasonCode =
   | 'checkpoint-stuck'
   | 'engine-list-stuck'
   | 'availability-stuck'
+  | 'relay-stuck'
+  | 'direct-link-stuck'
   | 'webhook-stuck'
   // From events (`alerts.ts`).
   | 'recovery-stuck'

@@ -16,6 +16,7 @@ import type { PeerLinks } from '@baton/shared/ports/peer-links'
 import { SHARED_LIMITS } from '../../adapters/metrics/table.ts'
 import { createMetrics, type Metrics } from '../../adapters/metrics.ts'
 import { nameLookups } from '../../program/name-lookups.ts'
+import type { RelayReport } from '../../relay/node/relay-report.ts'
 import type { ClockWatch } from '../host/clock-watch.ts'
 import type { DiskRoomWatch } from '../host/disk-room.ts'
 import type { Membership } from '../membership/membership.ts'
@@ -71,6 +72,7 @@ export function countEvent(metrics: Metrics, event: NodeEvent): void {
 /** `outcome` is `acknowledged`, or the code of the refusal. */
 export interface GaugeSources {
   readonly links: PeerLinks
+  readonly relayReport: () => RelayReport
   readonly mempool: Mempool
   readonly control: ControlLink
   readonly membership: Membership
@@ -94,7 +96,19 @@ export function renderMetrics(metrics: Metrics, state: NodeState, sources: Gauge
 function refreshGauges(
   metrics: Metrics,
   state: NodeState,
-  { links, mempool, control, membership, arbiterNode, disk, clocks, distances, store, repair }: GaugeSources,
+  {
+    links,
+    relayReport,
+    mempool,
+    control,
+    membership,
+    arbiterNode,
+    disk,
+    clocks,
+    distances,
+    store,
+    repair,
+  }: GaugeSources,
 ): void {
   const { election, guard } = state
   const token = election.own?.token
@@ -113,6 +127,11 @@ function refreshGauges(
   metrics.set('baton_mempool_transactions', mempool.size)
   metrics.set('baton_mempool_bytes', mempool.bytes)
   metrics.set('baton_peers_connected', links.open().length)
+  const { relays, relayed } = relayReport()
+  metrics.set('baton_peers_relayed', relayed.length)
+  metrics.clear('baton_relay_connected')
+  for (const { address, problem } of relays)
+    metrics.set('baton_relay_connected', Number(problem === null), { relay: address })
   metrics.set('baton_silent_names', nameLookups.silentNames)
   const { sites, controlPlaneMs } = distances.roundTrips()
   metrics.clear('baton_round_trip_seconds')

@@ -20,6 +20,7 @@ import type { ChainProgress, MasterAddress, NodeRole, NodeService, NodeStatus } 
 import type { OperatorService } from '../../api/operator-service.ts'
 import type { NodeConfig } from '../../config/types.ts'
 import type { NodeNotices } from '../../identity/node-notices.ts'
+import type { RelayReport } from '../../relay/node/relay-report.ts'
 import type { AvailabilityRecorder } from '../availability/recorder.ts'
 import type { EnginePart } from '../parts/engine.ts'
 import type { Greetings } from '../peers/greetings.ts'
@@ -39,6 +40,7 @@ export interface NodeServicePorts {
   readonly hash: HashFunction
   readonly commitExecuted: () => void
   readonly links: PeerLinks
+  readonly relayReport: () => RelayReport
   readonly mempool: Pick<Mempool, 'size'>
   readonly now: () => Instant
   readonly authorityConnected: () => boolean
@@ -150,8 +152,9 @@ export function nodeService(ports: NodeServicePorts): NodeService {
         connected: linked.length,
         configured: ports.peers().size,
         programs: ports.greetings.programsOf(linked),
-        unreached: unreached.map((node) => ({ node, site: siteOf(ports, node) })),
+        unreached: unreached.map((node) => ({ node, site: siteOf(ports, node), ...ports.links.whyMissing(node) })),
       },
+      links: ports.relayReport(),
       roundTrips: ports.roundTrips(),
       lastDay: ports.availability.lastDay(),
       mempool: ports.mempool.size,

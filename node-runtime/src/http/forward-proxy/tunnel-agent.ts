@@ -4,7 +4,7 @@
  */
 import type { Agent as HttpAgent, IncomingMessage } from 'node:http'
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https'
-import type { Duplex } from 'node:stream'
+import type { Socket } from 'node:net'
 import { type ConnectionOptions, connect as connectTls } from 'node:tls'
 import { formatAddress } from '../../config/address.ts'
 import { lookup } from '../../program/name-lookups.ts'
@@ -34,7 +34,12 @@ export function tunnelAgent(address: string, environment: NodeJS.ProcessEnv = pr
   return agent
 }
 
-function openTunnel({ secure, host, port, authorization }: ForwardProxy, target: string): Promise<Duplex> {
+/** @param target `host:port` @throws Error with a sentence for operators */
+export function openTunnel(
+  { secure, host, port, authorization }: ForwardProxy,
+  target: string,
+  signal?: AbortSignal,
+): Promise<Socket> {
   const name = `the proxy ${formatAddress({ host, port })}`
   return new Promise((resolve, reject) => {
     const request = (secure ? httpsRequest : http.request)({
@@ -44,12 +49,13 @@ function openTunnel({ secure, host, port, authorization }: ForwardProxy, target:
       method: 'CONNECT',
       path: target,
       agent: false,
+      signal,
       headers: { host: target, ...(authorization === null ? {} : { 'proxy-authorization': authorization }) },
     })
     const timer = setTimeout(() => request.destroy(new Error(`no answer within ${CONNECT_MS} ms`)), CONNECT_MS)
     request.once('close', () => clearTimeout(timer))
     request.once('error', (error) => reject(new Error(`${name} cannot be used: ${error.message}`, { cause: error })))
-    request.once('connect', ({ statusCode }: IncomingMessage, socket: Duplex, head: Buffer) => {
+    request.once('connect', ({ statusCode }: IncomingMessage, socket: Socket, head: Buffer) => {
       clearTimeout(timer)
       if (statusCode === 200) {
         if (head.length > 0) socket.unshift(head)

@@ -7,7 +7,7 @@ import type { ClusterId, Instant, Jws, NodeId, UnixMs } from '@baton/shared/ids'
 import type { LinkCloseReason, PeerAddress, RefusedLink } from '@baton/shared/ports/peer-links'
 import type { ProtocolRange } from '@baton/shared/protocol/versions'
 import { onTestFinished } from 'vitest'
-import { peerLinks, type TlsLinks } from '../../../../node-runtime/src/adapters/peer-links.ts'
+import { type Outside, peerLinks, type TlsLinks } from '../../../../node-runtime/src/adapters/peer-links.ts'
 import type { TlsIdentity } from '../../../../node-runtime/src/identity/load-identity.ts'
 import { createX509 } from '../../../../node-runtime/src/identity/x509-create.ts'
 import { C1, GENESIS, NETWORK, OWNER_C1, SITE_X } from '../../../support/samples/fixed-network.ts'
@@ -66,6 +66,7 @@ export interface TestNodeOptions {
   readonly instance?: string
   readonly answerMs?: number
   readonly silentMs?: number
+  readonly outside?: Outside
 }
 
 /** A listening node without peers. It is stopped when the test ends. */
@@ -79,6 +80,7 @@ export async function startNode(id: string, options: TestNodeOptions = {}): Prom
     ...(instance === undefined ? {} : { instance: () => ({ id: instance, place: `127.0.0.1 at ${instance}` }) }),
     ...(answerMs === undefined ? {} : { answerMs }),
     ...(silentMs === undefined ? {} : { silentMs }),
+    ...(options.outside === undefined ? {} : { outside: options.outside }),
     self: id as NodeId,
     genesis: options.genesis ?? GENESIS,
     tls: identity.tls,

@@ -15,7 +15,7 @@ export function nodeTable(told: readonly Told[]): string {
   return formatTable(withEngines([HEADING, ...rows], told))
 }
 
-/** All nodes of a network. LAG is how many blocks a node is behind the highest height. @param running by the word of the control plane */
+/** All nodes of a network. LAG is how many blocks a node is behind the highest height. @param running although they do not answer */
 export function networkTable(nodes: readonly Surveyed[], highest: number, running: readonly string[]): string {
   const rows = nodes.map(({ cluster, node, site, answer, linked }) => {
     if (answer === null) {

@@ -6,7 +6,7 @@ import type { Split } from '@baton/shared/protocol/split'
 import { apiCredentials } from '../../api-credentials.ts'
 import { askNode, type Told } from './ask-node.ts'
 import { chainLine, chainOf } from './chain-line.ts'
-import { roundTripLines, unreachedLines } from './link-lines.ts'
+import { relayLines, roundTripLines, runningUnlinked, unreachedLines } from './link-lines.ts'
 import { type OwnNode, whySilent } from './own-node.ts'
 import { policyLines } from './policy-lines.ts'
 import { masterlessLines, networkTable, nodeTable, problemLines, problemsOf } from './render.ts'
@@ -98,19 +98,20 @@ export async function viewNetwork(surveyor: Surveyor, start: Start, json: boolea
   // If the chain should continue and has stalled, the split is not the cause.
   if (stands && split?.state !== 'continues') saidAbove.push('chain-stands')
   const beyond = split === null || split.state === 'side-lost' ? [] : split.running
+  const running = [...beyond, ...runningUnlinked(nodes)]
   const problems = [
     ...unreachedLines(nodes, beyond),
     ...(isHostAlone ? [] : masterlessLines(inSight(nodes, split), isKnown && doubt === null)),
-    ...problemLines(nodes, saidAbove, beyond),
+    ...problemLines(nodes, saidAbove, running),
   ]
-  const table = networkTable(nodes, Math.max(...statuses.map(({ height }) => height)), beyond)
+  const table = networkTable(nodes, Math.max(...statuses.map(({ height }) => height)), running)
   const parts = [
     ofEngines,
     first,
     [table],
     problems,
     policyLines(statuses),
-    [...voteShareLines(statuses), ...roundTripLines(statuses)],
+    [...voteShareLines(statuses), ...relayLines(statuses), ...roundTripLines(statuses)],
   ].filter((part) => part.length > 0)
   return { lines: [parts.map((part) => part.join('\n')).join('\n\n')], ...found }
 }
@@ -118,7 +119,8 @@ export async function viewNetwork(surveyor: Surveyor, start: Start, json: boolea
 /** Without the clusters whose master may be beyond the cut, or is named as lost. */
 function inSight(nodes: readonly Surveyed[], split: Split | null): readonly Surveyed[] {
   const elsewhere: readonly string[] = split === null ? [] : split.state === 'side-lost' ? split.lost : split.running
-  const hidden = nodes.filter(({ node, answer }) => answer === null && elsewhere.includes(node))
+  const unseen = [...elsewhere, ...runningUnlinked(nodes)]
+  const hidden = nodes.filter(({ node, answer }) => answer === null && unseen.includes(node))
   return nodes.filter(({ cluster }) => !hidden.some((one) => one.cluster === cluster))
 }
 

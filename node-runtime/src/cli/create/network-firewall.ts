@@ -1,0 +1,63 @@
+import { peekCertificate } from '@baton/shared/crypto/certificate-chain'
+import { peekStatement } from '@baton/shared/crypto/statements'
+import type { NodeId } from '@baton/shared/ids'
+import type { PeerAddress } from '@baton/shared/ports/peer-links'
+import { loadConfig } from '../../config/load.ts'
+import type { NodeConfig } from '../../config/types.ts'
+import { AddressBook } from '../../daemon/membership/address-book.ts'
+import { readAddresses } from '../../daemon/membership/address-file.ts'
+import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
+import { type Firewall, firewallOf } from '../../relay/firewall.ts'
+import { formatTable } from '../../text/table.ts'
+
+/** Reads no key, and changes nothing. @throws BatonError CONFIG_UNREADABLE, CONFIG_INVALID */
+export function networkFirewall(file: string, { json }: OutputOptions): void {
+  const loaded = loadConfig(file, 'to-come')
+  if (!loaded.ok) throw loaded.error
+  const firewall = firewallOf(loaded.value, peersOf(loaded.value))
+  if (json) printJson(firewall)
+  else print(describe(firewall).join('\n'))
+}
+
+/** Those of the configuration, and what the node has learned if it has run here. It has verified what it stores. */
+function peersOf({
+  node: self,
+  cluster,
+  peers: configured,
+  advertise,
+  dataFolder,
+}: NodeConfig): ReadonlyMap<NodeId, PeerAddress> {
+  const { statements, routes } = readAddresses(dataFolder)
+  const book = new AddressBook({ self, cluster, configured, advertised: advertise.peer }, routes)
+  for (const statement of statements) {
+    const said = peekStatement('address', statement)
+    const by = said.ok ? peekCertificate(said.payload.certificate) : said
+    if (said.ok && by.ok) book.learnSigned(by.value.cluster, by.value.node, said.payload)
+  }
+  return book.peers()
+}
+
+function describe({ cluster, dialOnly, rules, warnings }: Firewall): readonly string[] {
+  const hosts = new Map(
+    rules.filter((rule) => rule.hosts.length > 0).map(({ from, hosts }) => [from, hosts.join(', ')]),
+  )
+  const isProxied = rules.some(({ direction }) => direction === 'proxy')
+  return [
+    `Member ${cluster} needs these TCP connections. ${dialOnly ? 'It only dials: none comes from outside.' : 'Other members connect to it.'}`,
+    '',
+    formatTable([
+      ['DIRECTION', 'FROM', 'TO', 'FOR'],
+      ...rules.map((rule) => [rule.direction, rule.from, rule.to, rule.for]),
+    ]),
+    '',
+    formatTable([['MEMBER', 'HOSTS'], ...hosts]),
+    ...(isProxied
+      ? [
+          '',
+          'proxy: the nodes connect to the proxy of HTTPS_PROXY, which must allow CONNECT to that address, and must not inspect TLS.',
+        ]
+      : []),
+    ...(warnings.length > 0 ? [''] : []),
+    ...warnings.map((warning) => `warning: ${warning}`),
+  ]
+}

@@ -1,0 +1,166 @@
+/** RL2: the session of a node with one relay. It is opened again until it is stopped, tells who else is there, and answers calls. */
+import type { Socket } from 'node:net'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { WebSocket } from 'ws'
+import { FAREWELL_MS, HANDSHAKE_MS, REDIAL_MS } from '../../adapters/peer-links/constants.ts'
+import type { Way } from '../../adapters/peer-links/way.ts'
+import { watchSilence } from '../../adapters/silent-socket.ts'
+import type { TlsIdentity } from '../../identity/load-identity.ts'
+import { NAMES_MAX, type Name, type News, RELAY_PATHS, readNews } from '../protocol.ts'
+import { handIn, openSession, openStream, RelayRefused, type RelayTarget } from './requests.ts'
+
+export interface RelaySessionPorts {
+  /** To the relay itself. */
+  readonly way: Way
+  readonly tls: () => TlsIdentity
+  /** RL3: what the relay must know beyond genesis. The list only grows. */
+  readonly statements: () => readonly string[]
+  readonly silentMs: () => number
+  readonly onCall: (connection: Socket) => void
+  readonly onNews: () => void
+  readonly onLost: (why: string) => void
+}
+
+/** Calls that are being answered. A relay can invent any number of them. */
+const ANSWERS_MAX = 256
+const HAND_IN_EVERY_MS = 1_000
+const CLOSE_GOING_AWAY = 1_001
+
+export class RelaySession {
+  readonly #ports: RelaySessionPorts
+  readonly #stop = new AbortController()
+  /** The connections that have no answer yet. */
+  readonly #opening = new Set<AbortController>()
+  /** What this session has heard. `reset`: as `News` has it. */
+  readonly #nodes = new Map<Name, 'here' | 'reset'>()
+  #webSocket: WebSocket | null = null
+  /** How many statements the relay has; null: it has not answered since it was lost, and gets none. */
+  #handedIn: number | null = null
+  /** Why there is no session; null while there is one. */
+  problem: string | null = 'it has not answered yet'
+
+  constructor(ports: RelaySessionPorts) {
+    this.#ports = ports
+  }
+
+  start(): void {
+    void this.#keepOpen()
+    void this.#keepHandingIn()
+  }
+
+  stop(): void {
+    this.#stop.abort()
+    for (const opening of this.#opening) opening.abort()
+    this.#webSocket?.terminate()
+  }
+
+  stateOf(name: Name): 'here' | 'reset' | undefined {
+    return this.#nodes.get(name)
+  }
+
+  /** Dials a node through this relay. That needs no session. */
+  wayTo(name: Name): Way {
+    const { way, tls } = this.#ports
+    const open = (signal: AbortSignal) => openStream({ way, tls: tls(), signal }, `${RELAY_PATHS.call}${name}`)
+    return { kind: 'relay', address: way.address, open }
+  }
+
+  async #keepOpen(): Promise<void> {
+    for (let pauseMs: number = REDIAL_MS.first; !this.#stop.signal.aborted; ) {
+      const began = performance.now()
+      const why = await this.#request(openSession).then(
+        ({ webSocket, socket }) => this.#hold(webSocket, socket),
+        (error: Error) => {
+          this.#handedIn = error instanceof RelayRefused && error.refusal === 'certificate' ? 0 : null
+          return error.name === 'AbortError' ? `it does not answer within ${HANDSHAKE_MS} ms` : error.message
+        },
+      )
+      if (this.#stop.signal.aborted) return
+      if (why !== this.problem) this.#ports.onLost(why)
+      this.problem = why
+      const isBrief = performance.now() - began < REDIAL_MS.max
+      pauseMs = isBrief ? Math.min(2 * pauseMs, REDIAL_MS.max) : REDIAL_MS.first
+      await this.#pause(pauseMs * (0.5 + Math.random()))
+    }
+  }
+
+  /** Resolves with the reason when the session has ended. */
+  async #hold(webSocket: WebSocket, socket: Socket): Promise<string> {
+    if (this.#stop.signal.aborted) webSocket.terminate()
+    this.problem = null
+    this.#webSocket = webSocket
+    this.#handedIn = 0
+    const why = await new Promise<string>((resolve) => {
+      webSocket.on('message', (data) => {
+        if (this.#webSocket === webSocket) this.#take(readNews(String(data)))
+        if (this.#nodes.size > NAMES_MAX) resolve('it names more nodes than a network can have')
+      })
+      // Each ping causes an answer, which the relay may leave unread.
+      webSocket.on('ping', () => socket.writableNeedDrain && resolve('it does not read'))
+      webSocket.once('close', () => resolve('it has closed the session'))
+      watchSilence(socket, {
+        silentMs: this.#ports.silentMs,
+        ping: () => webSocket.ping(),
+        onSilent: () => resolve('it is silent'),
+      })
+      webSocket.resume()
+    })
+    this.#webSocket = null
+    this.#handedIn = null
+    this.#nodes.clear()
+    // RL6: without a closing frame, the relay would tell the others that this process has ended.
+    webSocket.close(CLOSE_GOING_AWAY)
+    setTimeout(() => webSocket.terminate(), FAREWELL_MS).unref()
+    return why
+  }
+
+  #take(news: News | null): void {
+    if (news === null) return
+    if (news.t === 'call') this.#answer(news.ticket)
+    else if (news.t === 'here') for (const name of news.names) this.#nodes.set(name, 'here')
+    else if (news.reset) this.#nodes.set(news.name, 'reset')
+    else this.#nodes.delete(news.name)
+    this.#ports.onNews()
+  }
+
+  #answer(ticket: string): void {
+    if (this.#opening.size >= ANSWERS_MAX) return
+    this.#request((target) => openStream(target, `${RELAY_PATHS.answer}${ticket}`)).then(
+      (connection) => (this.#stop.signal.aborted ? connection.destroy() : this.#ports.onCall(connection)),
+      // The caller dials again.
+      () => undefined,
+    )
+  }
+
+  async #keepHandingIn(): Promise<void> {
+    while (!this.#stop.signal.aborted) {
+      const statements = this.#ports.statements()
+      const webSocket = this.#webSocket
+      if (this.#handedIn !== null && this.#handedIn < statements.length) {
+        const isTaken = await this.#request((target) => handIn(target, statements)).catch(() => false)
+        if (isTaken && webSocket === this.#webSocket) this.#handedIn = statements.length
+      }
+      await this.#pause(HAND_IN_EVERY_MS * (0.5 + Math.random()))
+    }
+  }
+
+  async #request<Answer>(send: (target: RelayTarget) => Promise<Answer>): Promise<Answer> {
+    const { way, tls } = this.#ports
+    const opening = new AbortController()
+    const deadline = setTimeout(() => opening.abort(), HANDSHAKE_MS)
+    this.#opening.add(opening)
+    try {
+      return await send({ way, tls: tls(), signal: opening.signal })
+    } catch (error) {
+      opening.signal.throwIfAborted()
+      throw error
+    } finally {
+      clearTimeout(deadline)
+      this.#opening.delete(opening)
+    }
+  }
+
+  #pause(ms: number): Promise<void> {
+    return sleep(ms, undefined, { signal: this.#stop.signal }).catch(() => undefined)
+  }
+}

@@ -1,0 +1,51 @@
+/** RL3: whom a relay serves. It begins with genesis, and follows the signed statements that nodes hand to it, which it stores. */
+import { mkdirSync } from 'node:fs'
+import type { TLSSocket } from 'node:tls'
+import { linkSilenceIn } from '@baton/shared/core/node/policies'
+import { policiesOf } from '@baton/shared/crypto/policy-changes'
+import type { NodeCertificate } from '@baton/shared/crypto/statement-types'
+import { BatonError } from '@baton/shared/errors'
+import type { Genesis } from '@baton/shared/genesis'
+import type { Jws } from '@baton/shared/ids'
+import type { Clock } from '@baton/shared/ports/clock'
+import { checkSocket, type Objection } from '../../adapters/peer-links/admission.ts'
+import { reasonOf } from '../../config/file-error.ts'
+import type { PeerCheck } from '../../identity/check-peer.ts'
+import { NodeNotices } from '../../identity/node-notices.ts'
+
+export class Admitted {
+  readonly #notices: NodeNotices
+  readonly #clock: Clock
+
+  /** @throws BatonError STORAGE_FAILED */
+  constructor(genesis: Genesis, dataFolder: string, clock: Clock) {
+    try {
+      mkdirSync(dataFolder, { recursive: true })
+    } catch (error) {
+      throw new BatonError('STORAGE_FAILED', `${dataFolder} cannot be used: ${reasonOf(error)}`, { cause: error })
+    }
+    this.#notices = new NodeNotices({ genesis, dataFolder, onTaken: () => undefined })
+    this.#clock = clock
+  }
+
+  check(socket: TLSSocket): Promise<PeerCheck> {
+    const objection = (certificate: NodeCertificate) => this.objection(certificate)
+    return checkSocket(socket, { genesis: this.#notices.trust, clock: this.#clock, objection })
+  }
+
+  /** EL1: by the newest policies of the members. */
+  linkSilenceMs(): number {
+    return linkSilenceIn(policiesOf(this.#notices.trust))
+  }
+
+  /** Why a certificate is refused although it verifies, or null. */
+  objection(certificate: NodeCertificate): Objection | null {
+    const revocation = this.#notices.revocations.of(certificate)
+    return revocation === null ? null : { reason: 'revoked', why: `its owner revoked it: ${revocation.reason}` }
+  }
+
+  /** Leaves out what does not verify, and returns how many were new. @throws BatonError STORAGE_FAILED */
+  async take(statements: readonly string[]): Promise<number> {
+    return (await this.#notices.take(statements as readonly Jws[], this.#clock.wallNow())).fresh.length
+  }
+}
