@@ -190,7 +190,8 @@ describe('an observer', () => {
   })
 
   test('[MB60] is a voter as soon as the highest node says so', () => {
-    const at = (node: string, height: number, changes: object) => overviewOf(changes, { node, chain: { height } })
+    const at = (node: string, height: number, changes: Record<string, object>) =>
+      overviewOf(changes, { node, chain: { height } })
     const { clusters } = mergeOverviews([at('c4-n1', 5, observer), at('c1-n1', 9, { c4: { source: 'outside' } })])
     expect(clusters.map((facts) => facts.observer)).toEqual([undefined, undefined, undefined, undefined])
   })
