@@ -31,6 +31,7 @@ export const ERROR_CODES = {
   TRANSACTION_SIGNATURE: { owner: 'client', status: 400 },
   TRANSACTION_NETWORK: { owner: 'client', status: 400 },
   TRANSACTION_REJECTED: { owner: 'client', status: 409 },
+  CREDENTIAL_REFUSED: { owner: 'client', status: 400 },
   MEMPOOL_FULL: { owner: 'client', status: 503 },
   BUSY: { owner: 'client', status: 503 },
   UNAUTHENTICATED: { owner: 'client', status: 401 },

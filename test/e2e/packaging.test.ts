@@ -154,6 +154,7 @@ export default { interface: APPLICATION_INTERFACE, create: ({ builtIn }) => buil
 const PROGRAM = `
 import { readFileSync } from 'node:fs'
 import { BatonClient, BatonError, type BatchResult, generateKeyPair, readGenesis, signPut } from '@baton/node/client'
+import { getResolver } from '@baton/node/did'
 
 const [file, node] = process.argv.slice(2) as [string, string]
 const genesis = readGenesis(readFileSync(file, 'utf8'))
@@ -166,6 +167,8 @@ const answer = (await client.query('a question')).value
 const nobody = new BatonClient({ urls: ['127.0.0.1:1'], attemptMs: 500, retryForMs: 0 })
 const failed: unknown = await nobody.submitBatch([transaction.bytes]).catch((error: unknown) => error)
 const code = failed instanceof BatonError ? failed.code : (failed as readonly BatchResult[])
+const { didResolutionMetadata } = await getResolver(client).baton('', { didUrl: 'did:baton:x' })
+if (!('error' in didResolutionMetadata) || didResolutionMetadata.error !== 'invalidDid') throw new Error('resolved')
 console.log(JSON.stringify({ node: status.node, masters, answer, id: transaction.id, code }))
 await Promise.all([client.close(), nobody.close()])
 `

@@ -40,6 +40,8 @@ export type { BlockPage, BlockRange, ShownBlock } from './block-range.ts'
 export type { CallOptions } from './call-time.ts'
 export type { SignOptions } from './chain-facts.ts'
 export type { Route } from './choice.ts'
+// `@baton/node/did` is the same bundle, so that both have one `BatonClient` and one `BatonError`.
+export * from './did/index.ts'
 export type { ClientTls } from './endpoint.ts'
 export type { Executed } from './execute.ts'
 export type { KnownMaster } from './known-network.ts'

@@ -91,6 +91,10 @@ export const EXPLANATIONS: Readonly<Record<ErrorCode, Explanation>> = {
     why: 'the application rejects the transaction in the current state of the ledger',
     remedy: 'read the current state with `baton query`, then send a new transaction',
   },
+  CREDENTIAL_REFUSED: {
+    why: 'the verifiable credential is not valid: it is changed, revoked or expired, or not of this issuer and its keys',
+    remedy: 'do not rely on it; ask its issuer for a new one',
+  },
   MEMPOOL_FULL: {
     why: 'too many transactions are waiting on this node',
     remedy: 'send the transaction again later; if this repeats, lower --concurrency',

@@ -15,7 +15,7 @@ import { genesisChain } from '@baton/shared/core/ledger/chain'
 import { executeBlock } from '@baton/shared/core/ledger/execution/execute-block'
 import type { OwnedAction } from '@baton/shared/core/ledger/owned/types'
 import { answerYielding } from '@baton/shared/core/ledger/proofs/queries'
-import type { CommitCertificate } from '@baton/shared/core/ledger/types'
+import type { CommitCertificate, SignedTransaction } from '@baton/shared/core/ledger/types'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { KeyPair } from '@baton/shared/crypto/keys'
 import { BatonError } from '@baton/shared/errors'
@@ -47,7 +47,14 @@ export const [SELLER, BUYER, HEIR, MINTER] = (await Promise.all([110, 111, 112, 
   KeyPair,
   KeyPair,
 ]
-const FIRST_DATE = Date.UTC(2026, 0, 1)
+export const FIRST_DATE = Date.UTC(2026, 0, 1)
+const RULES = { version: 3, known: 3, named: {}, from: {} }
+
+function opened(bytes: Uint8Array): SignedTransaction {
+  const signed = decodeSigned(sha256, bytes)
+  if (!signed.ok) throw new Error(signed.why)
+  return signed.value
+}
 
 export async function provingNode(applicationOf = (genesis: Genesis): Application => new RecordsAndTransfers(genesis)) {
   const genesis = await signedGenesis(3)
@@ -59,6 +66,19 @@ export async function provingNode(applicationOf = (genesis: Genesis): Applicatio
   const masterships = await Promise.all(CLUSTERS.map((cluster) => masterOf(genesis, cluster, 1)))
   let lastCommit: CommitCertificate | null = null
   let nonces = 0
+  let submitting: Promise<unknown> = Promise.resolve()
+
+  async function decideBlock(transactions: readonly SignedTransaction[]) {
+    const time = FIRST_DATE + chain.tip.height * 1_000
+    const input = { proposer: CLUSTERS[0]!, time, transactions, masterships, lastCommit }
+    const proposal = buildProposal(chain, input, context)
+    lastCommit = await certificateOf(proposal.block, masterships.slice(1))
+    const executed = executeBlock(chain, { ...proposal, certificate: encodeCertificate(lastCommit) }, context)
+    store.apply(executed.writes)
+    store.commit()
+    chain = executed.chain
+    return executed.receipts
+  }
 
   const folder = mkdtempSync(join(tmpdir(), 'baton-proving-'))
   writeFileSync(join(folder, 'genesis.json'), JSON.stringify(genesis))
@@ -70,7 +90,17 @@ export async function provingNode(applicationOf = (genesis: Genesis): Applicatio
       ...memory,
       ...chainService(store, storedBlocksOf(store, chain.members), () => chain.members, index),
       readableTip: () => chain.tip.height,
-      status: () => ({ ...memory.status(), ...signer, height: chain.tip.height }),
+      status: () => ({ ...memory.status(), ...signer, height: chain.tip.height, rules: RULES }),
+      /** In a block of its own, which an empty one certifies. */
+      submit(bytes) {
+        const submitted = submitting.then(async () => {
+          const [receipt] = await decideBlock([opened(bytes)])
+          await decideBlock([])
+          return { id: receipt!.id, height: receipt!.height, index: 0, receipt: receipt! }
+        })
+        submitting = submitted
+        return submitted
+      },
       *query(path) {
         const answer = yield* answerYielding(chain, path, context)
         if (!answer.ok) throw new BatonError(answer.code, answer.why)
@@ -82,8 +112,9 @@ export async function provingNode(applicationOf = (genesis: Genesis): Applicatio
   const url = `127.0.0.1:${api.address.port}`
 
   const liar = { url: '', lie: ((_, body) => body) as Lie }
-  const proxy = createServer(async ({ url: path = '' }, response) => {
-    const answer = await fetch(`http://${url}${path}`)
+  const proxy = createServer(async ({ url: path = '', method }, response) => {
+    // It drops what is submitted, and leaves the answer to the lie.
+    const answer = method === 'POST' ? Response.json({}) : await fetch(`http://${url}${path}`)
     const body = await answer.json()
     const said = answer.ok ? await liar.lie(path, body) : body
     const status = said instanceof BatonError ? 400 : answer.status
@@ -102,18 +133,9 @@ export async function provingNode(applicationOf = (genesis: Genesis): Applicatio
       const transactions = []
       for (const [pair, ...actions] of all) {
         const { bytes } = await signActions({ ...signer, pair }, actions, 1_000, `n${nonces++}`)
-        const signed = decodeSigned(sha256, bytes)
-        if (!signed.ok) throw new Error(signed.why)
-        transactions.push(signed.value)
+        transactions.push(opened(bytes))
       }
-      const time = FIRST_DATE + chain.tip.height * 1_000
-      const input = { proposer: CLUSTERS[0]!, time, transactions, masterships, lastCommit }
-      const proposal = buildProposal(chain, input, context)
-      lastCommit = await certificateOf(proposal.block, masterships.slice(1))
-      const executed = executeBlock(chain, { ...proposal, certificate: encodeCertificate(lastCommit) }, context)
-      store.apply(executed.writes)
-      store.commit()
-      chain = executed.chain
+      await decideBlock(transactions)
       return transactions.map(({ id }) => id)
     },
     /** Lends a client that asks the proxy once. */

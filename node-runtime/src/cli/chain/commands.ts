@@ -20,6 +20,7 @@ export function addCommands(program: Command): void {
   addSubmit(program)
   addQuery(program)
   addAccount(program)
+  addDid(program)
   addBlock(program)
   addExport(program)
   addVerify(program)
@@ -112,6 +113,66 @@ function addAccount(program: Command): void {
     .option('--asset <name>', 'only this asset; can be repeated (default: all that the account holds)', collect)
     .option('--record <key>', 'only this record; can be repeated', collect)
     .action(guarded(async (text, options) => (await import('./account-move.ts')).accountMove(text, options)))
+}
+
+function addDid(program: Command): void {
+  const did = program.command('did').description('identities (did:baton) and verifiable credentials')
+  const commands = () => import('./did.ts')
+  const about = (name: string, description: string) =>
+    did
+      .command(name)
+      .description(description)
+      .option('--genesis <file>', 'genesis document, from which everything is proven', 'genesis.json')
+      .option('--url <address>', URL_HELP, collect)
+      .option('--json', 'print one JSON object')
+  const signing = (name: string, description: string, key = 'a controller') =>
+    externalKeyOptions(about(name, description).option('--key <file>', `private key of ${key}`), '--key')
+  const reading = (name: string, description: string, at: string) =>
+    about(name, description)
+      .option('--at <time>', `${at}, such as 2026-11-30T02:00:00Z, or 2h for two hours ago`)
+      .option('--min-height <height>', 'refuse a state from before this height', wholeNumber)
+      .option('--max-age <duration>', 'refuse a state that is older (default: 60s)')
+  const argument = ['<did>', 'did:baton:NETWORK:MEMBER:NAME'] as const
+  const keys = [
+    '--signing-key <key>',
+    'account, public key or PEM file that signs for the DID; can be repeated',
+  ] as const
+  const controller = 'account or member:NAME that can change the DID; can be repeated'
+  const issuer = ['--issuer <did>', 'the DID of the issuer'] as const
+  const number = ['--number <number>', 'number of the credential, from 0 to 131071'] as const
+
+  signing('create', 'create a DID in the namespace of a member', 'an agent of the member')
+    .argument(...argument)
+    .requiredOption(...keys, collect)
+    .option('--controller <party>', `${controller} (default: the member)`, collect)
+    .action(guarded(async (name, options) => (await commands()).create(name, options)))
+  reading('resolve', 'print the proven DID document with its metadata', 'the version of this time')
+    .argument(...argument)
+    .option('--version-id <number>', 'this version', wholeNumber)
+    .action(guarded(async (name, options) => (await commands()).resolve(name, options)))
+  signing('rotate', 'replace the keys of a DID; credentials of a key that is left out no longer verify')
+    .argument(...argument)
+    .requiredOption(...keys, collect)
+    .option('--controller <party>', `${controller} (default: as before)`, collect)
+    .action(guarded(async (name, options) => (await commands()).rotate(name, options)))
+  signing('deactivate', 'end a DID for good')
+    .argument(...argument)
+    .option('--yes', 'do not ask')
+    .action(guarded(async (name, options) => (await commands()).deactivate(name, options)))
+  signing('issue', 'sign a verifiable credential; nothing is written to the ledger', 'a signing key of the issuer')
+    .argument('<file>', 'JSON with credentialSubject, and perhaps type, validFrom and validUntil')
+    .requiredOption(...issuer)
+    .requiredOption(...number, wholeNumberFromZero)
+    .requiredOption('--out <file>', 'new file for the credential')
+    .action(guarded(async (file, options) => (await commands()).issue(file, options)))
+  reading('verify', 'check a verifiable credential, also for a revocation', 'check key and validity as of this time')
+    .argument('<file>', 'the credential, a JWT')
+    .requiredOption('--issuer <did>', 'the DID that you trust for such claims')
+    .action(guarded(async (file, options) => (await commands()).verify(file, options)))
+  signing('revoke', 'revoke a verifiable credential')
+    .requiredOption(...issuer)
+    .requiredOption(...number, wholeNumberFromZero)
+    .action(guarded(async (options) => (await commands()).revoke(options)))
 }
 
 function addBlock(program: Command): void {

@@ -1,0 +1,193 @@
+/** `baton did`: identities and verifiable credentials. Everything that it reads is proven from genesis. */
+import { BatonError, messageOf } from '@baton/shared/errors'
+import { BatonClient } from '../../client/baton-client.ts'
+import { JWT_CHARACTERS } from '../../client/did/credential-jwt.ts'
+import { readIdentifier } from '../../client/did/identifier.ts'
+import * as did from '../../client/did/index.ts'
+import { dateOf } from '../../client/did/resolve.ts'
+import { refuseExisting } from '../../config/whole-output.ts'
+import { writeNewFile } from '../../config/write-files.ts'
+import { publicKeyOption, readPublicFile } from '../../identity/public-file.ts'
+import { print, printJson } from '../../program/command-io.ts'
+import { apiCredentials } from '../api-credentials.ts'
+import { confirm } from '../confirm.ts'
+import { parseDuration, parseTime, printTime, readDuration } from '../duration.ts'
+import { type KeyOptions, signingKeyOf } from '../key-options.ts'
+import { nodeUrls } from '../node-urls.ts'
+import { checkNetwork, type ReadOptions, trusted } from './proving.ts'
+
+interface DidOptions extends ReadOptions {
+  readonly genesis: string
+  readonly at?: string
+}
+
+interface KeysOptions extends DidOptions, KeyOptions {
+  readonly signingKey: readonly string[]
+  readonly controller?: readonly string[]
+}
+
+type CredentialOptions = DidOptions & KeyOptions & did.CredentialName
+
+/** Beyond the time to the next block: long enough to outlast a switch. */
+const RETRY_MS = 5_000
+/** JSON numbers with more digits are rounded when they are read. */
+const EXACT_DIGITS = 15
+
+export async function create(name: string, options: KeysOptions): Promise<void> {
+  const keys = keysOf(options)
+  const agent = await signingKeyOf(options)
+  printChange(
+    'is created',
+    await withClient(name, options, (client) => did.createDid(client, agent, name, keys)),
+    options,
+  )
+}
+
+export async function rotate(name: string, options: KeysOptions): Promise<void> {
+  const keys = keysOf(options)
+  const controller = await signingKeyOf(options)
+  const change = await withClient(name, options, (client) => did.rotateDid(client, controller, name, keys))
+  printChange(`has ${keys.keys.length === 1 ? 'this key' : 'these keys'}, and no other`, change, options)
+}
+
+export async function deactivate(
+  name: string,
+  options: DidOptions & KeyOptions & { readonly yes?: boolean },
+): Promise<void> {
+  readIdentifier(name)
+  await confirm(
+    name,
+    options.yes,
+    'repeat it with --yes. It cannot be undone, and no credential of the DID verifies afterwards',
+  )
+  const controller = await signingKeyOf(options)
+  const change = await withClient(name, options, (client) => did.deactivateDid(client, controller, name))
+  printChange('is deactivated for good', change, options)
+}
+
+export async function resolve(url: string, options: DidOptions & { readonly versionId?: number }): Promise<void> {
+  const [name = ''] = url.split(/[?#]/)
+  const at = timeOf(options)
+  const asked = [options.versionId && `versionId=${options.versionId}`, at !== undefined && `versionTime=${dateOf(at)}`]
+  const parameters = asked.filter((one) => one)
+  if (parameters.length + Number(url.includes('?')) > 1) {
+    throw new BatonError('BAD_REQUEST', 'give only one of --version-id, --at and a parameter in the DID URL')
+  }
+  const wanted = parameters.length === 0 ? url : `${name}?${parameters[0]}`
+  const resolved = await withClient(name, options, (client) => did.resolveDid(client, wanted, freshnessOf(options)))
+  print(JSON.stringify(resolved, null, options.json ? 0 : 2))
+}
+
+export async function issue(file: string, options: CredentialOptions & { readonly out: string }): Promise<void> {
+  const { issuer, number, out } = options
+  refuseExisting(out)
+  const claims = readClaims(file)
+  const key = await signingKeyOf(options)
+  const jwt = await withClient(issuer, options, (client) =>
+    did.issueCredential(client, key, { issuer, number }, claims),
+  )
+  writeNewFile(out, `${jwt}\n`, true)
+  if (options.json) printJson({ issuer, number, file: out })
+  else print(`Credential ${number} of ${issuer} is in ${out}. It is not encrypted, and nothing of it is on the ledger.`)
+}
+
+export async function verify(file: string, options: DidOptions & { readonly issuer: string }): Promise<void> {
+  const { issuer } = options
+  const jwt = readPublicFile(file, JWT_CHARACTERS)
+  const at = timeOf(options)
+  const demands = { issuer, ...freshnessOf(options), ...(at !== undefined && { at }) }
+  const verified = await withClient(issuer, options, (client) => did.verifyCredential(client, jwt, demands))
+  if (options.json) return printJson(verified)
+  const status = verified.number === null ? 'it cannot be revoked' : 'it is not revoked'
+  print(
+    `Valid: ${issuer} has signed it, and ${status}. Proven at height ${verified.provenHeight} (${verified.provenAt}).`,
+  )
+  print(withEscapes(JSON.stringify(verified.credential, null, 2)))
+}
+
+export async function revoke(options: CredentialOptions): Promise<void> {
+  const { issuer, number } = options
+  const controller = await signingKeyOf(options)
+  const { height } = await withClient(issuer, options, (client) =>
+    did.revokeCredential(client, controller, { issuer, number }),
+  )
+  if (options.json) printJson({ issuer, number, height })
+  else print(`Credential ${number} of ${issuer} is revoked (block ${height}).`)
+}
+
+async function withClient<Result>(
+  name: string,
+  options: DidOptions,
+  work: (client: BatonClient) => Promise<Result>,
+): Promise<Result> {
+  const { network } = readIdentifier(name)
+  const { genesis } = await trusted(options.genesis)
+  if (network !== genesis.network) {
+    throw new BatonError(
+      'BAD_REQUEST',
+      `${name} is of the network ${network}, and ${options.genesis} of ${genesis.network}`,
+      {
+        remedy: 'correct the DID, or give the genesis of its network with --genesis',
+      },
+    )
+  }
+  const retryForMs = genesis.heartbeatBlockMs + RETRY_MS
+  const client = new BatonClient({ ...apiCredentials(), genesis, urls: nodeUrls(options.url), retryForMs })
+  try {
+    await checkNetwork(client, genesis, options)
+    return await work(client)
+  } finally {
+    await client.close()
+  }
+}
+
+function keysOf({ signingKey, controller }: KeysOptions): did.DidKeys {
+  return {
+    keys: signingKey.map((key) => publicKeyOption('--signing-key', key)),
+    controllers: controller?.map((one) => (one.startsWith('member:') ? one : publicKeyOption('--controller', one))),
+  }
+}
+
+function freshnessOf({ minHeight, maxAge }: DidOptions): did.DidReadOptions {
+  return {
+    ...(minHeight !== undefined && { minHeight }),
+    ...(maxAge !== undefined && { maxAgeMs: parseDuration('--max-age', maxAge) }),
+  }
+}
+
+/** A duration counts back from now. */
+function timeOf(options: DidOptions): number | undefined {
+  if (options.at === undefined) return undefined
+  const ago = readDuration(options.at)
+  const at = Math.max(0, ago === null ? parseTime('--at', options.at, Date.now()) : Date.now() - ago)
+  printTime('--at', 'the answer is as of', at, options)
+  return at
+}
+
+function readClaims(file: string): did.Claims {
+  const text = readPublicFile(file, JWT_CHARACTERS)
+  try {
+    return JSON.parse(text, (name, value, { source = '' }: { source?: string } = {}) => {
+      const digits = source.replace(/[eE].*|\D/g, '').replace(/^0+/, '').length
+      if (typeof value !== 'number' || (digits <= EXACT_DIGITS && Number.isFinite(value))) return value
+      throw new Error(`the number under ${JSON.stringify(name)} would be rounded, so write it in quotation marks`)
+    })
+  } catch (error) {
+    throw new BatonError('BAD_REQUEST', `${file} cannot be read as JSON: ${messageOf(error)}`, {
+      remedy: 'see docs/identities.md, "Verifiable credentials"',
+    })
+  }
+}
+
+/** JSON leaves characters as they are that a terminal would hide or obey. */
+function withEscapes(json: string): string {
+  return json.replace(
+    /[\u007f-\u009f\p{Bidi_Control}]/gu,
+    (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  )
+}
+
+function printChange(what: string, change: did.DidChange, { json }: DidOptions): void {
+  if (json) printJson(change)
+  else print(`${change.did} ${what} (version ${change.versionId}, block ${change.height}).`)
+}

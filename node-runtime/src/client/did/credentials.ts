@@ -1,0 +1,170 @@
+/** DI5: issues, verifies and revokes verifiable credentials. The ledger has the issuer's keys and one bit for each credential, and none of its content. */
+import type { RecordEntry } from '@baton/shared/core/ledger/built-in/records'
+import { verifyEd25519 } from '@baton/shared/crypto/ed25519'
+import { BatonError } from '@baton/shared/errors'
+import type { Height } from '@baton/shared/ids'
+import { z } from 'zod'
+import type { SigningKey } from '../../identity/signing-key.ts'
+import { checked } from '../../text/check-input.ts'
+import type { BatonClient } from '../baton-client.ts'
+import * as takes from '../call-arguments.ts'
+import {
+  type Claims,
+  numberSchema,
+  payloadOf,
+  type ReadCredential,
+  readCredential,
+  refusal,
+  signCredential,
+} from './credential-jwt.ts'
+import { DidError } from './did-error.ts'
+import { jwkOf, methodOf } from './document.ts'
+import { executed, remedyForControllers } from './executed.ts'
+import { type Identifier, readIdentifier } from './identifier.ts'
+import { type DidResolution, dateOf, resolveAt, secondOf } from './resolve.ts'
+import { isSet, listIn, withSet, writeList } from './status-list.ts'
+import { type DidReadOptions, freshOptions } from './versions.ts'
+
+/** The issuer's clock may be ahead of the verifier's. */
+const CLOCKS_APART_MS = 60_000
+/** Revocations at the same time write the same record. */
+const REVOKE_ATTEMPTS = 8
+
+/** A credential of an issuer. */
+export interface CredentialName {
+  readonly issuer: string
+  /** From 0 to 131,071, chosen by the issuer. Credentials with the same number are revoked together. */
+  readonly number: number
+}
+
+export interface VerifyOptions extends DidReadOptions {
+  /** The DID that the verifier trusts for such claims. */
+  readonly issuer: string
+  /** Checks key and validity at this time in ms since 1970, at which the verifier knows that the credential existed. Default: now. */
+  readonly at?: number
+}
+
+export interface VerifiedCredential {
+  readonly issuer: string
+  /** Null: it cannot be revoked. */
+  readonly number: number | null
+  /** The proven state that has no revocation and no deactivation. */
+  readonly provenHeight: number
+  readonly provenAt: string
+  readonly credential: Readonly<Record<string, unknown>>
+}
+
+const nameSchema = z.strictObject({ issuer: z.string(), number: numberSchema })
+const verifySchema = takes.STATE_OPTIONS.extend({ issuer: z.string(), at: z.int().min(0).optional() })
+
+/**
+ * Returns the JWT. Writes nothing, and sends nothing of the claims.
+ * @param client with `genesis`
+ * @throws BatonError BAD_REQUEST, also for a credential that would not verify; as `resolveDid`
+ */
+export async function issueCredential(
+  client: BatonClient,
+  key: SigningKey,
+  name: CredentialName,
+  claims: Claims,
+): Promise<string> {
+  checked(takes.signingKey(key), key, 'key')
+  const { issuer, number } = checked(nameSchema, name, '')
+  const id = readIdentifier(issuer)
+  const payload = payloadOf(id, number, claims, Date.now())
+  const { didDocument } = await resolveAt(client, id, {}, {})
+  if (!didDocument.assertionMethod.includes(methodOf(issuer, key.publicKey).id)) {
+    throw new BatonError('BAD_REQUEST', `this key does not sign for ${issuer}`, {
+      remedy: 'resolve the DID: it has other keys, or is deactivated',
+    })
+  }
+  if (isSet((await proveStatus(client, id, {})).bits, number)) {
+    throw new BatonError('BAD_REQUEST', `number ${number} of ${issuer} is revoked`, {
+      remedy: 'give each credential a new number',
+    })
+  }
+  return signCredential(key, id, payload)
+}
+
+/** @param client with `genesis` @throws BatonError CREDENTIAL_REFUSED with `details.refusal`; any other means that nothing is known */
+export async function verifyCredential(
+  client: BatonClient,
+  jwt: string,
+  options: VerifyOptions,
+): Promise<VerifiedCredential> {
+  const { issuer, at, ...reading } = checked(verifySchema, options, 'options') as VerifyOptions
+  const id = readIdentifier(issuer)
+  const read = readCredential(jwt)
+  if (read.issuer.did !== issuer) throw refusal('OTHER_ISSUER', `its issuer is ${read.issuer.did}`)
+  try {
+    const resolved = await resolveAt(client, id, at === undefined ? {} : { second: secondOf(at) }, reading)
+    await checkSignature(read, resolved)
+    checkValidity(read, at ?? Date.now())
+    if (read.number !== null && isSet((await proveStatus(client, id, reading)).bits, read.number)) {
+      throw refusal('REVOKED', `its issuer has revoked number ${read.number}`)
+    }
+    const { provenHeight, provenAt } = resolved.didResolutionMetadata
+    return { issuer, number: read.number, provenHeight, provenAt, credential: read.payload }
+  } catch (error) {
+    throw error instanceof DidError && error.code === 'NOT_FOUND' ? refusal('UNKNOWN_ISSUER', error.message) : error
+  }
+}
+
+async function checkSignature({ issuer, keyId, signed, signature }: ReadCredential, resolved: DidResolution) {
+  const { deactivated, versionId } = resolved.didDocumentMetadata
+  if (deactivated) throw refusal('DEACTIVATED', `${issuer.did} is deactivated`)
+  const method = resolved.didDocument.verificationMethod.find(({ id }) => id === keyId)
+  if (method === undefined) throw refusal('UNKNOWN_KEY', `version ${versionId} of ${issuer.did} does not have its key`)
+  if (!(await verifyEd25519(jwkOf(method).x, signed, signature))) {
+    throw refusal('SIGNATURE', 'it was changed, or another key has signed it')
+  }
+}
+
+function checkValidity({ validFrom, validUntil }: ReadCredential, at: number): void {
+  if (at + CLOCKS_APART_MS < validFrom) throw refusal('NOT_YET_VALID', `it is not yet valid at ${dateOf(at)}`)
+  if (at >= validUntil) throw refusal('EXPIRED', `it is no longer valid at ${dateOf(at)}`)
+}
+
+/**
+ * Can be repeated. Returns a height at which the credential is revoked.
+ * @param client with `genesis`
+ * @throws BatonError as `rotateDid`
+ */
+export async function revokeCredential(
+  client: BatonClient,
+  controller: SigningKey,
+  name: CredentialName,
+): Promise<{ readonly height: Height }> {
+  const { issuer, number } = checked(nameSchema, name, '')
+  const id = readIdentifier(issuer)
+  let minHeight = 0
+  for (let attempt = 1; ; attempt++) {
+    const { bits, version, height } = await proveStatus(client, id, { minHeight })
+    if (isSet(bits, number)) return { height }
+    const put = {
+      kind: 'put',
+      key: id.statusRecord,
+      value: writeList(withSet(bits, number)),
+      ifVersion: version,
+    } as const
+    try {
+      return await executed(client, controller, id, [put], {
+        NOT_AUTHORIZED: remedyForControllers(id),
+        VERSION_CONFLICT: 'repeat it',
+      })
+    } catch (error) {
+      const isConflict = error instanceof BatonError && error.details.refusal === 'VERSION_CONFLICT'
+      if (!isConflict || attempt === REVOKE_ATTEMPTS) throw error
+      minHeight = height + 1
+    }
+  }
+}
+
+async function proveStatus(client: BatonClient, { did, statusRecord }: Identifier, options: DidReadOptions) {
+  const { value, height } = await client.provenQuery(`record/${statusRecord}`, freshOptions(options))
+  const record = value as RecordEntry | null
+  if (record === null) throw new DidError('notFound', `${did} does not exist at height ${height}`)
+  const bits = listIn(record.value)
+  if (bits === null) throw new DidError('invalidDidDocument', `the record ${statusRecord} is no status list`)
+  return { bits, version: record.version, height }
+}

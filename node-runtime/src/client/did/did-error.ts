@@ -1,0 +1,26 @@
+/** What the resolver itself has found. It is a class, so that no error in the answer of a node can pass for it. */
+import { BatonError } from '@baton/shared/errors'
+
+const KINDS = {
+  invalidDid: {
+    code: 'BAD_REQUEST',
+    remedy:
+      'write did:baton:NETWORK:MEMBER:NAME in lower case. NAME has up to 128 letters and digits, with . _ - between them',
+  },
+  invalidDidUrl: {
+    code: 'BAD_REQUEST',
+    remedy: 'give at most one of ?versionId=2 and ?versionTime=2026-11-30T02:00:00Z',
+  },
+  notFound: { code: 'NOT_FOUND', remedy: 'check the DID and the genesis' },
+  invalidDidDocument: { code: 'NOT_FOUND', remedy: 'tell its controller: see docs/identities.md, "The method"' },
+} as const
+
+export class DidError extends BatonError {
+  /** `error` in the metadata of the resolution. */
+  readonly kind: keyof typeof KINDS
+
+  constructor(kind: keyof typeof KINDS, message: string) {
+    super(KINDS[kind].code, message, { remedy: KINDS[kind].remedy })
+    this.kind = kind
+  }
+}

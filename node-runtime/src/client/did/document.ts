@@ -1,0 +1,59 @@
+/** What the record of a DID holds, and the DID document that follows from it. */
+import { fromBase64Url, toBase64Url } from '@baton/shared/crypto/bytes'
+import { publicKey } from '@baton/shared/id-schemas'
+import type { PublicKey } from '@baton/shared/ids'
+import { base58 } from '@scure/base'
+import { z } from 'zod'
+import { wrongField } from '../../text/check-input.ts'
+import { jsonIn } from '../../text/json-in.ts'
+
+export const KEYS_MAX = 16
+const CONTEXT = ['https://www.w3.org/ns/did/v1', 'https://w3id.org/security/multikey/v1']
+/** The multicodec of an Ed25519 public key. */
+const ED25519 = [0xed, 0x01]
+
+export type DidValue = { readonly keys: readonly PublicKey[] } | { readonly deactivated: true }
+
+/** Types, and not interfaces with `readonly`, so that they fit those of `did-resolver`. */
+export type VerificationMethod = { id: string; type: 'Multikey'; controller: string; publicKeyMultibase: string }
+
+export type DidDocument = {
+  '@context': string[]
+  id: string
+  verificationMethod: VerificationMethod[]
+  authentication: string[]
+  assertionMethod: string[]
+}
+
+const valueSchema = z.union([
+  z.object({ deactivated: z.literal(true) }),
+  z.strictObject({ keys: z.array(publicKey).min(1).max(KEYS_MAX) }),
+])
+
+/** Null for a value that the method does not define. */
+export function didValueIn(text: string): DidValue | null {
+  return valueSchema.safeParse(jsonIn(text)).data ?? null
+}
+
+/** Without keys for a DID that is deactivated: some verifiers do not look at the metadata. */
+export function documentOf(did: string, value: DidValue): DidDocument {
+  const verificationMethod = [...new Set('keys' in value ? value.keys : [])].map((key) => methodOf(did, key))
+  const ids = verificationMethod.map(({ id }) => id)
+  return { '@context': [...CONTEXT], id: did, verificationMethod, authentication: ids, assertionMethod: [...ids] }
+}
+
+/** A key has the same id in every version. */
+export function methodOf(did: string, key: PublicKey): VerificationMethod {
+  const publicKeyMultibase = `z${base58.encode(Uint8Array.from([...ED25519, ...fromBase64Url(key)!]))}`
+  return { id: `${did}#${publicKeyMultibase}`, type: 'Multikey', controller: did, publicKeyMultibase }
+}
+
+/** The key of a verification method as a JWK, such as `jose` takes. `x` is its public key in Baton. @throws BatonError BAD_REQUEST */
+export function jwkOf(method: { readonly publicKeyMultibase?: string }): { kty: 'OKP'; crv: 'Ed25519'; x: PublicKey } {
+  const text = method?.publicKeyMultibase ?? ''
+  const bytes = /^z6Mk[1-9A-HJ-NP-Za-km-z]{44}$/.test(text) ? base58.decode(text.slice(1)) : null
+  if (bytes === null || ED25519.some((byte, index) => bytes[index] !== byte)) {
+    throw wrongField('method.publicKeyMultibase', 'must be an Ed25519 Multikey')
+  }
+  return { kty: 'OKP', crv: 'Ed25519', x: toBase64Url(bytes.subarray(ED25519.length)) as PublicKey }
+}

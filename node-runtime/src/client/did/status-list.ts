@@ -1,0 +1,42 @@
+/** DI5: one bit for each verifiable credential of a DID, written like the `encodedList` of a W3C Bitstring Status List. */
+import { gunzipSync, gzipSync } from 'node:zlib'
+import { z } from 'zod'
+import { jsonIn } from '../../text/json-in.ts'
+
+export const STATUS_BITS = 131_072
+const BYTES = STATUS_BITS / 8
+
+const valueSchema = z.object({ encodedList: z.string().regex(/^u[\w-]+$/) })
+
+export function emptyList(): Uint8Array {
+  return new Uint8Array(BYTES)
+}
+
+/** At most 22 kB. */
+export function writeList(bits: Uint8Array): string {
+  return JSON.stringify({ encodedList: `u${gzipSync(bits).toString('base64url')}` })
+}
+
+/** Null for a value that is no such list. */
+export function listIn(value: string): Uint8Array | null {
+  try {
+    const { encodedList } = valueSchema.parse(jsonIn(value))
+    const bits = gunzipSync(Buffer.from(encodedList.slice(1), 'base64url'), { maxOutputLength: BYTES })
+    return bits.length === BYTES ? new Uint8Array(bits) : null
+  } catch {
+    return null
+  }
+}
+
+export function isSet(bits: Uint8Array, index: number): boolean {
+  return (bits[index >> 3]! & maskOf(index)) !== 0
+}
+
+export function withSet(bits: Uint8Array, index: number): Uint8Array {
+  return bits.with(index >> 3, bits[index >> 3]! | maskOf(index))
+}
+
+/** Index 0 is the leftmost bit. */
+function maskOf(index: number): number {
+  return 0x80 >> (index & 7)
+}

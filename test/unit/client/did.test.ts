@@ -1,0 +1,320 @@
+/** `did:baton` on a chain with real proofs, read by `did-resolver`, `jose` and `did-jwt`, and through a node that lies. */
+import type { OwnedAction } from '@baton/shared/core/ledger/owned/types'
+import { generateKeyPair, type KeyPair } from '@baton/shared/crypto/keys'
+import { BatonError } from '@baton/shared/errors'
+import { verifyJWT } from 'did-jwt'
+import { Resolver } from 'did-resolver'
+import { CompactSign, decodeJwt, decodeProtectedHeader, jwtVerify } from 'jose'
+import { afterAll, afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { BatonClient } from '../../../node-runtime/src/client/baton-client.ts'
+import * as did from '../../../node-runtime/src/client/did/index.ts'
+import { emptyList, listIn, writeList } from '../../../node-runtime/src/client/did/status-list.ts'
+import { CLUSTERS, ownerOf } from '../../support/samples/signed-chain.ts'
+import { BUYER, FIRST_DATE, HEIR, type Json, type Lie, provingNode, SELLER } from './proving-node.ts'
+
+const node = await provingNode()
+const { genesis } = node
+const client = new BatonClient({ urls: [node.url], genesis, retryForMs: 0, attemptMs: 60_000 })
+const resolver = new Resolver(did.getResolver(client))
+const [c1, c2] = [CLUSTERS[0]!, CLUSTERS[1]!]
+const [AGENT, RIVAL] = [await ownerOf(c1), await ownerOf(c2)]
+const CLAIMS = { type: 'BankConfirmation', credentialSubject: { name: 'Marlene Kubiak', balance: '412309.17' } }
+await node.decide([AGENT, { kind: 'admit', member: c1, key: BUYER.publicKey, agent: false }])
+await node.decide()
+
+let names = 0
+const newName = (member: string = c1) => `did:baton:${genesis.network}:${member}:name-${names++}`
+const recordOf = (name: string) => `${name.split(':')[3]}.did/${name.split(':')[4]}`
+const keysOf = (...pairs: KeyPair[]) => ({ keys: pairs.map(({ publicKey }) => publicKey) })
+const run = async (pair: KeyPair, ...actions: OwnedAction[]) => (await client.execute(pair, actions)).receipt
+const put = (key: string, value: unknown): OwnedAction => ({ kind: 'put', key, value: JSON.stringify(value) })
+const errorOf = async (url: string, by = resolver) => (await by.resolve(url)).didResolutionMetadata.error
+const keysAt = async (url: string) =>
+  (await resolver.resolve(url)).didDocument?.verificationMethod?.map((method) => did.jwkOf(method).x)
+const refusalOf = (work: Promise<unknown>) =>
+  work.then(
+    () => 'none',
+    (error: BatonError) => error.details.refusal ?? error.code,
+  )
+const verdict = (jwt: string, issuer: string, at?: number) =>
+  refusalOf(did.verifyCredential(client, jwt, { issuer, ...(at !== undefined && { at }) }))
+
+async function created(given: did.DidKeys = keysOf(SELLER)): Promise<string> {
+  return (await did.createDid(client, AGENT, newName(), given)).did
+}
+
+/** Each block is dated a second after the one before. */
+async function setClockToTip(laterMs = 0): Promise<void> {
+  vi.setSystemTime(FIRST_DATE + ((await client.status()).height - 1) * 1_000 + laterMs)
+}
+
+beforeEach(async () => {
+  vi.useFakeTimers({ toFake: ['Date'] })
+  await setClockToTip()
+})
+afterEach(() => {
+  vi.useRealTimers()
+  node.liar.lie = (_, body) => body
+})
+afterAll(async () => {
+  await client.close()
+  await node.stop()
+})
+
+test('[DI1, DI3] did-resolver gives the present document, and that of every earlier version and time', async () => {
+  const name = await created()
+  await did.rotateDid(client, AGENT, name, keysOf(HEIR, SELLER))
+  await did.rotateDid(client, AGENT, name, keysOf(HEIR))
+  await setClockToTip()
+  const { didDocument, didDocumentMetadata: now, didResolutionMetadata } = await resolver.resolve(`${name}#any`)
+  const id = didDocument!.verificationMethod![0]!.id
+  expect(didDocument).toEqual({
+    '@context': ['https://www.w3.org/ns/did/v1', 'https://w3id.org/security/multikey/v1'],
+    id: name,
+    verificationMethod: [{ id, type: 'Multikey', controller: name, publicKeyMultibase: id.slice(name.length + 1) }],
+    authentication: [id],
+    assertionMethod: [id],
+  })
+  expect(didResolutionMetadata.contentType).toBe('application/did+ld+json')
+  expect(now).toMatchObject({ versionId: '3', created: expect.stringMatching(/^2026-01-01T00:00:\d\dZ$/) })
+
+  const second = (await resolver.resolve(`${name}?versionId=2`)).didDocumentMetadata
+  expect(second).toMatchObject({ versionId: '2', nextVersionId: '3', nextUpdate: now.updated })
+  const at = (date: string | undefined, ms = 0) =>
+    `${name}?versionTime=${new Date(Date.parse(date!) + ms).toISOString().replace('.000', '')}`
+  expect(await keysAt(at(second.updated))).toEqual([HEIR.publicKey, SELLER.publicKey])
+  expect(await keysAt(at(second.updated, -1_000))).toEqual([SELLER.publicKey])
+  expect(await keysAt(at(now.updated))).toEqual([HEIR.publicKey])
+  expect([await errorOf(at(now.created, -1_000)), await errorOf(`${name}?versionId=4`)]).toEqual([
+    'notFound',
+    'notFound',
+  ])
+
+  // The next block may still be dated in this second, and change the DID.
+  expect(await errorOf(at(now.updated, 1_000))).toBe('internalError')
+  await node.decide()
+  expect(await keysAt(at(now.updated, 1_000))).toEqual([HEIR.publicKey])
+  expect(await errorOf(at(now.updated, 3_600_000))).toBe('invalidDidUrl')
+})
+
+test('[DI2] what is no DID, or none of this network, gets the error of DID Core', async () => {
+  const name = await created()
+  const wrong = ['did:baton:x', `${name}:more`, `${name}/status`, name.replace('name', 'Name'), `${name}%2Fstatus`]
+  for (const url of wrong) expect(await errorOf(url), url).toBe('invalidDid')
+  const queries = ['versionId=0', 'versionTime=2026-02-30T00:00:00Z', 'versionId=1&versionId=1', 'service=x']
+  for (const query of queries) expect(await errorOf(`${name}?${query}`), query).toBe('invalidDidUrl')
+  expect(await errorOf(newName())).toBe('notFound')
+  expect(await errorOf(name.replace(genesis.network, 'other'))).toBe('notFound')
+  const { didResolutionMetadata } = await resolver.resolve(name, { accept: 'text/html' })
+  expect(didResolutionMetadata.error).toBe('representationNotSupported')
+})
+
+test('[DI1] only an agent of the member creates a DID, and a record of anybody else is none', async () => {
+  for (const signer of [BUYER, RIVAL, SELLER]) {
+    expect(await refusalOf(did.createDid(client, signer, newName(), keysOf(signer)))).toBe('NOT_AUTHORIZED')
+  }
+  expect(await refusalOf(did.createDid(client, AGENT, await created(), keysOf(HEIR)))).toBe('VERSION_CONFLICT')
+
+  // A client of the member, a stranger in the namespace of a future member, and a rival that reserves its own namespace.
+  const own = { kind: 'reserve', namespace: `${c2}.did`, member: c2 } as const
+  for (const [signer, name, ...more] of [
+    [BUYER, newName()],
+    [SELLER, newName('future')],
+    [RIVAL, newName('future'), own],
+  ] as const) {
+    const status = {
+      kind: 'put',
+      key: `${recordOf(name)}/status`,
+      value: writeList(emptyList()),
+      ifVersion: 0,
+    } as const
+    expect(await run(signer, ...more, put(recordOf(name), keysOf(signer)), status)).toMatchObject({ ok: true })
+    expect(await errorOf(name), name).toBe('notFound')
+  }
+})
+
+test('[DI4] a signing key does not control its DID, and a key that controls it loses that when it is rotated out', async () => {
+  expect(await refusalOf(did.rotateDid(client, SELLER, await created(), keysOf(HEIR)))).toBe('NOT_AUTHORIZED')
+  const name = await created({ ...keysOf(SELLER), controllers: [SELLER.publicKey] })
+  expect(await refusalOf(did.rotateDid(client, AGENT, name, keysOf(AGENT)))).toBe('NOT_AUTHORIZED')
+  await did.rotateDid(client, SELLER, name, keysOf(HEIR))
+  expect(await refusalOf(did.rotateDid(client, SELLER, name, keysOf(SELLER)))).toBe('NOT_AUTHORIZED')
+  expect(await refusalOf(did.revokeCredential(client, SELLER, { issuer: name, number: 1 }))).toBe('NOT_AUTHORIZED')
+  expect(await refusalOf(did.revokeCredential(client, HEIR, { issuer: name, number: 1 }))).toBe('none')
+})
+
+test('[DI4] a deactivation is for good: the ledger refuses later versions, and readers ignore them', async () => {
+  const name = await created()
+  const jwt = await did.issueCredential(client, SELLER, { issuer: name, number: 1 }, CLAIMS)
+  await did.deactivateDid(client, AGENT, name)
+  expect(await run(AGENT, put(recordOf(name), keysOf(SELLER)))).toMatchObject({ code: 'NOT_AUTHORIZED' })
+  await expect(did.rotateDid(client, AGENT, name, keysOf(HEIR))).rejects.toThrow('DEACTIVATED')
+  await expect(verifyJWT(jwt, { resolver })).rejects.toThrow('no_suitable_keys')
+  expect(await verdict(jwt, name)).toBe('DEACTIVATED')
+  expect((await resolver.resolve(`${name}?versionId=1`)).didDocumentMetadata.deactivated).toBe(true)
+
+  // By hand, with the deactivation on the second page of the history.
+  const kept = await created()
+  await run(AGENT, put(recordOf(kept), { deactivated: true }))
+  await node.decide(...Array.from({ length: 33 }, () => [AGENT, put(recordOf(kept), keysOf(HEIR))] as const))
+  await node.decide()
+  expect((await resolver.resolve(kept)).didDocumentMetadata).toMatchObject({ deactivated: true, versionId: '2' })
+  expect(await keysAt(kept)).toEqual([])
+})
+
+test('[DI2] a value that the method does not define is no document, and a rotation mends it', async () => {
+  const name = await created()
+  await run(AGENT, put(recordOf(name), { keys: ['A'.repeat(43)] }))
+  expect(await errorOf(name)).toBe('invalidDidDocument')
+  await did.rotateDid(client, AGENT, name, keysOf(HEIR))
+  expect(await keysAt(name)).toEqual([HEIR.publicKey])
+})
+
+test('[DI2] a node that hides a rotation or a revocation, or denies a DID, proves nothing', async () => {
+  const name = await created()
+  const jwt = await did.issueCredential(client, SELLER, { issuer: name, number: 1 }, CLAIMS)
+  const lied = (lie: Lie) => {
+    node.liar.lie = lie
+    return node.read(async (reader) => [
+      await errorOf(name, new Resolver(did.getResolver(reader))),
+      await refusalOf(did.verifyCredential(reader, jwt, { issuer: name })),
+    ])
+  }
+  const old = new Map<string, Json>()
+  const replay: Lie = (path, body) => old.get(path) ?? old.set(path, body).get(path)
+  expect(await lied(replay)).toEqual([undefined, 'none'])
+  await did.revokeCredential(client, AGENT, { issuer: name, number: 1 })
+  const { transaction } = await did.rotateDid(client, AGENT, name, keysOf(HEIR, SELLER))
+  await setClockToTip(58_000)
+
+  expect(await lied((_, body) => body)).toEqual([undefined, 'REVOKED'])
+  expect(await lied(replay)).toEqual(['internalError', 'PROOF_INVALID'])
+  const oldStatus: Lie = (path, body) => (path.includes('status') ? replay(path, body) : body)
+  expect(await lied(oldStatus)).toEqual([undefined, 'PROOF_INVALID'])
+  const none = new BatonError('NOT_FOUND', 'no such thing')
+  expect(await lied((path, body) => (path.includes(transaction) ? none : body))).toEqual([
+    'internalError',
+    'PROOF_INVALID',
+  ])
+  expect((await lied((path, body) => (path.includes('/query') ? none : body)))[0]).toBe('internalError')
+  const absent: Lie = (path, body) => {
+    if (!path.includes('/query')) return body
+    for (const entry of [body, body.proof, ...(body.reads?.entries ?? [])]) if (entry) entry.value = null
+    return body
+  }
+  expect(await lied(absent)).toEqual(['internalError', 'PROOF_INVALID'])
+})
+
+test('[DI2] a revocation that a node acknowledges and drops is not reported as done', async () => {
+  const { did: issuer, transaction, height } = await did.createDid(client, AGENT, newName(), keysOf(SELLER))
+  const receipt = { id: transaction, height, index: 0, ok: true }
+  node.liar.lie = (path, body) => (path === '/v1/transactions' ? { ...receipt, receipt } : body)
+  const revoking = node.read((reader) => did.revokeCredential(reader, AGENT, { issuer, number: 1 }))
+  expect(await refusalOf(revoking)).toBe('PROOF_INVALID')
+})
+
+test('[DI5] jose and did-jwt verify a credential with the resolved key, and refuse a changed one', async () => {
+  const issuer = await created()
+  const asked: string[] = []
+  node.liar.lie = (path, body) => (asked.push(path) ? body : null)
+  const jwt = await node.read((reader) => did.issueCredential(reader, SELLER, { issuer, number: 7 }, CLAIMS))
+  const { credential } = await node.read((reader) => did.verifyCredential(reader, jwt, { issuer }))
+  expect(credential).toMatchObject({ ...CLAIMS, type: ['VerifiableCredential', 'BankConfirmation'], issuer })
+  expect(asked.join()).not.toMatch(/Kubiak|412309/)
+
+  const { didDocument } = await resolver.resolve(issuer)
+  const key = did.jwkOf(didDocument!.verificationMethod!.find(({ id }) => id === decodeProtectedHeader(jwt).kid)!)
+  expect((await jwtVerify(jwt, key, { typ: 'vc+jwt', issuer })).payload).toEqual(credential)
+  expect(await verifyJWT(jwt, { resolver, proofPurpose: 'assertionMethod' })).toMatchObject({ verified: true, issuer })
+
+  const [head, , signature] = jwt.split('.')
+  const body = Buffer.from(JSON.stringify({ ...credential, credentialSubject: { balance: '9' } })).toString('base64url')
+  const changed = [head, body, signature].join('.')
+  await expect(jwtVerify(changed, key)).rejects.toThrow('signature')
+  await expect(verifyJWT(changed, { resolver })).rejects.toThrow('invalid_signature')
+  expect(await verdict(changed, issuer)).toBe('SIGNATURE')
+})
+
+test('[DI5] a credential of another issuer, key, form or time is refused', async () => {
+  const [issuer, other] = [await created(), await created()]
+  await setClockToTip()
+  const validUntil = new Date(Date.now() + 30_000).toISOString()
+  const jwt = await did.issueCredential(client, SELLER, { issuer, number: 7 }, { ...CLAIMS, validUntil })
+  const signed = (payload: object, header: object = {}, pair = SELLER) =>
+    new CompactSign(Buffer.from(JSON.stringify({ ...decodeJwt(jwt), ...payload })))
+      .setProtectedHeader({ ...decodeProtectedHeader(jwt), alg: 'EdDSA', ...header })
+      .sign(pair.privateKey)
+  const nobody = newName()
+  const cases: readonly (readonly [string, string, string?])[] = [
+    [await signed({}), 'none'],
+    [jwt, 'OTHER_ISSUER', other],
+    [await signed({ iss: nobody, issuer: nobody }), 'UNKNOWN_ISSUER', nobody],
+    [await signed({ iss: other, issuer: other }), 'UNKNOWN_KEY', other],
+    [await signed({}, {}, HEIR), 'SIGNATURE'],
+    [await signed({ validFrom: '2030-01-01T00:00:00Z' }), 'NOT_YET_VALID'],
+    [await signed({ validUntil: '2025-01-01T00:00:00Z' }), 'EXPIRED'],
+    [await signed({ iss: other }), 'MALFORMED'],
+    [await signed({}, { typ: 'JWT' }), 'MALFORMED'],
+    [await signed({ credentialStatus: { type: 'BitstringStatusListEntry' } }), 'MALFORMED'],
+    [`${jwt.slice(0, jwt.lastIndexOf('.'))}.`, 'SIGNATURE'],
+    ['x'.repeat(5_000_000), 'MALFORMED'],
+  ]
+  for (const [index, [given, refusal, trusted = issuer]] of cases.entries()) {
+    expect(await verdict(given, trusted), `case ${index}`).toBe(refusal)
+  }
+
+  const received = Date.now()
+  await did.rotateDid(client, AGENT, issuer, keysOf(HEIR))
+  await setClockToTip(40_000)
+  expect([await verdict(jwt, issuer), await verdict(jwt, issuer, received)]).toEqual(['UNKNOWN_KEY', 'none'])
+  await expect(did.issueCredential(client, SELLER, { issuer, number: 8 }, CLAIMS)).rejects.toThrow('does not sign for')
+  // The thief of the old key names the version that had it.
+  const backdated = await signed({ iss: `${issuer}?versionId=1`, issuer: `${issuer}?versionId=1` })
+  expect(await verdict(backdated, issuer)).toBe('MALFORMED')
+  const strict = new Resolver(did.getResolver(client, { earlierVersions: false }))
+  await expect(verifyJWT(backdated, { resolver: strict })).rejects.toThrow('invalidDidUrl')
+})
+
+test('[DI5] revocations at the same time all count, each for its number only, and a damaged list accepts nothing', async () => {
+  const issuer = await created()
+  const numbers = [0, 8, 9, 131_071]
+  const jwts = await Promise.all(
+    numbers.map((number) => did.issueCredential(client, SELLER, { issuer, number }, CLAIMS)),
+  )
+  const patient = new BatonClient({ urls: [node.url], genesis, retryForMs: 60_000, attemptMs: 60_000 })
+  await Promise.all([0, 9, 9, 131_071].map((number) => did.revokeCredential(patient, AGENT, { issuer, number })))
+  await patient.close()
+  expect(await Promise.all(jwts.map((jwt) => verdict(jwt, issuer)))).toEqual(['REVOKED', 'none', 'REVOKED', 'REVOKED'])
+  const { value } = (await client.query(`record/${recordOf(issuer)}/status`)).value as Json
+  expect([...listIn(value)!.subarray(0, 2)]).toEqual([0b1000_0000, 0b0100_0000])
+  await expect(did.issueCredential(client, SELLER, { issuer, number: 9 }, CLAIMS)).rejects.toThrow('is revoked')
+
+  await run(AGENT, put(`${recordOf(issuer)}/status`, JSON.parse(writeList(new Uint8Array(5_000_000)))))
+  expect(await verdict(jwts[1]!, issuer)).toBe('UNKNOWN_ISSUER')
+})
+
+test('[DI5] a status list with random bits fits into its record', async () => {
+  const status = writeList(crypto.getRandomValues(emptyList() as Uint8Array<ArrayBuffer>))
+  const key = `${recordOf(await created())}/status`
+  expect(await run(AGENT, { kind: 'put', key, value: status })).toMatchObject({ ok: true })
+})
+
+test('wrong arguments are refused before anything is signed', async () => {
+  const [issuer, stranger] = [await created(), await generateKeyPair()]
+  const issue = (claims: Json, number = 1) => did.issueCredential(client, SELLER, { issuer, number }, claims)
+  const before = (await client.status()).height
+  const calls = [
+    did.createDid(client, AGENT, newName(), { keys: [] }),
+    did.createDid(client, AGENT, newName(), { keys: ['A'.repeat(43)] }),
+    did.createDid(client, AGENT, 'did:baton:other:c1:x', keysOf(stranger)),
+    did.rotateDid(client, AGENT, issuer, { ...keysOf(stranger), controllers: ['nobody'] }),
+    issue(CLAIMS, 131_072),
+    issue({ ...CLAIMS, issuer: 'me' }),
+    issue({ credentialSubject: {} }),
+    issue({ ...CLAIMS, validUntil: '2020-01-01T00:00:00Z' }),
+    issue({ credentialSubject: { scan: 'x'.repeat(600_000) } }),
+    issue({ credentialSubject: { deep: JSON.parse('['.repeat(9_000) + ']'.repeat(9_000)) } }),
+  ]
+  expect(await Promise.all(calls.map(refusalOf))).toEqual(calls.map(() => 'BAD_REQUEST'))
+  expect((await client.status()).height).toBe(before)
+})
