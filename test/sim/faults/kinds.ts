@@ -1,4 +1,5 @@
 /** All kinds of faults by name. */
+
 import { clockFaults } from './clocks.ts'
 import { diskFaults } from './disks.ts'
 import { edgeFaults } from './edges.ts'
@@ -13,6 +14,7 @@ import { oldDiskFaults, oldMemberFaults, oldStandbyFaults } from './old-disks.ts
 import { oldLogFaults } from './old-logs.ts'
 import { oldMasterFaults } from './old-masters.ts'
 import { fencingFaults, operatorFaults } from './operators.ts'
+import { policyFaults } from './policies.ts'
 import { processFaults } from './processes.ts'
 import { putBackSeatFaults } from './put-back-seats.ts'
 import { recoveryFaults } from './recoveries.ts'
@@ -58,6 +60,7 @@ const LATER = {
   ...oldCopyFaults,
   ...lastDiskFaults,
   ...fencingFaults,
+  ...policyFaults,
 }
 
 export type FaultKind = keyof typeof FIRST | keyof typeof LATER

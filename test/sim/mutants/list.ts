@@ -7,6 +7,7 @@ import { GUARD_MUTANTS } from './guard-mutants.ts'
 import { IDENTITY_MUTANTS } from './identity-mutants.ts'
 import type { Mutant } from './mutant.ts'
 import { OLD_DISK_MUTANTS } from './old-disk-mutants.ts'
+import { POLICY_MUTANTS } from './policy-mutants.ts'
 import { RECOVERY_MUTANTS } from './recovery-mutants.ts'
 import { REGISTRY_MUTANTS } from './registry-mutants.ts'
 import { SIGNER_MUTANTS } from './signer-mutants.ts'
@@ -25,4 +26,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...OLD_DISK_MUTANTS,
   ...SIGNER_MUTANTS,
   ...FIRST_START_MUTANTS,
+  ...POLICY_MUTANTS,
 ]
