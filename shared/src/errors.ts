@@ -79,6 +79,7 @@ export const ERROR_CODES = {
   TOKEN_USED_UP: { owner: 'control-plane', status: 403 },
   NODE_EXISTS: { owner: 'control-plane', status: 409 },
   CERTIFICATE_REVOKED: { owner: 'control-plane', status: 403 },
+  FORMER_MEMBER: { owner: 'control-plane', status: 403 },
   RENEWAL_REFUSED: { owner: 'control-plane', status: 403 },
   TOO_MANY_ATTEMPTS: { owner: 'control-plane', status: 429 },
 

@@ -399,6 +399,11 @@ export const LIMITS = {
   notices: 512,
   noticeCharacters: 8 * 1024,
   noticesPerFrame: 16,
+  /** MB42: the proof of a change of the members, with the credentials of all voters. It fits a row of a Durable Object. */
+  changeNoticeCharacters: 1_900_000,
+  /** Of such proofs in one answer or message. */
+  changePageCharacters: 3_000_000,
+  changesPerPage: 256,
   /** ID8: an alert is raised this long before a certificate expires. */
   expiryAlertMs: (30 * 24 * 3_600_000) as Ms,
   /** An alert is raised when the data folder's disk has less free space than the smaller of these: a fraction of its size, a number of bytes. */

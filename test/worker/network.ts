@@ -1,9 +1,10 @@
 /** The network of the authentication node in these tests: fixed keys, short timings, and enough clusters for separate tests. */
 
-import { exportPrivateJwk, type KeyPair, keyPairFromSeed } from '@baton/shared/crypto/keys'
+import { exportPrivateJwk } from '@baton/shared/crypto/keys'
 import type { ClusterPolicy, Genesis } from '@baton/shared/genesis'
 import { POLICY_DEFAULTS } from '@baton/shared/genesis'
 import type { ClusterId, NetworkId, NodeId } from '@baton/shared/ids'
+import { keyOf } from '../support/samples/proven-changes.ts'
 
 export const NETWORK = 'testnet' as NetworkId
 
@@ -27,11 +28,7 @@ export const CLUSTERS = Array.from({ length: 12 }, (_, i) => `c${i + 1}`) as unk
 export const OWN_ARBITER = 'm1' as ClusterId
 export const ARBITER_NODES = ['a', 'b', 'c'].map((letter) => `${OWN_ARBITER}-${letter}` as NodeId)
 
-/** `owner c1`, `node c1-a`: the same name always gives the same key, in the tests and in their configuration. */
-export async function keyOf(name: string): Promise<KeyPair> {
-  const digest = await crypto.subtle.digest('SHA-256', new TextEncoder().encode(`test key of ${name}`))
-  return keyPairFromSeed(new Uint8Array(digest))
-}
+export { keyOf }
 
 export function founderOf(cluster: ClusterId): NodeId {
   return `${cluster}-a` as NodeId

@@ -9,7 +9,7 @@ import { HTTPException } from 'hono/http-exception'
 import { answerOf, errorAnswer } from './error-answer.ts'
 import { clusterRoutes } from './routes/cluster.ts'
 import { serveConsole } from './routes/console.ts'
-import { type AppContext, requireConfig } from './routes/context.ts'
+import { type AppContext, learnNewcomer, requireConfig } from './routes/context.ts'
 import { healthRoute } from './routes/health.ts'
 import { historyRoutes } from './routes/history.ts'
 import { identityRoutes } from './routes/identity.ts'
@@ -40,6 +40,7 @@ export function createApp(): OpenAPIHono<AppContext> {
   })
   healthRoute(app)
   app.use(requireConfig)
+  app.use('/v1/networks/:network/clusters/:cluster/*', learnNewcomer)
   app.use(limitBody)
   app.use(serveConsole)
   networkRoutes(app)

@@ -1,8 +1,7 @@
 /** Reads the Worker's configuration from its bindings. */
-import type { Trust } from '@baton/shared/crypto/authority-keys'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import { importPrivateJwk, type KeyPair } from '@baton/shared/crypto/keys'
-import { NoticeBook } from '@baton/shared/crypto/notice-book'
+import { type BookTrust, NoticeBook } from '@baton/shared/crypto/notice-book'
 import type { Notice } from '@baton/shared/crypto/notices'
 import { BatonError } from '@baton/shared/errors'
 import type { Genesis } from '@baton/shared/genesis'
@@ -23,7 +22,7 @@ export interface Env {
   readonly ALERT_WEBHOOK_SECRET?: string
   /**
    * Owners' statements about the authority's keys, one per line. Required when AUTHORITY_KEY is not the key in genesis.
-   * If an owner has signed one with a rotated key, its recorded rotation must be included.
+   * If an owner has signed one with a rotated key, its recorded rotation must be included. So must the changes of the members.
    */
   readonly AUTHORITY_CHANGES?: string
   readonly LOCATION_HINT?: string
@@ -37,8 +36,8 @@ export interface Config {
   readonly genesisHash: Hash
   /** Owners' changes of the authority's keys, and the rotations of the owner keys that signed them. */
   readonly notices: readonly Notice[]
-  /** The keys that follow from genesis and `notices`. */
-  readonly trust: Trust
+  /** The keys that follow from genesis and `notices`, and the members that were needed to verify these. */
+  readonly trust: BookTrust
   readonly authority: KeyPair
   /** Null when no webhook is configured. */
   readonly webhook: AlertWebhook | null
@@ -129,7 +128,7 @@ async function parseConfig({
   const config = {
     genesis: genesis.value,
     genesisHash: genesisHash(sha256, genesis.value),
-    notices: verified.map(({ notice }) => notice),
+    notices: verified.flatMap(({ notice }) => (notice.kind === 'change' ? [] : [notice])),
     trust,
     authority: authority.value,
     webhook: webhookUrl === '' ? null : { url: webhookUrl, secret: webhookSecret },

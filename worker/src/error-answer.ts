@@ -3,7 +3,7 @@ import { BatonError, ERROR_CODES, type ErrorCode } from '@baton/shared/errors'
 
 const REMEDIES: { readonly [Code in ErrorCode]?: string } = {
   NOT_FOUND: 'see /openapi.json for the routes',
-  UNKNOWN_CLUSTER: 'use the name of a network and cluster in the genesis document',
+  UNKNOWN_CLUSTER: 'use the name of this network, and of a cluster that is in genesis or was admitted since',
   STALE_VERSION: 'check `state`; if the change is still needed, repeat it with the version in `state`',
   MASTER_ALIVE: 'retry after `retryAfterMs`',
   PAUSED: 'retry after `retryAfterMs`, or end the pause: baton resume',
@@ -25,6 +25,7 @@ const REMEDIES: { readonly [Code in ErrorCode]?: string } = {
   TOKEN_EXPIRED: 'ask the owner of the cluster for a new join token: baton token create',
   TOKEN_USED_UP: 'ask the owner of the cluster for a new join token: baton token create --uses COUNT',
   NODE_EXISTS: 'join under another name, or ask the owner to certify the new key: baton node certify',
+  FORMER_MEMBER: 'stop the nodes of this cluster: it cannot return under this name',
   CERTIFICATE_REVOKED: 'create a new key and ask the owner to certify it: baton node certify',
   RENEWAL_REFUSED: 'ask the owner to certify the node again: baton node certify',
   TOO_MANY_ATTEMPTS: 'fix the cause of the earlier refusals, then wait a few minutes',

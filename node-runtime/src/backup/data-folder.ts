@@ -11,8 +11,8 @@ import { DATABASE_FILE, REDO_FILE } from '../adapters/sqlite/schema.ts'
 import { STATE_FILE } from '../adapters/sqlite/state-file.ts'
 import { openSqliteStore } from '../adapters/sqlite-store.ts'
 import { reasonOf } from '../config/file-error.ts'
+import { NOTICES_FILE } from '../config/stored-notices.ts'
 import { ENGINE_NODES_FILE } from '../daemon/engine/engine-nodes.ts'
-import { NOTICES_FILE } from '../identity/node-notices.ts'
 
 const DATABASES = [DATABASE_FILE, SEAT_FILE]
 /** Copied after the databases, so they have all that the blocks need. */

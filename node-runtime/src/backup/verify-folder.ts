@@ -1,5 +1,5 @@
 /** BK3: checks a data folder or a backup with genesis alone, and changes nothing in it. */
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { readRoots } from '@baton/shared/core/ledger/state/stored-chain'
@@ -8,15 +8,15 @@ import { sha256 } from '@baton/shared/crypto/hash-node'
 import { BatonError } from '@baton/shared/errors'
 import type { Genesis } from '@baton/shared/genesis'
 import { genesisHash } from '@baton/shared/genesis-schema'
-import type { Hash, Height, Jws } from '@baton/shared/ids'
+import type { Hash, Height } from '@baton/shared/ids'
 import type { ChainReader } from '@baton/shared/ports/node-store'
 import { DATABASE_FILE } from '../adapters/sqlite/schema.ts'
 import { isDamaged } from '../adapters/sqlite/storage-error.ts'
 import { StoredFolder } from '../adapters/sqlite/stored-folder.ts'
 import { reasonOf } from '../config/file-error.ts'
+import { storedNotices } from '../config/stored-notices.ts'
 import { firstPredecessor } from '../daemon/host/folder-owner.ts'
 import { believed } from '../identity/known-notices.ts'
-import { NOTICES_FILE } from '../identity/node-notices.ts'
 import { type CheckedBlocks, checkBlocks } from './check-blocks.ts'
 import { type CheckedState, checkState } from './check-state.ts'
 import { asDamage, damage } from './damage.ts'
@@ -123,9 +123,7 @@ async function check(stored: StoredFolder, trust: Trust, { genesis, at, progress
 
 /** Genesis with those changes of keys in the folder that its owners have signed. */
 async function trustIn(folder: string, genesis: Genesis): Promise<Trust> {
-  const file = join(folder, NOTICES_FILE)
-  const lines = existsSync(file) ? readFileSync(file, 'utf8').split('\n').filter(Boolean) : []
-  return (await believed(genesis, lines as Jws[])).trust
+  return (await believed(genesis, storedNotices(folder))).trust
 }
 
 /** The wrong genesis is no damage. A folder of 0.1.0 names its genesis only in its first block. */

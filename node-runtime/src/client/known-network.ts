@@ -98,6 +98,10 @@ export class KnownNetwork {
     if (this.#book === null || unknown.length === 0) return false
     const { verified } = await this.#book.verifyAll(unknown, Date.now() as UnixMs)
     for (const { statement, notice } of verified) {
+      if (notice.kind === 'change') {
+        this.#book.add(notice)
+        continue
+      }
       const { cluster } = notice.payload
       const fits = hasRoomForNotice([...this.#notices.values()], cluster, this.#book.trust.clusters.length)
       if (this.#notices.has(statement) || !fits) continue

@@ -1,5 +1,6 @@
 /** The identity API of the control plane, for joining hosts, running nodes and operators (ID3, ID8). */
 
+import { changeNoticeSchema, isChangeNotice } from '@baton/shared/crypto/change-notice'
 import { BatonError } from '@baton/shared/errors'
 import type { Genesis } from '@baton/shared/genesis'
 import { parseGenesis } from '@baton/shared/genesis-schema'
@@ -41,6 +42,14 @@ const nodesSchema = z.object({
   /** Control planes of earlier versions do not list them. */
   neverStarted: z.array(admittedSchema).max(LIMITS.nodesPerCluster).default([]),
 })
+
+const noticesSchema = z.object({
+  notices: z.array(id.jws).max(LIMITS.notices),
+  changes: z.array(changeNoticeSchema).max(LIMITS.changesPerPage).default([]),
+  moreChanges: z.boolean().default(false),
+})
+/** Limits the memory that a control plane can take. */
+const CHANGE_PAGES_MAX = 64
 
 /** A node as the authority lists it. */
 export type ListedNode = Readonly<z.infer<typeof nodeSchema>>
@@ -93,22 +102,39 @@ export class IdentityClient {
     return (await this.#http.ask(answer, path, { body: { renewal } })).certificate
   }
 
+  /** Sends a notice of an owner, or the proof of a change of the members. True when it was new. */
   async notice(statement: Jws): Promise<boolean> {
     const answer = z.object({ added: z.boolean() })
-    return (await this.#http.ask(answer, `${this.#base}/notices`, { body: { statement } })).added
+    const path = `${this.#base}/${isChangeNotice(statement) ? 'changes' : 'notices'}`
+    return (await this.#http.ask(answer, path, { body: { statement } })).added
   }
 
-  /** Token of the highest grant of each cluster, as the directory knows it. */
+  /** Token of the highest grant of each cluster and former member, as the directory knows it. */
   async masters(): Promise<
     readonly { readonly cluster: ClusterId; readonly generation: number; readonly epoch: number }[]
   > {
     const entry = z.object({ cluster: id.clusterId, generation: id.generation, epoch: id.epoch })
-    const answer = z.object({ masters: z.array(entry).max(LIMITS.clusters) })
-    return (await this.#http.ask(answer, `${this.#base}/masters`)).masters
+    const entries = z.array(entry).max(LIMITS.clusters)
+    const answer = z.object({ masters: entries, former: entries.default([]) })
+    const { masters, former } = await this.#http.ask(answer, `${this.#base}/masters`)
+    return [...masters, ...former]
   }
 
-  async notices(): Promise<readonly Jws[]> {
-    const answer = z.object({ notices: z.array(id.jws).max(LIMITS.notices) })
-    return (await this.#http.ask(answer, `${this.#base}/notices`)).notices
+  /** The notices of owners, and the proofs of the changes of the members after number `after`. Nothing is verified. */
+  async notices(after = 0): Promise<readonly Jws[]> {
+    const lines = new Set<Jws>()
+    for (let page = 0, known = after; page < CHANGE_PAGES_MAX; page++) {
+      const path = `${this.#base}/notices${known === 0 ? '' : `?after=${known}`}`
+      const { notices, changes, moreChanges } = await this.#http.ask(noticesSchema, path)
+      for (const line of [...notices, ...changes]) lines.add(line)
+      known += changes.length
+      if (!moreChanges) break
+    }
+    return [...lines]
+  }
+
+  /** Aborts all open requests. */
+  close(): void {
+    this.#http.close()
   }
 }

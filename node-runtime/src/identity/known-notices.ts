@@ -1,7 +1,6 @@
-/** Owner notices since genesis, for commands: fetched from the control plane, read from a file, and stored for a node. */
+/** Owner notices and changes of the members since genesis, for commands: fetched from the control plane, read from a file, and stored for a node. */
 import { mkdirSync } from 'node:fs'
-import type { Trust } from '@baton/shared/crypto/authority-keys'
-import { NoticeBook, type RefusedNotice } from '@baton/shared/crypto/notice-book'
+import { type BookTrust, NoticeBook, type RefusedNotice } from '@baton/shared/crypto/notice-book'
 import { BatonError } from '@baton/shared/errors'
 import type { Genesis } from '@baton/shared/genesis'
 import type { Jws } from '@baton/shared/ids'
@@ -10,7 +9,8 @@ import { NodeNotices } from './node-notices.ts'
 import { readStatements } from './statements-file.ts'
 
 export interface KnownNotices {
-  readonly trust: Trust
+  /** With the list of members. */
+  readonly trust: BookTrust
   /** The valid statements, in an order in which each one verifies. */
   readonly statements: readonly Jws[]
 }
@@ -21,7 +21,7 @@ export async function askNotices(client: Pick<IdentityClient, 'notices'>, genesi
 }
 
 /** Genesis with the owner keys of `--owner-changes`. @throws BatonError as `noticesIn` */
-export async function ownersOf(genesis: Genesis, file: string | undefined): Promise<Trust> {
+export async function ownersOf(genesis: Genesis, file: string | undefined): Promise<BookTrust> {
   return (await noticesIn(genesis, file)).trust
 }
 
@@ -31,10 +31,10 @@ export async function ownersOf(genesis: Genesis, file: string | undefined): Prom
  * @throws BatonError CONFIG_UNREADABLE, STATEMENT_INVALID
  */
 export async function noticesIn(genesis: Genesis, file: string | undefined): Promise<KnownNotices> {
-  if (file === undefined) return { trust: genesis, statements: [] }
+  if (file === undefined) return believed(genesis, [])
   const lines = readStatements('--owner-changes', file)
-  const known = await believed(genesis, lines)
-  if (known.statements.length === new Set(lines).size) return known
+  const { refused, ...known } = await judged(genesis, lines)
+  if (refused.length === 0) return known
   throw new BatonError('STATEMENT_INVALID', `--owner-changes ${file} has a line that does not verify`, {
     remedy:
       'use a file written by `baton owner changes`, `baton owner rotate-key` or `baton node replace-key`, with the genesis document of the same network',
@@ -46,7 +46,7 @@ export async function keepNotices(
   genesis: Genesis,
   dataFolder: string,
   statements: readonly Jws[],
-): Promise<{ readonly trust: Trust; readonly refused: readonly RefusedNotice[] }> {
+): Promise<{ readonly trust: BookTrust; readonly refused: readonly RefusedNotice[] }> {
   if (statements.length > 0) mkdirSync(dataFolder, { recursive: true })
   const notices = new NodeNotices({ genesis, dataFolder, onTaken: () => {} })
   const { refused } = await notices.take(statements)
@@ -55,8 +55,13 @@ export async function keepNotices(
 
 /** Leaves out what does not verify. */
 export async function believed(genesis: Genesis, lines: readonly Jws[]): Promise<KnownNotices> {
+  const { trust, statements } = await judged(genesis, lines)
+  return { trust, statements }
+}
+
+async function judged(genesis: Genesis, lines: readonly Jws[]) {
   const book = new NoticeBook(genesis)
-  const { verified } = await book.verifyAll(lines, null)
+  const { verified, refused } = await book.verifyAll(lines, null)
   for (const { notice } of verified) book.add(notice)
-  return { trust: book.trust, statements: verified.map(({ statement }) => statement) }
+  return { trust: book.trust, statements: verified.map(({ statement }) => statement), refused }
 }

@@ -1,21 +1,25 @@
 /**
- * Owner notices at a node (ID8): stored in a file of the data folder, one per line, and synced before they count. They come from the authority and
- * from peers, and each is accepted only when it verifies to its owner.
+ * Owner notices and proven changes of the members at a node (ID8, MB42): stored in a file of the data folder, one per line, and synced before they count. They come from the authority and
+ * from peers, and each is accepted only when it verifies.
  */
-import { closeSync, existsSync, fsyncSync, openSync, readFileSync, writeFileSync } from 'node:fs'
+import { closeSync, fsyncSync, openSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Trust } from '@baton/shared/crypto/authority-keys'
-import { NoticeBook, type RefusedNotice } from '@baton/shared/crypto/notice-book'
+import type { MemberList } from '@baton/shared/core/members/member-list'
+import {
+  type AnyNotice,
+  type BookTrust,
+  NoticeBook,
+  peekAnyNotice,
+  type RefusedNotice,
+  type VerifiedNotice,
+} from '@baton/shared/crypto/notice-book'
 import { hasRoomForNotice } from '@baton/shared/crypto/notice-room'
-import { type Notice, peekNotice, type Revocations } from '@baton/shared/crypto/notices'
+import type { Revocations } from '@baton/shared/crypto/notices'
 import { STATEMENT_TYPES } from '@baton/shared/crypto/statement-types'
 import { typeOf } from '@baton/shared/crypto/statements'
-import { BatonError } from '@baton/shared/errors'
 import type { Genesis } from '@baton/shared/genesis'
 import type { ClusterId, Jws, UnixMs } from '@baton/shared/ids'
-import { reasonOf } from '../config/file-error.ts'
-
-export const NOTICES_FILE = 'notices.jws'
+import { NOTICES_FILE, storedNotices, unusableNotices } from '../config/stored-notices.ts'
 
 const NOT_ABOUT_KEYS: ReadonlySet<string | null> = new Set([STATEMENT_TYPES.revocation, STATEMENT_TYPES.policy])
 
@@ -23,12 +27,14 @@ export interface NodeNoticesPorts {
   readonly genesis: Genesis
   readonly dataFolder: string
   /** Called when a notice is stored and counts. */
-  readonly onTaken: (notice: Notice) => void
+  readonly onTaken: (notice: AnyNotice) => void
 }
 
 export interface TakenNotices {
-  /** Notices that were not known before. */
+  /** Notices of owners that were not known before. */
   readonly fresh: readonly Jws[]
+  /** How many changes of the members have got their proof. */
+  readonly changes: number
   /** Notices that do not verify to their owner. */
   readonly refused: readonly RefusedNotice[]
 }
@@ -37,6 +43,8 @@ export class NodeNotices {
   readonly #ports: NodeNoticesPorts
   readonly #file: string
   readonly #known = new Map<Jws, ClusterId>()
+  /** By number, without gaps. */
+  readonly #changes: Jws[] = []
   readonly #book: NoticeBook
 
   /** @throws BatonError STORAGE_FAILED */
@@ -44,12 +52,10 @@ export class NodeNotices {
     this.#ports = ports
     this.#book = new NoticeBook(ports.genesis)
     this.#file = join(ports.dataFolder, NOTICES_FILE)
-    for (const line of this.#stored()) {
-      const read = peekNotice(line)
+    for (const line of storedNotices(ports.dataFolder)) {
+      const read = peekAnyNotice(line)
       // The end of a write that a crash has cut off. The sender will send this notice again.
-      if (!read.ok) continue
-      this.#known.set(line as Jws, read.value.payload.cluster)
-      this.#book.add(read.value)
+      if (read.ok) this.#add({ statement: line, notice: read.value })
     }
   }
 
@@ -58,8 +64,18 @@ export class NodeNotices {
   }
 
   /** The keys that statements are checked against, always up to date (ID1). */
-  get trust(): Trust {
+  get trust(): BookTrust {
     return this.#book.trust
+  }
+
+  /** Takes the list of this node's own chain. True when it has more changes than were known. */
+  follow(members: MemberList): boolean {
+    return this.#book.follow(members)
+  }
+
+  /** The proofs of the changes of the members, by number. */
+  changes(): readonly Jws[] {
+    return this.#changes
   }
 
   /** The notices about keys: a client needs them to verify masters. */
@@ -67,6 +83,7 @@ export class NodeNotices {
     return this.all().filter((statement) => !NOT_ABOUT_KEYS.has(typeOf(statement)))
   }
 
+  /** The notices of owners. */
   all(): readonly Jws[] {
     return [...this.#known.keys()]
   }
@@ -78,33 +95,38 @@ export class NodeNotices {
    */
   async take(statements: readonly Jws[], now: UnixMs | null = null): Promise<TakenNotices> {
     const unknown = statements.filter((statement) => !this.#known.has(statement))
-    if (unknown.length === 0) return { fresh: [], refused: [] }
+    if (unknown.length === 0) return { fresh: [], changes: 0, refused: [] }
     const { verified, refused } = await this.#book.verifyAll(unknown, now)
-    // Another caller may have taken the same notices while these were verified.
-    const held = [...this.#known.values()]
-    const fresh: (typeof verified)[number][] = []
-    for (const one of verified) {
-      const { cluster } = one.notice.payload
-      if (this.#known.has(one.statement) || !hasRoomForNotice(held, cluster, this.trust.clusters.length)) continue
-      held.push(cluster)
-      fresh.push(one)
-    }
-    if (fresh.length === 0) return { fresh: [], refused }
+    const taken = this.#lacking(verified)
     // Stored first: a notice that counts as known is not taken a second time.
-    this.#append(fresh.map(({ statement }) => statement))
-    for (const { statement, notice } of fresh) this.#known.set(statement, notice.payload.cluster)
-    for (const { notice } of fresh) this.#book.add(notice)
-    for (const { notice } of fresh) this.#ports.onTaken(notice)
-    return { fresh: fresh.map(({ statement }) => statement), refused }
+    if (taken.length > 0) this.#append(taken.map(({ statement }) => statement))
+    for (const one of taken) this.#add(one)
+    for (const { notice } of taken) this.#ports.onTaken(notice)
+    const fresh = taken.flatMap(({ statement, notice }) => (notice.kind === 'change' ? [] : [statement]))
+    return { fresh, changes: taken.length - fresh.length, refused }
   }
 
-  #stored(): readonly string[] {
-    if (!existsSync(this.#file)) return []
-    try {
-      return readFileSync(this.#file, 'utf8').split('\n')
-    } catch (error) {
-      throw this.#failed(error)
-    }
+  /** Another caller may have taken the same notices while these were verified. */
+  #lacking(verified: readonly VerifiedNotice[]): readonly VerifiedNotice[] {
+    const held = [...this.#known.values()]
+    let clusters = this.trust.clusters.length
+    return verified.filter(({ statement, notice }) => {
+      if (notice.kind === 'change') {
+        const { number, what } = notice.payload.change
+        if (what.kind === 'admit' && number > this.trust.members.changes.length) clusters += 1
+        return number > this.#changes.length
+      }
+      const { cluster } = notice.payload
+      if (this.#known.has(statement) || !hasRoomForNotice(held, cluster, clusters)) return false
+      held.push(cluster)
+      return true
+    })
+  }
+
+  #add({ statement, notice }: VerifiedNotice): void {
+    this.#book.add(notice)
+    if (notice.kind !== 'change') this.#known.set(statement, notice.payload.cluster)
+    else if (this.#book.provenChanges > this.#changes.length) this.#changes.push(statement)
   }
 
   #append(statements: readonly Jws[]): void {
@@ -118,11 +140,7 @@ export class NodeNotices {
         closeSync(file)
       }
     } catch (error) {
-      throw this.#failed(error)
+      throw unusableNotices(this.#file, error)
     }
-  }
-
-  #failed(error: unknown): BatonError {
-    return new BatonError('STORAGE_FAILED', `${this.#file} cannot be used: ${reasonOf(error)}`, { cause: error })
   }
 }

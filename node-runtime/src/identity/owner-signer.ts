@@ -3,6 +3,7 @@ import type { Trust } from '@baton/shared/crypto/authority-keys'
 import { signEd25519 } from '@baton/shared/crypto/ed25519'
 import type { KeyPair } from '@baton/shared/crypto/keys'
 import { endOfOwnerKey } from '@baton/shared/crypto/owner-keys'
+import { whyFormer } from '@baton/shared/crypto/standing'
 import type { StatementKind, StatementPayloads } from '@baton/shared/crypto/statement-types'
 import { type SignBytes, signStatementWith, verifyStatement } from '@baton/shared/crypto/statements'
 import { BatonError } from '@baton/shared/errors'
@@ -67,7 +68,12 @@ export function countingOwnerKeys(trust: Trust, cluster: ClusterId): readonly Pu
   const owned = clusterOf(trust, cluster)
   if (owned === null) {
     const known = trust.clusters.map((each) => each.cluster).join(', ')
-    throw new BatonError('BAD_REQUEST', `genesis has no cluster ${cluster}, only ${known}`)
+    throw new BatonError('BAD_REQUEST', `genesis has no cluster ${cluster}, only ${known}`, {
+      remedy:
+        'check the name. For a member that has joined since, give --owner-changes with the file of `baton owner changes`',
+    })
   }
+  const former = whyFormer(trust, cluster)
+  if (former !== null) throw new BatonError('FORMER_MEMBER', former)
   return owned.ownerKeys.filter((key) => (endOfOwnerKey(trust, cluster, key) ?? Number.POSITIVE_INFINITY) > Date.now())
 }

@@ -199,8 +199,8 @@ export const EXPLANATIONS: Readonly<Record<ErrorCode, Explanation>> = {
     remedy: 'wait: nodes retry automatically',
   },
   UNKNOWN_CLUSTER: {
-    why: 'the control plane does not know the cluster',
-    remedy: 'deploy the same genesis.json to the control plane and to all nodes',
+    why: 'the cluster is neither in genesis nor admitted by the members',
+    remedy: 'check its name and genesis.json; a newcomer must wait until the chain has executed its admission',
   },
   UNKNOWN_NODE: {
     why: 'the node has never registered in the cluster',
@@ -254,6 +254,10 @@ export const EXPLANATIONS: Readonly<Record<ErrorCode, Explanation>> = {
   CERTIFICATE_REVOKED: {
     why: 'the owner of the cluster has revoked the certificate of this node',
     remedy: 'ask the owner; to return, the node needs a new key and a new certificate',
+  },
+  FORMER_MEMBER: {
+    why: 'the cluster has left the network, or was ejected',
+    remedy: 'stop its nodes; to return, the company must be admitted again, under a new name and with new keys',
   },
   RENEWAL_REFUSED: {
     why: 'the certificate cannot be renewed without the owner of the cluster',

@@ -10,6 +10,7 @@ import { LIMITS } from '../limits.ts'
 import { type Failure, failure, type Result, success } from '../result.ts'
 import { knownKeys, type Trust } from './authority-keys.ts'
 import { endOfOwnerKey } from './owner-keys.ts'
+import { whyUnknown } from './standing.ts'
 import { type JoinToken, type NodeCertificate, type Renewal, STATEMENT_TYPES } from './statement-types.ts'
 import { peekStatement, typeOf, verifySigned, verifyStatement } from './statements.ts'
 
@@ -123,7 +124,7 @@ async function verifyBase(trust: Trust, jws: string): Promise<Result<Certificate
   const { network, cluster: name, token, renewUntil } = read.value
   if (network !== trust.network) return invalid(`the certificate is for network ${network}, not ${trust.network}`)
   const cluster = clusterOf(trust, name)
-  if (cluster === null) return invalid(`genesis has no cluster ${name}`)
+  if (cluster === null) return invalid(whyUnknown(name))
   if (token !== undefined) return verifyDelegated(trust, cluster, jws as Jws, read.value, token)
   const verified = await verifySigned('certificate', jws, cluster.ownerKeys)
   if (!verified.ok) return invalid(verified.why)

@@ -4,6 +4,7 @@ import { failure, type Result, success } from '../result.ts'
 import { retiredMayGrant, type Trust } from './authority-keys.ts'
 import { verifyCertificate } from './certificate-chain.ts'
 import { grantOfVote, isMajorityGrant, verifyMajorityGrant } from './majority-grant.ts'
+import { whyUnknown } from './standing.ts'
 import type { Credential, Grant, Mastership, NodeCertificate } from './statement-types.ts'
 import { peekStatement, type VerifiedStatement, verifyStatement } from './statements.ts'
 
@@ -20,7 +21,7 @@ export async function verifyGrant(trust: Trust, jws: string): Promise<Result<Gra
     return failure('STATEMENT_INVALID', `the grant is for network ${grant.network}, not ${trust.network}`)
   }
   const cluster = clusterOf(trust, grant.cluster)
-  if (cluster === null) return failure('STATEMENT_INVALID', `genesis has no cluster ${grant.cluster}`)
+  if (cluster === null) return failure('STATEMENT_INVALID', whyUnknown(grant.cluster))
   if (cluster.arbiter !== undefined) {
     return failure(
       'STATEMENT_INVALID',

@@ -7,13 +7,14 @@
 import { unreachable } from '../assert.ts'
 import type { GenesisCluster } from '../genesis.ts'
 import { clusterOf } from '../genesis-schema.ts'
-import type { ClusterId, UnixMs } from '../ids.ts'
+import type { ClusterId, PublicKey, UnixMs } from '../ids.ts'
 import { LIMITS } from '../limits.ts'
 import { type Failure, failure, type Result, success } from '../result.ts'
 import { arbiterKeyProblem } from './arbiter-keys.ts'
-import { knownKeys, type Trust } from './authority-keys.ts'
+import { knownKeys, type Trust, votersFor, whyOutdated } from './authority-keys.ts'
 import { endOfOwnerKey, rotationProblem } from './owner-keys.ts'
 import { policyChangeProblem } from './policy-changes.ts'
+import { whyFormer, whyUnknown } from './standing.ts'
 import {
   type ArbiterKey,
   type AuthorityKeys,
@@ -67,7 +68,7 @@ export function peekNotice(jws: string): Result<Notice> {
 
 /**
  * Verifies that an owner key of the named cluster has signed the notice. Fails with `STATEMENT_INVALID`; never throws.
- * @param now refuses notices signed by an owner key that has ended by then. Use it for notices from an untrusted sender.
+ * @param now refuses notices that cannot be signed any more: see `whyLate`. Use it for notices from an untrusted sender.
  * Null for a sender that checked this when the notice was new: a node that was offline must not miss it.
  */
 export async function verifyNotice(trust: Trust, jws: string, now: UnixMs | null = null): Promise<Result<Notice>> {
@@ -79,17 +80,28 @@ export async function verifyNotice(trust: Trust, jws: string, now: UnixMs | null
     return invalid(`the notice is for network ${payload.network}, not ${trust.network}`)
   }
   const cluster = clusterOf(trust, payload.cluster)
-  if (cluster === null) return invalid(`genesis has no cluster ${payload.cluster}`)
+  if (cluster === null) return invalid(whyUnknown(payload.cluster))
   if (read.value.kind === 'ownerRotation') return verifyRotation(trust, jws, read.value)
   const verified = await verifySigned(read.value.kind, jws, cluster.ownerKeys)
   if (!verified.ok) return verified
   const problem = contentProblem(trust, cluster, read.value)
   if (problem !== null) return invalid(problem)
-  const end = endOfOwnerKey(trust, payload.cluster, verified.signer)
-  if (now === null || end === null || now < end) return read
-  return invalid(
-    `the owner key that signed the notice was replaced and was valid only until ${new Date(end).toISOString()}`,
-  )
+  if (read.value.kind === 'authorityKeys' && !votersFor(trust, read.value.payload).includes(payload.cluster)) {
+    return invalid(
+      `${payload.cluster} is not known to vote after change ${read.value.payload.members ?? 0} of the members`,
+    )
+  }
+  const late = now === null ? null : whyLate(trust, read.value, verified.signer, now)
+  return late === null ? read : invalid(late)
+}
+
+/** Why a notice that may once have been valid cannot be a new one, or null (ID1, MB43, MB44). */
+function whyLate(trust: Trust, { kind, payload }: Notice, signer: PublicKey, now: UnixMs): string | null {
+  const end = endOfOwnerKey(trust, payload.cluster, signer)
+  if (end !== null && now >= end) {
+    return `the owner key that signed the notice was replaced and was valid only until ${new Date(end).toISOString()}`
+  }
+  return whyFormer(trust, payload.cluster) ?? (kind === 'authorityKeys' ? whyOutdated(trust, payload) : null)
 }
 
 function contentProblem(trust: Trust, cluster: GenesisCluster, { kind, payload }: Notice): string | null {

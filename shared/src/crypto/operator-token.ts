@@ -3,12 +3,13 @@ import type { ClusterId, Jws, UnixMs } from '../ids.ts'
 import { failure, type Result, success } from '../result.ts'
 import type { Trust } from './authority-keys.ts'
 import { endOfOwnerKey } from './owner-keys.ts'
+import { whyFormer, whyUnknown } from './standing.ts'
 import { OPERATOR_ROLES, type OperatorRole, type OperatorToken } from './statement-types.ts'
 import { peekStatement, verifySigned } from './statements.ts'
 
 /**
  * Verifies that an owner key of the named cluster has signed the token, that it is valid at `now`, and that it belongs to
- * `cluster` (null: to any). Fails with `FORBIDDEN` for a token of another cluster, otherwise with `UNAUTHENTICATED`. Does
+ * `cluster` (null: to any). Fails with `FORBIDDEN` for a token of another cluster, `FORMER_MEMBER`, otherwise with `UNAUTHENTICATED`. Does
  * not check revocation, which only the authority can.
  */
 export async function verifyOperatorToken(
@@ -24,9 +25,11 @@ export async function verifyOperatorToken(
     return failure('UNAUTHENTICATED', `the operator token is for network ${payload.network}, not ${genesis.network}`)
   }
   const owned = genesis.clusters.find((candidate) => candidate.cluster === payload.cluster)
-  if (owned === undefined) return failure('UNAUTHENTICATED', `genesis has no cluster ${payload.cluster}`)
+  if (owned === undefined) return failure('UNAUTHENTICATED', whyUnknown(payload.cluster))
   const verified = await verifySigned('operatorToken', jws, owned.ownerKeys)
   if (!verified.ok) return failure('UNAUTHENTICATED', verified.why)
+  const former = whyFormer(genesis, payload.cluster)
+  if (former !== null) return failure('FORMER_MEMBER', former)
   const end = endOfOwnerKey(genesis, payload.cluster, verified.signer)
   if (end !== null && now >= end) {
     return failure('UNAUTHENTICATED', `the owner key that signed the operator token of ${payload.name} was replaced`)

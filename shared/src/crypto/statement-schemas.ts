@@ -170,6 +170,7 @@ export const masterTable = z.object({
   network: id.networkId,
   version: id.count,
   masters: z.array(credential).max(LIMITS.clusters),
+  changes: id.count.optional(),
 })
 
 export const joinToken = z.object({
@@ -240,6 +241,7 @@ export const authorityKeys = z.object({
       }),
     )
     .max(8),
+  members: id.count.optional(),
 })
 
 export const ownerRotation = z.object({

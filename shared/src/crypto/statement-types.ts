@@ -247,6 +247,8 @@ export interface MasterTable {
   readonly network: NetworkId
   readonly version: number
   readonly masters: readonly Credential[]
+  /** MB42: how many changes of the members the directory has. Missing: none. */
+  readonly changes?: number | undefined
 }
 
 /** A short-lived right to issue certificates for one cluster. Signed by the owner; `key` is the token's own (ID3). */
@@ -354,6 +356,8 @@ export interface AuthorityKeys {
   readonly sequence: number
   readonly keys: readonly PublicKey[]
   readonly retired: readonly RetiredKey[]
+  /** MB44: the number of the last change of the members. The voters after it decide. Default: 0, those of genesis. */
+  readonly members?: number | undefined
 }
 
 /** Replaces the owner key `from` by `to`. Signed by `from`; takes effect when the authority has recorded it (ID1). */

@@ -6,6 +6,7 @@
 
 import type { OperatorInput, Outcome, RecoveredBy, RegistryEvent, Report } from '../core/registry/messages.ts'
 import type { ForeignSilence } from '../core/registry/types.ts'
+import { isChangeNotice } from '../crypto/change-notice.ts'
 import type { Credential } from '../crypto/statement-types.ts'
 import type { Jws, NodeId, Token, Version } from '../ids.ts'
 import { LIMITS } from '../limits.ts'
@@ -134,8 +135,9 @@ export interface NoticesFrame {
   readonly notices: readonly Jws[]
 }
 
-/** Splits notices into frames of at most `LIMITS.noticesPerFrame`. */
-export function noticeFrames(notices: readonly Jws[]): readonly NoticesFrame[] {
+/** Splits notices into frames of at most `LIMITS.noticesPerFrame`. Changes of the members are left out: they are too large, and go by HTTP (MB42). */
+export function noticeFrames(lines: readonly Jws[]): readonly NoticesFrame[] {
+  const notices = lines.filter((line) => !isChangeNotice(line))
   const frames: NoticesFrame[] = []
   for (let at = 0; at < notices.length; at += LIMITS.noticesPerFrame) {
     frames.push({ t: 'notices', notices: notices.slice(at, at + LIMITS.noticesPerFrame) })

@@ -15,6 +15,7 @@ export type IdentityEventKind =
   | 'renewal-refused'
   | 'attempts-limited'
   | 'notice'
+  | 'members-changed'
 
 /** The compiler reports a missing kind. */
 const KINDS: { readonly [Kind in RegistryEventKind | IdentityEventKind]: true } = {
@@ -75,6 +76,7 @@ const KINDS: { readonly [Kind in RegistryEventKind | IdentityEventKind]: true } 
   'renewal-refused': true,
   'attempts-limited': true,
   notice: true,
+  'members-changed': true,
 }
 
 export const EVENT_KINDS = Object.keys(KINDS) as readonly (keyof typeof KINDS)[]

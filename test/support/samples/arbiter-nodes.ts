@@ -1,9 +1,10 @@
 /** The fixed network, with a cluster whose five nodes are its arbiter (MJ1). */
-import type { Trust } from '@baton/shared/crypto/authority-keys'
+
 import type { KeyPair } from '@baton/shared/crypto/keys'
 import { assembleGrant } from '@baton/shared/crypto/majority-grant'
 import type { GrantVote } from '@baton/shared/crypto/statement-types'
 import { signStatement } from '@baton/shared/crypto/statements'
+import type { Genesis } from '@baton/shared/genesis'
 import type { Jws, NodeId } from '@baton/shared/ids'
 import { C1, C1A, C1B, fixedKeyPair, GENESIS, NODE, PAYLOADS } from './fixed-network.ts'
 
@@ -24,8 +25,8 @@ export const ARBITER_KEYS: ReadonlyMap<NodeId, KeyPair> = new Map([
   [C1E, KEY_E],
 ])
 
-/** The trust of a network in which these nodes, with these keys, are the arbiter of c1. */
-export function trustWith(arbiters: readonly NodeId[], keyOf = (node: NodeId) => ARBITER_KEYS.get(node)!): Trust {
+/** The genesis of a network in which these nodes, with these keys, are the arbiter of c1. */
+export function trustWith(arbiters: readonly NodeId[], keyOf = (node: NodeId) => ARBITER_KEYS.get(node)!): Genesis {
   const arbiter = {
     kind: 'majority' as const,
     members: arbiters.map((node) => ({ node, key: keyOf(node).publicKey })),

@@ -7,6 +7,7 @@ import { encodeCanonical } from '@baton/shared/codec/cbor'
 import { NO_SEAT, startArbiter } from '@baton/shared/core/arbiter/machine'
 import type { ArbiterState } from '@baton/shared/core/arbiter/types'
 import { sha256 } from '@baton/shared/crypto/hash-node'
+import { NoticeBook } from '@baton/shared/crypto/notice-book'
 import { Revocations } from '@baton/shared/crypto/notices'
 import type { Height } from '@baton/shared/ids'
 import { afterAll, expect } from 'vitest'
@@ -136,7 +137,7 @@ export async function realNode() {
     greetings: { apiAddresses: new Map(), sites: new Map(), ended: new Map(), programsOf: () => ({}) },
     progress: chain.progress,
     availability,
-    notices: { aboutKeys: () => [], all: () => [], trust: world.genesis },
+    notices: { aboutKeys: () => [], all: () => [], trust: new NoticeBook(world.genesis).trust },
     // `daemon/membership.test.ts` has the notices that are stored.
     takeNotice: async () => false,
   })

@@ -5,9 +5,10 @@ import { signStatement } from '@baton/shared/crypto/statements'
 import type { ClusterId, LogIndex } from '@baton/shared/ids'
 import type { ToAuthority } from '@baton/shared/protocol/control'
 import type { RegistryView } from '@baton/shared/protocol/registry-view'
+import { clusterNamed, ProvenChanges } from '../../support/samples/proven-changes.ts'
 import { findingsOf, reportOf } from '../audited.ts'
 import { join, makeToken, nodeSubject, revocationOf, tokenNode } from '../identity-fixture.ts'
-import { CLUSTERS, NETWORK } from '../network.ts'
+import { CLUSTERS, NETWORK, POLICY, testGenesis } from '../network.ts'
 import { bearer, OPERATION_BODIES, operatorToken } from '../operator-client.ts'
 import { get, ORIGIN, TestNode } from '../test-node.ts'
 
@@ -89,7 +90,12 @@ export const ROUTES: Readonly<Record<string, () => Promise<Sample>>> = {
   'GET /v1/networks/:network/clusters/:cluster/session': fetched(`${asked}/session`, {
     headers: { upgrade: 'websocket' },
   }),
-  'GET /v1/networks/:network/notices': fetched(`${network}/notices`),
+  'GET /v1/networks/:network/notices': fetched(`${network}/notices`, { query: { after: '0' } }),
+  'POST /v1/networks/:network/changes': async () => {
+    const member = await clusterNamed('n1', POLICY)
+    const body = { statement: await new ProvenChanges(await testGenesis()).next({ kind: 'admit', member }) }
+    return { method: 'POST', path: `${network}/changes`, headers: { 'content-type': 'application/json' }, body }
+  },
   'POST /v1/networks/:network/notices': posted(`${network}/notices`, 'revocation', `owner ${ASKED}`, async () => {
     return { statement: await revocationOf(ASKED, { kind: 'token', token: crypto.randomUUID() }) }
   }),

@@ -142,8 +142,8 @@ export interface OrderAnswer {
   readonly why: string | null
 }
 
-/** Genesis with the present owner keys, as plain data. */
-export type OwnerKeys = Pick<Trust, 'network' | 'clusters' | 'authorityKeys' | 'ownerKeyEnds'>
+/** The members with their present owner keys, as plain data. */
+export type OwnerKeys = Pick<Trust, 'network' | 'clusters' | 'authorityKeys' | 'ownerKeyEnds' | 'members'>
 
 /** A request that the Worker refused before it had read the whole body. */
 export interface UnreadRequest {

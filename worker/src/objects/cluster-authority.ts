@@ -2,8 +2,9 @@
 
 import { DurableObject } from 'cloudflare:workers'
 import type { ForeignSilenceOf } from '@baton/shared/core/audit/types'
+import { asAdmitted, memberIn, newestSet } from '@baton/shared/core/members/member-list'
 import type { ChainedEvent } from '@baton/shared/core/registry/event-chain'
-import { clusterOf } from '@baton/shared/genesis-schema'
+import { whyUnknown } from '@baton/shared/crypto/standing'
 import type { ClusterId, Jws } from '@baton/shared/ids'
 import type { ClusterExplanation } from '@baton/shared/insight/explain-cluster'
 import type { OrderView } from '@baton/shared/protocol/registry-view'
@@ -11,16 +12,17 @@ import { failure, type Result, success } from '@baton/shared/result'
 import { authorityClock } from '../adapters/authority-clock.ts'
 import { Backstop } from '../adapters/backstop.ts'
 import { claimForGenesis, clusterOfDatabase, keepCluster } from '../adapters/database-owner.ts'
-import { searchEvents } from '../adapters/event-log.ts'
+import { EventLog, searchEvents } from '../adapters/event-log.ts'
 import type { EventSearch, FoundEvents } from '../adapters/event-search.ts'
 import { migrate } from '../adapters/migrations.ts'
 import { durableSql, type Sql } from '../adapters/sql.ts'
-import { type ConfigResult, type Env, readConfig } from '../env.ts'
+import { type Config, type ConfigResult, type Env, readConfig } from '../env.ts'
 import { errorAnswer } from '../error-answer.ts'
 import { Usage, type UsageCounts } from '../metrics/usage.ts'
 import { networkDirectory } from '../place.ts'
 import { sourceOf } from '../source.ts'
 import { Authority } from './authority/authority.ts'
+import { Notices } from './authority/network/notices.ts'
 import { AUTHORITY_MIGRATIONS } from './authority/schema.ts'
 import { Sockets } from './authority/sessions/sockets.ts'
 import type {
@@ -47,6 +49,7 @@ export class ClusterAuthority extends DurableObject<Env> implements AuthorityApi
   readonly #backstop: Backstop
   readonly #sockets: Sockets
   #config: ConfigResult | undefined
+  #known: Notices | undefined
   #authority: Authority | undefined
 
   constructor(context: DurableObjectState, env: Env) {
@@ -65,7 +68,7 @@ export class ClusterAuthority extends DurableObject<Env> implements AuthorityApi
 
   /** Opens a node's WebSocket. The Worker has checked network and cluster, and puts the cluster into the last part of the path. */
   override async fetch(request: Request): Promise<Response> {
-    const authority = this.#asked(new URL(request.url).pathname.split('/').at(-1) as ClusterId)
+    const authority = await this.#asked(new URL(request.url).pathname.split('/').at(-1) as ClusterId)
     if (!authority.ok) return errorAnswer(authority.code, authority.why)
     const { 0: client, 1: server } = new WebSocketPair()
     authority.value.accept(server, sourceOf(request))
@@ -94,38 +97,38 @@ export class ClusterAuthority extends DurableObject<Env> implements AuthorityApi
   }
 
   async status(cluster: ClusterId): Promise<Result<ClusterStatus>> {
-    const authority = this.#asked(cluster)
+    const authority = await this.#asked(cluster)
     return authority.ok ? success(await authority.value.insight.status()) : authority
   }
 
   async events(cluster: ClusterId, query: EventsQuery, caller: OperatorCall): Promise<Result<readonly ChainedEvent[]>> {
-    const authority = this.#asked(cluster)
+    const authority = await this.#asked(cluster)
     return authority.ok ? authority.value.events(query, caller) : authority
   }
 
   async searchEvents(cluster: ClusterId, search: EventSearch): Promise<Result<FoundEvents>> {
-    const authority = this.#asked(cluster)
+    const authority = await this.#asked(cluster)
     return authority.ok ? success(searchEvents(this.#sql, search)) : authority
   }
 
   async facts(cluster: ClusterId): Promise<Result<SeenCluster>> {
-    const authority = this.#asked(cluster)
+    const authority = await this.#asked(cluster)
     return authority.ok ? success(await authority.value.insight.facts()) : authority
   }
 
   async admit(cluster: ClusterId, call: OperatorCall): Promise<Result<null>> {
-    const authority = this.#asked(cluster)
+    const authority = await this.#asked(cluster)
     return authority.ok ? authority.value.admit(call) : authority
   }
 
   async operate(cluster: ClusterId, request: OperatorRequest): Promise<OperatorAnswer> {
-    const authority = this.#asked(cluster)
+    const authority = await this.#asked(cluster)
     if (!authority.ok) return { ...authority, retryAfterMs: null, state: null, events: [] }
     return authority.value.operate(request)
   }
 
   async explain(cluster: ClusterId): Promise<Result<ClusterExplanation>> {
-    const authority = this.#asked(cluster)
+    const authority = await this.#asked(cluster)
     return authority.ok ? success(authority.value.insight.explain()) : authority
   }
 
@@ -136,59 +139,59 @@ export class ClusterAuthority extends DurableObject<Env> implements AuthorityApi
     certificate: string,
     source: string,
   ): Promise<RequestAnswer> {
-    const authority = this.#asked(cluster)
+    const authority = await this.#asked(cluster)
     if (!authority.ok) return { ...authority, retryAfterMs: null, state: null }
     return authority.value.request(kind, statement, certificate, source)
   }
 
   async unread(cluster: ClusterId, request: UnreadRequest, source: string): Promise<Result<null>> {
-    const authority = this.#asked(cluster)
+    const authority = await this.#asked(cluster)
     if (!authority.ok) return authority
     authority.value.unread(request, source)
     return success(null)
   }
 
   async owners(cluster: ClusterId): Promise<Result<OwnerKeys>> {
-    const authority = this.#asked(cluster)
+    const authority = await this.#asked(cluster)
     return authority.ok ? success(authority.value.owners()) : authority
   }
 
   async usage(cluster: ClusterId): Promise<Result<UsageCounts>> {
-    const authority = this.#asked(cluster)
+    const authority = await this.#asked(cluster)
     return authority.ok ? success(this.#usage.counts) : authority
   }
 
   async nodes(cluster: ClusterId): Promise<Result<KnownNodes>> {
-    const authority = this.#asked(cluster)
+    const authority = await this.#asked(cluster)
     return authority.ok ? success(authority.value.nodes()) : authority
   }
 
   async join(cluster: ClusterId, request: Jws, source: string): Promise<Result<JoinAnswer>> {
-    const authority = this.#asked(cluster)
+    const authority = await this.#asked(cluster)
     return authority.ok ? authority.value.signedRequests.join(request, source) : authority
   }
 
   async renew(cluster: ClusterId, request: Jws, source: string): Promise<Result<RenewalAnswer>> {
-    const authority = this.#asked(cluster)
+    const authority = await this.#asked(cluster)
     return authority.ok ? authority.value.signedRequests.renew(request, source) : authority
   }
 
   async notices(cluster: ClusterId, statements: readonly Jws[]): Promise<Result<null>> {
-    const authority = this.#asked(cluster)
+    const authority = await this.#asked(cluster)
     if (!authority.ok) return authority
     await authority.value.notices(statements)
     return success(null)
   }
 
   async foreignSilence(cluster: ClusterId, silence: ForeignSilenceOf): Promise<Result<null>> {
-    const authority = this.#asked(cluster)
+    const authority = await this.#asked(cluster)
     if (!authority.ok) return authority
     authority.value.foreignSilence(silence)
     return success(null)
   }
 
   async order(cluster: ClusterId, order: OrderView, bars: boolean): Promise<Result<OrderAnswer>> {
-    const authority = this.#asked(cluster)
+    const authority = await this.#asked(cluster)
     return authority.ok ? success(await authority.value.order(order, bars)) : authority
   }
 
@@ -198,10 +201,23 @@ export class ClusterAuthority extends DurableObject<Env> implements AuthorityApi
     return success(null)
   }
 
-  /** Counts a billed request, then opens the authority. */
-  #asked(cluster: ClusterId): Result<Authority> {
+  /** Counts a billed request, then opens the authority. That of a newcomer first needs the proof of its admission (MB42). */
+  async #asked(cluster: ClusterId): Promise<Result<Authority>> {
     this.#usage.requests += 1
+    const opened = this.#open(cluster)
+    if (opened.ok || opened.code !== 'UNKNOWN_CLUSTER' || this.#config?.ok !== true) return opened
+    const { config } = this.#config
+    const statements = await networkDirectory(this.env, config.genesis.network).notices()
+    if (!statements.ok) return statements
+    await this.#notices(config).take(statements.value, null)
     return this.#open(cluster)
+  }
+
+  /** One for the life of the object, because it keeps in memory what follows from the stored notices. */
+  #notices(config: Config): Notices {
+    const events = new EventLog(this.#sql, () => this.#authority?.recorded())
+    this.#known ??= new Notices(this.#sql, authorityClock(), config, events)
+    return this.#known
   }
 
   /** The authority of this cluster. The first call binds the object to its cluster permanently. */
@@ -211,12 +227,14 @@ export class ClusterAuthority extends DurableObject<Env> implements AuthorityApi
     const { config } = this.#config
     const owned = claimForGenesis(this.#sql, config.genesisHash)
     if (!owned.ok) return owned
-    const found = clusterOf(config.genesis, cluster)
-    if (found === null) return failure('UNKNOWN_CLUSTER', `genesis has no cluster ${cluster}`)
+    const notices = this.#notices(config)
+    const found = memberIn(newestSet(notices.trust.members), cluster)
+    if (found === null) return failure('UNKNOWN_CLUSTER', whyUnknown(cluster))
     keepCluster(this.#sql, cluster)
     this.#authority = new Authority({
       config,
-      cluster: found,
+      cluster: asAdmitted(found),
+      notices,
       sql: this.#sql,
       clock: authorityClock(),
       sockets: this.#sockets,

@@ -1,5 +1,6 @@
 /** The methods of the network's directory for authorities and the Worker. They return results and never throw. */
 
+import type { MemberSet } from '@baton/shared/core/members/member-list'
 import type { ChainedEvent } from '@baton/shared/core/registry/event-chain'
 import type { Cut, Move } from '@baton/shared/core/split/witness'
 import type { Credential } from '@baton/shared/crypto/statement-types'
@@ -25,7 +26,9 @@ export interface DirectoryTable {
   /** The signed master table. */
   readonly table: Jws
   readonly masters: readonly DirectoryEntry[]
-  /** Number of owner-signed notices in the directory (ID8). Callers with another number request the notices. */
+  /** The last masters of former members, which the signed table leaves out. A retired key of the authority must still prove their grants (MB44). */
+  readonly former: readonly DirectoryEntry[]
+  /** Number of notices in the directory, changes of the members included (ID8). Callers with another number request the notices. */
   readonly notices: number
 }
 
@@ -48,7 +51,9 @@ export interface DirectoryApi {
   cut(cluster: ClusterId, cut: Cut | null): Promise<Result<Move | null>>
   /** What the authorities hear of a split, for people. However many callers ask, the authorities are asked once a second at most. */
   split(): Promise<Result<Split | null>>
-  /** Stores an owner-signed notice from any sender. Repeats are idempotent (ID8). @param source for the event when it is refused */
+  /** The members after the newest change that is proven here (MB42). */
+  members(): Promise<Result<MemberSet>>
+  /** Stores an owner-signed notice, or the proof of a change of the members, from any sender. Repeats are idempotent (ID8). @param source for the event when it is refused */
   notice(statement: Jws, source: string): Promise<Result<{ readonly added: boolean }>>
   notices(): Promise<Result<readonly Jws[]>>
   /** RG11: records the refusal, unless its source already has too many. */

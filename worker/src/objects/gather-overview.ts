@@ -1,6 +1,6 @@
-/** The overview of a network, from the authorities of all its clusters. */
-import type { Genesis } from '@baton/shared/genesis'
-import type { UnixMs } from '@baton/shared/ids'
+/** The overview of a network, from the authorities of its voters and observers. */
+import { type MemberSet, presentIn } from '@baton/shared/core/members/member-list'
+import type { NetworkId, UnixMs } from '@baton/shared/ids'
 import { type Overview, unknownCluster } from '@baton/shared/insight/overview'
 import { splitOf } from '@baton/shared/insight/split'
 import type { Env } from '../env.ts'
@@ -11,14 +11,15 @@ import type { SeenCluster } from './authority-api.ts'
 const LATE_MS = 6_000
 
 /** Never rejects. */
-export async function gatherOverview(env: Env, genesis: Genesis): Promise<Overview> {
-  const { network, clusters, heartbeatBlockMs, preferredSite = null } = genesis
+export async function gatherOverview(env: Env, network: NetworkId, members: MemberSet): Promise<Overview> {
+  const { heartbeatBlockMs, preferredSite = null } = members.policy
   const seen = await Promise.all(
-    clusters.map(async (known): Promise<SeenCluster> => {
+    presentIn(members).map(async (known): Promise<SeenCluster> => {
       try {
         const answer = await clusterAuthority(env, network, known.cluster).facts(known.cluster)
         if (!answer.ok) throw new Error(answer.why)
-        return answer.value
+        const { facts, top } = answer.value
+        return { facts: { ...facts, ...(known.standing === 'observer' && { observer: true }) }, top }
       } catch (error) {
         // One object that fails must not hide the other clusters.
         console.error(`no facts of ${known.cluster}`, error)

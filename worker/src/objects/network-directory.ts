@@ -1,9 +1,12 @@
 /** Durable Object of a network's directory. It signs the master table, distributes it, and audits the masters. */
 
 import { DurableObject } from 'cloudflare:workers'
+import { type MemberSet, newestSet } from '@baton/shared/core/members/member-list'
 import type { ChainedEvent } from '@baton/shared/core/registry/event-chain'
 import { type Cut, hearCut, type Move, NEW_WITNESS } from '@baton/shared/core/split/witness'
+import { isChangeNotice } from '@baton/shared/crypto/change-notice'
 import { verifyCredential } from '@baton/shared/crypto/credential'
+import { formerMember, presentClusters } from '@baton/shared/crypto/standing'
 import type { Credential } from '@baton/shared/crypto/statement-types'
 import { signStatement } from '@baton/shared/crypto/statements'
 import type { ClusterId, Jws, UnixMs } from '@baton/shared/ids'
@@ -26,11 +29,11 @@ import { unreadEvent } from './authority/sessions/identity-events.ts'
 import type { UnreadRequest } from './authority-api.ts'
 import { Audience } from './directory/audience.ts'
 import { Broadcast } from './directory/broadcast.ts'
-import { MasterList } from './directory/master-list.ts'
+import { type ListedMaster, MasterList } from './directory/master-list.ts'
 import { NoticeBoard } from './directory/notice-board.ts'
 import type { Verified } from './directory/reports.ts'
 import { DIRECTORY_MIGRATIONS } from './directory/schema.ts'
-import type { DirectoryApi, DirectoryTable, SessionOf } from './directory-api.ts'
+import type { DirectoryApi, DirectoryEntry, DirectoryTable, SessionOf } from './directory-api.ts'
 import { gatherOverview } from './gather-overview.ts'
 
 const PUSH_RETRY_MS = 1_000
@@ -41,7 +44,8 @@ export class NetworkDirectory extends DurableObject<Env> implements DirectoryApi
   readonly #sql: Sql
   readonly #backstop: Backstop
   readonly #masters: MasterList
-  readonly #notices: NoticeBoard
+  /** Set with a valid configuration, which `#open` checks. */
+  #notices!: NoticeBoard
   /** Refused requests of unauthenticated callers. */
   readonly #attempts: Attempts
   #config: ConfigResult | undefined
@@ -56,25 +60,25 @@ export class NetworkDirectory extends DurableObject<Env> implements DirectoryApi
     this.#sql = durableSql(context.storage, this.#usage)
     this.#backstop = new Backstop(context.storage, this.#usage)
     this.#masters = new MasterList(this.#sql)
-    this.#notices = new NoticeBoard(this.#sql)
     this.#attempts = new Attempts(this.#sql, this.#clock, new EventLog(this.#sql, () => {}))
     void context.blockConcurrencyWhile(async () => {
       migrate(this.#sql, DIRECTORY_MIGRATIONS, Date.now())
       await this.#backstop.recall()
       this.#config = await readConfig(env)
+      if (this.#config.ok) this.#notices = new NoticeBoard(this.#sql, this.#config.config)
     })
   }
 
   async learn(credential: Credential, apiAddress: string | null = null): Promise<Result<DirectoryTable>> {
     const config = this.#open()
     if (!config.ok) return config
-    const mastership = await verifyCredential(this.#notices.trust(config.value), credential)
+    const mastership = await verifyCredential(this.#notices.trust, credential)
     if (!mastership.ok) return mastership
     const taken = this.#masters.take(mastership.value, apiAddress, Date.now() as UnixMs)
     if (taken === 'conflict')
       return failure('TOKEN_CONFLICT', 'the directory has recorded another node as the holder of this token')
     const table = await this.#table(config.value)
-    if (taken === 'newer') this.#audience(config.value).masterChanged()
+    if (taken === 'newer') this.#audience(config.value).tableChanged()
     // Also for a known grant, because the object may have been reset after it had stored the grant and before it distributed it.
     this.#push(config.value, table)
     return success(table)
@@ -90,13 +94,30 @@ export class NetworkDirectory extends DurableObject<Env> implements DirectoryApi
   async notice(statement: Jws, source: string): Promise<Result<{ readonly added: boolean }>> {
     const config = this.#open()
     if (!config.ok) return config
-    const taken = await this.#notices.take(config.value, statement, Date.now() as UnixMs)
+    const taken = await this.#notices.take(statement, Date.now() as UnixMs)
     if (taken.ok) {
+      if (taken.value.added && isChangeNotice(statement)) await this.#membersChanged(config.value)
       this.#pushNotices(config.value)
       return taken
     }
     const { code, why } = taken
     return this.#attempts.refused(source, { event: 'notice-refused', who: 'unknown', why, code, evidence: null })
+  }
+
+  async #membersChanged(config: Config): Promise<void> {
+    this.#masters.membersChanged()
+    this.#overview = undefined
+    this.#audience(config).tableChanged()
+    this.#push(config, await this.#table(config))
+  }
+
+  async members(): Promise<Result<MemberSet>> {
+    const config = this.#open()
+    return config.ok ? success(this.#members()) : config
+  }
+
+  #members(): MemberSet {
+    return newestSet(this.#notices.trust.members)
   }
 
   async unread(request: UnreadRequest, source: string): Promise<Result<null>> {
@@ -122,10 +143,10 @@ export class NetworkDirectory extends DurableObject<Env> implements DirectoryApi
   async cut(cluster: ClusterId, cut: Cut | null): Promise<Result<Move | null>> {
     const config = this.#open()
     if (!config.ok) return config
-    const { preferredSite = null } = config.value.genesis
+    const { preferredSite = null } = this.#members().policy
     const { witness, move } = hearCut(this.#witness, cluster, cut, {
       now: this.#clock.now(),
-      ...this.#audience(config.value).chain,
+      ...this.#audience(config.value).chain(),
       masters: this.#masters.all(),
       preferredSite,
     })
@@ -138,7 +159,7 @@ export class NetworkDirectory extends DurableObject<Env> implements DirectoryApi
     if (!config.ok) return config
     const at = this.#clock.now()
     if (this.#overview === undefined || at - this.#overview.at >= OVERVIEW_FRESH_MS) {
-      this.#overview = { at, gathered: gatherOverview(this.env, config.value.genesis) }
+      this.#overview = { at, gathered: gatherOverview(this.env, config.value.genesis.network, this.#members()) }
     }
     return success((await this.#overview.gathered).split ?? null)
   }
@@ -183,7 +204,7 @@ export class NetworkDirectory extends DurableObject<Env> implements DirectoryApi
     this.#heard ??= new Audience({
       sql: this.#sql,
       genesis,
-      trust: this.#notices.trust(config),
+      trust: this.#notices.trust,
       masters: this.#masters,
       clock: this.#clock,
       backstop: this.#backstop,
@@ -206,21 +227,22 @@ export class NetworkDirectory extends DurableObject<Env> implements DirectoryApi
   /** Signs each version once. */
   async #table(config: Config): Promise<DirectoryTable> {
     const { version } = this.#masters
-    const listed = this.#masters.listed()
-    const masters = listed.map(({ mastership: { cluster, generation, epoch, node, recovering }, apiAddress }) => {
-      return { cluster, generation, epoch, node, recovering, apiAddress }
-    })
-    const notices = this.#notices.count
-    if (this.#signed?.version === version) return { ...this.#signed, masters, notices }
+    const { trust, count: notices, changes } = this.#notices
+    const { listed = [], left = [] } = Object.groupBy(this.#masters.listed(), ({ mastership }) =>
+      formerMember(trust, mastership.cluster) === null ? 'listed' : 'left',
+    )
+    const unsigned = { masters: listed.map(entryOf), former: left.map(entryOf), notices }
+    if (this.#signed?.version === version) return { ...this.#signed, ...unsigned }
     const credentials = fittingMasters(listed.map(({ mastership }) => mastership.credential))
-    const payload = { network: config.genesis.network, version, masters: credentials }
+    const payload = { network: config.genesis.network, version, masters: credentials, ...(changes > 0 && { changes }) }
     const table = await signStatement('masterTable', payload, config.authority.privateKey)
     if (this.#signed === undefined || this.#signed.version < version) this.#signed = { version, table }
-    return { version, table, masters, notices }
+    return { version, table, ...unsigned }
   }
 
+  /** Also to the authorities of former members, which must learn that they have left. */
   #pushNotices({ genesis }: Config): void {
-    const clusters = genesis.clusters.map(({ cluster }) => cluster)
+    const clusters = this.#notices.trust.clusters.map(({ cluster }) => cluster)
     if (this.#notices.missing(clusters).length === 0) return
     this.#backstop.wakeAt(Date.now() + PUSH_RETRY_MS)
     const authorityOf = (cluster: ClusterId) => clusterAuthority(this.env, genesis.network, cluster)
@@ -229,14 +251,19 @@ export class NetworkDirectory extends DurableObject<Env> implements DirectoryApi
 
   /** Does not wait for the authorities, because the caller has to answer its own clients. */
   #push(config: Config, { version, table }: DirectoryTable): void {
-    const { network, clusters } = config.genesis
+    const { network } = config.genesis
     const broadcast = new Broadcast(
       this.#sql,
-      clusters.map(({ cluster }) => cluster),
+      presentClusters(this.#notices.trust).map(({ cluster }) => cluster),
       (cluster) => clusterAuthority(this.env, network, cluster),
     )
     if (broadcast.missing(version).length === 0) return
     this.#backstop.wakeAt(Date.now() + PUSH_RETRY_MS)
     this.ctx.waitUntil(broadcast.push(version, table))
   }
+}
+
+function entryOf({ mastership, apiAddress }: ListedMaster): DirectoryEntry {
+  const { cluster, generation, epoch, node, recovering } = mastership
+  return { cluster, generation, epoch, node, recovering, apiAddress }
 }

@@ -1,9 +1,17 @@
 import { unreachable } from '@baton/shared/assert'
+import type { AnyNotice } from '@baton/shared/crypto/notice-book'
 import type { Notice } from '@baton/shared/crypto/notices'
+import { describeChange } from '@baton/shared/insight/describe-change'
 import type { IdentityEvent } from './authority/sessions/identity-events.ts'
 
-/** RG11: the event for a new notice of an owner. */
-export function noticeEvent(notice: Notice): IdentityEvent {
+/** RG11: the event for a new notice of an owner, or a change of the members. */
+export function noticeEvent(notice: AnyNotice): IdentityEvent {
+  if (notice.kind === 'change') {
+    const { change, height, signers } = notice.payload
+    const who = signers.length === 0 ? 'the chain' : `owners of ${signers.join(', ')}`
+    const evidence = { ...change.what, number: change.number, height }
+    return { event: 'members-changed', who, why: describeChange(notice.payload), code: null, evidence }
+  }
   const { kind, payload } = notice
   const why = whyOf(notice)
   return { event: 'notice', who: `owner of ${payload.cluster}`, why, code: null, evidence: { kind, ...payload } }

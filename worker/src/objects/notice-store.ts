@@ -1,10 +1,14 @@
-/** Stores owner-signed notices in order of arrival. They are never changed or deleted (ID8). */
+/**
+ * Stores owner-signed notices and proven changes of the members in order of arrival, and knows the members and keys that follow. Nothing is ever
+ * changed or deleted (ID8, MB42).
+ */
 
+import { type AnyNotice, NoticeBook, peekAnyNotice, type VerifiedNotice } from '@baton/shared/crypto/notice-book'
 import { hasRoomForNotice } from '@baton/shared/crypto/notice-room'
-import { type Notice, peekNotice } from '@baton/shared/crypto/notices'
 import type { ClusterId, Jws, UnixMs } from '@baton/shared/ids'
 import type { EventLog } from '../adapters/event-log.ts'
 import type { Sql } from '../adapters/sql.ts'
+import type { Config } from '../env.ts'
 import { noticeEvent } from './notice-event.ts'
 
 export const NOTICE_TABLE = [
@@ -14,14 +18,18 @@ export const NOTICE_TABLE = [
 ]
 
 export class NoticeStore {
+  readonly book: NoticeBook
   readonly #sql: Sql
   readonly #events: EventLog
-  /** Of the notices that were read before. */
-  readonly #clusters = new Map<Jws, ClusterId>()
+  /** The cluster of each notice of an owner. */
+  readonly #held: ClusterId[] = []
 
-  constructor(sql: Sql, events: EventLog) {
+  constructor(sql: Sql, events: EventLog, config: Pick<Config, 'genesis' | 'notices' | 'trust'>) {
     this.#sql = sql
     this.#events = events
+    this.book = new NoticeBook(config.genesis, config.notices)
+    this.book.follow(config.trust.members)
+    for (const read of this.all().map(peekAnyNotice)) if (read.ok) this.#learn(read.value)
   }
 
   all(): readonly Jws[] {
@@ -38,31 +46,24 @@ export class NoticeStore {
     return this.#sql.all<{ count: number }>('SELECT count(*) AS count FROM notices')[0]?.count ?? 0
   }
 
-  /**
-   * Stores a verified notice and its event. Returns false when the notice is known or its cluster has no place left.
-   * @param clusters how many the network has
-   */
-  add(statement: Jws, notice: Notice, at: UnixMs, clusters: number): boolean {
-    return this.#sql.transaction(() => {
-      if (this.has(statement) || !hasRoomForNotice(this.#clustersOfAll(), notice.payload.cluster, clusters))
-        return false
+  /** Stores a verified notice and its event. Returns false when the notice or its change is known, or when its cluster has no place left. */
+  add({ statement, notice }: VerifiedNotice, at: UnixMs): boolean {
+    const isWanted =
+      notice.kind === 'change'
+        ? notice.payload.change.number === this.book.provenChanges + 1
+        : !this.has(statement) && hasRoomForNotice(this.#held, notice.payload.cluster, this.book.trust.clusters.length)
+    if (!isWanted) return false
+    this.#sql.transaction(() => {
       this.#sql.run('INSERT INTO notices (statement, at) VALUES (?, ?)', statement, at)
       this.#events.append(at, noticeEvent(notice))
-      return true
     })
+    this.#learn(notice)
+    return true
   }
 
-  #clustersOfAll(): readonly ClusterId[] {
-    return this.all().flatMap((statement) => {
-      const cluster = this.#clusters.get(statement) ?? clusterOf(statement)
-      if (cluster === null) return []
-      this.#clusters.set(statement, cluster)
-      return [cluster]
-    })
+  /** Changes of the authority's own keys come from its configuration. Here such notices are only stored and passed on. */
+  #learn(notice: AnyNotice): void {
+    if (notice.kind !== 'change') this.#held.push(notice.payload.cluster)
+    if (notice.kind !== 'authorityKeys') this.book.add(notice)
   }
-}
-
-function clusterOf(statement: Jws): ClusterId | null {
-  const read = peekNotice(statement)
-  return read.ok ? read.value.payload.cluster : null
 }

@@ -1,5 +1,5 @@
-/** Common to all routes but /healthz: a valid configuration, and access to the objects of names in genesis. */
-import { clusterOf } from '@baton/shared/genesis-schema'
+/** Common to all routes but /healthz: a valid configuration, and access to the objects of the network's clusters. */
+import { memberIn } from '@baton/shared/core/members/member-list'
 import type { ClusterId } from '@baton/shared/ids'
 import type { Result } from '@baton/shared/result'
 import { createMiddleware } from 'hono/factory'
@@ -7,6 +7,7 @@ import { type Config, type Env, readConfig } from '../env.ts'
 import { answerOf, codedError } from '../error-answer.ts'
 import type { DirectoryApi } from '../objects/directory-api.ts'
 import { type ClusterObject, clusterAuthority, networkDirectory } from '../place.ts'
+import { type Configured, findCluster, knownMembers } from './members.ts'
 
 export interface AppContext {
   Bindings: Env
@@ -21,11 +22,12 @@ export const requireConfig = createMiddleware<AppContext>(async (context, next) 
   return next()
 })
 
-/** The context after `requireConfig`. */
-interface Configured {
-  readonly env: Env
-  readonly var: { readonly config: Config }
-}
+/** For paths with a cluster: a newcomer must be known before `authorityOf` looks for it. Must run after `requireConfig`. */
+export const learnNewcomer = createMiddleware<AppContext>(async (context, next) => {
+  const { network, cluster } = context.req.param() as { network: string; cluster: string }
+  if (network === context.var.config.genesis.network) await findCluster(context, cluster)
+  return next()
+})
 
 export function checkNetwork(context: Configured, network: string): void {
   const { genesis } = context.var.config
@@ -38,14 +40,14 @@ export function directoryOf(context: Configured, network: string): DirectoryApi 
   return networkDirectory(context.env, context.var.config.genesis.network)
 }
 
-/** The cluster in a path, and its authority. A call to a Durable Object creates it, so only names in genesis may get here. */
+/** The cluster in a path, and its authority. A call to a Durable Object creates it, so only names of members may get here. */
 export function authorityOf(
   context: Configured,
   { network, cluster }: { readonly network: string; readonly cluster: string },
 ): { readonly cluster: ClusterId; readonly authority: ClusterObject } {
   checkNetwork(context, network)
   const { genesis } = context.var.config
-  const found = clusterOf(genesis, cluster as ClusterId)
+  const found = memberIn(knownMembers(context), cluster as ClusterId)
   if (found === null) throw codedError('UNKNOWN_CLUSTER', `network ${network} has no cluster ${cluster}`)
   return { cluster: found.cluster, authority: clusterAuthority(context.env, genesis.network, found.cluster) }
 }

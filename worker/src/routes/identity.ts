@@ -1,4 +1,5 @@
 /** Joining, renewals and owners' notices. All requests are signed, so these routes need no authentication (ID3, ID8). */
+import { changeNoticeSchema, isChangeNotice, pageOfChanges } from '@baton/shared/crypto/change-notice'
 import * as id from '@baton/shared/id-schemas'
 import { createRoute, type OpenAPIHono, z } from '@hono/zod-openapi'
 import { sourceOf } from '../source.ts'
@@ -104,13 +105,30 @@ const notice = createRoute({
   },
 })
 
+const change = createRoute({
+  ...notice,
+  path: '/v1/networks/{network}/changes',
+  summary:
+    'Submit the proof that the chain has executed the next change of the members. Nodes do this by themselves (MB42).',
+  request: {
+    params: networkPath,
+    body: { required: true, ...json('Proof', z.object({ statement: changeNoticeSchema }).openapi('ChangeProof')) },
+  },
+})
+
+const noticesSchema = z.object({
+  notices: z.array(z.string()),
+  changes: z.array(z.string()).optional().openapi({ description: 'Proofs of changes of the members, by number.' }),
+  moreChanges: z.boolean().optional().openapi({ description: 'Ask again with a higher `after`.' }),
+})
+
 const notices = createRoute({
   method: 'get',
   path: '/v1/networks/{network}/notices',
-  summary: 'All owner-signed notices',
-  request: { params: networkPath },
+  summary: 'All owner-signed notices, and the proven changes of the members after number `after`',
+  request: { params: networkPath, query: z.object({ after: z.coerce.number().int().nonnegative().default(0) }) },
   responses: {
-    200: json('Notices', z.object({ notices: z.array(z.string()) }).openapi('Notices')),
+    200: json('Notices', noticesSchema.openapi('Notices')),
     default: refused,
   },
 })
@@ -130,14 +148,20 @@ export function identityRoutes(app: OpenAPIHono<AppContext>): void {
     const { cluster, authority } = authorityOf(context, context.req.valid('param'))
     return context.json(answered(await authority.nodes(cluster)) as never, 200)
   })
-  app.openapi(notice, async (context) => {
-    const directory = directoryOf(context, context.req.valid('param').network)
-    const { statement } = context.req.valid('json')
-    const { added } = answered(await directory.notice(statement, sourceOf(context.req.raw)))
-    return context.json({ added }, 200)
-  })
+  for (const route of [notice, change]) {
+    app.openapi(route, async (context) => {
+      const directory = directoryOf(context, context.req.valid('param').network)
+      const { statement } = context.req.valid('json')
+      const { added } = answered(await directory.notice(statement, sourceOf(context.req.raw)))
+      return context.json({ added }, 200)
+    })
+  }
   app.openapi(notices, async (context) => {
     const directory = directoryOf(context, context.req.valid('param').network)
-    return context.json({ notices: [...answered(await directory.notices())] }, 200)
+    const all = answered(await directory.notices())
+    const wanted = all.filter(isChangeNotice).slice(context.req.valid('query').after)
+    const page = pageOfChanges(wanted)
+    const changes = page.length === 0 ? {} : { changes: [...page], moreChanges: page.length < wanted.length }
+    return context.json({ notices: all.filter((line) => !isChangeNotice(line)), ...changes }, 200)
   })
 }

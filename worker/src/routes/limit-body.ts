@@ -2,8 +2,9 @@
  * RG11: reads each request body completely, within limits of size and time, before any other code uses it. A refused body
  * is recorded by the object that the request was meant for, within the limits on events.
  */
+
+import { memberIn } from '@baton/shared/core/members/member-list'
 import type { ErrorCode } from '@baton/shared/errors'
-import { clusterOf } from '@baton/shared/genesis-schema'
 import type { ClusterId } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import type { Context } from 'hono'
@@ -13,9 +14,12 @@ import type { UnreadRequest } from '../objects/authority-api.ts'
 import { clusterAuthority, networkDirectory } from '../place.ts'
 import { sourceOf } from '../source.ts'
 import type { AppContext } from './context.ts'
+import { knownMembers } from './members.ts'
 
 /** Needed because no route has been matched at this point. */
 const OBJECT_PATH = /^\/v1\/networks\/(?<network>[^/]+)(?:\/clusters\/(?<cluster>[^/]+))?(?:\/|$)/
+/** MB42: its body is a proof with the credentials of all voters. */
+const CHANGES_PATH = /^\/v1\/networks\/[^/]+\/changes$/
 
 interface Unread {
   readonly code: ErrorCode
@@ -23,7 +27,7 @@ interface Unread {
   /** Overrides the status of `code`. */
   readonly status?: number
 }
-const OVERSIZED: Unread = { code: 'BODY_TOO_LARGE', why: `the body has more than ${LIMITS.controlBodyBytes} bytes` }
+const oversized = (bytes: number): Unread => ({ code: 'BODY_TOO_LARGE', why: `the body has more than ${bytes} bytes` })
 const SLOW: Unread = {
   code: 'BAD_REQUEST',
   why: `the body did not arrive within ${LIMITS.apiRequestMs / 1_000} s`,
@@ -36,7 +40,8 @@ export const limitBody = createMiddleware<AppContext>(async (context, next) => {
   const { raw } = context.req
   if (raw.body === null) return next()
   const announced = Number(raw.headers.get('content-length') ?? 0)
-  const read = announced > LIMITS.controlBodyBytes ? OVERSIZED : await readWhole(raw.body)
+  const most = LIMITS.controlBodyBytes + (CHANGES_PATH.test(context.req.path) ? LIMITS.changeNoticeCharacters : 0)
+  const read = announced > most ? oversized(most) : await readWhole(raw.body, most)
   if (!(read instanceof Blob)) {
     const { code, why, status } = read
     await record(context, { call: `${context.req.method} ${context.req.path}`, code, why })
@@ -46,7 +51,7 @@ export const limitBody = createMiddleware<AppContext>(async (context, next) => {
   return next()
 })
 
-async function readWhole(body: ReadableStream<Uint8Array>): Promise<Blob | Unread> {
+async function readWhole(body: ReadableStream<Uint8Array>, most: number): Promise<Blob | Unread> {
   const reader = body.getReader()
   const late = Promise.withResolvers<typeof SLOW>()
   const timer = setTimeout(() => late.resolve(SLOW), LIMITS.apiRequestMs)
@@ -63,7 +68,7 @@ async function readWhole(body: ReadableStream<Uint8Array>): Promise<Blob | Unrea
       if ('why' in read) return refuse(read)
       if (read.done) return new Blob(chunks)
       size += read.value.length
-      if (size > LIMITS.controlBodyBytes) return refuse(OVERSIZED)
+      if (size > most) return refuse(oversized(most))
       chunks.push(read.value)
     }
   } catch {
@@ -73,13 +78,13 @@ async function readWhole(body: ReadableStream<Uint8Array>): Promise<Blob | Unrea
   }
 }
 
-/** Does nothing when the path names no object in genesis, because the call would create one. */
+/** Does nothing when the path names no object of the network, because the call would create one. */
 async function record(context: Context<AppContext>, request: UnreadRequest): Promise<void> {
   const { genesis } = context.var.config
   const { network, cluster } = OBJECT_PATH.exec(context.req.path)?.groups ?? {}
   if (network !== genesis.network) return
   const source = sourceOf(context.req.raw)
-  const known = cluster === undefined ? null : clusterOf(genesis, cluster as ClusterId)
+  const known = cluster === undefined ? null : memberIn(knownMembers(context), cluster as ClusterId)
   try {
     if (cluster === undefined) await networkDirectory(context.env, genesis.network).unread(request, source)
     else if (known !== null) {

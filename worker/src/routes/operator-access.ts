@@ -2,13 +2,13 @@
 import { bearerToken, verifyOperatorToken, withRole } from '@baton/shared/crypto/operator-token'
 import type { OperatorRole, OperatorToken } from '@baton/shared/crypto/statement-types'
 import { peekStatement } from '@baton/shared/crypto/statements'
-import { clusterOf } from '@baton/shared/genesis-schema'
 import type { ClusterId, Jws, UnixMs } from '@baton/shared/ids'
 import type { Result } from '@baton/shared/result'
 import type { Context } from 'hono'
 import { createMiddleware } from 'hono/factory'
 import type { OperatorCall } from '../objects/authority-api.ts'
 import { type AppContext, answered, authorityOf, checkNetwork } from './context.ts'
+import { findCluster } from './members.ts'
 
 export interface OperatorContext {
   Bindings: AppContext['Bindings']
@@ -47,9 +47,9 @@ async function tokenOf(context: Context<OperatorContext>, cluster: ClusterId | n
   const token = bearer.value
   const { genesis } = context.var.config
   const read = peekStatement('operatorToken', token)
-  const named = cluster ?? (read.ok ? (clusterOf(genesis, read.payload.cluster)?.cluster ?? null) : null)
+  const named = cluster ?? (read.ok ? await findCluster(context, read.payload.cluster) : null)
   const { network } = genesis
-  // Owner keys may have been replaced since genesis. Every authority knows all replacements (ID1).
+  // Members and their owner keys may have changed since genesis. Every authority knows all changes (ID1, MB42).
   const owners = named === null ? null : await authorityOf(context, { network, cluster: named }).authority.owners(named)
   if (owners !== null && !owners.ok) return owners
   return verifyOperatorToken(owners?.value ?? genesis, cluster, token, Date.now() as UnixMs)

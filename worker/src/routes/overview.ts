@@ -7,6 +7,7 @@ import type { Context } from 'hono'
 import { codedError } from '../error-answer.ts'
 import { gatherOverview } from '../objects/gather-overview.ts'
 import type { AppContext } from './context.ts'
+import { askMembers } from './members.ts'
 import { type OperatorContext, operatorAccess } from './operator-access.ts'
 import { json } from './responses.ts'
 import { errorSchema, lossQuery, lossSchema, networkPath, overviewSchema } from './schemas.ts'
@@ -49,6 +50,6 @@ export function overviewRoutes(app: OpenAPIHono<AppContext>): void {
   })
 }
 
-function overviewOf(context: Pick<Context<OperatorContext>, 'env' | 'var'>): Promise<Overview> {
-  return gatherOverview(context.env, context.var.config.genesis)
+async function overviewOf(context: Pick<Context<OperatorContext>, 'env' | 'var'>): Promise<Overview> {
+  return gatherOverview(context.env, context.var.config.genesis.network, await askMembers(context))
 }

@@ -62,22 +62,23 @@ export const statusSchema = z
   })
   .openapi('ClusterStatus')
 
+const listedMaster = z.object({
+  cluster: z.string(),
+  generation: z.int(),
+  epoch: z.int(),
+  node: z.string(),
+  recovering: z.boolean(),
+  apiAddress: z.string().nullable().openapi({
+    description: 'Where clients reach the node, as the node reports it. Not covered by a signature.',
+  }),
+})
+
 export const mastersSchema = z
   .object({
     version: z.int(),
     table: z.string().openapi({ description: 'The signed master table: a compact JWS.' }),
-    masters: z.array(
-      z.object({
-        cluster: z.string(),
-        generation: z.int(),
-        epoch: z.int(),
-        node: z.string(),
-        recovering: z.boolean(),
-        apiAddress: z.string().nullable().openapi({
-          description: 'Where clients reach the node, as the node reports it. Not covered by a signature.',
-        }),
-      }),
-    ),
+    masters: z.array(listedMaster),
+    former: z.array(listedMaster).optional().openapi({ description: 'The last masters of former members.' }),
   })
   .openapi('Masters')
 

@@ -1,5 +1,6 @@
 /** ID1: owners of more than two thirds of the clusters replace the keys of the authority. Each signs on its own machine. */
 import { resolve } from 'node:path'
+import { newestSet } from '@baton/shared/core/members/member-list'
 import { authorityKeys as schema } from '@baton/shared/crypto/statement-schemas'
 import type { AuthorityKeys } from '@baton/shared/crypto/statement-types'
 import { BatonError } from '@baton/shared/errors'
@@ -8,6 +9,7 @@ import { explainIssues } from '@baton/shared/json-text'
 import { reasonOf } from '../../config/file-error.ts'
 import { writeNewFile } from '../../config/write-files.ts'
 import { IdentityClient } from '../../identity/identity-client.ts'
+import { askNotices, noticesIn } from '../../identity/known-notices.ts'
 import { type OwnerKeyOptions, ownerSigner, signAsOwner } from '../../identity/owner-signer.ts'
 import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
 import { readText } from '../../text/read-text.ts'
@@ -20,6 +22,7 @@ export interface ProposeOptions extends OutputOptions {
   readonly keys: readonly string[]
   readonly retire?: readonly string[]
   readonly authorityUrl?: string
+  readonly ownerChanges?: string
   readonly out: string
 }
 
@@ -33,10 +36,14 @@ export async function authorityPropose(options: ProposeOptions): Promise<void> {
       '--retire also needs --authority-url, to find the last grants that the retired keys signed',
     )
   }
-  const masters = authorityUrl === undefined ? [] : await new IdentityClient(authorityUrl, genesis.network).masters()
+  const client = authorityUrl === undefined ? null : new IdentityClient(authorityUrl, genesis.network)
+  const { trust } = await (client === null ? noticesIn(genesis, options.ownerChanges) : askNotices(client, genesis))
+  const masters = (await client?.masters()) ?? []
   const upTo = masters.map(({ cluster, generation, epoch }) => ({ cluster, generation, epoch }))
   const retired = retire.map((key) => ({ key, upTo }))
-  const proposal = read({ network: genesis.network, cluster: genesis.clusters[0]!.cluster, sequence, keys, retired })
+  const { number, voters } = newestSet(trust.members)
+  const ofSet = number === 0 ? {} : { members: number }
+  const proposal = read({ network: genesis.network, cluster: voters[0], sequence, keys, retired, ...ofSet })
   const file = resolve(out)
   writeNewFile(file, `${JSON.stringify(proposal, null, 2)}\n`)
   if (json) return printJson({ file, ...proposal })
@@ -62,7 +69,8 @@ export async function authoritySign(file: string, options: SignOptions): Promise
   if (options.json) return printJson({ file: out, ...proposal })
   const command = `baton node send ${shellWord(options.out)} --genesis ${shellWord(options.genesis)} --authority-url URL`
   print(`${out} written. Next: ${command}`)
-  print('Add the lines of all owners to control-plane/authority-changes.txt, then deploy or restart the control plane.')
+  const lines = proposal.members === undefined ? 'the lines of all owners' : 'the file of `baton owner changes`'
+  print(`Add ${lines} to control-plane/authority-changes.txt, then deploy or restart the control plane.`)
 }
 
 function parse(file: string): object {

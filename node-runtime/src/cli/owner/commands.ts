@@ -191,8 +191,9 @@ function addAuthority(program: Command): void {
     )
     .option(
       '--authority-url <url>',
-      'with --retire: address of the control plane, which lists the last grants that these keys signed',
+      'address of the control plane, which knows the present members, and the last grants of the keys to retire',
     )
+    .option('--owner-changes <file>', 'without --authority-url: the changes of the members, from `baton owner changes`')
     .requiredOption('--out <file>', 'file to write; an existing file is never overwritten')
     .option('--json', 'print one JSON object')
     .action(guarded(async (options) => (await import('./authority.ts')).authorityPropose(options)))

@@ -66,7 +66,7 @@ async function endings(
   const known = await askNotices(client, genesis)
   const ends: string[] = []
   const clusters: string[] = []
-  let { trust } = known
+  let trust: Trust = known.trust
   for (const statement of statements) {
     const final = await verifiedIn(file, trust, statement)
     // The next line may be signed by a key that this one introduces.

@@ -1,9 +1,16 @@
 import { unreachable } from '@baton/shared/assert'
-import type { Notice } from '@baton/shared/crypto/notices'
+import type { AnyNotice } from '@baton/shared/crypto/notice-book'
+import { describeChange } from '@baton/shared/insight/describe-change'
 import type { Log } from '@baton/shared/ports/log'
 
-/** Logs a notice of an owner, for the operator of this host. */
-export function logNotice(log: Log, notice: Notice): void {
+/** Logs a notice of an owner or a change of the members, for the operator of this host. */
+export function logNotice(log: Log, notice: AnyNotice): void {
+  if (notice.kind === 'change') {
+    const { change, height, signers } = notice.payload
+    const fields = { event: 'members-changed', number: change.number, kind: change.what.kind, height, signers }
+    log.warn(fields, describeChange(notice.payload))
+    return
+  }
   const { kind, payload } = notice
   const { cluster } = payload
   switch (kind) {

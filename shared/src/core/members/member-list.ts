@@ -73,6 +73,11 @@ export function newMember(cluster: GenesisCluster, standing: Standing, since: He
   return { ...cluster, standing, since, promotion: null, claim: null, replacements: [] }
 }
 
+/** Without its standing, for a caller that keeps it while the members change. */
+export function asAdmitted({ cluster, ownerKeys, founder, policy, arbiter }: Member): GenesisCluster {
+  return { cluster, ownerKeys, founder, policy, ...(arbiter === undefined ? {} : { arbiter }) }
+}
+
 export function memberSet(set: Omit<MemberSet, 'voters' | 'observers'>): MemberSet {
   const named = (wanted: Standing) =>
     set.everyone.flatMap(({ cluster, standing }) => (standing === wanted ? [cluster] : [])).sort()

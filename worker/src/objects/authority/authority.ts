@@ -30,7 +30,7 @@ import { Mirror } from './arbiter-nodes/mirror.ts'
 import { RemoteArbiter } from './arbiter-nodes/remote-arbiter.ts'
 import { Cuts } from './network/cuts.ts'
 import { DirectoryLink } from './network/directory-link.ts'
-import { Notices } from './network/notices.ts'
+import type { Notices } from './network/notices.ts'
 import { Revoker } from './network/revoker.ts'
 import { Witnesses } from './network/witnesses.ts'
 import { AlertPost } from './operators/alert-post.ts'
@@ -61,6 +61,7 @@ const ARBITER_HERE = 'the authority keeps the registry of this cluster, not its 
 export interface AuthorityParts
   extends Omit<EntranceParts, 'decider' | 'directory' | 'outbox' | 'admission' | 'enrolment' | 'attempts' | 'notices'> {
   readonly sql: Sql
+  readonly notices: Notices
   readonly directory: () => DirectoryApi
 }
 
@@ -103,12 +104,8 @@ export class Authority {
       backstop: parts.backstop,
       now: () => parts.clock.wallNow(),
     })
-    // Runs after every recorded event, whichever part recorded it: wakes requests that wait for events, and delivers alerts.
     this.#waiters = new EventWaiters(parts.sql, (call) => this.admit(call))
-    const events = new EventLog(parts.sql, () => {
-      this.#waiters.wake()
-      void this.#alerts.deliver()
-    })
+    const events = new EventLog(parts.sql, () => this.recorded())
     const sightings = new Sightings(() => this.#decider.state, parts.clock)
     this.#sightings = sightings
     const log = new RegistryLog({
@@ -125,8 +122,7 @@ export class Authority {
     const stuck = () => [...this.#alerts.stuck(), ...this.#directory.stuck()]
     this.insight = new Insight({ ...parts, decider, credentials, sightings, stuck })
     this.#outbox = new Outbox(parts.sockets, this.#credentials, () => this.#settleDirectory())
-    const { sql, clock } = parts
-    const notices = new Notices(sql, clock, parts.config, events)
+    const { sql, clock, notices } = parts
     this.owners = () => notices.owners()
     this.#operators = new Operators(this.#decider, clock, notices.revocations)
     this.#enrolment = new Enrolment(sql, clock, events)
@@ -184,6 +180,12 @@ export class Authority {
     void this.#revoker.recertify()
     void this.#revoker.poll()
     void this.#witnesses.askDirectory().then(() => this.#settleDirectory())
+  }
+
+  /** Runs after every recorded event, whichever part recorded it: wakes requests that wait for events, and delivers alerts. */
+  recorded(): void {
+    this.#waiters.wake()
+    void this.#alerts.deliver()
   }
 
   accept(socket: WebSocket, source: string): void {

@@ -87,12 +87,13 @@ export class Audience {
     return answer
   }
 
-  get chain(): Audit['chain'] {
+  chain(): Audit['chain'] {
+    this.tableChanged()
     return this.#audit.chain
   }
 
-  /** The table has a new master, which ends an order against the last one (RG9). */
-  masterChanged(): void {
+  /** The table has a new master, which ends an order against the last one (RG9), or the members have changed. */
+  tableChanged(): void {
     this.#follow(this.#audit.learnMasters())
   }
 

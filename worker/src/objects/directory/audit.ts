@@ -8,11 +8,19 @@ import { brokenInvariants } from '@baton/shared/core/audit/invariants'
 import { createAudit, step } from '@baton/shared/core/audit/machine'
 import { decidedHeight } from '@baton/shared/core/audit/members'
 import type { AuditPolicy } from '@baton/shared/core/audit/policy'
-import type { ActiveOrder, AuditEvent, AuditState, AuditStep, AuditWrite } from '@baton/shared/core/audit/types'
+import type {
+  ActiveOrder,
+  AuditEvent,
+  AuditInput,
+  AuditState,
+  AuditStep,
+  AuditWrite,
+} from '@baton/shared/core/audit/types'
 import type { WitnessContext } from '@baton/shared/core/split/witness'
 import type { Trust } from '@baton/shared/crypto/authority-keys'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import { policiesOf } from '@baton/shared/crypto/policy-changes'
+import { formerMember } from '@baton/shared/crypto/standing'
 import type { EventBudget } from '@baton/shared/event-budget'
 import type { Genesis } from '@baton/shared/genesis'
 import { auditPolicyOf } from '@baton/shared/genesis-audit'
@@ -73,14 +81,20 @@ export class Audit {
     return this.#state.sentAt === null
   }
 
-  /** Updates the masters. Errors count against the present master (NW5), so this must happen before a report is processed. */
+  /** Updates the members and their masters. Errors count against the present master (NW5), so this must happen before a report is processed. */
   learnMasters(): readonly AuditStep[] {
-    const { masters } = this.#parts
+    const { masters, trust } = this.#parts
     const { version } = masters
     if (version === this.#version) return []
-    const steps = masters
-      .all()
-      .map((master) => this.#step({ input: { kind: 'master', by: reporterOf(master), recovering: master.recovering } }))
+    // A newcomer brings a policy.
+    if (trust.members !== undefined && trust.members.changes.length > this.#state.members.changes.length)
+      this.#changes = undefined
+    const present = masters.all().filter(({ cluster }) => formerMember(trust, cluster) === null)
+    const inputs: readonly AuditInput[] = [
+      { kind: 'members', members: trust.members ?? this.#state.members },
+      ...present.map((master) => ({ kind: 'master', by: reporterOf(master), recovering: master.recovering }) as const),
+    ]
+    const steps = inputs.map((input) => this.#step({ input }))
     this.#version = version
     return steps
   }
@@ -91,7 +105,7 @@ export class Audit {
    * @param notes further events to record
    */
   take(verified: Verified, notes: readonly object[] = []): readonly AuditStep[] {
-    return [...this.#learnPolicy(), ...this.learnMasters(), this.#step(verified, notes)]
+    return [...this.learnMasters(), ...this.#learnPolicy(), this.#step(verified, notes)]
   }
 
   #learnPolicy(): readonly AuditStep[] {

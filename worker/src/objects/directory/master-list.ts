@@ -49,6 +49,11 @@ export class MasterList {
     if (version > this.version) writeMeta(this.#sql, VERSION, String(version + 1))
   }
 
+  /** MB42: the table says how many changes of the members there are, so each one needs a new version. */
+  membersChanged(): void {
+    writeMeta(this.#sql, VERSION, String(this.version + 1))
+  }
+
   of(cluster: ClusterId): Mastership | null {
     const rows = this.#sql.all<{ mastership: string }>('SELECT mastership FROM masters WHERE cluster = ?', cluster)
     return rows[0] === undefined ? null : (JSON.parse(rows[0].mastership) as Mastership)

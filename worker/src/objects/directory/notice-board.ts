@@ -1,8 +1,6 @@
-/** Stores the network's owner-signed notices, from any sender, and sends them to every authority until each has confirmed them (ID8). */
-import type { Trust } from '@baton/shared/crypto/authority-keys'
-import { NoticeBook } from '@baton/shared/crypto/notice-book'
-import { peekNotice, verifyNotice } from '@baton/shared/crypto/notices'
-import { openWindow } from '@baton/shared/crypto/owner-keys'
+/** Stores the network's owner-signed notices and proven changes of the members, from any sender, and sends them to every authority until each has confirmed them (ID8, MB42). */
+import type { BookTrust } from '@baton/shared/crypto/notice-book'
+import { openWindow, recordingProblem } from '@baton/shared/crypto/owner-keys'
 import { STATEMENT_TYPES } from '@baton/shared/crypto/statement-types'
 import { peekStatement, signStatement, typeOf } from '@baton/shared/crypto/statements'
 import type { ClusterId, Jws, UnixMs } from '@baton/shared/ids'
@@ -17,11 +15,12 @@ import { NoticeStore } from '../notice-store.ts'
 export class NoticeBoard {
   readonly #sql: Sql
   readonly #store: NoticeStore
-  #book: NoticeBook | undefined
+  readonly #authority: Config['authority']
 
-  constructor(sql: Sql) {
+  constructor(sql: Sql, config: Config) {
     this.#sql = sql
-    this.#store = new NoticeStore(sql, new EventLog(sql, () => {}))
+    this.#store = new NoticeStore(sql, new EventLog(sql, () => {}), config)
+    this.#authority = config.authority
   }
 
   all(): readonly Jws[] {
@@ -32,35 +31,42 @@ export class NoticeBoard {
     return this.#store.count
   }
 
-  /** The keys to verify statements with: configured ones, and owner keys recorded here (ID1). */
-  trust(config: Config): Trust {
-    return this.#bookOf(config).trust
+  /** The members, and the keys to verify statements with: configured ones, and owner keys recorded here (ID1). A live view. */
+  get trust(): BookTrust {
+    return this.#store.book.trust
+  }
+
+  /** How many changes of the members are proven here. */
+  get changes(): number {
+    return this.#store.book.provenChanges
   }
 
   /** Returns whether the notice was new; repeats succeed. Rotations of owner keys are recorded here, one for each number (ID1). */
-  async take(config: Config, statement: Jws, at: UnixMs): Promise<Result<{ readonly added: boolean }>> {
-    const book = this.#bookOf(config)
-    if (typeOf(statement) === STATEMENT_TYPES.ownerRotation) return this.#record(config, statement, at)
+  async take(statement: Jws, at: UnixMs): Promise<Result<{ readonly added: boolean }>> {
+    if (typeOf(statement) === STATEMENT_TYPES.ownerRotation) return this.#record(statement, at)
     if (this.#store.has(statement)) return success({ added: false })
-    const notice = await verifyNotice(book.trust, statement, at)
-    if (!notice.ok) return notice
-    const added = this.#store.add(statement, notice.value, at, book.trust.clusters.length)
-    if (added && notice.value.kind !== 'authorityKeys') book.add(notice.value)
-    if (added || this.#store.has(statement)) return success({ added })
+    const { verified, refused } = await this.#store.book.verifyAll([statement], at)
+    if (refused[0] !== undefined) return refused[0].refusal
+    const [one] = verified
+    const added = one !== undefined && this.#store.add(one, at)
+    if (added || one === undefined || one.notice.kind === 'change' || this.#store.has(statement))
+      return success({ added })
     return failure(
       'BAD_REQUEST',
-      `${notice.value.payload.cluster} has no place left among the ${LIMITS.notices} notices of the network`,
+      `${one.notice.payload.cluster} has no place left among the ${LIMITS.notices} notices of the network`,
     )
   }
 
-  async #record(config: Config, rotation: Jws, at: UnixMs): Promise<Result<{ readonly added: boolean }>> {
+  async #record(rotation: Jws, at: UnixMs): Promise<Result<{ readonly added: boolean }>> {
     if (this.#recorded().includes(rotation)) return success({ added: false })
     const read = peekStatement('ownerRotation', rotation)
     if (!read.ok) return read
     const { network, cluster, until } = read.payload
     if (until <= at)
       return failure('STATEMENT_INVALID', 'the window of the rotation has ended: ask the owner to sign a new one')
-    const open = openWindow(this.#bookOf(config).trust, cluster, at)
+    const problem = recordingProblem(this.trust, read.payload)
+    if (problem !== null) return failure('STATEMENT_INVALID', problem)
+    const open = openWindow(this.trust, cluster, at)
     if (open !== null) {
       const end = new Date(open.at).toISOString()
       return failure(
@@ -70,7 +76,7 @@ export class NoticeBoard {
     }
     const payload = { network, cluster, rotation }
     // Verified in the same form as all others will: with the countersignature, which is published only if the rotation is stored.
-    return this.take(config, await signStatement('recordedRotation', payload, config.authority.privateKey), at)
+    return this.take(await signStatement('recordedRotation', payload, this.#authority.privateKey), at)
   }
 
   #recorded(): readonly Jws[] {
@@ -79,17 +85,6 @@ export class NoticeBoard {
         typeOf(statement) === STATEMENT_TYPES.recordedRotation ? peekStatement('recordedRotation', statement) : null
       return read?.ok ? [read.payload.rotation] : []
     })
-  }
-
-  #bookOf({ genesis, notices }: Config): NoticeBook {
-    if (this.#book !== undefined) return this.#book
-    const book = new NoticeBook(genesis, notices)
-    for (const statement of this.#store.all()) {
-      const read = peekNotice(statement)
-      if (read.ok && read.value.kind !== 'authorityKeys') book.add(read.value)
-    }
-    this.#book = book
-    return book
   }
 
   /** Clusters whose authority has not confirmed all notices. */

@@ -1,10 +1,8 @@
-/** Verifies and stores owner-signed notices at a cluster's authority (ID8). */
-
+/** Verifies and stores owner-signed notices and changes of the members at a cluster's authority (ID8, MB42). */
 import type { RegistryInput } from '@baton/shared/core/registry/messages'
 import type { Registry } from '@baton/shared/core/registry/types'
-import type { Trust } from '@baton/shared/crypto/authority-keys'
-import { NoticeBook, type RefusedNotice } from '@baton/shared/crypto/notice-book'
-import { type Notice, peekNotice, type Revocations } from '@baton/shared/crypto/notices'
+import type { BookTrust, NoticeBook, RefusedNotice } from '@baton/shared/crypto/notice-book'
+import type { Revocations } from '@baton/shared/crypto/notices'
 import { policyInputs } from '@baton/shared/crypto/policy-changes'
 import { revokedInputs } from '@baton/shared/crypto/revoked-nodes'
 import type { Jws, UnixMs } from '@baton/shared/ids'
@@ -27,14 +25,10 @@ export class Notices {
   readonly #store: NoticeStore
   readonly #book: NoticeBook
 
-  constructor(sql: Sql, clock: Clock, { genesis, notices }: Pick<Config, 'genesis' | 'notices'>, events: EventLog) {
-    this.#book = new NoticeBook(genesis, notices)
+  constructor(sql: Sql, clock: Clock, config: Config, events: EventLog) {
     this.#clock = clock
-    this.#store = new NoticeStore(sql, events)
-    for (const statement of this.#store.all()) {
-      const read = peekNotice(statement)
-      if (read.ok) this.#learn(read.value)
-    }
+    this.#store = new NoticeStore(sql, events, config)
+    this.#book = this.#store.book
   }
 
   get revocations(): Revocations {
@@ -42,14 +36,14 @@ export class Notices {
   }
 
   /** The present keys to verify statements with; a live view (ID1). */
-  get trust(): Trust {
+  get trust(): BookTrust {
     return this.#book.trust
   }
 
   /** The same as plain data, to verify operator tokens with (ID1, ID7). */
   owners(): OwnerKeys {
-    const { network, clusters, authorityKeys, ownerKeyEnds = [] } = this.trust
-    return { network, clusters, authorityKeys, ownerKeyEnds }
+    const { network, clusters, authorityKeys, ownerKeyEnds = [], members } = this.trust
+    return { network, clusters, authorityKeys, ownerKeyEnds, members }
   }
 
   /**
@@ -58,13 +52,8 @@ export class Notices {
    */
   async take(statements: readonly Jws[], now: UnixMs | null): Promise<TakenNotices> {
     const unknown = statements.filter((statement) => !this.#store.has(statement))
-    const taken: Jws[] = []
     const { verified, refused } = await this.#book.verifyAll(unknown, now)
-    for (const { statement, notice } of verified) {
-      if (!this.#store.add(statement, notice, this.#clock.wallNow(), this.trust.clusters.length)) continue
-      this.#learn(notice)
-      taken.push(statement)
-    }
+    const taken = verified.flatMap((one) => (this.#store.add(one, this.#clock.wallNow()) ? [one.statement] : []))
     return { taken, refused }
   }
 
@@ -79,10 +68,5 @@ export class Notices {
 
   get count(): number {
     return this.#store.count
-  }
-
-  /** Changes of the authority's own keys come from its configuration. Here such notices are only stored and passed on. */
-  #learn(notice: Notice): void {
-    if (notice.kind !== 'authorityKeys') this.#book.add(notice)
   }
 }

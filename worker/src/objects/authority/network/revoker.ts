@@ -1,8 +1,11 @@
-/** Applies owners' notices at their cluster's authority: a revoked node is not elected and loses its session (ID8). */
+/** Applies owners' notices at their cluster's authority: a revoked node is not elected and loses its session (ID8), and a former member loses all (MB43). */
 import type { RegisteredNode } from '@baton/shared/core/registry/types'
 import { verifyChain } from '@baton/shared/crypto/certificate-chain'
+import { isChangeNotice } from '@baton/shared/crypto/change-notice'
+import { whyFormer } from '@baton/shared/crypto/standing'
 import { STATEMENT_TYPES } from '@baton/shared/crypto/statement-types'
 import { typeOf } from '@baton/shared/crypto/statements'
+import type { ErrorCode } from '@baton/shared/errors'
 import type { Jws, NodeId, UnixMs } from '@baton/shared/ids'
 import type { Clock } from '@baton/shared/ports/clock'
 import { noticeFrames } from '@baton/shared/protocol/control'
@@ -34,7 +37,9 @@ export class Revoker {
     const { taken, refused } = await notices.take(statements, now)
     for (const frame of noticeFrames(taken)) sockets.broadcast(frame)
     if (taken.length > 0) this.enforce()
-    if (taken.some((statement) => typeOf(statement) === STATEMENT_TYPES.recordedRotation)) await this.recertify()
+    const mayEndKey = (statement: Jws) =>
+      isChangeNotice(statement) || typeOf(statement) === STATEMENT_TYPES.recordedRotation
+    if (taken.some(mayEndKey)) await this.recertify()
     return { taken, refused }
   }
 
@@ -83,19 +88,26 @@ export class Revoker {
 
   /** Records a new policy. Bars revoked nodes from election and closes their sessions. A revoked master keeps its session until another node is master (RG9). */
   enforce(): void {
-    const { notices, decider, sockets, settle } = this.#parts
+    const { notices, decider, settle } = this.#parts
     const inputs = notices.inputsFor(decider.state.registry)
     if (inputs.length > 0) settle(decider.take(...inputs))
     const { registry, hearing } = decider.state
     if (registry.status === 'absent') return
+    const former = whyFormer(notices.trust, registry.cluster)
     for (const { node, revoked } of registry.members.values()) {
       const session = hearing.sessions.get(node)
-      if (revoked !== true || session?.state !== 'open') continue
-      if (registry.status === 'founded' && registry.master === node) continue
-      const why = `the key of ${node} is revoked`
-      sockets.send(session.id, { t: 'refused', code: 'CERTIFICATE_REVOKED', why })
-      sockets.close(session.id, CLOSE.refused, 'CERTIFICATE_REVOKED')
-      settle(decider.take({ kind: 'sessionClosed', node, session: session.id }))
+      if (session?.state !== 'open') continue
+      const isMaster = registry.status === 'founded' && registry.master === node
+      if (former !== null) this.#endSession(node, session.id, 'FORMER_MEMBER', former)
+      else if (revoked === true && !isMaster)
+        this.#endSession(node, session.id, 'CERTIFICATE_REVOKED', `the key of ${node} is revoked`)
     }
+  }
+
+  #endSession(node: NodeId, session: string, code: ErrorCode, why: string): void {
+    const { sockets, decider, settle } = this.#parts
+    sockets.send(session, { t: 'refused', code, why })
+    sockets.close(session, CLOSE.refused, code)
+    settle(decider.take({ kind: 'sessionClosed', node, session }))
   }
 }

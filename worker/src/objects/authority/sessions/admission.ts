@@ -10,6 +10,7 @@ import {
   verifyChain,
 } from '@baton/shared/crypto/certificate-chain'
 import type { Revocations } from '@baton/shared/crypto/notices'
+import { whyFormer } from '@baton/shared/crypto/standing'
 import type { NodeCertificate } from '@baton/shared/crypto/statement-types'
 import { clusterOf } from '@baton/shared/genesis-schema'
 import type { ClusterId, UnixMs } from '@baton/shared/ids'
@@ -44,6 +45,8 @@ export function objectionTo(
   if (certificate.cluster !== cluster) {
     return failure('CERTIFICATE_INVALID', `the certificate is for cluster ${certificate.cluster}, not ${cluster}`)
   }
+  const former = whyFormer(genesis, cluster)
+  if (former !== null) return failure('FORMER_MEMBER', former)
   if (ownerKeyEnds !== null && now >= ownerKeyEnds) {
     const end = new Date(ownerKeyEnds).toISOString()
     return failure(

@@ -1,0 +1,32 @@
+/** Who is a member now, as far as a process knows (MB43). A `Trust` without a list is genesis itself. */
+import { type Member, memberIn, newestSet } from '../core/members/member-list.ts'
+import type { ClusterId } from '../ids.ts'
+import type { Trust } from './authority-keys.ts'
+
+type Known = Pick<Trust, 'members'>
+
+/** Null unless the cluster has left or was ejected. */
+export function formerMember({ members }: Known, cluster: ClusterId): Member | null {
+  const member = members === undefined ? null : memberIn(newestSet(members), cluster)
+  return member?.standing === 'former' ? member : null
+}
+
+/** One line for people, or null when the cluster is not a former member. */
+export function whyFormer(known: Known, cluster: ClusterId): string | null {
+  if (formerMember(known, cluster) === null) return null
+  for (const { change, height } of known.members?.changes ?? []) {
+    if (change.what.kind !== 'remove' || change.what.cluster !== cluster) continue
+    const what = change.what.reason === 'leaves' ? 'has left the network' : 'was ejected from the network'
+    return `${cluster} ${what} by change ${change.number}, in block ${height}`
+  }
+  return null
+}
+
+/** Voters and observers. */
+export function presentClusters(trust: Known & Pick<Trust, 'clusters'>): Trust['clusters'] {
+  return trust.clusters.filter(({ cluster }) => formerMember(trust, cluster) === null)
+}
+
+export function whyUnknown(cluster: string): string {
+  return `genesis has no cluster ${cluster}, and no known change admits it`
+}

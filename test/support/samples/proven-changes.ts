@@ -1,0 +1,123 @@
+/** Changes of the members with real proofs, without a chain: the voters' masters sign a header that announces each change. */
+import { encodeHeader } from '@baton/shared/codec/block-header'
+import { encodeCertificate } from '@baton/shared/codec/certificate'
+import { voteSignBytes } from '@baton/shared/codec/vote'
+import { applyMasterships, emptyTokens } from '@baton/shared/core/ledger/blocks/tokens'
+import { encodeChangeProof } from '@baton/shared/core/ledger/proofs/change-proof'
+import type { Change } from '@baton/shared/core/members/change'
+import { type MemberList, newestSet, nextChange } from '@baton/shared/core/members/member-list'
+import { withChange } from '@baton/shared/core/members/next-set'
+import { changeNotice } from '@baton/shared/crypto/change-notice'
+import { signEd25519 } from '@baton/shared/crypto/ed25519'
+import { sha256 } from '@baton/shared/crypto/hash-node'
+import { type KeyPair, keyPairFromSeed } from '@baton/shared/crypto/keys'
+import type { Grant, Mastership, NodeCertificate } from '@baton/shared/crypto/statement-types'
+import { signStatement } from '@baton/shared/crypto/statements'
+import type { Genesis, GenesisCluster } from '@baton/shared/genesis'
+import { membersOfGenesis } from '@baton/shared/genesis-schema'
+import type { ClusterId, Height, Jws, NodeId, Round } from '@baton/shared/ids'
+import type { Result } from '@baton/shared/result'
+
+/** `authority`, `owner c1`, `node c1-a`: the same name always gives the same key. */
+export async function keyOf(name: string): Promise<KeyPair> {
+  const digest = await crypto.subtle.digest('SHA-256', new TextEncoder().encode(`test key of ${name}`))
+  return keyPairFromSeed(new Uint8Array(digest))
+}
+
+export async function clusterNamed(name: string, policy: GenesisCluster['policy']): Promise<GenesisCluster> {
+  const ownerKeys = [(await keyOf(`owner ${name}`)).publicKey]
+  return { cluster: name as ClusterId, ownerKeys, founder: `${name}-a` as NodeId, policy }
+}
+
+export interface Deciding {
+  /** Default: all voters that have no arbiter nodes. */
+  readonly by?: readonly ClusterId[]
+  /** The date of the block. */
+  readonly time?: number
+  /** The names of the keys that sign in place of others, such as `{ 'owner c1': 'next owner c1' }`. */
+  readonly keys?: Readonly<Record<string, string>>
+}
+
+export class ProvenChanges {
+  members: MemberList
+  /** Of all changes so far. */
+  readonly lines: Jws[] = []
+
+  constructor(genesis: Genesis) {
+    this.members = membersOfGenesis(sha256, genesis)
+  }
+
+  /** Executes the change, and returns its proof. */
+  async next(what: Change['what'], deciding?: Deciding): Promise<Jws> {
+    const { line, after } = await this.draft(what, deciding)
+    this.members = after
+    this.lines.push(line)
+    return line
+  }
+
+  /** The three changes that make a newcomer a voter. */
+  async join(member: GenesisCluster): Promise<readonly Jws[]> {
+    const { cluster } = member
+    return [
+      await this.next({ kind: 'admit', member }),
+      await this.next({ kind: 'promote', cluster, nodeKeys: [(await keyOf(`node ${cluster}-a`)).publicKey] }),
+      await this.next({ kind: 'activate', cluster }),
+    ]
+  }
+
+  /** A proof for the next change, which is not executed. */
+  async draft(what: Change['what'], { by, time = 1_000, keys = {} }: Deciding = {}) {
+    const { network, genesis } = this.members
+    const { from, voters, everyone } = newestSet(this.members)
+    const executed = { change: nextChange(this.members, what), height: (from + 9) as Height, time, signers: voters }
+    const after = sure(withChange(sha256, this.members, executed))
+    const height = (executed.height + 1) as Height
+    const named = (name: string) => keyOf(keys[name] ?? name)
+    const deciding = by ?? voters.filter((voter) => !everyone.find(({ cluster }) => cluster === voter)?.arbiter)
+    const masters = await Promise.all(deciding.map((cluster) => this.#founder(cluster, named)))
+    const seated = masters.filter(({ cluster }) => voters.includes(cluster))
+    const tokens = sure(applyMasterships(sha256, emptyTokens(sha256, after, height), seated)).hash
+    const hashes = { previous: genesis, transactionsRoot: genesis, credentials: genesis, result: genesis }
+    const header = encodeHeader({ network, height, time, proposer: voters[0]!, tokens, lastCommit: genesis, ...hashes })
+    const decided = { height, round: 0 as Round, block: sha256(header) }
+    const votes = masters.map(async ({ cluster, generation, epoch, node }) => {
+      const vote = voteSignBytes(network, { cluster, generation, epoch, ...decided, type: 'precommit' })
+      return {
+        cluster,
+        generation,
+        epoch,
+        signature: await signEd25519((await named(`node ${node}`)).privateKey, vote),
+      }
+    })
+    const certificate = encodeCertificate({ ...decided, votes: await Promise.all(votes), credentials: [] })
+    const announcement = { header, certificate, credentials: seated.map(({ credential }) => credential) }
+    return { line: changeNotice(encodeChangeProof({ executed, announcement })), after }
+  }
+
+  async #founder(cluster: ClusterId, named: (name: string) => Promise<KeyPair>): Promise<Mastership> {
+    const node = `${cluster}-a` as NodeId
+    const holder = { network: this.members.network, cluster, node, issuedAt: 0 }
+    const { publicKey: key } = await named(`node ${node}`)
+    const granted = {
+      generation: 0,
+      epoch: 1,
+      version: 1,
+      syncSet: [node],
+      recovering: false,
+      coming: null,
+      nonce: 'n',
+    }
+    const grant = { ...holder, ...granted } as unknown as Grant
+    const certificate = { ...holder, key, site: 'x', expiresAt: 4_102_444_800_000 } as NodeCertificate
+    const credential = {
+      grant: await signStatement('grant', grant, (await named('authority')).privateKey),
+      certificate: await signStatement('certificate', certificate, (await named(`owner ${cluster}`)).privateKey),
+    }
+    return { cluster, generation: grant.generation, epoch: grant.epoch, node, key, recovering: false, credential }
+  }
+}
+
+function sure<Value>(result: Result<Value>): Value {
+  if (!result.ok) throw new Error(result.why)
+  return result.value
+}
