@@ -98,7 +98,7 @@ export function fullParts(seed: number): readonly Section[] {
     { name: 'restarts', files: long('restarts*', 'old-disk', 'mixed-versions') },
     {
       name: 'operations',
-      files: long('*-keys', '*operators', 'join', 'restore', 'backup*', 'home', 'policies'),
+      files: long('*-keys', '*operators', 'join', 'restore', 'backup*', 'home', 'policies*'),
     },
   ]
   const faults = { name: 'faults', files: without(long('*'), [...landing, ...filesOf(named)]) }

@@ -20,7 +20,6 @@ export function coreConfig(config: NodeConfig, trust: Trust = config.genesis): C
 function configured(config: NodeConfig, known: KnownPolicies): CoreNodeConfig {
   const { genesis, timing } = config
   return {
-    genesis,
     election: {
       network: genesis.network,
       cluster: config.cluster,
@@ -40,7 +39,6 @@ function configured(config: NodeConfig, known: KnownPolicies): CoreNodeConfig {
       suspectAfter: patienceMs(timing),
     },
     ...known,
-    heartbeatBlockMs: genesis.heartbeatBlockMs,
     home: config.home,
     // SG7.
     engine: config.engine !== null || storedEngineNodes(config.dataFolder).length > 0,

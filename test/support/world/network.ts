@@ -124,7 +124,6 @@ export function originOf(genesis: Genesis, application: Application) {
 export function coreConfigOf(genesis: Genesis, host: Host): CoreNodeConfig {
   const { policy } = genesis.clusters.find(({ cluster }) => cluster === host.cluster)!
   return {
-    genesis,
     policies: policiesOf(genesis),
     election: {
       network: genesis.network,
@@ -145,6 +144,5 @@ export function coreConfigOf(genesis: Genesis, host: Host): CoreNodeConfig {
       suspectAfter: patienceMs(policy),
     },
     timeouts: LAN_TIMEOUTS,
-    heartbeatBlockMs: genesis.heartbeatBlockMs,
   }
 }

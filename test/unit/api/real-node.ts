@@ -138,7 +138,7 @@ export async function realNode() {
     progress: chain.progress,
     availability,
     notices: { aboutKeys: () => [], all: () => [], trust: new NoticeBook(world.genesis).trust },
-    // `daemon/membership.test.ts` has the notices that are stored.
+    // `daemon/policies.test.ts` has the notices that are stored.
     takeNotice: async () => false,
   })
   const service = {

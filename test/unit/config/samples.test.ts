@@ -34,7 +34,8 @@ function read(text: string): object {
 
 describe('the samples', () => {
   it('[CF1] reference.toml is a valid configuration, and the defaults that it shows are correct', () => {
-    expect({ ...read(written), timing: null }).toEqual({ ...read(reference), timing: null })
+    const whatIsWritten = { timing: null, consensusSet: null }
+    expect({ ...read(written), ...whatIsWritten }).toEqual({ ...read(reference), ...whatIsWritten })
     expect(read(written)).toMatchObject({ timing: { preset: 'lan', ...TIMING_PRESETS.lan } })
   })
 

@@ -1,9 +1,11 @@
 /** Connects the record of availability with a running node: once a second the master tells its cluster what it has seen, and every node notes it. */
+
 import { join } from 'node:path'
 import type { Vote } from '@baton/shared/core/consensus/messages'
-import { setAt, votersAt } from '@baton/shared/core/members/member-list'
+import { votersAt } from '@baton/shared/core/members/member-list'
 import type { NodeSend } from '@baton/shared/core/node/io'
 import { isLeading, type NodeState, tipHeight } from '@baton/shared/core/node/state'
+import { setNow } from '@baton/shared/core/node/voters'
 import { peekGrant } from '@baton/shared/crypto/credential'
 import { type Height, type NodeId, sameToken, type Token } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
@@ -45,7 +47,7 @@ export class AvailabilityRecorder {
   constructor(ports: RecorderPorts) {
     this.#ports = ports
     this.#file = join(ports.dataFolder, HISTORY_FILE)
-    this.#history = new History(this.#load(), () => nextSet(ports.state()).policy.heartbeatBlockMs)
+    this.#history = new History(this.#load(), () => setNow(ports.state()).policy.heartbeatBlockMs)
   }
 
   start(): void {
@@ -142,13 +144,13 @@ export class AvailabilityRecorder {
 
   #note(attendance: Attendance): void {
     const state = this.#ports.state()
-    this.#history.told(attendance, nextSet(state).voters, tipHeight(state), this.#ports.wallNow())
+    this.#history.told(attendance, setNow(state).voters, tipHeight(state), this.#ports.wallNow())
   }
 
   #noteMasters(): void {
     const state = this.#ports.state()
     const now = this.#ports.wallNow()
-    for (const cluster of nextSet(state).voters) {
+    for (const cluster of setNow(state).voters) {
       const master = state.peers.masterships.get(cluster)
       if (master === undefined) continue
       const since = () => {
@@ -179,9 +181,4 @@ export class AvailabilityRecorder {
       noteObstacle(`${this.#file}: ${reasonOf(error)}`)
     }
   }
-}
-
-/** The members that decide the next block. */
-function nextSet(state: NodeState) {
-  return setAt(state.chain.members, tipHeight(state) + 1)
 }

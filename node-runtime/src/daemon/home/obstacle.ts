@@ -1,5 +1,7 @@
 /** EL9: what speaks against a planned switch now, and which node could take over at home. */
+
 import type { NodeState } from '@baton/shared/core/node/state'
+import { setNow } from '@baton/shared/core/node/voters'
 import { byPriority } from '@baton/shared/core/registry/eligibility/electable'
 import type { Instant, NodeId, SiteId, UnixMs } from '@baton/shared/ids'
 import { STUCK_CODES } from '../status/background-work.ts'
@@ -21,7 +23,7 @@ export function obstacleOf(
   alerts: readonly Reason[],
   { now, wallClock }: { readonly now: Instant; readonly wallClock: UnixMs },
 ): string | null {
-  const { election, config, heights } = state
+  const { election, heights } = state
   const { view, peers } = election
   const alert = alerts.find(({ code }) => !NO_OBSTACLES.has(code))
   if (alert !== undefined) return `alert ${alert.code}`
@@ -32,7 +34,9 @@ export function obstacleOf(
   if (view.switchover) return 'a switchover is planned'
   const stalled = [...peers].find(([, { linkUp, heartbeat }]) => linkUp && heartbeat?.stalled)
   if (stalled !== undefined) return `${stalled[0]} is stalled`
-  return now - heights.heightSince > BLOCKS_MISSED * config.heartbeatBlockMs ? 'the chain has stalled' : null
+  return now - heights.heightSince > BLOCKS_MISSED * setNow(state).policy.heartbeatBlockMs
+    ? 'the chain has stalled'
+    : null
 }
 
 /** The best standby at that site. It has everything that the master has promised, because it is in the sync set. */

@@ -2,7 +2,7 @@
 
 import type { NodeEvent } from '@baton/shared/core/node/io'
 import { type NodeState, tipHeight } from '@baton/shared/core/node/state'
-import { hasLeft, membersNow, votersNow } from '@baton/shared/core/node/voters'
+import { hasLeft, membersNow, setNow, votersNow } from '@baton/shared/core/node/voters'
 import type { Epoch, Height, Instant, UnixMs } from '@baton/shared/ids'
 import type { ChainProgress } from '../../api/node-service.ts'
 import { explainMissing, missingVotes } from './missing-votes.ts'
@@ -73,12 +73,13 @@ export class ChainWatch {
 
   #dueSince(): number {
     const state = this.#ports.state()
-    const { consensus, config } = state
+    const { consensus } = state
     if (consensus.kind === 'waiting' || hasLeft(state)) return Number.POSITIVE_INFINITY
     if (consensus.kind === 'running' && consensus.height === this.#voting?.height) return this.#voting.since
     const last = this.#block?.at ?? this.#startedAt
     // In a network of one cluster, no other master makes the next block, and a new one waits for its whole time again.
-    return Math.max(last, votersNow(state).length === 1 ? this.#mastership.at : last) + config.heartbeatBlockMs
+    const { voters, policy } = setNow(state)
+    return Math.max(last, voters.length === 1 ? this.#mastership.at : last) + policy.heartbeatBlockMs
   }
 }
 

@@ -2,6 +2,7 @@
 
 import { electable } from '@baton/shared/core/election/candidates'
 import { type NodeState, tipHeight } from '@baton/shared/core/node/state'
+import { setNow } from '@baton/shared/core/node/voters'
 import { peekGrant } from '@baton/shared/crypto/credential'
 import { policyOf } from '@baton/shared/crypto/policy-changes'
 import type { Credential } from '@baton/shared/crypto/statement-types'
@@ -52,7 +53,7 @@ export function nodeOverview(ports: NodeServicePorts): Overview {
     ...(config.authorityUrl === null ? { noControlPlane: true } : {}),
     chain,
     clusters: clusters.map((facts) => ({ ...facts, nodes: facts.nodes.map(withLinks) })),
-    preferredSite: config.genesis.preferredSite ?? null,
+    preferredSite: setNow(state).policy.preferredSite ?? null,
     split,
     roundTrips: [{ site: config.site, ...ports.roundTrips() }],
   }

@@ -1,6 +1,5 @@
 /** The state of one node: that of each machine, and one slice for each folder. */
 
-import type { Genesis } from '../../genesis.ts'
 import type { ClusterId, Height } from '../../ids.ts'
 import type { NumberedPolicy } from '../cluster-policy.ts'
 import type { ConsensusTimeouts } from '../consensus/timeouts.ts'
@@ -18,14 +17,11 @@ import type { RestartState } from './restart/types.ts'
 import type { ResultsState } from './results/types.ts'
 
 export interface CoreNodeConfig {
-  readonly genesis: Genesis
   /** The newest policy of each cluster. `policies.ts` derives the next three from that of this cluster. */
   readonly policies: ReadonlyMap<ClusterId, NumberedPolicy>
   readonly election: ElectionConfig
   readonly guard: GuardPolicy
   readonly timeouts: ConsensusTimeouts
-  /** After this long without a block, the master proposes one even if no transaction waits. */
-  readonly heartbeatBlockMs: number
   /** Where the master belongs; without it: nowhere in particular. */
   readonly home?: Home | null
   /** A foreign engine runs beside this node (SG4). */

@@ -26,7 +26,7 @@ export function mayVoteAt(state: NodeState, cluster: ClusterId, height: Height):
   return !isKnown(state, height) || votersOf(state, height).includes(cluster)
 }
 
-function setNow(state: NodeState): MemberSet {
+export function setNow(state: NodeState): MemberSet {
   return setAt(state.chain.members, tipHeight(state) + 1)
 }
 

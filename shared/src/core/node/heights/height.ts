@@ -28,7 +28,7 @@ import { showSuperseded } from '../peers/superseded.ts'
 import { bindingActs } from '../recovery/binding-acts.ts'
 import { noteHeard } from '../results/heard.ts'
 import { isLeading, type NodeState, tipHeight } from '../state.ts'
-import { hasLeft, isVoter, mayVoteAt, membersNow, votersNow } from '../voters.ts'
+import { hasLeft, isVoter, mayVoteAt, membersNow, setNow, votersNow } from '../voters.ts'
 import { dateOf, isAhead, noteDated } from './block-date.ts'
 import { noteActing, noteLeaderless } from './lost-turns.ts'
 import { runConsensus } from './run-consensus.ts'
@@ -58,7 +58,7 @@ export function startHeight(step: CurrentStep): void {
     mayVote: isVoter(state) && state.recovery === null,
     timeouts: state.config.timeouts,
   })
-  setTimer(step, 'heartbeatBlock', state.config.heartbeatBlockMs as never)
+  setTimer(step, 'heartbeatBlock', setNow(state).policy.heartbeatBlockMs as Ms)
   setTimer(step, 'repair', REPAIR_MS)
   step.send.push({ kind: 'heightStarted', height })
   replayEarly(step, height)

@@ -1,0 +1,42 @@
+import { abortAllDurableObjects } from 'cloudflare:test'
+import { signStatement } from '@baton/shared/crypto/statements'
+import type { ClusterPolicy } from '@baton/shared/genesis'
+import type { ClusterId, UnixMs } from '@baton/shared/ids'
+import { expect, test } from 'vitest'
+import { sendNotice } from './identity-fixture.ts'
+import { CLUSTERS, keyOf, NETWORK, POLICY } from './network.ts'
+import { eventsOf } from './operator-client.ts'
+import { clusterUrl, get, TestNode, threeNodes } from './test-node.ts'
+
+const [C1, C2, C3] = CLUSTERS
+
+async function policyOf(cluster: ClusterId, sequence: number, values: Partial<ClusterPolicy>, owner = cluster) {
+  const policy = { ...POLICY, ...values }
+  const change = { network: NETWORK, cluster, sequence, policy, reason: 'a test', issuedAt: Date.now() as UnixMs }
+  return signStatement('policy', change, (await keyOf(`owner ${owner}`)).privateKey)
+}
+
+async function recorded(cluster: ClusterId): Promise<number> {
+  const answer = await get(`${clusterUrl(cluster)}/nodes`)
+  return ((await answer.json()) as { recordedPolicy: number }).recordedPolicy
+}
+
+test('[PO1, RG11] a policy is recorded once, reaches the nodes of all clusters, and outlasts a crash', async () => {
+  const [a] = await threeNodes(C1)
+  const elsewhere = await TestNode.online(C2, 'a')
+  const notice = await policyOf(C1, 1, { syncReplicas: 2 })
+  expect(await (await sendNotice(notice)).json()).toEqual({ added: true })
+  for (const node of [a, elsewhere]) expect(await node.take('notices')).toEqual({ t: 'notices', notices: [notice] })
+  await abortAllDurableObjects()
+  expect([await recorded(C1), await recorded(C2)]).toEqual([1, 0])
+  const changes = (await eventsOf(C1)).filter(({ event }) => event === 'policy-changed')
+  expect(changes).toMatchObject([{ who: 'owner of c1', why: 'policy 1: syncReplicas 1 → 2 (a test)' }])
+})
+
+test('[PO1, PO2] a policy of another owner, with a gap or beyond the limits is refused', async () => {
+  await threeNodes(C3)
+  for (const notice of [policyOf(C3, 1, {}, C1), policyOf(C3, 2, {}), policyOf(C3, 1, { recoverAfterMs: 1 })]) {
+    expect(await (await sendNotice(await notice)).json()).toMatchObject({ error: 'STATEMENT_INVALID' })
+  }
+  expect(await recorded(C3)).toBe(0)
+})
