@@ -3,7 +3,7 @@ import { availableParallelism } from 'node:os'
 import { parseArgs } from 'node:util'
 import { FAULT_KINDS } from './faults/kinds.ts'
 import { MUTANTS } from './mutants/list.ts'
-import { MAJORITIES, type Overrides } from './run/overrides.ts'
+import { FEATURES, type Overrides } from './run/overrides.ts'
 
 /** One line that says what is wrong with the command. */
 export class UsageError extends Error {}
@@ -41,6 +41,7 @@ const OPTIONS = {
   mutants: { type: 'boolean', default: false },
   hashes: { type: 'boolean', default: false },
   links: { type: 'boolean', default: false },
+  changes: { type: 'boolean', default: false },
   real: { type: 'boolean', default: false },
   help: { type: 'boolean', default: false },
   'no-liveness': { type: 'boolean', default: false },
@@ -86,7 +87,7 @@ function parsed(args: readonly string[]) {
 }
 
 function overridesOf(values: ReturnType<typeof parsed>['values']): Overrides {
-  const without = names('without', values.without, new Set([...Object.keys(FAULT_KINDS), MAJORITIES]))
+  const without = names('without', values.without, new Set([...Object.keys(FAULT_KINDS), ...FEATURES]))
   const safetyMs = whole('safety', values.safety, 1)
   const network = values.network === undefined ? null : networkOf(values.network)
   return {
@@ -94,6 +95,7 @@ function overridesOf(values: ReturnType<typeof parsed>['values']): Overrides {
     ...(safetyMs === null ? {} : { safetyMs }),
     ...(network === null ? {} : { network }),
     ...(values['no-liveness'] ? { liveness: false } : {}),
+    ...(values.changes ? { changes: true } : {}),
     ...(values.real ? { real: true } : {}),
   }
 }

@@ -20,5 +20,6 @@ export const errorFaults = {
 
 /** Such a node can neither execute nor be elected. It counts as down, so enough other nodes must be left. */
 function mayMiscount(stage: Stage, host: Host): boolean {
-  return !stage.hosts.some(({ miscounts, traitor }) => miscounts || traitor) && stage.mayFail(host)
+  const isOnlyFault = !stage.hosts.some(({ miscounts, traitor }) => miscounts || traitor)
+  return isOnlyFault && stage.world.members.tolerate([host.cluster]) && stage.mayFail(host)
 }

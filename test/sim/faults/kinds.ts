@@ -8,6 +8,7 @@ import { firstStartFaults } from './first-starts.ts'
 import { lateCopyFaults } from './late-copies.ts'
 import { linkFaults, silentLinkFaults } from './links.ts'
 import { lostDiskFaults } from './lost-disks.ts'
+import { memberFaults } from './members.ts'
 import { narrowWireFaults } from './narrow-wires.ts'
 import { oldCopyFaults } from './old-copies.ts'
 import { oldDiskFaults, oldMemberFaults, oldStandbyFaults } from './old-disks.ts'
@@ -61,6 +62,7 @@ const LATER = {
   ...lastDiskFaults,
   ...fencingFaults,
   ...policyFaults,
+  ...memberFaults,
 }
 
 export type FaultKind = keyof typeof FIRST | keyof typeof LATER

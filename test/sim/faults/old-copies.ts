@@ -118,7 +118,7 @@ export const oldCopyFaults = {
   forgottenFounding: {
     weight: 0.05,
     strike: (stage, random) => {
-      const founder = stage.world.host(random.pick(stage.world.genesis.clusters).founder)
+      const founder = stage.world.host(random.pick(stage.world.clusters).founder)
       const { challenges } = founder.disk
       if (challenges.length === 0 || !mayBeOld(stage, founder)) return null
       restartOn(stage, founder, Object.assign(new MemoryDisk(), { challenges }))

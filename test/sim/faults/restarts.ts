@@ -64,7 +64,7 @@ export const restartFaults = {
     strike: (stage, random) => {
       const { world } = stage
       const old = stage.victim(random)
-      const all = world.genesis.clusters.map(({ cluster }) => cluster)
+      const all = world.clusters.map(({ cluster }) => cluster)
       const clusters = random.chance(0.5) ? all : all.filter((one) => one === old.cluster || random.chance(0.5))
       const copy = random.chance(0.4) ? old.disk.copy() : null
       const [afterMs, darkMs] = [random.between(10, 400), random.between(10, 500)]

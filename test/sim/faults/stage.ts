@@ -66,14 +66,13 @@ export class Stage {
   }
 
   /**
-   * Acknowledged transactions are kept while at most f clusters lie or have lost their memory. Returns true when this
+   * Acknowledged transactions are kept while at most f voters lie or have lost their memory. Returns true when this
    * cluster may lose its memory, for the rest of the run.
    */
   mayForget(cluster: string): boolean {
     if (this.#forgetful.has(cluster)) return true
-    const clusters = this.world.genesis.clusters.length
     const liars = new Set(this.hosts.filter(({ traitor }) => traitor).map((host) => host.cluster as string))
-    if (liars.has(cluster) || liars.size + this.#forgetful.size >= Math.floor((clusters - 1) / 3)) return false
+    if (liars.has(cluster) || !this.world.members.tolerate([...liars, ...this.#forgetful, cluster])) return false
     this.#forgetful.add(cluster)
     return true
   }
@@ -82,8 +81,7 @@ export class Stage {
   mayLie(cluster: string): boolean {
     const faulty = new Set(this.#forgetful)
     for (const host of this.hosts) if (host.traitor || host.miscounts) faulty.add(host.cluster)
-    const clusters = this.world.genesis.clusters.length
-    return !faulty.has(cluster) && faulty.size < Math.floor((clusters - 1) / 3)
+    return !faulty.has(cluster) && this.world.members.tolerate([...faulty, cluster])
   }
 
   /** Kills the process and starts it again after `forMs`. */

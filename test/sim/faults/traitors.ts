@@ -22,9 +22,10 @@ export class Traitors {
   #signer: Signer = new KeyedHashSigner()
   #world: World | null = null
 
-  /** The last clusters of the network are the lying ones. */
-  constructor({ clusters, traitors }: RunSpec) {
-    this.#kinds = new Map(traitors.map((kind, n) => [`c${clusters - n}`, kind]))
+  /** The last founders are the lying ones, and maybe the first newcomer. */
+  constructor({ clusters, traitors, lyingNewcomer }: RunSpec) {
+    const kinds = new Map(traitors.map((kind, n) => [`c${clusters - n}`, kind]))
+    this.#kinds = lyingNewcomer === undefined ? kinds : kinds.set(`c${clusters + 1}`, lyingNewcomer)
   }
 
   enter(world: World): void {

@@ -13,6 +13,8 @@ export interface Mutant {
   readonly stalls?: boolean
   /** A defect of arbiter nodes (MJ1): tried only on networks in which every cluster has them. */
   readonly ofArbiterNodes?: boolean
+  /** A defect that shows only when the members change. Every other one is tried without such changes. */
+  readonly ofChanges?: boolean
 }
 
 export interface Wanted {

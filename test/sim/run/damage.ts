@@ -99,7 +99,7 @@ export function circumstancesOf(world: World, { jitterMs, appendEntries }: Strea
   const alive = [...world.hosts.values()].filter((host) => host.alive)
   const rounds = alive.map(({ state: { consensus } }) => (consensus.kind === 'running' ? consensus.round : 0))
   const stalls = alive.map(({ commitsUntil }) => commitsUntil - world.now)
-  const messages = Math.ceil((ENTRIES_OF_A_HEIGHT + world.genesis.clusters.length) / appendEntries)
+  const messages = Math.ceil((ENTRIES_OF_A_HEIGHT + world.clusters.length) / appendEntries)
   return {
     policy,
     round: Math.max(0, ...rounds),

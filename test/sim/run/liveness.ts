@@ -1,5 +1,6 @@
 /** Liveness mode: part of the network is repaired, the rest stays broken, and the network must make progress within a time limit. */
 
+import { rulesAt } from '@baton/shared/core/ledger/execution/rules-votes'
 import { faultsTolerated } from '@baton/shared/core/ledger/types'
 import { awaitsFallback } from '@baton/shared/core/node/recovery/ending'
 import { isLeading } from '@baton/shared/core/node/state'
@@ -7,6 +8,7 @@ import type { ClusterId } from '@baton/shared/ids'
 import { describeWorld, lost, unsettled } from '../../support/world/checks.ts'
 import type { Clients } from '../../support/world/clients.ts'
 import type { Host } from '../../support/world/host.ts'
+import { tolerates } from '../../support/world/plan.ts'
 import { Random } from '../../support/world/random.ts'
 import type { World } from '../../support/world/world.ts'
 import { circumstancesOf, type Damage, damageOf, goesOnWithinMs, hasHeir } from './damage.ts'
@@ -40,30 +42,37 @@ export interface Stuck {
  */
 const WHOLE_WITHIN_MS = 60_000
 
-export function becomesWhole(world: World, clients: Clients, spec: RunSpec): Liveness {
+/** What goes on while the network is repaired. */
+export interface Load {
+  readonly clients: Clients
+  readonly areChangesMade: () => boolean
+}
+
+export function becomesWhole(world: World, { clients, areChangesMade }: Load, spec: RunSpec): Liveness {
   const away = drawAway(world, spec)
   const untouched = (cluster: ClusterId) => !away.clusters.has(cluster) && !isTraitor(world, cluster)
-  const awaited = clustersOf(world).filter(untouched)
-  const damage = damageOf(world, awaited)
+  const atFirst = clustersOf(world).filter(untouched)
+  const awaited = () => atFirst.filter((cluster) => clustersOf(world).includes(cluster))
+  const damage = damageOf(world, atFirst)
   // RG6: there is no other cluster that could confirm the silence of its votes.
-  const alone = spec.clusters === 1 && lacksHeir(world)
+  const alone = votersOf(world).some((voters) => voters.length === 1 && lacksHeir(world, voters[0]!))
   heal(world, away)
-  const before = heightsOf(world, awaited)
+  const before = heightsOf(world, atFirst)
   const goesOn = () =>
-    awaited.every((cluster) => leaders(world, cluster) === 1) &&
-    [...heightsOf(world, awaited)].every(([cluster, height]) => height >= (before.get(cluster) ?? 0) + 2)
+    awaited().every((cluster) => leaders(world, cluster) === 1) &&
+    [...heightsOf(world, awaited())].every(([cluster, height]) => height >= (before.get(cluster) ?? 0) + 2)
   const broke = () => world.watch.hasVerdict
   const healedAt = world.now
-  const waits = () => alone || waitsForAnOperator(world, spec, away, healedAt)
+  const waits = () => alone || waitsForAnOperator(world, away, healedAt)
   tidyUp(world)
   if (spec.signsEveryMs !== undefined) world.after(spec.recoverAfterMs, () => confirmFencing(world))
   const withinMs = goesOnWithinMs(damage, circumstancesOf(world, spec))
   const progresses = runs(world, withinMs, () => broke() || goesOn() || waits())
-  if (!progresses && waitsForAnOperator(world, spec, away, healedAt, true)) {
+  if (!progresses && waitsForAnOperator(world, away, healedAt, true)) {
     return { stuck: null, timing: { damage, goesOnMs: null, wholeMs: null } }
   }
   if (!progresses) {
-    const why = diagnose(world, awaited, before)
+    const why = diagnose(world, awaited(), before)
     const bound = `within ${Math.round(withinMs)} ms of healing, with damage: ${damage}`
     return {
       stuck: stuck(world, why, 'does not make progress', [bound]),
@@ -71,11 +80,12 @@ export function becomesWhole(world: World, clients: Clients, spec: RunSpec): Liv
     }
   }
   const timing: Timing = { damage, goesOnMs: broke() || waits() ? null : world.now - healedAt, wholeMs: null }
-  if (broke() || waits() || away.nodes.size > 0 || awaited.length < spec.clusters) return { stuck: null, timing }
+  if (broke() || waits() || away.nodes.size > 0 || liars(world).length > 0) return { stuck: null, timing }
   clients.stop()
-  const whole = () => unsettled(world).length === 0 && clients.answered()
+  const isChanged = () => areChangesMade() || !hasRules3(world)
+  const whole = () => unsettled(world).length === 0 && clients.answered() && isChanged()
   if (!runs(world, WHOLE_WITHIN_MS, () => broke() || whole() || waits())) {
-    const why = unsettled(world)[0] ?? 'some clients have no answer'
+    const why = unsettled(world)[0] ?? (isChanged() ? 'some clients have no answer' : 'a change is not made')
     return { stuck: stuck(world, why, 'does not recover fully'), timing }
   }
   if (broke() || waits()) return { stuck: null, timing }
@@ -100,14 +110,14 @@ export function neverFounded(world: World): Stuck {
  * master. Nothing is required of lying clusters.
  * @param late the time limit is over, so a recovering cluster may also be without a master: liars can deny its silence (RG6)
  */
-function waitsForAnOperator(world: World, spec: RunSpec, away: Away, since: number, late = false): boolean {
+function waitsForAnOperator(world: World, away: Away, since: number, late = false): boolean {
   const recovering = clustersOf(world).filter((cluster) => {
     const { registry } = world.authorities.get(cluster)!.state
     if (isTraitor(world, cluster) || away.clusters.has(cluster)) return false
     return registry.status === 'founded' && registry.recovery !== null
   })
-  const faulty = recovering.length + liars(world) + away.clusters.size
-  if (recovering.length === 0 || faulty <= faultsTolerated(spec.clusters)) return false
+  const faulty = [...recovering, ...liars(world), ...away.clusters]
+  if (recovering.length === 0 || tolerates(votersOf(world), faulty)) return false
   return recovering.every((cluster) => {
     const master = world.masterOf(cluster)
     if (master === null) return late
@@ -118,10 +128,14 @@ function waitsForAnOperator(world: World, spec: RunSpec, away: Away, since: numb
   })
 }
 
-function lacksHeir(world: World): boolean {
-  return [...world.authorities.values()].some(({ state: { registry } }) => {
-    return registry.status === 'founded' && !hasHeir(world, registry)
-  })
+function lacksHeir(world: World, cluster: ClusterId): boolean {
+  const { registry } = world.authorities.get(cluster)!.state
+  return registry.status === 'founded' && !hasHeir(world, registry)
+}
+
+/** The owners' votes for that version may have come too late. */
+function hasRules3(world: World): boolean {
+  return [...world.hosts.values()].some(({ state: { chain } }) => rulesAt(chain.votes, chain.tip.height) >= 3)
 }
 
 /**
@@ -169,7 +183,10 @@ function drawAway(world: World, spec: RunSpec): Away {
   const nodes = new Set<string>()
   if (random.chance(0.5) || isRecovering(world)) return { clusters, nodes }
   const f = faultsTolerated(spec.clusters)
-  if (liars(world) === 0) for (let n = 0; n < f; n++) clusters.add(random.pick(clustersOf(world)))
+  for (let n = 0; n < f && liars(world).length === 0; n++) {
+    const { cluster } = random.pick(world.clusters)
+    if (world.members.tolerate([...clusters, cluster])) clusters.add(cluster)
+  }
   for (const host of world.hosts.values()) {
     const { registry } = world.authorities.get(host.cluster)!.state
     const counted = registry.status !== 'founded' || registry.syncSet.includes(host.node)
@@ -190,7 +207,7 @@ function heal(world: World, away: Away): void {
     host.diskFault = 'none'
     host.diskSlowness = 1
     // NW6: a node whose clock is far behind refuses dates, so its cluster counts among the f, like one that lies or stays dead.
-    if (liars(world) + away.clusters.size > 0) host.clock.offsetMs = 0
+    if (liars(world).length + away.clusters.size > 0) host.clock.offsetMs = 0
     if (away.nodes.has(host.node)) {
       world.kill(host.node)
       continue
@@ -243,12 +260,18 @@ function heightsOf(world: World, clusters: readonly string[]): ReadonlyMap<strin
   return new Map(clusters.map((cluster) => [cluster, heightOf(cluster)]))
 }
 
+/** Voters and observers. */
 function clustersOf(world: World): readonly ClusterId[] {
-  return world.genesis.clusters.map(({ cluster }) => cluster)
+  return world.watch.voters.newest.present
 }
 
-function liars(world: World): number {
-  return clustersOf(world).filter((cluster) => isTraitor(world, cluster)).length
+/** The voters of the next height, and of those after it. */
+function votersOf({ watch: { voters } }: World): readonly (readonly ClusterId[])[] {
+  return [voters.at(voters.tip + 1), voters.newest.voters]
+}
+
+function liars(world: World): readonly ClusterId[] {
+  return world.clusters.map(({ cluster }) => cluster).filter((cluster) => isTraitor(world, cluster))
 }
 
 function isTraitor(world: World, cluster: string): boolean {

@@ -2,10 +2,12 @@
 import { faultsTolerated } from '@baton/shared/core/ledger/types'
 import { FAULT_KINDS, type FaultKind } from '../faults/kinds.ts'
 import { SIGNS_EVERY_MS } from './aim.ts'
-import { drawSpec, type RunSpec } from './spec.ts'
+import { changesMembers, drawSpec, type RunSpec, withChanges } from './spec.ts'
 
-/** The name in `without` that turns off arbiter nodes (MJ1). */
-export const MAJORITIES = 'majorities'
+const MAJORITIES = 'majorities'
+const CHANGES = 'changes'
+/** The names in `without` that are no faults. They turn off arbiter nodes (MJ1), and changes of the members. */
+export const FEATURES = [MAJORITIES, CHANGES] as const
 
 export interface Overrides {
   readonly without?: readonly string[]
@@ -17,6 +19,8 @@ export interface Overrides {
   readonly commitMs?: number
   readonly network?: readonly [clusters: number, nodes: number] | undefined
   readonly engines?: boolean
+  /** Whether the members change; default: as drawn, but not with `focus`. */
+  readonly changes?: boolean
   readonly traitors?: RunSpec['traitors']
   readonly liveness?: boolean
   readonly real?: boolean
@@ -24,7 +28,7 @@ export interface Overrides {
 
 export function specOf(seed: number, overrides: Overrides = {}): RunSpec {
   const drawn = drawSpec(seed)
-  const { without = [], focus, network, engines, ...rest } = overrides
+  const { without = [], focus, network, engines, changes, ...rest } = overrides
   const rates =
     focus === undefined ? drawn.faults : Object.fromEntries(focus.map((kind) => [kind, FAULT_KINDS[kind].weight * 6]))
   const faults = Object.fromEntries(Object.entries(rates).filter(([kind]) => !without.includes(kind))) as Partial<
@@ -42,7 +46,7 @@ export function specOf(seed: number, overrides: Overrides = {}): RunSpec {
           nodes: network[1],
           traitors: drawn.traitors.slice(0, faultsTolerated(network[0])),
         }
-  return {
+  const spec = {
     ...others,
     ...arbiters,
     ...signing,
@@ -51,13 +55,16 @@ export function specOf(seed: number, overrides: Overrides = {}): RunSpec {
     ...rest,
     faults,
   }
+  const isChanging = changes ?? (focus === undefined && changesMembers(seed))
+  return isChanging && !without.includes(CHANGES) ? withChanges(spec) : spec
 }
 
 /** The command that reproduces the same run. */
-export function replayCommand(seed: number, { without = [], safetyMs, network, liveness }: Overrides): string {
+export function replayCommand(seed: number, { without = [], safetyMs, network, liveness, changes }: Overrides): string {
   const parts = [`npm run sim -- --seed ${seed}`]
   if (network !== undefined) parts.push(`--network ${network.join('x')}`)
   if (without.length > 0) parts.push(`--without ${without.join(',')}`)
+  if (changes === true) parts.push('--changes')
   if (safetyMs !== undefined) parts.push(`--safety ${safetyMs}`)
   if (liveness === false) parts.push('--no-liveness')
   return parts.join(' ')

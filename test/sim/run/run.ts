@@ -13,6 +13,7 @@ import { FAULT_KINDS, type FaultKind } from '../faults/kinds.ts'
 import { WIDE_MBIT } from '../faults/narrow-wires.ts'
 import { Stage } from '../faults/stage.ts'
 import { Traitors } from '../faults/traitors.ts'
+import { makeChanges } from './changes.ts'
 import { becomesWhole, neverFounded, type Timing } from './liveness.ts'
 import { withBounds } from './settings.ts'
 import { faultStream, type RunSpec } from './spec.ts'
@@ -84,6 +85,8 @@ function runWorld(spec: RunSpec, { failsQuietly = false }: RunOptions): RunResul
     gatherMs: spec.gatherMs ?? 0,
     ...(spec.rules2From === undefined ? {} : { rules2From: spec.rules2From }),
     ...(spec.faults.narrowBurst === undefined ? {} : { wire: { mbit: WIDE_MBIT, delayMs: 1 } }),
+    rules3: spec.rules3 ?? false,
+    changes: spec.changes ?? [],
     signs: spec.signsEveryMs !== undefined,
     audit: spec.missedInARow === undefined ? {} : { missedInARow: spec.missedInARow },
   })
@@ -105,9 +108,11 @@ function runWorld(spec: RunSpec, { failsQuietly = false }: RunOptions): RunResul
     stage.strikes.set('firstStart', first.strikes.get('firstStart') ?? 0)
   }
   const founded = world.run(FOUNDED_WITHIN_MS, () => broke() || isFounded(world))
+  let areChangesMade = () => true
   if (founded) {
     world.run(spec.calmMs, broke)
     world.vote()
+    areChangesMade = makeChanges(world, new Random(seed * 16 + 9), spec)
     clients.start()
     engines?.start()
     engines?.watchLost()
@@ -115,7 +120,7 @@ function runWorld(spec: RunSpec, { failsQuietly = false }: RunOptions): RunResul
     world.run(spec.safetyMs, broke)
   }
   stage.end()
-  const liveness = broke() || !founded || !spec.liveness ? null : becomesWhole(world, clients, spec)
+  const liveness = broke() || !founded || !spec.liveness ? null : becomesWhole(world, { clients, areChangesMade }, spec)
   const { excused, fallbacks } = world.watch
   const stuck = founded ? (liveness?.stuck ?? null) : neverFounded(world)
   world.watch.recount()
@@ -143,9 +148,9 @@ function runWorld(spec: RunSpec, { failsQuietly = false }: RunOptions): RunResul
 }
 
 function isFounded(world: World): boolean {
-  return world.genesis.clusters.every(({ cluster, founder }) => {
-    return world.host(founder).durableToken !== null && world.masterOf(cluster) !== null
-  })
+  // A restarted master of a newcomer leads only after its admission (RG2).
+  const hasTokens = world.clusters.every(({ founder }) => world.host(founder).durableToken !== null)
+  return hasTokens && world.genesis.clusters.every(({ cluster }) => world.masterOf(cluster) !== null)
 }
 
 /** A Poisson process with its own random stream. */

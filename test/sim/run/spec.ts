@@ -1,8 +1,10 @@
 /** What one seed runs. All draws are made here, in an order in which later additions do not change older draws. */
 import { LIMITS } from '@baton/shared/limits'
+import type { PlannedChange } from '../../support/world/plan.ts'
 import { Random } from '../../support/world/random.ts'
 import { DRAWN_APART, FAULT_KINDS, type FaultKind, NEVER_DRAWN } from '../faults/kinds.ts'
 import { aimedFaults, aimedNetwork, SIGNS_EVERY_MS } from './aim.ts'
+import { drawChanges } from './changes.ts'
 
 /** How a cluster lies. At most f clusters do, unless a negative control asks for more. */
 export type Treachery = 'silent' | 'equivocates' | 'wrongResults' | 'wrongProposals' | 'staleVotes' | 'slanders'
@@ -47,6 +49,13 @@ export interface RunSpec {
   readonly gatherMs?: number
   /** Version 2 of the rules begins with the first block, or at this height; default: never. */
   readonly rules2From?: number
+  /** The version that begins then is 3. */
+  readonly rules3?: boolean
+  /** The owners make these changes, with such pauses on average; default: none. */
+  readonly changes?: readonly PlannedChange[]
+  readonly changeEveryMs?: number
+  /** How the first newcomer lies; default: it does not. */
+  readonly lyingNewcomer?: Treachery
   /** Each node has a foreign engine, which asks for a signature this often; default: none. */
   readonly signsEveryMs?: number
   /** The timings of the preset `fast`; default: those of `lan`. */
@@ -68,6 +77,8 @@ const STREAM = {
   engines: 809,
   timings: 907,
   aim: 1_009,
+  changing: 1_013,
+  changes: 1_019,
 } as const
 const CALM = [20, 500, 3_000] as const
 
@@ -77,6 +88,15 @@ export function drawSpec(seed: number): RunSpec {
   const random = new Random(seed * 1_024 + STREAM.aim)
   const spec = drawOn(seed, aimedNetwork(random))
   return { ...spec, ...aimedFaults(random, spec), aimed: true }
+}
+
+/** Half of the seeds change the members. That has its own random streams, so that the other draws of a seed do not change. */
+export function changesMembers(seed: number): boolean {
+  return new Random(seed * 1_024 + STREAM.changing).chance(0.5)
+}
+
+export function withChanges(spec: RunSpec): RunSpec {
+  return { ...spec, ...drawChanges(new Random(spec.seed * 1_024 + STREAM.changes), spec) }
 }
 
 function drawOn(seed: number, network: Partial<Pick<RunSpec, 'clusters' | 'nodes'>>): RunSpec {

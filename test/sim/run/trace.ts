@@ -74,6 +74,7 @@ export class Trace implements WorldObserver {
 
   #noteNode(event: NodeEvent): void {
     if (event.kind === 'claimRefused') this.note(`claim refused ${event.code}`)
+    else if (event.kind === 'standing-changed') this.note(`becomes ${event.standing}`)
     else if (event.kind === 'promoted') this.note(event.resumed ? 'resumed' : 'promoted')
     else if (event.kind !== 'roundEntered') this.note(event.kind)
     else if (event.round > 0) this.note(event.round > 3 ? 'round above 3' : 'round above 0')

@@ -14,7 +14,7 @@ export function violations(world: World): readonly string[] {
 /** Acknowledged transactions that a running node lacks. */
 export function lost(world: World): readonly string[] {
   const found: string[] = []
-  for (const host of world.hosts.values()) {
+  for (const host of world.presentHosts()) {
     if (!host.alive) continue
     for (const id of world.acknowledged) {
       if (host.store.transaction(id) === null) found.push(`${host.node} lost ${id.slice(0, 8)}`)
@@ -25,7 +25,8 @@ export function lost(world: World): readonly string[] {
 
 /** True when all running nodes have the same last executed block. */
 export function agree(world: World): boolean {
-  const tips = [...world.hosts.values()]
+  const tips = world
+    .presentHosts()
     .filter(({ alive, traitor }) => alive && !traitor)
     .map(({ state }) => state.chain.tip.hash)
   return new Set(tips).size === 1
@@ -37,7 +38,8 @@ export function agree(world: World): boolean {
  */
 export function unsettled(world: World): readonly string[] {
   const found: string[] = []
-  for (const { cluster, policy } of world.genesis.clusters) {
+  const { present } = world.watch.voters.newest
+  for (const { cluster, policy } of world.clusters.filter((one) => present.includes(one.cluster))) {
     const hosts = world.nodesOf(cluster)
     const standbys = Math.min(policy.syncReplicas, hosts.length - 1)
     const leading = hosts.filter(({ alive, state }) => alive && isLeading(state))

@@ -1,7 +1,7 @@
 /**
  * The directory of the network: the real audit machine and the real witness of splits. Masters' reports and findings reach it as their daemons would
- * send them. It sends orders and news of silent clusters to the authorities. Only the master table and the standing
- * order are on its disk.
+ * send them. It sends orders and news of silent clusters to the authorities. Only the members, the master table and the
+ * standing order are on its disk.
  */
 
 import { createAudit, step } from '@baton/shared/core/audit/machine'
@@ -54,6 +54,8 @@ export type Slander = (
 
 /** Time within which the available majority of a cluster decides. */
 const DECIDED_MS = 1_000
+/** The longest time until the directory gets the proof of a change. Mostly it is much shorter. */
+const PROOF_MS = 4_000
 
 export interface DirectoryPorts {
   readonly schedule: Schedule
@@ -79,6 +81,7 @@ export class WorldDirectory {
   readonly #ports: DirectoryPorts
   readonly #masters = new Map<ClusterId, Master>()
   readonly #gathered = new Map<Host, { readonly life: number; readonly gathered: Gathered }>()
+  #membersOnDisk: MemberList
   #orderOnDisk: ActiveOrder | null = null
   #witness = NEW_WITNESS
   /** Clusters whose authority has last told of a cut. */
@@ -86,6 +89,7 @@ export class WorldDirectory {
 
   constructor(ports: DirectoryPorts) {
     this.#ports = ports
+    this.#membersOnDisk = ports.founders
     this.state = this.#create()
     const everyMs = reportEveryMs(ports.policy.recoverAfterMs)
     const tick = () => {
@@ -115,6 +119,18 @@ export class WorldDirectory {
       const master: Master = { kind: 'master', by: { cluster, generation, epoch, node }, recovering }
       this.#masters.set(cluster, master)
       this.#step(master)
+    })
+  }
+
+  /** Nodes offer the proof of a change until the directory has it. */
+  learnMembers(members: MemberList): void {
+    const { schedule, draw, up } = this.#ports
+    schedule.after(PROOF_MS * draw() ** 4, () => {
+      if (members.changes.length <= this.#membersOnDisk.changes.length) return
+      if (!up()) return this.learnMembers(members)
+      this.#membersOnDisk = members
+      this.#step({ kind: 'members', members })
+      for (const master of this.#masters.values()) this.#step(master)
     })
   }
 
@@ -253,8 +269,7 @@ export class WorldDirectory {
   }
 
   #create(): AuditState {
-    const { founders, policy } = this.#ports
-    return createAudit(founders, policy, this.#orderOnDisk)
+    return createAudit(this.#membersOnDisk, this.#ports.policy, this.#orderOnDisk)
   }
 }
 

@@ -75,7 +75,8 @@ export class Engines {
   /** RG6: no earlier master can sign any more. A network of one cluster has nobody who would tell such a master that it is replaced. */
   #isFenced({ node, cluster }: Host): boolean {
     const others = this.#world.nodesOf(cluster).filter((other) => other.node !== node)
-    return this.#world.genesis.clusters.length > 1 && others.every(({ alive, state }) => !alive || !isLeading(state))
+    const hasPeers = this.#world.members.plannedVoters.every((voters) => voters.length > 1 && voters.includes(cluster))
+    return hasPeers && others.every(({ alive, state }) => !alive || !isLeading(state))
   }
 
   #tellPlace(host: Host): void {

@@ -51,6 +51,8 @@ export interface LinksPorts {
   readonly latencyMs: () => number
   /** Draws from [0, 1) for the faults of unreliable links. */
   readonly draw: () => number
+  /** Whether the host takes a link with that peer. */
+  readonly admits: (host: Host, peer: Host) => boolean
   readonly opened: (host: Host, peer: Host) => void
   readonly closed: (host: Host, peer: Host) => void
   readonly arrived: (host: Host, from: NodeId, message: PeerMessage) => void
@@ -107,7 +109,7 @@ export class Links {
     if (a.node === b.node || !a.alive || !b.alive || this.isSilent(a.node, b.node)) return
     if (this.#reached(a, b) !== b || this.#reached(b, a) !== a) return
     const key = pair(a.place, b.place)
-    if (this.#links.has(key)) return
+    if (this.#links.has(key) || !this.#ports.admits(a, b) || !this.#ports.admits(b, a)) return
     const link: Link = { ends: [a, b], open: true, arrival: [0, 0], waiting: [[], []], flows: [] }
     const { wire } = this.#ports
     if (wire !== null && a.site !== b.site) link.flows.push(this.#flowOf(link, 0, wire), this.#flowOf(link, 1, wire))

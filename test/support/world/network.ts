@@ -15,11 +15,11 @@ import type { PeerMessage } from '@baton/shared/protocol/peer'
 import type { Slander } from './directory.ts'
 import type { Host } from './host.ts'
 import type { WorldObserver } from './observer.ts'
+import type { Plan } from './plan.ts'
 import type { WireOptions } from './site-wire.ts'
 import { keyOf } from './statements.ts'
 
-export interface WorldOptions {
-  readonly clusters: number
+export interface WorldOptions extends Plan {
   readonly nodes: number
   /** Default: two companies. */
   readonly layout?: 'two-company' | 'four-company'
@@ -36,6 +36,8 @@ export interface WorldOptions {
   readonly majorities?: number
   /** Version 2 of the rules begins with the first block, or at this height, for which the owners vote; default: never. */
   readonly rules2From?: number
+  /** The version that begins then is 3, which includes version 2. */
+  readonly rules3?: boolean
   /** Replaces defaults of the directory's audit policy. */
   readonly audit?: Partial<AuditPolicy>
   /** The longest commit. 0: commits take no time. */
@@ -82,7 +84,7 @@ export function genesisOf(options: WorldOptions): Genesis {
     createdAt: '2026-01-01T00:00:00Z',
     authorityKeys: [],
     application: 'records-and-transfers',
-    ...(options.rules2From === 1 ? { rules: 2 } : {}),
+    ...(options.rules2From === 1 ? { rules: options.rules3 === true ? 3 : 2 } : {}),
     ...(options.preferredSite === undefined ? {} : { preferredSite: options.preferredSite as SiteId }),
     heartbeatBlockMs: options.heartbeatBlockMs ?? 10_000,
     clusters: Array.from({ length: options.clusters }, (_, i) => {

@@ -1,22 +1,26 @@
 /** The state of a node when its process starts, read from its disk. */
 
-import type { Application } from '@baton/shared/core/ledger/application'
 import { genesisChain } from '@baton/shared/core/ledger/chain'
 import { loadChain } from '@baton/shared/core/ledger/state/stored-chain'
 import { openNode } from '@baton/shared/core/node/open'
 import { withPolicies } from '@baton/shared/core/node/policies'
 import type { NodeState } from '@baton/shared/core/node/state'
 import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { Genesis } from '@baton/shared/genesis'
 import type { MemoryStore } from '../memory-store.ts'
 import type { Host } from './host.ts'
 import { coreConfigOf, originOf } from './network.ts'
+import type { World } from './world.ts'
 
 /** @throws BatonError STORAGE_DAMAGED */
-export function openHost(genesis: Genesis, application: Application, host: Host, store: MemoryStore): NodeState {
+export function openHost(
+  world: Pick<World, 'genesis' | 'application' | 'clusters'>,
+  host: Host,
+  store: MemoryStore,
+): NodeState {
+  const { genesis, application, clusters } = world
   const origin = originOf(genesis, application)
   const chain = store.tip() === 0 ? genesisChain(sha256, origin) : loadChain(sha256, origin, store)
-  const configured = coreConfigOf(genesis, host)
+  const configured = coreConfigOf({ ...genesis, clusters }, host)
   const config = withPolicies(configured, {
     ...configured,
     policies: new Map([...configured.policies, ...host.policies]),

@@ -1,6 +1,7 @@
 /** The transactions that the clients of a world submit. They are not signed, because the world's driver accepts them as verified. */
 import { decodeSigned, encodeSigned } from '@baton/shared/codec/transaction'
 import type { SignedTransaction } from '@baton/shared/core/ledger/types'
+import type { MemberAction } from '@baton/shared/core/members/change'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { Height, NetworkId, NodeId } from '@baton/shared/ids'
 import { GENESIS_HASH } from './network.ts'
@@ -24,6 +25,20 @@ export function putTransaction(
   const pair = { ...action, key: `${put.key}/pair` }
   const transaction =
     until === null ? { ...head, action } : { ...head, genesis: GENESIS_HASH, until, actions: [action, pair] }
+  return withoutSignature(transaction)
+}
+
+export function memberTransaction(
+  network: NetworkId,
+  sender: NodeId,
+  nonce: string,
+  action: MemberAction,
+  until: Height,
+): SignedTransaction {
+  return withoutSignature({ network, sender: keyOf(sender), nonce, genesis: GENESIS_HASH, until, actions: [action] })
+}
+
+function withoutSignature(transaction: SignedTransaction['transaction']): SignedTransaction {
   const decoded = decodeSigned(sha256, encodeSigned(transaction, new Uint8Array(64)))
   if (!decoded.ok) throw new Error(decoded.why)
   return decoded.value

@@ -36,10 +36,11 @@ import type { Breach, Contradicts, InvariantName, Scene } from './invariants/sce
 import { Signatures } from './invariants/signatures.ts'
 import { StolenGrants } from './invariants/stolen-grants.ts'
 import { Tokens } from './invariants/tokens.ts'
+import { Voters } from './invariants/voters.ts'
 import { Votes } from './invariants/votes.ts'
 import { Wholeness } from './invariants/wholeness.ts'
 
-export type WatchPorts = Omit<Scene, 'breach'>
+export type WatchPorts = Omit<Scene, 'breach' | 'voters'> & { readonly founders: readonly ClusterId[] }
 
 export class Watch {
   /** All breaches, in order. */
@@ -47,6 +48,7 @@ export class Watch {
   /** The first contradiction that a fallback excuses. Its member counts as faulty from then on, so nothing after it is judged. */
   excused: Breach | null = null
   readonly assumption: Assumption
+  readonly voters: Voters
   /** Number of checks so far. */
   evaluations = 0
   readonly #tokens: Tokens
@@ -74,12 +76,11 @@ export class Watch {
   readonly #lying = new Set<ClusterId>()
 
   constructor(ports: WatchPorts) {
-    const scene: Scene = {
-      ...ports,
-      breach: (invariant: InvariantName, sentence: string) => {
-        if (this.excused === null) this.found.push({ at: ports.now(), invariant, sentence })
-      },
+    const breach = (invariant: InvariantName, sentence: string) => {
+      if (this.excused === null) this.found.push({ at: ports.now(), invariant, sentence })
     }
+    this.voters = new Voters(ports.founders, breach)
+    const scene: Scene = { ...ports, voters: this.voters, breach }
     const contradicts: Contradicts = (invariant, sentence, a, b) => {
       if (this.#ends.excuses(a, b)) this.excused ??= { at: ports.now(), invariant, sentence }
       else scene.breach(invariant, sentence)
@@ -142,6 +143,7 @@ export class Watch {
 
   stepped(host: Host, before: NodeState, input: NodeInput, step: NodeStep): void {
     for (const send of step.send) this.assumption.sends(host, send)
+    this.voters.stepped(host, step)
     if (this.#lying.has(host.cluster)) return
     this.evaluations += 1
     this.#tokens.stepped(host, before, input, step)
@@ -153,7 +155,7 @@ export class Watch {
     if (input.kind === 'vote') this.#counted.stepped(host, before, input, step)
     this.#ends.stepped(host, step)
     this.#fallbacks.stepped(host, before, input, step)
-    if (step.events.length > 0) this.#recoveries.stepped(host, step)
+    this.#recoveries.stepped(host, step)
   }
 
   registryStepped(cluster: ClusterId, before: RegistryState, input: RegistryInput, step: RegistryStep): void {
@@ -228,6 +230,7 @@ export class Watch {
     const act = signedAct(token, unsigned)
     this.#acts.signed(host, act, unsigned)
     this.#ends.signed(act)
+    this.voters.signed(host, act)
     this.#masterships.signed(host, token)
     this.#foreign.signed(host, token)
     this.#recoveries.signed(host, token)

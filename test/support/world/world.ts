@@ -6,6 +6,7 @@
 import type { Application } from '@baton/shared/core/ledger/application'
 import { RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-and-transfers'
 import type { SignedTransaction } from '@baton/shared/core/ledger/types'
+import { newestSet } from '@baton/shared/core/members/member-list'
 import { knownCredentials } from '@baton/shared/core/node/mastership/mastership'
 import { isLeading } from '@baton/shared/core/node/state'
 import { linkSilenceMs } from '@baton/shared/core/waits'
@@ -22,9 +23,11 @@ import type { Engines } from './engines.ts'
 import { Host } from './host.ts'
 import { Inbox } from './inbox.ts'
 import { type Adversity, Links } from './links.ts'
+import { WorldMembers } from './members.ts'
 import { genesisOf, originOf, ownerOf, siteOf, type WorldOptions } from './network.ts'
 import { openHost } from './open-host.ts'
 import { Outbox } from './outbox.ts'
+import { clusterCount } from './plan.ts'
 import { WorldPolicies } from './policies.ts'
 import { Random } from './random.ts'
 import { Schedule } from './schedule.ts'
@@ -39,6 +42,9 @@ const LINKS_AFTER_MS = 5
 
 export class World {
   readonly genesis: Genesis
+  /** The founders, and all that the owners plan to admit. */
+  readonly clusters: Genesis['clusters']
+  readonly members: WorldMembers
   readonly hosts = new Map<NodeId, Host>()
   readonly authorities = new Map<ClusterId, WorldAuthority>()
   readonly application: RecordsAndTransfers
@@ -60,6 +66,7 @@ export class World {
   readonly #majorities: Majorities
   readonly #workload: Random
   readonly #rules2From: number
+  readonly #rules: 2 | 3
   /** Version 2 never begins if every master restarts before these are executed. */
   readonly #votes: Hash[] = []
   #submitted = 0
@@ -73,10 +80,13 @@ export class World {
     const [network, disk, workload, toDirectory] = [stream(1), stream(2), stream(3), stream(7)]
     this.#workload = workload
     this.#rules2From = options.rules2From ?? Number.POSITIVE_INFINITY
+    this.#rules = options.rules3 === true ? 3 : 2
     this.#failsQuietly = options.failsQuietly ?? false
     this.#signs = options.signs ?? false
     this.genesis = genesisOf(options)
+    this.clusters = genesisOf({ ...options, clusters: clusterCount(options) }).clusters
     this.application = new RecordsAndTransfers(this.genesis)
+    const founders = originOf(this.genesis, this.application).members
     const schedule = this.#schedule
     const latencyMs = (base: number) => base + (options.jitterMs ?? 0) * network.next() ** 4
     this.wire = options.wire === undefined ? null : new SiteWire(options.wire)
@@ -86,6 +96,7 @@ export class World {
       codec: options.codec ?? true,
       latencyMs: () => latencyMs(0.3),
       draw: () => network.next(),
+      admits: (host, peer) => this.members.admits(host, peer),
       opened: (host, peer) => this.#opened(host, peer),
       closed: (host, peer) => {
         host.feed({ kind: 'link', peer: peer.node, cluster: peer.cluster, up: false })
@@ -93,6 +104,7 @@ export class World {
       },
       arrived: (host, from, message) => inbox.receive(host, from, message),
     })
+    this.members = new WorldMembers(this, this.#links, founders, options)
     const { hosts, authorities } = this
     this.twins = new TwinCopies({
       links: () => this.#links,
@@ -116,7 +128,7 @@ export class World {
           ? []
           : [...hosts.values()].filter((peer) => !peer.frozen && this.#links.flows(node, peer.node)),
     })
-    this.watch = new Watch({ now: () => this.now, hosts, authorities })
+    this.watch = new Watch({ now: () => this.now, hosts, authorities, founders: newestSet(founders).voters })
     this.signer = options.ed25519 === true ? new Ed25519Signer(this.genesis.network) : new KeyedHashSigner()
     const inbox = new Inbox(this.signer)
     const { watch } = this
@@ -133,7 +145,7 @@ export class World {
       host: (node) => this.host(node),
       engineAsk: (host, request, date) => this.engines?.signed(host, request, date) ?? null,
     })
-    this.#majorities = makeArbiters(this.genesis, options, {
+    this.#majorities = makeArbiters({ ...this.genesis, clusters: this.clusters }, options, {
       schedule,
       watch,
       hosts,
@@ -155,6 +167,7 @@ export class World {
         watch.stepped(host, before, input, step)
         options.observer?.stepped(host, before, input, step)
         this.directory.found(host, step.events)
+        this.members.stepped(host, before)
         if (step.rejected !== undefined)
           this.rejected.push({ node: host.node, ...step.rejected, why: `${input.kind}: ${step.rejected.why}` })
       },
@@ -169,7 +182,7 @@ export class World {
       began: watch.began.bind(watch),
       diskChanged: watch.diskChanged.bind(watch),
     }
-    for (const [c, { cluster }] of this.genesis.clusters.entries()) {
+    for (const [c, { cluster }] of this.clusters.entries()) {
       for (let n = 0; n < options.nodes; n++) {
         const site = siteOf(options, c, n)
         const node = `${cluster}-n${n + 1}` as NodeId
@@ -180,7 +193,7 @@ export class World {
     this.directory = new WorldDirectory({
       schedule,
       policy: { ...options.audit, recoverAfterMs, recoverAfterOf: this.policies.recoverAfterOf },
-      founders: originOf(this.genesis, this.application).members,
+      founders,
       preferredSite: this.genesis.preferredSite ?? null,
       hosts,
       authorities,
@@ -223,6 +236,12 @@ export class World {
     return host
   }
 
+  /** The hosts of voters and observers, after the last executed change. */
+  presentHosts(): Host[] {
+    const { present } = this.watch.voters.newest
+    return [...this.hosts.values()].filter(({ cluster }) => present.includes(cluster))
+  }
+
   nodesOf(cluster: string): Host[] {
     return [...this.hosts.values()].filter((host) => host.cluster === cluster)
   }
@@ -254,12 +273,12 @@ export class World {
     return signed
   }
 
-  /** The owners of all clusters vote for version 2 of the rules (LE19). */
+  /** The owners of all clusters vote for the next version of the rules (LE19). */
   vote(): void {
     const from = this.#rules2From
     if (from === 1 || from === Number.POSITIVE_INFINITY) return
     for (const { cluster } of this.genesis.clusters) {
-      const vote = { key: `rules/2/${cluster}`, value: String(from) }
+      const vote = { key: `rules/${this.#rules}/${cluster}`, value: String(from) }
       const signed = putTransaction(this.genesis.network, ownerOf(cluster), cluster, vote)
       this.#votes.push(signed.id)
       this.resubmit(signed)
@@ -294,7 +313,7 @@ export class World {
   #start(host: Host): void {
     if (host.alive) return
     const open = (store: MemoryStore) => {
-      const node = openHost(this.genesis, this.application, host, store)
+      const node = openHost(this, host, store)
       return this.#signs ? { ...node, config: { ...node.config, signs: true } } : node
     }
     try {

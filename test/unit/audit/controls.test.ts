@@ -7,6 +7,7 @@ import { expect, test } from 'vitest'
 import { founders } from '../../support/samples/member-lists.ts'
 import { Audits } from '../../support/world/invariants/audits.ts'
 import type { InvariantName } from '../../support/world/invariants/scene.ts'
+import { Voters } from '../../support/world/invariants/voters.ts'
 import { by, SEVEN } from './fixture.ts'
 
 /** Reports errors of a cluster one by one. `tampered` changes the audit's steps before the invariants see them. */
@@ -17,6 +18,7 @@ function watched(tampered: (done: AuditStep, input: AuditInput) => AuditStep) {
     now: () => 1_000,
     hosts: { get: () => liar } as never,
     authorities: new Map(),
+    voters: new Voters(SEVEN, () => {}),
     breach: (invariant) => found.push(invariant),
   })
   let state = createAudit(founders(7))

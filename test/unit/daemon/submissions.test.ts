@@ -1,4 +1,5 @@
 /** Transactions of clients while verification takes time, masters change, and others send the same transactions. */
+
 import { encodeReceipt } from '@baton/shared/codec/receipt'
 import { decodeSigned, transactionId } from '@baton/shared/codec/transaction'
 import type { Receipt } from '@baton/shared/core/ledger/types'
@@ -13,6 +14,7 @@ import { Mempool } from '../../../node-runtime/src/daemon/transactions/mempool.t
 import { Submissions } from '../../../node-runtime/src/daemon/transactions/submissions.ts'
 import { MemoryStore } from '../../support/memory-store.ts'
 import { OUTSIDER } from '../../support/samples/fixed-network.ts'
+import { admit, changingWorld, eject, makes } from '../../support/world/changing.ts'
 import { settledWorld } from '../../support/world/settled.ts'
 
 const world = settledWorld()
@@ -24,6 +26,7 @@ const put = (key: string, value = 'v') => signPut({ network: world.genesis.netwo
 function submissionsOf(host: typeof master) {
   const mempool = new Mempool()
   const sent: PeerMessage[] = []
+  const spread: Hash[] = []
   const store = new MemoryStore()
   const node = { is: host }
   let height = 0
@@ -35,7 +38,7 @@ function submissionsOf(host: typeof master) {
     reader: store,
     verifier: ed25519Verifier(),
     send: (_, message) => sent.push(message) > 0,
-    spread: () => {},
+    spread: ({ id }) => spread.push(id),
     hasWork: () => {},
   })
   onTestFinished(() => submissions.stop())
@@ -48,7 +51,7 @@ function submissionsOf(host: typeof master) {
     submissions.executed(height as Height, receipts)
     return receipts
   }
-  return { submissions, mempool, sent, node, execute }
+  return { submissions, mempool, sent, spread, node, execute }
 }
 
 const asked = (message: PeerMessage | undefined) => {
@@ -178,4 +181,19 @@ test('[LM3] the open submissions of one address leave room for those of another'
   expect(await submit('a')).toBe('MEMPOOL_FULL')
   void submit('b')
   expect(submissions.open).toBe(most + 1)
+})
+
+test('[MB21, MB22] an observer repeats the gossip of a transaction that waits, and tells its client when it has left', async () => {
+  const changing = changingWorld({ nodes: 1 })
+  makes(changing, admit('c5'))
+  changing.run(500)
+  const { submissions, mempool, spread } = submissionsOf(changing.masterOf('c5')!)
+  const { id, bytes } = await put('through an observer')
+  const answer = submissions.submit(bytes).catch(({ message }) => message)
+  await expect.poll(() => spread.slice(0, 2), { timeout: 10_000 }).toEqual([id, id])
+  makes(changing, eject('c5'))
+  changing.run(500)
+  expect(await answer).toContain('this member has left the network')
+  expect(mempool.size).toBe(0)
+  await expect(submissions.submit(bytes)).rejects.toThrow('c5 is a former member')
 })

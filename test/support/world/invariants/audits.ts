@@ -1,5 +1,4 @@
 /** NW4, NW5: checks who is charged with errors and ordered out, against what was reported to the directory and what the nodes really did. */
-import { presentVoters } from '@baton/shared/core/audit/members'
 import { AUDIT_DEFAULTS } from '@baton/shared/core/audit/policy'
 import type { ActiveOrder, AuditEvent, AuditInput, AuditStep, Reporter } from '@baton/shared/core/audit/types'
 import { faultsTolerated } from '@baton/shared/core/ledger/types'
@@ -39,9 +38,12 @@ export class Audits {
 
   stepped(input: AuditInput, step: AuditStep): void {
     const { policy } = step.state
-    const clusters = presentVoters(step.state)
-    this.#errors ??= new ErrorCount(clusters, { ...AUDIT_DEFAULTS, ...policy })
+    this.#errors ??= new ErrorCount({ ...AUDIT_DEFAULTS, ...policy })
     const errors = this.#errors
+    errors.follow(this.#scene.voters.series.slice(0, step.state.members.changes.length + 1))
+    const clusters = errors.voters
+    for (const cluster of this.#passed.keys()) if (!clusters.includes(cluster)) this.#passed.delete(cluster)
+    if (this.#activeOrder !== null && !clusters.includes(this.#activeOrder.by.cluster)) this.#activeOrder = null
     const now = this.#scene.now()
     const below = clusters.filter((cluster) => errors.score(cluster, now) < policy.threshold)
     errors.take(input, now)
@@ -93,7 +95,7 @@ export class Audits {
   #orderedAtOnce({ state }: AuditStep): void {
     const errors = this.#errors!
     const now = this.#scene.now()
-    if (this.#activeOrder !== null || this.#passed.size > faultsTolerated(presentVoters(state).length)) return
+    if (this.#activeOrder !== null || this.#passed.size > faultsTolerated(errors.voters.length)) return
     for (const cluster of this.#passed.keys()) {
       const score = errors.score(cluster, now)
       const by = errors.master(cluster)

@@ -1,6 +1,6 @@
 /** Every height has one block and one result. An acknowledged transaction is in the chain exactly once, on every node that has reached its height. */
 import { openTransactions } from '@baton/shared/core/ledger/blocks/open-transactions'
-import { type Block, type CommitCertificate, faultsTolerated, quorum } from '@baton/shared/core/ledger/types'
+import { type Block, type CommitCertificate, faultsTolerated } from '@baton/shared/core/ledger/types'
 import type { NodeSend } from '@baton/shared/core/node/io'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import { type ClusterId, compareTokens, type Hash, type Height, type NodeId } from '@baton/shared/ids'
@@ -61,11 +61,10 @@ export class Chain {
   /** NW6: f clusters may lie about the date, so a correct one must have had such a clock. The proposer does not check its own. */
   #dated({ header }: Block, before: number, { round }: CommitCertificate): void {
     const { time, height, proposer } = header
-    const clusters = new Set<ClusterId>()
+    const clusters = new Set(this.#scene.voters.at(height))
     const agree = new Set<ClusterId>()
     for (const { cluster, clock } of this.#scene.hosts.values()) {
-      clusters.add(cluster)
-      if (time <= clock.highestWall() + LIMITS.blockAheadMs) agree.add(cluster)
+      if (clusters.has(cluster) && time <= clock.highestWall() + LIMITS.blockAheadMs) agree.add(cluster)
     }
     if (time <= before || round >= 4 * clusters.size || agree.size > faultsTolerated(clusters.size)) return
     const who = `${agree.size} of ${clusters.size} clusters`
@@ -118,13 +117,12 @@ export class Chain {
   #counts({ node, state }: Host, { height, votes }: CommitCertificate): void {
     const { entries } = state.chain.tokens
     if (state.chain.tip.height !== height) return
-    let counting = 0
-    for (const vote of votes) {
-      const entry = entries.find(({ cluster }) => cluster === vote.cluster)
-      if (entry !== undefined && compareTokens(vote, entry) >= 0) counting += 1
-    }
-    if (counting < quorum(entries.length)) {
-      const what = `${node} executes ${height} with ${counting} valid votes of ${entries.length} clusters`
+    const counting = votes
+      .filter((vote) => entries.every((entry) => entry.cluster !== vote.cluster || compareTokens(vote, entry) >= 0))
+      .map(({ cluster }) => cluster)
+    const { voters } = this.#scene
+    if (!voters.areQuorum(counting, height)) {
+      const what = `${node} executes ${height} with valid votes of ${counting}, where ${voters.at(height)} vote`
       this.#scene.breach('NW3 a certificate has a quorum of valid votes', what)
     }
   }

@@ -3,6 +3,7 @@ import type { AuditPolicy, ErrorKind } from '@baton/shared/core/audit/policy'
 import type { AuditInput, MissedRun, Reporter } from '@baton/shared/core/audit/types'
 import { faultsTolerated, quorum } from '@baton/shared/core/ledger/types'
 import { type ClusterId, compareTokens, sameToken } from '@baton/shared/ids'
+import { type Seats, seatsAt } from './voters.ts'
 
 interface Told {
   readonly by: Reporter
@@ -14,7 +15,8 @@ interface Told {
 type Input<Name extends AuditInput['kind']> = Extract<AuditInput, { readonly kind: Name }>
 
 export class ErrorCount {
-  readonly #clusters: readonly ClusterId[]
+  /** As far as the directory knows the changes. */
+  #series: readonly Seats[] = []
   readonly #policy: AuditPolicy
   readonly #masters = new Map<ClusterId, Reporter>()
   readonly #recovering = new Map<ClusterId, boolean>()
@@ -25,9 +27,16 @@ export class ErrorCount {
   readonly #accusers = new Map<string, Set<ClusterId>>()
   readonly #missed = new Map<ClusterId, { height: number; inARow: number }>()
 
-  constructor(clusters: readonly ClusterId[], policy: AuditPolicy) {
-    this.#clusters = clusters
+  constructor(policy: AuditPolicy) {
     this.#policy = policy
+  }
+
+  get voters(): readonly ClusterId[] {
+    return this.#series.at(-1)!.voters
+  }
+
+  follow(series: readonly Seats[]): void {
+    this.#series = series
   }
 
   master(cluster: ClusterId): Reporter | undefined {
@@ -44,6 +53,7 @@ export class ErrorCount {
   }
 
   take(input: AuditInput, now: number): void {
+    if ('by' in input && !this.#isPresent(input.by.cluster)) return
     switch (input.kind) {
       case 'master':
         this.#begin(input)
@@ -64,7 +74,7 @@ export class ErrorCount {
         const key = `${keyOf(against)} ${what}`
         const accusers = (this.#accusers.get(key) ?? new Set()).add(by.cluster)
         this.#accusers.set(key, accusers)
-        if (accusers.size > faultsTolerated(this.#clusters.length)) this.#once(against, what, 'invalid-proposal', now)
+        if (this.#hasCorrect([...accusers], height)) this.#once(against, what, 'invalid-proposal', now)
         return
       }
       default:
@@ -100,11 +110,14 @@ export class ErrorCount {
 
   #compare(height: number, now: number): void {
     const told = [...(this.#told.get(height)?.values() ?? [])]
-    const agreed = told.find(({ outcome }) => {
-      return (
-        outcome !== null && told.filter((other) => other.outcome === outcome).length >= quorum(this.#clusters.length)
-      )
-    })
+    const agreed = told.find(
+      ({ outcome }) =>
+        outcome !== null &&
+        this.#areQuorum(
+          told.filter((other) => other.outcome === outcome),
+          height,
+        ),
+    )
     if (agreed === undefined) return
     for (const { by, outcome } of told) {
       if (outcome !== agreed.outcome) this.#once(by, `result ${height} ${outcome}`, 'result-mismatch', now)
@@ -113,14 +126,18 @@ export class ErrorCount {
 
   #judgeMissed(height: number, now: number): void {
     const told = [...(this.#told.get(height)?.values() ?? [])]
-    if (told.length < quorum(this.#clusters.length)) return
+    if (!this.#areQuorum(told, height)) return
     for (const [cluster, missed] of this.#missed) {
       if (height <= missed.height) continue
       const master = this.#masters.get(cluster)!
       const holds = (run: MissedRun) =>
         run.cluster === cluster && sameToken(run, master) && run.from <= height && height <= run.to
       const witnesses = told.filter(({ by, missed }) => by.cluster !== cluster && missed.some(holds))
-      const counts = witnesses.length > faultsTolerated(this.#clusters.length) && !this.#recovering.get(cluster)
+      const counts =
+        this.#hasCorrect(
+          witnesses.map(({ by }) => by.cluster),
+          height,
+        ) && !this.#recovering.get(cluster)
       missed.inARow = !counts ? 0 : height === missed.height + 1 ? missed.inARow + 1 : 1
       missed.height = height
       if (counts && missed.inARow % this.#policy.missedInARow === 0) this.#count(cluster, 'missed-votes', now)
@@ -135,7 +152,27 @@ export class ErrorCount {
   }
 
   #count(cluster: ClusterId, kind: ErrorKind, now: number): void {
+    if (!this.voters.includes(cluster)) return
     this.#errors.set(cluster, [...(this.#errors.get(cluster) ?? []), { at: now, kind }])
+  }
+
+  #isPresent(cluster: ClusterId): boolean {
+    return this.#series.at(-1)!.present.includes(cluster)
+  }
+
+  /** MB25: how many of these clusters vote at the height, and have not left since. */
+  #counting(clusters: readonly ClusterId[], height: number): number {
+    return seatsAt(this.#series, height).voters.filter((one) => clusters.includes(one) && this.#isPresent(one)).length
+  }
+
+  #areQuorum(told: readonly Told[], height: number): boolean {
+    const clusters = told.map(({ by }) => by.cluster)
+    return this.#counting(clusters, height) >= quorum(seatsAt(this.#series, height).voters.length)
+  }
+
+  #hasCorrect(clusters: readonly ClusterId[], height: number): boolean {
+    const most = Math.max(seatsAt(this.#series, height).voters.length, this.voters.length)
+    return this.#counting(clusters, height) > faultsTolerated(most)
   }
 
   #isMaster(by: Reporter): boolean {

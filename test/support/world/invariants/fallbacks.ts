@@ -1,5 +1,4 @@
 /** RG2, RC3: a fallback excuses a contradiction, so it must be the last resort. A cluster that signs for an engine has none, and recovers only on an operator's word. */
-import { quorum } from '@baton/shared/core/ledger/types'
 import type { NodeStep } from '@baton/shared/core/node/current-step'
 import type { NodeInput } from '@baton/shared/core/node/io'
 import type { NodeState } from '@baton/shared/core/node/state'
@@ -48,13 +47,14 @@ export class Fallbacks {
     this.#scene.breach('RG2 a signer recovers only when an operator says so', `${node} is granted as recovering`)
   }
 
-  #objection(host: Host, { config }: NodeState): string | null {
+  #objection(host: Host, { config, chain }: NodeState): string | null {
     if (config.signs === true) return 'but its cluster signs for an engine'
     const stillMs = this.#scene.now() - (this.#movedAt.get(host) ?? 0)
     if (stillMs * CLOCK_RATE_MAX < config.election.recoverAfterMs) {
       return `but its chain has stood still for only ${stillMs.toFixed(0)} ms`
     }
-    const reached = new Set([host.cluster, ...(this.#links.get(host)?.values() ?? [])]).size
-    return reached < quorum(this.#scene.authorities.size) ? `but has links to only ${reached - 1} other clusters` : null
+    const reached = new Set([host.cluster, ...(this.#links.get(host)?.values() ?? [])])
+    const isQuorum = this.#scene.voters.areQuorum(reached, chain.tip.height + 1)
+    return isQuorum ? null : `but has links to only ${reached.size - 1} other clusters`
   }
 }

@@ -1,6 +1,5 @@
 /** RC1, RC2: how clusters acknowledge the recovering epoch of another cluster, and that a recovering master signs nothing. */
 
-import { quorum } from '@baton/shared/core/ledger/types'
 import type { NodeStep } from '@baton/shared/core/node/current-step'
 import type { RegistryInput } from '@baton/shared/core/registry/messages'
 import type { Registry } from '@baton/shared/core/registry/types'
@@ -25,22 +24,30 @@ export class Recoveries {
     this.#scene = scene
   }
 
-  /** RC1: a horizon needs acknowledgements from a quorum of all clusters, not counting the recovering one. */
-  stepped(host: Host, { events }: NodeStep): void {
+  /** RC1: a horizon needs acknowledgements from a quorum of the voters of the next height, not counting the recovering one. */
+  stepped(host: Host, { events, send }: NodeStep): void {
+    for (const one of send)
+      if (one.kind === 'recovered' && one.by.kind === 'height') this.#endsByHeight(host, one.token)
     for (const event of events) {
       if (event.kind !== 'recovery-horizon' || host.traitor) continue
       const { token, height } = event
-      const acked = this.#acks.get(`${host.cluster} ${formatToken(token)}`)?.size ?? 0
-      const clusters = this.#scene.authorities.size
+      const acked = this.#acks.get(`${host.cluster} ${formatToken(token)}`) ?? new Set()
       // A process that died before it learned that its recovery had ended starts another one. That one has no effect,
       // because the end is recorded (RC3).
       const { registry } = this.#scene.authorities.get(host.cluster)!.state
       const isRecorded = registry.status === 'founded' && registry.recovery === null
       if (!isRecorded) this.#horizons.set(host.cluster, { token, height })
-      if (acked >= quorum(clusters)) continue
-      const what = `${host.node} uses ${height} as horizon with acknowledgements of ${acked} of ${clusters} clusters`
+      if (this.#scene.voters.areQuorum(acked, height + 1)) continue
+      const what = `${host.node} uses ${height} as horizon with acknowledgements of ${[...acked]}, where ${this.#scene.voters.at(height + 1)} vote`
       this.#scene.breach('RC1 a recovery horizon needs a quorum', what)
     }
+  }
+
+  #endsByHeight({ node, cluster, state }: Host, token: Token): void {
+    const named = state.chain.tokens.masterships.get(cluster)
+    if (named !== undefined && compareTokens(named, token) >= 0) return
+    const what = `${node} ends the recovery of ${formatToken(token)} at ${state.chain.tip.height}`
+    this.#scene.breach('MB23 a recovery by height ends after a block that names its token', what)
   }
 
   /** RC2: if recovery ended by height, the cluster never signs anything up to the height after the horizon. */

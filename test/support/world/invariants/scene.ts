@@ -3,6 +3,7 @@ import type { Registry } from '@baton/shared/core/registry/types'
 import { type ClusterId, compareTokens, type NodeId, type Token } from '@baton/shared/ids'
 import type { WorldAuthority } from '../authority.ts'
 import type { Host } from '../host.ts'
+import type { Voters } from './voters.ts'
 
 /**
  * By name: the rule, and what must hold. Each invariant is checked after every event, and `recount` checks it again
@@ -70,6 +71,9 @@ export type InvariantName =
   | 'RC3 a recovery that ends by all logs has every signed act'
   | 'RC3 a fallback is the last resort'
   | 'RG2 a signer recovers only when an operator says so'
+  | 'MB20 only the voters of a height sign'
+  | 'MB20 a voter takes part in each of its heights'
+  | 'MB23 a recovery by height ends after a block that names its token'
   | 'consensus state'
   | 'the recount finds the same'
   | 'no node stops on its own assertion'
@@ -96,6 +100,7 @@ export interface Scene {
   readonly now: () => number
   readonly hosts: ReadonlyMap<NodeId, Host>
   readonly authorities: ReadonlyMap<ClusterId, WorldAuthority>
+  readonly voters: Voters
   readonly breach: (invariant: InvariantName, sentence: string) => void
 }
 

@@ -4,7 +4,6 @@
  * prevotes count for any block.
  */
 
-import { quorum } from '@baton/shared/core/ledger/types'
 import type { UnsignedAct } from '@baton/shared/core/node/io'
 import type { ClusterId, Hash } from '@baton/shared/ids'
 import type { Host } from '../host.ts'
@@ -47,14 +46,13 @@ export class Votes {
   }
 
   #hasPolka(height: number, round: number, block: Hash): boolean {
-    const clusters = this.#scene.authorities.size
-    const signed = this.#prevotes.get(`${height}/${round} ${block}`)?.size ?? 0
-    return signed + this.#traitors() >= quorum(clusters)
+    const signed = this.#prevotes.get(`${height}/${round} ${block}`) ?? []
+    return this.#scene.voters.areQuorum([...signed, ...this.#traitors()], height)
   }
 
-  #traitors(): number {
+  #traitors(): ReadonlySet<ClusterId> {
     const clusters = new Set<ClusterId>()
     for (const { cluster, traitor } of this.#scene.hosts.values()) if (traitor) clusters.add(cluster)
-    return clusters.size
+    return clusters
   }
 }

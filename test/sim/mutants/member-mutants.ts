@@ -1,0 +1,75 @@
+/** Defects of changes of the members. */
+import { type Mutant, mutant } from './mutant.ts'
+
+const VOTERS = 'node/voters.ts'
+const SET_NOW = 'setAt(state.chain.members, tipHeight(state) + 1)'
+const STANDING_NOW = 'standingAt(state.chain.members, cluster, tipHeight(state) + 1)'
+
+/** The node takes voters and its own standing from the set of another height. */
+function shifted(name: string, what: string, height: string): Mutant {
+  const patches = [SET_NOW, STANDING_NOW].map((find) => ({
+    file: `shared/src/core/${VOTERS}`,
+    find,
+    replace: find.replace('tipHeight(state) + 1', height),
+  }))
+  return { name, what, patches }
+}
+
+const DEFECTS: readonly Mutant[] = [
+  shifted('old-set-counts-too-long', 'the old voters also decide the first height of the new ones', 'tipHeight(state)'),
+  shifted(
+    'new-set-counts-too-early',
+    'the new voters already decide the height before their first',
+    'tipHeight(state) + 2',
+  ),
+  mutant(
+    'change-in-force-late',
+    'the ledger puts a change in force three heights after its block, and all nodes agree on that',
+    'members/member-list.ts',
+    'export const CHANGE_DELAY = 2',
+    'export const CHANGE_DELAY = 3',
+  ),
+  mutant(
+    'observers-vote',
+    'consensus counts observers like voters',
+    'node/heights/height.ts',
+    'clusters: votersNow(state),',
+    'clusters: membersNow(state).toSorted(),',
+  ),
+  mutant(
+    'horizon-by-observers',
+    'the acknowledgement of an observer or a former member counts for a recovery',
+    'node/recovery/recovery.ts',
+    'isQuorumOf(votersOf(state, (height + 1) as Height), acks)',
+    '3 * acks.size > 2 * votersOf(state, (height + 1) as Height).length',
+    { focus: ['forgetSyncSet', 'hideSyncSet'], network: [4, 3], safetyMs: 16_000 },
+  ),
+  mutant(
+    'observer-recovers-unfenced',
+    "an observer's recovery ends although no block names its token",
+    'node/recovery/ending.ts',
+    ' && isFenced(recovery))',
+    ')',
+    { focus: ['loseEveryDisk', 'hideSyncSet', 'cut'], network: [2, 3], safetyMs: 16_000 },
+  ),
+  mutant(
+    'audit-by-the-founders',
+    'the audit counts missed votes by the first set',
+    'audit/missed-votes.ts',
+    'const voters = votersAt(state.members, height)',
+    'const voters = votersAt(state.members, 1)',
+  ),
+  {
+    ...mutant(
+      'waits-for-former-members',
+      'a returning master that is behind waits for the answers of voters that have left',
+      'node/restart/master.ts',
+      '  startCatchUp(step, highestPeerHeight(state))\n',
+      '',
+      { focus: ['missChanges', 'powerCut'], network: [4, 1], safetyMs: 16_000 },
+    ),
+    stalls: true,
+  },
+]
+
+export const MEMBER_MUTANTS: readonly Mutant[] = DEFECTS.map((defect) => ({ ...defect, ofChanges: true }))

@@ -1,0 +1,133 @@
+/**
+ * The changes of members in a world: what the owners send, and what drivers do about it. The hosts of a newcomer run from the start, but have links
+ * with other clusters only when the proof of its admission has spread.
+ */
+import { rulesAt } from '@baton/shared/core/ledger/execution/rules-votes'
+import type { MemberAction, Motion } from '@baton/shared/core/members/change'
+import { listUpTo, type MemberList, memberIn, newestSet, nextChange } from '@baton/shared/core/members/member-list'
+import { isLeading, type NodeState, tipHeight } from '@baton/shared/core/node/state'
+import { hasLeft } from '@baton/shared/core/node/voters'
+import type { ClusterId, Height, NodeId } from '@baton/shared/ids'
+import type { Host } from './host.ts'
+import type { Links } from './links.ts'
+import { ownerOf } from './network.ts'
+import { type Plan, type PlannedChange, plannedVoters, tolerates } from './plan.ts'
+import { keyOf } from './statements.ts'
+import { memberTransaction } from './transactions.ts'
+import type { World } from './world.ts'
+
+/** How often owners and promoted observers send their transactions again. */
+const AGAIN_MS = 300
+/** From the execution of a block to its effect on links. */
+const SPREAD_MS = 50
+
+export class WorldMembers {
+  /** The longest list whose last change a header has announced. */
+  proven: MemberList
+  /** The voters before and after each planned change. */
+  readonly plannedVoters: readonly (readonly string[])[]
+  readonly #world: World
+  readonly #links: Links
+  #sent = 0
+
+  constructor(world: World, links: Links, founders: MemberList, plan: Plan) {
+    this.#world = world
+    this.#links = links
+    this.proven = founders
+    this.plannedVoters = plannedVoters(plan)
+  }
+
+  /** Whether the guarantees hold at every height with these clusters faulty. */
+  tolerate(faulty: Iterable<string>): boolean {
+    return tolerates(this.plannedVoters, faulty)
+  }
+
+  /** A node refuses a former member only when its own chain says so. A former member that lags may then never learn that it has left. */
+  admits(host: Host, peer: Host): boolean {
+    if (host.cluster === peer.cluster) return true
+    return memberIn(newestSet(this.proven), peer.cluster) !== null && !hasLeft(host.state, peer.cluster)
+  }
+
+  /** Call after every step of a node. */
+  stepped(host: Host, before: NodeState): void {
+    const { chain } = host.state
+    if (chain === before.chain || chain.members.changes.length === 0) return
+    const hosts = [...this.#world.twins.everyone()]
+    const left = hosts.filter(({ cluster }) => hasLeft(host.state, cluster) && !hasLeft(before, cluster))
+    for (const peer of left.filter(({ cluster }) => cluster !== host.cluster)) {
+      this.#world.after(SPREAD_MS, () => this.#links.close(host, peer))
+    }
+    const proven = listUpTo(chain.members, chain.tip.height - 1)
+    if (proven.changes.length <= this.proven.changes.length) return
+    this.proven = proven
+    this.#world.directory.learnMembers(proven)
+    this.#world.after(SPREAD_MS, () => {
+      for (const a of hosts) for (const b of hosts) if (a.cluster < b.cluster) this.#links.open(a, b)
+    })
+  }
+
+  /**
+   * The owners of all voters sign the change, each in a transaction of its own, as soon as version 3 of the rules is in force. Calls `done` when
+   * it is executed, and a promoted observer has become a voter.
+   */
+  change(planned: PlannedChange, done: () => void = () => {}): void {
+    const list = this.#furthest().chain.members
+    const change = nextChange(list, this.#motionOf(planned, list))
+    const signers = new Set<string>([
+      ...newestSet(list).voters,
+      ...(planned.kind === 'leaves' ? [planned.cluster] : []),
+    ])
+    const send = () => {
+      const { chain } = this.#furthest()
+      if (chain.members.changes.length >= change.number) {
+        if (planned.kind === 'promote') this.#activate(planned.cluster as ClusterId, done)
+        else done()
+        return
+      }
+      this.#world.after(AGAIN_MS, send)
+      if (rulesAt(chain.votes, chain.tip.height) < 3) return
+      for (const owner of [...signers].map((signer) => ownerOf(signer as ClusterId))) {
+        const signatures = [{ key: keyOf(owner), signature: new Uint8Array(64) }]
+        this.#send(owner, { kind: 'sign-change', change, signatures })
+      }
+    }
+    send()
+  }
+
+  /** MB5: as the daemon of its master does. */
+  #activate(cluster: ClusterId, done: () => void): void {
+    if (newestSet(this.#furthest().chain.members).voters.includes(cluster)) {
+      done()
+      return
+    }
+    this.#world.after(AGAIN_MS, () => this.#activate(cluster, done))
+    for (const { node, alive, frozen, state } of this.#world.nodesOf(cluster)) {
+      if (!alive || frozen || !isLeading(state) || state.recovery !== null) continue
+      if (memberIn(newestSet(state.chain.members), cluster)?.promotion == null) continue
+      this.#send(node, { kind: 'activate', cluster, height: tipHeight(state) })
+    }
+  }
+
+  #motionOf(planned: PlannedChange, list: MemberList): Motion {
+    if (planned.kind === 'policy') {
+      return { kind: 'policy', policy: { ...newestSet(list).policy, heartbeatBlockMs: planned.heartbeatBlockMs } }
+    }
+    const member = this.#world.clusters.find(({ cluster }) => cluster === planned.cluster)!
+    const { cluster } = member
+    if (planned.kind === 'admit') return { kind: 'admit', member }
+    if (planned.kind !== 'promote') return { kind: 'remove', cluster, reason: planned.kind }
+    return { kind: 'promote', cluster, nodeKeys: this.#world.nodesOf(cluster).map(({ node }) => keyOf(node)) }
+  }
+
+  #send(sender: NodeId, action: MemberAction): void {
+    this.#sent += 1
+    const until = (tipHeight(this.#furthest()) + 10_000) as Height
+    this.#world.resubmit(memberTransaction(this.#world.genesis.network, sender, `m${this.#sent}`, action, until))
+  }
+
+  #furthest(): NodeState {
+    return [...this.#world.hosts.values()]
+      .map(({ state }) => state)
+      .reduce((a, b) => (tipHeight(b) > tipHeight(a) ? b : a))
+  }
+}
