@@ -20,6 +20,9 @@ export const ERROR_CODES = {
   PASSPHRASE_WRONG: { owner: 'config', status: 500 },
   SIGNER_FAILED: { owner: 'config', status: 500 },
   NOT_VOTING: { owner: 'config', status: 503 },
+  LAYOUT_FRAGILE: { owner: 'config', status: 500 },
+  DRILL_REFUSED: { owner: 'config', status: 500 },
+  DRILL_FAILED: { owner: 'config', status: 500 },
 
   // client: the sender of the transaction or request acts
   BAD_REQUEST: { owner: 'client', status: 400 },

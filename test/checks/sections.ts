@@ -95,6 +95,7 @@ export function fullParts(seed: number): readonly Section[] {
     { name: 'founding', needs: ['softhsm', 'opensc'], files: long('founding') },
     { name: 'languages', needs: ['java', 'python-cryptography'], files: long('languages', 'subscribe') },
     { name: 'sites', needs: ['iproute2', 'socat'], files: long('sites', 'silent-names') },
+    { name: 'drills', files: long('drill*') },
     { name: 'restarts', files: long('restarts*', 'old-disk', 'mixed-versions') },
     {
       name: 'operations',

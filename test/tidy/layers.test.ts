@@ -28,6 +28,7 @@ const RUNTIME_FOLDERS = [
   'network',
   'daemon',
   'backup',
+  'drill',
   'local-network',
   'demo',
   'cli',

@@ -19,6 +19,10 @@ const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   ],
   join: ['baton join --token-file c1.token --data /var/lib/baton/c1-n4 --node c1-n4 --host c1-n4.x.example.org'],
   switchover: ['baton switchover c1 --to c1-n2', 'baton switchover c1 --at 2026-11-30T02:00:00Z'],
+  drill: [
+    'baton drill c1 --hold 10m --key ann.key.json',
+    "baton drill --site x --token c1.token --token c2.token --key ann.key.json --stop './power.sh off' --start './power.sh on'",
+  ],
   pause: ["baton pause c1 --for 2h --reason 'firewall'"],
   'policy change': [
     "baton policy change --cluster c1 --durability required --standbys 2 --reason 'third site' --dry-run",

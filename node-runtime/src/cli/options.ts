@@ -1,5 +1,6 @@
 /** Options and arguments that commands of several groups take. */
 import { type Command, InvalidArgumentError } from 'commander'
+import { collect } from './node-urls.ts'
 
 export function wholeNumber(text: string): number {
   if (!/^\d{1,9}$/.test(text) || Number(text) === 0) throw new InvalidArgumentError('It must be a whole number from 1.')
@@ -17,6 +18,22 @@ export function asOperator(command: Command): Command {
     .option('--authority-url <url>', 'address of the control plane (default: $BATON_AUTHORITY_URL)')
     .option('--token <file>', 'file with the operator token (default: $BATON_OPERATOR_TOKEN_FILE)')
     .option('--json', 'print JSON')
+}
+
+/** Options of a command that looks at the whole network (`source-options.ts`). */
+export function withSources(command: Command): Command {
+  return command
+    .option(
+      '--url <address>',
+      'API address of a node; repeat it for more (default: $BATON_URL, or what the control plane knows)',
+      collect,
+    )
+    .option('--authority-url <url>', 'address of the control plane (default: $BATON_AUTHORITY_URL)')
+    .option(
+      '--token <file>',
+      'file with an operator token; repeat it for more clusters (default: $BATON_OPERATOR_TOKEN_FILE)',
+      collect,
+    )
 }
 
 /** Any user of a host can see the arguments of its processes, so there are safer ways to give a join token. */

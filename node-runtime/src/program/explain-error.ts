@@ -54,6 +54,18 @@ export const EXPLANATIONS: Readonly<Record<ErrorCode, Explanation>> = {
     why: 'the cluster does not vote in the chain of its engine, or no node can tell that it does',
     remedy: 'the first line of `baton status` says why, and `baton explain CLUSTER` shows the engine of each node',
   },
+  LAYOUT_FRAGILE: {
+    why: 'after one of the losses that `baton network check` goes through, the chain stops until somebody repairs it',
+    remedy: 'add members, nodes or sites, or move nodes; `baton network check` names each loss and its cause',
+  },
+  DRILL_REFUSED: {
+    why: 'the drill has not begun, because the network could not bear it now or the drill could not be proven; no master was moved',
+    remedy: 'mend what the message names; `baton drill --dry-run` checks it again',
+  },
+  DRILL_FAILED: {
+    why: 'the drill was interrupted, or has not met its objectives',
+    remedy: 'the report lists the deviations, and says whether the network is whole again',
+  },
   SIGNER_FAILED: {
     why: 'the command of --signer-command did not return a signature of its key',
     remedy:

@@ -64,7 +64,7 @@ test('[FO1, FO2, FO3] four banks follow the page to a running network', { timeou
     {
       command: 'baton network review',
       at: 'c1',
-      shows: /x +the chain pauses.*\n +y +the chain continues/,
+      shows: /x +the chain pauses.*\n +y +the chain pauses/,
       after: compare,
     },
     { command: 'baton control-plane write', at: 'neutral' },

@@ -261,8 +261,8 @@ test('[FO3] a member reads the terms that the assembler has chosen, and what the
   ]
   expect(siteLosses(fragile)).toEqual([
     { site: 'x', chain: 'stops', lost: ['c1', 'c2'] },
-    { site: 'y', chain: 'continues', lost: ['c3'] },
-    { site: 'z', chain: 'continues', lost: ['c3'] },
+    { site: 'y', chain: 'pauses', lost: ['c3'] },
+    { site: 'z', chain: 'pauses', lost: ['c3'] },
   ])
   expect(warningsOf(fragile, TERMS.authorityUrl)).toEqual([
     expect.stringContaining('the loss of site x stops the chain'),

@@ -210,10 +210,12 @@ function addExport(program: Command): void {
 function addVerify(program: Command): void {
   program
     .command('verify')
-    .description('check a saved proof, a backup or a data folder; needs only genesis, and no node')
+    .description(
+      'check a saved proof, the report of a drill, a backup or a data folder; needs only genesis, and no node',
+    )
     .argument(
       '<path>',
-      'backup or data folder of a node; or a file that `baton query --save`, `baton block --save` or the console has saved',
+      'backup or data folder of a node; a report of `baton drill`; or a file that `baton query --save`, `baton block --save` or the console has saved',
     )
     .option('--genesis <file>', 'genesis document, from a source that you trust', 'genesis.json')
     .option(...APPLICATION_OPTION)

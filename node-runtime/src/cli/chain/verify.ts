@@ -3,11 +3,12 @@
 import { open, stat } from 'node:fs/promises'
 import { BatonError } from '@baton/shared/errors'
 import { reasonOf } from '../../config/file-error.ts'
+import { DRILL_REPORT } from './verify/drill-report.ts'
 import { FOLDER } from './verify/folder.ts'
 import { PROOF } from './verify/proof.ts'
 import type { Given, Verifiable, VerifyOptions } from './verify/verifiable.ts'
 
-const KINDS: readonly Verifiable[] = [PROOF, FOLDER]
+const KINDS: readonly Verifiable[] = [PROOF, DRILL_REPORT, FOLDER]
 const START_BYTES = 256
 
 /** @throws BatonError CONFIG_UNREADABLE; BAD_REQUEST for a file of no known kind; PROOF_INVALID, STORAGE_DAMAGED */

@@ -4,7 +4,7 @@ import { ENGINES } from '../../demo/options.ts'
 import { guarded, list } from '../../program/command-io.ts'
 import { ENCODING_OPTION, encodingOption } from '../encoding-option.ts'
 import { collect } from '../node-urls.ts'
-import { externalKeyOptions, OWNER_KEY_OPTION, wholeNumber } from '../options.ts'
+import { externalKeyOptions, OWNER_KEY_OPTION, wholeNumber, withSources } from '../options.ts'
 
 export const HEADING = 'Create a network:'
 
@@ -112,6 +112,18 @@ function addNetwork(program: Command): void {
     .action(
       guarded(async (config, options) => (await import('./network-firewall.ts')).networkFirewall(config, options)),
     )
+  withSources(network.command('check'))
+    .description(
+      'go through every loss of one host, two hosts, a site, a link between sites and the control plane; fail if one stops the chain',
+    )
+    .argument(
+      '[folder]',
+      'folder written by `baton network init` or `baton network assemble` (default: the running network)',
+    )
+    .option('--control-plane-site <site>', 'site that a control plane on a host of your own is lost with')
+    .option('--relay-apart', 'assume that all nodes have a relay at a third place, so that links go around a cut')
+    .option('--json', 'print one JSON object with all losses')
+    .action(guarded(async (folder, options) => (await import('./network-check.ts')).networkCheck(folder, options)))
   addFounding(network)
 }
 

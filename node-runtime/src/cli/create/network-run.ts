@@ -1,14 +1,13 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { closeSync, existsSync, openSync, readdirSync } from 'node:fs'
+import { closeSync, existsSync, openSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
-import { BatonError } from '@baton/shared/errors'
 import { formatAddress } from '../../config/address.ts'
 import { reasonOf } from '../../config/file-error.ts'
-import { loadConfig } from '../../config/load.ts'
 import type { NodeConfig } from '../../config/types.ts'
 import { isOnThisHost } from '../../network/next-steps.ts'
+import { configsIn } from '../../network/node-configs.ts'
 import { print } from '../../program/command-io.ts'
 import { ENTRY } from '../../program/entry.ts'
 import { FINAL_STATUSES } from '../../program/exit-status.ts'
@@ -43,10 +42,8 @@ export async function networkRun(folder: string, { controlPlane }: NetworkRunOpt
   shieldOutput()
   // The network belongs to its terminal.
   const stopped = stopSignal([...SERVICE_STOP_SIGNALS, 'SIGHUP'])
-  const ended = [...others, ...nodes.map(({ file, config }) => nodePart(file, config))].map((part) =>
-    keep(part, stopped),
-  )
-  const rows = nodes.map(({ config }) => [config.cluster, config.node, config.site, formatAddress(config.listen.api)])
+  const ended = [...others, ...nodes.map(nodePart)].map((part) => keep(part, stopped))
+  const rows = nodes.map((config) => [config.cluster, config.node, config.site, formatAddress(config.listen.api)])
   print(formatTable([['CLUSTER', 'NODE', 'SITE', 'API'], ...rows]))
   print(
     `\nEach node logs to ${folder}/nodes/NODE/node.log, and node.pid there names its process. Ctrl-C stops the network.`,
@@ -76,30 +73,9 @@ async function keep(part: Part, stopped: AbortSignal): Promise<void> {
   }
 }
 
-interface ConfiguredNode {
-  readonly file: string
-  readonly config: NodeConfig
-}
-
-function configsIn(folder: string): readonly ConfiguredNode[] {
-  const nodes = join(folder, 'nodes')
-  const files = existsSync(nodes) ? readdirSync(nodes).map((name) => join(nodes, name, 'baton.toml')) : []
-  const found = files.filter((file) => existsSync(file)).sort()
-  if (found.length === 0) {
-    throw new BatonError('CONFIG_UNREADABLE', `${folder} has no nodes`, {
-      remedy: 'name the folder that `baton network init` wrote with --out',
-    })
-  }
-  return found.map((file) => {
-    const config = loadConfig(file)
-    if (config.ok) return { file, config: config.value }
-    throw config.error
-  })
-}
-
 /** Only if the nodes expect the control plane on this machine. */
-function controlPlaneOf(folder: string, nodes: readonly ConfiguredNode[]): readonly Part[] {
-  const url = nodes[0]!.config.authorityUrl
+function controlPlaneOf(folder: string, nodes: readonly NodeConfig[]): readonly Part[] {
+  const url = nodes[0]!.authorityUrl
   if (url === null) return []
   const { protocol, port } = new URL(url)
   const controlPlane = join(folder, 'control-plane')
@@ -110,7 +86,7 @@ function controlPlaneOf(folder: string, nodes: readonly ConfiguredNode[]): reado
   return [{ name: 'the control plane', args, logFile: join(controlPlane, 'control-plane.log') }]
 }
 
-function nodePart(file: string, { node }: NodeConfig): Part {
+function nodePart({ node, file }: NodeConfig): Part {
   return {
     name: node,
     args: ['run', '--config', file],

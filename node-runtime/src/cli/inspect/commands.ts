@@ -2,7 +2,7 @@
 import type { Command } from 'commander'
 import { guarded, list } from '../../program/command-io.ts'
 import { collect, DEFAULT_URL } from '../node-urls.ts'
-import { asOperator, wholeNumber, wholeNumberFromZero } from '../options.ts'
+import { asOperator, wholeNumber, wholeNumberFromZero, withSources } from '../options.ts'
 
 const STATUS_URL_HELP = `API address of any node, host:port; several show only these nodes (default: $BATON_URL, the node of this host, or ${DEFAULT_URL})`
 
@@ -28,22 +28,10 @@ function addStatus(program: Command): void {
 }
 
 function addConsole(program: Command): void {
-  program
-    .command('console')
+  withSources(program.command('console'))
     .description('serve the web console on this machine; the operator tokens stay out of the browser')
-    .option(
-      '--url <address>',
-      'API address of a node; repeat it for more (default: $BATON_URL, or what the control plane knows)',
-      collect,
-    )
     .option('--genesis <file>', 'genesis document from which proofs are checked (default: that of a node)')
     .option('--port <port>', 'port on 127.0.0.1 (default: a free one)', wholeNumber)
-    .option('--authority-url <url>', 'address of the control plane (default: $BATON_AUTHORITY_URL)')
-    .option(
-      '--token <file>',
-      'file with an operator token; repeat it for more clusters (default: $BATON_OPERATOR_TOKEN_FILE)',
-      collect,
-    )
     .action(guarded(async (options) => (await import('./console.ts')).runConsole(options)))
 }
 

@@ -1,8 +1,8 @@
 /** Commands of operators, which change a running cluster through its arbiter (ID7). */
 import type { Command } from 'commander'
-import { guarded } from '../../program/command-io.ts'
+import { guarded, list } from '../../program/command-io.ts'
 import { collect } from '../node-urls.ts'
-import { asOperator, wholeNumberFromZero } from '../options.ts'
+import { asOperator, wholeNumberFromZero, withSources } from '../options.ts'
 
 const YES = ['--yes', 'do not ask for confirmation'] as const
 
@@ -11,6 +11,7 @@ export const HEADING = 'Operate a cluster:'
 export function addCommands(program: Command): void {
   addSwitchover(program)
   addFailover(program)
+  addDrill(program)
   addPause(program)
   addResume(program)
   addEvictAndClear(program)
@@ -36,6 +37,35 @@ function addFailover(program: Command): void {
     .option('--no-wait', 'do not wait for the new master')
     .option(...YES)
     .action(guarded(async (cluster, options) => (await import('./failover.ts')).failover(cluster, options)))
+}
+
+function addDrill(program: Command): void {
+  withSources(program.command('drill'))
+    .description(
+      'move clusters or a site to their standbys, run there, return, and write a signed report; with --stop, by a real crash',
+    )
+    .argument(
+      '[clusters...]',
+      'the clusters that take part (default with --site: all that the drill of the site affects)',
+    )
+    .option('--site <site>', 'leave this site')
+    .option('--key <file>', 'client key that signs the probes and the report; not needed for --dry-run')
+    .option('--genesis <file>', 'genesis document, from which the proofs are checked', 'genesis.json')
+    .option('--application <file>', "module of the network's own application, to prove its queries")
+    .option('--out <folder>', 'new folder for the report (default: drill-DATE-TIME)')
+    .option('--hold <span>', 'how long to run on the standbys; at most 1d', '5m')
+    .option('--max-outage <span>', 'give up when a probe waits longer', '15s')
+    .option('--max-switch <span>', 'give up when a cluster needs longer to vote with its new master', '1m')
+    .option('--max-return <span>', 'time for the network to become whole again, and for --stop; at most 1h', '10m')
+    .option('--stop <command>', 'shell command that really stops the hosts of the nodes in $BATON_NODES')
+    .option('--start <command>', 'shell command that starts them again; it may run more than once')
+    .option('--despite <clusters>', 'other members, separated by commas, that may lack redundancy', list)
+    .option('--finish <folder>', 'return the masters and write the report of a drill whose host was lost')
+    .option('--reason <text>', 'reason for the report and the event log')
+    .option('--dry-run', 'show the plan and what speaks against it, and change nothing')
+    .option(...YES)
+    .option('--json', 'print JSON')
+    .action(guarded(async (clusters, options) => (await import('./drill.ts')).drill(clusters, options)))
 }
 
 function addPause(program: Command): void {

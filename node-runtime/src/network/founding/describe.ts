@@ -8,7 +8,7 @@ import { siteLosses } from './risks.ts'
 
 const LOSS = {
   continues: 'the chain continues',
-  pauses: 'the chain pauses until standbys have taken over',
+  pauses: 'the chain pauses, then continues without the site',
   stops: 'THE CHAIN STOPS until the site is back',
 } as const
 

@@ -44,7 +44,8 @@ export interface HandedIn {
 }
 
 const FORMAT = 'baton-founding/1'
-const [GENESIS_FILE, FOUNDING_FILE] = ['genesis.json', 'founding.json']
+const GENESIS_FILE = 'genesis.json'
+export const FOUNDING_FILE = 'founding.json'
 const FILE_BYTES = LIMITS.clusters * MEMBER_FILE_BYTES
 
 const foundingSchema = z.strictObject({

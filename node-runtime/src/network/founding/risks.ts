@@ -1,11 +1,15 @@
 /** What stops the chain of a founding. */
 import { quorum } from '@baton/shared/core/ledger/types'
+import { NO_LOSS } from '@baton/shared/insight/cluster-outcome'
+import { type LayoutCluster, overviewOfLayout } from '@baton/shared/insight/layout'
+import { explainLoss } from '@baton/shared/insight/loss'
+import { sitesOf } from '@baton/shared/insight/overview'
 import { isLoopback, parseAddress } from '../../config/address.ts'
 import type { Declared } from '../member-file.ts'
 
 export interface SiteLoss {
   readonly site: string
-  /** `pauses`: until standbys have taken over. `stops`: until the site is back. */
+  /** `pauses`: until standbys have taken over, and masters have dropped the standbys there. `stops`: until the site is back. */
   readonly chain: 'continues' | 'pauses' | 'stops'
   /** The members that cannot vote until the site is back. */
   readonly lost: readonly string[]
@@ -13,20 +17,17 @@ export interface SiteLoss {
 
 /** With each master at its home, the site of the founder. */
 export function siteLosses(members: readonly Declared[]): readonly SiteLoss[] {
-  const spare = members.length - quorum(members.length)
-  const sites = [...new Set(members.flatMap(({ nodes }) => nodes.map(({ site }) => site)))].sort()
-  return sites.map((site) => {
-    const lost = members.filter((member) => !survives(member, site))
-    const silent = members.filter((member) => lost.includes(member) || member.nodes[0]!.site === site)
-    const chain = lost.length > spare ? 'stops' : silent.length > spare ? 'pauses' : 'continues'
-    return { site, chain, lost: lost.map(({ cluster }) => cluster) }
+  const overview = overviewOfLayout({ network: members[0]!.network, clusters: members.map(layoutOf) })
+  return sitesOf(overview.clusters.flatMap(({ nodes }) => nodes)).map((site) => {
+    const { chain, clusters } = explainLoss(overview, { ...NO_LOSS, sites: [site] })
+    const lost = clusters.filter(({ silentMs }) => silentMs === null).map(({ cluster }) => cluster)
+    return { site, chain: chain === 'stalls' ? 'pauses' : chain === 'continues' ? chain : 'stops', lost }
   })
 }
 
-function survives({ nodes, arbiter, policy }: Declared, lostSite: string): boolean {
-  const left = nodes.filter(({ site }) => site !== lostSite).length
-  if (arbiter === 'majority' && 2 * left <= nodes.length) return false
-  return left > (policy.durability === 'required' ? policy.syncReplicas : 0)
+function layoutOf({ cluster, ownerKey, policy, arbiter, nodes }: Declared): LayoutCluster {
+  const majority = arbiter === 'majority' ? { arbiter: { kind: arbiter, members: nodes } } : {}
+  return { cluster, ownerKeys: [ownerKey], founder: nodes[0]!.node, policy, nodes, ...majority }
 }
 
 export function warningsOf(members: readonly Declared[], authorityUrl: string): readonly string[] {

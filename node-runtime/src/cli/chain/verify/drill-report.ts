@@ -1,0 +1,30 @@
+import { readFile } from 'node:fs/promises'
+import { en } from '../../../drill/report/en.ts'
+import { invalid } from '../../../drill/report/proven.ts'
+import { verifyReport } from '../../../drill/report/report.ts'
+import { scenarioLine, untestedLines } from '../../../drill/report/sentences.ts'
+import { REPORT_START } from '../../../drill/report/signed-file.ts'
+import { describeReport } from '../../../drill/report/terminal.ts'
+import { print, printJson } from '../../../program/command-io.ts'
+import { trusted } from '../proving.ts'
+import type { Verifiable } from './verifiable.ts'
+
+/** Above a drill of the largest network, with all its bounds used up. */
+const REPORT_BYTES_MAX = 256 * 1024 * 1024
+
+export const DRILL_REPORT: Verifiable = {
+  name: 'a report of `baton drill`, as HTML or JSON',
+  fits: ({ start }) => REPORT_START.test(start),
+  async verify({ path, bytes }, options) {
+    if (bytes > REPORT_BYTES_MAX) throw invalid(`it has ${bytes} bytes, and a report at most ${REPORT_BYTES_MAX}`)
+    const trust = await trusted(options.genesis, options.application)
+    const report = await verifyReport(await readFile(path), trust)
+    const { plan, key, steps, findings } = report
+    if (options.json) return printJson({ kind: 'drill', network: plan.network, key, plan, findings })
+    print(`valid: report of drill ${plan.id} in network ${plan.network}, begun ${new Date(steps[0]!.at).toISOString()}`)
+    print(scenarioLine(plan, en))
+    print(describeReport(report))
+    for (const line of untestedLines(report, en)) print(`not tested: ${line}`)
+    print('not checked: the times, events and result hashes are what the signer has recorded')
+  },
+}

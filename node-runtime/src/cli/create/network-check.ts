@@ -1,0 +1,62 @@
+/** `baton network check`: what the chain does after each loss, for a folder or for a running network (DR7). */
+import { BatonError } from '@baton/shared/errors'
+import { overviewOfLayout } from '@baton/shared/insight/layout'
+import { type Overview, sitesOf } from '@baton/shared/insight/overview'
+import { Sources } from '../../console/local/sources.ts'
+import { countOf, describeLosses } from '../../drill/check/describe.ts'
+import { checkLosses, isSurvived, type Surroundings } from '../../drill/check/every-loss.ts'
+import { readLayout } from '../../drill/check/read-layout.ts'
+import { problemLines } from '../../drill/redundancy.ts'
+import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
+import { quoted } from '../../text/invisible.ts'
+import { type SourceOptions, sourcesOptionsOf } from '../source-options.ts'
+
+export interface NetworkCheckOptions extends OutputOptions, SourceOptions, Surroundings {}
+
+/** @throws BatonError LAYOUT_FRAGILE; BAD_REQUEST, CONFIG_UNREADABLE, CONFIG_INVALID, UNREACHABLE, UNAUTHENTICATED */
+export async function networkCheck(folder: string | undefined, options: NetworkCheckOptions): Promise<void> {
+  const { controlPlaneSite, json } = options
+  const overview = folder === undefined ? await running(options) : await planned(folder, options)
+  const nodes = overview.clusters.flatMap((facts) => facts.nodes)
+  const sites: readonly string[] = sitesOf(nodes)
+  if (controlPlaneSite !== undefined && !sites.includes(controlPlaneSite)) {
+    throw new BatonError('BAD_REQUEST', `--control-plane-site: no node is at site ${quoted(controlPlaneSite)}`, {
+      remedy: `give one of ${sites.join(', ')}; leave the option out if the control plane is at a place of its own`,
+    })
+  }
+  const losses = checkLosses(overview, options)
+  const fatal = losses.filter((loss) => !isSurvived(loss))
+  const problems = folder === undefined ? problemLines(overview) : []
+  if (json) printJson({ network: overview.network, survives: fatal.length === 0, problems, losses })
+  else {
+    const size = `${overview.clusters.length} clusters, ${nodes.length} nodes, sites ${sites.join(', ')}`
+    print(
+      [`${overview.network}, ${folder === undefined ? 'as it runs now' : 'as planned'}: ${size}`, ...problems].join(
+        '\n',
+      ),
+    )
+    print(`\n${describeLosses(losses)}`)
+  }
+  if (fatal.length > 0)
+    throw fragile(
+      fatal.some(({ chain }) => chain === 'stops'),
+      `${countOf(fatal)} of ${countOf(losses)}`,
+    )
+}
+
+function fragile(stops: boolean, share: string): BatonError {
+  if (stops) return new BatonError('LAYOUT_FRAGILE', `the chain does not survive ${share} losses`)
+  return new BatonError('LAYOUT_FRAGILE', `it is unknown whether the chain survives ${share} losses`, {
+    remedy: 'give --authority-url and --token: only the control plane knows the standbys of other members',
+  })
+}
+
+async function planned(folder: string, { url, authorityUrl, token }: SourceOptions): Promise<Overview> {
+  if ((url ?? authorityUrl ?? token) === undefined) return overviewOfLayout(await readLayout(folder))
+  throw new BatonError('BAD_REQUEST', 'give either a folder, or the address of a running network')
+}
+
+async function running(options: NetworkCheckOptions): Promise<Overview> {
+  const sources = new Sources(sourcesOptionsOf(options))
+  return sources.look().finally(() => sources.close())
+}

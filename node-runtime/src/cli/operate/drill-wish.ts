@@ -1,0 +1,91 @@
+/** Reads the options of `baton drill`. */
+import { randomBytes } from 'node:crypto'
+import { statSync } from 'node:fs'
+import { resolve } from 'node:path'
+import { BatonError } from '@baton/shared/errors'
+import { LIMITS } from '@baton/shared/limits'
+import type { Settings } from '../../drill/journal.ts'
+import type { Wish } from '../../drill/plan.ts'
+import type { OutputOptions } from '../../program/command-io.ts'
+import { parseDuration } from '../duration.ts'
+import { type SourceOptions, tokenFilesOf } from '../source-options.ts'
+
+export interface DrillOptions extends OutputOptions, SourceOptions {
+  readonly site?: string
+  readonly key?: string
+  readonly genesis: string
+  readonly application?: string
+  readonly out?: string
+  readonly hold: string
+  readonly maxOutage: string
+  readonly maxSwitch: string
+  readonly maxReturn: string
+  readonly stop?: string
+  readonly start?: string
+  readonly despite?: readonly string[]
+  readonly finish?: string
+  readonly reason?: string
+  readonly dryRun?: boolean
+  readonly yes?: boolean
+}
+
+/** @throws BatonError BAD_REQUEST */
+export function wishOf(clusters: readonly string[], options: DrillOptions): Omit<Wish, 'operators'> {
+  const { site = null, stop = '', start = '', despite = [] } = options
+  const reason = options.reason?.trim().toWellFormed() || null
+  if (clusters.length === 0 && site === null) throw wrong('name a cluster, or a site with --site')
+  const isCrash = (options.stop ?? options.start) !== undefined
+  if (isCrash && (stop.trim() === '' || start.trim() === ''))
+    throw wrong('a crash needs both commands: --stop and --start')
+  if ((reason?.length ?? 0) > LIMITS.operatorTextCharacters) {
+    throw wrong(`--reason has more than ${LIMITS.operatorTextCharacters} characters`)
+  }
+  if (options.key === undefined && options.dryRun !== true) {
+    throw new BatonError('BAD_REQUEST', 'a drill needs a key that signs its probes and its report', {
+      remedy: 'give --key FILE; `baton key create --out FILE` makes one',
+    })
+  }
+  return {
+    id: randomBytes(8).toString('hex'),
+    clusters,
+    site,
+    despite,
+    reason,
+    commands: isCrash ? { stop, start } : null,
+    holdMs: spanOf('--hold', options.hold, '1d'),
+    bounds: {
+      outageMs: spanOf('--max-outage', options.maxOutage, '10m'),
+      switchMs: spanOf('--max-switch', options.maxSwitch, '10m'),
+      returnMs: spanOf('--max-return', options.maxReturn, '1h'),
+    },
+  }
+}
+
+/** @param reached the addresses, also if they are from the environment @throws BatonError BAD_REQUEST */
+export function settingsOf(options: DrillOptions, reached: Pick<Settings, 'authorityUrl' | 'url'>): Settings {
+  const { key, genesis, application } = options
+  return {
+    directory: process.cwd(),
+    ...reached,
+    token: tokenFilesOf(options).map((file) => lasting('--token', file)),
+    key: lasting('--key', key!),
+    genesis: lasting('--genesis', genesis),
+    ...(application === undefined ? {} : { application: resolve(application) }),
+  }
+}
+
+function lasting(option: string, file: string): string {
+  const path = resolve(file)
+  if (statSync(path, { throwIfNoEntry: false })?.isFile() && !/^\/(dev\/(fd|stdin)|proc)\b/.test(path)) return path
+  throw wrong(`${option} must be a file: if the drill is killed, another process reads it again`)
+}
+
+function spanOf(option: string, text: string, most: string): number {
+  const ms = parseDuration(option, text)
+  if (ms > parseDuration(option, most)) throw wrong(`${option} ${text} is more than ${most}`)
+  return ms
+}
+
+function wrong(message: string): BatonError {
+  return new BatonError('BAD_REQUEST', message, { remedy: 'see `baton drill --help`' })
+}

@@ -1,0 +1,174 @@
+/** `baton drill`: rehearses the loss of masters on a live network, and writes a signed report. */
+import { join, resolve } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
+import type { KeyPair } from '@baton/shared/crypto/keys'
+import { BatonError, messageOf } from '@baton/shared/errors'
+import { refuseExisting } from '../../config/whole-output.ts'
+import { writeNewFiles } from '../../config/write-files.ts'
+import { Access } from '../../drill/access.ts'
+import { gatherEvidence } from '../../drill/gather.ts'
+import { Journal, type Settings } from '../../drill/journal.ts'
+import type { Wish } from '../../drill/plan.ts'
+import { type Prepared, prepareDrill } from '../../drill/prepare.ts'
+import { reportFiles, reportOf } from '../../drill/report/report.ts'
+import type { Report } from '../../drill/report/signed-file.ts'
+import { describePlan, describeReport, describeStep } from '../../drill/report/terminal.ts'
+import { beginDrill, runDrill, takeOver } from '../../drill/run.ts'
+import { callUnderstudy } from '../../drill/understudy.ts'
+import { loadKey } from '../../identity/load-key.ts'
+import { fail, type OutputOptions, print, printJson } from '../../program/command-io.ts'
+import { exitSoon } from '../../program/end-process.ts'
+import { shieldOutput } from '../../program/service-output.ts'
+import { shellWord } from '../../text/shell-word.ts'
+import { trusted } from '../chain/proving.ts'
+import { confirm } from '../confirm.ts'
+import { type SourceOptions, sourcesOptionsOf, tokenFilesOf } from '../source-options.ts'
+import { SERVICE_STOP_SIGNALS, stopSignal } from '../stop-signal.ts'
+import { type DrillOptions, settingsOf, wishOf } from './drill-wish.ts'
+
+/** How often the return says what it waits for. */
+const TELL_MS = 10_000
+
+/** @throws BatonError DRILL_REFUSED, DRILL_FAILED; BAD_REQUEST, UNAUTHENTICATED, UNREACHABLE, GENESIS_INVALID, STORAGE_FAILED */
+export async function drill(clusters: readonly string[], options: DrillOptions): Promise<void> {
+  if (options.finish !== undefined) return finish(clusters, options)
+  const asked = wishOf(clusters, options)
+  const folder = resolve(
+    options.out ?? `drill-${new Date().toISOString().slice(0, 19).replace('T', '-').replaceAll(':', '')}`,
+  )
+  refuseExisting(folder)
+  const pair = options.key === undefined ? null : await loadKey(options.key)
+  const { access, given } = await connect(options)
+  try {
+    const wish = { ...asked, operators: given.tokens.map(({ operator }) => operator) }
+    const prepared = await prepareDrill(access, wish)
+    showPlan(prepared, options)
+    if (options.dryRun === true) return
+    const settings = settingsOf(options, { authorityUrl: given.authorityUrl, url: [...given.urls] })
+    await run(access, await confirmed(access, wish, prepared, options), { pair: pair!, settings, folder }, options)
+  } finally {
+    await access.close()
+  }
+}
+
+async function connect(options: SourceOptions & Pick<Settings, 'genesis' | 'application'>) {
+  // With a token, there is an address of the control plane, or an error that asks for it.
+  const authorityUrl = options.authorityUrl ?? process.env.BATON_AUTHORITY_URL ?? ''
+  const read = sourcesOptionsOf({ ...options, authorityUrl, token: tokenFilesOf(options) })
+  const given = { ...read, authorityUrl: read.authorityUrl! }
+  return { access: new Access(given, await trusted(options.genesis, options.application)), given }
+}
+
+/** @throws BatonError DRILL_REFUSED */
+function showPlan(prepared: Prepared, { json, dryRun }: DrillOptions): void {
+  const { plan, stallMs, refusals } = prepared
+  if (json !== true) print(describePlan(prepared))
+  else if (dryRun === true) printJson({ plan, stallMs, refusals })
+  refuse(refusals)
+  if (json !== true && dryRun === true) print('dry run: the drill could begin now. Nothing was changed.')
+}
+
+function refuse(refusals: readonly string[]): void {
+  if (refusals.length === 0) return
+  throw new BatonError('DRILL_REFUSED', ['the drill cannot begin:', ...refusals].join('\n  '), {
+    details: { refusals },
+  })
+}
+
+/** A person may take long to confirm a crash, so the network is checked again. */
+async function confirmed(access: Access, wish: Wish, prepared: Prepared, { yes }: DrillOptions): Promise<Prepared> {
+  if (prepared.plan.crash === null || yes === true) return prepared
+  await confirm(prepared.plan.network, yes)
+  const now = await prepareDrill(access, wish)
+  refuse(
+    isDeepStrictEqual(now.plan, prepared.plan) ? now.refusals : ['The network has changed since the plan was shown.'],
+  )
+  return now
+}
+
+async function run(
+  access: Access,
+  prepared: Prepared,
+  { pair, settings, folder }: { readonly pair: KeyPair; readonly settings: Settings; readonly folder: string },
+  options: OutputOptions,
+): Promise<void> {
+  const { beginning, probers } = await beginDrill(access, prepared, pair)
+  const journal = await Journal.create(folder, { ...beginning, settings })
+  const { interrupted, tell } = attend(journal, options)
+  const dismiss = await callUnderstudy(folder, options.json === true)
+  await runDrill(access, journal, { probers, interrupted, tell })
+  await conclude(access, journal, async () => pair, options)
+  dismiss()
+  await exitSoon()
+}
+
+async function finish(clusters: readonly string[], options: DrillOptions): Promise<void> {
+  if (clusters.length > 0 || options.site !== undefined || options.dryRun === true) {
+    throw new BatonError('BAD_REQUEST', '--finish takes the plan from its folder, and has no dry run')
+  }
+  const journal = new Journal(resolve(options.finish!))
+  const { settings } = journal.beginning
+  // Tokens may have expired while the host was lost.
+  const token = options.token?.map((file) => resolve(file)) ?? settings.token
+  process.chdir(settings.directory)
+  const { access } = await connect({ ...settings, token, url: settings.url.length === 0 ? undefined : settings.url })
+  await takeOver(access, journal, attend(journal, options).tell)
+  await conclude(access, journal, () => loadKey(settings.key), options)
+  await exitSoon()
+}
+
+/** From now on the drill shows its steps, and outlives its terminal. */
+function attend(journal: Journal, { json }: OutputOptions) {
+  shieldOutput()
+  const say = (text: string, data: object) => process.stderr.write(`${json === true ? JSON.stringify(data) : text}\n`)
+  journal.onStep = (step) => say(describeStep(step), step)
+  let toldAt = performance.now()
+  const tell = (waitsFor: readonly string[]) => {
+    if (performance.now() - toldAt < TELL_MS) return
+    toldAt = performance.now()
+    say(`          ${waitsFor.join(' ')}`, { waitsFor })
+  }
+  return { interrupted: stopSignal([...SERVICE_STOP_SIGNALS, 'SIGHUP']), tell }
+}
+
+/** Never throws: it sets the exit status. */
+async function conclude(
+  access: Access,
+  journal: Journal,
+  keyOf: () => Promise<KeyPair>,
+  { json }: OutputOptions,
+): Promise<void> {
+  try {
+    const report = await writeReport(access, journal, await keyOf())
+    const { plan, key, findings } = report
+    if (json === true) printJson({ folder: journal.folder, id: plan.id, key, findings })
+    else print(`\n${describeReport(report)}\nThe report: ${join(journal.folder, 'report.html')}`)
+    if (findings.verdict !== 'passed') fail(notPassed(report), json)
+  } catch (error) {
+    const remedy = `mend that, then run: baton drill --finish ${shellWord(journal.folder)}`
+    const code = error instanceof BatonError ? error.code : 'INTERNAL'
+    fail(new BatonError(code, `the drill has no report: ${messageOf(error)}`, { remedy, cause: error }), json)
+  }
+}
+
+async function writeReport(access: Access, journal: Journal, pair: KeyPair): Promise<Report> {
+  if (pair.publicKey !== journal.beginning.key) {
+    throw new BatonError(
+      'IDENTITY_INVALID',
+      `${journal.beginning.settings.key} is not the key that has signed the probes`,
+    )
+  }
+  const report = await reportOf(await gatherEvidence(access, journal), access.trusted)
+  writeNewFiles(journal.folder, await reportFiles(report, pair))
+  journal.remove()
+  return report
+}
+
+function notPassed({ plan, findings: { verdict, isWhole } }: Report): BatonError {
+  const what = verdict === 'failed' ? 'has failed' : 'was interrupted'
+  if (isWhole) return new BatonError('DRILL_FAILED', `the drill ${what}; the network is whole`)
+  const back = plan.parts.map(({ cluster, home }) => `baton switchover ${cluster} --to ${home.node}`)
+  return new BatonError('DRILL_FAILED', `the drill ${what}, and THE NETWORK IS NOT WHOLE`, {
+    remedy: `mend what \`baton status\` shows, then return the masters: ${back.join('; ')}`,
+  })
+}

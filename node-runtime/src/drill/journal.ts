@@ -1,0 +1,145 @@
+/**
+ * DR5: what a drill has done so far, one JSON line each, so that another process can return the masters and write the report. One process at a time has
+ * the journal. A line that cannot be written stays in memory: a full disk must not keep the masters away.
+ */
+import { closeSync, fdatasyncSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { BatonError } from '@baton/shared/errors'
+import * as id from '@baton/shared/id-schemas'
+import { parseJson } from '@baton/shared/json-text'
+import { z } from 'zod'
+import { type FolderLock, lockFile } from '../adapters/sqlite/folder-lock.ts'
+import { inWords } from '../adapters/sqlite/lock-holder.ts'
+import { reasonOf } from '../config/file-error.ts'
+import { writeNewFolder } from '../config/write-files.ts'
+import { type Plan, type Probe, planSchema, probeSchema, type Step, stepSchema } from './format.ts'
+
+const FILE = 'journal.jsonl'
+const LOCK = 'journal.lock'
+
+/** The options of the command that the next process needs. Paths are absolute, and no secret is among them. */
+const settingsSchema = z.strictObject({
+  directory: z.string(),
+  authorityUrl: z.string(),
+  url: z.array(z.string()),
+  token: z.array(z.string()),
+  key: z.string(),
+  genesis: z.string(),
+  application: z.string().optional(),
+})
+
+const beginningSchema = z.strictObject({
+  settings: settingsSchema,
+  plan: planSchema,
+  key: id.publicKey,
+  keyProof: z.string(),
+  addresses: z.array(z.strictObject({ node: id.nodeId, url: z.string() })),
+  /** In the order of `plan.parts`. */
+  firsts: z.array(z.strictObject({ probe: probeSchema, proof: z.string(), lastEvent: id.count.nullable() })),
+})
+
+const entrySchema = z.union([
+  z.strictObject({ step: stepSchema }),
+  z.strictObject({ cluster: id.clusterId, probe: probeSchema }),
+  z.strictObject({ cluster: id.clusterId, unanswered: probeSchema.pick({ at: true, ms: true }) }),
+])
+
+export type Settings = z.infer<typeof settingsSchema>
+export type Beginning = z.infer<typeof beginningSchema>
+type Entry = z.infer<typeof entrySchema>
+
+export class Journal {
+  readonly folder: string
+  readonly beginning: Beginning
+  readonly plan: Plan
+  readonly steps: Step[] = []
+  /** Why a line is not on disk; null while all are. */
+  failure: string | null = null
+  onStep: (step: Step) => void = () => undefined
+  readonly #probes: Exclude<Entry, { step: Step }>[] = []
+  readonly #lock: FolderLock
+  readonly #file: number
+
+  /** @throws BatonError CONFIG_INVALID when the folder exists, STORAGE_FAILED */
+  static async create(folder: string, beginning: Beginning): Promise<Journal> {
+    await writeNewFolder(folder, async (path) => writeFileSync(join(path, FILE), JSON.stringify(beginning)))
+    return new Journal(folder)
+  }
+
+  /** @throws BatonError BAD_REQUEST when the folder has no journal, or its drill still runs */
+  constructor(folder: string) {
+    this.folder = folder
+    this.beginning = beginningIn(folder)
+    this.plan = this.beginning.plan
+    this.#lock = lockFile(join(folder, LOCK), (holder) => {
+      return new BatonError('BAD_REQUEST', `${inWords(holder).who} still runs the drill of ${folder}`, {
+        remedy: 'wait for its report. SIGTERM makes that process return the masters now',
+      })
+    })
+    for (const line of linesIn(folder).slice(1)) {
+      // The line that a killed process was writing is not whole.
+      const entry = parseJson(entrySchema, line, 'BAD_REQUEST', FILE)
+      if (entry.ok) this.#remember(entry.value)
+    }
+    this.#file = openSync(join(folder, FILE), 'a')
+  }
+
+  note(step: Omit<Step, 'at'>): void {
+    const dated = { at: Date.now(), ...step }
+    this.add({ step: dated })
+    this.onStep(dated)
+  }
+
+  /** Probes do not wait for the disk, which would count as an outage. */
+  add(entry: Entry): void {
+    this.#remember(entry)
+    try {
+      writeFileSync(this.#file, `\n${JSON.stringify(entry)}`)
+      if ('step' in entry) fdatasyncSync(this.#file)
+    } catch (error) {
+      this.failure ??= `${join(this.folder, FILE)} cannot be written: ${reasonOf(error)}`
+    }
+  }
+
+  /** @param part its place in the plan */
+  probesOf(part: number): { readonly probes: Probe[]; readonly unanswered: Pick<Probe, 'at' | 'ms'> | null } {
+    const own = this.#probes.filter(({ cluster }) => cluster === this.plan.parts[part]!.cluster)
+    const probes = own.flatMap((entry) => ('probe' in entry ? entry.probe : []))
+    const [unanswered = null] = own.flatMap((entry) => ('unanswered' in entry ? entry.unanswered : []))
+    return { probes: [this.beginning.firsts[part]!.probe, ...probes], unanswered }
+  }
+
+  close(): void {
+    closeSync(this.#file)
+    this.#lock.release()
+  }
+
+  /** Once the report has it all. */
+  remove(): void {
+    for (const name of [FILE, LOCK]) rmSync(join(this.folder, name), { force: true })
+  }
+
+  #remember(entry: Entry): void {
+    if ('step' in entry) this.steps.push(entry.step)
+    else this.#probes.push(entry)
+  }
+}
+
+function beginningIn(folder: string): Beginning {
+  const beginning = parseJson(beginningSchema, linesIn(folder)[0]!, 'BAD_REQUEST', join(folder, FILE))
+  if (beginning.ok) return beginning.value
+  throw new BatonError(beginning.code, beginning.why, {
+    remedy: 'start the stopped nodes, and return each master with `baton switchover`',
+  })
+}
+
+function linesIn(folder: string): readonly string[] {
+  try {
+    return readFileSync(join(folder, FILE), 'utf8').split('\n')
+  } catch (cause) {
+    throw new BatonError('BAD_REQUEST', `${folder} has no drill to finish: ${FILE}: ${reasonOf(cause)}`, {
+      remedy: 'name the folder of --out. If it has a report, the drill has ended',
+      cause,
+    })
+  }
+}

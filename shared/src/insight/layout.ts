@@ -1,0 +1,58 @@
+/** The overview that a network will have when all its nodes run, for `explainLoss` before it is deployed. */
+import { byPriority } from '../core/registry/eligibility/electable.ts'
+import type { Genesis, GenesisCluster } from '../genesis.ts'
+import type { NodeId, SiteId, UnixMs } from '../ids.ts'
+import { type ClusterFacts, type NodeFacts, namesOf, type Overview, unknownCluster } from './overview.ts'
+
+export interface LayoutNode {
+  readonly node: NodeId
+  readonly site: SiteId
+  readonly priority: number
+  readonly noFailover?: boolean
+  /** `host:port`. */
+  readonly address?: string
+}
+
+/** Its founder is its master. */
+export interface LayoutCluster extends GenesisCluster {
+  readonly nodes: readonly LayoutNode[]
+}
+
+export interface Layout extends Pick<Genesis, 'network' | 'preferredSite'> {
+  readonly clusters: readonly LayoutCluster[]
+  readonly noControlPlane?: boolean
+}
+
+export function overviewOfLayout({ network, preferredSite, clusters, noControlPlane = false }: Layout): Overview {
+  return {
+    network,
+    at: 0 as UnixMs,
+    node: null,
+    controlPlaneUp: !noControlPlane,
+    noControlPlane,
+    chain: null,
+    clusters: clusters.map(wholeCluster),
+    preferredSite: preferredSite ?? null,
+  }
+}
+
+function wholeCluster(cluster: LayoutCluster): ClusterFacts {
+  const { founder } = cluster
+  const standbys = standbysOf(cluster)
+  const nodes = cluster.nodes.map(({ node, site, address = null, noFailover = false }): NodeFacts => {
+    const role = node === founder ? 'master' : standbys.includes(node) ? 'standby' : 'ordinary'
+    const well = { up: true, links: null, height: 0, lag: 0, bar: null, health: [] }
+    return { node, site, role, apiAddress: address, obstacles: namesOf({ 'no-failover': noFailover }), ...well }
+  })
+  return { ...unknownCluster(cluster), source: 'member', master: { node: founder, epoch: 1, since: null }, nodes }
+}
+
+/** As a master at its home site chooses them: those at another site first (EL7). */
+function standbysOf({ founder, nodes, policy }: LayoutCluster): readonly NodeId[] {
+  const home = nodes.find(({ node }) => node === founder)?.site
+  return nodes
+    .filter(({ node, noFailover }) => node !== founder && noFailover !== true)
+    .sort((a, b) => Number(a.site === home) - Number(b.site === home) || byPriority(a, b))
+    .slice(0, policy.syncReplicas)
+    .map(({ node }) => node)
+}

@@ -1,0 +1,81 @@
+/** Drills of other kinds of clusters: with an engine, and with their own arbiter. */
+import { appendFileSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { exportPrivateJwk } from '@baton/shared/crypto/keys'
+import { expect, onTestFinished, test } from 'vitest'
+import type { NetworkFiles } from '../../../node-runtime/src/network/init.ts'
+import { DrillHost } from '../../support/e2e/drill.ts'
+import { E2eNetwork, type E2eOptions } from '../../support/e2e/network.ts'
+import { keepSampleDrill, sampleKey } from '../../support/samples/drill.ts'
+
+const TIMEOUT = { timeout: 300_000 }
+
+async function started(options: E2eOptions) {
+  const network = await E2eNetwork.start({ preset: 'wan', policy: { settleTimeMs: 1_000 }, ...options })
+  const host = new DrillHost(network)
+  onTestFinished(() => host.end().finally(() => network.stop()))
+  await host.writeTokens()
+  writeFileSync(host.at('ann.key.json'), await exportPrivateJwk(await sampleKey()))
+  const drill = async (options: string) => (await host.type(`baton drill c1 --token c1.token ${options}`).ended).output
+  await expect.poll(() => drill('--dry-run'), { timeout: 60_000, interval: 1_000 }).toContain('could begin')
+  return { network, host, drill }
+}
+
+/** A node takes part in the chain while it has a file in `members`, and cannot begin to while `broken` has one. */
+function withEngine({ folder, nodes }: NetworkFiles): void {
+  const commands = {
+    fence: 'true',
+    promote: `test ! -e ${folder}/broken/$BATON_NODE && sleep 2 && touch ${folder}/members/$BATON_NODE`,
+    demote: `rm -f ${folder}/members/$BATON_NODE`,
+    probe: 'true',
+  }
+  for (const name of ['members', 'broken']) mkdirSync(join(folder, name))
+  const lines = Object.entries(commands).map(([name, line]) => `${name} = ${JSON.stringify(['sh', '-c', line])}`)
+  for (const { configFile } of nodes) appendFileSync(configFile, `\n[engine]\nkind = "exec"\n${lines.join('\n')}\n`)
+}
+
+test(
+  '[DR2, DR4] a drill waits until the engine of the new master takes part, and gives up if it does not',
+  TIMEOUT,
+  async () => {
+    const { network, host, drill } = await started({ clusters: [2], rules: 2, prepare: withEngine })
+    const file = (name: string, node: string) => join(network.files.folder, name, node)
+    expect(await drill('--key ann.key.json --hold 2s --out engine')).toContain('PASSED')
+    const { steps, findings } = await host.report('engine')
+    expect(steps.find(({ kind }) => kind === 'moved')?.ms).toBeGreaterThan(2_000)
+    expect(findings.untested).toContainEqual({ code: 'engine', names: ['c1'] })
+    expect(existsSync(file('members', 'c1-n1'))).toBe(true)
+    keepSampleDrill(host.at('genesis.json'), host.at('engine', 'report.json'))
+
+    writeFileSync(file('broken', 'c1-n2'), '')
+    const failing = host.type('baton drill c1 --token c1.token --key ann.key.json --max-switch 8s --out broken')
+    await failing.says(/The drill gives up:/)
+    rmSync(file('broken', 'c1-n2'))
+    expect((await failing.ended).output).toMatch(/FAILED.*c1 does not vote with another master.*The network is whole/)
+    expect(existsSync(file('members', 'c1-n1'))).toBe(true)
+  },
+)
+
+test(
+  '[DR3, DR5] a cluster with its own arbiter and the first ledger rules is drilled with the control plane, and without it until Ctrl-C',
+  TIMEOUT,
+  async () => {
+    const { network, host, drill } = await started({ clusters: [3], majorities: ['c1'], rules: 1 })
+    expect(await drill('--key ann.key.json --hold 1s --out mirrored')).toContain('PASSED')
+    const urls = network.files.nodes.map(({ apiAddress }) => apiAddress)
+    const nodes = `--authority-url http://${urls[1]} --url ${urls.join()}`
+    const crash = "--yes --stop './power.sh off' --start './power.sh on'"
+    const running = host.type(
+      `baton drill c1 --token c1.token --key ${network.files.owners[0]!.keyFile} ${nodes} ${crash} --out own`,
+    )
+    await running.says(/carry the load/)
+    process.kill(running.pid, 'SIGINT')
+    expect((await running.ended).output).toContain('the drill was interrupted; the network is whole')
+    const { findings } = await host.report('own')
+    expect(findings).toMatchObject({
+      signerAdmittedBy: ['c1'],
+      clusters: [{ lost: [], after: { master: expect.stringMatching(/n[13]/) } }],
+    })
+    expect(findings.untested).toContainEqual({ code: 'no-events', names: ['c1'] })
+  },
+)

@@ -1,0 +1,124 @@
+import { toUtf8 } from '@baton/shared/crypto/bytes'
+import { generateKeyPair } from '@baton/shared/crypto/keys'
+import fc from 'fast-check'
+import { expect, test } from 'vitest'
+import type { Evidence } from '../../../node-runtime/src/drill/format.ts'
+import { findingsOf } from '../../../node-runtime/src/drill/report/findings.ts'
+import { openProofs } from '../../../node-runtime/src/drill/report/proven.ts'
+import { reportFiles, reportOf, verifyReport } from '../../../node-runtime/src/drill/report/report.ts'
+import { type Report, signedJson } from '../../../node-runtime/src/drill/report/signed-file.ts'
+import { describeReport } from '../../../node-runtime/src/drill/report/terminal.ts'
+import { times } from '../../checks/long.ts'
+import { seedOr } from '../../checks/seed.ts'
+import { sampleDrill, sampleKey } from '../../support/samples/drill.ts'
+
+const { genesis, report: text } = sampleDrill()
+const trusted = { genesis }
+const pair = await sampleKey()
+const report = await verifyReport(toUtf8(text), trusted)
+const proven = await openProofs(report, trusted)
+const files = await reportFiles(report, pair)
+const INVALID = { code: 'PROOF_INVALID' }
+const OTHER = 'f'.repeat(64)
+
+// biome-ignore lint/suspicious/noExplicitAny: the tests write what the types forbid
+type Change = (report: any) => unknown
+
+function changed(change: Change): Report {
+  const copy = structuredClone(report)
+  change(copy)
+  return copy
+}
+
+test('[DR6] each file of a report verifies from genesis, and from no other genesis', async () => {
+  expect(report.findings).toMatchObject({
+    verdict: 'passed',
+    isWhole: true,
+    clusters: [{ lost: [], cause: 'planned' }],
+  })
+  expect(files.find(({ path }) => path === 'report.json')?.content).toBe(text)
+  for (const { content } of files) expect(await verifyReport(toUtf8(content), trusted)).toEqual(report)
+  const other = { genesis: { ...genesis, createdAt: '2020-01-01T00:00:00.000Z' } }
+  await expect(verifyReport(toUtf8(text), other)).rejects.toThrow('another genesis')
+})
+
+test.each(files)('[DR6] $path does not verify with a byte changed, added or removed', async ({ content }) => {
+  const bytes = Buffer.from(content)
+  // The signature and the end are the places that nothing else protects.
+  const place = fc.oneof(
+    fc.nat(160),
+    fc.nat(bytes.length - 1),
+    fc.integer({ min: bytes.length - 12, max: bytes.length - 1 }),
+  )
+  const property = fc.asyncProperty(place, fc.integer({ min: 1, max: 255 }), async (at, bits) => {
+    const [before, after] = [bytes.subarray(0, at), bytes.subarray(at + 1)]
+    for (const between of [[bytes[at]! ^ bits], [bytes[at]!, bits], []]) {
+      await expect(verifyReport(Buffer.concat([before, Buffer.from(between), after]), trusted)).rejects.toMatchObject(
+        INVALID,
+      )
+    }
+  })
+  await fc.assert(property, { seed: seedOr(1), numRuns: times(2_000, 30) })
+  for (const windows of [`\uFEFF${content}`, content.replace('\n', '\r\n')]) {
+    await expect(verifyReport(toUtf8(windows), trusted)).rejects.toMatchObject(INVALID)
+  }
+})
+
+test('[DR6] another key cannot sign a report again', async () => {
+  const stranger = await generateKeyPair()
+  const again = await signedJson({ ...report, key: stranger.publicKey }, stranger)
+  await expect(verifyReport(toUtf8(again), trusted)).rejects.toMatchObject(INVALID)
+})
+
+test.each<[string, Change]>([
+  ['an objective', ({ plan }) => (plan.bounds.outageMs += 1)],
+  ['the kind of drill', ({ plan }) => (plan.crash = { nodes: ['c1-n1'], stop: 'off', start: 'on' })],
+  ['a probe', ({ records }) => (records[0].probes[2].id = OTHER)],
+  ['the list of probes', ({ records }) => records[0].probes.splice(2, 1)],
+  ['a proof', ({ records }) => (records[0].proofs.record = records[0].proofs.before)],
+  ['the clusters', ({ records }) => records.pop()],
+  ['the findings', ({ findings }) => (findings.clusters[0].outageMs = 0)],
+  ['the evidence under the findings', ({ steps }) => steps.pop()],
+])('[DR3, DR6] the signer cannot change %s afterwards', async (_, change) => {
+  await expect(verifyReport(toUtf8(await signedJson(changed(change), pair)), trusted)).rejects.toMatchObject(INVALID)
+})
+
+test('[DR3] a probe that was acknowledged and is not in the record is named as lost', async () => {
+  const evidence = changed(({ records: [{ probes }] }) => probes.push({ ...probes.at(-1), id: OTHER }))
+  const failed = await reportOf(evidence, trusted)
+  expect(failed.findings).toMatchObject({ verdict: 'failed', clusters: [{ lost: [OTHER] }] })
+  expect((await reportFiles(failed, pair))[0]!.content).toContain(`Lost: <code>${OTHER}</code>`)
+})
+
+test.each<[string, Change]>([
+  ['outage', ({ records, plan }) => (records[0].probes[1].ms = plan.bounds.outageMs + 1)],
+  ['unanswered', ({ records }) => (records[0].unanswered = { at: 1, ms: 1 })],
+  ['not-whole', ({ steps }) => (steps.at(-1).kind = 'not-whole')],
+  ['late-return', ({ steps, plan }) => (steps.at(-1).at += plan.bounds.returnMs)],
+  ['results-differ', ({ results }) => (results.nodes[1].result = OTHER)],
+  ['no-result', ({ results }) => (results.nodes[1].result = null)],
+  ['events-broken', ({ records }) => records[0].events.splice(1, 1)],
+  ['no-crash', ({ plan }) => (plan.crash = { nodes: [], stop: '', start: '' })],
+])('[DR6] a drill has failed by the deviation %s', (code, change) => {
+  expect(findingsOf(changed(change), proven)).toMatchObject({ verdict: 'failed', deviations: [{ code }] })
+})
+
+test.each([
+  ['unproven', 'record'],
+  ['move-unproven', 'away'],
+])('[DR6] a missing proof is the deviation %s', async (code, proof) => {
+  const evidence: Evidence = changed(({ records }) => (records[0].proofs[proof] = null))
+  expect((await reportOf(evidence, trusted)).findings).toMatchObject({ verdict: 'failed', deviations: [{ code }] })
+})
+
+test('[DR6] the words of operators and commands stay text, on the page and in a terminal', async () => {
+  const words = '</script><img src=x onerror="alert(1)"><script type="application/json" id="report">\u001b[2J\n'
+  const said = await reportOf(
+    changed(({ steps }) => steps.splice(1, 0, { at: steps[0].at, kind: 'stop-failed', detail: words })),
+    trusted,
+  )
+  const [page] = await reportFiles(said, pair)
+  expect(page!.content.match(/<img|<\/?script/g)).toEqual(['<script', '</script'])
+  expect((await verifyReport(toUtf8(page!.content), trusted)).findings.gaveUp?.detail).toBe(words)
+  expect(describeReport(said)).not.toContain('\u001b')
+})
