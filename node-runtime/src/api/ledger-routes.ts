@@ -79,7 +79,8 @@ export function ledgerRoutes(app: Hono<NodeRequest>, ports: ApiPorts): void {
   get('GET /v1/blocks/latest', (reading) => blockAnswer(reading, null))
   get('GET /v1/blocks/:height', (reading, { height }) => blockAnswer(reading, height))
   get('GET /v1/blocks/:height/header', ({ chain, read }, { height }) => read(() => headerAnswer(chain, height)))
-  get('GET /v1/members', ({ chain, read }) => read((tip) => membersAnswer(chain, tip)))
+  get('GET /v1/members', ({ chain, read }) => read((tip) => answerOf(() => chain.members(tip))))
+  get('GET /v1/members/proofs', ({ chain, read }, { after }) => read(() => answerOf(() => chain.changeProofs(after))))
   app.get('/v1/query', async ({ req: request, env }) => {
     const { path } = parametersOf('GET /v1/query', request)
     const source = sourceOf(env.incoming)
@@ -232,8 +233,8 @@ function unlessLacking<Value>(read: () => Value): Value | null {
   }
 }
 
-function* membersAnswer(chain: ChainService, tip: Height): LongWork<Answer> {
-  const found = chain.members(tip)
+function* answerOf(find: () => unknown): LongWork<Answer> {
+  const found = find()
   yield
   return answerJson(200, found)
 }

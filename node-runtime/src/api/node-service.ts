@@ -259,9 +259,11 @@ export interface MastersAnswer {
   readonly unseen?: readonly Pick<KnownNode, 'cluster' | 'node'>[]
   /** Notices of owners about keys since genesis (ID1). */
   readonly notices?: readonly Jws[]
+  /** How many changes of the members this node has executed. Missing: none. */
+  readonly changes?: number
 }
 
-/** `GET /v1/members`. Nothing in it is proven: the proofs of the changes come with `GET /v1/masters`. */
+/** `GET /v1/members`. Nothing in it is proven: `GET /v1/members/proofs` has the proofs of the changes. */
 export interface MembersAnswer {
   readonly height: Height
   /** The newest set. It decides the blocks from `set.from` on. */
@@ -297,6 +299,8 @@ export interface ChainService {
   /** The header of a block, with everything that proves it from genesis. Null when this node does not have it. */
   header(height: Height): DecidedHeader | null
   members(tip: Height): MembersAnswer
+  /** A page of the proofs of the changes after this number (MB6). */
+  changeProofs(after: number): { readonly changes: readonly Jws[]; readonly more: boolean }
 }
 
 /** Takes the transactions of clients, on the main thread. */

@@ -26,6 +26,8 @@ export function height(least = 1, or = '') {
   return whole(least, Number.MAX_SAFE_INTEGER, what) as z.ZodType<number> as z.ZodType<Height>
 }
 
+export const changeNumber = whole(0, Number.MAX_SAFE_INTEGER, 'the number of a change: give a whole number from 0')
+
 export function limit(most: number) {
   return whole(1, most, `a number from 1 to ${most}`)
 }

@@ -3,7 +3,7 @@ import { jws } from '@baton/shared/id-schemas'
 import type { Height } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import { z } from 'zod'
-import { account, height, limit, place, queryPath, transactionId } from './parameters.ts'
+import { account, changeNumber, height, limit, place, queryPath, transactionId } from './parameters.ts'
 
 export interface Route {
   /** The name of the method in a generated client. */
@@ -96,6 +96,11 @@ export const ROUTES = {
     query: z.object({ path: queryPath.describe('KIND/KEY, such as `record/invoice-1`.') }),
   },
   'GET /v1/members': { id: 'getMembers', summary: 'The members, their changes, and the changes that lack signatures' },
+  'GET /v1/members/proofs': {
+    id: 'getChangeProofs',
+    summary: 'What proves the changes of the members from genesis, the oldest first',
+    query: z.strictObject({ after: changeNumber.default(0).describe('The last change that the reader has.') }),
+  },
   'GET /v1/masters': { id: 'getMasters', summary: 'The masters and nodes that this node knows' },
   'GET /v1/status': { id: 'getStatus', summary: 'The state of this node' },
   'GET /v1/overview': { id: 'getOverview', summary: 'The network as this node sees it, for the console' },

@@ -13,8 +13,8 @@ import { type CheckedHeader, checkStoredBlock, checkStoredHeader } from '@baton/
 import { readRoots } from '@baton/shared/core/ledger/state/stored-chain'
 import type { Block } from '@baton/shared/core/ledger/types'
 import { finish } from '@baton/shared/core/long-work'
-import type { Trust } from '@baton/shared/crypto/authority-keys'
 import { sha256 } from '@baton/shared/crypto/hash-node'
+import type { BookTrust } from '@baton/shared/crypto/notice-book'
 import type { Hash, Height } from '@baton/shared/ids'
 import type { ChainReader } from '@baton/shared/ports/node-store'
 import type { SignedMessage } from '@baton/shared/ports/signing'
@@ -41,7 +41,7 @@ export interface CheckedBlocks {
 /** @throws BatonError STORAGE_DAMAGED with the first bad height */
 export async function checkBlocks(
   chain: ChainReader,
-  trust: Trust,
+  trust: BookTrust,
   genesis: Hash,
   progress: (height: number) => void,
 ): Promise<CheckedBlocks> {
@@ -74,7 +74,7 @@ class Walk {
   /** Only the result of genesis is unknown here: it depends on the application, and the certificate of block 1 covers it. */
   #before: { readonly height: number; readonly hash: Hash; readonly result: Hash | null }
 
-  constructor(chain: ChainReader, trust: Trust, genesis: Hash) {
+  constructor(chain: ChainReader, trust: BookTrust, genesis: Hash) {
     this.#chain = chain
     this.#ports = { genesis: trust, hash: sha256, credentials: new Credentials(trust) }
     this.#before = { height: 0, hash: genesis, result: null }
@@ -129,10 +129,9 @@ class Walk {
   async #tokensAfter({ header, credentials }: Block): Promise<TokenTable> {
     const { height } = header
     const isSnapshot = height === this.lacks?.to
-    if (isSnapshot) this.tokens = await tokensAfter(this.#ports, null, credentialsChangedAt(this.#chain, height))
-    else if (this.tokens === null || credentials.length > 0) {
-      this.tokens = await tokensAfter(this.#ports, this.tokens, credentials)
-    }
+    this.tokens = isSnapshot
+      ? await tokensAfter(this.#ports, null, height, credentialsChangedAt(this.#chain, height))
+      : await tokensAfter(this.#ports, this.tokens, height, credentials)
     if (this.tokens.hash !== header.tokens) throw new Error('the token table is not the one that the block names')
     const row = tokenHistoryRow(this.tokens, height, (isSnapshot ? 0 : (this.tokenRows.at(-1) ?? 0)) as Height)
     const stored = this.#chain.stateValue(row.key)

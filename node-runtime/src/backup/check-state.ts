@@ -20,6 +20,7 @@ import {
   VOTES_KEY,
   votesIn,
 } from '@baton/shared/core/ledger/execution/rules-votes'
+import { changeProofKey } from '@baton/shared/core/ledger/proofs/change-proof'
 import { bucketHash, findLeaf, LEAF_BYTES } from '@baton/shared/core/ledger/state/bucket'
 import { HISTORY_KEY } from '@baton/shared/core/ledger/state/first-block'
 import {
@@ -42,6 +43,9 @@ import type { CheckedBlocks } from './check-blocks.ts'
 /** In between, the process can take a signal. */
 const ENTRIES_AT_ONCE = 4_096
 
+/** `changes`: how many proofs of changes of the members were checked. */
+type Checked = CheckedBlocks & { readonly changes: number }
+
 export interface CheckedState {
   /** In the state tree. */
   readonly entries: number
@@ -53,7 +57,7 @@ export interface CheckedState {
 export async function checkState(
   stored: StoredFolder,
   genesis: Genesis,
-  blocks: CheckedBlocks,
+  blocks: Checked,
   progress: (entries: number, all: number) => void,
 ): Promise<CheckedState> {
   const { chain } = stored
@@ -85,8 +89,11 @@ function isGathered(key: string): boolean {
 }
 
 /** Tells the entries that were checked with their blocks. */
-function keysOfBlocks(tip: Height, { tokenRows, lacks }: CheckedBlocks): (key: string) => boolean {
-  const rows = new Set(tokenRows.map(historyKey))
+function keysOfBlocks(tip: Height, { tokenRows, lacks, changes }: Checked): (key: string) => boolean {
+  const rows = new Set([
+    ...tokenRows.map(historyKey),
+    ...Array.from({ length: changes }, (_, at) => changeProofKey(at + 1)),
+  ])
   return (key) => {
     const height = Number(key.slice(key.lastIndexOf('/') + 1)) as Height
     const isChecked = height >= 1 && height <= tip && (lacks === null || height < lacks.from || height >= lacks.to)

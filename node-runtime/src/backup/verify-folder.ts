@@ -1,10 +1,13 @@
 /** BK3: checks a data folder or a backup with genesis alone, and changes nothing in it. */
+
 import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { storedChangeProofs } from '@baton/shared/core/ledger/proofs/change-proof'
 import { readRoots } from '@baton/shared/core/ledger/state/stored-chain'
-import type { Trust } from '@baton/shared/crypto/authority-keys'
+import { changeNotice } from '@baton/shared/crypto/change-notice'
 import { sha256 } from '@baton/shared/crypto/hash-node'
+import type { BookTrust } from '@baton/shared/crypto/notice-book'
 import { BatonError } from '@baton/shared/errors'
 import type { Genesis } from '@baton/shared/genesis'
 import { genesisHash } from '@baton/shared/genesis-schema'
@@ -18,6 +21,7 @@ import { storedNotices } from '../config/stored-notices.ts'
 import { firstPredecessor } from '../daemon/host/folder-owner.ts'
 import { believed } from '../identity/known-notices.ts'
 import { type CheckedBlocks, checkBlocks } from './check-blocks.ts'
+import { checkChanges } from './check-changes.ts'
 import { type CheckedState, checkState } from './check-state.ts'
 import { asDamage, damage } from './damage.ts'
 import { copyDataFolder, hasJournal, requireReadable, whileUnchanged } from './data-folder.ts'
@@ -85,17 +89,18 @@ async function verifyCopy(folder: string, asked: Asked) {
 async function verifyDatabases(folder: string, asked: Asked): Promise<Omit<VerifiedFolder, 'backup'>> {
   try {
     using stored = new StoredFolder(folder)
-    return await check(stored, await trustIn(folder, asked.genesis), asked)
+    return await check(stored, await trustIn(folder, stored, asked.genesis), asked)
   } catch (error) {
     throw asDamage(error)
   }
 }
 
-async function check(stored: StoredFolder, trust: Trust, { genesis, at, progress }: Asked) {
+async function check(stored: StoredFolder, trust: BookTrust, { genesis, at, progress }: Asked) {
   const { chain } = stored
   const height = chain.tip()
   checkNetwork(stored, genesis)
   if (at !== undefined && chain.block(at as Height) === null) throw notStored(at, height)
+  const changes = await checkChanges(chain, trust)
   const blocks = await checkBlocks(chain, trust, genesisHash(sha256, genesis), (done) =>
     progress('blocks', done, height),
   )
@@ -103,7 +108,7 @@ async function check(stored: StoredFolder, trust: Trust, { genesis, at, progress
   if (rows.blocks !== blocks.blocks || rows.receipts !== blocks.transactions) {
     throw damage('the database has blocks or receipts that are not part of the chain')
   }
-  const checking = checkState(stored, genesis, blocks, (done, all) => progress('state', done, all))
+  const checking = checkState(stored, genesis, { ...blocks, changes }, (done, all) => progress('state', done, all))
   const state = await checking.catch((error: unknown) => {
     throw asDamage(error, height)
   })
@@ -121,9 +126,10 @@ async function check(stored: StoredFolder, trust: Trust, { genesis, at, progress
   }
 }
 
-/** Genesis with those changes of keys in the folder that its owners have signed. */
-async function trustIn(folder: string, genesis: Genesis): Promise<Trust> {
-  return (await believed(genesis, storedNotices(folder))).trust
+/** Genesis with the changes of keys and of members that are in the folder, as far as they verify. */
+async function trustIn(folder: string, { chain }: StoredFolder, genesis: Genesis): Promise<BookTrust> {
+  const proofs = [...storedChangeProofs(chain, 0)].map(changeNotice)
+  return (await believed(genesis, [...storedNotices(folder), ...proofs])).trust
 }
 
 /** The wrong genesis is no damage. A folder of 0.1.0 names its genesis only in its first block. */

@@ -3,7 +3,7 @@ import type { UsedReference } from '@baton/shared/core/ledger/owned/references'
 import type { MemberAction } from '@baton/shared/core/members/change'
 import { BatonError, isErrorCode } from '@baton/shared/errors'
 import type { Genesis } from '@baton/shared/genesis'
-import type { Hash, NetworkId } from '@baton/shared/ids'
+import type { Hash, Jws, NetworkId } from '@baton/shared/ids'
 import type { Health, MembersAnswer, NodeStatus, QueryAnswer, Search, Submitted } from '../api/node-service.ts'
 import type { ApplicationModule } from '../application/module.ts'
 import type { SigningKey } from '../identity/signing-key.ts'
@@ -27,7 +27,7 @@ import type { SavedProof, Subject } from './proof-file.ts'
 import { queryPath } from './proof-source.ts'
 import type { ProvenBlock } from './proven-block.ts'
 import type { ProvenHistory } from './proven-history.ts'
-import { type Freshness, type Get, ProvenReads } from './proven-reads.ts'
+import { type Freshness, type Get, type ProvenMembers, ProvenReads } from './proven-reads.ts'
 import type { ProvenAnswer } from './prover.ts'
 import { withReference } from './references.ts'
 import { isNotHere, retryableCode, withDetails, worthRetrying } from './retry.ts'
@@ -47,6 +47,8 @@ export interface BatonClientOptions {
   readonly route?: Route
   /** Used to verify masters: a node can then hide a master, but not invent one (NW1). */
   readonly genesis?: Genesis
+  /** `notices` of `provenMembers`, kept from an earlier run: proofs are then verified with at least these changes of the members. */
+  readonly notices?: readonly string[]
   /** The module of the network's own application, if it has one. `provenQuery` runs its queries on proven entries of the state. */
   readonly application?: ApplicationModule
   /** Address of the control plane, which is asked for the masters when nodes do not answer. Needs `genesis` or `network`. */
@@ -119,10 +121,15 @@ export class BatonClient {
     const { refreshMs = REFRESH_MS } = options
     const nodes = () => this.#choice.all
     this.#discovery = route === 'masters' ? new Discovery({ known: this.#known, nodes, edge, refreshMs }) : null
-    this.#proven = new ProvenReads(genesis && anchorOf(genesis, options.application), this.#known, {
-      timeOf: (call) => this.#timeOf(call),
-      attempt: (time, work) => this.#attempt(time, work),
-    })
+    this.#proven = new ProvenReads(
+      genesis && anchorOf(genesis, options.application),
+      this.#known,
+      {
+        timeOf: (call) => this.#timeOf(call),
+        attempt: (time, work) => this.#attempt(time, work),
+      },
+      (options.notices ?? []) as readonly Jws[],
+    )
   }
 
   /** Route `masters`: the known masters, after a search if one is due. Empty when no node answers. */
@@ -377,6 +384,11 @@ export class BatonClient {
   /** The members and the changes that lack signatures, as one node says. Nothing is verified. */
   async members(options?: CallOptions): Promise<MembersAnswer> {
     return (await this.#get('/v1/members', options)) as MembersAnswer
+  }
+
+  /** The members at every height, verified from genesis. @throws BatonError BAD_REQUEST without `genesis`; PROOF_INVALID */
+  async provenMembers(options?: CallOptions): Promise<ProvenMembers> {
+    return this.#proven.members(takes.options(options))
   }
 
   /** Signs and submits an action about members. The commands of `baton member` make these. @internal */

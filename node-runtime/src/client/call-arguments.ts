@@ -53,6 +53,7 @@ export const CLIENT_OPTIONS = z.strictObject({
   tls: z.strictObject({ ca: orNull(pem), certificate: orNull(pem), key: orNull(pem) }).optional(),
   route: z.enum(['first', 'turn', 'masters']).optional(),
   genesis: genesis.nullish(),
+  notices: z.array(z.string()).optional(),
   application: application.optional(),
   authorityUrl: address.optional(),
   network: orNull(network),

@@ -2,7 +2,7 @@
 import type { Endpoint } from './endpoint.ts'
 import { type Hedging, hedged } from './hedge.ts'
 import type { KnownNetwork } from './known-network.ts'
-import { noticesOf, type Said, saidByEdge, saidByNode } from './said-masters.ts'
+import { askNode, noticesOf, type Said, saidByEdge } from './said-masters.ts'
 
 export interface DiscoveryOptions {
   readonly known: KnownNetwork
@@ -81,7 +81,10 @@ export class Discovery {
       ask: async (source, watch) =>
         source === edge?.endpoint
           ? askEdge((path) => source.request({ method: 'GET', path: `${edge.path}${path}`, ...watch }), known)
-          : saidByNode(await source.request({ method: 'GET', path: '/v1/masters', ...watch })),
+          : askNode(
+              (path) => source.request({ method: 'GET', path, ...watch }),
+              known.trust ? known.changes : Infinity,
+            ),
       another: () => sources.shift() ?? null,
       failed: () => true,
       isCheap: true,

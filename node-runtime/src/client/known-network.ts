@@ -1,7 +1,8 @@
 /** The masters and node addresses that a client knows (NW1). */
 
-import type { Trust } from '@baton/shared/crypto/authority-keys'
+import { memberIn, newestSet } from '@baton/shared/core/members/member-list'
 import { verifyCredential } from '@baton/shared/crypto/credential'
+import type { BookTrust } from '@baton/shared/crypto/notice-book'
 import { NoticeBook } from '@baton/shared/crypto/notice-book'
 import { hasRoomForNotice } from '@baton/shared/crypto/notice-room'
 import type { Credential } from '@baton/shared/crypto/statement-types'
@@ -44,6 +45,8 @@ export class KnownNetwork {
   /** Genesis and later notices of owners. Null without genesis: then reports are trusted without verification. */
   readonly #book: NoticeBook | null
   readonly #notices = new Map<Jws, ClusterId>()
+  /** The proofs of the changes of the members, by number. */
+  readonly #changes: Jws[] = []
   readonly #masters = new Map<ClusterId, KnownMaster>()
   readonly #urls = new Set<string>()
   /** The given addresses. A proxy may serve several nodes under one host and port. */
@@ -72,9 +75,11 @@ export class KnownNetwork {
     return this.#given.has(url)
   }
 
-  /** Sorted by cluster. */
+  /** Sorted by cluster, without those of former members. */
   get masters(): readonly KnownMaster[] {
-    return [...this.#masters.values()].sort((a, b) => (a.cluster < b.cluster ? -1 : 1))
+    const set = this.#book && newestSet(this.#book.members)
+    const isPresent = ({ cluster }: KnownMaster) => set === null || memberIn(set, cluster)?.standing !== 'former'
+    return [...this.#masters.values()].filter(isPresent).sort((a, b) => (a.cluster < b.cluster ? -1 : 1))
   }
 
   /** All given and reported addresses, in this order. */
@@ -83,13 +88,18 @@ export class KnownNetwork {
   }
 
   /** The current keys that statements are verified with; null when nothing is verified. */
-  get trust(): Trust | null {
+  get trust(): BookTrust | null {
     return this.#book?.trust ?? null
   }
 
-  /** The notices that `trust` follows from. */
+  /** The notices of owners and the proofs of changes that `trust` follows from. They are never forgotten. */
   get notices(): readonly Jws[] {
-    return [...this.#notices.keys()]
+    return [...this.#notices.keys(), ...this.#changes]
+  }
+
+  /** How many changes of the members are proven. */
+  get changes(): number {
+    return this.#changes.length
   }
 
   /** Stores the notices that verify, from any source (ID1). Returns true if one was new. */
@@ -100,6 +110,7 @@ export class KnownNetwork {
     for (const { statement, notice } of verified) {
       if (notice.kind === 'change') {
         this.#book.add(notice)
+        if (this.#book.provenChanges > this.#changes.length) this.#changes.push(statement)
         continue
       }
       const { cluster } = notice.payload

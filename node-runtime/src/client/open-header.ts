@@ -1,11 +1,9 @@
-/** Checks, from genesis alone, that the network has decided a block header. */
+/** Checks, from genesis and the proven changes since, that the network has decided a block header. */
 
-import { ZERO_HASH } from '@baton/shared/codec/hash-bytes'
 import type { DecidedHeader, OpenedHeader } from '@baton/shared/core/ledger/proofs/decided-header'
-import { foundingMembers, type MemberList } from '@baton/shared/core/members/member-list'
-import type { Trust } from '@baton/shared/crypto/authority-keys'
 import { fromBase64Url } from '@baton/shared/crypto/bytes'
 import { sha256 } from '@baton/shared/crypto/hash-node'
+import type { BookTrust } from '@baton/shared/crypto/notice-book'
 import { credential } from '@baton/shared/crypto/statement-schemas'
 import { verifyHeader } from '@baton/shared/crypto/verify-header'
 import { BatonError } from '@baton/shared/errors'
@@ -41,14 +39,10 @@ export function readSaid<Read>(schema: z.ZodType<Read>, answer: unknown): Read {
 }
 
 /** @throws BatonError PROOF_INVALID */
-export async function openHeader(genesis: Trust, said: DecidedHeader): Promise<OpenedHeader> {
-  const opened = await verifyHeader(sha256, foundersOf(genesis), genesis, said)
+export async function openHeader(trust: BookTrust, said: DecidedHeader): Promise<OpenedHeader> {
+  const opened = await verifyHeader(sha256, trust.members, trust, said)
   if (!opened.ok) throw notProven(opened.why)
   return opened.value
-}
-
-export function foundersOf({ network, authorityKeys, clusters }: Trust): MemberList {
-  return foundingMembers({ network, authorityKeys, clusters, heartbeatBlockMs: 1 }, ZERO_HASH)
 }
 
 export function notProven(why: string): BatonError {

@@ -1,7 +1,9 @@
 /** API22: a proof as a file, which anyone can verify with genesis alone. The file is a source of proofs like a node, and is trusted as little. */
+
 import { effectsOf, spelledOut } from '@baton/shared/core/ledger/built-in/effects'
 import type { Queries } from '@baton/shared/core/ledger/proofs/proven-view'
 import { toUtf8 } from '@baton/shared/crypto/bytes'
+import { changeNoticeSchema, isChangeNotice } from '@baton/shared/crypto/change-notice'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import { NoticeBook } from '@baton/shared/crypto/notice-book'
 import { BatonError } from '@baton/shared/errors'
@@ -59,7 +61,9 @@ const fileSchema = z.strictObject({
   genesis: id.hash,
   subject: subjectSchema,
   shows: z.looseObject({}),
-  notices: z.array(id.jws).max(LIMITS.notices),
+  notices: z
+    .array(z.union([id.jws, changeNoticeSchema]))
+    .refine((lines) => lines.filter((line) => !isChangeNotice(line)).length <= LIMITS.notices, 'too many'),
   evidence: z.strictObject({
     transactions: z.record(z.string(), z.unknown()),
     state: z.unknown().optional(),

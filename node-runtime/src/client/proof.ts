@@ -5,8 +5,8 @@ import type { ClusterVote } from '@baton/shared/core/ledger/blocks/cluster-votes
 import { verifyTransactionProof } from '@baton/shared/core/ledger/proofs/transaction-proof'
 import type { AnyTransaction, Receipt } from '@baton/shared/core/ledger/types'
 import { verifyInclusion } from '@baton/shared/core/merkle/merkle'
-import type { Trust } from '@baton/shared/crypto/authority-keys'
 import { sha256 } from '@baton/shared/crypto/hash-node'
+import type { BookTrust } from '@baton/shared/crypto/notice-book'
 import * as id from '@baton/shared/id-schemas'
 import type { Hash, Height } from '@baton/shared/ids'
 import { z } from 'zod'
@@ -54,11 +54,11 @@ export function transactionIn(bytes: Uint8Array): AnyTransaction | null {
 }
 
 /** @throws BatonError PROOF_INVALID when the answer does not prove the transaction */
-export async function verifyProof(genesis: Trust, wanted: Hash, answer: unknown): Promise<DecidedTransaction> {
+export async function verifyProof(trust: BookTrust, wanted: Hash, answer: unknown): Promise<DecidedTransaction> {
   const { signed, receiptBytes, proof, evidence } = readSaid(transactionProofSchema, answer)
   if (evidence === null) throw notProven('the node does not have the masters of this block')
   if (transactionId(sha256, signed) !== wanted) throw notProven('the answer has another transaction')
-  const block = await openHeader(genesis, evidence.block)
+  const block = await openHeader(trust, evidence.block)
   const { height, time, transactionsRoot } = block.header
   if (!verifyInclusion(sha256, transactionsRoot, signed, proof.transaction))
     throw notProven('the transaction is not in the block')
@@ -72,7 +72,7 @@ export async function verifyProof(genesis: Trust, wanted: Hash, answer: unknown)
     transaction: transactionIn(signed),
   }
   if (evidence.next === null) return { ...proven, receipt: null }
-  const next = await openHeader(genesis, evidence.next)
+  const next = await openHeader(trust, evidence.next)
   if (next.header.previous !== block.hash) throw notProven('the next block follows another block')
   const { result } = next.header
   if (

@@ -5,8 +5,8 @@ import type { ClusterVote } from '@baton/shared/core/ledger/blocks/cluster-votes
 import { resultHash } from '@baton/shared/core/ledger/chain'
 import type { Receipt } from '@baton/shared/core/ledger/types'
 import { merkleRoot } from '@baton/shared/core/merkle/merkle'
-import type { Trust } from '@baton/shared/crypto/authority-keys'
 import { sha256 } from '@baton/shared/crypto/hash-node'
+import type { BookTrust } from '@baton/shared/crypto/notice-book'
 import type { ClusterId, Hash, Height } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import { z } from 'zod'
@@ -45,13 +45,13 @@ const pageSchema = z.object({
 })
 
 /** @throws BatonError PROOF_INVALID when the answer does not prove the block of this height */
-export async function verifyBlock(genesis: Trust, wanted: Height, answer: unknown): Promise<ProvenBlock> {
-  return openBlock(genesis, wanted, readSaid(blockProofSchema, answer))
+export async function verifyBlock(trust: BookTrust, wanted: Height, answer: unknown): Promise<ProvenBlock> {
+  return openBlock(trust, wanted, readSaid(blockProofSchema, answer))
 }
 
 /** The first blocks of the range, without a gap. Only the last of them can lack its receipts. @throws BatonError PROOF_INVALID */
 export async function verifyBlocks(
-  genesis: Trust,
+  trust: BookTrust,
   { from, to }: BlockRange,
   answer: unknown,
 ): Promise<BlockPage<ProvenBlock>> {
@@ -63,18 +63,22 @@ export async function verifyBlocks(
   if (page.next !== next) throw notProven('it leaves out blocks')
   if (page.blocks.slice(0, -1).some(({ evidence }) => evidence?.next === null)) throw notProven('it leaves out results')
   const blocks: ProvenBlock[] = []
-  for (const [at, said] of page.blocks.entries()) blocks.push(await openBlock(genesis, (from + at) as Height, said))
+  for (const [at, said] of page.blocks.entries()) blocks.push(await openBlock(trust, (from + at) as Height, said))
   return { blocks, next }
 }
 
-async function openBlock(genesis: Trust, wanted: Height, said: z.infer<typeof blockProofSchema>): Promise<ProvenBlock> {
+async function openBlock(
+  trust: BookTrust,
+  wanted: Height,
+  said: z.infer<typeof blockProofSchema>,
+): Promise<ProvenBlock> {
   const { transactions, evidence } = said
   if (evidence === null) throw notProven('the node does not have the masters of this block')
-  const { hash, header, votes } = await openHeader(genesis, evidence.block)
+  const { hash, header, votes } = await openHeader(trust, evidence.block)
   const { height, previous, time, proposer } = header
   if (height !== wanted) throw notProven(`it is the block of height ${height}`)
   if (merkleRoot(sha256, transactions) !== header.transactionsRoot) throw notProven('it has other transactions')
-  const receipts = evidence.next === null ? null : await receiptsOf(genesis, hash, height, said)
+  const receipts = evidence.next === null ? null : await receiptsOf(trust, hash, height, said)
   const proven = transactions.map((signed, index): ProvenTransaction => {
     const id = transactionId(sha256, signed)
     const receipt = receipts?.[index] ?? null
@@ -85,12 +89,12 @@ async function openBlock(genesis: Trust, wanted: Height, said: z.infer<typeof bl
 
 /** The next block certifies the result. */
 async function receiptsOf(
-  genesis: Trust,
+  trust: BookTrust,
   block: Hash,
   height: Height,
   { transactions, receipts, parts, evidence }: z.infer<typeof blockProofSchema>,
 ): Promise<readonly Receipt[]> {
-  const next = await openHeader(genesis, evidence!.next!)
+  const next = await openHeader(trust, evidence!.next!)
   if (next.header.previous !== block) throw notProven('the next block follows another block')
   const isResult = resultHash(sha256, { ...parts, height }) === next.header.result
   if (!isResult || receipts.length !== transactions.length || merkleRoot(sha256, receipts) !== parts.receipts) {

@@ -1,8 +1,11 @@
 /** The `proven…` calls of the client: each asks one node after the other, until one of them has proven the whole answer (API21). */
+
 import { effectsOf } from '@baton/shared/core/ledger/built-in/effects'
-import type { Trust } from '@baton/shared/crypto/authority-keys'
+import { type MemberList, newestSet } from '@baton/shared/core/members/member-list'
+import { isChangeNotice, peekChangeNotice } from '@baton/shared/crypto/change-notice'
+import type { BookTrust } from '@baton/shared/crypto/notice-book'
 import { BatonError } from '@baton/shared/errors'
-import type { Hash, Height } from '@baton/shared/ids'
+import type { Hash, Height, Jws } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import type { Search } from '../api/node-service.ts'
 import { type BlockPage, type BlockRange, rangePath } from './block-range.ts'
@@ -15,7 +18,7 @@ import { nodeSource } from './proof-source.ts'
 import { type ProvenBlock, verifyBlock, verifyBlocks } from './proven-block.ts'
 import { type ProvenHistory, proveHistory } from './proven-history.ts'
 import { type ProvenAnswer, Prover } from './prover.ts'
-import { saidByNode } from './said-masters.ts'
+import { askNode } from './said-masters.ts'
 import {
   askPage,
   hasEffectFor,
@@ -41,6 +44,12 @@ export interface Freshness {
   readonly maxAgeMs?: number
 }
 
+/** The members at every height, verified from genesis. A node can hide the newest changes, but not one that this client has seen. */
+export interface ProvenMembers extends Pick<MemberList, 'sets' | 'changes'> {
+  /** What they follow from. A later client that gets these as its option `notices` refuses blocks that only former members have signed. */
+  readonly notices: readonly Jws[]
+}
+
 /** Asks the node of an attempt. */
 export type Get = (path: string) => Promise<unknown>
 
@@ -53,7 +62,7 @@ export interface Nodes {
 
 interface Attempt {
   readonly get: Get
-  readonly trust: Trust
+  readonly trust: BookTrust
   readonly prover: Prover
 }
 
@@ -63,12 +72,26 @@ export class ProvenReads {
   readonly #nodes: Nodes
   /** No state is accepted that is older than one that was returned before. */
   #height = 0
+  readonly #given: readonly Jws[]
+  #earlier: Promise<void> | null = null
 
-  /** @param anchor null without genesis */
-  constructor(anchor: Anchor | null, known: KnownNetwork, nodes: Nodes) {
+  /**
+   * @param anchor null without genesis
+   * @param notices what an earlier client has learned
+   */
+  constructor(anchor: Anchor | null, known: KnownNetwork, nodes: Nodes, notices: readonly Jws[]) {
+    this.#given = notices
     this.#anchor = anchor
     this.#known = known
     this.#nodes = nodes
+  }
+
+  async members(options?: CallOptions): Promise<ProvenMembers> {
+    this.#anchored()
+    await this.#remembered()
+    await this.#learn(this.#nodes.timeOf(options))
+    const { sets, changes } = this.#known.trust!.members
+    return { sets, changes, notices: this.#known.notices }
   }
 
   transaction(id: Hash, options?: CallOptions): Promise<ProvenTransaction> {
@@ -126,9 +149,10 @@ export class ProvenReads {
 
   async #prove<Proven>(options: CallOptions | undefined, work: (attempt: Attempt) => Promise<Proven>): Promise<Proven> {
     const { genesis } = this.#anchored()
+    await this.#remembered()
     const time = this.#nodes.timeOf(options)
     return this.#nodes.attempt(time, (get) => {
-      const overdue = performance.now() + genesis.heartbeatBlockMs + OVERDUE_MS
+      const overdue = performance.now() + newestSet(this.#known.trust!.members).policy.heartbeatBlockMs + OVERDUE_MS
       const source = nodeSource({
         get,
         getElsewhere: (path) => this.#nodes.attempt(time.forOneAttempt(), (other) => other(path)),
@@ -141,17 +165,47 @@ export class ProvenReads {
     })
   }
 
-  async #withNotices<Proven>(time: CallTime, verify: (trust: Trust) => Promise<Proven>): Promise<Proven> {
+  async #withNotices<Proven>(time: CallTime, verify: (trust: BookTrust) => Promise<Proven>): Promise<Proven> {
+    await this.#remembered()
     const trust = this.#known.trust!
+    const before = this.#known.notices.length
     try {
       return await verify(trust)
     } catch (error) {
       if (!(error instanceof BatonError) || error.code !== 'PROOF_INVALID') throw error
-      // Keys may have been replaced since genesis by notices that this client does not know yet (ID1).
-      const said = await this.#nodes.attempt(time.forOneAttempt(), (get) => get('/v1/masters')).catch(() => null)
-      if (said === null || !(await this.#known.learnNotices(saidByNode(said).notices))) throw error
+      // Keys or members may have changed since genesis, and this client does not know it yet (ID1, MB6).
+      await this.#learn(time.forOneAttempt()).catch(() => null)
+      if (this.#known.notices.length === before) throw error
       return verify(trust)
     }
+  }
+
+  #learn(time: CallTime): Promise<void> {
+    return this.#nodes.attempt(time, async (get) => {
+      const { notices } = await askNode(get, this.#known.changes)
+      await this.#known.learnNotices(notices)
+      if (!this.#hasAll(notices))
+        throw notProven(`it has no valid proof of change ${this.#known.changes + 1} of the members`)
+    })
+  }
+
+  /** Takes what an earlier client has learned. @throws BatonError BAD_REQUEST */
+  #remembered(): Promise<void> {
+    this.#earlier ??= this.#known.learnNotices(this.#given).then(() => {
+      if (this.#hasAll(this.#given)) return
+      throw new BatonError('BAD_REQUEST', `options.notices has no valid proof of change ${this.#known.changes + 1}`, {
+        remedy: 'give all `notices` that `provenMembers` has returned for this network',
+      })
+    })
+    return this.#earlier
+  }
+
+  /** Whether every change among these lines is proven. */
+  #hasAll(lines: readonly Jws[]): boolean {
+    return lines.filter(isChangeNotice).every((line) => {
+      const read = peekChangeNotice(line)
+      return read.ok && read.value.payload.change.number <= this.#known.changes
+    })
   }
 
   #anchored(): Anchor {

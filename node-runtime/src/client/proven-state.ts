@@ -3,8 +3,8 @@ import { areResultParts, type ResultParts, resultHash } from '@baton/shared/core
 import type { EntryProof } from '@baton/shared/core/ledger/proofs/queries'
 import { verifyStateProof } from '@baton/shared/core/ledger/proofs/state-proof'
 import { merkleRoot } from '@baton/shared/core/merkle/merkle'
-import type { Trust } from '@baton/shared/crypto/authority-keys'
 import { sha256 } from '@baton/shared/crypto/hash-node'
+import type { BookTrust } from '@baton/shared/crypto/notice-book'
 import type { Hash, Height } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import { z } from 'zod'
@@ -39,8 +39,8 @@ export const stateProofSchema = z.object({
 })
 
 /** @throws BatonError PROOF_INVALID */
-export async function openState(genesis: Trust, proof: z.infer<typeof stateProofSchema>): Promise<ProvenState> {
-  const { header } = await openHeader(genesis, proof.header)
+export async function openState(trust: BookTrust, proof: z.infer<typeof stateProofSchema>): Promise<ProvenState> {
+  const { header } = await openHeader(trust, proof.header)
   const entries = provenEntries(header.result, proof.result, proof.entries)
   if (entries === null) throw notProven('it differs from the state that the network agreed on')
   // Only transactions change what an application can read.

@@ -5,7 +5,7 @@
 import { executedProposals } from '@baton/shared/core/ledger/built-in/effects'
 import { type ProvenFacts, type Queries, rerunQuery } from '@baton/shared/core/ledger/proofs/proven-view'
 import type { AnyTransaction, Receipt } from '@baton/shared/core/ledger/types'
-import type { Trust } from '@baton/shared/crypto/authority-keys'
+import type { BookTrust } from '@baton/shared/crypto/notice-book'
 import { BatonError, isErrorCode } from '@baton/shared/errors'
 import { type Genesis, ownersOf } from '@baton/shared/genesis'
 import type { Hash, Height } from '@baton/shared/ids'
@@ -48,13 +48,13 @@ export interface Evidence {
 
 export class Prover {
   readonly evidence: Evidence = { transactions: {} }
-  readonly #trust: Trust
+  readonly #trust: BookTrust
   readonly #owners: ProvenFacts['owners']
   readonly #source: ProofSource
   readonly #executed = new Map<Hash, Executed>()
 
   /** @param trust genesis, and the notices since */
-  constructor(genesis: Genesis, trust: Trust, source: ProofSource) {
+  constructor(genesis: Genesis, trust: BookTrust, source: ProofSource) {
     this.#trust = trust
     this.#owners = ownersOf(genesis)
     this.#source = source

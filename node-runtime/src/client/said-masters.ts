@@ -1,4 +1,5 @@
 /** Parses the masters reported by nodes (`/v1/masters`) and the control plane (`/v1/networks/…/masters`), and verifies the master table. */
+
 import type { Trust } from '@baton/shared/crypto/authority-keys'
 import { peekGrant } from '@baton/shared/crypto/credential'
 import { credential } from '@baton/shared/crypto/statement-schemas'
@@ -8,6 +9,7 @@ import * as id from '@baton/shared/id-schemas'
 import { type ClusterId, type Jws, type NodeId, sameToken, type Token } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import { z } from 'zod'
+import { askChanges } from './ask-changes.ts'
 import type { SaidMaster } from './known-network.ts'
 
 export interface Said {
@@ -16,6 +18,8 @@ export interface Said {
   readonly addresses: readonly string[]
   /** Notices of owners about keys since genesis (ID1). */
   readonly notices: readonly Jws[]
+  /** How many changes of the members the source knows. */
+  readonly changes?: number
 }
 
 const listed = z.object({
@@ -29,6 +33,7 @@ const ofNode = z.object({
   masters: z.array(listed.extend({ credential })).max(LIMITS.clusters),
   nodes: z.array(z.object({ apiAddress: id.address })).max(LIMITS.clusters * LIMITS.nodesPerCluster),
   notices: z.array(id.jws).max(LIMITS.notices).default([]),
+  changes: id.count.default(0),
 })
 const namedNode = z.object({ cluster: id.clusterId, node: id.nodeId })
 const addressedNode = namedNode.extend({
@@ -79,9 +84,16 @@ export function nodesNamedIn(answer: unknown): readonly NamedNode[] {
 }
 
 /** @throws BatonError PEER_MALFORMED */
-export function saidByNode(answer: unknown): Said {
-  const { masters, nodes, notices } = parsed(ofNode, answer)
-  return { masters, addresses: nodes.map(({ apiAddress }) => apiAddress), notices }
+function saidByNode(answer: unknown): Said {
+  const { masters, nodes, notices, changes } = parsed(ofNode, answer)
+  return { masters, addresses: nodes.map(({ apiAddress }) => apiAddress), notices, changes }
+}
+
+/** What a node says about the masters. Its notices include the proofs of the changes after number `known`. @throws BatonError */
+export async function askNode(get: (path: string) => Promise<unknown>, known: number): Promise<Said> {
+  const said = saidByNode(await get('/v1/masters'))
+  if ((said.changes ?? 0) <= known) return said
+  return { ...said, notices: [...said.notices, ...(await askChanges(get, known))] }
 }
 
 /**

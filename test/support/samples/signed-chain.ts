@@ -1,6 +1,8 @@
 /** Real keys, credentials and certificates for the chain of a network of four clusters, without its nodes. */
+
 import { voteSignBytes } from '@baton/shared/codec/vote'
 import type { Block, CommitCertificate } from '@baton/shared/core/ledger/types'
+import type { Trust } from '@baton/shared/crypto/authority-keys'
 import { verifyCredential } from '@baton/shared/crypto/credential'
 import { signEd25519 } from '@baton/shared/crypto/ed25519'
 import type { KeyPair } from '@baton/shared/crypto/keys'
@@ -11,8 +13,10 @@ import type { ClusterId, Epoch, Generation, NodeId, Round, UnixMs, Version } fro
 import { AUTHORITY, fixedKeyPair, LAN, NETWORK } from './fixed-network.ts'
 
 export const CLUSTERS = ['c1', 'c2', 'c3', 'c4'] as ClusterId[]
-export const ownerOf = (cluster: ClusterId) => fixedKeyPair(50 + CLUSTERS.indexOf(cluster))
-const keyOf = (cluster: ClusterId, epoch: number) => fixedKeyPair(60 + 10 * CLUSTERS.indexOf(cluster) + epoch)
+/** Also for a newcomer `c5`. */
+const placeOf = (cluster: ClusterId) => Number(cluster.slice(1)) - 1
+export const ownerOf = (cluster: ClusterId) => fixedKeyPair(50 + placeOf(cluster))
+export const keyOf = (cluster: ClusterId, epoch: number) => fixedKeyPair(60 + 10 * placeOf(cluster) + epoch)
 
 export async function signedGenesis(rules?: 2 | 3): Promise<Genesis> {
   const clusters = CLUSTERS.map(async (cluster) => {
@@ -30,7 +34,12 @@ export async function signedGenesis(rules?: 2 | 3): Promise<Genesis> {
   }
 }
 
-export async function masterOf(genesis: Genesis, cluster: ClusterId, epoch: number): Promise<Mastership> {
+export async function masterOf(
+  genesis: Trust,
+  cluster: ClusterId,
+  epoch: number,
+  owner?: KeyPair,
+): Promise<Mastership> {
   const holder = { network: NETWORK, cluster, node: `${cluster}-${epoch}` as NodeId }
   const token = { generation: 0 as Generation, epoch: epoch as Epoch }
   const more = { syncSet: [holder.node], recovering: false, coming: null, nonce: 'n', issuedAt: 0 as UnixMs }
@@ -39,7 +48,7 @@ export async function masterOf(genesis: Genesis, cluster: ClusterId, epoch: numb
   const certificate = { ...holder, key: (await keyOf(cluster, epoch)).publicKey, site: 'x' as never, ...validity }
   const verified = await verifyCredential(genesis, {
     grant: await signStatement('grant', grant, AUTHORITY.privateKey),
-    certificate: await signStatement('certificate', certificate, (await ownerOf(cluster)).privateKey),
+    certificate: await signStatement('certificate', certificate, (owner ?? (await ownerOf(cluster))).privateKey),
   })
   if (!verified.ok) throw new Error(verified.why)
   return verified.value

@@ -65,6 +65,7 @@ export function createMemoryService(node = 'c1-n1'): MemoryService {
       return find(id)
     },
     header: () => null,
+    changeProofs: () => ({ changes: [], more: false }),
     members: (height) => ({ height, set: newestSet(ORIGIN.members), changes: [], open: [], keys: {} }),
     summary: () => null,
     overview: () => ({

@@ -189,6 +189,7 @@ export async function realNode() {
     'GET /v1/query': [{ path: '/v1/query?path=record/key' }, { path: '/v1/query?path=history/key' }],
     'GET /v1/masters': [{ path: '/v1/masters' }],
     'GET /v1/members': [{ path: '/v1/members' }],
+    'GET /v1/members/proofs': [{ path: '/v1/members/proofs?after=0' }],
     'GET /v1/overview': [{ path: '/v1/overview' }],
     'GET /v1/availability/hour': [{ path: '/v1/availability/hour' }],
     'GET /v1/availability/day': [{ path: '/v1/availability/day' }],

@@ -12,6 +12,7 @@ import type { Block, CommitCertificate, SignedTransaction } from '@baton/shared/
 import { finish } from '@baton/shared/core/long-work'
 import { signEd25519 } from '@baton/shared/crypto/ed25519'
 import { sha256 } from '@baton/shared/crypto/hash-node'
+import { NoticeBook } from '@baton/shared/crypto/notice-book'
 import type { Mastership } from '@baton/shared/crypto/statement-types'
 import type { Genesis } from '@baton/shared/genesis'
 import { membersOfGenesis } from '@baton/shared/genesis-schema'
@@ -76,7 +77,9 @@ const answerOf = (number: number): Answer => {
   const proven = proveTransaction(sha256, store, transactions[number]!.id)
   return JSON.parse(stringify(renderTransaction(proven!)))
 }
-const verify = (number: number, answer: Answer, by = genesis) => verifyProof(by, transactions[number]!.id, answer)
+const trustOf = (founding: Genesis) => new NoticeBook(founding).trust
+const verify = (number: number, answer: Answer, by = genesis) =>
+  verifyProof(trustOf(by), transactions[number]!.id, answer)
 
 test('[API5, NW3] a transaction is proven by its block’s certificate, and its receipt by the next one, before and after a switch', async () => {
   for (const number of [0, 1, 2]) {
@@ -152,7 +155,9 @@ test('[API5] any other evidence is rejected', async () => {
   }
   const others = { ...genesis, authorityKeys: [OUTSIDER.publicKey] }
   await expect(verify(1, answer, others)).rejects.toMatchObject({ code: 'PROOF_INVALID' })
-  await expect(verifyProof(genesis, '0'.repeat(64) as Hash, answer)).rejects.toMatchObject({ code: 'PROOF_INVALID' })
+  await expect(verifyProof(trustOf(genesis), '0'.repeat(64) as Hash, answer)).rejects.toMatchObject({
+    code: 'PROOF_INVALID',
+  })
 })
 
 const readings = () => new ChainReadings(sha256, store, storedBlocksOf(store, chain.members), () => chain.members)
@@ -162,7 +167,7 @@ const blockAnswer = (height: number, from = readings()): Answer =>
 test('[API5] a block is proven with its transactions, its receipts, and the nodes that signed or were missing', async () => {
   const from = readings()
   const pages = [1, 2, 3, 4].map((height) => blockAnswer(height, from))
-  const { blocks, next } = await verifyBlocks(genesis, { from: 1 }, { blocks: pages, next: null })
+  const { blocks, next } = await verifyBlocks(trustOf(genesis), { from: 1 }, { blocks: pages, next: null })
   expect(next).toBeNull()
   expect(blocks.map(({ height, hash }) => [height, hash])).toEqual(
     [1, 2, 3, 4].map((height) => [height, store.block(height as Height)!.hash]),
@@ -194,7 +199,9 @@ test('[API5] a block or page with anything else is rejected', async () => {
     'a next block that does not follow': { ...answer, evidence: { ...answer.evidence, next: other.evidence.next } },
   }
   for (const [what, changed] of Object.entries(wrong)) {
-    await expect(verifyBlock(genesis, 1 as Height, changed), what).rejects.toMatchObject({ code: 'PROOF_INVALID' })
+    await expect(verifyBlock(trustOf(genesis), 1 as Height, changed), what).rejects.toMatchObject({
+      code: 'PROOF_INVALID',
+    })
   }
   const pages = [
     { blocks: [answer, blockAnswer(3)], next: null },
@@ -202,6 +209,6 @@ test('[API5] a block or page with anything else is rejected', async () => {
     { blocks: [], next: null },
   ]
   for (const page of pages) {
-    await expect(verifyBlocks(genesis, { from: 1 }, page)).rejects.toMatchObject({ code: 'PROOF_INVALID' })
+    await expect(verifyBlocks(trustOf(genesis), { from: 1 }, page)).rejects.toMatchObject({ code: 'PROOF_INVALID' })
   }
 })

@@ -254,6 +254,7 @@ const members = z.object({
 
 const masters = z.object({
   network: text,
+  changes: count.optional().describe('How many changes of the members the node has executed.'),
   masters: z.array(
     z.object({ cluster: text, ...token, node: text, recovering: flag, apiAddress: text.nullable(), credential }),
   ),
@@ -339,6 +340,7 @@ export const ANSWERS: { readonly [Name in RouteName]: RouteAnswer } = {
   'GET /v1/blocks/:height/header': { body: decidedHeader },
   'GET /v1/query': { body: named('QueryAnswer', queryAnswer) },
   'GET /v1/members': { body: named('Members', members) },
+  'GET /v1/members/proofs': { body: named('ChangeProofs', z.object({ changes: z.array(text), more: flag })) },
   'GET /v1/masters': { body: named('Masters', masters) },
   'GET /v1/status': { body: named('Status', status) },
   'GET /v1/overview': {

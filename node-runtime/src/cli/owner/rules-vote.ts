@@ -1,10 +1,13 @@
 /** `baton rules vote` (LE19): the owner of a cluster names the first height with a new version of the ledger rules. */
+
 import { quorum } from '@baton/shared/core/ledger/types'
 import { BatonError } from '@baton/shared/errors'
+import type { Genesis } from '@baton/shared/genesis'
 import type { PublicKey } from '@baton/shared/ids'
 import type { NodeStatus } from '../../api/node-service.ts'
 import { BatonClient } from '../../client/baton-client.ts'
 import { factsOf } from '../../client/chain-facts.ts'
+import { nullFor } from '../../client/proof-source.ts'
 import { ownersOf } from '../../identity/known-notices.ts'
 import { type OwnerKeyOptions, ownerSigner } from '../../identity/owner-signer.ts'
 import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
@@ -39,6 +42,7 @@ export async function rulesVote(version: number, options: RulesVoteOptions): Pro
   const client = new BatonClient({ ...apiCredentials(), urls })
   try {
     await checkMinter(client, vote.key)
+    const voters = await votersOf(client, genesis)
     const { id, height, receipt } = await client.submit(vote.transaction.bytes)
     if (!receipt.ok) throw new BatonError('TRANSACTION_REJECTED', `${receipt.code}: ${receipt.why}`)
     const { cluster } = vote
@@ -47,10 +51,10 @@ export async function rulesVote(version: number, options: RulesVoteOptions): Pro
       ([name]) => name.startsWith(`${version}/`) && name !== `${version}/${cluster}`,
     )
     const same = 1 + others.filter(([, wanted]) => wanted === at).length
-    const needed = quorum(genesis.clusters.length)
+    const needed = quorum(voters)
     if (json) return printJson({ id, height, cluster, version, at, same, needed })
     print(`${cluster} has voted for version ${version} of the ledger rules from height ${at} on (block ${height}).`)
-    print(`${same} of ${genesis.clusters.length} members have voted for this height, and ${needed} are needed.`)
+    print(`${same} of ${voters} members have voted for this height, and ${needed} are needed.`)
     if (same >= needed && height < at) print(`So version ${version} begins at height ${at}.`)
     for (const [name, wanted] of others) {
       if (wanted !== at)
@@ -69,6 +73,12 @@ function highestIn({ asked, nodes }: Survey): NodeStatus {
   throw new BatonError('UNREACHABLE', why, remedy === undefined ? {} : { remedy })
 }
 
+/** A node before 0.3.0 does not know the question, and runs only while the members are those of genesis. */
+async function votersOf(client: BatonClient, genesis: Genesis): Promise<number> {
+  const members = await client.members().catch(nullFor('NOT_FOUND'))
+  return (members?.set.voters ?? genesis.clusters).length
+}
+
 /** A new owner key has no vote before a transaction has made it the minter (LE13). */
 async function checkMinter(client: BatonClient, key: PublicKey): Promise<void> {
   const { mints, replacedBy } = (await client.query(`minter/${key}`)).value as {
@@ -76,7 +86,7 @@ async function checkMinter(client: BatonClient, key: PublicKey): Promise<void> {
     replacedBy: string | null
   }
   if (mints) return
-  const why = replacedBy === null ? 'it never was a minter' : `${replacedBy} has replaced it`
+  const why = replacedBy === null ? 'it mints for no member' : `${replacedBy} has replaced it`
   throw new BatonError('BAD_REQUEST', `the key ${key} has no vote: ${why}`, {
     remedy:
       'sign with the key that mints for the member, or first make this one the minter: baton owner rotate-key --minter-out',

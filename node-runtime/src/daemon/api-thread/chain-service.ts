@@ -6,7 +6,7 @@ import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { ChainReader } from '@baton/shared/ports/node-store'
 import type { ChainService } from '../../api/node-service.ts'
 import { ChainReadings } from './read-chain.ts'
-import { readMembers } from './read-members.ts'
+import { readChangeProofs, readMembers } from './read-members.ts'
 import type { StoredBlocks } from './stored-blocks.ts'
 import type { TransactionIndex } from './transaction-index.ts'
 import { TransactionProofs } from './transaction-proofs.ts'
@@ -27,6 +27,7 @@ export function chainService(
     summary: (height) => readings.summary(height),
     header: (height) => blocks.evidence(height),
     members: (tip) => readMembers(reader, members(), tip),
+    changeProofs: (after) => readChangeProofs(reader, after),
     notHere: (id) => transactionNotHere(reader, id),
   }
 }

@@ -1,12 +1,16 @@
-/** The members and their open changes, as the database has them. */
+/** The members, their open changes and the proofs of the executed ones, as the database has them. */
+
 import { VOTES_KEY, votesIn } from '@baton/shared/core/ledger/execution/rules-votes'
+import { storedChangeProofs } from '@baton/shared/core/ledger/proofs/change-proof'
 import { readOpenChanges } from '@baton/shared/core/ledger/state/stored-members'
 import { type MemberList, newestSet } from '@baton/shared/core/members/member-list'
 import { neededFor, signingKeys } from '@baton/shared/core/members/signers'
+import { changeNotice } from '@baton/shared/crypto/change-notice'
 import { ownersOf } from '@baton/shared/genesis'
-import type { Height } from '@baton/shared/ids'
+import type { Height, Jws } from '@baton/shared/ids'
+import { LIMITS } from '@baton/shared/limits'
 import type { ChainReader } from '@baton/shared/ports/node-store'
-import type { MembersAnswer } from '../../api/node-service.ts'
+import type { ChainService, MembersAnswer } from '../../api/node-service.ts'
 
 export function readMembers(
   reader: Pick<ChainReader, 'stateValue'>,
@@ -23,4 +27,19 @@ export function readMembers(
     return { hash, change, signers, needed: neededFor(set, change.what) }
   })
   return { height, set, changes: members.changes, open, keys: Object.fromEntries(keys) }
+}
+
+export function readChangeProofs(
+  reader: Pick<ChainReader, 'stateValue'>,
+  after: number,
+): ReturnType<ChainService['changeProofs']> {
+  const changes: Jws[] = []
+  let room: number = LIMITS.changePageCharacters
+  for (const proof of storedChangeProofs(reader, after)) {
+    const line = changeNotice(proof)
+    room -= line.length
+    if (room < 0 || changes.length === LIMITS.changesPerPage) return { changes, more: true }
+    changes.push(line)
+  }
+  return { changes, more: false }
 }

@@ -54,7 +54,13 @@ export function snapshotPart(base: Base, needs: SnapshotNeeds): SnapshotPart {
   const isFar = ({ certificate }: LinkedPeer) => Number(certificate.site !== config.site)
   const links = () => linked().toSorted((a, b) => isFar(a) - isFar(b))
   const asking = { genesis: notices.trust, links, credentials, questions }
-  const taker = new StateTaker({ ...here, ...asking, note: (why) => work.note('snapshot', why), taken: restart })
+  const taker = new StateTaker({
+    ...here,
+    ...asking,
+    changes: () => notices.changes(),
+    note: (why) => work.note('snapshot', why),
+    taken: restart,
+  })
   const writing = { ...asking, store, commit, hash: sha256, log }
   const history = new HistoryFetcher({ ...writing, note: (why) => work.note('history', why) })
   const checkSignatures = storedSignatures(store, () => state().chain.members)

@@ -1,26 +1,30 @@
 /** The token table that belongs to what a peer has sent (LE20). */
 
-import { applyMasterships, emptyTokens, type TokenTable } from '@baton/shared/core/ledger/blocks/tokens'
+import { applyMasterships, emptyTokens, type TokenTable, tokensBefore } from '@baton/shared/core/ledger/blocks/tokens'
 import type { HashFunction } from '@baton/shared/core/step'
-import type { Trust } from '@baton/shared/crypto/authority-keys'
+import type { BookTrust } from '@baton/shared/crypto/notice-book'
 import type { Credential } from '@baton/shared/crypto/statement-types'
-import { foundersOf } from '../../client/open-header.ts'
 import type { Credentials } from '../verification/credentials.ts'
 import { accepted } from './accepted.ts'
 
 export interface TokenPorts {
-  readonly genesis: Trust
+  readonly genesis: BookTrust
   readonly hash: HashFunction
   readonly credentials: Pick<Credentials, 'verifyAll'>
 }
 
-/** @param before null: the table of genesis. @throws Error when a credential is not valid, or does not raise the token of its cluster */
+/**
+ * The table after the block of a height.
+ * @param before the table after the block before it. Null: `given` has the credentials of the whole table
+ * @throws Error when a credential is not valid, or does not raise the token of its cluster
+ */
 export async function tokensAfter(
-  { genesis, hash, credentials }: TokenPorts,
+  { genesis: { members }, hash, credentials }: TokenPorts,
   before: TokenTable | null,
+  height: number,
   given: readonly Credential[],
 ): Promise<TokenTable> {
-  const verified = accepted(await credentials.verifyAll(given))
-  const masterships = verified.map(({ mastership }) => mastership)
-  return accepted(applyMasterships(hash, before ?? emptyTokens(hash, foundersOf(genesis), 1), masterships))
+  const table = before === null ? emptyTokens(hash, members, height) : tokensBefore(hash, before, members, height)
+  const masterships = accepted(await credentials.verifyAll(given)).map(({ mastership }) => mastership)
+  return accepted(applyMasterships(hash, table, masterships))
 }

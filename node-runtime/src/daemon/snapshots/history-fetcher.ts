@@ -86,13 +86,14 @@ export class HistoryFetcher {
     const past = await fetchPastBlocks(this.#ports, peer, place.next)
     const writes: LedgerWrite[] = []
     let { next, changed } = place
-    let tokens = this.#tokens ?? (await this.#tokensAt(changed))
+    let tokens = this.#tokens ?? (await this.#tokensAt(next - 1, changed))
     for (const { block, writes: own } of past.filter((one) => one.block.header.height < place.end)) {
       next = (block.header.height + 1) as Height
       // The last two blocks came with the state, but without their receipts.
       writes.push(...own.filter((write) => write.kind !== 'block' || store.block(write.height) === null))
-      if (block.credentials.length === 0) continue
-      tokens = await tokensAfter(this.#ports, tokens, block.credentials)
+      const { masterships } = tokens
+      tokens = await tokensAfter(this.#ports, tokens, block.header.height, block.credentials)
+      if (tokens.masterships === masterships) continue
       writes.push(tokenHistoryRow(tokens, block.header.height, changed))
       changed = block.header.height
     }
@@ -107,10 +108,11 @@ export class HistoryFetcher {
 
   /** The first row of the token history that this node had begins with the state that it took. Now there are rows before it. */
   async #linkedWith(before: Height, height: Height): Promise<readonly LedgerWrite[]> {
-    return before === height ? [] : [tokenHistoryRow(await this.#tokensAt(height), height, before)]
+    return before === height ? [] : [tokenHistoryRow(await this.#tokensAt(height, height), height, before)]
   }
 
-  #tokensAt(height: Height): Promise<TokenTable> {
-    return tokensAfter(this.#ports, null, height === 0 ? [] : credentialsChangedAt(this.#ports.store, height))
+  /** @param row the height of the last row of the history up to `height`; 0: there is none */
+  #tokensAt(height: number, row: Height): Promise<TokenTable> {
+    return tokensAfter(this.#ports, null, height, row === 0 ? [] : credentialsChangedAt(this.#ports.store, row))
   }
 }

@@ -1,7 +1,7 @@
 /** Gets decided blocks with their receipts from peers, for the history (LE20) and in place of damaged ones (HI3). */
 import { type CheckedPast, checkHistory, decodeHistoryPage } from '@baton/shared/core/ledger/state/history-pages'
 import type { HashFunction } from '@baton/shared/core/step'
-import type { Trust } from '@baton/shared/crypto/authority-keys'
+import type { BookTrust } from '@baton/shared/crypto/notice-book'
 import type { Height, NodeId } from '@baton/shared/ids'
 import { openHeader } from '../../client/open-header.ts'
 import { accepted } from './accepted.ts'
@@ -9,7 +9,7 @@ import type { Pauses } from './sources.ts'
 import type { StateQuestions } from './state-questions.ts'
 
 export interface PastBlockPorts {
-  readonly genesis: Trust
+  readonly genesis: BookTrust
   readonly hash: HashFunction
   readonly questions: Pick<StateQuestions, 'ask'>
 }

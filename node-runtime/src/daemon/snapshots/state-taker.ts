@@ -8,6 +8,7 @@ import { hashFromBytes, hashToBytes } from '@baton/shared/codec/hash-bytes'
 import type { TokenTable } from '@baton/shared/core/ledger/blocks/tokens'
 import { isSelfContained } from '@baton/shared/core/ledger/execution/earlier-records'
 import { VOTES_KEY, votesIn } from '@baton/shared/core/ledger/execution/rules-votes'
+import { writeChangeProof } from '@baton/shared/core/ledger/proofs/change-proof'
 import { bucketHash, findLeaf, isSorted, LEAF_BYTES } from '@baton/shared/core/ledger/state/bucket'
 import { writeHistoryPlace } from '@baton/shared/core/ledger/state/first-block'
 import {
@@ -26,9 +27,11 @@ import {
   type StateTree,
   stateRoot,
 } from '@baton/shared/core/ledger/state/state-tree'
+import { storedMembers } from '@baton/shared/core/ledger/state/stored-members'
 import { isLeading, type NodeState } from '@baton/shared/core/node/state'
+import { peekChangeNotice } from '@baton/shared/crypto/change-notice'
 import { messageOf } from '@baton/shared/errors'
-import type { Height, NodeId } from '@baton/shared/ids'
+import type { Height, Jws, NodeId } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import type { Log } from '@baton/shared/ports/log'
 import type { LedgerWrite } from '@baton/shared/ports/node-store'
@@ -47,6 +50,8 @@ export interface StateTakerPorts extends TokenPorts {
   readonly state: () => NodeState
   readonly links: () => readonly LinkedPeer[]
   readonly questions: Pick<StateQuestions, 'ask'>
+  /** The verified proofs of the changes of the members, by number. */
+  readonly changes: () => readonly Jws[]
   readonly note: NoteObstacle
   readonly log: Pick<Log, 'info' | 'warn'>
   /** Fewer missing blocks are fetched one by one. Default: LIMITS.stateAheadMin. */
@@ -159,7 +164,7 @@ export class StateTaker {
     const [proof, next] = [await openHeader(genesis, head.proof), await openHeader(genesis, head.next)]
     const certified = accepted(checkStateHead(hash, head, proof, next))
     if (height < state().chain.tip.height + this.#aheadMin / 2) return null
-    return { ...certified, tokens: await tokensAfter(this.#ports, null, head.proof.credentials) }
+    return { ...certified, tokens: await tokensAfter(this.#ports, null, height, head.proof.credentials) }
   }
 
   async #fill(file: StateFile, peer: NodeId, head: CertifiedState & { readonly tokens: TokenTable }): Promise<number> {
@@ -174,8 +179,22 @@ export class StateTaker {
       throw new Error('its state still lacks what the blocks before version 2 of the ledger rules have')
     }
     const history = writeHistoryPlace({ next: 1 as Height, changed: 0 as Height, end: (height + 1) as Height })
-    file.write([...writesFrom(head, head.tokens), votes.write, history])
+    file.write([...writesFrom(head, head.tokens), votes.write, history, ...this.#proofs(file, height)])
     return entries
+  }
+
+  /** MB6: the proofs are not in the state tree. This node has verified them before it could verify the head. */
+  #proofs(file: StateFile, height: Height): readonly LedgerWrite[] {
+    const { hash, state, changes } = this.#ports
+    const executed = storedMembers(hash, state().chain.members, file.reader).changes
+    // The proof of a change in the last block comes with the next one.
+    return executed
+      .filter((one) => one.height < height)
+      .map(({ change: { number } }) => {
+        const notice = peekChangeNotice(changes()[number - 1] ?? '')
+        if (!notice.ok) throw new Error(`this node has no proof of change ${number} of the members yet`)
+        return writeChangeProof(number, notice.value.proof)
+      })
   }
 
   /** The tree, and how many buckets have leaves. */

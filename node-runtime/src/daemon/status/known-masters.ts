@@ -41,11 +41,13 @@ export function knownMasters(
     return [{ cluster, node, apiAddress, linked, ...known }]
   })
   const unseen = [...clusters].flatMap(([node, cluster]) => (addressOf(node) === null ? [{ cluster, node }] : []))
+  const changes = state.chain.members.changes.length
   return {
     network: config.genesis.network,
     masters: masters.sort((a, b) => (a.cluster < b.cluster ? -1 : 1)),
     nodes,
     ...(unseen.length === 0 ? {} : { unseen }),
     ...(notices.length === 0 ? {} : { notices }),
+    ...(changes === 0 ? {} : { changes }),
   }
 }

@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline'
 import type { Genesis } from '@baton/shared/genesis'
 import type { NodeFiles } from '../../network/init.ts'
 import type { ChainCopy, Judgement, LoggedVote, Promised } from './evidence.ts'
-import { voteVerifier } from './holders.ts'
+import { voteVerifier, withChanges } from './holders.ts'
 import { judge } from './judge.ts'
 import { type DatabaseCopy, readDatabase } from './read-database.ts'
 import { AnsweredError, readHttp } from './read-http.ts'
@@ -54,7 +54,13 @@ export async function check(subject: Subject): Promise<Judgement> {
     acknowledged: acknowledged ?? [],
     copies: [...served, ...stored],
     votes,
-    isGenuine: voteVerifier(subject.genesis, credentials),
+    isGenuine: voteVerifier(
+      withChanges(
+        subject.genesis,
+        stored.flatMap((copy) => copy.changes),
+      ),
+      credentials,
+    ),
     missing,
   })
 }

@@ -3,8 +3,10 @@
  * majority of the arbiter nodes (MJ1), and a certificate that leads to an owner key of the cluster (ID1–ID3, ID8). Both are verified with Node's
  * crypto, not with the code of the nodes.
  */
+
 import { createPublicKey, type KeyObject, verify } from 'node:crypto'
 import { voteSignBytes } from '@baton/shared/codec/vote'
+import type { Change } from '@baton/shared/core/members/change'
 import type {
   Credential,
   Grant,
@@ -19,6 +21,18 @@ import type { LoggedVote } from './evidence.ts'
 
 /** Whether the holder of the token has signed the vote; null when no credential names the holder. */
 export type VoteVerifier = (vote: LoggedVote) => boolean | null
+
+/** Genesis with every newcomer, and with every owner key that was claimed for a member. */
+export function withChanges(genesis: Genesis, changes: readonly Change['what'][]): Genesis {
+  const admitted = changes.flatMap((what) => (what.kind === 'admit' ? [what.member] : []))
+  const clusters = [...genesis.clusters, ...admitted].map((one) => {
+    const claimed = changes.flatMap((what) =>
+      what.kind === 'claim-owner' && what.cluster === one.cluster ? what.key : [],
+    )
+    return { ...one, ownerKeys: [...new Set([...one.ownerKeys, ...claimed])] }
+  })
+  return { ...genesis, clusters }
+}
 
 export function voteVerifier(genesis: Genesis, credentials: readonly Credential[]): VoteVerifier {
   const keys = new Map<string, KeyObject>()

@@ -1,8 +1,12 @@
 /** Reads the chain from the database of a node. The database is opened read-only, so the node may be running. */
+
 import type { DatabaseSync } from 'node:sqlite'
 import { decodeBlock } from '@baton/shared/codec/block'
 import { decodeCertificate } from '@baton/shared/codec/certificate'
+import { decodeFields } from '@baton/shared/codec/decode-fields'
+import { executedChangeSchema, readChange } from '@baton/shared/codec/member-change'
 import { transactionId } from '@baton/shared/codec/transaction'
+import type { Change } from '@baton/shared/core/members/change'
 import { toHex } from '@baton/shared/crypto/bytes'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { Credential } from '@baton/shared/crypto/statement-types'
@@ -13,6 +17,8 @@ import type { ChainCopy, CopiedBlock, Position } from './evidence.ts'
 export interface DatabaseCopy extends ChainCopy {
   /** The credentials in the blocks, which show the holder of each token. */
   readonly credentials: readonly Credential[]
+  /** What the executed changes of the members have done, in any order. */
+  readonly changes: readonly Change['what'][]
   /** Height → clusters and epochs of the precommits in the stored certificate. */
   readonly commits: ReadonlyMap<number, readonly { readonly cluster: string; readonly epoch: number }[]>
 }
@@ -20,7 +26,14 @@ export interface DatabaseCopy extends ChainCopy {
 /** @throws Error when the file is missing, is not the database of a node, or contains an invalid block */
 export function readDatabase(node: string, dataFolder: string): DatabaseCopy {
   return readCommitted(dataFolder, (tables, later) => {
-    return { node, source: 'database', settled: true, ...readBlocks(tables, later), index: readIndex(tables, later) }
+    return {
+      node,
+      source: 'database',
+      settled: true,
+      ...readBlocks(tables, later),
+      index: readIndex(tables, later),
+      changes: readChanges(tables, later),
+    }
   })
 }
 
@@ -67,4 +80,15 @@ function readIndex(tables: DatabaseSync, later: readonly RedoWrite[]): Map<strin
     if (write.kind === 'transaction') index.set(write.id, { height: write.height, index: write.index })
   }
   return index
+}
+
+function readChanges(tables: DatabaseSync, later: readonly RedoWrite[]): DatabaseCopy['changes'] {
+  const rows = tables.prepare("SELECT key, value FROM state WHERE key GLOB 'sys/members/*'").all()
+  return [...rows, ...later.filter((write) => write.kind === 'state')]
+    .filter(({ key }) => /^sys\/members\/\d+$/.test(String(key)))
+    .map(({ key, value }) => {
+      const executed = decodeFields(value as Uint8Array, (fields) => readChange(fields, executedChangeSchema))
+      if (!executed.ok) throw new Error(`${key}: ${executed.why}`)
+      return executed.value.change.what
+    })
 }

@@ -17,6 +17,7 @@ import { checkStoredBlock } from '@baton/shared/core/ledger/state/stored-block'
 import type { CommitCertificate } from '@baton/shared/core/ledger/types'
 import { finish } from '@baton/shared/core/long-work'
 import { sha256 } from '@baton/shared/crypto/hash-node'
+import { NoticeBook } from '@baton/shared/crypto/notice-book'
 import type { Genesis } from '@baton/shared/genesis'
 import { genesisHash, membersOfGenesis } from '@baton/shared/genesis-schema'
 import type { Height, NodeId } from '@baton/shared/ids'
@@ -122,7 +123,20 @@ function linkedWith(donor: SqliteStore, store: SqliteStore) {
   const links = () => [{ node: PEER, protocol: 7 } as LinkedPeer]
   const commit = () => store.commitWithoutSync()
   const credentials = new Credentials(genesis)
-  return { link, ports: { genesis, hash: sha256, store, links, questions, credentials, commit, note: link.note, log } }
+  return {
+    link,
+    ports: {
+      genesis: new NoticeBook(genesis).trust,
+      hash: sha256,
+      store,
+      links,
+      questions,
+      credentials,
+      commit,
+      note: link.note,
+      log,
+    },
+  }
 }
 
 /** Fetches the blocks before `end` into a copy that lacks them. */

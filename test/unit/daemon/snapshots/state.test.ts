@@ -12,32 +12,22 @@ import { type ChainState, genesisChain } from '@baton/shared/core/ledger/chain'
 import { executeBlock } from '@baton/shared/core/ledger/execution/execute-block'
 import { readReference } from '@baton/shared/core/ledger/owned/references'
 import type { OwnedAction } from '@baton/shared/core/ledger/owned/types'
-import { readHistoryPlace } from '@baton/shared/core/ledger/state/first-block'
 import { loadChain } from '@baton/shared/core/ledger/state/stored-chain'
 import type { CommitCertificate, SignedTransaction } from '@baton/shared/core/ledger/types'
-import type { NodeState } from '@baton/shared/core/node/state'
 import { sha256 } from '@baton/shared/crypto/hash-node'
+import { NoticeBook } from '@baton/shared/crypto/notice-book'
 import type { Genesis } from '@baton/shared/genesis'
 import { membersOfGenesis } from '@baton/shared/genesis-schema'
-import type { Height, NodeId, PublicKey } from '@baton/shared/ids'
-import type { LinkedPeer } from '@baton/shared/ports/peer-links'
-import type { PeerMessage, StatePage } from '@baton/shared/protocol/peer'
+import type { Height, PublicKey } from '@baton/shared/ids'
 import fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { adoptStateFile } from '../../../../node-runtime/src/adapters/sqlite/state-file.ts'
 import { openSqliteStore, type SqliteStore } from '../../../../node-runtime/src/adapters/sqlite-store.ts'
-import { TimeSlices } from '../../../../node-runtime/src/api/time-slices.ts'
-import { HistoryFetcher } from '../../../../node-runtime/src/daemon/snapshots/history-fetcher.ts'
-import { StateQuestions } from '../../../../node-runtime/src/daemon/snapshots/state-questions.ts'
-import { StateServer } from '../../../../node-runtime/src/daemon/snapshots/state-server.ts'
-import { StateTaker } from '../../../../node-runtime/src/daemon/snapshots/state-taker.ts'
-import { Credentials } from '../../../../node-runtime/src/daemon/verification/credentials.ts'
-import { waitFor } from '../../../../node-runtime/src/local-network/wait.ts'
 import { seedOr } from '../../../checks/seed.ts'
 import { OUTSIDER } from '../../../support/samples/fixed-network.ts'
 import { CLUSTERS, certificateOf, masterOf, signedGenesis } from '../../../support/samples/signed-chain.ts'
+import { type Alter, type Donor, fetchHistory, takeState } from './donor.ts'
 
-const DONOR = 'c1-1' as NodeId
 const BLOCKS = 12
 /** The first height with version 3 of the ledger rules. */
 const VERSION_3 = 6
@@ -99,84 +89,19 @@ afterAll(() => {
   rmSync(folder, { recursive: true })
 })
 
-interface Taking {
-  readonly own: string
-  readonly outcome: 'taken' | string
-}
-
-/** @param alter changes a page on its way */
-async function take(alter: (page: StatePage, of: PeerMessage) => StatePage = (page) => page): Promise<Taking> {
-  const own = join(folder, `own-${runs++}`)
-  openSqliteStore({ folder: own }).close()
-  const outcome: string[] = []
-  const link = between(alter)
-  const state = () => stateOf(genesisChain(sha256, origin()))
-  const taker = new StateTaker({
-    ...link.asking,
-    folder: own,
-    hash: sha256,
-    state,
-    log: { info: () => {}, warn: (_, why) => void outcome.push(String(why)) },
-    aheadMin: 2,
-    note: () => {},
-    taken: () => void outcome.push('taken'),
-  })
-  taker.start()
-  try {
-    return { own, outcome: await waitFor('the end', 20_000, () => outcome[0]) }
-  } finally {
-    taker.stop()
-    await link.stop()
-  }
-}
-
-function between(alter: (page: StatePage, of: PeerMessage) => StatePage) {
-  let last: PeerMessage
-  const server = new StateServer({
-    folder: join(folder, 'donor'),
-    state: () => stateOf(chain),
-    store: donor,
-    hash: sha256,
-    genesisResult: chain.genesisResult,
-    slices: new TimeSlices(),
-    failed: () => {},
-    log: { warn: () => {} },
-    send: (_, message) => {
-      questions.onPeer(DONOR, alter(message as StatePage, last))
-      return true
-    },
-  })
-  const questions = new StateQuestions((_, message) => {
-    last = message
-    if (message.t === 'wantState') void server.onPeer('own' as NodeId, message)
-    return true
-  })
-  const links = () => [{ node: DONOR, protocol: 6 } as LinkedPeer]
-  const asking = { genesis, links, credentials: new Credentials(genesis), questions }
-  return {
-    asking,
-    stop() {
-      questions.stop()
-      return server.stop()
-    },
-  }
-}
+const fromDonor = (): Donor => ({
+  folder: join(folder, 'donor'),
+  store: donor,
+  chain,
+  origin: origin(),
+  trust: new NoticeBook(genesis).trust,
+  changes: [],
+})
+const take = (alter?: Alter) => takeState(fromDonor(), join(folder, `own-${runs++}`), alter)
 
 function decode(page: Uint8Array): unknown {
   const decoded = decodeCanonical(page)
   return decoded.ok ? decoded.value : null
-}
-
-/** What the two sides look at. */
-function stateOf(of: ChainState): NodeState {
-  return {
-    chain: of,
-    guard: { role: { kind: 'following' } },
-    election: { view: {}, peers: new Map() },
-    peers: { heights: new Map([[DONOR, BLOCKS]]) },
-    log: { catchUp: null },
-    results: { verifying: null },
-  } as unknown as NodeState
 }
 
 test('[LE20] the state is taken whole, with the ids of earlier transactions but without their results; then the earlier blocks follow', async () => {
@@ -184,7 +109,6 @@ test('[LE20] the state is taken whole, with the ids of earlier transactions but 
   expect(outcome).toBe('taken')
   adoptStateFile(own)
   const store = openSqliteStore({ folder: own })
-  const link = between((page) => page)
   try {
     const taken = loadChain(sha256, origin(), store)
     expect(taken.tip.height).toBe(BLOCKS - 1)
@@ -195,21 +119,10 @@ test('[LE20] the state is taken whole, with the ids of earlier transactions but 
     const { id } = transactions[3]!
     expect(store.transaction(id)).toMatchObject({ height: 4, receipt: new Uint8Array(0) })
     expect(store.block(4 as Height)).toBeNull()
-    const history = new HistoryFetcher({
-      ...link.asking,
-      store,
-      hash: sha256,
-      commit: () => {},
-      note: () => {},
-      log: { info: () => {}, warn: () => {} },
-    })
-    history.start()
-    await waitFor('the earlier blocks', 20_000, () => readHistoryPlace(store) === null)
-    history.stop()
+    await fetchHistory(fromDonor(), store)
     expect(store.transaction(id)).toEqual(donor.transaction(id))
     for (const height of [1, 4, BLOCKS - 1] as Height[]) expect(store.block(height)).toEqual(donor.block(height))
   } finally {
-    await link.stop()
     store.close()
   }
 })

@@ -1,4 +1,6 @@
 /** Proves what the page shows from genesis, with the code of the client library. Loaded when it is first needed. */
+import { newestSet } from '@baton/shared/core/members/member-list'
+import { askChanges } from '../../../client/ask-changes.ts'
 import './no-eval.ts'
 import { queryRecord } from '@baton/shared/core/ledger/built-in/records'
 import { BatonError, isErrorCode } from '@baton/shared/errors'
@@ -33,19 +35,20 @@ export async function checkProof(
   const parsed = parseGenesis(genesisText)
   if (!parsed.ok) throw new Error(`genesis: ${parsed.why}`)
   const genesis = parsed.value
-  const overdue = performance.now() + genesis.heartbeatBlockMs + OVERDUE_MS
+  const get = async (path: string) => {
+    const { value, refusal } = await ask(path.slice('/v1/'.length))
+    if (refusal) throw new BatonError(isErrorCode(refusal.error) ? refusal.error : 'INTERNAL', refusal.message)
+    return value
+  }
+  const known = await trustWith(genesis, [...notices.slice(0, LIMITS.notices), ...(await askChanges(get, 0))])
+  const overdue = performance.now() + newestSet(known.trust.members).policy.heartbeatBlockMs + OVERDUE_MS
   const source = nodeSource({
-    async get(path) {
-      const { value, refusal } = await ask(path.slice('/v1/'.length))
-      if (refusal) throw new BatonError(isErrorCode(refusal.error) ? refusal.error : 'INTERNAL', refusal.message)
-      return value
-    },
+    get,
     async awaitBlock() {
       if (performance.now() > overdue) throw new Error('the next block, which would certify the result, does not come')
       await new Promise((resolve) => setTimeout(resolve, NEXT_BLOCK_PAUSE_MS))
     },
   })
-  const known = await trustWith(genesis, notices.slice(0, LIMITS.notices))
   const proof = await makeProof(
     new Prover(genesis, known.trust, source),
     { genesis, application },

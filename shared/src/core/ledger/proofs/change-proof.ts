@@ -9,9 +9,6 @@ import type { ExecutedChange } from '../../members/change.ts'
 import { SYSTEM_PREFIX } from '../types.ts'
 import { type DecidedHeader, readDecidedHeader, writeDecidedHeader } from './decided-header.ts'
 
-/** Not in the state tree, because the nodes have different certificates of one block. */
-export const CHANGE_PROOF_PREFIX = `${SYSTEM_PREFIX}proven-change/`
-
 export interface ChangeProof {
   readonly executed: ExecutedChange
   /** Of the block after the change. The set before the change has decided it. */
@@ -31,14 +28,19 @@ export function decodeChangeProof(bytes: Uint8Array): Result<ChangeProof> {
   }))
 }
 
+/** Not in the state tree, because nodes have different certificates of one block. */
+export function changeProofKey(number: number): string {
+  return `${SYSTEM_PREFIX}proven-change/${number}`
+}
+
 export function writeChangeProof(number: number, proof: Uint8Array): LedgerWrite {
-  return { kind: 'state', key: CHANGE_PROOF_PREFIX + number, value: proof }
+  return { kind: 'state', key: changeProofKey(number), value: proof }
 }
 
 /** The encoded proofs of the changes after number `after`, in their order. A change has one as soon as the block after it is executed. */
 export function* storedChangeProofs(reader: Pick<ChainReader, 'stateValue'>, after: number): Iterable<Uint8Array> {
   for (let number = after + 1; ; number++) {
-    const proof = reader.stateValue(CHANGE_PROOF_PREFIX + number)
+    const proof = reader.stateValue(changeProofKey(number))
     if (proof === null) return
     yield proof
   }

@@ -1,0 +1,111 @@
+/** A node that takes the state and the earlier blocks of a peer. The link between them is a function that can alter pages. */
+import { type ChainOrigin, type ChainState, genesisChain } from '@baton/shared/core/ledger/chain'
+import { readHistoryPlace } from '@baton/shared/core/ledger/state/first-block'
+import type { NodeState } from '@baton/shared/core/node/state'
+import { sha256 } from '@baton/shared/crypto/hash-node'
+import type { BookTrust } from '@baton/shared/crypto/notice-book'
+import type { Jws, NodeId } from '@baton/shared/ids'
+import type { LinkedPeer } from '@baton/shared/ports/peer-links'
+import type { PeerMessage, StatePage } from '@baton/shared/protocol/peer'
+import { openSqliteStore, type SqliteStore } from '../../../../node-runtime/src/adapters/sqlite-store.ts'
+import { TimeSlices } from '../../../../node-runtime/src/api/time-slices.ts'
+import { HistoryFetcher } from '../../../../node-runtime/src/daemon/snapshots/history-fetcher.ts'
+import { StateQuestions } from '../../../../node-runtime/src/daemon/snapshots/state-questions.ts'
+import { StateServer } from '../../../../node-runtime/src/daemon/snapshots/state-server.ts'
+import { StateTaker } from '../../../../node-runtime/src/daemon/snapshots/state-taker.ts'
+import { Credentials } from '../../../../node-runtime/src/daemon/verification/credentials.ts'
+import { waitFor } from '../../../../node-runtime/src/local-network/wait.ts'
+
+const DONOR = 'c1-1' as NodeId
+
+export interface Donor {
+  readonly folder: string
+  readonly store: SqliteStore
+  readonly chain: ChainState
+  readonly origin: ChainOrigin
+  /** What the taking node knows, with its proofs of changes of the members. */
+  readonly trust: BookTrust
+  readonly changes: readonly Jws[]
+}
+
+export type Alter = (page: StatePage, of: PeerMessage) => StatePage
+
+/** The outcome is `taken`, or why not. */
+export async function takeState(donor: Donor, own: string, alter?: Alter) {
+  openSqliteStore({ folder: own }).close()
+  const outcome: string[] = []
+  const link = between(donor, alter)
+  const taker = new StateTaker({
+    ...link.asking,
+    folder: own,
+    state: () => stateOf(genesisChain(sha256, donor.origin), donor),
+    changes: () => donor.changes,
+    log: { info: () => {}, warn: (_, why) => void outcome.push(String(why)) },
+    aheadMin: 2,
+    taken: () => void outcome.push('taken'),
+  })
+  taker.start()
+  try {
+    return { own, outcome: await waitFor('the end', 20_000, () => outcome[0]) }
+  } finally {
+    taker.stop()
+    await link.stop()
+  }
+}
+
+export async function fetchHistory(donor: Donor, store: SqliteStore): Promise<void> {
+  const link = between(donor)
+  const log = { info: () => {}, warn: () => {} }
+  const history = new HistoryFetcher({ ...link.asking, store, commit: () => {}, log })
+  history.start()
+  try {
+    await waitFor('the earlier blocks', 20_000, () => readHistoryPlace(store) === null)
+  } finally {
+    history.stop()
+    await link.stop()
+  }
+}
+
+function between(donor: Donor, alter: Alter = (page) => page) {
+  const { folder, store, chain, trust } = donor
+  let last: PeerMessage
+  const server = new StateServer({
+    folder,
+    state: () => stateOf(chain, donor),
+    store,
+    hash: sha256,
+    genesisResult: chain.genesisResult,
+    slices: new TimeSlices(),
+    failed: () => {},
+    log: { warn: () => {} },
+    send: (_, message) => {
+      questions.onPeer(DONOR, alter(message as StatePage, last))
+      return true
+    },
+  })
+  const questions = new StateQuestions((_, message) => {
+    last = message
+    if (message.t === 'wantState') void server.onPeer('own' as NodeId, message)
+    return true
+  })
+  const links = () => [{ node: DONOR, protocol: 6 } as LinkedPeer]
+  return {
+    asking: { genesis: trust, links, credentials: new Credentials(trust), questions, hash: sha256, note: () => {} },
+    stop() {
+      questions.stop()
+      return server.stop()
+    },
+  }
+}
+
+/** What the two sides look at. */
+function stateOf(chain: ChainState, donor: Donor): NodeState {
+  return {
+    chain,
+    guard: { role: { kind: 'following' } },
+    election: { view: {}, peers: new Map() },
+    peers: { heights: new Map([[DONOR, donor.chain.tip.height]]) },
+    log: { catchUp: null },
+    results: { verifying: null },
+  } as unknown as NodeState
+}
