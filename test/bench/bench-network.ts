@@ -8,7 +8,7 @@ import { BatonClient } from '../../node-runtime/src/client/baton-client.ts'
 import type { Input } from '../../node-runtime/src/local-network/load/input.ts'
 import { Load } from '../../node-runtime/src/local-network/load/load.ts'
 import { participants } from '../../node-runtime/src/local-network/load/participants.ts'
-import { DemoNetwork } from '../../node-runtime/src/local-network/network.ts'
+import { DemoNetwork, type Relayed } from '../../node-runtime/src/local-network/network.ts'
 import { publishedProgram } from './program.ts'
 
 export interface BenchOptions {
@@ -23,6 +23,7 @@ export interface BenchOptions {
   readonly majority?: boolean
   /** `consensus.gatherMs` of every node. */
   readonly gatherMs?: number
+  readonly relayed?: Relayed
 }
 
 export interface BenchNetwork {
@@ -33,7 +34,7 @@ export interface BenchNetwork {
 
 /** Starts a network, passes it to `measure`, and removes it even if that fails. */
 export async function withNetwork<Result>(
-  { nodesPerCluster, clusters = 4, preset = 'lan', injectFsyncMs, majority = false, gatherMs }: BenchOptions,
+  { nodesPerCluster, clusters = 4, preset = 'lan', injectFsyncMs, majority = false, gatherMs, relayed }: BenchOptions,
   measure: (bench: BenchNetwork) => Promise<Result>,
 ): Promise<Result> {
   const folder = mkdtempSync(join(tmpdir(), 'baton-bench-'))
@@ -43,6 +44,7 @@ export async function withNetwork<Result>(
     clusters,
     majorities: majority ? ['all'] : [],
     preset,
+    relayed,
     program: await publishedProgram(),
     settings: { injectFsyncMs, voteJournal: false, consensus: gatherMs === undefined ? {} : { gatherMs } },
     onDeath: (node, why) => console.error(`${node} ended by itself: ${why}`),

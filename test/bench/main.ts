@@ -34,6 +34,7 @@ import { measurePeers } from './peers.ts'
 import { measurePressure } from './pressure.ts'
 import { measureProvenReads } from './proven-reads.ts'
 import { measureRegistry } from './registry/measure.ts'
+import { measureRelay } from './relay.ts'
 import { type Figures, type Row, rows } from './rows.ts'
 import { measureStages } from './stages.ts'
 import { measureStandby } from './standby.ts'
@@ -45,6 +46,7 @@ const PARTS = [
   ...OUTAGE_KINDS,
   'client',
   'steady',
+  'relay',
   'proven-reads',
   'throughput',
   'stages',
@@ -111,6 +113,7 @@ const passes: Figures[] = []
 /** A slower disk makes no difference to these parts. */
 const ONCE = new Set([
   'client',
+  'relay',
   'steady',
   'proven-reads',
   'stages',
@@ -149,6 +152,7 @@ async function measure(injectFsyncMs: number): Promise<Figures> {
     ...(parts.has('steady') && passes.length === 0
       ? { steady: await measureSteady(Number(values['load-minutes'])) }
       : {}),
+    ...(parts.has('relay') && passes.length === 0 ? { relay: await measureRelay() } : {}),
     ...(parts.has('proven-reads') && passes.length === 0
       ? { provenReads: await measureProvenReads(Number(values.runs)) }
       : {}),

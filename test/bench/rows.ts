@@ -15,6 +15,7 @@ import type { PeersFigures } from './peers.ts'
 import type { PressureFigures } from './pressure.ts'
 import type { ProvenReadFigures } from './proven-reads.ts'
 import type { RegistryFigures } from './registry/measure.ts'
+import type { RelayFigures } from './relay.ts'
 import type { StageFigures } from './stages.ts'
 import type { BlockRates, Span, StandbyFigures } from './standby.ts'
 import { round, summarize } from './statistics.ts'
@@ -28,6 +29,7 @@ export interface Figures {
   readonly outage: Partial<Record<OutageKind, OutageFigures>>
   readonly client?: readonly ClientOutageFigures[]
   readonly steady?: SteadyFigures
+  readonly relay?: RelayFigures
   readonly provenReads?: ProvenReadFigures
   readonly throughput?: ThroughputFigures
   readonly stages?: { readonly alone: StageFigures; readonly running: RateFigures }
@@ -66,6 +68,7 @@ export function rows(figures: Figures, machine: Machine): Row[] {
       : [amount('site lost → next block, median', outage.site.networkStallMs.median, 'ms')]),
     ...(figures.client ?? []).flatMap(clientRows),
     ...(figures.steady === undefined ? [] : steadyRows(figures.steady)),
+    ...(figures.relay === undefined ? [] : relayRows(figures.relay)),
     ...(figures.provenReads === undefined ? [] : provenReadRows(figures.provenReads)),
     ...(throughput === undefined ? [] : throughputRows(throughput, machine)),
     ...(figures.stages === undefined ? [] : stageRows(figures.stages)),
@@ -244,6 +247,18 @@ function steadyRows({ minutes, suspicions, switches, waitMs }: SteadyFigures): R
   return [
     plain(`fast, ${waitMs.runs} writes in ${minutes} minutes: suspicions, switches`, `${suspicions}, ${switches}`),
     plain('… wait of a write: median, p99, longest', `${waitMs.median} ms, ${waitMs.p99} ms, ${waitMs.max} ms`),
+  ]
+}
+
+function relayRows({ direct, relayed }: RelayFigures): Row[] {
+  return [
+    plain(
+      '4 × 1 nodes, direct and through a relay: round trip of a link',
+      `${direct.roundTripMs} ms, ${relayed.roundTripMs} ms`,
+    ),
+    plain('… median wait of a write', `${direct.waitMs.median} ms, ${relayed.waitMs.median} ms`),
+    plain('… p99', `${direct.waitMs.p99} ms, ${relayed.waitMs.p99} ms`),
+    plain('… processor time of the relay', `${relayed.relayPercent} % of a core`),
   ]
 }
 

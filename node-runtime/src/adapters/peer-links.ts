@@ -328,12 +328,11 @@ class TlsPeerLinks implements TlsLinks {
     for (const dialer of this.#dialers.values()) dialer.dial()
   }
 
-  /** RL5: watches the links that this node has dialed, and that have another way. */
+  /** RL5: watches the links that have another way. */
   #look(): void {
     this.#looking = setTimeout(() => this.#look(), this.#silentMs() / LOOKS_PER_SILENCE).unref()
     for (const [node, link] of this.#links) {
-      const { dialed, relay } = link.peer
-      if (dialed === undefined || (relay === undefined && !this.#options.outside?.detours.waysTo(node).length)) continue
+      if (link.peer.relay === undefined && !this.#options.outside?.detours.waysTo(node).length) continue
       link.look()
       this.#dialers.get(node)?.dial()
     }

@@ -62,6 +62,7 @@ export async function runDemo(options: DemoOptions): Promise<void> {
       nodesPerCluster: engine === null || options.majority !== undefined ? 3 : NODES_WITH_ENGINE,
       majorities: options.majority ?? (options.once ? cases.flatMap(({ majorities = [] }) => majorities) : []),
       siteLink: options.once === true && cases.some(({ cutsSiteLink }) => cutsSiteLink),
+      relayed: options.once ? cases.find(({ relayed }) => relayed)?.relayed : undefined,
       preset: PRESET,
       policy: POLICY,
       onDeath: (node, why) => print(`${node} ended unexpectedly (${why}): see ${join(folder, 'logs', `${node}.log`)}`),

@@ -14,7 +14,7 @@ import { withMajorities } from '../network/plan.ts'
 import { compileCacheEnvironment, fillCompileCache } from './compile-cache.ts'
 import { freePorts } from './free-ports.ts'
 import { heartbeatGapMs, type MachineFigures, MachineWatch } from './machine-watch.ts'
-import { type LoggedEvent, NodeProcess } from './node-process.ts'
+import { BatonProcess, type LoggedEvent, NodeProcess, type NodeProcessOptions } from './node-process.ts'
 import {
   agreedHeight,
   type ClusterView,
@@ -54,11 +54,18 @@ export interface DemoNetworkOptions {
   readonly settings?: NodeSettings
   /** Nodes reach the other site through `siteLink`, which can be cut. */
   readonly siteLink?: boolean
+  readonly relayed?: Relayed | undefined
   /** The script that the nodes run. Default: that of this process. */
   readonly program?: string
   readonly onEvent?: (node: string, event: LoggedEvent) => void
   /** Called when a process ends unexpectedly. */
   readonly onDeath: (node: string, why: string) => void
+}
+
+/** The clusters that only dial, or `all`, and the number of relays, which all nodes use. */
+export interface Relayed {
+  readonly dialOnly: readonly string[]
+  readonly relays: number
 }
 
 export interface Authority {
@@ -77,6 +84,8 @@ export class DemoNetwork {
   readonly settings: NodeSettings
   /** Null without the option of this name. */
   readonly siteLink: SiteLink | null
+  /** By address. */
+  readonly relays: ReadonlyMap<string, BatonProcess>
   readonly #options: DemoNetworkOptions
   readonly #watchdog = new Watchdog()
   readonly #machine = new MachineWatch()
@@ -94,6 +103,7 @@ export class DemoNetwork {
     files: NetworkFiles,
     authorityPort: number,
     siteLink: SiteLink | null,
+    relays: readonly string[],
     options: DemoNetworkOptions,
   ) {
     this.siteLink = siteLink
@@ -104,13 +114,17 @@ export class DemoNetwork {
     this.#cacheFolder = join(options.folder, 'compile-cache')
     mkdirSync(this.logsFolder, { recursive: true })
     this.#nodes = files.nodes.map((node) => this.#processOf(node))
+    this.relays = new Map(relays.map((address, at) => [address, this.#relayAt(address, `relay-${at + 1}`)]))
   }
 
   /** Writes keys, genesis and configurations; starts no process. */
   static async create(options: DemoNetworkOptions): Promise<DemoNetwork> {
     const planned = planLayout({ layout: 'two-company', nodesPerCluster: options.nodesPerCluster })
     const clusters = withMajorities(planned.slice(0, options.clusters), options.majorities ?? [])
-    const [authorityPort, ...ports] = await freePorts(1 + 2 * clusters.length * options.nodesPerCluster)
+    const [authorityPort, ...ports] = await freePorts(
+      1 + 2 * clusters.length * options.nodesPerCluster + (options.relayed?.relays ?? 0),
+    )
+    const relays = ports.splice(0, options.relayed?.relays ?? 0).map((port) => `127.0.0.1:${port}`)
     const files = await createNetwork({
       network: 'demo',
       out: join(options.folder, 'network'),
@@ -118,11 +132,12 @@ export class DemoNetwork {
       addressOf: addressesOfPorts(ports),
       authorityUrl: `http://127.0.0.1:${authorityPort}`,
       preset: options.preset,
+      links: { dialOnly: options.relayed?.dialOnly, relays },
       ...(options.policy === undefined ? {} : { policy: options.policy }),
       settings: settingsOf(options),
     })
     const siteLink = options.siteLink === true ? await SiteLink.between(files.nodes) : null
-    return new DemoNetwork(files, authorityPort!, siteLink, options)
+    return new DemoNetwork(files, authorityPort!, siteLink, relays, options)
   }
 
   get logsFolder(): string {
@@ -168,7 +183,7 @@ export class DemoNetwork {
     this.#watchdog.start()
     this.#machine.start()
     await Promise.all([this.startAuthority(), fillCompileCache(this.#cacheFolder)])
-    for (const node of this.nodes) node.start()
+    for (const one of [...this.relays.values(), ...this.nodes]) one.start()
     await this.#untilWhole('the network to start', START_MS_MAX)
     // Starting so many processes delays everything, and says nothing about the run.
     this.#machine.start()
@@ -225,7 +240,7 @@ export class DemoNetwork {
   /** Kills all processes at once, because no node has to take over any more. The files stay intact. */
   async stop(): Promise<void> {
     this.#stopped = true
-    await Promise.all(this.nodes.map((node) => node.kill()))
+    await Promise.all([...this.nodes, ...this.relays.values()].map((one) => one.kill()))
     this.siteLink?.close()
     await this.stopAuthority()
     this.#watchdog.stop()
@@ -320,19 +335,31 @@ export class DemoNetwork {
   }
 
   #processOf(files: NodeFiles): NodeProcess {
-    const { folder, program, onEvent, onDeath } = this.#options
     return new NodeProcess(files, {
-      environment: compileCacheEnvironment(this.#cacheFolder),
-      logFile: join(folder, 'logs', `${files.node}.log`),
-      watchdog: this.#watchdog,
-      program: () => program,
+      ...this.#optionsOf(files.node),
       onEvent: (event) => {
         this.timeline.record(files, event)
         this.#watchEngine(files.node, event)
-        onEvent?.(files.node, event)
+        this.#options.onEvent?.(files.node, event)
       },
-      onDeath: (why) => onDeath(files.node, why),
     })
+  }
+
+  #relayAt(address: string, name: string): BatonProcess {
+    const { genesisFile, folder } = this.files
+    const command = ['relay', 'run', '--genesis', genesisFile, '--data', join(folder, name), '--listen', address]
+    return new BatonProcess(name, command, { ...this.#optionsOf(name), onEvent: () => undefined })
+  }
+
+  #optionsOf(name: string): Omit<NodeProcessOptions, 'onEvent'> {
+    const { program, onDeath } = this.#options
+    return {
+      environment: compileCacheEnvironment(this.#cacheFolder),
+      logFile: join(this.logsFolder, `${name}.log`),
+      watchdog: this.#watchdog,
+      program: () => program,
+      onDeath: (why) => onDeath(name, why),
+    }
   }
 }
 

@@ -1,4 +1,4 @@
-/** One node of the demo as a child process that can be started, killed and frozen. Its events come from its log. */
+/** One node or relay of the demo as a child process that can be started, killed and frozen. Its events come from its log. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { createWriteStream } from 'node:fs'
 import { createInterface } from 'node:readline'
@@ -29,8 +29,10 @@ export interface NodeProcessOptions {
   readonly onDeath: (why: string) => void
 }
 
-export class NodeProcess {
-  readonly files: NodeFiles
+export class BatonProcess {
+  /** For messages. */
+  readonly #name: string
+  readonly #command: readonly string[]
   readonly #options: NodeProcessOptions
   #child: ChildProcess | undefined
   #exited: Promise<void> = Promise.resolve()
@@ -39,8 +41,9 @@ export class NodeProcess {
   #wasFrozen = false
   #lastLines: string[] = []
 
-  constructor(files: NodeFiles, options: NodeProcessOptions) {
-    this.files = files
+  constructor(name: string, command: readonly string[], options: NodeProcessOptions) {
+    this.#name = name
+    this.#command = command
     this.#options = options
   }
 
@@ -64,16 +67,12 @@ export class NodeProcess {
   start(): void {
     if (this.#child !== undefined) return
     this.#expected = false
-    const child = spawn(
-      process.execPath,
-      [...HEAP_OPTIONS, this.#options.program?.() ?? ENTRY, 'run', '--config', this.files.configFile],
-      {
-        stdio: ['pipe', 'pipe', 'pipe'],
-        // A separate session, so that Ctrl-C reaches only the demo, which then stops its nodes.
-        detached: true,
-        env: { ...process.env, ...this.#options.environment, [EXIT_WITH_PARENT]: '1' },
-      },
-    )
+    const child = spawn(process.execPath, [...HEAP_OPTIONS, this.#options.program?.() ?? ENTRY, ...this.#command], {
+      stdio: ['pipe', 'pipe', 'pipe'],
+      // A separate session, so that Ctrl-C reaches only the demo, which then stops its nodes.
+      detached: true,
+      env: { ...process.env, ...this.#options.environment, [EXIT_WITH_PARENT]: '1' },
+    })
     // A log on a full disk must not end the demo, and with it all nodes.
     const log = createWriteStream(this.#options.logFile, { flags: 'a' }).on('error', () => undefined)
     this.#child = child
@@ -116,9 +115,9 @@ export class NodeProcess {
     this.#frozen = false
   }
 
-  /** The error for a node that failed to start, with its last log lines. */
+  /** The error for a process that failed to start, with its last log lines. */
   startFailure(): BatonError {
-    return new BatonError('INTERNAL', `node ${this.files.node} did not start:\n${this.#lastLines.join('\n')}`, {
+    return new BatonError('INTERNAL', `${this.#name} did not start:\n${this.#lastLines.join('\n')}`, {
       remedy: `read its log: ${this.#options.logFile}`,
     })
   }
@@ -146,6 +145,15 @@ export class NodeProcess {
     this.#frozen = false
     if (!this.#expected) this.#options.onDeath(why)
     resolve()
+  }
+}
+
+export class NodeProcess extends BatonProcess {
+  readonly files: NodeFiles
+
+  constructor(files: NodeFiles, options: NodeProcessOptions) {
+    super(`node ${files.node}`, ['run', '--config', files.configFile], options)
+    this.files = files
   }
 }
 

@@ -7,6 +7,7 @@ import { promisify } from 'node:util'
 import { beforeAll, expect, test } from 'vitest'
 import { missingPrograms } from '../../checks/tools.ts'
 import { FAULTS } from '../../support/sites/faults.ts'
+import { FIREWALL_FAULTS } from '../../support/sites/firewall-faults.ts'
 
 const RUN = join(import.meta.dirname, '../../support/sites/run.ts')
 /** A run has no way out of its own network, and none of its processes outlives it. */
@@ -26,18 +27,26 @@ beforeAll(() => {
 
 test.each(Object.keys(FAULTS))(
   '[EL1, RG3, RG12, GU2] %s: writes go on, nothing is lost, and the network becomes whole',
-  async (fault) => {
-    const folder = mkdtempSync(join(tmpdir(), 'baton-sites-'))
-    const env = { PATH: process.env.PATH, HOME: process.env.HOME }
-    // A failed run keeps its folder with the logs. The error names it.
-    const { stdout } = await promisify(execFile)('unshare', [...ALONE, process.execPath, RUN, fault, folder], {
-      env,
-      timeout: RUN_MS_MAX,
-      killSignal: 'SIGKILL',
-    })
-    const outcome = JSON.parse(stdout.trim().split('\n').at(-1)!)
-    expect(outcome, folder).toMatchObject({ verdict: 'true', findings: [], problems: [] })
-    console.log(`${fault}: ${outcome.acknowledged} writes, whole after ${outcome.wholeMs} ms`)
-    rmSync(folder, { recursive: true })
-  },
+  (fault) => run(fault),
 )
+
+test.each(Object.keys(FIREWALL_FAULTS))(
+  '[RL1, RL2, RL5, RL6] %s: writes go on, a master fails over, and all catch up',
+  (fault) => run(fault),
+)
+
+async function run(fault: string): Promise<void> {
+  const folder = mkdtempSync(join(tmpdir(), 'baton-sites-'))
+  const env = { PATH: process.env.PATH, HOME: process.env.HOME }
+  // A failed run keeps its folder with the logs. The error names it.
+  const { stdout } = await promisify(execFile)('unshare', [...ALONE, process.execPath, RUN, fault, folder], {
+    env,
+    timeout: RUN_MS_MAX,
+    killSignal: 'SIGKILL',
+  })
+  const lines = stdout.trim().split('\n')
+  const outcome = JSON.parse(lines.pop()!)
+  expect(outcome, folder).toMatchObject({ verdict: 'true', findings: [], problems: [] })
+  console.log([`${fault}: ${outcome.acknowledged} writes`, ...lines, `whole after ${outcome.wholeMs} ms`].join(', '))
+  rmSync(folder, { recursive: true })
+}

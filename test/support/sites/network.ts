@@ -1,7 +1,7 @@
 /** Four clusters of two nodes at the sites x and y, the control plane at z, and a client for each site that writes through the nodes there. */
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
-import { appendFileSync } from 'node:fs'
+import { appendFileSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { BatonClient } from '../../../node-runtime/src/client/baton-client.ts'
 import { bundledWorker } from '../../../node-runtime/src/control-plane/bundled-worker.ts'
@@ -27,6 +27,15 @@ import { addressOf } from './places.ts'
 
 export type Site = 'x' | 'y'
 
+/** How a network differs from the usual one. */
+export interface Layout {
+  /** The clusters that only dial, each with the place that has all its nodes. */
+  readonly closed?: Readonly<Record<string, 'v' | 'w'>>
+  /** All nodes use a relay at z. */
+  readonly relay?: true
+}
+
+const RELAY = `${addressOf('z')}:7400`
 const CONTROL_PLANE = `${addressOf('z')}:8787`
 const WRITE_EVERY_MS = 200
 const START_MS_MAX = 90_000
@@ -52,8 +61,11 @@ export class SitesNetwork {
   }
 
   /** Resolves when the network is whole, with the masters of c1 and c2 at x and those of c3 and c4 at y. */
-  static async start(wires: Namespaces, folder: string): Promise<SitesNetwork> {
-    const clusters = planLayout({ layout: 'two-company', nodesPerCluster: 2 })
+  static async start(wires: Namespaces, folder: string, { closed = {}, relay }: Layout): Promise<SitesNetwork> {
+    const clusters = planLayout({ layout: 'two-company', nodesPerCluster: 2 }).map(({ cluster, nodes }) => ({
+      cluster,
+      nodes: nodes.map((node) => ({ ...node, site: closed[cluster] ?? node.site })),
+    }))
     const files = await createNetwork({
       network: 'sites',
       out: folder,
@@ -62,6 +74,7 @@ export class SitesNetwork {
       authorityUrl: `http://${CONTROL_PLANE}`,
       // As in the demo: on a busy machine, a faster preset would switch without a fault.
       preset: 'metro',
+      links: { dialOnly: Object.keys(closed), relays: relay ? [RELAY] : [] },
       settings: { voteJournal: true },
       worker: await bundledWorker(),
     })
@@ -70,6 +83,8 @@ export class SitesNetwork {
     const network = new SitesNetwork(wires, files)
     const options = ['--authority-key', files.authorityKeyFile, '--listen', CONTROL_PLANE]
     network.#start('control-plane', 'z', ['control-plane', 'run', join(folder, 'control-plane'), ...options])
+    const ofRelay = ['--genesis', files.genesisFile, '--data', join(folder, 'relay'), '--listen', RELAY]
+    if (relay) network.#start('relay', 'z', ['relay', 'run', ...ofRelay])
     for (const { node } of files.nodes) network.start(node)
     await network.whole(START_MS_MAX)
     await Promise.all([network.#startClient('x'), network.#startClient('y')])
@@ -123,6 +138,22 @@ export class SitesNetwork {
     return views.map(({ master }) => nodes.find(({ node }) => node === master))
   }
 
+  /** In the order of the clusters. */
+  async epochs(): Promise<readonly number[]> {
+    const { nodes } = this.#files
+    return clusterViews(nodes, await readStatuses(nodes)).map(({ epoch }) => epoch)
+  }
+
+  /** Counted at both ends. */
+  async relayedLinks(): Promise<number> {
+    return [...(await readStatuses(this.#files.nodes)).values()].flatMap((status) => status?.links?.relayed ?? [])
+      .length
+  }
+
+  logOf(name: string): string {
+    return readFileSync(join(this.#files.folder, `${name}.log`), 'utf8')
+  }
+
   /** Waits until every node has all links, its session and the blocks so far, and every cluster has a master and a standby. */
   async whole(boundMs = WITHIN_MS): Promise<void> {
     const { nodes } = this.#files
@@ -135,6 +166,7 @@ export class SitesNetwork {
           one.height >= height &&
           hasLog(one) &&
           one.arbiter.inReach &&
+          one.links?.relays.every(({ problem }) => problem === null) &&
           one.peers.connected === nodes.length - 1,
       )
       return isBack && clusterViews(nodes, statuses).every(({ master, syncSet }) => master && syncSet.length === 2)

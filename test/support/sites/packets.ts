@@ -9,10 +9,10 @@ import { placeOf, portOf, SWITCH_PORT, type Way, type WireCommand, type WireStat
 /** A narrow wire drops a packet that would wait for longer than this, as the buffer of a router does. */
 const BUFFER_MS = 200
 const SOCKET_BYTES = 4 * 1024 * 1024
-const [TCP, SYN] = [6, 0x02]
+const [TCP, SYN, ACK] = [6, 0x02, 0x10]
 
 class Wire {
-  state: WireState = { cut: false, delayMs: 0, bitsPerSecond: Number.POSITIVE_INFINITY }
+  state: WireState = { cut: false, closed: false, delayMs: 0, bitsPerSecond: Number.POSITIVE_INFINITY }
   bytes = 0
   /** The table of a stateful firewall: the connections whose opening it has seen. */
   readonly connections = new Set<string>()
@@ -60,7 +60,9 @@ function passesFirewall(packet: Buffer, there: Wire, back: Wire): boolean {
   if (packet[9] !== TCP) return true
   const header = 4 * (packet[0]! & 0x0f)
   const [source, destination] = [packet.readUInt16BE(header), packet.readUInt16BE(header + 2)]
-  if (packet[header + 13]! & SYN) {
+  const flags = packet[header + 13]!
+  if (there.state.closed && (flags & (SYN | ACK)) === SYN) return false
+  if (flags & SYN) {
     there.connections.add(`${source} ${destination}`)
     back.connections.add(`${destination} ${source}`)
   }

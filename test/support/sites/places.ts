@@ -1,7 +1,7 @@
 /** The namespaces of a run, their addresses, and the wires between them. */
 
-/** Nodes run at `x` and `y`, the control plane at `z`. `o` is the run itself, which observes over wires that never fail. */
-export const PLACES = ['x', 'y', 'z', 'o'] as const
+/** Nodes run at `x` and `y`, the control plane and a relay at `z`, and members behind a firewall at `v` and `w`. `o` is the run itself, which observes over wires that never fail. */
+export const PLACES = ['x', 'y', 'z', 'o', 'v', 'w'] as const
 export type Place = (typeof PLACES)[number]
 
 /** One direction of a wire: `xy` carries what x sends to y. */
@@ -10,6 +10,8 @@ export type Way = `${Place}${Place}`
 export interface WireState {
   /** Packets vanish. Nothing tells the sender. */
   readonly cut: boolean
+  /** A firewall drops the packets that would open a connection in this direction. */
+  readonly closed: boolean
   readonly delayMs: number
   readonly bitsPerSecond: number
 }

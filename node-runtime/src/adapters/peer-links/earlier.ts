@@ -37,7 +37,7 @@ export async function earlierThan(
   if (attempt !== null && attempt.series === link.attempt?.series) {
     if (attempt.number < link.attempt.number) return LATER
     // An announcement arrives before the answer to a later ping.
-    const isAlive = await link.answers(`baton-moving ${number}`, boundMs)
+    const isAlive = await link.answers(`baton-moving ${number}`, Math.max(0, boundMs - link.unheardMs()))
     if (attempt.number < link.announced) return LATER
     if (!isAlive || attempt.number === link.announced) return NONE
   }

@@ -57,6 +57,7 @@ export class Link {
   readonly #webSocket: WebSocket
   readonly #socket: TLSSocket
   readonly #handler: LinkHandler
+  readonly #silentMs: () => number
   /** Null: in this version of the protocol, each frame is one WebSocket message. */
   readonly #flow: Flow | null
   readonly #roundTrip = new RoundTrip()
@@ -82,6 +83,7 @@ export class Link {
     this.#webSocket = webSocket
     this.#socket = socket
     this.#handler = handler
+    this.#silentMs = silentMs
     this.#flow =
       peer.protocol < FLOW_SINCE
         ? null
@@ -166,6 +168,12 @@ export class Link {
     const { bytes, quiet, unanswered } = this.#looks
     if (quiet >= FAILING_LOOKS.quiet && bytes === this.#socket.bytesRead) return true
     return this.peer.relay !== undefined && unanswered >= FAILING_LOOKS.unanswered
+  }
+
+  /** For how long, at least, a ping of `look` has had no answer. */
+  unheardMs(): number {
+    const { bytes, quiet } = this.#looks
+    return bytes === this.#socket.bytesRead ? (Math.max(0, quiet - 1) * this.#silentMs()) / LOOKS_PER_SILENCE : 0
   }
 
   /** RL5: tells the other side that this process is about to replace the link. */

@@ -1,7 +1,7 @@
 /** A case of the demo: a fault or a planned change. Each case is a module of its own; `index.ts` lists them. */
 
 import type { Load } from '../../local-network/load/load.ts'
-import type { DemoNetwork } from '../../local-network/network.ts'
+import type { DemoNetwork, Relayed } from '../../local-network/network.ts'
 import type { NetworkFiles } from '../../network/init.ts'
 import type { Tell } from '../faults.ts'
 import type { Fault } from '../figures.ts'
@@ -25,6 +25,8 @@ export interface DemoCase {
   readonly majorities?: readonly string[]
   /** The case cuts `network.siteLink`. */
   readonly cutsSiteLink?: true
+  /** The members that only dial in this case, and their relays. */
+  readonly relayed?: Relayed
   /** Shares of the input; default 1. A long case needs more, or it would end without load. */
   readonly shares?: number
   /** Why the case does not run with another engine than the built-in one. */

@@ -10,6 +10,7 @@ import { masterFrozen } from './master-frozen.ts'
 import { masterKilled } from './master-killed.ts'
 import { planned } from './planned.ts'
 import { policyChanges } from './policy-changes.ts'
+import { relayLost } from './relay-lost.ts'
 import { siteLost } from './site-lost.ts'
 import { siteSilent } from './site-silent.ts'
 import { sitesSplit } from './sites-split.ts'
@@ -27,6 +28,7 @@ export const CASES: readonly DemoCase[] = [
   policyChanges,
   siteSilent,
   sitesSplit,
+  relayLost,
   join,
   controlLostRow,
   controlConflictingVote,
@@ -49,6 +51,16 @@ export function selectCases(names: readonly string[], engine: string | null = nu
     throw new BatonError('BAD_REQUEST', `${unfit.name} does not run with --engine ${engine}: ${unfit.notWithEngine}`, {
       remedy: 'leave out one of them',
     })
+  }
+  const [relayed, cut] = [chosen.find(({ relayed }) => relayed), chosen.find(({ cutsSiteLink }) => cutsSiteLink)]
+  if (relayed !== undefined && cut !== undefined) {
+    throw new BatonError(
+      'BAD_REQUEST',
+      `${cut.name} does not run with ${relayed.name}: the links would go around the cut`,
+      {
+        remedy: 'leave out one of them',
+      },
+    )
   }
   return chosen
 }
