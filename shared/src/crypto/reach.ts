@@ -12,6 +12,7 @@ export interface Reach {
   readonly relays?: readonly string[] | undefined
 }
 
+/** @internal */
 export const REACH_FIELDS = {
   address: id.address,
   dialOnly: z.literal(true).optional(),

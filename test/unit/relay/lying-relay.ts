@@ -15,6 +15,8 @@ export interface LyingRelay {
   fault: 'swallows' | 'trickles' | null
   /** The node that gets every call. Null: the one that was called. */
   answerer: string | null
+  /** By the name of the node. */
+  readonly sessions: ReadonlyMap<string, WebSocket>
 }
 
 const ACCEPTED = `HTTP/1.1 101 Switching Protocols\r\nconnection: upgrade\r\nupgrade: ${STREAM_UPGRADE}\r\n\r\n`
@@ -51,7 +53,7 @@ export async function lyingRelay(): Promise<LyingRelay> {
       const session = sessions.get(liar.answerer ?? path.split('/').at(-1)!)
       if (session === undefined) socket.destroy()
       else session.send(JSON.stringify({ t: 'call', ticket: String(callers.push(socket) - 1) }))
-    } else {
+    } else if (callers[Number(path.split('/').at(-1))] !== undefined) {
       const caller = callers[Number(path.split('/').at(-1))]!
       pass(caller, socket)
       pass(socket, caller)
@@ -66,6 +68,7 @@ export async function lyingRelay(): Promise<LyingRelay> {
     address: `127.0.0.1:${(server.address() as AddressInfo).port}`,
     fault: null,
     answerer: null,
+    sessions,
   }
   return liar
 }

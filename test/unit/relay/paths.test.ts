@@ -104,6 +104,15 @@ test('[RL2, ID5] a relay that joins a call with the wrong node opens no link', a
   expect([a.events, b.events, other.events]).toEqual([[], [], []])
 })
 
+test('[RL2] a node ends its session with a relay that floods it, and opens the next one', async () => {
+  const liar = await lyingRelay()
+  await untilSessions(await openNode('c1-a', { relays: [liar.address], silentMs: 600_000 }))
+  const session = liar.sessions.get('c1-a')!
+  const calls = Array.from({ length: 1_000 }, () => JSON.stringify({ t: 'call', ticket: 'invented' }))
+  for (const text of [...calls, ...Array(10).fill('x'.repeat(100_000))]) session.send(text)
+  await expect.poll(() => liar.sessions.get('c1-a') !== session).toBe(true)
+})
+
 /** Two nodes of one cluster with a wire between them, and a relay beside it. */
 async function wiredPair() {
   const relay = await openRelay()

@@ -6,6 +6,7 @@ import type { PeerAddress } from '@baton/shared/ports/peer-links'
 import { type DetourHandler, type Detours, type ProxyOf, type Way, wayTo } from '../../adapters/peer-links/way.ts'
 import type { TlsIdentity } from '../../identity/load-identity.ts'
 import { type Name, nameOf } from '../protocol.ts'
+import type { RelayState } from './relay-report.ts'
 import { RelaySession } from './relay-session.ts'
 
 export interface NodeRelaysOptions {
@@ -18,14 +19,6 @@ export interface NodeRelaysOptions {
   readonly silentMs: () => number
   /** Called when a session has ended, or could not be opened. */
   readonly onLost: (relay: string, why: string) => void
-}
-
-export interface RelayState {
-  readonly address: string
-  /** False: only a peer names it. */
-  readonly own: boolean
-  /** Why there is no session; null while there is one. */
-  readonly problem: string | null
 }
 
 const ENDED_LOOK_MS = 5
@@ -71,7 +64,7 @@ export class NodeRelays implements Detours {
     const wanted = new Set([...this.#options.own, ...namedBy([...peers.values()])])
     for (const [address, session] of this.#sessions) {
       if (wanted.has(address)) continue
-      session.stop()
+      session.leave()
       this.#sessions.delete(address)
     }
     for (const address of wanted) if (!this.#sessions.has(address)) this.#add(address)

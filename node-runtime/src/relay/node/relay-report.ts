@@ -1,7 +1,14 @@
 /** RL7: what a node tells its operator about its relays, and about the links that go through them. */
 import type { ClusterId, NodeId } from '@baton/shared/ids'
 import type { LinkedPeer, PeerAddress } from '@baton/shared/ports/peer-links'
-import type { RelayState } from './node-relays.ts'
+
+export interface RelayState {
+  readonly address: string
+  /** False: only a peer names it. */
+  readonly own: boolean
+  /** Why there is no session; null while there is one. */
+  readonly problem: string | null
+}
 
 export interface RelayedLink {
   readonly node: NodeId

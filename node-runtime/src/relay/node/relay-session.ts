@@ -6,7 +6,7 @@ import { FAREWELL_MS, HANDSHAKE_MS, REDIAL_MS } from '../../adapters/peer-links/
 import type { Way } from '../../adapters/peer-links/way.ts'
 import { watchSilence } from '../../adapters/silent-socket.ts'
 import type { TlsIdentity } from '../../identity/load-identity.ts'
-import { NAMES_MAX, type Name, type News, RELAY_PATHS, readNews } from '../protocol.ts'
+import { NAMES_MAX, type Name, NEWS_BYTES, type News, RELAY_PATHS, readNews } from '../protocol.ts'
 import { handIn, openSession, openStream, RelayRefused, type RelayTarget } from './requests.ts'
 
 export interface RelaySessionPorts {
@@ -21,8 +21,10 @@ export interface RelaySessionPorts {
   readonly onLost: (why: string) => void
 }
 
-/** Calls that are being answered. A relay can invent any number of them. */
-const ANSWERS_MAX = 256
+/** A relay can invent any number of calls, and each answer costs a handshake. So many are under way at most, and they begin one by one. */
+const ANSWERS = { most: 64, everyMs: 4 } as const
+/** Far more than a relay has to say, even when all nodes of the largest network connect at once. */
+const NEWS_BUDGET = { bytes: 3 * NEWS_BYTES, perMs: 10_000 } as const
 const HAND_IN_EVERY_MS = 1_000
 const CLOSE_GOING_AWAY = 1_001
 
@@ -36,6 +38,8 @@ export class RelaySession {
   #webSocket: WebSocket | null = null
   /** How many statements the relay has; null: it has not answered since it was lost, and gets none. */
   #handedIn: number | null = null
+  #answering = 0
+  #lastAnswerAt = 0
   /** Why there is no session; null while there is one. */
   problem: string | null = 'it has not answered yet'
 
@@ -48,10 +52,16 @@ export class RelaySession {
     void this.#keepHandingIn()
   }
 
+  /** RL6: the other nodes hear that this process has ended. */
   stop(): void {
+    this.leave()
+    this.#webSocket?.terminate()
+  }
+
+  /** For a process that goes on. */
+  leave(): void {
     this.#stop.abort()
     for (const opening of this.#opening) opening.abort()
-    this.#webSocket?.terminate()
   }
 
   stateOf(name: Name): 'here' | 'reset' | undefined {
@@ -86,25 +96,10 @@ export class RelaySession {
 
   /** Resolves with the reason when the session has ended. */
   async #hold(webSocket: WebSocket, socket: Socket): Promise<string> {
-    if (this.#stop.signal.aborted) webSocket.terminate()
     this.problem = null
     this.#webSocket = webSocket
     this.#handedIn = 0
-    const why = await new Promise<string>((resolve) => {
-      webSocket.on('message', (data) => {
-        if (this.#webSocket === webSocket) this.#take(readNews(String(data)))
-        if (this.#nodes.size > NAMES_MAX) resolve('it names more nodes than a network can have')
-      })
-      // Each ping causes an answer, which the relay may leave unread.
-      webSocket.on('ping', () => socket.writableNeedDrain && resolve('it does not read'))
-      webSocket.once('close', () => resolve('it has closed the session'))
-      watchSilence(socket, {
-        silentMs: this.#ports.silentMs,
-        ping: () => webSocket.ping(),
-        onSilent: () => resolve('it is silent'),
-      })
-      webSocket.resume()
-    })
+    const why = await this.#listen(webSocket, socket)
     this.#webSocket = null
     this.#handedIn = null
     this.#nodes.clear()
@@ -114,22 +109,55 @@ export class RelaySession {
     return why
   }
 
+  /** Resolves with the reason why the session must end. */
+  async #listen(webSocket: WebSocket, socket: Socket): Promise<string> {
+    const { promise: ended, resolve: end } = Promise.withResolvers<string>()
+    const isTooMuch = budgetOf(socket)
+    const onMessage = (data: unknown) => {
+      if (isTooMuch() || this.#nodes.size > NAMES_MAX) end('it sends more than a relay has to say')
+      else this.#take(readNews(String(data)))
+    }
+    const onStop = () => end('this node has left')
+    webSocket.on('message', onMessage)
+    // Each ping causes an answer, which the relay may leave unread.
+    webSocket.on('ping', () => (isTooMuch() || socket.writableNeedDrain) && end('it pings too often, or does not read'))
+    webSocket.once('close', () => end('it has closed the session'))
+    watchSilence(socket, {
+      silentMs: this.#ports.silentMs,
+      ping: () => webSocket.ping(),
+      onSilent: () => end('it is silent'),
+    })
+    this.#stop.signal.addEventListener('abort', onStop)
+    if (this.#stop.signal.aborted) onStop()
+    webSocket.resume()
+    const why = await ended
+    webSocket.off('message', onMessage).pause()
+    this.#stop.signal.removeEventListener('abort', onStop)
+    return why
+  }
+
   #take(news: News | null): void {
     if (news === null) return
-    if (news.t === 'call') this.#answer(news.ticket)
+    if (news.t === 'call') void this.#answer(news.ticket)
     else if (news.t === 'here') for (const name of news.names) this.#nodes.set(name, 'here')
     else if (news.reset) this.#nodes.set(news.name, 'reset')
     else this.#nodes.delete(news.name)
     this.#ports.onNews()
   }
 
-  #answer(ticket: string): void {
-    if (this.#opening.size >= ANSWERS_MAX) return
-    this.#request((target) => openStream(target, `${RELAY_PATHS.answer}${ticket}`)).then(
-      (connection) => (this.#stop.signal.aborted ? connection.destroy() : this.#ports.onCall(connection)),
-      // The caller dials again.
-      () => undefined,
+  /** A caller that gets no answer dials again. */
+  async #answer(ticket: string): Promise<void> {
+    if (this.#answering >= ANSWERS.most) return
+    const now = performance.now()
+    this.#answering++
+    this.#lastAnswerAt = Math.max(now, this.#lastAnswerAt + ANSWERS.everyMs)
+    await this.#pause(this.#lastAnswerAt - now)
+    const connection = await this.#request((target) => openStream(target, `${RELAY_PATHS.answer}${ticket}`)).catch(
+      () => null,
     )
+    this.#answering--
+    if (this.#stop.signal.aborted) connection?.destroy()
+    else if (connection !== null) this.#ports.onCall(connection)
   }
 
   async #keepHandingIn(): Promise<void> {
@@ -145,6 +173,7 @@ export class RelaySession {
   }
 
   async #request<Answer>(send: (target: RelayTarget) => Promise<Answer>): Promise<Answer> {
+    this.#stop.signal.throwIfAborted()
     const { way, tls } = this.#ports
     const opening = new AbortController()
     const deadline = setTimeout(() => opening.abort(), HANDSHAKE_MS)
@@ -162,5 +191,14 @@ export class RelaySession {
 
   #pause(ms: number): Promise<void> {
     return sleep(ms, undefined, { signal: this.#stop.signal }).catch(() => undefined)
+  }
+}
+
+/** The function tells whether more has arrived lately than `NEWS_BUDGET` allows. */
+function budgetOf(socket: Socket): () => boolean {
+  let since = { at: performance.now(), bytes: 0 }
+  return () => {
+    if (performance.now() - since.at >= NEWS_BUDGET.perMs) since = { at: performance.now(), bytes: socket.bytesRead }
+    return socket.bytesRead - since.bytes > NEWS_BUDGET.bytes
   }
 }
