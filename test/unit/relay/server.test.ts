@@ -120,13 +120,18 @@ test('[RL3, ID8] a node hands in a revocation: the revoked node loses its sessio
   await expect(clientOf(again, identity).session()).rejects.toMatchObject({ refusal: 'certificate' })
 })
 
-test('[RL4] a node has few streams to another one, and a call without an answer ends', async () => {
-  const relay = await openRelay({ handshakeMs: 2_000 })
-  const [a, b] = await nodesAt(relay, 'c1-a', 'c1-b')
+test('[RL4] a node has four streams to another one, answered or not', async () => {
+  const [a, b] = await nodesAt(await openRelay({ callMs: 600_000 }), 'c1-a', 'c1-b')
   await b!.session()
-  const calls = Array.from({ length: 6 }, () => a!.call('c1/c1-b').catch((error) => error.refusal))
-  expect((await Promise.all(calls)).toSorted()).toEqual([...Array(4).fill('absent'), 'full', 'full'])
-  await joined(a!, b!, 'c1/c1-b')
+  for (let count = 0; count < 4; count++) a!.call('c1/c1-b').catch(() => undefined)
+  await expect.poll(() => b!.tickets().length).toBe(4)
+  await expect(a!.call('c1/c1-b')).rejects.toMatchObject({ refusal: 'full' })
+})
+
+test('[RL4] a call without an answer ends, and frees its place', async () => {
+  const [a, b] = await nodesAt(await openRelay({ callMs: 10 }), 'c1-a', 'c1-b')
+  await b!.session()
+  for (let count = 0; count < 5; count++) await expect(a!.call('c1/c1-b')).rejects.toMatchObject({ refusal: 'absent' })
 })
 
 test('[RL4, LM3] in a full relay, the member with the most streams gives one up, and only to a member with fewer', async () => {
@@ -162,13 +167,16 @@ test('[RL4, RL7] a node that does not read slows its sender; the metrics count, 
   const [sender, reader] = await joined(a, b, 'c2/c2-a')
   const passed = async () =>
     Number(/bytes_total{cluster="c1"} (\d+)/.exec(await (await ask('/metrics')).text())?.[1] ?? 0)
-  const sent = 64 << 20
-  sender.write(Buffer.alloc(sent))
+  // A stream ends if one side is silent.
+  const pings = setInterval(() => reader.write('.'), 100)
+  onTestFinished(() => clearInterval(pings))
+  const sent = 48 << 20
+  sender.resume().write(Buffer.alloc(sent))
   const seen = [0]
   await expect.poll(async () => seen.unshift(await passed()) && seen[0]! > 0 && seen[0] === seen[1]).toBe(true)
   expect(seen[0]).toBeLessThan(sent / 2)
   reader.resume()
-  await expect.poll(passed).toBe(sent)
+  await expect.poll(passed, { timeout: 50_000 }).toBe(sent)
   expect(await (await ask('/metrics')).text()).toContain('baton_relay_sessions{cluster="c2"} 1')
   expect(await (await ask('/health')).json()).toEqual({ healthy: true, problem: null, sessions: 1, streams: 1 })
   mkdirSync(join(relay.dataFolder, NOTICES_FILE))

@@ -38,8 +38,8 @@ export interface RelayOptions {
   readonly log: Log
   /** LM2: connections that have not proved who they are, and streams. */
   readonly places: { readonly strangers: number; readonly streams: number }
-  /** From a connection to its session or call, and from a call to its answer. Default 5 s. */
-  readonly handshakeMs?: number
+  /** How long a call waits for its answer. Default 5 s. */
+  readonly callMs?: number
   /** ID8: how long the streams of a node outlast its admission. A revoked master needs them until it is replaced. Default 10 s. */
   readonly graceMs?: number
 }
@@ -83,7 +83,7 @@ export class Relay {
   readonly #graces = new Set<NodeJS.Timeout>()
 
   constructor(options: RelayOptions, tls: TlsIdentity) {
-    const { genesis, dataFolder, clock, log, places, handshakeMs = HANDSHAKE_MS } = options
+    const { genesis, dataFolder, clock, log, places, callMs = HANDSHAKE_MS } = options
     const silentMs = () => this.#admitted.linkSilenceMs()
     this.#options = options
     this.#admitted = new Admitted(genesis, dataFolder, clock)
@@ -94,9 +94,9 @@ export class Relay {
     })
     this.#streams = new Streams({
       most: places.streams,
-      answerMs: handshakeMs,
+      answerMs: callMs,
       // Longer than the nodes wait, so that they decide about a link.
-      silentMs: () => 2 * silentMs() + handshakeMs,
+      silentMs: () => 2 * silentMs() + HANDSHAKE_MS,
       onUnanswered: ({ socket }, called) => this.#refuse(socket, 'absent', `${called} has not answered a call`),
       onBytes: (cluster, bytes) => this.#monitor.bytes.inc({ cluster }, bytes),
     })
@@ -107,7 +107,7 @@ export class Relay {
     })
     this.#port = new SecurePort({
       tls,
-      handshakeMs,
+      handshakeMs: HANDSHAKE_MS,
       strangers: places.strangers,
       onSecured: (socket) => void this.#check(socket),
       onFailed: ({ reason, why, address }) => this.#report(reason, address.replace(/:\d+$/, ''), why),
@@ -136,13 +136,12 @@ export class Relay {
   }
 
   async #check(socket: TLSSocket): Promise<void> {
-    const { handshakeMs = HANDSHAKE_MS } = this.#options
     this.#pending.set(socket, null)
     const deadline = setTimeout(() => {
       if (!this.#pending.has(socket)) return
-      this.#report('timeout', remoteHost(socket), `its request has not ended within ${handshakeMs} ms`)
+      this.#report('timeout', remoteHost(socket), `its request has not ended within ${HANDSHAKE_MS} ms`)
       socket.destroy()
-    }, handshakeMs)
+    }, HANDSHAKE_MS)
     socket.once('close', () => {
       clearTimeout(deadline)
       this.#pending.delete(socket)
