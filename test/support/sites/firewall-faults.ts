@@ -10,6 +10,7 @@ const CUT_MS_MAX = 5_000
 /** Without a relay, the control plane has chosen a side by then. */
 const CUT_LASTS_MS = 12_000
 const FAILOVER_MS_MAX = 20_000
+const RESTART_MS_MAX = 60_000
 const RETURN_MS_MAX = 30_000
 
 export const FIREWALL_FAULTS: Readonly<
@@ -30,6 +31,7 @@ async function needClosedMember(network: SitesNetwork): Promise<void> {
   await network.writes('x', 'y')
   await failOver(network, 3)
   for (const node of lost) network.start(node)
+  await network.whole(RESTART_MS_MAX)
 }
 
 /** RL5, RL6. */
@@ -51,7 +53,7 @@ async function goAroundCut(network: SitesNetwork): Promise<void> {
     network.logOf(successor).includes('is suspected: refused'),
     `${successor} has not noticed the crash before the silence`,
   )
-  await network.whole()
+  await network.whole(RESTART_MS_MAX)
 
   const after = await network.epochs()
   await network.wires.change(BETWEEN_SITES, { cut: false })
