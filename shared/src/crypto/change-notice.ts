@@ -25,6 +25,7 @@ export function isChangeNotice(line: string): boolean {
   return line.startsWith(PREFIX)
 }
 
+/** @internal */
 export const changeNoticeSchema = z
   .string()
   .max(LIMITS.changeNoticeCharacters)
