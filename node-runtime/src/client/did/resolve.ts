@@ -111,7 +111,7 @@ export async function resolveAt(
   if (version === undefined) {
     throw new DidError(
       'notFound',
-      `${id.did} has ${versions.length} versions since ${dateOf(versions[0]!.time)}, and not that one`,
+      `${id.did} has no such version: it was created at ${dateOf(versions[0]!.time)}, and the last is ${versions.length}`,
     )
   }
   if (version.value === null)

@@ -22,6 +22,8 @@ import { VoteWatch } from './vote-watch.ts'
 
 const TICK_MS = 1_000
 const TICKS_PER_SAVE = 60
+/** Longer than a voter takes to notice a stall. */
+const OVERDUE_MS = 10_000
 
 export interface RecorderPorts {
   readonly dataFolder: string
@@ -47,7 +49,7 @@ export class AvailabilityRecorder {
   constructor(ports: RecorderPorts) {
     this.#ports = ports
     this.#file = join(ports.dataFolder, HISTORY_FILE)
-    this.#history = new History(this.#load(), () => setNow(ports.state()).policy.heartbeatBlockMs)
+    this.#history = new History(this.#load(), () => this.#idleMs())
   }
 
   start(): void {
@@ -129,8 +131,10 @@ export class AvailabilityRecorder {
 
   #tell(watch: VoteWatch): void {
     const { state, chain, send } = this.#ports
-    const { stands } = chain().progress()
-    const seen = stands !== null ? 'stalled' : watch.isFollowing ? 'moves' : 'unseen'
+    const { stands, lastBlockMsAgo } = chain().progress()
+    // A master that expects no block, such as that of a former member, notices no stall.
+    const isRecent = (lastBlockMsAgo ?? Number.POSITIVE_INFINITY) <= this.#idleMs() + OVERDUE_MS
+    const seen = stands !== null ? 'stalled' : watch.isFollowing && isRecent ? 'moves' : 'unseen'
     const attendance: Attendance = {
       t: 'attendance',
       runs: watch.tick().slice(-LIMITS.voteRuns),
@@ -159,6 +163,10 @@ export class AvailabilityRecorder {
       }
       this.#history.masterIs(cluster, master.node, since, now)
     }
+  }
+
+  #idleMs(): number {
+    return setNow(this.#ports.state()).policy.heartbeatBlockMs
   }
 
   #load(): StoredHistory {

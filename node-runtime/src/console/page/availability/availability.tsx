@@ -237,7 +237,7 @@ function AsText({ name, heads, rows }: { name: string; heads: readonly string[];
 }
 
 function timeOf({ from, to }: Cell): string {
-  const [begin, end] = [time(from).slice(5, -3), time(to).slice(5, -3)]
+  const [begin, end] = [time(from).slice(5, -3), time(Math.ceil(to / 60_000) * 60_000).slice(5, -3)]
   return `${begin} – ${begin.slice(0, 5) === end.slice(0, 5) ? end.slice(6) : end}`
 }
 

@@ -9,7 +9,7 @@ const en = {
     `${node} has seen ${known} of this period. Each bar is ${slot}.`,
   votes: 'Votes, switches and outages',
   states: {
-    good: 'all votes',
+    good: 'no vote missing',
     partly: 'partly unknown',
     missed: 'some votes missing',
     outage: 'outage',
@@ -46,7 +46,7 @@ const zh: typeof en = {
   seenBy: (node, known, slot) => `${node} 观察到此时段中的 ${known}。每根柱代表 ${slot}。`,
   votes: '投票、切换与中断',
   states: {
-    good: '全部投票',
+    good: '无缺席',
     partly: '部分未知',
     missed: '部分投票缺席',
     outage: '中断',
