@@ -70,7 +70,7 @@ groups:
   - name: baton-node
     rules:
       - alert: BatonNodeAlert
-        expr: max by (instance, code) (baton_alert{job="baton",code!~"timing-tight|split|cut-off|recovery-fallback|needs-every-node|missed-blocks|out-of-set|not-voting|engine-stalled|votes-unknown|block-damaged|(history|snapshot|catch-up|repair|scan|index|renewal|reload|checkpoint|engine-list|relay|direct-link|webhook)-stuck"}) == 1
+        expr: max by (instance, code) (baton_alert{job="baton",code!~"timing-tight|split|cut-off|recovery-fallback|needs-every-node|missed-blocks|out-of-set|not-voting|engine-stalled|votes-unknown|block-damaged|(history|snapshot|catch-up|repair|scan|index|renewal|reload|checkpoint|engine-list|members|relay|direct-link|webhook)-stuck"}) == 1
         labels: { severity: page }
         annotations:
           summary: "{{ $labels.instance }} reports the alert {{ $labels.code }}"

@@ -23,6 +23,7 @@ import type { TlsIdentity } from '../identity/load-identity.ts'
 import type { Admission, Objection } from './peer-links/admission.ts'
 import {
   ANSWER_MS,
+  HAND_OVER_MS,
   HANDSHAKE_MS,
   LOOKS_PER_SILENCE,
   PROBE_MS,
@@ -33,7 +34,7 @@ import { Dialer } from './peer-links/dialer.ts'
 import { type Earlier, earlierThan, type Newcomer } from './peer-links/earlier.ts'
 import { type Inbound, type InboundOptions, inboundLinks } from './peer-links/inbound.ts'
 import { Link, type LinkHandler, type OpenedSocket } from './peer-links/link.ts'
-import { type DialResult, dial, type LinkRequest } from './peer-links/outbound.ts'
+import { type DialOptions, type DialResult, dial, handOver, type LinkRequest } from './peer-links/outbound.ts'
 import { probeAddress } from './peer-links/probe.ts'
 import { Route } from './peer-links/route.ts'
 import { type TwinAnswer, TwinQuestions } from './peer-links/twin-questions.ts'
@@ -63,6 +64,8 @@ export interface PeerLinksOptions {
   readonly instance?: () => ProcessInstance
   /** MB40: the address statement of this node. */
   readonly ownAddress?: () => string
+  /** MB42: the notices and proofs for a peer that does not know the member of this node. */
+  readonly statements?: () => readonly string[]
   /** ID9: how long an earlier process of a peer has to answer before a newcomer takes its place. */
   readonly answerMs?: number
   /** EL1: a link on which nothing has arrived for this long is closed. Default 3 s. */
@@ -103,6 +106,7 @@ class TlsPeerLinks implements TlsLinks {
   readonly #links = new Map<NodeId, Link>()
   readonly #routes = new Map<NodeId, Route>()
   readonly #dialers = new Map<NodeId, Dialer>()
+  readonly #handedOverAt = new WeakMap<Route, number>()
   readonly #questions: TwinQuestions
   readonly #series = randomBytes(12).toString('base64url')
   #attempts = 0
@@ -146,6 +150,7 @@ class TlsPeerLinks implements TlsLinks {
       earlier: (node, newcomer) => this.#earlier(node, newcomer),
       answer: options.answer,
       onAddress: (node, statement) => options.handler.onAddress?.(node, statement),
+      onStatements: async (statements) => (await options.handler.onStatements?.(statements)) ?? false,
       onOpened: (opened) => this.#opened(opened),
       onRefused: (refused) => options.handler.onRefused(refused),
     })
@@ -373,7 +378,18 @@ class TlsPeerLinks implements TlsLinks {
       signal,
     })
     if (!signal.aborted && this.#routes.get(node) === route) route.attempted(way, result)
+    if (result.result === 'refused' && result.refused.reason === 'unknown-member' && result.refused.by === 'them') {
+      await this.#handOver(route, { node, peer, way, signal })
+    }
     return result
+  }
+
+  /** MB42: at most once in `HAND_OVER_MS`, because a peer may refuse whatever it gets. */
+  async #handOver(route: Route, to: Pick<DialOptions, 'node' | 'peer' | 'way' | 'signal'>): Promise<void> {
+    const now = performance.now()
+    if (now - (this.#handedOverAt.get(route) ?? -HAND_OVER_MS) < HAND_OVER_MS) return
+    this.#handedOverAt.set(route, now)
+    await handOver({ ...to, tls: this.#tls, admission: this.#admission }, this.#options.statements?.() ?? [])
   }
 
   /** RL5: a request that replaces an open link is announced there. */

@@ -1,20 +1,16 @@
-import type { Genesis } from '@baton/shared/genesis'
+import type { KnownMembers } from './known-members.ts'
 import type { PartialConfig } from './partial.ts'
 import type { Problem } from './problems.ts'
 import { APPLICATION_FILE } from './schema.ts'
 
-/** Checks the configuration against genesis: cluster, arbiter nodes, application, and a peer in every other cluster. */
-export function checkMembership(config: PartialConfig, genesis: Genesis | null): Problem[] {
-  if (genesis === null) return []
+/** Checks the configuration against the members: cluster, arbiter nodes, application, and a peer in every other cluster of genesis. */
+export function checkMembership(config: PartialConfig, members: KnownMembers | null): Problem[] {
+  if (members === null) return []
   const problems: Problem[] = []
-  const known = genesis.clusters.some(({ cluster }) => cluster === config.cluster)
-  if (config.cluster !== undefined && !known) {
-    problems.push({
-      path: ['cluster'],
-      message: `cluster = "${config.cluster}" is not in genesis, whose clusters are ${clusterNames(genesis)}`,
-    })
+  if (isUnknown(members, config.cluster)) {
+    problems.push({ path: ['cluster'], message: `cluster = "${config.cluster}" ${notAMember(members)}` })
   }
-  const own = genesis.clusters.find(({ cluster }) => cluster === config.cluster)
+  const own = members.clusters.find(({ cluster }) => cluster === config.cluster)
   if (own?.arbiter !== undefined && !own.arbiter.members.some(({ node }) => node === config.node)) {
     const names = own.arbiter.members.map(({ node }) => node).join(', ')
     problems.push({
@@ -22,8 +18,9 @@ export function checkMembership(config: PartialConfig, genesis: Genesis | null):
       message: `node = "${config.node}" is not an arbiter node of ${own.cluster}, which has ${names} (MJ1)`,
     })
   }
-  // Only a single cluster that is its own arbiter runs without a control plane.
-  if (config.authority === undefined && (genesis.clusters.length > 1 || genesis.clusters[0]?.arbiter === undefined)) {
+  // Only a network that began as a single cluster with its own arbiter runs without a control plane.
+  const [first, second] = members.founders
+  if (config.authority === undefined && (second !== undefined || (own ?? first)?.arbiter === undefined)) {
     problems.push({
       path: ['authority'],
       message: 'authority is missing: must be a table',
@@ -31,23 +28,34 @@ export function checkMembership(config: PartialConfig, genesis: Genesis | null):
   }
   // The name of an application module is known only once it is loaded.
   const named = config.application !== undefined && !APPLICATION_FILE.test(config.application)
-  if (named && config.application !== genesis.application) {
+  if (named && config.application !== members.application) {
     problems.push({
       path: ['application'],
-      message: `application = "${config.application}" must equal application = "${genesis.application}" in genesis: every cluster must run the same application`,
+      message: `application = "${config.application}" must equal application = "${members.application}" in genesis: every cluster must run the same application`,
     })
   }
-  const present = new Set((config.peers ?? []).map(({ cluster }) => cluster))
-  const absent = genesis.clusters.filter(({ cluster }) => cluster !== config.cluster && !present.has(cluster))
-  if (known && absent.length > 0) {
+  // Nodes of later members announce their addresses (MB40).
+  const listed = new Set([config.cluster, ...(config.peers ?? []).map(({ cluster }) => cluster)])
+  const absent = members.founders.filter(({ cluster, standing }) => standing !== 'former' && !listed.has(cluster))
+  if (own !== undefined && members.isComplete && absent.length > 0) {
     problems.push({
       path: ['peers'],
-      message: `[[peers]] names no node of ${absent.map(({ cluster }) => cluster).join(', ')}, but genesis has the clusters ${clusterNames(genesis)}`,
+      message: `[[peers]] names no node of ${namesOf(absent)}, but genesis has the clusters ${namesOf(members.founders)}`,
     })
   }
   return problems
 }
 
-export function clusterNames(genesis: Genesis): string {
-  return genesis.clusters.map(({ cluster }) => cluster).join(', ')
+export function isUnknown({ clusters, isComplete }: KnownMembers, name: string | undefined): boolean {
+  return isComplete && name !== undefined && !clusters.some(({ cluster }) => cluster === name)
+}
+
+export function notAMember({ clusters, founders }: KnownMembers): string {
+  const later = clusters.slice(founders.length)
+  const admitted = later.length === 0 ? '' : `, nor among those admitted since, ${namesOf(later)}`
+  return `is not in genesis, whose clusters are ${namesOf(founders)}${admitted}`
+}
+
+function namesOf(clusters: KnownMembers['clusters']): string {
+  return clusters.map(({ cluster }) => cluster).join(', ')
 }

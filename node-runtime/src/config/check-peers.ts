@@ -1,10 +1,10 @@
-import type { Genesis } from '@baton/shared/genesis'
-import { clusterNames } from './check-membership.ts'
+import { isUnknown, notAMember } from './check-membership.ts'
+import type { KnownMembers } from './known-members.ts'
 import type { PartialConfig } from './partial.ts'
 import type { Problem } from './problems.ts'
 
 /** Checks that no peer and no address is listed twice, and that the cluster of every peer exists. */
-export function checkPeers(config: PartialConfig, genesis: Genesis | null): Problem[] {
+export function checkPeers(config: PartialConfig, members: KnownMembers | null): Problem[] {
   const problems: Problem[] = []
   const firstNode = new Map<string, number>()
   const firstAddress = new Map<string, number>()
@@ -40,10 +40,10 @@ export function checkPeers(config: PartialConfig, genesis: Genesis | null): Prob
         message: `peers[${at}] says that node ${peer.node} is in cluster ${peer.cluster}, but cluster = "${config.cluster}"`,
       })
     }
-    if (genesis !== null && peer.cluster !== undefined && !genesis.clusters.some((c) => c.cluster === peer.cluster)) {
+    if (members !== null && isUnknown(members, peer.cluster)) {
       problems.push({
         path: ['peers', at, 'cluster'],
-        message: `peers[${at}].cluster = "${peer.cluster}" is not in genesis, whose clusters are ${clusterNames(genesis)}`,
+        message: `peers[${at}].cluster = "${peer.cluster}" ${notAMember(members)}`,
       })
     }
   }

@@ -1,11 +1,11 @@
-import type { Genesis } from '@baton/shared/genesis'
+import type { KnownMembers } from './known-members.ts'
 import type { PartialConfig } from './partial.ts'
 import type { Problem } from './problems.ts'
 
 /** Checks durability and the number of standbys against each other, the genesis policy and the number of nodes. */
-export function checkReplication(config: PartialConfig, genesis: Genesis | null): Problem[] {
+export function checkReplication(config: PartialConfig, members: KnownMembers | null): Problem[] {
   const problems: Problem[] = []
-  const policy = genesis?.clusters.find(({ cluster }) => cluster === config.cluster)?.policy
+  const policy = members?.clusters.find(({ cluster }) => cluster === config.cluster)?.policy
   const written = config.replication ?? {}
   const durability = written.durability ?? policy?.durability
   const syncReplicas = written.syncReplicas ?? policy?.syncReplicas

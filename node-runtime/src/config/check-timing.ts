@@ -1,11 +1,11 @@
-import type { Genesis } from '@baton/shared/genesis'
+import type { KnownMembers } from './known-members.ts'
 import type { PartialConfig } from './partial.ts'
 import type { Problem } from './problems.ts'
 import { type Timing, timingOf } from './timing.ts'
 
 /** Checks the order heartbeat < suspicion < master's time to live, and that the authority uses the same time to live. */
-export function checkTiming(config: PartialConfig, genesis: Genesis | null): Problem[] {
-  const { value, from } = timingOf(config, genesis)
+export function checkTiming(config: PartialConfig, members: KnownMembers | null): Problem[] {
+  const { value, from } = timingOf(config, members)
   const problems: Problem[] = []
   const path = (key: keyof Timing) => ['timing', from[key] === 'set' ? key : 'preset']
   const name = (key: keyof Timing) => `${key} = ${value[key]}${from[key] === 'set' ? '' : ` (${from[key]})`}`
@@ -27,7 +27,7 @@ export function checkTiming(config: PartialConfig, genesis: Genesis | null): Pro
       })
     }
   }
-  const policy = genesis?.clusters.find(({ cluster }) => cluster === config.cluster)?.policy
+  const policy = members?.clusters.find(({ cluster }) => cluster === config.cluster)?.policy
   if (policy !== undefined && from.masterTtlMs !== 'genesis' && value.masterTtlMs !== undefined) {
     if (value.masterTtlMs !== policy.masterTtlMs) {
       problems.push({

@@ -8,8 +8,10 @@ import { shellWord } from '../text/shell-word.ts'
 import { whyNoText } from '../text/why-no-text.ts'
 import { checkApi } from './check-api.ts'
 import { checkFiles, type IdentityFiles } from './check-files.ts'
+import { isUnknown } from './check-membership.ts'
 import { reasonOf } from './file-error.ts'
 import { readGenesis } from './genesis-file.ts'
+import { membersInFolder } from './known-members.ts'
 import { locateKeys } from './lines.ts'
 import { without } from './partial.ts'
 import { formatPath, type LocatedProblem, type Problem, problemsOf } from './problems.ts'
@@ -19,12 +21,19 @@ import type { ConfigResult } from './result.ts'
 import { configSchema } from './schema.ts'
 import type { NodeConfig } from './types.ts'
 
+type Changes = 'there' | 'to-come'
+
 /**
  * Reads a node's TOML file and its genesis document, and checks its key and certificate files. Relative paths start at the folder of the file. All
  * problems are found at once: `error.details.problems` is a `LocatedProblem[]`.
+ * @param changes of the members: whether the data folder has all that the file depends on (MB46)
  * @returns CONFIG_UNREADABLE or CONFIG_INVALID
  */
-export function loadConfig(path: string, identity: IdentityFiles = 'there'): ConfigResult<NodeConfig> {
+export function loadConfig(
+  path: string,
+  identity: IdentityFiles = 'there',
+  changes: Changes = 'there',
+): ConfigResult<NodeConfig> {
   const file = resolve(path)
   let text: string
   try {
@@ -38,11 +47,16 @@ export function loadConfig(path: string, identity: IdentityFiles = 'there'): Con
       }),
     }
   }
-  return parseConfig(text, file, identity)
+  return parseConfig(text, file, identity, changes)
 }
 
 /** `loadConfig` on text; `file` is its absolute path, for messages and relative paths. */
-export function parseConfig(typed: string, file: string, identity: IdentityFiles = 'there'): ConfigResult<NodeConfig> {
+export function parseConfig(
+  typed: string,
+  file: string,
+  identity: IdentityFiles = 'there',
+  changes: Changes = 'there',
+): ConfigResult<NodeConfig> {
   // TOML does not know the line ends of old Macs.
   const text = typed.replace(/\r(?!\n)/g, '\n')
   const wrong = whyNoText(text)
@@ -76,10 +90,15 @@ export function parseConfig(typed: string, file: string, identity: IdentityFiles
   if (genesis !== null && !genesis.ok) found.push({ path: ['genesis'], message: genesis.error.message })
   const document = genesis?.ok ? genesis.value : null
   found.push(...checkFiles(config, document?.network ?? null, absolute, identity), ...checkApi(config, absolute))
-  found.push(...checkRelations(config, document))
+  const known = document && membersInFolder(document, config.data === undefined ? null : absolute(config.data))
+  // A cluster that its certificate names too is no slip of the pen.
+  const isNewcomer =
+    known !== null && isUnknown(known, config.cluster) && !found.some(({ path }) => path[0] === 'certificate')
+  const members = known && { ...known, isComplete: changes === 'there' && !isNewcomer }
+  found.push(...checkRelations(config, members))
 
-  if (parsed.success && document !== null && found.length === 0) {
-    return { ok: true, value: resolveConfig(parsed.data, file, document) }
+  if (parsed.success && document !== null && members !== null && found.length === 0) {
+    return { ok: true, value: resolveConfig(parsed.data, file, document, members) }
   }
   const lineOf = locateKeys(text)
   const located = found.map(({ path, message }) => ({ line: lineOf(path) ?? null, key: formatPath(path), message }))

@@ -6,16 +6,18 @@ import { LIMITS } from '@baton/shared/limits'
 import { readText } from '../text/read-text.ts'
 import { formatAddress, parseAddress } from './address.ts'
 import { consensusDefaults } from './consensus-defaults.ts'
+import type { KnownMembers } from './known-members.ts'
 import { APPLICATION_FILE, type RawConfig } from './schema.ts'
 import { timingOf } from './timing.ts'
 import type { Address, ApiConfig, EngineConfig, NodeConfig } from './types.ts'
 import { placeOf } from './writable.ts'
 
 /** Fills in every default. The input has passed the schema and all relations. */
-export function resolveConfig(raw: RawConfig, file: string, genesis: Genesis): NodeConfig {
+export function resolveConfig(raw: RawConfig, file: string, genesis: Genesis, members: KnownMembers): NodeConfig {
   const folder = dirname(file)
-  const { policy, founder } = genesis.clusters.find(({ cluster }) => cluster === raw.cluster)!
-  const timing = timingOf(raw, genesis).value
+  const own = members.clusters.find(({ cluster }) => cluster === raw.cluster)
+  const { cluster, policy, founder } = own ?? members.founders[0]!
+  const timing = timingOf({ ...raw, cluster }, members).value
   const peer = parseAddress(raw.listen.peer) as Address
   const api = parseAddress(raw.listen.api) as Address
   const dataFolder = resolve(folder, raw.data)
@@ -27,6 +29,7 @@ export function resolveConfig(raw: RawConfig, file: string, genesis: Genesis): N
     dataFolder,
     genesisFile: resolve(folder, raw.genesis),
     genesis,
+    ...(own === undefined && { awaitsAdmission: true }),
     keyFile: resolve(folder, raw.key),
     certificateFile: resolve(folder, raw.certificate),
     listen: { peer, api },

@@ -1,5 +1,6 @@
 /** Times for detecting a failed master. Each is set in the file, or comes from a preset or from the cluster's genesis policy. */
-import { type Genesis, TIMING_PRESETS } from '@baton/shared/genesis'
+import { TIMING_PRESETS } from '@baton/shared/genesis'
+import type { KnownMembers } from './known-members.ts'
 import type { PartialConfig } from './partial.ts'
 
 export interface Timing {
@@ -14,9 +15,9 @@ export interface TimingOrigin {
   readonly from: Readonly<Record<keyof Timing, string>>
 }
 
-export function timingOf(config: PartialConfig, genesis: Genesis | null): TimingOrigin {
+export function timingOf(config: PartialConfig, members: KnownMembers | null): TimingOrigin {
   const written = config.timing ?? {}
-  const policy = genesis?.clusters.find(({ cluster }) => cluster === config.cluster)?.policy
+  const policy = members?.clusters.find(({ cluster }) => cluster === config.cluster)?.policy
   const base = written.preset === undefined ? policy : TIMING_PRESETS[written.preset]
   const origin = written.preset === undefined ? 'genesis' : `preset "${written.preset}"`
   const from = (key: keyof Timing) => (written[key] === undefined ? origin : 'set')

@@ -100,6 +100,8 @@ export interface NodeConfig {
   /** Absolute path of the genesis document, and its content: read and checked. */
   readonly genesisFile: string
   readonly genesis: Genesis
+  /** MB46: the data folder has no proof that the cluster is admitted. What follows from its policy is a placeholder, and the node cannot start. */
+  readonly awaitsAdmission?: true
   /** Absolute path of this node's Ed25519 private key (JWK). */
   readonly keyFile: string
   /** Absolute path of this node's certificate (compact JWS, ID2). */

@@ -108,6 +108,7 @@ export async function buildParts(
     engine: () => engine,
     fetchesBlocks: () => !snapshots.isTaking(),
     observe(event) {
+      if (event.kind === 'executed') membership.changes.executed(event.height)
       status.alerts.observe(event)
       status.chain.observe(event)
       home.observe(event)

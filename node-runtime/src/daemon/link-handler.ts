@@ -1,6 +1,6 @@
 /** Passes the events of peer links to the parts of the node that handle them. */
 import type { NodeInput } from '@baton/shared/core/node/io'
-import type { ClusterId, NodeId } from '@baton/shared/ids'
+import type { ClusterId, Jws, NodeId } from '@baton/shared/ids'
 import type { LinkedPeer, PeerLinksHandler } from '@baton/shared/ports/peer-links'
 import { ACTS_SINCE, PEER_PROTOCOL, type PeerMessage } from '@baton/shared/protocol/peer'
 import type { Metrics } from '../adapters/metrics.ts'
@@ -79,6 +79,11 @@ export function linkHandler(ports: LinkHandlerPorts): PeerLinksHandler {
       if (cluster !== undefined) enqueue({ kind: 'link', peer: node, cluster, up: false })
     },
     onAddress: (node, statement) => void membership.addresses.take(node, [statement]),
+    onStatements: (lines) =>
+      membership.takeNotices(lines as readonly Jws[], 'a node of an unknown member').then(
+        () => true,
+        () => false,
+      ),
     onTwin: (by, place) => twins?.tried(by, place),
     onRefused(refused) {
       const { reason, by, direction, why, address, node } = refused

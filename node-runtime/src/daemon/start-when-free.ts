@@ -43,7 +43,7 @@ export async function startWhenFree<Running>(
 
 function mayPass(error: unknown): boolean {
   const { code, cause, details } = toCoded(error)
-  if (code === 'PORT_TAKEN' || details.unconfirmed === true) return true
+  if (code === 'PORT_TAKEN' || code === 'UNKNOWN_CLUSTER' || details.unconfirmed === true) return true
   const { code: reason } = (cause ?? error) as NodeJS.ErrnoException
   return ADDRESS_TO_COME.includes(reason ?? '')
 }

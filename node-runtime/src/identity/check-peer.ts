@@ -1,13 +1,15 @@
 /**
  * ID5: checks the certificate of a peer before an upgrade is accepted or requested. TLS has proved that the peer holds the key of its X.509
- * certificate. This check compares that key with a node certificate that verifies to the owner of a cluster in genesis. Nothing else in the X.509
+ * certificate. This check compares that key with a node certificate that verifies to the owner of a known cluster. Nothing else in the X.509
  * certificate counts, not even its issuer.
  */
 import { X509Certificate } from 'node:crypto'
 import type { Trust } from '@baton/shared/crypto/authority-keys'
 import { certificateExpired, peekCertificate, verifyCertificate } from '@baton/shared/crypto/certificate-chain'
+import { whyUnknown } from '@baton/shared/crypto/standing'
 import type { NodeCertificate } from '@baton/shared/crypto/statement-types'
 import type { ErrorCode } from '@baton/shared/errors'
+import { clusterOf } from '@baton/shared/genesis-schema'
 import type { NodeId, UnixMs } from '@baton/shared/ids'
 import type { PeerRefusal } from '@baton/shared/ports/peer-links'
 import { extensionValue } from './x509-extension.ts'
@@ -39,13 +41,14 @@ export async function checkPeerCertificate(certificate: Uint8Array, genesis: Tru
   const jws = Buffer.from(value).toString('latin1')
   const claimed = peekCertificate(jws)
   if (!claimed.ok) return refuse('certificate-malformed', claimed.why)
-  const { node, network, key } = claimed.value
+  const { node, cluster, network, key } = claimed.value
   if (network !== genesis.network) {
     return refuse('wrong-network', `it is for network ${network}, not ${genesis.network}`, node)
   }
   if (parsed.publicKey.export({ format: 'jwk' }).x !== key) {
     return refuse('key-mismatch', 'its key is not the one that the owner certified', node)
   }
+  if (clusterOf(genesis, cluster) === null) return refuse('unknown-member', whyUnknown(cluster), node)
   const verified = await verifyCertificate(genesis, jws)
   if (!verified.ok) return { ...refuse('not-signed-by-owner', verified.why, node), code: verified.code }
   if (certificateExpired(verified.value, now)) {

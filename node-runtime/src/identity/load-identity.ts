@@ -104,6 +104,13 @@ export function checkExpiry({ certificate, certificateFile }: ReadIdentity, now:
   )
 }
 
+/** MB46: the configured key and certificate, for a node that cannot verify them yet. Its peers do. @throws BatonError IDENTITY_INVALID */
+export async function unverifiedTlsIdentity(
+  source: IdentityFiles & Pick<IdentitySource, 'dataFolder'>,
+): Promise<TlsIdentity> {
+  return makeTlsIdentity(await readKeyFile(source.keyFile), readCertificateFile(source.certificateFile), source)
+}
+
 /** Key and certificate for `node:tls`. The certificate is the one beside the configured certificate if that fits, and else is kept in the data folder. */
 export async function makeTlsIdentity(
   keys: KeyPair,

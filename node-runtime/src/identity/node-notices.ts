@@ -5,6 +5,7 @@
 import { closeSync, fsyncSync, openSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { MemberList } from '@baton/shared/core/members/member-list'
+import { pageOfChanges } from '@baton/shared/crypto/change-notice'
 import {
   type AnyNotice,
   type BookTrust,
@@ -81,6 +82,11 @@ export class NodeNotices {
   /** The notices about keys: a client needs them to verify masters. */
   aboutKeys(): readonly Jws[] {
     return this.all().filter((statement) => !NOT_ABOUT_KEYS.has(typeOf(statement)))
+  }
+
+  /** What a process lacks that has `known` changes of the members: all notices of owners, and as many proofs as fit one message. */
+  after(known: number): readonly Jws[] {
+    return [...this.all(), ...pageOfChanges(this.#changes.slice(known))]
   }
 
   /** The notices of owners. */

@@ -2,18 +2,23 @@
 
 import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import type { Motion } from '@baton/shared/core/members/change'
+import type { Standing } from '@baton/shared/core/members/member-list'
 import type { SignBytes } from '@baton/shared/crypto/statements'
 import type { ClusterPolicy, TimingPreset } from '@baton/shared/genesis'
+import type { ClusterId } from '@baton/shared/ids'
+import { BatonClient } from '../client/baton-client.ts'
 import { startLocalAuthority } from '../control-plane/local-authority.ts'
 import { ownerSigner } from '../identity/owner-signer.ts'
 import { addressesOfPorts } from '../network/addresses.ts'
 import type { NodeSettings } from '../network/config-text.ts'
-import { createNetwork, type NetworkFiles, type NodeFiles } from '../network/init.ts'
+import { createNetwork, type NetworkFiles, type NewcomerFiles, type NodeFiles } from '../network/init.ts'
 import { planLayout } from '../network/layouts.ts'
 import { withMajorities } from '../network/plan.ts'
 import { compileCacheEnvironment, fillCompileCache } from './compile-cache.ts'
 import { freePorts } from './free-ports.ts'
 import { heartbeatGapMs, type MachineFigures, MachineWatch } from './machine-watch.ts'
+import { decideChange, prepareNewcomer, untilStanding, withOwnerOf } from './members.ts'
 import { BatonProcess, type LoggedEvent, NodeProcess, type NodeProcessOptions } from './node-process.ts'
 import {
   agreedHeight,
@@ -176,6 +181,44 @@ export class DemoNetwork {
     this.#files = { ...this.#files, nodes: [...this.#files.nodes, files] }
     this.#nodes = [...this.#nodes, node]
     return node
+  }
+
+  /** The owners admit a further member. Resolves when its nodes follow the chain as an observer. */
+  async admitMember(cluster: string): Promise<NewcomerFiles> {
+    const { nodesPerCluster: nodes, preset, policy = {} } = this.#options
+    const terms = { cluster, nodes, preset, policy, authorityUrl: this.authorityUrl, settings: this.settings }
+    const newcomer = await prepareNewcomer(this.files, terms)
+    await this.#change({ kind: 'admit', member: newcomer.member }, newcomer.member.cluster, 'observer')
+    this.#files = withOwnerOf(this.#files, newcomer)
+    await this.restart(newcomer.nodes.map((files) => this.adopt(files)))
+    await this.whole()
+    return newcomer
+  }
+
+  /** Resolves with the first height at which the observer votes. */
+  promoteMember({ member: { cluster }, nodeKeys }: NewcomerFiles): Promise<number> {
+    return this.#change({ kind: 'promote', cluster, nodeKeys }, cluster, 'voter')
+  }
+
+  /** Resolves with the first height without the member. Its nodes are stopped, and no check includes them any more. */
+  async removeMember(cluster: ClusterId, reason: 'leaves' | 'ejected' = 'leaves'): Promise<number> {
+    const height = await this.#change({ kind: 'remove', cluster, reason }, cluster, 'former')
+    const gone = this.nodes.filter(({ files }) => files.cluster === cluster)
+    this.#nodes = this.nodes.filter((node) => !gone.includes(node))
+    this.#files = { ...this.#files, nodes: this.#nodes.map(({ files }) => files) }
+    await Promise.all(gone.map((node) => node.kill()))
+    return height
+  }
+
+  async #change(what: Motion, cluster: ClusterId, standing: Standing): Promise<number> {
+    const others = this.files.nodes.filter((node) => node.cluster !== cluster)
+    const client = new BatonClient({ urls: others.map(({ apiAddress }) => apiAddress), retryForMs: WHOLE_MS_MAX })
+    try {
+      await decideChange(this.files, client, what)
+      return await untilStanding(client, cluster, standing)
+    } finally {
+      await client.close()
+    }
   }
 
   /** Resolves when every node is up and every cluster has a master and a standby. */

@@ -14,7 +14,7 @@ const REMEDY =
   'the arbiter nodes of a cluster are fixed when the network is created. To replace a lost host, give its name to the new host, and let the owner announce the new key (baton node replace-key)'
 
 /** @throws BatonError BAD_REQUEST when the nodes of the cluster are its arbiter */
-export function checkMayJoin(genesis: Genesis, cluster: string): void {
+export function checkMayJoin(genesis: Pick<Genesis, 'clusters'>, cluster: string): void {
   if (clusterOf(genesis, cluster as ClusterId)?.arbiter === undefined) return
   throw new BatonError('BAD_REQUEST', `no node can join ${cluster}: its arbiter nodes are fixed in genesis (MJ1)`, {
     remedy: REMEDY,

@@ -1,8 +1,8 @@
 import { join, resolve } from 'node:path'
 import { exportPrivateJwk, exportPrivatePem, generateKeyPair, type KeyPair } from '@baton/shared/crypto/keys'
 import { signStatement } from '@baton/shared/crypto/statements'
-import type { Genesis } from '@baton/shared/genesis'
-import type { ClusterId, NodeId, SiteId } from '@baton/shared/ids'
+import type { Genesis, GenesisCluster } from '@baton/shared/genesis'
+import type { ClusterId, NodeId, PublicKey, SiteId } from '@baton/shared/ids'
 import { type FileToWrite, type NewFile, writeNewFiles } from '../config/write-files.ts'
 import { controlPlaneFiles } from '../control-plane/folder.ts'
 import { createX509 } from '../identity/x509-create.ts'
@@ -10,7 +10,15 @@ import { x509FileOf } from '../identity/x509-file.ts'
 import type { AddressOf } from './addresses.ts'
 import type { NodeSettings } from './config-text.ts'
 import { checkLinksPlan, isDialOnly, type LinksPlan } from './links-plan.ts'
-import { type ClusterTerms, genesisText, type NetworkTerms, newGenesis, policyOf } from './new-genesis.ts'
+import {
+  type ClusterTerms,
+  genesisCluster,
+  genesisText,
+  type KeyedCluster,
+  type NetworkTerms,
+  newGenesis,
+  policyOf,
+} from './new-genesis.ts'
 import { CERTIFICATE_FILE, CONFIG_FILE, firstCertificate, KEY_FILE, publicNodeFiles } from './node-folder.ts'
 import { type ClusterPlan, checkPlan, type NodePlan } from './plan.ts'
 
@@ -71,14 +79,7 @@ export async function createNetwork(options: NetworkOptions): Promise<NetworkFil
   const authority = await generateKeyPair()
   const owners = await Promise.all(options.clusters.map(() => generateKeyPair()))
   const places = await placeNodes(options)
-  const clusters = options.clusters.map((plan, at) => ({
-    ...plan,
-    ownerKey: owners[at]!.publicKey,
-    policy: policyOf(plan.nodes.length, options),
-    nodes: places
-      .filter(({ cluster }) => cluster === plan.cluster)
-      .map(({ node, keys }) => ({ node, key: keys.publicKey })),
-  }))
+  const clusters = options.clusters.map((plan, at) => keyed(plan, owners[at]!, places, options))
   const createdAt = new Date(now).toISOString()
   const genesis = newGenesis(
     { network: options.network, createdAt, authorityKey: authority.publicKey, clusters },
@@ -97,7 +98,7 @@ export async function createNetwork(options: NetworkOptions): Promise<NetworkFil
     const owner = owners[at]!
     files.push({ path: `owners/${cluster}.key.pem`, content: await exportPrivatePem(owner), secret: true })
     for (const place of places.filter((candidate) => candidate.cluster === cluster)) {
-      files.push(...(await nodeFiles(options, place, places, { owner, genesisText: text, now })))
+      files.push(...(await nodeFiles(options, place, places.map(listed), { owner, genesisText: text, now })))
       nodes.push(describeNode(folder, place))
     }
   }
@@ -113,6 +114,45 @@ export async function createNetwork(options: NetworkOptions): Promise<NetworkFil
     })),
     nodes,
   }
+}
+
+/** A member that is not in genesis, with all its keys on this machine. */
+export interface NewcomerFiles {
+  readonly member: GenesisCluster
+  readonly nodeKeys: readonly PublicKey[]
+  readonly ownerKeyFile: string
+  readonly nodes: readonly NodeFiles[]
+}
+
+/**
+ * Adds the owner key and the node folders of a further member to the folder of a network. Its nodes know only genesis and the given peers.
+ * @throws BatonError CONFIG_INVALID when a file exists, STORAGE_FAILED
+ */
+export async function createNewcomer(
+  { folder, genesis, nodes: known }: Pick<NetworkFiles, 'folder' | 'genesis' | 'nodes'>,
+  plan: ClusterPlan,
+  terms: Pick<NetworkOptions, 'addressOf' | 'authorityUrl' | 'settings' | 'preset' | 'policy'>,
+): Promise<NewcomerFiles> {
+  const owner = await generateKeyPair()
+  const places = await placeNodes({ ...terms, clusters: [plan] })
+  const peers = [...known, ...places.map(listed)]
+  const options = { ...terms, network: genesis.network }
+  const signer = { owner, genesisText: genesisText(genesis), now: Date.now() }
+  const ofNodes = await Promise.all(places.map((place) => nodeFiles(options, place, peers, signer)))
+  const path = `owners/${plan.cluster}.key.pem`
+  writeNewFiles(folder, [{ path, content: await exportPrivatePem(owner), secret: true }, ...ofNodes.flat()])
+  return {
+    member: genesisCluster(keyed(plan, owner, places, terms)),
+    nodeKeys: places.map(({ keys }) => keys.publicKey),
+    ownerKeyFile: join(folder, path),
+    nodes: places.map((place) => describeNode(folder, place)),
+  }
+}
+
+function keyed(plan: ClusterPlan, owner: KeyPair, places: readonly Place[], terms: ClusterTerms): KeyedCluster {
+  const own = places.filter(({ cluster }) => cluster === plan.cluster)
+  const nodes = own.map(({ node, keys }) => ({ node, key: keys.publicKey }))
+  return { ...plan, ownerKey: owner.publicKey, policy: policyOf(plan.nodes.length, terms), nodes }
 }
 
 /** Keeps keys and data out of git. In the folders, because the folder above may have such a file already. */
@@ -135,7 +175,10 @@ interface Place extends NodePlan {
   readonly keys: KeyPair
 }
 
-async function placeNodes({ clusters, addressOf }: NetworkOptions): Promise<readonly Place[]> {
+async function placeNodes({
+  clusters,
+  addressOf,
+}: Pick<NetworkOptions, 'clusters' | 'addressOf'>): Promise<readonly Place[]> {
   const flat = clusters.flatMap(({ cluster, nodes }) =>
     nodes.map((plan, at) => ({ ...plan, cluster, founder: at === 0 })),
   )
@@ -144,19 +187,29 @@ async function placeNodes({ clusters, addressOf }: NetworkOptions): Promise<read
   )
 }
 
+interface ListedPeer {
+  readonly node: string
+  readonly cluster: string
+  readonly peerAddress: string
+}
+
+function listed({ node, cluster, addresses }: Place): ListedPeer {
+  return { node, cluster, peerAddress: addresses.advertise.peer }
+}
+
 async function nodeFiles(
-  options: NetworkOptions,
+  options: Pick<NetworkOptions, 'network' | 'authorityUrl' | 'settings' | 'links'>,
   place: Place,
-  places: readonly Place[],
+  known: readonly ListedPeer[],
   { owner, genesisText, now }: { owner: KeyPair; genesisText: string; now: number },
 ): Promise<FileToWrite[]> {
   const { network, authorityUrl, settings = {}, links: plan = {} } = options
   const payload = firstCertificate({ ...place, network, key: place.keys.publicKey }, now)
   const certificate = await signStatement('certificate', payload, owner.privateKey)
-  const peers = places.map(({ node, cluster, addresses }) => ({
+  const peers = known.map(({ node, cluster, peerAddress }) => ({
     node,
     cluster,
-    address: addresses.advertise.peer,
+    address: peerAddress,
     dialOnly: isDialOnly(plan, cluster),
   }))
   const links = { dialOnly: isDialOnly(plan, place.cluster), relays: plan.relays ?? [] }

@@ -10,6 +10,7 @@ import { certificateExpired, peekCertificate, verifyChain } from '@baton/shared/
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import { type OpenedJoinToken, readJoinToken } from '@baton/shared/crypto/join-token-text'
 import { exportPrivateJwk, exportPrivatePem, generateKeyPair, type KeyPair } from '@baton/shared/crypto/keys'
+import { presentClusters } from '@baton/shared/crypto/standing'
 import { signStatement } from '@baton/shared/crypto/statements'
 import { BatonError } from '@baton/shared/errors'
 import type { Genesis } from '@baton/shared/genesis'
@@ -71,8 +72,8 @@ export async function joinNetwork(options: JoinOptions): Promise<Joined> {
   const { node, site } = namesOf(options, token)
   const client = new IdentityClient(token.authority, token.token.network)
   const genesis = await fetchGenesis(client, token)
-  checkMayJoin(genesis, token.token.cluster)
   const { trust, statements } = await askNotices(client, genesis)
+  checkMayJoin(trust, token.token.cluster)
   makeFolder(folder)
   keepGenesis(joinPath(folder, 'genesis.json'), genesis)
   const keys = await ensureKey(joinPath(folder, 'node.key.json'))
@@ -86,7 +87,7 @@ export async function joinNetwork(options: JoinOptions): Promise<Joined> {
   )
   const { usesLeft } = await client.join(cluster, request)
   const tls = { key: await exportPrivatePem(keys), cert: await ensureX509File(certificateFile, certificate, keys) }
-  const known = (await Promise.all(genesis.clusters.map((each) => client.nodes(each.cluster)))).flat()
+  const known = (await Promise.all(presentClusters(trust).map((each) => client.nodes(each.cluster)))).flat()
   await keepNotices(genesis, joinPath(folder, 'data'), statements)
   const admission = {
     genesis: trust,

@@ -42,8 +42,6 @@ export function nameOf({ cluster, node }: { readonly cluster: ClusterId; readonl
 
 export const NAMES_MAX = LIMITS.clusters * LIMITS.nodesPerCluster
 export const NEWS_BYTES = NAMES_MAX * 132
-export const STATEMENTS_MAX = 2 * LIMITS.notices
-export const STATEMENTS_BYTES = LIMITS.controlAnswerBytes
 
 const name = z.templateLiteral([z.string(), '/', z.string()]).refine((text) => {
   const [cluster, node, ...more] = text.split('/')

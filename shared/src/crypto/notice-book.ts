@@ -39,7 +39,7 @@ export interface RefusedNotice {
 export interface JudgedNotices {
   /** In an order in which each can be verified: a notice may replace the key that signed the next one. */
   readonly verified: readonly VerifiedNotice[]
-  /** Another proof of a change that is proven already is in neither list. */
+  /** In neither list: another proof of a change that is proven already, and those after the first false one. */
   readonly refused: readonly RefusedNotice[]
 }
 
@@ -176,6 +176,8 @@ export class NoticeBook {
       const notice = read.ok ? await scratch.#verifyChange(read.value) : read
       if (!notice.ok) {
         unproven.push({ statement, refusal: notice })
+        // No later one can follow, and each costs many signatures.
+        if (read.ok) break
         continue
       }
       scratch.add(notice.value)

@@ -67,6 +67,8 @@ export const PEER_REFUSALS = [
   'key-mismatch',
   'wrong-network',
   'not-signed-by-owner',
+  'unknown-member',
+  'former-member',
   'expired',
   'revoked',
   'replaced',
@@ -103,6 +105,8 @@ export interface PeerLinksHandler {
   onTwin?(by: NodeId, place: string): void
   /** MB40: a node without a link has asked about a twin, and has shown this address statement. It is not verified. */
   onAddress?(node: NodeId, statement: string): void
+  /** MB42: a node of a member that is not known here has handed over these lines. False if they could not be stored. Never rejects. */
+  onStatements?(statements: readonly string[]): Promise<boolean>
   onRefused(refused: RefusedLink): void
 }
 

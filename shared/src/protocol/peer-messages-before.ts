@@ -10,6 +10,7 @@ export const PEER_MESSAGES_BEFORE: { readonly [version: number]: FormatsBefore }
   6: {
     addresses: null,
     delayed: null,
+    members: null,
     attendance: null,
     engineReport: null,
     heartbeat: BARE_HEARTBEAT,

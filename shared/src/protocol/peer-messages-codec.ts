@@ -299,6 +299,15 @@ export const PEER_MESSAGES: PeerFormats = {
     write: (m) => [m.statements],
     read: (f) => ({ t: 'addresses', statements: f.list(LIMITS.addressesPerFrame, (item) => item.jws()) }),
   },
+  members: {
+    number: 46,
+    write: (m) => [m.changes, m.lines],
+    read: (f) => ({
+      t: 'members',
+      changes: f.count(),
+      lines: f.list(LIMITS.notices + LIMITS.changesPerPage, (item) => item.text(LIMITS.changeNoticeCharacters)),
+    }),
+  },
   syncSet: {
     number: 26,
     write: (m) => [m.statement],

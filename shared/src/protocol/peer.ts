@@ -10,7 +10,7 @@ import type { ClusterId, Hash, Height, Jws, LogIndex, Ms, NodeId, Token } from '
 /**
  * 5: Baton 0.1.0.
  * 6: adds `showLog`, `logShown`, `wantActs`, `acts`, `wantState`, `statePage`, `wantEngineKey` and `engineKey`.
- * 7: Baton 0.3.0. Frames travel in the packets of `flow.ts`; adds `addresses`, `attendance`, `delayed`, `engineReport`, the page `piece`, two fields of `wantHeight`, and `nodes` and `policy` in `heartbeat`.
+ * 7: Baton 0.3.0. Frames travel in the packets of `flow.ts`; adds `addresses`, `members`, `attendance`, `delayed`, `engineReport`, the page `piece`, two fields of `wantHeight`, and `nodes` and `policy` in `heartbeat`.
  */
 export const PEER_PROTOCOL = { min: 5, max: 7 } as const
 /** The first version with `acts` (RG2). */
@@ -268,6 +268,14 @@ export interface Addresses {
   readonly statements: readonly Jws[]
 }
 
+/** MB42: how many changes of the members the sender can prove. A receiver that has fewer answers with its number, and then gets the others. */
+export interface Members {
+  readonly t: 'members'
+  readonly changes: number
+  /** Proofs that the receiver lacks, and all notices of owners. Empty: the sender only says its number. */
+  readonly lines: readonly string[]
+}
+
 /** The authority's statement of the sync set, between nodes of one cluster (RG4). Sent when a link opens and when the statement is new. */
 export interface SyncSetMessage {
   readonly t: 'syncSet'
@@ -345,6 +353,7 @@ export type PeerMessage =
   | RelayReply
   | Roster
   | Addresses
+  | Members
   | SyncSetMessage
   | ArbiterFrame
   | WantEngineKey

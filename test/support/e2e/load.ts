@@ -4,7 +4,7 @@ import type { Action } from '@baton/shared/core/ledger/types'
 import { generateKeyPair } from '@baton/shared/crypto/keys'
 import { signPut } from '../../../node-runtime/src/client/sign.ts'
 import type { Judgement } from '../../../node-runtime/src/local-network/checker/evidence.ts'
-import { voteVerifier } from '../../../node-runtime/src/local-network/checker/holders.ts'
+import { voteVerifier, withChanges } from '../../../node-runtime/src/local-network/checker/holders.ts'
 import { judge } from '../../../node-runtime/src/local-network/checker/judge.ts'
 import { readDatabase } from '../../../node-runtime/src/local-network/checker/read-database.ts'
 import { readVotes } from '../../../node-runtime/src/local-network/checker/read-votes.ts'
@@ -92,7 +92,13 @@ export class SteadyLoad {
       acknowledged: this.acknowledged,
       copies,
       votes: votes.flat(),
-      isGenuine: voteVerifier(this.#network.trusted, credentials),
+      isGenuine: voteVerifier(
+        withChanges(
+          this.#network.trusted,
+          copies.flatMap((copy) => copy.changes),
+        ),
+        credentials,
+      ),
       missing: [],
     })
   }

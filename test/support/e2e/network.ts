@@ -12,6 +12,7 @@ import { BatonClient } from '../../../node-runtime/src/client/baton-client.ts'
 import { type LocalAuthority, startLocalAuthority } from '../../../node-runtime/src/control-plane/local-authority.ts'
 import { compileCacheEnvironment, fillCompileCache } from '../../../node-runtime/src/local-network/compile-cache.ts'
 import { freePorts } from '../../../node-runtime/src/local-network/free-ports.ts'
+import { type NewcomerOptions, prepareNewcomer, withOwnerOf } from '../../../node-runtime/src/local-network/members.ts'
 import { type LoggedEvent, NodeProcess } from '../../../node-runtime/src/local-network/node-process.ts'
 import {
   agreedHeight,
@@ -25,7 +26,12 @@ import { Timeline } from '../../../node-runtime/src/local-network/timeline.ts'
 import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
 import { Watchdog } from '../../../node-runtime/src/local-network/watchdog.ts'
 import { addressesOfPorts } from '../../../node-runtime/src/network/addresses.ts'
-import { createNetwork, type NetworkFiles, type NodeFiles } from '../../../node-runtime/src/network/init.ts'
+import {
+  createNetwork,
+  type NetworkFiles,
+  type NewcomerFiles,
+  type NodeFiles,
+} from '../../../node-runtime/src/network/init.ts'
 import { planLayout } from '../../../node-runtime/src/network/layouts.ts'
 import { type ClusterPlan, withMajorities } from '../../../node-runtime/src/network/plan.ts'
 
@@ -35,6 +41,7 @@ const SWITCH_MS_MAX = 45_000
 const WHOLE_MS_MAX = 60_000
 const END_MS_MAX = 20_000
 const LOG_END_CHARACTERS = 3_000
+const SETTINGS = { logLevel: 'info', voteJournal: true } as const
 const ELECTION_EVENTS = new Set([
   'role',
   'suspected',
@@ -121,7 +128,7 @@ export class E2eNetwork {
         clusters: withMajorities(layoutOf(clusters), options.majorities ?? []),
         addressOf: addressesOfPorts(ports),
         authorityUrl: `http://127.0.0.1:${authorityPort}`,
-        settings: { logLevel: 'info', voteJournal: true },
+        settings: SETTINGS,
         preset,
         ...(options.rules === undefined ? {} : { rules: options.rules }),
         ...(options.policy === undefined ? {} : { policy: options.policy }),
@@ -152,6 +159,24 @@ export class E2eNetwork {
   adopt(node: NodeFiles): void {
     this.files = { ...this.files, nodes: [...this.files.nodes, node] }
     this.#nodes.set(node.node, this.#processOf(node))
+  }
+
+  /** Writes the files of a further member, and adopts its nodes. Nobody has admitted it yet, and no node runs. */
+  async newcomer(options: Omit<NewcomerOptions, 'authorityUrl'>, known = this.files.nodes): Promise<NewcomerFiles> {
+    const terms = { authorityUrl: this.authorityUrl, settings: SETTINGS, ...options }
+    const newcomer = await prepareNewcomer({ ...this.files, nodes: known }, terms)
+    this.files = withOwnerOf(this.files, newcomer)
+    for (const node of newcomer.nodes) this.adopt(node)
+    return newcomer
+  }
+
+  /** Kills the nodes of a former member. `whole` and `agreed` leave them out from now on. */
+  async retire(cluster: string): Promise<void> {
+    for (const node of this.nodes.filter(({ files }) => files.cluster === cluster)) {
+      await node.kill()
+      this.#nodes.delete(node.files.node)
+    }
+    this.files = { ...this.files, nodes: this.files.nodes.filter((node) => node.cluster !== cluster) }
   }
 
   get nodes(): readonly NodeProcess[] {

@@ -98,6 +98,7 @@ export const PEER_SAMPLES: { readonly [T in PeerMessage['t']]: Extract<PeerMessa
     chain: 'stalled',
     absent: ['c3' as never],
   },
+  members: { t: 'members', changes: 2, lines: ['baton-change:v1:YQ'] },
   engineReport: { t: 'engineReport', report: '{}' },
   wantEngineKey: { t: 'wantEngineKey' },
   engineKey: { t: 'engineKey', key: '{}' },

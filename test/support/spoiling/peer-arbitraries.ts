@@ -123,6 +123,7 @@ export const PEER_ARBITRARIES: { readonly [T in PeerMessage['t']]: Arbitrary<Of<
     notices: fc.array(jws, { maxLength: 5 }),
   }),
   addresses: any<Of<'addresses'>>({ t: fc.constant('addresses'), statements: fc.array(jws, { maxLength: 5 }) }),
+  members: any<Of<'members'>>({ t: fc.constant('members'), changes: count, lines: fc.array(jws, { maxLength: 5 }) }),
   syncSet: any<Of<'syncSet'>>({ t: fc.constant('syncSet'), statement: jws }),
   executed: any<Of<'executed'>>({ t: fc.constant('executed'), height: count, result: hash }),
   arbiter: any<Of<'arbiter'>>({ t: fc.constant('arbiter'), message: fc.string({ maxLength: 256 }) }),

@@ -69,6 +69,7 @@ export class Inbox {
       case 'statePage':
       case 'wantEngineKey':
       case 'engineKey':
+      case 'members':
       case 'addresses':
       case 'engineReport':
       case 'attendance':

@@ -86,6 +86,7 @@ export async function opened() {
     identity: { keys: NODE, certificateJws: own.jws },
     notices,
     state: () => ({
+      chain: { members: notices.trust.members },
       config: { policies: policiesOf(GENESIS) },
       peers: { masterships },
       election: { view: { orders } },
@@ -95,6 +96,8 @@ export async function opened() {
     links: () => links,
     wire: () => wire,
     wallNow: () => NOW,
+    now: () => 0,
+    noteMembers: () => {},
     noteRenewal: () => {},
     verify: (jws: string) => verifyCertificate(GENESIS, jws),
     log: { warn() {}, info() {}, error() {} },

@@ -116,6 +116,7 @@ test('[ID4, ID7, ID8] the authority’s key cannot revoke nodes, create operator
   const refusal = expect.objectContaining({ code: 'STATEMENT_INVALID' })
   expect(await notices.take([revocation, keys])).toEqual({
     fresh: [],
+    changes: 0,
     refused: [revocation, keys].map((statement) => ({ statement, refusal })),
   })
   expect(taken).toEqual([])

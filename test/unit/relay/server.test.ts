@@ -10,6 +10,8 @@ import { freePorts } from '../../../node-runtime/src/local-network/free-ports.ts
 import { handIn, openSession, openStream } from '../../../node-runtime/src/relay/node/requests.ts'
 import { type News, RELAY_PATHS, readNews } from '../../../node-runtime/src/relay/protocol.ts'
 import { C2, OUTSIDER, OWNER_C2 } from '../../support/samples/fixed-network.ts'
+import { C4, C5, ejection, FIFTH, FOUR } from '../../support/samples/four-members.ts'
+import { keyOf, ProvenChanges } from '../../support/samples/proven-changes.ts'
 import { type Certified, certify, NOW } from '../adapters/peer-links/mesh.ts'
 import { knock } from '../adapters/peer-links/wrong-sides.ts'
 import { certifyNode, openNode, openRelay, revocationOf, type TestRelay, untilSessions } from './relayed.ts'
@@ -118,6 +120,20 @@ test('[RL3, ID8] a node hands in a revocation: the revoked node loses its sessio
   await relay.relay.stop()
   const again = await openRelay({ dataFolder: relay.dataFolder })
   await expect(clientOf(again, identity).session()).rejects.toMatchObject({ refusal: 'certificate' })
+})
+
+test('[RL3, MB42, MB43] a relay serves a newcomer that hands in its admission, and ends the session of a former member', async () => {
+  const relay = await openRelay({ genesis: FOUR })
+  const chain = new ProvenChanges(FOUR)
+  const nodeOf = async (cluster: typeof C5) =>
+    clientOf(relay, await certify(`${cluster}-a`, { cluster, owner: await keyOf(`owner ${cluster}`) }))
+  const [leaving, newcomer] = [await nodeOf(C4), await nodeOf(C5)]
+  const ended = once(await leaving.session(), 'close')
+  await expect(newcomer.session()).rejects.toMatchObject({ refusal: 'certificate' })
+  await newcomer.handIn(await chain.next({ kind: 'admit', member: FIFTH }), await chain.next(ejection(C4)))
+  await newcomer.session()
+  await ended
+  await expect(leaving.session()).rejects.toMatchObject({ refusal: 'certificate' })
 })
 
 test('[RL4] a node has four streams to another one, answered or not', async () => {

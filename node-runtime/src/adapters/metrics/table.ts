@@ -133,6 +133,7 @@ export const METRICS = {
   baton_rounds_total: { type: 'counter', help: 'Consensus rounds begun', labels: [] },
   baton_evidence_total: { type: 'counter', help: 'Conflicting signed messages seen', labels: ['cluster'] },
 
+  baton_members: { type: 'gauge', help: 'Members that vote, that observe, and that have left', labels: ['standing'] },
   // links
   baton_peers_connected: { type: 'gauge', help: 'Open peer links', labels: [] },
   baton_peers_relayed: { type: 'gauge', help: 'Open peer links that go through a relay', labels: [] },

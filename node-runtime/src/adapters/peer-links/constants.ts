@@ -7,6 +7,10 @@ export const LINK_PATH = '/peer'
 export const REVERSE_PATH = '/peer/reverse'
 /** RL1: header of a request or an answer whose sender accepts no connection of the other side. */
 export const DIAL_ONLY_HEADER = 'x-baton-dial-only'
+/** MB42: path of a POST with notices, from a node whose member the other side does not know. */
+export const STATEMENTS_PATH = '/statements'
+/** MB42: the pause between two such requests to one peer. */
+export const HAND_OVER_MS = 5_000
 /** Header that tells the other side why a link was refused: one of `PEER_REFUSALS`. */
 export const REFUSAL_HEADER = 'x-baton-refused'
 /** MB40: header of a question about a twin, with the address statement of the asking node. */

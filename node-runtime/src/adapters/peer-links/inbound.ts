@@ -1,4 +1,4 @@
-/** Incoming links: TLS server → certificate check → HTTP upgrade → WebSocket. Nothing is parsed before the check. */
+/** Incoming links: TLS server → certificate check → HTTP upgrade → WebSocket. Nothing is parsed before the check, except by `unknown-members.ts`. */
 import type { IncomingMessage } from 'node:http'
 import type { AddressInfo, Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
@@ -31,7 +31,8 @@ import {
 import type { OpenedSocket } from './link.ts'
 import { listenForPeers } from './listen-for-peers.ts'
 import { NodeQueues } from './node-queues.ts'
-import { refusalIn, remoteAddress, remoteHost, sendRefusalAnswer } from './refusals.ts'
+import { refusalIn, remoteAddress, remoteHost, sendRefusalAnswer, whyTheyRefuse } from './refusals.ts'
+import { unknownMembers } from './unknown-members.ts'
 import { agreeOn, formatRange, PROTOCOL_HEADER } from './versions.ts'
 
 export interface Inbound {
@@ -66,6 +67,7 @@ export interface InboundOptions {
   /** The answer to a plain request of an admitted node; null when there is none. */
   readonly answer?: ((path: string, from: NodeCertificate) => string | null) | undefined
   readonly onAddress?: (node: NodeId, statement: string) => void
+  readonly onStatements: (statements: readonly string[]) => Promise<boolean>
   readonly onOpened: (opened: OpenedSocket) => void
   readonly onRefused: (refused: RefusedLink) => void
 }
@@ -78,6 +80,7 @@ export function inboundLinks(options: InboundOptions): Inbound {
   /** The relay of each connection that came through one, by its ends. */
   const relays = new Map<string, string>()
   const queues = new NodeQueues()
+  const hearUnknown = unknownMembers(options.onStatements)
   const upgrader = new WebSocketServer({
     noServer: true,
     clientTracking: false,
@@ -227,6 +230,7 @@ export function inboundLinks(options: InboundOptions): Inbound {
     if (socket.destroyed) return
     if (!check.ok) {
       report({ reason: check.reason, why: check.why, by: 'us', address, node: check.node })
+      if (check.reason === 'unknown-member') return hearUnknown(socket)
       pending.delete(socket)
       sendRefusalAnswer(socket, check.reason)
       return
@@ -243,8 +247,7 @@ export function inboundLinks(options: InboundOptions): Inbound {
       refuseAdmitted(socket, `it sent ${request.method} instead of an upgrade`)
       return
     }
-    const why = 'it does not accept the certificate of this node'
-    report({ reason, why, by: 'them', address: remoteAddress(socket), node: nodeOf(socket) })
+    report({ reason, why: whyTheyRefuse(reason), by: 'them', address: remoteAddress(socket), node: nodeOf(socket) })
     pending.delete(socket)
   }
 

@@ -11,8 +11,17 @@ import type { ProtocolRange } from '@baton/shared/protocol/versions'
 import { type ClientOptions, WebSocket } from 'ws'
 import { http } from '../../http/node-http.ts'
 import type { TlsIdentity } from '../../identity/load-identity.ts'
+import { postStatements } from '../handed-statements.ts'
 import { type Admission, admitOutbound } from './admission.ts'
-import { ADDRESS_HEADER, DIAL_ONLY_HEADER, HANDSHAKE_MS, LINK_PATH, PACKET_BYTES, REVERSE_PATH } from './constants.ts'
+import {
+  ADDRESS_HEADER,
+  DIAL_ONLY_HEADER,
+  HANDSHAKE_MS,
+  LINK_PATH,
+  PACKET_BYTES,
+  REVERSE_PATH,
+  STATEMENTS_PATH,
+} from './constants.ts'
 import {
   ATTEMPT_HEADER,
   type Attempt,
@@ -25,7 +34,7 @@ import {
   QUESTION_PATH,
 } from './instance.ts'
 import type { OpenedSocket } from './link.ts'
-import { refusalIn, sendRefusalRequest } from './refusals.ts'
+import { refusalIn, sendRefusalRequest, whyTheyRefuse } from './refusals.ts'
 import { diallingContext } from './tls-options.ts'
 import { type AgreedProtocol, agreeOn, formatRange, PROTOCOL_HEADER } from './versions.ts'
 import { type Way, wayTo } from './way.ts'
@@ -87,17 +96,28 @@ export function dial(options: DialOptions): Promise<DialResult> {
 }
 
 /** Asks a node without a link. Null when it gives no answer, as an older node does. Never rejects; ends within `HANDSHAKE_MS`. */
-export async function askPeer(target: Omit<Target, 'way'>, path: string): Promise<string | null> {
+export async function askPeer(
+  target: Omit<Target, 'way'>,
+  path: string,
+  bytesMax = ANSWER_BYTES,
+): Promise<string | null> {
   const answer = await onChecked({ ...target, way: wayTo(target.peer.address) }, (socket) =>
     new Promise<string | null>((resolve) => {
       const read = async (response: IncomingMessage) => {
-        const isGood = response.statusCode === 200 && Number(response.headers['content-length']) <= ANSWER_BYTES
+        const isGood = response.statusCode === 200 && Number(response.headers['content-length']) <= bytesMax
         resolve(isGood ? await text(response).catch(() => null) : null)
       }
       http.get({ path, createConnection: () => socket }, read).on('error', () => resolve(null))
     }).finally(() => socket.destroy()),
   )
   return typeof answer === 'string' ? answer : null
+}
+
+/** MB42: gives notices to a peer that does not know the member of this node. Never rejects; ends within `HANDSHAKE_MS`. */
+export async function handOver(target: Target, statements: readonly string[]): Promise<void> {
+  await onChecked(target, (socket) =>
+    postStatements(socket, STATEMENTS_PATH, statements, target.signal).catch(() => false),
+  )
 }
 
 function refusal({ node, way }: Target, { reason, why, by }: Pick<RefusedLink, 'reason' | 'why' | 'by'>): DialResult {
@@ -191,7 +211,7 @@ function declined({ headers }: IncomingMessage, path: string, { node, protocol, 
     return { result: 'refused', reason, by: 'them', why: `another process with this node's key runs at ${earlier}` }
   }
   const spoken = reason === 'protocol' ? agreeOn(protocol, headers, node) : null
-  const why = spoken?.ok === false ? spoken.why : 'it does not accept the certificate of this node'
+  const why = spoken?.ok === false ? spoken.why : whyTheyRefuse(reason)
   return { result: 'refused', reason, by: 'them', why }
 }
 

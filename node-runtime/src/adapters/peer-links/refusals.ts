@@ -33,6 +33,13 @@ export function refusalIn(headers: IncomingHttpHeaders): PeerRefusal | null {
   return PEER_REFUSALS.find((reason) => reason === value) ?? null
 }
 
+/** What it means when the other side refuses the certificate of this node. */
+export function whyTheyRefuse(reason: PeerRefusal): string {
+  if (reason === 'former-member') return 'it says that the member of this node has left the network'
+  if (reason === 'unknown-member') return 'it has not learned of the admission of this member yet'
+  return 'it does not accept the certificate of this node'
+}
+
 /** Unread data would make the kernel reset the connection and discard the text, so it is read and thrown away. */
 export function sendLast(socket: TLSSocket, text = ''): void {
   if (socket.destroyed) return

@@ -22,6 +22,7 @@ export async function configCheck(file: string, { json }: OutputOptions): Promis
   const loaded = loadConfig(file)
   if (!loaded.ok) throw loaded.error
   const { node, cluster, site, genesis, listen, timing, durability, syncReplicas, peers, authorityUrl } = loaded.value
+  if (loaded.value.awaitsAdmission) return tellNewcomer(loaded.value, json)
   const identity = await checkIdentity(loaded.value)
   await checkApplication(loaded.value)
   const files = nodeFiles(loaded.value)
@@ -53,6 +54,13 @@ export async function configCheck(file: string, { json }: OutputOptions): Promis
   print(`  peers        ${peers.length}`)
   print(`  open files   ${files.limit ?? 'no limit'} in this shell: ${files.clients} connections of clients at once`)
   for (const warning of warnings) print(`warning: ${warning}`)
+}
+
+/** MB46: its certificate and its policy can be checked only after its first start. */
+function tellNewcomer({ file, node, cluster, genesis: { network } }: NodeConfig, json: boolean | undefined): void {
+  const warning = `${cluster} is not in genesis, and the data folder has no proof of its admission, so the certificate and the policy are not checked. The node fetches the proof when it starts`
+  if (json) printJson({ valid: true, file, node, cluster, network, warnings: [warning] })
+  else print(`${file} is valid: node ${node} of cluster ${cluster}, network ${network}\nwarning: ${warning}`)
 }
 
 async function checkIdentity(config: NodeConfig): Promise<ReadIdentity> {

@@ -18,12 +18,19 @@ export interface RunOptions {
 export function run({ config: file, wait = false }: RunOptions): Promise<void> {
   return runService(() => {
     const loaded = loadConfig(file)
-    if (!loaded.ok) throw loaded.error
-    const config = loaded.value
+    // MB46: the file may fit changes of the members that the data folder does not have.
+    const provisional = loaded.ok ? loaded : loadConfig(file, 'there', 'to-come')
+    if (!provisional.ok) throw (loaded.ok ? provisional : loaded).error
+    const config = provisional.value
+    const fitsMembers = loaded.ok && !config.awaitsAdmission
     return {
       log: { level: config.log.level, base: { node: config.node, cluster: config.cluster } },
       wait,
-      start: async (log) => (await import('../../daemon/run-node.ts')).runNode(config, log),
+      async start(log) {
+        const { learnMembers } = await import('../../daemon/membership/learn-members.ts')
+        const { runNode } = await import('../../daemon/run-node.ts')
+        return runNode(fitsMembers ? config : await learnMembers(config, log), log)
+      },
       serve,
     }
   })

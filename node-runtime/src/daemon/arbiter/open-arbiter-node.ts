@@ -1,4 +1,4 @@
-/** Opens the arbiter part of this node (MJ1), if genesis says that the nodes of its cluster are their own arbiter. */
+/** Opens the arbiter part of this node (MJ1), if the nodes of its cluster are their own arbiter. */
 import { randomBytes } from 'node:crypto'
 import type { ArbiterEvent } from '@baton/shared/core/arbiter/messages'
 import type { NodeInput } from '@baton/shared/core/node/io'
@@ -53,7 +53,7 @@ export interface ArbiterNodeParts {
 export function openArbiterNode(parts: ArbiterNodeParts): ArbiterNode | null {
   const { config, identity, notices, membership, credentials, metrics, log, enqueue } = parts
   const { trust, revocations } = notices
-  const cluster = clusterOf(config.genesis, config.cluster)
+  const cluster = clusterOf(trust, config.cluster)
   if (cluster?.arbiter === undefined) return null
   const { arbiter } = cluster
   checkArbiterNode(trust, config.cluster, config.node, identity.keys.publicKey)

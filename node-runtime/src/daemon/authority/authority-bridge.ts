@@ -6,7 +6,7 @@ import type { NodeInput } from '@baton/shared/core/node/io'
 import type { RecoveredBy } from '@baton/shared/core/registry/messages'
 import type { Trust } from '@baton/shared/crypto/authority-keys'
 import type { Claim, Credential, Reshape } from '@baton/shared/crypto/statement-types'
-import { signStatement, signStatementWith, verifyStatement } from '@baton/shared/crypto/statements'
+import { peekStatement, signStatement, signStatementWith, verifyStatement } from '@baton/shared/crypto/statements'
 import type { Height, Jws, Token } from '@baton/shared/ids'
 import type { ControlLink, ControlLinkHandler, ControlReply, SignedKind } from '@baton/shared/ports/control-link'
 import type { Log } from '@baton/shared/ports/log'
@@ -43,6 +43,8 @@ export interface AuthorityBridgePorts {
   /** ID8: notices that the authority may have lost. */
   readonly notices: () => readonly Jws[]
   readonly onNotices: (notices: readonly Jws[]) => Promise<void>
+  /** MB42: how many changes of the members the control plane says it has. */
+  readonly onChanges?: (changes: number | 'more') => void
   /** Called with the nodes of the cluster, at every change. */
   readonly onClusterNodes: (nodes: RegistryView['members']) => Promise<void>
   /**
@@ -69,7 +71,7 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
   #link: ControlLink | null = null
   /** The agreed version of the last session (PV1). */
   #protocol = 0
-  /** The last table, if it did not verify: the notices that announce the authority's new key come after it (ID1). */
+  /** The last table, if it did not verify: the notices that announce a new key or a newcomer come after it (ID1, MB42). */
   #unverified: Jws | null = null
   /** A challenge that is answered once the node has stored it. A newer one replaces it, because its session has ended. */
   #challenged: { readonly challenge: string; readonly answer: () => void } | null = null
@@ -133,6 +135,11 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
     for (const frame of noticeFrames(notices)) this.#link?.send(frame)
   }
 
+  /** MB43: a former member gets no session, so its nodes stop asking for one. */
+  leave(): void {
+    void this.#link?.stop()
+  }
+
   /** The keys that statements are checked against have changed. */
   learnAgain(): void {
     this.#ports.arbiterNode?.keysChanged()
@@ -187,6 +194,7 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
     const isLogged = this.#refusal?.why === why
     this.#refusal = { code, why }
     if (code === 'IDENTITY_IN_USE') this.#ports.twins?.refused(why)
+    if (code === 'FORMER_MEMBER') this.#ports.onChanges?.('more')
     if (isLogged) return
     this.#ports.log.error({ event: 'authority-refuses', code, why }, `the control plane refuses this node: ${why}`)
   }
@@ -266,6 +274,9 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
 
   async #learnTable(jws: Jws): Promise<void> {
     const { genesis, credentials, enqueue, log } = this.#ports
+    // Unverified, because the key that has signed the table may need these changes.
+    const said = peekStatement('masterTable', jws)
+    if (said.ok) this.#ports.onChanges?.(said.payload.changes ?? 0)
     const table = await verifyStatement('masterTable', jws, genesis.authorityKeys)
     this.#unverified = table.ok ? null : jws
     if (!table.ok || table.payload.network !== genesis.network) {
@@ -273,7 +284,8 @@ export class AuthorityBridge implements ControlLinkHandler, Arbiter {
       return
     }
     const grants = await credentials.verifyAll(table.payload.masters)
-    if (grants.ok && grants.value.length > 0) enqueue({ kind: 'granted', from: null, grants: grants.value })
+    if (!grants.ok) this.#unverified = jws
+    else if (grants.value.length > 0) enqueue({ kind: 'granted', from: null, grants: grants.value })
   }
 
   #next(work: () => Promise<void>): void {

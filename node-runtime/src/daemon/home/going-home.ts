@@ -1,5 +1,6 @@
 /** EL9: brings the mastership back to its home site, with planned switchovers that this master asks its arbiter for. */
 import { randomBytes } from 'node:crypto'
+import { newestSet, presentIn } from '@baton/shared/core/members/member-list'
 import { homeSite } from '@baton/shared/core/node/home'
 import type { NodeEvent } from '@baton/shared/core/node/io'
 import { isLeading, type NodeState } from '@baton/shared/core/node/state'
@@ -16,7 +17,7 @@ import { firstSight, type Memory, type Sight, waitMs, wayHome } from './way-home
 const LOOK_MS = 1_000
 
 export interface GoingHomePorts {
-  readonly config: Pick<NodeConfig, 'genesis' | 'cluster' | 'site' | 'home' | 'homeAfterMs'>
+  readonly config: Pick<NodeConfig, 'cluster' | 'site' | 'home' | 'homeAfterMs'>
   readonly state: () => NodeState
   readonly clock: Clock
   readonly links: Pick<PeerLinks, 'open'>
@@ -94,7 +95,7 @@ export class GoingHome {
       ...time,
       afterMs: config.homeAfterMs,
       cluster: config.cluster,
-      clusters: config.genesis.clusters.map(({ cluster }) => cluster),
+      clusters: presentIn(newestSet(state.chain.members)).map(({ cluster }) => cluster),
       masters: new Map([...state.peers.masterships].map(([cluster, { node }]) => [cluster, node])),
       links: new Map(links.open().flatMap((link) => (there.has(link.node) ? [[link.node, link]] : []))),
       heir: away ? heirAt(state, home) : null,

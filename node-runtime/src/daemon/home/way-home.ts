@@ -13,7 +13,7 @@ export interface Sight {
   /** How long there must be no obstacle before a master goes home. */
   readonly afterMs: Ms
   readonly cluster: ClusterId
-  /** All clusters, in the order of genesis. */
+  /** Voters and observers, in the order of their admission. */
   readonly clusters: readonly ClusterId[]
   /** The master of each cluster. Its own new epoch, as after a restart, is no change of master. */
   readonly masters: ReadonlyMap<ClusterId, NodeId>

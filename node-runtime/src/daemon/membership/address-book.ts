@@ -18,6 +18,8 @@ export interface AddressBookPorts {
   readonly configured: readonly PeerConfig[]
   /** The address that this node advertises. */
   readonly advertised: string
+  /** MB43: whether this node has no links with a cluster any more. Default: never. */
+  readonly isGone?: (cluster: ClusterId) => boolean
 }
 
 /** MB41: which of two addresses of a node is dialed. The configured one may be outdated, or may be a proxy in front of the signed one. */
@@ -55,7 +57,8 @@ export class AddressBook {
 
   peers(): ReadonlyMap<NodeId, PeerAddress> {
     const learned = [...this.#claims].map(([node, claims]) => [node, this.#peerOf(node, claims)] as const)
-    return new Map([...this.#configured, ...learned])
+    const all = new Map([...this.#configured, ...learned])
+    return new Map([...all].filter(([, { cluster }]) => this.#ports.isGone?.(cluster) !== true))
   }
 
   routes(): readonly Route[] {

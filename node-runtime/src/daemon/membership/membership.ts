@@ -1,10 +1,11 @@
 /**
- * Who belongs to the network, as this node sees it while it runs: nodes that joined later, revocations, and the node's own certificate (ID3, ID8).
+ * Who belongs to the network, as this node sees it while it runs: members and nodes that came or went, revocations, and the node's own certificate (ID3, ID8).
  */
 
 import type { NodeInput } from '@baton/shared/core/node/io'
 import type { NodeState } from '@baton/shared/core/node/state'
 import { peekCertificate, replacedBy } from '@baton/shared/crypto/certificate-chain'
+import { whyFormer } from '@baton/shared/crypto/standing'
 import type { NodeCertificate, Revocation } from '@baton/shared/crypto/statement-types'
 import { BatonError } from '@baton/shared/errors'
 import type { ClusterId, Jws, NodeId, UnixMs } from '@baton/shared/ids'
@@ -25,10 +26,11 @@ import { hasNewerPolicy, knownPolicies } from '../policy-in-force.ts'
 import type { NoteObstacle } from '../status/background-work.ts'
 import type { AddressBook } from './address-book.ts'
 import { CertificateWatch } from './certificate-watch.ts'
+import { MemberChanges, type MemberChangesPorts } from './member-changes.ts'
 import { renewerOf, storeCertificate } from './open-identity.ts'
 import { SignedAddresses } from './signed-addresses.ts'
 
-export interface MembershipPorts {
+export interface MembershipPorts extends Pick<MemberChangesPorts, 'store' | 'now' | 'noteMembers'> {
   readonly config: NodeConfig
   readonly identity: NodeIdentity
   /** Called with the identity that has the renewed certificate. */
@@ -46,6 +48,8 @@ export interface MembershipPorts {
     readonly tellNotices: (notices: readonly Jws[]) => void
     /** The keys that count may have changed. */
     readonly learnAgain: () => void
+    /** MB43: ends the session for good. */
+    readonly leave: () => void
   }
   readonly noteRenewal: NoteObstacle
   readonly log: Log
@@ -61,6 +65,7 @@ const SWEEP_MS = 2_000
 export class Membership {
   readonly addresses: SignedAddresses
   readonly book: AddressBook
+  readonly changes: MemberChanges
   readonly #ports: MembershipPorts
   readonly #notices: NodeNotices
   readonly #watch: CertificateWatch
@@ -71,6 +76,8 @@ export class Membership {
   #revoked: ReadonlySet<NodeId> = new Set()
   /** The node of this cluster that has refused this one as revoked, until one accepts it. */
   #refusedBy: NodeId | null = null
+  /** How many former members were gone at the last look. */
+  #gone = 0
   #sweep: NodeJS.Timeout | undefined
 
   /** @throws BatonError STORAGE_FAILED, IDENTITY_INVALID */
@@ -100,7 +107,11 @@ export class Membership {
     this.#watch = watch
     this.#certificate = identity.certificateJws
     const isRefused = (certificate: NodeCertificate) => this.objection(certificate) !== null
-    this.addresses = new SignedAddresses({ ...ports, keys: identity.keys, isRefused })
+    const take: MemberChangesPorts['take'] = (lines, from) => this.takeNotices(lines, from)
+    this.changes = new MemberChanges({ ...ports, take, onChange: () => this.#keysChanged() })
+    const isGone = (cluster: ClusterId) =>
+      this.#sweep !== undefined && this.changes.departures.whyNoLinks(cluster) !== null
+    this.addresses = new SignedAddresses({ ...ports, keys: identity.keys, isRefused, isGone })
     this.book = this.addresses.book
     this.#notices = ports.notices
   }
@@ -124,21 +135,25 @@ export class Membership {
     this.#learnRevoked()
     this.#sweep = setInterval(() => this.#look(), SWEEP_MS)
     this.#sweep.unref()
+    this.#dialBook()
   }
 
   stop(): void {
     this.#watch.stop()
     clearInterval(this.#sweep)
     this.addresses.store()
+    this.changes.directory?.stop()
   }
 
   /**
-   * Why the links of a node are refused although its certificate verifies. Never for a current master: revoking it is an order (RG9), and its votes
+   * Why the links of a node are refused although its certificate verifies. Never for the current master of a member: revoking it is an order (RG9), and its votes
    * count until that order is carried out (ID8). A join token must not give another key the name of a known node, not even after the token has
    * expired (ID3).
    */
   objection(certificate: NodeCertificate): Objection | null {
     const { cluster, node, key, token } = certificate
+    const gone = this.changes.departures.whyNoLinks(cluster)
+    if (gone !== null) return { reason: 'former-member', why: gone }
     const master = this.#ports.state().peers.masterships.get(cluster)
     if (master?.node === node && master.key === key) return null
     const revocation = this.#notices.revocations.of(certificate)
@@ -165,6 +180,11 @@ export class Membership {
     return this.#refusedBy === null ? null : `${this.#refusedBy} refuses its links for this reason`
   }
 
+  /** MB43: why the member of this node has no part in the network any more, or null. */
+  departure(): string | null {
+    return whyFormer(this.#notices.trust, this.#ports.config.cluster)
+  }
+
   /** A link was refused because the node at one of its ends is revoked. */
   refusedAsRevoked({ by, node }: Pick<RefusedLink, 'by' | 'node'>): void {
     if (by !== 'them' || node === null) return
@@ -184,12 +204,13 @@ export class Membership {
    * Takes notices from the authority (`from` is null) or from a peer, whose notices the authority may not know yet. A notice that does not verify is
    * an event (RG11).
    */
-  async takeNotices(notices: readonly Jws[], from: NodeId | null): Promise<void> {
-    const { fresh, refused } = await this.#notices.take(notices, from === null ? null : this.#ports.wallNow())
+  async takeNotices(notices: readonly Jws[], from: string | null): Promise<void> {
+    const { fresh, changes, refused } = await this.#notices.take(notices, from === null ? null : this.#ports.wallNow())
     const source = from ?? 'the control plane'
     for (const { refusal } of refused) {
       this.#ports.refusals.refused({ event: 'notice-refused', kind: 'forged', source, ...refusal })
     }
+    if (changes > 0) this.changes.proven()
     if (fresh.length > 0) this.#spread(fresh, from !== null)
   }
 
@@ -207,12 +228,17 @@ export class Membership {
     )
   }
 
-  #spread(fresh: readonly Jws[], tellsAuthority: boolean): void {
+  #keysChanged(): void {
     this.#learnPolicies()
     this.#learnRevoked()
     this.#closeRevoked()
+    this.#dialBook()
     this.#ports.authority().learnAgain()
     void this.#watch.look()
+  }
+
+  #spread(fresh: readonly Jws[], tellsAuthority: boolean): void {
+    this.#keysChanged()
     if (tellsAuthority) this.#ports.authority().tellNotices(fresh)
     for (const { node } of this.#ports.links().open()) this.#send(node, { t: 'roster', nodes: [], notices: fresh })
   }
@@ -224,6 +250,7 @@ export class Membership {
     const nodes = peer.cluster === this.#ports.config.cluster ? [] : this.book.own()
     const notices = this.#notices.all()
     if (nodes.length > 0 || notices.length > 0) this.#send(peer.node, { t: 'roster', nodes, notices })
+    this.changes.peers.linkOpened(peer)
     this.addresses.linkOpened(peer)
   }
 
@@ -312,7 +339,11 @@ export class Membership {
 
   #look(): void {
     this.#learnPolicies()
-    if (this.book.tryNextClaims()) this.#dialBook()
+    this.changes.look()
+    const gone = this.#notices.trust.clusters.filter(({ cluster }) => this.changes.departures.whyGone(cluster) !== null)
+    if (this.book.tryNextClaims() || gone.length !== this.#gone) this.#dialBook()
+    this.#gone = gone.length
+    if (gone.some(({ cluster }) => cluster === this.#ports.config.cluster)) this.#ports.authority().leave()
     this.addresses.look()
     this.#learnRevoked()
     this.#closeRevoked()

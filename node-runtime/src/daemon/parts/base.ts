@@ -42,7 +42,7 @@ export async function openBase(config: NodeConfig, log: Log, kept: Kept) {
     now: clock.now,
     checksOutcomes: config.applicationFile !== null,
   })
-  const clusters = genesis.clusters.map(({ cluster }) => cluster)
+  const clusters = notices.trust.clusters.map(({ cluster }) => cluster)
   const metrics = startMetrics(VERSION, clusters)
   const store = openSqliteStore({
     folder: dataFolder,
@@ -50,6 +50,7 @@ export async function openBase(config: NodeConfig, log: Log, kept: Kept) {
     onCommit: (ms) => metrics.observe('baton_commit_seconds', ms / 1_000),
   })
   const opened = openChain(config, application, store)
+  notices.follow(opened.chain.members)
   const credentials = new Credentials(notices.trust)
   const refusals = new RefusalLog({ log, now: clock.now })
   const core = coreConfig(config, notices.trust)

@@ -104,6 +104,7 @@ export function controlPart(base: Base, needs: ControlNeeds): ControlPart {
     log,
     notices: () => membership.notices(),
     onNotices: (taken) => membership.takeNotices(taken, null),
+    onChanges: (changes) => membership.changes.directoryHas(changes),
     onClusterNodes: (nodes) => membership.onClusterNodes(nodes),
     arbiterNode,
     twins: twins.authority,

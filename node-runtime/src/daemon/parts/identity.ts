@@ -20,6 +20,9 @@ export async function identityPart(base: Base, needs: IdentityNeeds): Promise<Id
   const { state, enqueue, links, wire, authority, alerts, fail } = needs
   const membership = await Membership.open({
     noteRenewal: (why) => base.work.note('renewal', why),
+    noteMembers: (why) => base.work.note('members', why),
+    store: base.store,
+    now: clock.now,
     config,
     identity,
     renewed(next) {

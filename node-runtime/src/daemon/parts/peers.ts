@@ -15,6 +15,7 @@ import { cutPeers, lostRelays, type RelayReport, relayReport } from '../../relay
 import type { ArbiterNode } from '../arbiter/arbiter-node.ts'
 import type { AvailabilityRecorder } from '../availability/recorder.ts'
 import { linkHandler } from '../link-handler.ts'
+import { admissionAnswer } from '../membership/learn-members.ts'
 import type { Membership } from '../membership/membership.ts'
 import { Greetings } from '../peers/greetings.ts'
 import { PeerInbox, type PeerInboxPorts } from '../peers/peer-inbox.ts'
@@ -89,6 +90,7 @@ export function peerPart(base: Base, needs: PeerNeeds): PeerPart {
     onSubmit: (from, message) => submissions.onPeer(from, message),
     onHello: (from, message) => greetings.onHello(from, message),
     onRoster: (from, message) => membership.onRoster(from, message),
+    onMembers: (from, message) => membership.changes.peers.onMessage(from, message),
     onAddresses: (from, statements) => membership.addresses.take(from, statements),
     onState,
     onEngine,
@@ -147,10 +149,11 @@ export function peerPart(base: Base, needs: PeerNeeds): PeerPart {
       return patienceMs(base.timing())
     },
     peers: membership.book.peers(),
+    statements: () => notices.after(0),
     ownAddress: () => membership.addresses.own,
     handler,
     outside,
-    answer: engineSettingsAnswer(config),
+    answer: (path, from) => admissionAnswer(notices, path) ?? engineSettingsAnswer(config)(path, from),
     objection: (certificate) => membership.objection(certificate),
     ...twins.ofLinks,
   })
@@ -190,7 +193,7 @@ function outsideOf({ config, identity, notices, refusals }: Base): Outside & { r
     own: config.links.relays,
     tls: identity.tls,
     proxyOf,
-    statements: () => notices.all(),
+    statements: () => notices.after(0),
     silentMs: () => linkSilenceIn(policiesOf(notices.trust)),
     onLost(relay, why) {
       const sentence = `this node has no session with the relay ${relay}, and keeps trying: ${why}`

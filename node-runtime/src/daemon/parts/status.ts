@@ -70,7 +70,7 @@ export function statusPart(base: Base, needs: StatusNeeds): StatusPart {
   const continuesBeyond = () => lacksQuorum() && split()?.state === 'continues'
   const chain = new ChainWatch({ state, continuesBeyond, ...clock })
   const { timing } = base
-  const needsControlPlane = config.genesis.clusters.some((one) => one.cluster === config.cluster && !one.arbiter)
+  const needsControlPlane = arbiterNode === null
   const distances = new DistanceWatch({ timing, links, control, needsControlPlane, now: clock.now })
   const watched = { links, control, arbiterNode, membership, disk, clocks, distances, engine, work, repair }
   const { alerts, webhook } = nodeAlerts({

@@ -49,6 +49,7 @@ export interface PeerInboxPorts {
   readonly onArbiter: (from: NodeId, message: string) => Promise<void> | undefined
   readonly onRoster: (from: NodeId, message: Extract<PeerMessage, { t: 'roster' }>) => Promise<void>
   readonly onAddresses?: (from: NodeId, statements: readonly Jws[]) => Promise<void>
+  readonly onMembers?: (from: NodeId, message: Extract<PeerMessage, { t: 'members' }>) => Promise<void>
   readonly onHeartbeat?: (from: NodeId, message: Extract<PeerMessage, { t: 'heartbeat' }>) => void
   readonly onAttendance?: (from: NodeId, message: Extract<PeerMessage, { t: 'attendance' }>) => void
   readonly onWantHeight?: (from: NodeId) => void
@@ -160,6 +161,8 @@ export class PeerInbox {
         return undefined
       case 'roster':
         return this.#ports.onRoster(from, message)
+      case 'members':
+        return this.#ports.onMembers?.(from, message)
       case 'addresses':
         return this.#ports.onAddresses?.(from, message.statements)
       case 'relayClaim':

@@ -15,6 +15,7 @@ const WORKS = {
   checkpoint: 'the journal of the database is not emptied, so it grows and commits become slower',
   'engine-list': 'the list of the nodes that have an engine cannot be stored, so a restart would forget it',
   availability: 'the record of availability cannot be saved, so a restart loses its newest part',
+  members: 'this node and the control plane cannot exchange a change of the members',
   activation: 'this observer was promoted, but does not get its vote',
   relay: 'this node has no session with a relay, so no link can use that relay',
   'direct-link': 'the direct way to these nodes is cut, and their links depend on a relay',

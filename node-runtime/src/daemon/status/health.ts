@@ -38,6 +38,7 @@ export type ReasonCode =
   | 'cluster-frozen'
   | 'certificate-expires'
   | 'revoked'
+  | 'former-member'
   | 'revoked-master'
   | 'chain-stands'
   | 'no-quorum'
@@ -67,6 +68,7 @@ export type ReasonCode =
   | 'index-stuck'
   | 'renewal-stuck'
   | 'activation-stuck'
+  | 'members-stuck'
   | 'reload-stuck'
   | 'checkpoint-stuck'
   | 'engine-list-stuck'
@@ -129,6 +131,8 @@ export interface HealthPorts {
   readonly authorityRefuses: string | null
   /** ID8: why this node is revoked, or null. A revoked master still votes: see `revokedMaster`. */
   readonly revoked: string | null
+  /** MB43: why the member of this node has left, or null. */
+  readonly departure?: string | null
   /** Why the chain has stalled, or null. */
   readonly chainAlert: string | null
   /** What the control plane has told of a split. Undefined: nothing. */
@@ -161,7 +165,8 @@ export function healthOf(said: readonly Reason[], isFollower = false): Health {
 
 /** The problems that the current state shows. */
 export function reasonsOf(ports: HealthPorts): readonly Reason[] {
-  const { state, split, revoked } = ports
+  const { state, split, revoked, departure = null } = ports
+  if (departure !== null) return [{ code: 'former-member', why: explainDeparture(departure) }]
   const own = ownReasons(ports)
   if (!split || revoked !== null) return own
   if (whyNoQuorum(state, ports.links) === null) {
@@ -275,6 +280,10 @@ function explainStall(state: NodeState, now: Instant): string {
 function explainPause({ by, why, until }: PauseView, cluster: ClusterId): string {
   const end = `until ${new Date(until).toISOString()}, or until baton resume ${cluster}`
   return `${by} has paused switches (${why}): no other node becomes master, not even if the master is lost, ${end}`
+}
+
+function explainDeparture(why: string): string {
+  return `${why}. This node gets no more blocks, takes no transactions, and serves the chain as it was. Stop it when that is not needed any more`
 }
 
 function explainRevoked(why: string): string {

@@ -1,5 +1,6 @@
 /** The masters that this node knows and can prove, for clients that cannot or need not ask the control plane (NW1, NW2). */
 import { type NodeState, tipHeight } from '@baton/shared/core/node/state'
+import { hasLeft } from '@baton/shared/core/node/voters'
 import type { ClusterId, Jws, NodeId } from '@baton/shared/ids'
 import type { KnownNode, MastersAnswer } from '../../api/node-service.ts'
 import type { NodeConfig } from '../../config/types.ts'
@@ -22,11 +23,11 @@ export function knownMasters(
   const listed = new Map((state.election.view?.members ?? []).map(({ node, apiAddress }) => [node, apiAddress]))
   const addressOf = (node: NodeId): string | null =>
     node === config.node ? config.advertise.api : (apiAddresses.get(node) ?? listed.get(node) ?? null)
-  const masters = [...state.peers.masterships.values()].map(
-    ({ cluster, generation, epoch, node, recovering, credential }) => {
+  const masters = [...state.peers.masterships.values()]
+    .filter(({ cluster }) => !hasLeft(state, cluster))
+    .map(({ cluster, generation, epoch, node, recovering, credential }) => {
       return { cluster, generation, epoch, node, recovering, apiAddress: addressOf(node), credential }
-    },
-  )
+    })
   const clusters = new Map([
     [config.node, config.cluster],
     ...[...peers].map(([node, peer]) => [node, peer.cluster] as const),

@@ -30,7 +30,7 @@ export interface NodeAlertsParts {
   readonly control: Pick<ControlLink, 'connected'>
   readonly arbiterNode: HealthPorts['majority']
   readonly bridge: Pick<AuthorityBridge, 'refusal'>
-  readonly membership: Pick<Membership, 'alert' | 'revokedMaster' | 'revocation'>
+  readonly membership: Pick<Membership, 'alert' | 'revokedMaster' | 'revocation' | 'departure'>
   readonly chain: Pick<ChainWatch, 'alert'>
   readonly splits: Pick<SplitWatch, 'told'>
   readonly disk: DiskRoomWatch
@@ -60,6 +60,7 @@ export function nodeAlerts(parts: NodeAlertsParts): { readonly alerts: Alerts; r
         authorityConnected: config.authorityUrl === null ? null : control.connected,
         authorityRefuses: bridge.refusal?.why ?? null,
         revoked: isLeading(state()) ? null : (membership.revocation() ?? revokedIn(bridge.refusal)),
+        departure: membership.departure(),
         chainAlert: chain.alert(),
         split: parts.splits.told(),
         majority: arbiterNode,

@@ -4,6 +4,7 @@ import { electable } from '@baton/shared/core/election/candidates'
 import { unheldFor } from '@baton/shared/core/guard/held'
 import { durableIndex } from '@baton/shared/core/guard/state'
 import { firstBlock } from '@baton/shared/core/ledger/state/first-block'
+import { type MemberList, newestSet } from '@baton/shared/core/members/member-list'
 import type { NodeEvent } from '@baton/shared/core/node/io'
 import { isLeading, type NodeState, tipHeight } from '@baton/shared/core/node/state'
 import { patienceMs } from '@baton/shared/core/waits'
@@ -89,6 +90,7 @@ export interface GaugeSources {
 /** All metrics, with current gauges. */
 export function renderMetrics(metrics: Metrics, state: NodeState, sources: GaugeSources): Promise<string> {
   refreshGauges(metrics, state, sources)
+  refreshMembers(metrics, state.chain.members)
   refreshEngineGauges(metrics, sources.engine)
   return metrics.render()
 }
@@ -143,6 +145,15 @@ function refreshGauges(
   const aheadMs = clocks.aheadMs()
   if (aheadMs !== null) metrics.set('baton_clock_ahead_seconds', aheadMs / 1_000)
   metrics.set('baton_certificate_expires_seconds', Math.floor(membership.expiresAt / 1_000))
+}
+
+function refreshMembers(metrics: Metrics, members: MemberList): void {
+  const { everyone } = newestSet(members)
+  for (const standing of ['voter', 'observer', 'former'] as const) {
+    metrics.set('baton_members', everyone.filter((member) => member.standing === standing).length, { standing })
+  }
+  // As in `startMetrics`, for newcomers.
+  for (const { cluster } of everyone) metrics.add('baton_evidence_total', 0, { cluster })
 }
 
 /** SG8: what is unknown is absent. */

@@ -1,6 +1,7 @@
 /** The network as one node sees it: its own cluster from the registry and from heartbeats, the others from their grants and its links. */
 
 import { electable } from '@baton/shared/core/election/candidates'
+import { newestSet, presentIn } from '@baton/shared/core/members/member-list'
 import { type NodeState, tipHeight } from '@baton/shared/core/node/state'
 import { setNow } from '@baton/shared/core/node/voters'
 import { peekGrant } from '@baton/shared/crypto/credential'
@@ -34,7 +35,7 @@ export function nodeOverview(ports: NodeServicePorts): Overview {
   const waits = waitOf(state, ports.now()) ?? undefined
   const withLinks = (facts: NodeFacts): NodeFacts =>
     facts.node === config.node ? { ...facts, links, waits } : { ...facts, up: facts.up || beyond.includes(facts.node) }
-  const clusters = config.genesis.clusters.map((listed): ClusterFacts => {
+  const clusters = presentIn(newestSet(ports.notices.trust.members)).map((listed): ClusterFacts => {
     const known = { ...unknownCluster(listed), ...policyFacts(policyOf(ports.notices.trust, listed)) }
     if (known.cluster === config.cluster && view !== null) {
       const own = registryFacts(view, { now: at, since: grantedAt(view.credential) }, (node) => see(ports, state, node))

@@ -4,6 +4,7 @@ import type { ClientRequest, IncomingMessage } from 'node:http'
 import { isIP, type Socket } from 'node:net'
 import { connect, type TLSSocket } from 'node:tls'
 import { WebSocket } from 'ws'
+import { postStatements } from '../../adapters/handed-statements.ts'
 import { diallingContext } from '../../adapters/peer-links/tls-options.ts'
 import type { Way } from '../../adapters/peer-links/way.ts'
 import { parseAddress } from '../../config/address.ts'
@@ -64,11 +65,7 @@ export async function openSession(target: RelayTarget): Promise<{ webSocket: Web
 
 /** Whether the relay has looked at them. */
 export async function handIn(target: RelayTarget, statements: readonly string[]): Promise<boolean> {
-  const socket = await secured(target)
-  const request = http.request({ method: 'POST', path: RELAY_PATHS.statements, createConnection: () => socket })
-  request.on('error', () => socket.destroy()).end(statements.join('\n'))
-  const [response] = await once(request, 'response', { signal: target.signal }).finally(() => socket.destroy())
-  return (response as IncomingMessage).on('error', () => undefined).statusCode === 204
+  return postStatements(await secured(target), RELAY_PATHS.statements, statements, target.signal)
 }
 
 function onFailure(request: ClientRequest, socket: Socket, reject: (error: Error) => void): void {

@@ -3,6 +3,7 @@ import { mkdirSync } from 'node:fs'
 import type { TLSSocket } from 'node:tls'
 import { linkSilenceIn } from '@baton/shared/core/node/policies'
 import { policiesOf } from '@baton/shared/crypto/policy-changes'
+import { whyFormer } from '@baton/shared/crypto/standing'
 import type { NodeCertificate } from '@baton/shared/crypto/statement-types'
 import { BatonError } from '@baton/shared/errors'
 import type { Genesis } from '@baton/shared/genesis'
@@ -40,12 +41,15 @@ export class Admitted {
 
   /** Why a certificate is refused although it verifies, or null. */
   objection(certificate: NodeCertificate): Objection | null {
+    const former = whyFormer(this.#notices.trust, certificate.cluster)
+    if (former !== null) return { reason: 'former-member', why: former }
     const revocation = this.#notices.revocations.of(certificate)
     return revocation === null ? null : { reason: 'revoked', why: `its owner revoked it: ${revocation.reason}` }
   }
 
   /** Leaves out what does not verify, and returns how many were new. @throws BatonError STORAGE_FAILED */
   async take(statements: readonly string[]): Promise<number> {
-    return (await this.#notices.take(statements as readonly Jws[], this.#clock.wallNow())).fresh.length
+    const { fresh, changes } = await this.#notices.take(statements as readonly Jws[], this.#clock.wallNow())
+    return fresh.length + changes
   }
 }

@@ -1,8 +1,9 @@
 /** Nodes with real identities and real TLS links. Each records its events. */
+
+import type { Trust } from '@baton/shared/crypto/authority-keys'
 import { exportPrivatePem, generateKeyPair, type KeyPair } from '@baton/shared/crypto/keys'
 import type { NodeCertificate } from '@baton/shared/crypto/statement-types'
 import { signStatement } from '@baton/shared/crypto/statements'
-import type { Genesis } from '@baton/shared/genesis'
 import type { ClusterId, Instant, Jws, NodeId, UnixMs } from '@baton/shared/ids'
 import type { LinkCloseReason, PeerAddress, RefusedLink } from '@baton/shared/ports/peer-links'
 import type { ProtocolRange } from '@baton/shared/protocol/versions'
@@ -53,7 +54,10 @@ export interface TestNode {
 
 export interface TestNodeOptions {
   readonly identity?: Certified
-  readonly genesis?: Genesis
+  readonly genesis?: Trust
+  /** MB42: what it hands to a peer that does not know its member, and what it does with the lines of such a node. */
+  readonly statements?: readonly string[]
+  readonly onStatements?: (lines: readonly string[]) => Promise<boolean>
   readonly now?: UnixMs
   readonly host?: string
   readonly port?: number
@@ -94,7 +98,9 @@ export async function startNode(id: string, options: TestNodeOptions = {}): Prom
       const why = options.revoked?.(certificate) ?? null
       return why === null ? null : { reason: 'revoked', why }
     },
+    statements: () => options.statements ?? [],
     handler: {
+      onStatements: options.onStatements ?? (async () => false),
       onOpen: ({ node }) => void events.push(`+${node}`),
       onMessage: (from, frame) => {
         if (options.onFrame) options.onFrame(from, frame)

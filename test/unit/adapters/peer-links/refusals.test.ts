@@ -38,7 +38,7 @@ const WRONG: [string, PeerRefusal, () => Promise<TlsIdentity>][] = [
   ],
   [
     'a cluster that is not in genesis',
-    'not-signed-by-owner',
+    'unknown-member',
     async () => (await certify('c1-a', { cluster: 'c9' as ClusterId })).tls,
   ],
   ['an expired certificate', 'expired', async () => (await certify('c1-a', { expiresAt: (NOW - 1) as UnixMs })).tls],

@@ -58,13 +58,13 @@ class Homing {
   }
 
   #part(host: Host): GoingHome {
-    const { genesis, authorities } = this.world
+    const { authorities } = this.world
     const { cluster, site, node } = host
     const home = this.#homeOf(host)
     host.state = { ...host.state, config: { ...host.state.config, home } }
     const now = () => this.world.now
     return new GoingHome({
-      config: { genesis, cluster, site, home, homeAfterMs: AFTER_MS },
+      config: { cluster, site, home, homeAfterMs: AFTER_MS },
       state: () => host.state,
       clock: { now, wallNow: () => Math.floor(now()) as UnixMs },
       links: { open: () => this.#linked(host) },

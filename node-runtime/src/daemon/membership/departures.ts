@@ -1,0 +1,52 @@
+/** MB43: when the links with a former member end. */
+import { CHANGE_DELAY, newestSet } from '@baton/shared/core/members/member-list'
+import type { BookTrust } from '@baton/shared/crypto/notice-book'
+import { formerMember, whyFormer } from '@baton/shared/crypto/standing'
+import type { ClusterId } from '@baton/shared/ids'
+
+export interface DeparturesPorts {
+  /** The cluster of this node. */
+  readonly cluster: ClusterId
+  readonly trust: Pick<BookTrust, 'members'>
+  readonly tip: () => number
+  readonly now: () => number
+}
+
+/** In this time the member gets its last block, and slower voters get its last vote. */
+const FAREWELL_MS = 5_000
+
+export class Departures {
+  readonly #ports: DeparturesPorts
+  readonly #linkedUntil = new Map<ClusterId, number>()
+
+  constructor(ports: DeparturesPorts) {
+    this.#ports = ports
+    for (const { cluster } of this.#former()) this.#linkedUntil.set(cluster, Number.NEGATIVE_INFINITY)
+  }
+
+  /** Call it when the list has changed, and with the height of each executed block. */
+  notice(executed?: number): void {
+    for (const { cluster, since } of this.#former()) {
+      const begins = !this.#linkedUntil.has(cluster) || executed === since - 1
+      if (begins) this.#linkedUntil.set(cluster, this.#ports.now() + FAREWELL_MS)
+    }
+  }
+
+  /** Why this cluster has no part in the network any more, or null. */
+  whyGone(cluster: ClusterId): string | null {
+    const { trust, tip, now } = this.#ports
+    const former = formerMember(trust, cluster)
+    if (former === null || tip() === former.since - CHANGE_DELAY) return null
+    return now() < (this.#linkedUntil.get(cluster) ?? Number.POSITIVE_INFINITY) ? null : whyFormer(trust, cluster)
+  }
+
+  /** Why this node has no links with this cluster, or null. The nodes of a former member keep their links with each other. */
+  whyNoLinks(cluster: ClusterId): string | null {
+    const own = this.#ports.cluster
+    return cluster === own ? null : (this.whyGone(cluster) ?? this.whyGone(own))
+  }
+
+  #former() {
+    return newestSet(this.#ports.trust.members).everyone.filter(({ standing }) => standing === 'former')
+  }
+}

@@ -1,0 +1,75 @@
+/** MB42: gives the control plane the proofs of changes that it lacks, and fetches those that this node lacks. */
+import { isChangeNotice } from '@baton/shared/crypto/change-notice'
+import { messageOf } from '@baton/shared/errors'
+import type { Jws } from '@baton/shared/ids'
+import type { IdentityClient } from '../../identity/identity-client.ts'
+import type { NodeNotices } from '../../identity/node-notices.ts'
+import type { NoteObstacle } from '../status/background-work.ts'
+
+export interface DirectoryChangesPorts {
+  readonly notices: Pick<NodeNotices, 'changes'>
+  readonly client: Pick<IdentityClient, 'notice' | 'notices' | 'close'>
+  /** Verifies and stores lines of the control plane. */
+  readonly take: (lines: readonly Jws[]) => Promise<void>
+  readonly now: () => number
+  readonly note: NoteObstacle
+}
+
+/** After a failure. Each request is billed, and an old control plane may refuse them for days. */
+const RETRY_MS = { first: 1_000, max: 60_000 } as const
+
+export class DirectoryChanges {
+  readonly #ports: DirectoryChangesPorts
+  /** How many changes the directory has, as far as is known. */
+  #there: number | null = null
+  #pauseMs = 0
+  #notBefore = 0
+  #isBusy = false
+
+  constructor(ports: DirectoryChangesPorts) {
+    this.#ports = ports
+  }
+
+  /** From a master table. */
+  has(changes: number): void {
+    if (changes !== this.#there) this.#notBefore = 0
+    this.#there = changes
+    // Only one node has to send, so that can wait for `look`.
+    if (changes > this.#ports.notices.changes().length) void this.look()
+  }
+
+  /** Never rejects. */
+  async look(): Promise<void> {
+    const { now, note } = this.#ports
+    if (this.#there === null || this.#isBusy || now() < this.#notBefore) return
+    this.#isBusy = true
+    const why = await this.#exchange(this.#there).catch(messageOf)
+    this.#isBusy = false
+    this.#pauseMs = why === null ? 0 : Math.min(Math.max(2 * this.#pauseMs, RETRY_MS.first), RETRY_MS.max)
+    this.#notBefore = now() + this.#pauseMs
+    note(why)
+  }
+
+  stop(): void {
+    this.#there = null
+    this.#ports.client.close()
+  }
+
+  /** Resolves with why the two still differ, or null. */
+  async #exchange(there: number): Promise<string | null> {
+    const { notices, client, take } = this.#ports
+    const known = notices.changes().length
+    if (there > known) {
+      const lines = await client.notices(known)
+      await take(lines)
+      if (notices.changes().length >= there) return null
+      const problem = lines.some(isChangeNotice) ? 'its proof does not verify here' : 'it sends no proof'
+      return `the control plane has change ${notices.changes().length + 1}, but ${problem}`
+    }
+    for (const [at, line] of notices.changes().slice(there).entries()) {
+      await client.notice(line)
+      if (this.#there !== null) this.#there = Math.max(this.#there, there + at + 1)
+    }
+    return null
+  }
+}

@@ -1,0 +1,78 @@
+/** MB46: before its start, a node learns the changes of the members that its configuration depends on, such as the admission of its own cluster. */
+import { mkdirSync } from 'node:fs'
+import { BatonError, messageOf } from '@baton/shared/errors'
+import type { Jws } from '@baton/shared/ids'
+import { LIMITS } from '@baton/shared/limits'
+import type { Log } from '@baton/shared/ports/log'
+import { systemClock } from '../../adapters/clock.ts'
+import { askPeer } from '../../adapters/peer-links/outbound.ts'
+import { loadConfig } from '../../config/load.ts'
+import type { NodeConfig } from '../../config/types.ts'
+import { IdentityClient } from '../../identity/identity-client.ts'
+import { unverifiedTlsIdentity } from '../../identity/load-identity.ts'
+import { NodeNotices } from '../../identity/node-notices.ts'
+import { logNotice } from './log-notice.ts'
+
+const PATH = '/changes?after='
+
+/** What a running node answers to a node that it has admitted. Null: the request is another one. */
+export function admissionAnswer(notices: Pick<NodeNotices, 'after'>, path: string): string | null {
+  return path.startsWith(PATH) ? notices.after(Number(path.slice(PATH.length)) || 0).join('\n') : null
+}
+
+/**
+ * Asks the control plane and then the peers, until the configuration fits the members.
+ * @param provisional loaded without the checks that need the members
+ * @throws BatonError UNKNOWN_CLUSTER while the cluster is not admitted, CONFIG_INVALID, IDENTITY_INVALID, STORAGE_FAILED
+ */
+export async function learnMembers(provisional: NodeConfig, log: Log): Promise<NodeConfig> {
+  const { genesis, dataFolder, cluster, file } = provisional
+  mkdirSync(dataFolder, { recursive: true, mode: 0o700 })
+  const notices = new NodeNotices({ genesis, dataFolder, onTaken: (notice) => logNotice(log, notice) })
+  const silence = await askControlPlane(provisional, notices)
+  let loaded = loadConfig(file)
+  if (!loaded.ok || loaded.value.awaitsAdmission) {
+    await askPeers(provisional, notices)
+    loaded = loadConfig(file)
+  }
+  if (!loaded.ok) throw loaded.error
+  if (!loaded.value.awaitsAdmission) return loaded.value
+  const asked =
+    silence === null
+      ? 'neither the control plane nor a peer proves its admission'
+      : `no peer proves its admission, and ${silence}`
+  throw new BatonError('UNKNOWN_CLUSTER', `${cluster} is not in genesis: ${asked}`, {
+    remedy: 'start the node when the members have admitted the cluster, or with --wait',
+  })
+}
+
+/** Resolves with why it has not answered, or null. */
+async function askControlPlane({ authorityUrl, genesis }: NodeConfig, notices: NodeNotices): Promise<string | null> {
+  if (authorityUrl === null) return 'there is no control plane'
+  const lines = await new IdentityClient(authorityUrl, genesis.network)
+    .notices(notices.changes().length)
+    .catch(messageOf)
+  if (typeof lines === 'string') return lines
+  await notices.take(lines)
+  return null
+}
+
+/** A peer answers only if it knows the cluster of this node. */
+async function askPeers(config: NodeConfig, notices: NodeNotices): Promise<void> {
+  const tls = await unverifiedTlsIdentity(config)
+  const admission = {
+    genesis: notices.trust,
+    self: config.node,
+    clock: systemClock,
+    objection: () => null,
+    clusterOf: () => undefined,
+  }
+  const answered = new AbortController()
+  const asked = config.peers.map(async ({ node, ...peer }) => {
+    const path = PATH + notices.changes().length
+    const text = await askPeer({ node, peer, tls, admission, signal: answered.signal }, path, LIMITS.controlAnswerBytes)
+    const lines = (text ?? '').split('\n', LIMITS.notices + LIMITS.changesPerPage) as Jws[]
+    if ((await notices.take(lines, systemClock.wallNow())).changes > 0) answered.abort()
+  })
+  await Promise.all(asked)
+}

@@ -1,0 +1,108 @@
+/** MB42: follows the changes of the members while the node runs, from its own chain, its peers and the control plane. */
+import { storedChangeProofs } from '@baton/shared/core/ledger/proofs/change-proof'
+import { knownCredentials } from '@baton/shared/core/node/mastership/mastership'
+import { isLeading, type NodeState, tipHeight } from '@baton/shared/core/node/state'
+import { changeNotice } from '@baton/shared/crypto/change-notice'
+import { formerMember } from '@baton/shared/crypto/standing'
+import { messageOf } from '@baton/shared/errors'
+import type { Jws, NodeId } from '@baton/shared/ids'
+import type { ChainReader } from '@baton/shared/ports/node-store'
+import type { NodeConfig } from '../../config/types.ts'
+import { IdentityClient } from '../../identity/identity-client.ts'
+import type { NodeNotices } from '../../identity/node-notices.ts'
+import type { NoteObstacle } from '../status/background-work.ts'
+import { Departures } from './departures.ts'
+import { DirectoryChanges } from './directory-changes.ts'
+import { PeerChanges, type PeerChangesPorts } from './peer-changes.ts'
+
+export interface MemberChangesPorts extends Pick<PeerChangesPorts, 'links' | 'wire'> {
+  readonly config: Pick<NodeConfig, 'cluster' | 'genesis' | 'authorityUrl'>
+  readonly notices: NodeNotices
+  readonly state: () => NodeState
+  readonly store: Pick<ChainReader, 'stateValue'>
+  readonly now: () => number
+  /** Verifies and stores lines, and calls `proven` if they prove a further change. `from` is null for the control plane. */
+  readonly take: (lines: readonly Jws[], from: NodeId | null) => Promise<void>
+  /** Called when the list has a further change. */
+  readonly onChange: () => void
+  readonly noteMembers: NoteObstacle
+}
+
+export class MemberChanges {
+  readonly peers: PeerChanges
+  /** Null without a control plane. */
+  readonly directory: DirectoryChanges | null
+  readonly departures: Departures
+  readonly #ports: MemberChangesPorts
+  /** Of the proofs of the own chain, and of the exchange with the directory. */
+  readonly #obstacles: { chain: string | null; directory: string | null } = { chain: null, directory: null }
+  #isReading = false
+
+  constructor(ports: MemberChangesPorts) {
+    this.#ports = ports
+    const { config, notices, state, now, take } = ports
+    this.peers = new PeerChanges({ ...ports, credentials: () => knownCredentials(state().peers.masterships) })
+    this.departures = new Departures({
+      cluster: config.cluster,
+      trust: notices.trust,
+      tip: () => tipHeight(state()),
+      now,
+    })
+    const client = config.authorityUrl === null ? null : new IdentityClient(config.authorityUrl, config.genesis.network)
+    const note: NoteObstacle = (why) => this.#note('directory', why)
+    this.directory = client && new DirectoryChanges({ notices, client, take: (lines) => take(lines, null), now, note })
+  }
+
+  /** The next block may need the new list, so the node takes it at once, and its proof when the block after it is executed. */
+  executed(height: number): void {
+    const { notices, state, onChange } = this.#ports
+    const isNew = notices.follow(state().chain.members)
+    this.departures.notice(height)
+    if (isNew) onChange()
+    void this.#readProofs()
+  }
+
+  /** This node has stored the proof of a further change. */
+  proven(): void {
+    this.departures.notice()
+    this.peers.announce()
+    this.#ports.onChange()
+    if (isLeading(this.#ports.state())) void this.directory?.look()
+  }
+
+  /** @param changes `more`: the control plane refuses this node as one of a former member */
+  directoryHas(changes: number | 'more'): void {
+    const { notices, config } = this.#ports
+    if (changes !== 'more') this.directory?.has(changes)
+    else if (formerMember(notices.trust, config.cluster) === null) this.directory?.has(notices.changes().length + 1)
+  }
+
+  /** Call it every few seconds. */
+  look(): void {
+    void this.#readProofs()
+    void this.directory?.look()
+  }
+
+  async #readProofs(): Promise<void> {
+    const { notices, state, store } = this.#ports
+    const known = notices.changes().length
+    if (this.#isReading) return
+    if (known >= state().chain.members.changes.length) return this.#note('chain', null)
+    this.#isReading = true
+    try {
+      const lines = [...storedChangeProofs(store, known)].map(changeNotice)
+      const { changes, refused } = await notices.take(lines)
+      this.#note('chain', refused[0]?.refusal.why ?? null)
+      if (changes > 0) this.proven()
+    } catch (error) {
+      this.#note('chain', messageOf(error))
+    } finally {
+      this.#isReading = false
+    }
+  }
+
+  #note(of: 'chain' | 'directory', why: string | null): void {
+    this.#obstacles[of] = why
+    this.#ports.noteMembers(this.#obstacles.chain ?? this.#obstacles.directory)
+  }
+}
