@@ -154,6 +154,15 @@ export interface RulesStatus {
 }
 
 /** `GET /v1/status`. Durations in ms; null means unknown. */
+/** The members at the next height. */
+export interface MembersStatus {
+  /** Of the last change that is in force; 0: none. */
+  readonly number: number
+  readonly voters: readonly ClusterId[]
+  readonly observers: readonly ClusterId[]
+  readonly former: readonly ClusterId[]
+}
+
 export interface NodeStatus {
   readonly network: NetworkId
   readonly cluster: ClusterId
@@ -179,6 +188,8 @@ export interface NodeStatus {
   readonly rules?: RulesStatus
   /** PO6: the newest policy of its cluster that this node has. Missing in answers of older versions, which take no change. */
   readonly policy?: { readonly number: number } & ClusterPolicy
+  /** Missing in answers of older versions. */
+  readonly members?: MembersStatus
   readonly durableIndex: number
   readonly heldIndex: number
   /** RG2: since its start, this node has led or got the log of its master. Missing in answers of older versions. */

@@ -187,6 +187,7 @@ const status = z.object({
   genesis: hash.describe('What a transaction of format 2 names.'),
   rules: z.object({ version: count, known: count, named: z.record(text, count), from: z.record(text, count) }),
   policy: z.object({ number: count, ...clusterPolicySchema.shape }),
+  members: z.object({ number: count, voters: z.array(text), observers: z.array(text), former: z.array(text) }),
   durableIndex: count,
   heldIndex: count,
   current: flag,

@@ -9,11 +9,12 @@ import type { Reason, ReasonCode } from '../status/health.ts'
 
 /** An idle chain decides an empty block every `heartbeatBlockMs`. After this many of them without a block, it has stalled. */
 const BLOCKS_MISSED = 3
-/** Waiting does not shorten a distance, which may also cost blocks, and a switch needs neither old blocks nor background work. */
+/** Waiting does not shorten a distance, which may also cost blocks, and a switch needs no old blocks, background work or owner. */
 const NO_OBSTACLES: ReadonlySet<ReasonCode> = new Set([
   'timing-tight',
   'missed-blocks',
   'block-damaged',
+  'owner-key-claimed',
   ...STUCK_CODES,
 ])
 

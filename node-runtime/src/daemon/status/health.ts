@@ -13,6 +13,7 @@ import { describeLostSide, describeSplit } from '../../text/split.ts'
 import { rulesAlert } from '../host/known-rules.ts'
 import { STUCK_CODES, type StuckWork } from './background-work.ts'
 import { type HeardLinks, isMasterUnheard, whyNoQuorum } from './cut-off.ts'
+import { claimAlert } from './members.ts'
 import { lateNodes, needsEveryNode, waitOf } from './wait.ts'
 
 export interface Reason {
@@ -49,6 +50,7 @@ export type ReasonCode =
   | 'disk-fills'
   | 'clock-off'
   | 'program-old'
+  | 'owner-key-claimed'
   | 'engine-behind'
   | 'engine-missing'
   | 'signs-nothing'
@@ -98,6 +100,7 @@ const WARNINGS: ReadonlySet<ReasonCode> = new Set([
   'split',
   'timing-tight',
   'program-old',
+  'owner-key-claimed',
   'paused',
   'signed-twice',
   'needs-every-node',
@@ -247,6 +250,8 @@ function ownReasons(ports: HealthPorts): readonly Reason[] {
   if (ports.distanceAlert !== null) say('timing-tight', ports.distanceAlert)
   const rules = rulesAlert(state.chain)
   if (rules !== null) say('program-old', rules)
+  const claim = claimAlert(state.chain, config.election.cluster)
+  if (claim !== null) say('owner-key-claimed', claim)
   return reasons
 }
 

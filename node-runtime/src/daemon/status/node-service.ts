@@ -30,6 +30,7 @@ import type { BackgroundWork } from './background-work.ts'
 import { isCutOff } from './cut-off.ts'
 import { healthOf, quarantineOf, type Reason, syncSetOf } from './health.ts'
 import { knownMasters } from './known-masters.ts'
+import { membersStatus } from './members.ts'
 import { nodeOverview, siteOf } from './node-overview.ts'
 
 export interface NodeServicePorts {
@@ -134,6 +135,7 @@ export function nodeService(ports: NodeServicePorts): NodeService {
         from: Object.fromEntries(chain.votes.from),
       },
       policy: policy(),
+      members: membersStatus(chain),
       durableIndex: durableIndex(guard),
       heldIndex: guard.role.kind === 'leading' ? guard.role.held : guard.knownHeld,
       current: isCurrent(state()),

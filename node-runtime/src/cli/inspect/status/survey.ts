@@ -5,6 +5,7 @@ import type { NamedNode } from '../../../client/said-masters.ts'
 import { EXPLANATIONS } from '../../../program/explain-error.ts'
 import { apiCredentials } from '../../api-credentials.ts'
 import { type Answer, askNode, silentHost, type Told } from './ask-node.ts'
+import { membersIn } from './members-line.ts'
 
 /** A node of the network. */
 export interface Surveyed {
@@ -30,7 +31,7 @@ export interface Linked {
 export interface Survey {
   /** The answers at the addresses that the survey began with. */
   readonly asked: readonly Told[]
-  /** By cluster and name. */
+  /** By cluster and name, without those of former members. */
   readonly nodes: readonly Surveyed[]
 }
 
@@ -106,7 +107,10 @@ export class Surveyor {
     }
     const links = linkedIn(said)
     const sites = sitesIn([...answered.values()].flatMap(({ answer }) => answer ?? []))
-    const nodes = [...this.#named].map(([key, { cluster, node }]): [string, Surveyed] => {
+    const former: readonly string[] =
+      membersIn([...answered.values()].flatMap(({ answer }) => answer?.status ?? []))?.former ?? []
+    const present = [...this.#named].filter(([, { cluster }]) => !former.includes(cluster))
+    const nodes = present.map(([key, { cluster, node }]): [string, Surveyed] => {
       const site = sites.get(node) ?? null
       const answering = answered.get(key)
       if (answering !== undefined) return [key, { ...answering, site, linked: null }]

@@ -7,6 +7,7 @@ import { apiCredentials } from '../../api-credentials.ts'
 import { askNode, type Told } from './ask-node.ts'
 import { chainLine, chainOf } from './chain-line.ts'
 import { relayLines, roundTripLines, runningUnlinked, unreachedLines } from './link-lines.ts'
+import { membersIn, membersLines } from './members-line.ts'
 import { type OwnNode, whySilent } from './own-node.ts'
 import { policyLines } from './policy-lines.ts'
 import { masterlessLines, networkTable, nodeTable, problemLines, problemsOf } from './render.ts'
@@ -70,13 +71,14 @@ export async function viewNetwork(surveyor: Surveyor, start: Start, json: boolea
   const survey = withReasons(await surveyFrom(surveyor, start), start.own)
   const { asked, nodes } = survey
   const statuses = nodes.flatMap(({ answer }) => answer?.status ?? [])
+  const members = membersLines([...statuses, ...asked.flatMap(({ answer }) => answer?.status ?? [])])
   const isError = start.named || statuses.length === 0
   const silent = isError ? asked.filter(({ answer }) => answer === null) : []
   const votings = votingsIn(statuses)
   const own = [...start.own, ...asked.flatMap(({ answer }) => answer?.status ?? [])]
   const found = { silent, absent: absentOf(votings, own) }
   if (json) return { lines: networkJson(survey), ...found }
-  if (statuses.length === 0) return { lines: [nodeTable(asked)], ...found }
+  if (statuses.length === 0) return { lines: [nodeTable(asked), ...members], ...found }
   const isHostAlone = start.own.length > 0 && othersOf(nodes, start.own).length > 0 && isAlone(nodes, start.own)
   const doubt = isHostAlone ? CUT_OFF : mayGoOnElsewhere(nodes) ? CUT_OFF_SITE : null
   const chain = chainOf(statuses)
@@ -107,7 +109,7 @@ export async function viewNetwork(surveyor: Surveyor, start: Start, json: boolea
   const table = networkTable(nodes, Math.max(...statuses.map(({ height }) => height)), running)
   const parts = [
     ofEngines,
-    first,
+    [...first, ...members],
     [table],
     problems,
     policyLines(statuses),
@@ -125,7 +127,9 @@ function inSight(nodes: readonly Surveyed[], split: Split | null): readonly Surv
 }
 
 /** The silent nodes are enough for a chain of their own, and may have the control plane on their side. */
-function mayGoOnElsewhere(nodes: readonly Surveyed[]): boolean {
+function mayGoOnElsewhere(all: readonly Surveyed[]): boolean {
+  const observers: readonly string[] = membersIn(all.flatMap(({ answer }) => answer?.status ?? []))?.observers ?? []
+  const nodes = all.filter(({ cluster }) => !observers.includes(cluster))
   const clustersOf = (some: readonly Surveyed[]) => new Set(some.map(({ cluster }) => cluster)).size
   const silent = nodes.filter(({ answer, linked }) => answer === null && linked === null)
   const isUntold = nodes.every(({ answer }) => answer?.status.split === undefined)
