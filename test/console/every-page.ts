@@ -23,6 +23,7 @@ export async function visitEveryPage(
     cluster: '',
     'what-if': 'site=x',
     availability: '',
+    members: '',
     ledger: 'q=invoice/',
     transaction: `id=${scene.record.id}`,
     events: 'kind=acts',
@@ -30,7 +31,7 @@ export async function visitEveryPage(
   for (const [name, query] of Object.entries(routes)) {
     await go(page, `${name}?${query}`)
     await page.locator(`[aria-current=page][href="#/${name}"]`).waitFor()
-    if (name === 'transaction') {
+    if (name === 'transaction' || name === 'members') {
       await page.locator('section .primary').click()
       await page.locator('section .verdict.good').waitFor()
     }

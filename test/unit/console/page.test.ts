@@ -11,15 +11,15 @@ import { checkChain } from '../../../node-runtime/src/console/page/state/event-c
 import { pollAfterMs } from '../../../node-runtime/src/console/page/state/pace.ts'
 import { bytesOf, SIGNATURE_VECTORS } from '../../support/samples/ed25519-cases.ts'
 
-test('the first load has at most 60 kB with gzip in each language, the proof check 45 kB more, and the plots 5 kB', async () => {
-  const bytes = { first: 0, check: 0, availability: 0, en: 0, zh: 0 }
+test('the first load has at most 60 kB with gzip in each language, the proof check 45 kB more, and each page on demand 5 kB', async () => {
+  const bytes = { first: 0, check: 0, availability: 0, members: 0, en: 0, zh: 0 }
   for (const [name, text] of Object.entries(await consoleFiles())) {
-    const part = (['check', 'availability', 'en', 'zh'] as const).find((one) => name.startsWith(`${one}-`))
+    const part = (['check', 'availability', 'members', 'en', 'zh'] as const).find((one) => name.startsWith(`${one}-`))
     bytes[part ?? 'first'] += gzipSync(text).length
     expect(text.includes('crypto.subtle.'), name).toBe(false)
   }
   expect(bytes.first + Math.max(bytes.en, bytes.zh)).toBeLessThanOrEqual(60_000)
-  expect(bytes.availability).toBeLessThanOrEqual(5_000)
+  expect(Math.max(bytes.availability, bytes.members)).toBeLessThanOrEqual(5_000)
   expect(bytes.check).toBeLessThanOrEqual(45_000)
 }, 120_000)
 

@@ -39,6 +39,7 @@ const CLUSTER = `${NETWORK}/clusters/:cluster{[a-z0-9-]+}`
 const OF_NODES = [
   'genesis',
   'masters',
+  'members',
   'members/proofs',
   'query',
   'transactions',

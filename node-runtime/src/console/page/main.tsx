@@ -3,7 +3,6 @@ import type { Overview } from '@baton/shared/insight/overview'
 import { effect } from '@preact/signals'
 import { type FunctionComponent, render } from 'preact'
 import { useErrorBoundary, useLayoutEffect, useRef } from 'preact/hooks'
-import { Availability } from './availability/on-demand.tsx'
 import { Cluster } from './pages/cluster.tsx'
 import { Events } from './pages/events.tsx'
 import { Ledger } from './pages/ledger.tsx'
@@ -12,6 +11,7 @@ import { SignIn } from './pages/sign-in.tsx'
 import { Transaction } from './pages/transaction.tsx'
 import { WhatIf } from './pages/what-if.tsx'
 import { Awaited, Mark, Refused, Said, Verdict } from './parts/elements.tsx'
+import { onDemand } from './parts/on-demand.tsx'
 import { failure, overview, paused, startPolling } from './state/live.ts'
 import { href, route } from './state/route.ts'
 import { place, tokenEnded, tokens } from './state/session.ts'
@@ -26,7 +26,12 @@ const PAGES: { readonly [Name in PageName]?: FunctionComponent<{ seen: Overview 
   cluster: Cluster,
   'what-if': WhatIf,
   // The control plane has no blocks, and its page may not ask nodes.
-  ...(place !== 'control-plane' && { availability: Availability, ledger: Ledger, transaction: Transaction }),
+  ...(place !== 'control-plane' && {
+    availability: onDemand(() => import('./availability/availability.tsx')),
+    members: onDemand(() => import('./members/members.tsx')),
+    ledger: Ledger,
+    transaction: Transaction,
+  }),
   events: Events,
   ...(place === 'control-plane' && { 'sign-in': SignIn }),
 }

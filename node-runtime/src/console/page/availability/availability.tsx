@@ -1,4 +1,5 @@
 /** The last hour or day: a strip for the chain and for each member, and plots of transactions and latency. Each drawing has a table. */
+import type { Overview } from '@baton/shared/insight/overview'
 import type { ComponentChildren } from 'preact'
 import { type Availability, type AvailabilitySlot, type LatencyMs, shareOfVotes } from '../../../api/availability.ts'
 // Keeps the first load in one chunk. Cut into what this page shares and what it does not, it would be 2 kB larger.
@@ -14,7 +15,7 @@ import { texts } from './texts.ts'
 const READ_EVERY_MS = 4_000
 const PERIODS = ['hour', 'day'] as const
 
-export function Plots({ at }: { at: number }) {
+export function Page({ seen: { at } }: { seen: Overview }) {
   const text = texts()
   const period = PERIODS.find((one) => one === route.value.parameters.get('period')) ?? 'hour'
   const { value, refusal } = useReading<Availability>(`availability/${period}`, Math.floor(at / READ_EVERY_MS))

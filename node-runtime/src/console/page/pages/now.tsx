@@ -165,6 +165,7 @@ function Grid({ seen: { clusters } }: { seen: Overview }) {
           of.cluster,
           <>
             <ClusterLink name={of.cluster} />
+            {of.observer && <small>{words.observer}</small>}
             {of.master && (
               <small class="name">
                 {words.epoch} {of.master.epoch}

@@ -76,13 +76,19 @@ export function ProofCard({ subject, checked, setChecked, says }: ProofProps) {
 }
 
 async function check(subject: Subject, own: File | undefined): Promise<Checked> {
+  const { checker, genesis, notices } = await fetchChecker(own)
+  return { proven: await checker.checkProof(genesis, notices, subject, ask), isOwnGenesis: own !== undefined }
+}
+
+/** The code that verifies, and what it begins with. @param own the user's genesis; default: that of the server */
+export async function fetchChecker(own: File | undefined) {
   if (own && own.size > GENESIS_BYTES_MAX) throw new Error(t().transaction.tooLarge)
-  const [{ checkProof }, genesis, { notices = [] }] = await Promise.all([
+  const [checker, genesis, { notices = [] }] = await Promise.all([
     import('../proof/check.ts'),
     own?.text() ?? needed('genesis').then((value) => JSON.stringify(value)),
     needed<MastersAnswer>('masters'),
   ])
-  return { proven: await checkProof(genesis, notices, subject, ask), isOwnGenesis: own !== undefined }
+  return { checker, genesis, notices }
 }
 
 async function needed<Value>(path: string): Promise<Value> {

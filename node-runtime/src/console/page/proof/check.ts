@@ -1,12 +1,12 @@
 /** Proves what the page shows from genesis, with the code of the client library. Loaded when it is first needed. */
-import { newestSet } from '@baton/shared/core/members/member-list'
-import { askChanges } from '../../../client/ask-changes.ts'
 import './no-eval.ts'
 import { queryRecord } from '@baton/shared/core/ledger/built-in/records'
+import { type MemberList, newestSet } from '@baton/shared/core/members/member-list'
 import { BatonError, isErrorCode } from '@baton/shared/errors'
 import { genesisHash, parseGenesis } from '@baton/shared/genesis-schema'
 import type { Hash, Jws } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
+import { askChanges } from '../../../client/ask-changes.ts'
 import { type Anchor, makeProof, type SavedProof, type Subject, trustWith } from '../../../client/proof-file.ts'
 import { nodeSource } from '../../../client/proof-source.ts'
 import { Prover } from '../../../client/prover.ts'
@@ -21,6 +21,8 @@ const application: Anchor['application'] = () => ({
   query: (path, view) => queryRecord(path.slice('record/'.length), view),
 })
 
+type Ask = (path: string) => Promise<Answer<unknown>>
+
 export interface Proven extends SavedProof {
   readonly genesis: Hash
 }
@@ -30,17 +32,9 @@ export async function checkProof(
   genesisText: string,
   notices: readonly Jws[],
   subject: Subject,
-  ask: (path: string) => Promise<Answer<unknown>>,
+  ask: Ask,
 ): Promise<Proven> {
-  const parsed = parseGenesis(genesisText)
-  if (!parsed.ok) throw new Error(`genesis: ${parsed.why}`)
-  const genesis = parsed.value
-  const get = async (path: string) => {
-    const { value, refusal } = await ask(path.slice('/v1/'.length))
-    if (refusal) throw new BatonError(isErrorCode(refusal.error) ? refusal.error : 'INTERNAL', refusal.message)
-    return value
-  }
-  const known = await trustWith(genesis, [...notices.slice(0, LIMITS.notices), ...(await askChanges(get, 0))])
+  const { genesis, get, known } = await knownFrom(genesisText, notices, ask)
   const overdue = performance.now() + newestSet(known.trust.members).policy.heartbeatBlockMs + OVERDUE_MS
   const source = nodeSource({
     get,
@@ -56,4 +50,22 @@ export async function checkProof(
     known.notices,
   )
   return { ...proof, genesis: genesisHash(sha256, genesis) }
+}
+
+/** As far as the node proves the changes. @throws Error */
+export async function checkMembers(genesisText: string, notices: readonly Jws[], ask: Ask): Promise<MemberList> {
+  return (await knownFrom(genesisText, notices, ask)).known.trust.members
+}
+
+async function knownFrom(genesisText: string, notices: readonly Jws[], ask: Ask) {
+  const parsed = parseGenesis(genesisText)
+  if (!parsed.ok) throw new Error(`genesis: ${parsed.why}`)
+  const genesis = parsed.value
+  const get = async (path: string) => {
+    const { value, refusal } = await ask(path.slice('/v1/'.length))
+    if (refusal) throw new BatonError(isErrorCode(refusal.error) ? refusal.error : 'INTERNAL', refusal.message)
+    return value
+  }
+  const known = await trustWith(genesis, [...notices.slice(0, LIMITS.notices), ...(await askChanges(get, 0))])
+  return { genesis, get, known }
 }

@@ -1,0 +1,83 @@
+/** The texts of this page in both languages. They come with the page. */
+import { language } from '../text/language.ts'
+
+const en = {
+  votes: (voters: number, observers: number) => `Members that vote: ${voters}. Observers: ${observers}.`,
+  quorum: (needed: number, spare: number) => `A block needs ${needed} votes, so ${spare || 'none'} may fail or cheat.`,
+  member: 'Member',
+  since: 'Since height',
+  ownerKey: 'Key that signs changes',
+  standings: { voter: 'votes', observer: 'observer', former: 'former member' },
+  promoted: 'Votes as soon as it has caught up.',
+  claimed: (from: string) =>
+    `Its owner key is said to be lost. Unless it objects, this key can take over from ${from}:`,
+  open: 'Open changes',
+  noneOpen: 'No change is open. A change is shown here when its first signature is submitted.',
+  made: 'Changes that were made',
+  noneMade: 'The members are those of genesis.',
+  change: 'Change',
+  signed: 'Signed by',
+  missing: 'Still needs',
+  fingerprint: 'Fingerprint',
+  more: (count: number, names: string) => `${count} of ${names}`,
+  also: (name: string) => `${name} in any case`,
+  expires: (at: string) => `Lapses at ${at}.`,
+  kinds: {
+    admit: (name: string) => `${name} is admitted as an observer`,
+    promote: (name: string) => `${name} may vote`,
+    activate: (name: string) => `${name} has caught up, and votes`,
+    leaves: (name: string) => `${name} leaves`,
+    ejected: (name: string) => `${name} is ejected`,
+    'claim-owner': (name: string) => `The owner key of ${name} is said to be lost`,
+    'keep-owner': (name: string) => `${name} objects, and keeps its owner key`,
+    'replace-owner': (name: string) => `The owner key of ${name} is replaced`,
+    policy: 'The network has a new policy',
+  },
+  how: 'This browser verifies each change with the signatures of the members before it, beginning with genesis. Until then, this page shows what a node says.',
+  verify: 'Verify the members',
+  proven: (changes: number) => `Proven: the members, and all changes that are shown as made (${changes}).`,
+  unproven: 'Open changes and the keys are as the node says. A node can hide the newest changes.',
+  differs: 'The node names other members than were proven. If they have just changed, verify again.',
+}
+
+const zh: typeof en = {
+  votes: (voters, observers) => `投票成员：${voters} 个。观察员：${observers} 个。`,
+  quorum: (needed, spare) => `一个区块需要 ${needed} 票，可容忍 ${spare} 个成员故障或作恶。`,
+  member: '成员',
+  since: '起始高度',
+  ownerKey: '签署变更的密钥',
+  standings: { voter: '参与投票', observer: '观察员', former: '前成员' },
+  promoted: '追上最新区块后即参与投票。',
+  claimed: (from) => `其所有者密钥被声明丢失。如无异议，以下密钥可自 ${from} 起接管：`,
+  open: '待签署的变更',
+  noneOpen: '没有待签署的变更。提交第一个签名后，变更会显示在这里。',
+  made: '已完成的变更',
+  noneMade: '成员与创世文件一致。',
+  change: '变更',
+  signed: '已签署',
+  missing: '仍需签署',
+  fingerprint: '指纹',
+  more: (count, names) => `${names} 中的 ${count} 个`,
+  also: (name) => `必须包括 ${name}`,
+  expires: (at) => `于 ${at} 失效。`,
+  kinds: {
+    admit: (name) => `接纳 ${name} 为观察员`,
+    promote: (name) => `准许 ${name} 投票`,
+    activate: (name) => `${name} 已追上最新区块并参与投票`,
+    leaves: (name) => `${name} 退出`,
+    ejected: (name) => `${name} 被除名`,
+    'claim-owner': (name) => `${name} 的所有者密钥被声明丢失`,
+    'keep-owner': (name) => `${name} 提出异议并保留其所有者密钥`,
+    'replace-owner': (name) => `${name} 的所有者密钥已更换`,
+    policy: '网络采用新策略',
+  },
+  how: '本浏览器从创世文件开始，用每次变更之前的成员的签名验证该变更。验证之前，本页显示的只是节点的说法。',
+  verify: '验证成员',
+  proven: (changes) => `验证通过：成员名单及所示的全部已完成变更（${changes} 项）。`,
+  unproven: '待签署的变更和密钥只是节点的说法。节点可以隐瞒最新的变更。',
+  differs: '节点给出的成员与已验证的不同。如果成员刚刚变更，请重新验证。',
+}
+
+export function texts(): typeof en {
+  return language.value === 'zh-Hans' ? zh : en
+}
