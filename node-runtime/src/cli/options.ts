@@ -1,5 +1,6 @@
 /** Options and arguments that commands of several groups take. */
-import { type Command, InvalidArgumentError } from 'commander'
+import { type Command, InvalidArgumentError, Option } from 'commander'
+import { readDuration } from './duration.ts'
 import { collect } from './node-urls.ts'
 
 export function wholeNumber(text: string): number {
@@ -71,3 +72,14 @@ export const OWNER_KEY_OPTION = [
   '--owner-key <file>',
   'owner key; its passphrase is asked for, or read from the file in $BATON_PASSPHRASE_FILE',
 ] as const
+
+/** An option whose value is a duration in ms, and whose help shows the default as a user would type it. */
+export function period(flags: string, description: string, usual: string): Option {
+  return new Option(flags, description).argParser(duration).default(duration(usual), usual)
+}
+
+export function duration(text: string): number {
+  const ms = readDuration(text)
+  if (ms === null) throw new InvalidArgumentError('It must be a number and a unit, such as 30m, 1h, 2d or 5y.')
+  return ms
+}

@@ -6,12 +6,13 @@ import * as chain from './chain/commands.ts'
 import * as create from './create/commands.ts'
 import { addExamples, HELP } from './help.ts'
 import * as inspect from './inspect/commands.ts'
+import * as members from './members/commands.ts'
 import * as operate from './operate/commands.ts'
 import * as owner from './owner/commands.ts'
 import * as run from './run/commands.ts'
 
 /** In the order in which a network needs them. */
-const GROUPS = [create, run, inspect, operate, owner, chain]
+const GROUPS = [create, members, run, inspect, operate, owner, chain]
 
 /** @param argv the arguments after the script name */
 export async function buildProgram(argv: readonly string[]): Promise<Command> {

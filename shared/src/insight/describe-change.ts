@@ -3,10 +3,10 @@ import { unreachable } from '../assert.ts'
 import type { Change, ExecutedChange } from '../core/members/change.ts'
 
 export function describeChange({ change, height }: ExecutedChange): string {
-  return `change ${change.number} of the members, in block ${height}: ${effectOf(change.what)}`
+  return `change ${change.number} of the members, in block ${height}: ${describeEffect(change.what)}`
 }
 
-function effectOf(what: Change['what']): string {
+export function describeEffect(what: Change['what']): string {
   switch (what.kind) {
     case 'admit':
       return `${what.member.cluster} is admitted as an observer`

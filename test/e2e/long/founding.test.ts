@@ -1,12 +1,13 @@
 /**
- * Follows `docs/founding.md` with a folder for each bank, each host and the party of the control plane. Only what the page calls public is copied.
+ * Follows `docs/founding.md` and `docs/members.md` with a folder for each bank, each host and the party of the control plane. Only what the page calls public is copied.
  * The owner of c2 is in SoftHSM, and c3 is its own arbiter.
  */
 import { cpSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
-import { delimiter, dirname, join } from 'node:path'
+import { basename, delimiter, dirname, join } from 'node:path'
+import { generateKeyPair } from '@baton/shared/crypto/keys'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { listenAlone, writeTlsFiles } from '../../support/manual/by-hand.ts'
-import { ManualReader } from '../../support/manual/reader.ts'
+import { ManualReader, type Step } from '../../support/manual/reader.ts'
 
 const MAIN = join(import.meta.dirname, '../../../node-runtime/src/cli/main.ts')
 const CONTROL_PLANE = 'https://baton.example.org'
@@ -16,7 +17,10 @@ type Bank = keyof typeof SITES
 const BANKS = Object.keys(SITES) as Bank[]
 const nodesOf = (bank: Bank) => [...SITES[bank]].map((site, index) => ({ node: `${bank}-n${index + 1}`, site }))
 const NODES = BANKS.flatMap(nodesOf).map(({ node }) => node)
-const MEMBER_FILES = BANKS.map((bank) => `${bank}.member.json`)
+const FOUNDERS = BANKS.slice(0, 3)
+const FIRST_NODES = FOUNDERS.flatMap(nodesOf).map(({ node }) => node)
+const MEMBER_FILES = FOUNDERS.map((bank) => `${bank}.member.json`)
+const GENESIS = '--genesis trade/genesis.json'
 /** A slow preset suits one computer that runs all nodes. */
 const PRESET = { '--preset metro': '--preset wan' }
 
@@ -24,7 +28,9 @@ const reader = new ManualReader()
 const at = (...path: string[]) => join(reader.folder, ...path)
 /** What each party has printed as its public key. */
 const keys: Record<string, string> = {}
+/** Of the founding, then of the newest change. */
 let fingerprint = ''
+let signerOfC2 = '"$SIGNER"'
 
 beforeAll(async () => {
   for (const folder of [...BANKS, 'neutral', 'hosts', 'bin', 'c2/tokens']) mkdirSync(at(folder), { recursive: true })
@@ -44,7 +50,54 @@ beforeAll(async () => {
 })
 afterAll(() => reader.stop())
 
-test('[FO1, FO2, FO3] four banks follow the page to a running network', { timeout: 480_000 }, async () => {
+const JOINING: readonly Step[] = [
+  {
+    command: 'baton member propose admit',
+    at: 'c1',
+    before: () => send('c4/c4.member.json', 'c1'),
+    shows: /x +pauses +pauses\n +y +pauses +continues\n +z +pauses +continues/,
+    after: (output) => handOver(output, 'admit.json', ['c2', 'c3', 'c4']),
+  },
+  {
+    command: 'baton member show',
+    at: 'c4',
+    before: () => send('c1/trade', 'c4'),
+    after: (output) => expect(output).toContain(fingerprint),
+  },
+  { command: 'baton member sign', at: 'c1', words: () => ({ FINGERPRINT: fingerprint }), after: othersSignAdmission },
+  { command: 'baton member submit', at: 'c1', after: newcomerIsTooEarly },
+  { command: 'baton member list', at: 'c4' },
+  { command: 'baton member submit', at: 'c1' },
+  {
+    command: 'baton member configure',
+    at: 'hosts/c4-n1',
+    words: () => ({ FINGERPRINT: fingerprint }),
+    after: startSecondOfNewcomer,
+  },
+  {
+    command: 'baton member propose promote',
+    at: 'c1',
+    before: () => reader.shown('baton status', /Observers: c4\.[\s\S]*c4 +c4-n\d +\w +standby/),
+    after: (output) => signInTurn(output, 'promote', ['c1', 'c2', 'c3']),
+  },
+  { command: 'baton member submit', at: 'c1' },
+  { command: 'baton member list', until: /^c4 +voter/m },
+]
+
+const LEAVING: readonly Step[] = [
+  {
+    command: 'baton member propose leave',
+    at: 'c1',
+    shows: /WARNING: 3 members/,
+    after: (output) => signInTurn(output, 'leave', ['c3', 'c4', 'c1']),
+  },
+  { command: 'baton member submit', at: 'c1', before: refusedWhileAMemberIsAway },
+  { command: 'baton member submit', at: 'c1' },
+]
+
+test('[FO1, FO2, FO3, MB61, MB64] three banks found a network, a fourth joins, and one leaves', {
+  timeout: 900_000,
+}, async () => {
   const keysOf = (bank: Bank) => () => ({ ...PRESET, 'KEY-1': keys[`${bank}-n1`]!, 'KEY-2': keys[`${bank}-n2`]! })
   await reader.follow('docs/founding.md', [
     { command: 'baton key create', at: 'neutral', after: (output) => noteKey('authority', output) },
@@ -64,21 +117,24 @@ test('[FO1, FO2, FO3] four banks follow the page to a running network', { timeou
     {
       command: 'baton network review',
       at: 'c1',
-      shows: /x +the chain pauses.*\n +y +the chain pauses/,
+      shows: /x +the chain pauses[\s\S]*WARNING: 3 members are too few/,
       after: compare,
     },
     { command: 'baton control-plane write', at: 'neutral' },
     { command: 'baton control-plane run', at: 'neutral' },
-    { command: 'baton control-plane check', at: 'c1', until: /ok +genesis +trade[\s\S]*4 of 4 answer/ },
+    { command: 'baton control-plane check', at: 'c1', until: /ok +genesis +trade[\s\S]*3 of 3 answer/ },
     {
       command: 'baton network configure',
       at: 'hosts/c1-n1',
       words: () => ({ FINGERPRINT: fingerprint }),
       after: configureOthers,
     },
-    { command: 'baton status', before: startOthers, until: /(?:c\d +c\d-n\d +\w +standby[\s\S]*){4}/ },
+    { command: 'baton status', before: startOthers, until: /(?:c\d +c\d-n\d +\w +standby[\s\S]*){3}/ },
     { command: 'baton operator create', at: 'c1' },
+    ...JOINING,
+    ...LEAVING,
   ])
+  for (const { node } of nodesOf('c3')) await reader.end(node)
   const token = `--authority-url ${CONTROL_PLANE} --token ann.token`
   await reader.shown(`baton explain c1 ${token}`, /^Yes: /m, at('c1'))
   expect(await reader.done(`baton switchover c1 --to c1-n2 ${token}`, at('c1'))).toContain('c1-n2 is master')
@@ -86,7 +142,6 @@ test('[FO1, FO2, FO3] four banks follow the page to a running network', { timeou
 
 test('[FO4] the owner in the HSM submits, freezes a key, admits a node, and replaces its key by another in the HSM', async () => {
   const asOwner = (command: string) => reader.done(command, at('c2'))
-  const genesis = '--genesis trade/genesis.json'
   const signer = '--signer-command "$SIGNER"'
   const client = JSON.parse(await asOwner('baton key create --out client.json --json')).publicKey
   writeFileSync(at('c2/admit.jsonl'), `${JSON.stringify({ admit: { member: 'c2', key: client, agent: false } })}\n`)
@@ -96,12 +151,14 @@ test('[FO4] the owner in the HSM submits, freezes a key, admits a node, and repl
   await asOwner('$HSM --keypairgen --key-type EC:edwards25519 --id 02')
   await asOwner('$HSM --read-object --type pubkey --id 02 --output-file next.public.pem')
   const next = '"$HSM --sign --mechanism EDDSA --id 02 | base64"'
-  const online = `--cluster c2 ${genesis} --authority-url ${CONTROL_PLANE}`
+  const online = `--cluster c2 ${GENESIS} --authority-url ${CONTROL_PLANE}`
   const rotate = `baton owner rotate-key ${online} ${signer} --new-public-key next.public.pem --out changes.jws --minter-out minter.jsonl`
   const mistaken = await reader.run(`${rotate} --new-signer-command "$SIGNER"`, at('c2'))
   expect(mistaken).toMatchObject({ status: 78, output: expect.stringContaining('has not signed with the key') })
   expect(await asOwner(`${rotate} --new-signer-command ${next}`)).toContain('recorded')
   expect(await asOwner('baton submit minter.jsonl')).toContain('1 executed')
+
+  signerOfC2 = next
 
   await asOwner(`baton token create ${online} --signer-command ${next} --owner-changes changes.jws > ../join.token`)
   const joined = await reader.done(
@@ -111,7 +168,45 @@ test('[FO4] the owner in the HSM submits, freezes a key, admits a node, and repl
 
   writeFileSync(at('c2/record.jsonl'), '{"put":{"key":"c2/first","value":"from the HSM"}}\n')
   await asOwner(`baton submit record.jsonl --signer-command ${next} --public-key next.public.pem`)
-  await reader.shown(`baton query record c2/first ${genesis} --url c4-n1.x.example.org:7101`, /from the HSM/, at('c4'))
+  await reader.shown(`baton query record c2/first ${GENESIS} --url c4-n1.x.example.org:7101`, /from the HSM/, at('c4'))
+})
+
+test('[MB63] an owner objects to a claim, and a lost key is replaced', { timeout: 300_000 }, async () => {
+  const asC4 = (command: string) => reader.done(`${command} ${GENESIS}`, at('c4'))
+  const change = async (name: string, proposal: string, signers: readonly Bank[]) => {
+    await signInTurn(await reader.done(`${proposal} ${GENESIS} --out ${name}.json`, at('c1')), name, signers)
+    await reader.done(`baton member submit ${name}.signed.json ${GENESIS}`, at('c1'))
+  }
+  await change('wait', 'baton policy propose --owner-key-wait 1s', ['c1', 'c2', 'c4'])
+  await reader.follow('docs/members.md', [
+    { command: 'baton member propose eject', at: 'c1', shows: /c4 is ejected/ },
+    { command: 'baton key create', at: 'c4', after: (output) => noteKey('new', output) },
+    {
+      command: 'baton member propose owner-key',
+      at: 'c1',
+      words: () => ({ 'NEW-KEY': keys.new! }),
+      after: (output) => signInTurn(output, 'claim', ['c1', 'c2']),
+    },
+    { command: 'baton member submit', at: 'c1' },
+    { command: 'baton owner take-over', at: 'c4', until: /is the owner key of c4/ },
+    {
+      command: 'baton owner object',
+      at: 'c4',
+      words: () => ({ 'owner.json': 'new-owner.json' }),
+      async before() {
+        await change('again', `baton member propose owner-key c4 --key ${(await generateKeyPair()).publicKey}`, [
+          'c1',
+          'c2',
+        ])
+        await reader.shown('baton status', /c4-n1, c4-n2 +owner-key-claimed/)
+      },
+    },
+  ])
+  await asC4(`baton owner changes --authority-url ${CONTROL_PLANE} --out changes.jws`)
+  await asC4(
+    'baton operator create --cluster c4 --role viewer --name Bo --expires 1d --owner-key new-owner.json --owner-changes changes.jws --out bo.token',
+  )
+  await reader.shown(`baton explain c4 --authority-url ${CONTROL_PLANE} --token bo.token`, /^Yes: /m, at('c4'))
 })
 
 test('[FO1] no private key is in the folders of two parties', async () => {
@@ -129,8 +224,8 @@ test('[FO1] no private key is in the folders of two parties', async () => {
       text: text!,
     })),
   )
-  // One for each host and the control plane, three owner keys in files, and the client of c2.
-  expect(secrets.map(({ party }) => party).sort()).toEqual(parties.toSorted())
+  // One for each host and the control plane, three owner keys in files, the client of c2, and the new key of c4.
+  expect(secrets.map(({ party }) => party).sort()).toEqual([...parties, 'c4'].sort())
   for (const { party, text } of secrets) {
     const raw = Buffer.from(text, 'base64url')
     const forms = [text, raw, raw.toString('hex'), raw.toString('base64')]
@@ -163,39 +258,103 @@ async function otherOwnersSign(): Promise<void> {
       at(bank),
     )
   }
-  for (const file of MEMBER_FILES) for (const party of ['neutral', 'c4']) send(join(file.slice(0, 2), file), party)
+  for (const file of MEMBER_FILES) for (const party of ['neutral', 'c3']) send(join(file.slice(0, 2), file), party)
 }
 
 function send(path: string, party: string): void {
   if (dirname(path) !== party) cpSync(at(path), at(party, path.split('/').at(-1)!), { recursive: true })
 }
 
-/** c4 does not take the folder, but assembles its own. */
+/** c3 does not take the folder, but assembles its own. */
 async function handOut(): Promise<void> {
-  for (const bank of ['c1', 'c2', 'c3']) send('neutral/trade', bank)
+  for (const bank of ['c1', 'c2']) send('neutral/trade', bank)
   const terms = `--authority-url ${CONTROL_PLANE} --authority-public-key ${keys.authority}`
-  await reader.done(`baton network assemble ${MEMBER_FILES.toReversed().join(' ')} --out trade ${terms}`, at('c4'))
-  await reader.done('diff -r c4/trade neutral/trade')
+  await reader.done(`baton network assemble ${MEMBER_FILES.toReversed().join(' ')} --out trade ${terms}`, at('c3'))
+  await reader.done('diff -r c3/trade neutral/trade')
 }
 
 async function compare(first: string): Promise<void> {
-  expect(first).not.toContain('WARNING')
-  fingerprint = /^fingerprint: (\S+)$/m.exec(first)![1]!
-  for (const bank of BANKS.slice(1)) {
+  noteFingerprint(first)
+  for (const bank of FOUNDERS.slice(1)) {
     expect(await reader.done(`baton network review trade --member ${bank}.member.json`, at(bank))).toContain(
       fingerprint,
     )
   }
-  for (const node of NODES) send(`${node.slice(0, 2)}/trade`, `hosts/${node}`)
+  for (const node of FIRST_NODES) send(`${node.slice(0, 2)}/trade`, `hosts/${node}`)
 }
 
 async function configureOthers(): Promise<void> {
-  for (const node of NODES.slice(1)) {
+  for (const node of FIRST_NODES.slice(1)) {
     await reader.done(`baton network configure trade --fingerprint ${fingerprint} --data .`, at('hosts', node))
   }
-  for (const node of NODES) listenAlone(at('hosts', node, 'baton.toml'))
+  for (const node of FIRST_NODES) listenAlone(at('hosts', node, 'baton.toml'))
 }
 
 function startOthers(): void {
-  for (const node of NODES.slice(1)) reader.startNode(node)
+  for (const node of FIRST_NODES.slice(1)) reader.startNode(node)
+}
+
+function noteFingerprint(output: string): void {
+  fingerprint = /^fingerprint: (\S+)$/m.exec(output)![1]!
+}
+
+/** @param output of the command with which c1 has proposed the change */
+function handOver(output: string, file: string, banks: readonly Bank[]): void {
+  noteFingerprint(output)
+  for (const bank of banks) send(`c1/${file}`, bank)
+}
+
+function sign(bank: Bank, file: string, out: string): Promise<string> {
+  const key = bank === 'c2' ? `--signer-command ${signerOfC2}` : '--owner-key owner.json'
+  return reader.done(`baton member sign ${file} --fingerprint ${fingerprint} ${GENESIS} ${key} --out ${out}`, at(bank))
+}
+
+async function othersSignAdmission(): Promise<void> {
+  for (const bank of ['c2', 'c3'] as const) {
+    await sign(bank, 'admit.json', `admit.${bank}.json`)
+    send(`${bank}/admit.${bank}.json`, 'c1')
+  }
+}
+
+/** Passes NAME.json from c1 through the banks, and back to c1 as NAME.signed.json. */
+async function signInTurn(output: string, name: string, banks: readonly Bank[]): Promise<void> {
+  noteFingerprint(output)
+  let file = `c1/${name}.json`
+  for (const bank of banks) {
+    send(file, bank)
+    await sign(bank, basename(file), `${name}.${bank}.json`)
+    file = `${bank}/${name}.${bank}.json`
+  }
+  cpSync(at(file), at(`c1/${name}.signed.json`))
+}
+
+function configuration(): string {
+  return `baton member configure admit.json --fingerprint ${fingerprint} --authority-url ${CONTROL_PLANE} --data .`
+}
+
+async function newcomerIsTooEarly(): Promise<void> {
+  for (const { node } of nodesOf('c4')) send('c4/admit.json', `hosts/${node}`)
+  expect((await reader.run(configuration(), at('hosts/c4-n1'))).output).toContain('does not know that this change')
+  expect(readdirSync(at('hosts/c4-n1')).sort()).toEqual(['admit.json', 'node.key.json'])
+}
+
+async function startSecondOfNewcomer(): Promise<void> {
+  await reader.done(configuration(), at('hosts/c4-n2'))
+  for (const { node } of nodesOf('c4')) listenAlone(at('hosts', node, 'baton.toml'))
+  reader.startNode('c4-n2')
+}
+
+async function refusedWhileAMemberIsAway(): Promise<void> {
+  const away = nodesOf('c4').map(({ node }) => node)
+  for (const node of away.toReversed()) await reader.end(node)
+  expect(await reader.run(`baton member submit leave.signed.json ${GENESIS}`, at('c1'))).toMatchObject({
+    status: 64,
+    output: expect.stringContaining('would stop the chain'),
+  })
+  for (const node of away) reader.startNode(node)
+  await reader.shown(
+    `baton member submit leave.signed.json --dry-run ${GENESIS} && echo harmless`,
+    /^harmless/m,
+    at('c1'),
+  )
 }

@@ -18,6 +18,7 @@ const ELSEWHERE = [
   'docs/drills.md',
   'docs/firewalls.md',
   'docs/founding.md',
+  'docs/members.md',
   'docs/one-machine.md',
   'docs/splits.md',
 ]

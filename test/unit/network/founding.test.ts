@@ -1,7 +1,7 @@
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { exportPrivateJwk, exportPrivatePem, generateKeyPair, type KeyPair } from '@baton/shared/crypto/keys'
+import { exportPrivateJwk, exportPrivatePem } from '@baton/shared/crypto/keys'
 import { signStatement } from '@baton/shared/crypto/statements'
 import type { UnixMs } from '@baton/shared/ids'
 import { afterAll, expect, test } from 'vitest'
@@ -20,48 +20,13 @@ import {
   requireMember,
 } from '../../../node-runtime/src/network/founding/founding.ts'
 import { siteLosses, warningsOf } from '../../../node-runtime/src/network/founding/risks.ts'
-import {
-  type MemberFile,
-  type MemberPlan,
-  memberHash,
-  readMemberFile,
-  signMemberFile,
-} from '../../../node-runtime/src/network/member-file.ts'
+import { type MemberFile, memberHash, readMemberFile } from '../../../node-runtime/src/network/member-file.ts'
+import { type Changes, keyOf, member } from './member-files.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'baton-founding-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 let paths = 0
 const freshPath = () => join(folder, String(paths++))
-
-const pairs = new Map<string, KeyPair>()
-async function keyOf(name: string): Promise<KeyPair> {
-  if (!pairs.has(name)) pairs.set(name, await generateKeyPair())
-  return pairs.get(name)!
-}
-
-interface Changes extends Partial<Omit<MemberPlan, 'nodes'>> {
-  readonly owner?: string
-  readonly first?: Partial<MemberPlan['nodes'][number]>
-}
-
-/** @param sites one letter for each node */
-async function member(
-  cluster: string,
-  sites: Iterable<string> = 'xy',
-  { owner = cluster, first, ...changes }: Changes = {},
-) {
-  const nodes = []
-  for (const [at, site] of [...sites].entries()) {
-    const node = `${cluster}-n${at + 1}`
-    const key = (await keyOf(node)).publicKey
-    nodes.push({ node, site, address: `${node}.example.org:7100`, priority: 50, key, ...(at === 0 ? first : {}) })
-  }
-  return signMemberFile(
-    { network: 'trade', cluster, arbiter: 'edge', nodes, ...changes },
-    await keyOf(owner),
-    Date.now(),
-  )
-}
 
 const TERMS: FoundingTerms = {
   authorityUrl: 'https://baton.example.org',

@@ -3,14 +3,12 @@ import { type Command, Option } from 'commander'
 import { ENGINES } from '../../demo/options.ts'
 import { guarded, list } from '../../program/command-io.ts'
 import { ENCODING_OPTION, encodingOption } from '../encoding-option.ts'
-import { collect } from '../node-urls.ts'
-import { externalKeyOptions, OWNER_KEY_OPTION, wholeNumber, withSources } from '../options.ts'
+import { wholeNumber, withSources } from '../options.ts'
 
 export const HEADING = 'Create a network:'
 
 export function addCommands(program: Command): void {
   addDemo(program)
-  addMember(program)
   addNetwork(program)
   addControlPlane(program)
   addRelay(program)
@@ -45,27 +43,6 @@ function addDemo(program: Command): void {
       ),
     )
     .action(guarded(async (options) => (await import('./demo.ts')).demo(options)))
-}
-
-function addMember(program: Command): void {
-  const create = program
-    .command('member')
-    .description('describe your member, to found a network with others')
-    .command('create')
-    .description('write the public file of your member: its keys, sites and addresses, signed with its owner key')
-    .requiredOption('--network <name>', 'name of the network, the same for all members')
-    .requiredOption('--cluster <name>', 'name of your member')
-    .requiredOption(
-      '--node <name,site,address,key>',
-      'a node, with HOST or HOST:PORT and the public key that its host has made. Repeat it: first the first master, then the preferred standby',
-      collect,
-    )
-    .requiredOption('--out <file>', 'file to write; an existing file is never overwritten')
-    .option('--majority', 'a majority of these nodes decides which one is master, not the control plane; permanent')
-    .option(...OWNER_KEY_OPTION)
-  externalKeyOptions(clusterTerms(create), '--owner-key')
-    .option('--json', 'print one JSON object')
-    .action(guarded(async (options) => (await import('./member-create.ts')).memberCreate(options)))
 }
 
 function addNetwork(program: Command): void {
@@ -157,7 +134,7 @@ function addFounding(network: Command): void {
 }
 
 /** Options for the policy of a cluster. */
-function clusterTerms(command: Command): Command {
+export function clusterTerms(command: Command): Command {
   return command
     .option('--preset <name>', 'timing between the hosts: fast, lan, metro or wan', 'lan')
     .option(

@@ -1,4 +1,4 @@
-import { configureHost } from '../../network/founding/configure-host.ts'
+import { type Configured, configureHost } from '../../network/founding/configure-host.ts'
 import { requireFingerprint } from '../../network/founding/fingerprint.ts'
 import { readFounding } from '../../network/founding/founding.ts'
 import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
@@ -13,8 +13,14 @@ export interface ConfigureOptions extends OutputOptions {
 export async function networkConfigure(folder: string, options: ConfigureOptions): Promise<void> {
   const founding = await readFounding(folder)
   requireFingerprint(founding, options.fingerprint)
-  const configured = await configureHost(founding, options.data)
-  if (options.json) return printJson(configured)
+  showConfigured(await configureHost(founding, options.data), options)
+}
+
+export function showConfigured(configured: Configured, { json }: OutputOptions): void {
+  if (json) {
+    printJson(configured)
+    return
+  }
   const { node, cluster, site, address, configFile } = configured
   print(`This host is ${node} of ${cluster}, at site ${site}. The other nodes reach it at ${address}.`)
   print(`Next: baton run --config ${shellWord(configFile)}`)

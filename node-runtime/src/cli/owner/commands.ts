@@ -1,12 +1,13 @@
 /** Commands that sign with the key of an owner, most of them on an offline machine (ID1–ID3, ID8). */
-import { type Command, InvalidArgumentError, Option } from 'commander'
+import { type Command, Option } from 'commander'
 import { guarded } from '../../program/command-io.ts'
-import { readDuration } from '../duration.ts'
 import { collect, URL_HELP } from '../node-urls.ts'
 import { addEvictAndClear } from '../operate/commands.ts'
 import {
+  duration,
   externalKeyOptions,
   OWNER_KEY_OPTION,
+  period,
   signerHelp,
   takingJoinToken,
   wholeNumber,
@@ -132,6 +133,7 @@ function addOperator(program: Command): void {
 function addOwner(program: Command): void {
   const owner = program.command('owner').description('replace the key of an owner')
   addOwnerChanges(owner)
+  addClaimEnds(owner)
   externalKeyOptions(signed(owner.command('rotate-key')), '--new-owner-key', 'new-')
     .description(
       'replace the key --owner-key; both keys are valid until --window ends; after a crash, run the same command again',
@@ -159,6 +161,23 @@ function addOwner(program: Command): void {
     .option('--dry-run', 'show what would be done, and change nothing')
     .option('--json', 'print one JSON object')
     .action(guarded(async (options) => (await import('./owner-rotate-key.ts')).ownerRotateKey(options)))
+}
+
+function addClaimEnds(owner: Command): void {
+  const ending = (name: string) =>
+    externalKeyOptions(owner.command(name).option(...OWNER_KEY_OPTION), '--owner-key')
+      .requiredOption('--cluster <name>', 'cluster of this owner')
+      .option('--url <address>', URL_HELP, collect)
+      .option('--genesis <file>', 'genesis document of the network', 'genesis.json')
+      .option('--json', 'print one JSON object')
+  ending('object')
+    .description('keep your owner key, which the other members have declared lost')
+    .action(guarded(async (options) => (await import('./owner-object.ts')).ownerObject(options)))
+  ending('take-over')
+    .description(
+      'replace a lost owner key by the new one that the other members have agreed on, after the waiting time',
+    )
+    .action(guarded(async (options) => (await import('./owner-take-over.ts')).ownerTakeOver(options)))
 }
 
 function addOwnerChanges(owner: Command): void {
@@ -285,17 +304,6 @@ function announcing(command: Command, what: string): Command {
     .option(...DRY_RUN)
     .option(...YES)
     .option('--json', 'print one JSON object')
-}
-
-/** An option whose value is a duration in ms, and whose help shows the default as a user would type it. */
-function period(flags: string, description: string, usual: string): Option {
-  return new Option(flags, description).argParser(duration).default(duration(usual), usual)
-}
-
-function duration(text: string): number {
-  const ms = readDuration(text)
-  if (ms === null) throw new InvalidArgumentError('It must be a number and a unit, such as 30m, 1h, 2d or 5y.')
-  return ms
 }
 
 /** Options of every command that signs with the key of an owner. */

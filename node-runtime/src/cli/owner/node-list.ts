@@ -1,5 +1,7 @@
+import { newestSet, presentIn } from '@baton/shared/core/members/member-list'
 import { LIMITS } from '@baton/shared/limits'
 import { type AdmittedNode, IdentityClient, type ListedNode } from '../../identity/identity-client.ts'
+import { askNotices } from '../../identity/known-notices.ts'
 import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
 import { formatTable } from '../../text/table.ts'
 import { genesisOf } from './genesis-option.ts'
@@ -14,7 +16,8 @@ export interface NodeListOptions extends OutputOptions {
 export async function nodeList({ genesis: file, authorityUrl, cluster, json }: NodeListOptions): Promise<void> {
   const genesis = genesisOf(file)
   const client = new IdentityClient(authorityUrl, genesis.network)
-  const wanted = genesis.clusters.filter((each) => cluster === undefined || each.cluster === cluster)
+  const { trust } = await askNotices(client, genesis)
+  const wanted = presentIn(newestSet(trust.members)).filter((each) => cluster === undefined || each.cluster === cluster)
   const listed = await Promise.all(wanted.map((each) => client.allNodes(each.cluster)))
   if (json) {
     for (const { nodes, neverStarted } of listed) {

@@ -173,7 +173,7 @@ function nextSteps(options: RotateOptions, nodes: readonly NodeId[], end: string
     `  for each of ${nodes.join(', ') || 'its nodes'}: ${certify}, then baton key install on its host`,
     `  create new operator tokens and join tokens with: ${newKey} --owner-changes ${changes}`,
     minterOut === undefined
-      ? '  built-in ledger: the old key remains the minter; to change that, repeat this command with --minter-out FILE'
+      ? '  built-in ledger: the old key remains the minter, and only it signs changes of the members; to change that, repeat this command with --minter-out FILE'
       : `  built-in ledger: baton submit ${shellWord(minterOut)} --url NODE makes the new key the minter in place of the old one`,
     `  keep ${changes} with genesis.json; destroy the old key after ${end}`,
   ]

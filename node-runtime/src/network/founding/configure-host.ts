@@ -6,6 +6,7 @@ import { parseAddress } from '../../config/address.ts'
 import { writeNewFiles } from '../../config/write-files.ts'
 import { readKeyFile } from '../../identity/key-file.ts'
 import { ensureX509File } from '../../identity/x509-file.ts'
+import type { ConfigTextInput } from '../config-text.ts'
 import { joinAddresses } from '../join.ts'
 import { genesisText } from '../new-genesis.ts'
 import { CERTIFICATE_FILE, CONFIG_FILE, KEY_FILE, publicNodeFiles } from '../node-folder.ts'
@@ -21,9 +22,14 @@ export interface Configured {
 
 /**
  * A second call completes the first. It overwrites nothing.
+ * @param others nodes that are in none of the member files
  * @throws BatonError IDENTITY_INVALID, CONFIG_INVALID when a file exists with other content, STORAGE_FAILED
  */
-export async function configureHost({ genesis, authorityUrl, members }: Founding, folder: string): Promise<Configured> {
+export async function configureHost(
+  { genesis, authorityUrl, members }: Founding,
+  folder: string,
+  others: ConfigTextInput['peers'] = [],
+): Promise<Configured> {
   const keyFile = join(folder, KEY_FILE)
   const pair = await readKeyFile(keyFile)
   const peers = members.flatMap(({ cluster, nodes, certificates }) =>
@@ -43,7 +49,7 @@ export async function configureHost({ genesis, authorityUrl, members }: Founding
     network: genesis.network,
     addresses: joinAddresses(host, port),
     authorityUrl,
-    peers,
+    peers: [...others, ...peers],
     settings: {},
   }
   const files = publicNodeFiles(genesisText(genesis), certificate, config)

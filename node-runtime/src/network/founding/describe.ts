@@ -71,6 +71,6 @@ function listed(values: object = {}): string {
   return pairs.join(', ') || 'the defaults'
 }
 
-function indented(rows: readonly (readonly string[])[]): string {
+export function indented(rows: readonly (readonly string[])[]): string {
   return formatTable(rows).replace(/^/gm, '  ')
 }

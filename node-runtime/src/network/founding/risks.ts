@@ -25,7 +25,7 @@ export function siteLosses(members: readonly Declared[]): readonly SiteLoss[] {
   })
 }
 
-function layoutOf({ cluster, ownerKey, policy, arbiter, nodes }: Declared): LayoutCluster {
+export function layoutOf({ cluster, ownerKey, policy, arbiter, nodes }: Declared): LayoutCluster {
   const majority = arbiter === 'majority' ? { arbiter: { kind: arbiter, members: nodes } } : {}
   return { cluster, ownerKeys: [ownerKey], founder: nodes[0]!.node, policy, nodes, ...majority }
 }

@@ -9,8 +9,8 @@ import { isHost } from '../../network/host-option.ts'
 import { priorityAt } from '../../network/layouts.ts'
 import { type MemberPlan, signMemberFile } from '../../network/member-file.ts'
 import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
+import { type ClusterTermOptions, clusterTermsOf } from '../create/genesis-options.ts'
 import { KEY_OPTIONS, type KeyOptions, signingKeyOf } from '../key-options.ts'
-import { type ClusterTermOptions, clusterTermsOf } from './genesis-options.ts'
 
 export interface MemberCreateOptions extends OutputOptions, ClusterTermOptions, Omit<KeyOptions, 'key'> {
   readonly network: string
@@ -34,7 +34,9 @@ export async function memberCreate(options: MemberCreateOptions): Promise<void> 
   writeNewFile(out, `${JSON.stringify(member, null, 2)}\n`)
   if (options.json) return printJson({ file: resolve(out), ...member })
   print(memberLines(member).join('\n'))
-  print(`\n${out} written. It has no secret. Send it to whoever runs \`baton network assemble\`, and keep a copy.`)
+  print(
+    `\n${out} written. It has no secret. Send it to whoever runs \`baton network assemble\` or \`baton member propose\`, and keep a copy.`,
+  )
 }
 
 function nodeIn(text: string, at: number): MemberPlan['nodes'][number] {

@@ -1,0 +1,15 @@
+import { authorityUrlOf } from '../../http/authority-url.ts'
+import { hashOf, readChangeFile } from '../../network/changes/change-file.ts'
+import { configureNewcomer } from '../../network/changes/configure-newcomer.ts'
+import { requireFingerprintOf } from '../../network/founding/fingerprint.ts'
+import { type ConfigureOptions, showConfigured } from '../create/network-configure.ts'
+
+/** @throws BatonError as `readChangeFile`, `requireFingerprintOf` and `configureNewcomer` do */
+export async function memberConfigure(
+  file: string,
+  options: ConfigureOptions & { readonly authorityUrl: string },
+): Promise<void> {
+  const admission = await readChangeFile(file)
+  requireFingerprintOf(hashOf(admission), options.fingerprint, file)
+  showConfigured(await configureNewcomer(admission, authorityUrlOf(options.authorityUrl), options.data), options)
+}

@@ -1,0 +1,74 @@
+import { keysOf, type Member } from '@baton/shared/core/members/member-list'
+import { describeEffect } from '@baton/shared/insight/describe-change'
+import type { MembersAnswer } from '../../api/node-service.ts'
+import { signaturesLine, votesText } from '../../network/changes/describe.ts'
+import { print, printJson } from '../../program/command-io.ts'
+import { fingerprintText } from '../../text/fingerprint.ts'
+import { formatTable } from '../../text/table.ts'
+import { genesisOf } from '../owner/genesis-option.ts'
+import { askMembers, type NodeOptions, withNodes } from './nodes.ts'
+
+/** @throws BatonError as `withNodes` and `askMembers` */
+export async function memberList(options: Omit<NodeOptions, 'genesis'> & { readonly genesis?: string }): Promise<void> {
+  const genesis = options.genesis === undefined ? null : genesisOf(options.genesis)
+  const answer = await withNodes(options, genesis, async (client): Promise<MembersAnswer> => {
+    if (genesis === null) return client.members()
+    const { answer: said, trust } = await askMembers(client, genesis)
+    return { ...said, changes: trust.members.changes }
+  })
+  if (options.json) return printJson({ ...answer, verified: genesis !== null })
+  const source =
+    genesis === null
+      ? 'All this is the word of one node. --genesis verifies the members and the changes that were made.'
+      : 'The members and the changes that were made are verified from genesis.'
+  const parts = [memberLines(answer), madeLines(answer), openLines(answer), [source]]
+  print(parts.flatMap((lines) => (lines.length === 0 ? [] : lines.join('\n'))).join('\n\n'))
+}
+
+function memberLines({ set, keys }: MembersAnswer): readonly string[] {
+  const rows = set.everyone.map((member) => {
+    const signing = Object.entries(keys).flatMap(([key, cluster]) => (cluster === member.cluster ? key : []))
+    return [
+      member.cluster,
+      member.standing,
+      String(member.since),
+      (signing.length > 0 ? signing : keysOf(member)).join(', '),
+    ]
+  })
+  return [
+    votesText(set.voters),
+    '',
+    formatTable([['MEMBER', 'STANDING', 'SINCE HEIGHT', 'OWNER KEY'], ...rows]),
+    ...set.everyone.flatMap(pendingLines),
+  ]
+}
+
+function pendingLines({ cluster, promotion, claim }: Member): readonly string[] {
+  return [
+    ...(promotion === null ? [] : [`${cluster} is promoted, and votes as soon as its master has caught up.`]),
+    ...(claim === null
+      ? []
+      : [
+          `WARNING: the key ${claim.key} can take over ${cluster} from ${new Date(claim.notBefore).toISOString()} on, unless its owner runs baton owner object.`,
+        ]),
+  ]
+}
+
+function madeLines({ changes }: MembersAnswer): readonly string[] {
+  const rows = changes.map(({ change, height, signers }) => [
+    String(change.number),
+    String(height),
+    signers.join(', '),
+    describeEffect(change.what),
+  ])
+  return rows.length === 0 ? [] : [formatTable([['CHANGE', 'BLOCK', 'SIGNED BY', 'WHAT'], ...rows])]
+}
+
+function openLines({ open }: MembersAnswer): readonly string[] {
+  if (open.length === 0) return ['No change is open.']
+  return open.flatMap(({ change, hash, needed, signers }) => [
+    `Open as change ${change.number}: ${describeEffect(change.what)}.`,
+    `  ${signaturesLine(needed, signers)}`,
+    `  fingerprint: ${fingerprintText(hash)}`,
+  ])
+}

@@ -1,0 +1,68 @@
+/** `baton member propose`: writes the file of the next change, after a dry run. */
+import { resolve } from 'node:path'
+import { motionSchema } from '@baton/shared/codec/member-change'
+import type { Motion } from '@baton/shared/core/members/change'
+import { type MemberList, nextChange } from '@baton/shared/core/members/member-list'
+import { BatonError } from '@baton/shared/errors'
+import type { ClusterId } from '@baton/shared/ids'
+import { explainIssues } from '@baton/shared/json-text'
+import { refuseExisting } from '../../config/whole-output.ts'
+import { writeNewFile } from '../../config/write-files.ts'
+import { publicKeyOption } from '../../identity/public-file.ts'
+import { admission, changeText, promotion, proposalAfter } from '../../network/changes/change-file.ts'
+import { dryRun } from '../../network/changes/dry-run.ts'
+import { type MemberFile, readMemberFile } from '../../network/member-file.ts'
+import { shellWord } from '../../text/shell-word.ts'
+import { parseTime, printTime } from '../duration.ts'
+import { genesisOf } from '../owner/genesis-option.ts'
+import { askMembers, askOverview, type NodeOptions, withNodes } from './nodes.ts'
+import { requireHarmless, showChange } from './show-change.ts'
+
+export interface ProposeOptions extends NodeOptions {
+  readonly expires: string
+  readonly out: string
+}
+
+export async function proposeAdmission(file: string, options: ProposeOptions): Promise<void> {
+  const member = await readMemberFile(file)
+  await proposeChange(() => admission(member), options, member)
+}
+
+export async function proposePromotion(file: string, options: ProposeOptions): Promise<void> {
+  const member = await readMemberFile(file)
+  await proposeChange(() => promotion(member), options, member)
+}
+
+export function proposeRemoval(cluster: ClusterId, reason: 'leaves' | 'ejected', options: ProposeOptions) {
+  return proposeChange(() => ({ kind: 'remove', cluster, reason }), options)
+}
+
+export function proposeOwnerKey(
+  cluster: ClusterId,
+  options: ProposeOptions & { readonly key: string; readonly window: number },
+): Promise<void> {
+  const key = publicKeyOption('--key', options.key)
+  return proposeChange(() => ({ kind: 'claim-owner', cluster, key, windowMs: options.window }), options)
+}
+
+/** @throws BatonError BAD_REQUEST, also when the change would stop the chain; STATEMENT_INVALID, CONFIG_INVALID when the file exists, UNREACHABLE */
+export async function proposeChange(
+  motionAfter: (members: MemberList) => Motion,
+  options: ProposeOptions,
+  member: MemberFile | null = null,
+): Promise<void> {
+  const { out } = options
+  refuseExisting(out)
+  const expiresAt = parseTime('--expires', options.expires, Date.now())
+  const genesis = genesisOf(options.genesis)
+  const { trust, statements } = await withNodes(options, genesis, (client) => askMembers(client, genesis))
+  const read = motionSchema.safeParse({ ...nextChange(trust.members, motionAfter(trust.members)), expiresAt })
+  if (!read.success) throw new BatonError('BAD_REQUEST', `the change is not valid: ${explainIssues(read.error)}`)
+  const proposal = proposalAfter(trust, { change: read.data, member, signatures: [], notices: statements }, Date.now())
+  const tried = dryRun(await askOverview(options), proposal)
+  requireHarmless(tried)
+  writeNewFile(out, changeText(proposal))
+  printTime('--expires', 'the change lapses at', expiresAt, options)
+  const next = `${out} written. It has no secret, and changes nothing yet. Send it to the owners, who run: baton member show ${shellWord(out)}`
+  showChange(proposal, { dryRun: tried, file: resolve(out), next }, options)
+}

@@ -1,0 +1,22 @@
+import { proposalIn, readCopies } from '../../network/changes/change-file.ts'
+import type { OutputOptions } from '../../program/command-io.ts'
+import { shellWord } from '../../text/shell-word.ts'
+import { genesisOf } from '../owner/genesis-option.ts'
+import { showChange } from './show-change.ts'
+
+/** Needs no network. @throws BatonError CONFIG_UNREADABLE, STATEMENT_INVALID, GENESIS_INVALID, BAD_REQUEST */
+export async function memberShow(
+  files: readonly string[],
+  options: OutputOptions & { readonly genesis: string },
+): Promise<void> {
+  const proposal = await proposalIn(genesisOf(options.genesis), await readCopies(files), Date.now())
+  const { what } = proposal.change
+  const sign = `baton member sign ${shellWord(files[0]!)} --fingerprint FINGERPRINT --owner-key FILE --out SIGNED`
+  const next = [
+    ...(what.kind === 'admit'
+      ? [`Compare the whole fingerprint with ${what.member.cluster}, by a way on which you know who answers.`]
+      : []),
+    `If you agree to all of the above: ${sign}`,
+  ]
+  showChange(proposal, { next: next.join('\n') }, options)
+}

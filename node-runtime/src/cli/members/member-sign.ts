@@ -1,0 +1,35 @@
+import { resolve } from 'node:path'
+import { describeEffect } from '@baton/shared/insight/describe-change'
+import { refuseExisting } from '../../config/whole-output.ts'
+import { writeNewFile } from '../../config/write-files.ts'
+import { type OwnerKeyOptions, ownerSigner } from '../../identity/owner-signer.ts'
+import { changeText, hashOf, proposalIn, readChangeFile, signProposal } from '../../network/changes/change-file.ts'
+import { signaturesLine } from '../../network/changes/describe.ts'
+import { requireFingerprintOf } from '../../network/founding/fingerprint.ts'
+import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
+import { shellWord } from '../../text/shell-word.ts'
+import { genesisOf } from '../owner/genesis-option.ts'
+import { changeJson } from './show-change.ts'
+
+export interface MemberSignOptions extends OutputOptions, Omit<OwnerKeyOptions, 'ownerChanges'> {
+  readonly genesis: string
+  readonly fingerprint: string
+  readonly out: string
+}
+
+/** Needs no network. @throws BatonError as `memberShow`; IDENTITY_INVALID, PASSPHRASE_WRONG, SIGNER_FAILED, CONFIG_INVALID when the file exists */
+export async function memberSign(file: string, options: MemberSignOptions): Promise<void> {
+  const { out } = options
+  refuseExisting(out)
+  const proposal = await proposalIn(genesisOf(options.genesis), await readChangeFile(file), Date.now())
+  requireFingerprintOf(hashOf(proposal), options.fingerprint, file)
+  const { signed, cluster } = await signProposal(proposal, await ownerSigner(options))
+  writeNewFile(out, changeText(signed))
+  const facts = changeJson(signed)
+  if (options.json) return printJson({ file: resolve(out), cluster, ...facts })
+  print(`${cluster} has signed change ${signed.change.number}: ${describeEffect(signed.change.what)}.`)
+  print(signaturesLine(facts.needed, facts.signers))
+  print(
+    `${out} written. Pass it to the next owner, or on a machine with a network: baton member submit ${shellWord(out)}`,
+  )
+}

@@ -1,0 +1,88 @@
+/** What the commands about members ask of nodes. */
+import { setTimeout as pause } from 'node:timers/promises'
+import { newestSet } from '@baton/shared/core/members/member-list'
+import { BatonError } from '@baton/shared/errors'
+import type { Genesis } from '@baton/shared/genesis'
+import type { Overview } from '@baton/shared/insight/overview'
+import type { MembersAnswer } from '../../api/node-service.ts'
+import { BatonClient } from '../../client/baton-client.ts'
+import { factsOf } from '../../client/chain-facts.ts'
+import { Sources } from '../../console/local/sources.ts'
+import { believed, type KnownNotices } from '../../identity/known-notices.ts'
+import type { OutputOptions } from '../../program/command-io.ts'
+import { apiCredentials } from '../api-credentials.ts'
+import { nodeUrls } from '../node-urls.ts'
+
+export interface NodeOptions extends OutputOptions {
+  readonly url?: readonly string[]
+  readonly genesis: string
+}
+
+export interface Asked extends KnownNotices {
+  /** Not verified, but its newest set is that of `trust.members`. */
+  readonly answer: MembersAnswer
+}
+
+/** Long enough to outlast a switch, short enough for a person who waits. */
+const RETRY_MS = 15_000
+const PAUSE_MS = 200
+
+/** @throws BatonError GENESIS_INVALID for a node of another network; BAD_REQUEST before version 3 of the ledger rules; UNREACHABLE */
+export async function withNodes<Done>(
+  { url }: Pick<NodeOptions, 'url'>,
+  genesis: Genesis | null,
+  work: (client: BatonClient) => Promise<Done>,
+): Promise<Done> {
+  const known = genesis === null ? {} : { genesis }
+  const client = new BatonClient({ ...apiCredentials(), ...known, urls: nodeUrls(url), retryForMs: RETRY_MS })
+  try {
+    const status = await client.status()
+    const facts = factsOf(status, genesis)
+    if (facts.rules < 3) {
+      throw new BatonError(
+        'BAD_REQUEST',
+        `the network has version ${facts.rules} of the ledger rules, so its members are those of genesis`,
+        { remedy: 'upgrade all nodes and the control plane, and vote for version 3: docs/upgrades.md' },
+      )
+    }
+    if (facts.genesis !== status.genesis) {
+      throw new BatonError('GENESIS_INVALID', `${status.node} runs another network than that of --genesis`, {
+        remedy: 'give --url of a node of this network, or --genesis of that one',
+      })
+    }
+    return await work(client)
+  } finally {
+    await client.close()
+  }
+}
+
+/**
+ * The members, verified from genesis. A change is proven one block after its own, which this waits for.
+ * @param least number of a change that is known to be made
+ * @throws BatonError PROOF_INVALID, UNREACHABLE
+ */
+export async function askMembers(client: BatonClient, genesis: Genesis, least = 0): Promise<Asked> {
+  const end = performance.now() + RETRY_MS
+  for (;;) {
+    const answer = await client.members()
+    const known = await believed(genesis, (await client.provenMembers()).notices)
+    const set = newestSet(known.trust.members)
+    if (set.hash === answer.set.hash && set.number >= least) return { ...known, answer: { ...answer, set } }
+    if (performance.now() > end) {
+      throw new BatonError('PROOF_INVALID', `the node does not prove change ${set.number + 1} of the members`, {
+        remedy: 'see whether the chain moves, with `baton status`. If it does, ask another node',
+      })
+    }
+    await pause(PAUSE_MS)
+  }
+}
+
+/** As all nodes see it that answer this host. @throws BatonError UNREACHABLE */
+export async function askOverview({ url }: Pick<NodeOptions, 'url'>): Promise<Overview> {
+  const sources = new Sources({ authorityUrl: null, tokens: [], urls: nodeUrls(url), credentials: apiCredentials() })
+  try {
+    return await sources.look()
+  } finally {
+    await sources.close()
+  }
+}

@@ -1,0 +1,46 @@
+/** How the commands print a change and its dry run. */
+import { newestSet } from '@baton/shared/core/members/member-list'
+import { areEnough, neededFor } from '@baton/shared/core/members/signers'
+import { BatonError } from '@baton/shared/errors'
+import { hashOf, type Proposal, signersOf } from '../../network/changes/change-file.ts'
+import { describeDryRun, describeProposal } from '../../network/changes/describe.ts'
+import type { DryRun } from '../../network/changes/dry-run.ts'
+import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
+import { fingerprintText } from '../../text/fingerprint.ts'
+
+interface Shown {
+  readonly dryRun?: DryRun
+  /** The file that was written. */
+  readonly file?: string
+  /** What the reader does now. */
+  readonly next: string
+}
+
+export function showChange(proposal: Proposal, { next, ...more }: Shown, { json }: OutputOptions): void {
+  if (json) {
+    printJson({ ...changeJson(proposal), ...more })
+    return
+  }
+  const ofSites = more.dryRun === undefined ? '' : describeDryRun(more.dryRun, proposal.change.what)
+  const fingerprint = `fingerprint: ${fingerprintText(hashOf(proposal))}`
+  print([describeProposal(proposal), ofSites, fingerprint, next].filter((part) => part !== '').join('\n\n'))
+}
+
+export function changeJson(proposal: Proposal) {
+  const { change, member, members } = proposal
+  const [hash, needed, signers] = [hashOf(proposal), neededFor(newestSet(members), change.what), signersOf(proposal)]
+  return {
+    hash,
+    fingerprint: fingerprintText(hash),
+    change,
+    member,
+    needed,
+    signers,
+    enough: areEnough(needed, signers),
+  }
+}
+
+/** @throws BatonError BAD_REQUEST */
+export function requireHarmless({ refusal }: DryRun): void {
+  if (refusal !== null) throw new BatonError('BAD_REQUEST', refusal.why, { remedy: refusal.remedy })
+}

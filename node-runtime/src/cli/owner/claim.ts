@@ -1,0 +1,42 @@
+/** The two ends of a claim that an owner key is lost. Each is a transaction of the one key that may ask for it. */
+import { type Member, memberIn } from '@baton/shared/core/members/member-list'
+import { BatonError } from '@baton/shared/errors'
+import type { ClusterId, PublicKey } from '@baton/shared/ids'
+import { KEY_OPTIONS, type KeyOptions, signingKeyOf } from '../key-options.ts'
+import { type Asked, askMembers, type NodeOptions, withNodes } from '../members/nodes.ts'
+import { genesisOf } from './genesis-option.ts'
+
+export interface ClaimOptions extends NodeOptions, Omit<KeyOptions, 'key'> {
+  readonly cluster: ClusterId
+  readonly ownerKey?: string
+}
+
+type Claim = NonNullable<Member['claim']>
+
+/**
+ * @param check throws if the ledger would refuse the key
+ * @throws BatonError BAD_REQUEST without a claim; TRANSACTION_REJECTED, UNREACHABLE, PASSPHRASE_WRONG, SIGNER_FAILED
+ */
+export async function endClaim(
+  kind: 'keep-owner' | 'replace-owner',
+  options: ClaimOptions,
+  check: (asked: Asked, claim: Claim, key: PublicKey) => void,
+) {
+  const { cluster } = options
+  const genesis = genesisOf(options.genesis)
+  const key = await signingKeyOf({ ...options, key: options.ownerKey }, { ...KEY_OPTIONS, key: '--owner-key' })
+  return withNodes(options, genesis, async (client) => {
+    const asked = await askMembers(client, genesis)
+    const claim = memberIn(asked.answer.set, cluster)?.claim ?? null
+    if (claim === null) {
+      throw new BatonError('BAD_REQUEST', `no claim is in force that the owner key of ${cluster} is lost`, {
+        remedy: '`baton member list` shows the owner keys, open changes, and how earlier claims have ended',
+      })
+    }
+    check(asked, claim, key.publicKey)
+    const { receipt, height } = await client.sendMemberAction(key, { kind, cluster })
+    if (!receipt.ok) throw new BatonError('TRANSACTION_REJECTED', `${receipt.code}: ${receipt.why}`)
+    await askMembers(client, genesis, asked.answer.set.number + 1)
+    return { cluster, claim, height }
+  })
+}

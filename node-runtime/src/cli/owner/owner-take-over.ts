@@ -1,0 +1,26 @@
+/** `baton owner take-over` (MB8): the new key replaces the lost one. */
+import { BatonError } from '@baton/shared/errors'
+import { print, printJson } from '../../program/command-io.ts'
+import { formatDuration } from '../../text/duration.ts'
+import { type ClaimOptions, endClaim } from './claim.ts'
+
+/** @throws BatonError as `endClaim`; IDENTITY_INVALID for another key; BAD_REQUEST while the waiting time runs */
+export async function ownerTakeOver(options: ClaimOptions): Promise<void> {
+  const { cluster, claim, height } = await endClaim('replace-owner', options, (_, { key: claimed, notBefore }, key) => {
+    if (key !== claimed) {
+      throw new BatonError('IDENTITY_INVALID', `the members have agreed on the key ${claimed}, and this is ${key}`, {
+        remedy: 'sign with the new owner key',
+      })
+    }
+    if (Date.now() >= notBefore) return
+    throw new BatonError('BAD_REQUEST', `the present owner can object until ${new Date(notBefore).toISOString()}`, {
+      remedy: 'repeat the command after that time',
+    })
+  })
+  if (options.json) return printJson({ cluster, height, key: claim.key, windowMs: claim.windowMs })
+  print(`${claim.key} is the owner key of ${cluster} (block ${height}).`)
+  print(`Next, within ${formatDuration(claim.windowMs)}:`)
+  print('  baton owner changes --authority-url URL --out owner-changes.jws')
+  print('  for each node: baton node certify --owner-changes owner-changes.jws …, then baton key install on its host')
+  print('  create new operator tokens and join tokens, also with --owner-changes')
+}
