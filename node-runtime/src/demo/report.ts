@@ -179,7 +179,7 @@ function missingFigure({ cluster, fromEpoch, toEpoch, outageMs }: SwitchFigures)
 }
 
 /** In these cases the other clusters must continue to decide blocks. The limit is far above what any machine needs. */
-const GOES_ON: ReadonlySet<string> = new Set(['wrong-results'])
+const GOES_ON: ReadonlySet<string> = new Set(['wrong-results', 'member-joins', 'member-leaves'])
 const STALL_MS_MAX = 10_000
 
 function stopped(fault: Fault, timeline: Timeline, switches: readonly SwitchFigures[]): string[] {

@@ -123,7 +123,7 @@ export async function checkRun(network: DemoNetwork, load: Load, soFar: RunSoFar
     machine,
     logs: network.logsFolder,
     network: genesis.network,
-    clusters: genesis.clusters.length,
+    clusters: new Set(nodes.map(({ cluster }) => cluster)).size,
     nodes: nodes.length,
     sites: new Set(nodes.map(({ site }) => site)).size,
     residentMBPerNode: residentMB(network.nodes.map(({ pid }) => pid).filter((pid) => pid !== undefined)),

@@ -8,6 +8,8 @@ import { join } from './join.ts'
 import { masterAndStandbyKilled } from './master-and-standby-killed.ts'
 import { masterFrozen } from './master-frozen.ts'
 import { masterKilled } from './master-killed.ts'
+import { memberJoins } from './member-joins.ts'
+import { memberLeaves } from './member-leaves.ts'
 import { planned } from './planned.ts'
 import { policyChanges } from './policy-changes.ts'
 import { relayLost } from './relay-lost.ts'
@@ -30,6 +32,8 @@ export const CASES: readonly DemoCase[] = [
   sitesSplit,
   relayLost,
   join,
+  memberJoins,
+  memberLeaves,
   controlLostRow,
   controlConflictingVote,
   controlSilentNode,
