@@ -119,7 +119,9 @@ export function sequelLines(what: Motion, set: MemberSet): readonly string[] {
     case 'remove':
       return [`${what.cluster} can stop its nodes.`]
     case 'claim-owner':
-      return [`Next, from ${new Date(memberIn(set, what.cluster)!.claim!.notBefore).toISOString()} on, with the new key: baton owner take-over`]
+      return [
+        `Next, from ${new Date(memberIn(set, what.cluster)!.claim!.notBefore).toISOString()} on, with the new key: baton owner take-over`,
+      ]
     case 'policy':
       return []
   }
