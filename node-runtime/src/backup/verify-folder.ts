@@ -11,7 +11,7 @@ import type { BookTrust } from '@baton/shared/crypto/notice-book'
 import { BatonError } from '@baton/shared/errors'
 import type { Genesis } from '@baton/shared/genesis'
 import { genesisHash } from '@baton/shared/genesis-schema'
-import type { Hash, Height } from '@baton/shared/ids'
+import type { Hash, Height, Jws } from '@baton/shared/ids'
 import type { ChainReader } from '@baton/shared/ports/node-store'
 import { DATABASE_FILE } from '../adapters/sqlite/schema.ts'
 import { isDamaged } from '../adapters/sqlite/storage-error.ts'
@@ -31,6 +31,8 @@ export type Stage = 'copy' | 'blocks' | 'state' | 'database' | 'checksums'
 
 export interface Asked {
   readonly genesis: Genesis
+  /** Notices and changes of the members that hold, whatever the folder has. */
+  readonly notices?: readonly Jws[]
   /** A further height whose result is wanted. */
   readonly at?: number | undefined
   /** `all` is 0 for a stage that cannot tell how far it is. */
@@ -89,7 +91,7 @@ async function verifyCopy(folder: string, asked: Asked) {
 async function verifyDatabases(folder: string, asked: Asked): Promise<Omit<VerifiedFolder, 'backup'>> {
   try {
     using stored = new StoredFolder(folder)
-    return await check(stored, await trustIn(folder, stored, asked.genesis), asked)
+    return await check(stored, await trustIn(folder, stored, asked), asked)
   } catch (error) {
     throw asDamage(error)
   }
@@ -127,9 +129,9 @@ async function check(stored: StoredFolder, trust: BookTrust, { genesis, at, prog
 }
 
 /** Genesis with the changes of keys and of members that are in the folder, as far as they verify. */
-async function trustIn(folder: string, { chain }: StoredFolder, genesis: Genesis): Promise<BookTrust> {
+async function trustIn(folder: string, { chain }: StoredFolder, { genesis, notices = [] }: Asked): Promise<BookTrust> {
   const proofs = [...storedChangeProofs(chain, 0)].map(changeNotice)
-  return (await believed(genesis, [...storedNotices(folder), ...proofs])).trust
+  return (await believed(genesis, [...notices, ...storedNotices(folder), ...proofs])).trust
 }
 
 /** The wrong genesis is no damage. A folder of 0.1.0 names its genesis only in its first block. */

@@ -1,8 +1,10 @@
 /** What a reader trusts: genesis, and the application that runs its queries. */
+
 import { RECORDS_AND_TRANSFERS, RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-and-transfers'
 import type { Queries } from '@baton/shared/core/ledger/proofs/proven-view'
 import { BatonError } from '@baton/shared/errors'
 import type { Genesis } from '@baton/shared/genesis'
+import type { Jws } from '@baton/shared/ids'
 import type { ApplicationModule } from '../application/module.ts'
 import { checked } from '../text/check-input.ts'
 import * as takes from './call-arguments.ts'
@@ -15,16 +17,24 @@ export function anchorOf(genesis: Genesis, module: ApplicationModule | undefined
 }
 
 /**
- * Verifies a file of `BatonClient.proof` or `baton query --save`, without a node.
+ * Verifies a file of `BatonClient.proof` or `baton query --save`, without a node. `notices` is as for `BatonClient`.
  * @throws BatonError PROOF_INVALID
  */
 export async function verifyProofFile(
   text: string,
-  trusted: { readonly genesis: Genesis; readonly application?: ApplicationModule },
+  trusted: {
+    readonly genesis: Genesis
+    readonly application?: ApplicationModule
+    readonly notices?: readonly string[]
+  },
 ): Promise<Statement> {
   checked(takes.fileText, text, 'text')
   checked(takes.TRUSTED, trusted, 'trusted')
-  return checkProofFile(text, anchorOf(trusted.genesis, trusted.application))
+  return checkProofFile(
+    text,
+    anchorOf(trusted.genesis, trusted.application),
+    trusted.notices as readonly Jws[] | undefined,
+  )
 }
 
 async function applicationOf(genesis: Genesis, module: ApplicationModule | undefined): Promise<Queries> {

@@ -1,5 +1,7 @@
-/** Asks a node for the proofs of the changes of the members (MB6). Nothing is verified here. */
-import { changeNoticeSchema } from '@baton/shared/crypto/change-notice'
+/** The proofs of the changes of the members (MB6), from a node or from the caller. A `NoticeBook` verifies them. */
+
+import { changeNoticeSchema, isChangeNotice, peekChangeNotice } from '@baton/shared/crypto/change-notice'
+import { BatonError } from '@baton/shared/errors'
 import type { Jws } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import { z } from 'zod'
@@ -21,4 +23,20 @@ export async function askChanges(get: (path: string) => Promise<unknown>, after:
     if (!more) break
   }
   return lines
+}
+
+/** Whether these lines have no change beyond the first `proven`. */
+export function areProven(lines: readonly Jws[], proven: number): boolean {
+  return lines.filter(isChangeNotice).every((line) => {
+    const read = peekChangeNotice(line)
+    return read.ok && read.value.payload.change.number <= proven
+  })
+}
+
+/** A caller that gives changes relies on all of them. @throws BatonError BAD_REQUEST */
+export function requireProven(given: readonly Jws[], proven: number): void {
+  if (areProven(given, proven)) return
+  throw new BatonError('BAD_REQUEST', `\`notices\` has no valid proof of change ${proven + 1} of the members`, {
+    remedy: 'give all `notices` that `provenMembers` has returned for this network',
+  })
 }

@@ -44,7 +44,8 @@ const application = z.custom((given) => {
   return module.interface === APPLICATION_INTERFACE && typeof module.create === 'function'
 }, `must be the default export of an application: { interface: ${APPLICATION_INTERFACE}, create }`)
 
-export const TRUSTED = z.strictObject({ genesis, application: application.optional() })
+const notices = z.array(z.string()).optional()
+export const TRUSTED = z.strictObject({ genesis, application: application.optional(), notices })
 export const fileText = z.string()
 
 export const CLIENT_OPTIONS = z.strictObject({
@@ -53,7 +54,7 @@ export const CLIENT_OPTIONS = z.strictObject({
   tls: z.strictObject({ ca: orNull(pem), certificate: orNull(pem), key: orNull(pem) }).optional(),
   route: z.enum(['first', 'turn', 'masters']).optional(),
   genesis: genesis.nullish(),
-  notices: z.array(z.string()).optional(),
+  notices,
   application: application.optional(),
   authorityUrl: address.optional(),
   network: orNull(network),

@@ -14,6 +14,7 @@ import type { Hash, Height, Jws, UnixMs } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import { z } from 'zod'
 import { stringify } from '../api/answer.ts'
+import { requireProven } from './ask-changes.ts'
 import type { ProofSource } from './proof-source.ts'
 import { proveHistory } from './proven-history.ts'
 import { Prover } from './prover.ts'
@@ -85,8 +86,12 @@ export async function makeProof(
   return { subject, shows, text: textOf(plain({ ...head, subject, shows, notices, evidence: prover.evidence })) }
 }
 
-/** Needs no node. @throws BatonError PROOF_INVALID */
-export async function checkProofFile(text: string, anchor: Anchor): Promise<Statement> {
+/**
+ * Needs no node.
+ * @param known notices and changes of the members that hold, whatever the file says or leaves out
+ * @throws BatonError PROOF_INVALID
+ */
+export async function checkProofFile(text: string, anchor: Anchor, known: readonly Jws[] = []): Promise<Statement> {
   const { genesis } = anchor
   const file = readFile(text)
   if (file.genesis !== genesisHash(sha256, genesis) || file.network !== genesis.network) {
@@ -94,7 +99,8 @@ export async function checkProofFile(text: string, anchor: Anchor): Promise<Stat
       remedy: 'give genesis.json of the network that the proof is from',
     })
   }
-  const { trust } = await trustWith(genesis, file.notices)
+  const { trust } = await trustWith(genesis, [...known, ...file.notices])
+  requireProven(known, trust.members.changes.length)
   const prover = new Prover(genesis, trust, fileSource(file.evidence))
   // A missing application is the reader's error. A query that it refuses is the file's.
   if ('query' in file.subject) await anchor.application()

@@ -2,12 +2,12 @@
 
 import { effectsOf } from '@baton/shared/core/ledger/built-in/effects'
 import { type MemberList, newestSet } from '@baton/shared/core/members/member-list'
-import { isChangeNotice, peekChangeNotice } from '@baton/shared/crypto/change-notice'
 import type { BookTrust } from '@baton/shared/crypto/notice-book'
 import { BatonError } from '@baton/shared/errors'
 import type { Hash, Height, Jws } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import type { Search } from '../api/node-service.ts'
+import { areProven, requireProven } from './ask-changes.ts'
 import { type BlockPage, type BlockRange, rangePath } from './block-range.ts'
 import type { CallOptions, CallTime } from './call-time.ts'
 import type { KnownNetwork } from './known-network.ts'
@@ -184,28 +184,15 @@ export class ProvenReads {
     return this.#nodes.attempt(time, async (get) => {
       const { notices } = await askNode(get, this.#known.changes)
       await this.#known.learnNotices(notices)
-      if (!this.#hasAll(notices))
+      if (!areProven(notices, this.#known.changes))
         throw notProven(`it has no valid proof of change ${this.#known.changes + 1} of the members`)
     })
   }
 
   /** Takes what an earlier client has learned. @throws BatonError BAD_REQUEST */
   #remembered(): Promise<void> {
-    this.#earlier ??= this.#known.learnNotices(this.#given).then(() => {
-      if (this.#hasAll(this.#given)) return
-      throw new BatonError('BAD_REQUEST', `options.notices has no valid proof of change ${this.#known.changes + 1}`, {
-        remedy: 'give all `notices` that `provenMembers` has returned for this network',
-      })
-    })
+    this.#earlier ??= this.#known.learnNotices(this.#given).then(() => requireProven(this.#given, this.#known.changes))
     return this.#earlier
-  }
-
-  /** Whether every change among these lines is proven. */
-  #hasAll(lines: readonly Jws[]): boolean {
-    return lines.filter(isChangeNotice).every((line) => {
-      const read = peekChangeNotice(line)
-      return read.ok && read.value.payload.change.number <= this.#known.changes
-    })
   }
 
   #anchored(): Anchor {

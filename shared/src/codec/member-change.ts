@@ -1,4 +1,5 @@
 /** Reads, encodes and hashes changes of the members. The schemas decide which blocks can be decoded, so a released field never changes. */
+
 import { z } from 'zod'
 import type { Change, ExecutedChange, Motion } from '../core/members/change.ts'
 import type { HashFunction } from '../core/step.ts'
@@ -11,6 +12,7 @@ import { LIMITS } from '../limits.ts'
 import { decodeCanonical, encodeCanonical } from './cbor.ts'
 import { type FieldReader, MalformedField } from './field-reader.ts'
 import { hashToBytes } from './hash-bytes.ts'
+import { sameBytes } from './same-bytes.ts'
 
 const cluster = id.clusterId
 
@@ -21,7 +23,7 @@ function checkedBy<Value>(problemOf: (value: Value) => string | null) {
   })
 }
 
-export const networkPolicySchema = z
+const networkPolicySchema = z
   .strictObject({
     heartbeatBlockMs: milliseconds,
     preferredSite: id.siteId.optional(),
@@ -71,11 +73,14 @@ export function encodeChange(change: Change | ExecutedChange): Uint8Array {
 }
 
 /** Reads a field that `encodeChange` has made. Throws `MalformedField`. */
-export function readChange<Read>(fields: FieldReader, schema: z.ZodType<Read>): Read {
-  const decoded = decodeCanonical(fields.bytes(LIMITS.transactionBytes), LIMITS.changeValues)
+export function readChange<Read extends Change | ExecutedChange>(fields: FieldReader, schema: z.ZodType<Read>): Read {
+  const bytes = fields.bytes(LIMITS.transactionBytes)
+  const decoded = decodeCanonical(bytes, LIMITS.changeValues)
   if (!decoded.ok) throw new MalformedField(decoded.why)
   const parsed = schema.safeParse(decoded.value)
   if (!parsed.success) throw new MalformedField(`the change: ${explainIssues(parsed.error)}`)
+  // LE2: a schema may pass over a key such as `__proto__`.
+  if (!sameBytes(encodeChange(parsed.data), bytes)) throw new MalformedField('the change has an unknown field')
   return parsed.data
 }
 

@@ -1,4 +1,5 @@
 /** What frames carry as bytes. Whatever is hashed or signed has one encoding. */
+
 import assert from 'node:assert/strict'
 import { decodeBlock, decodeStoredBlock, encodeBlock } from '@baton/shared/codec/block'
 import { encodeCanonical } from '@baton/shared/codec/cbor'
@@ -8,6 +9,7 @@ import { ENTRY_KINDS } from '@baton/shared/codec/log-entry'
 import { decodePair, encodePair } from '@baton/shared/codec/number-pair'
 import { decodeReceipt, encodeReceipt } from '@baton/shared/codec/receipt'
 import { decodeSigned, encodeSigned } from '@baton/shared/codec/transaction'
+import { decodeChangeProof, encodeChangeProof } from '@baton/shared/core/ledger/proofs/change-proof'
 import { decodeHistoryPage } from '@baton/shared/core/ledger/state/history-pages'
 import { decodeStateHead, encodeStateHead } from '@baton/shared/core/ledger/state/state-pages'
 import { sha256 } from '@baton/shared/crypto/hash-node'
@@ -16,7 +18,7 @@ import { OPAQUE_JWS } from '../../support/samples/fixed-network.ts'
 import { goldenBytes, plainBytes } from '../target.ts'
 
 export function seeds() {
-  const files = ['block', 'bundles', 'certificate', 'lost-keys', 'receipts', 'transactions']
+  const files = ['block', 'bundles', 'certificate', 'lost-keys', 'members', 'receipts', 'transactions']
   const samples = goldenBytes('log-entries', ...files.map((name) => `ledger-${name}`))
   const [bytes, hash] = [Uint8Array.of(1), new Uint8Array(32)]
   const header = [bytes, bytes, [[OPAQUE_JWS, OPAQUE_JWS]]]
@@ -43,6 +45,7 @@ export function check(input: Buffer): void {
   roundTrip(decodeCertificate(bytes), encodeCertificate)
   roundTrip(decodeReceipt(bytes), encodeReceipt)
   roundTrip(decodeStateHead(bytes), encodeStateHead)
+  roundTrip(decodeChangeProof(bytes), encodeChangeProof)
   decodeHistoryPage(bytes)
   const pair = decodePair(bytes)
   if (pair !== null) assert.deepEqual(encodePair(pair), bytes)

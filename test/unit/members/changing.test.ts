@@ -1,14 +1,19 @@
 /** How the chain executes changes of its members. */
+import { encodeBundle } from '@baton/shared/codec/bundle'
+import { changeSignBytes } from '@baton/shared/codec/member-change'
 import { decodeSigned, encodeSigned } from '@baton/shared/codec/transaction'
 import { applyMasterships } from '@baton/shared/core/ledger/blocks/tokens'
 import { validateBlock } from '@baton/shared/core/ledger/blocks/validate-block'
+import { encodeChangeProof } from '@baton/shared/core/ledger/proofs/change-proof'
 import { readOpenChanges } from '@baton/shared/core/ledger/state/stored-members'
-import type { Motion } from '@baton/shared/core/members/change'
+import type { MemberAction, Motion } from '@baton/shared/core/members/change'
 import { nextChange } from '@baton/shared/core/members/member-list'
+import { toHex } from '@baton/shared/crypto/bytes'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { Height, PublicKey, UnixMs } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import { expect, test } from 'vitest'
+import { expectGolden } from '../../support/golden.ts'
 import { ALICE, BOB, bundle, certificateFor, mastership } from '../ledger/ledger-network.ts'
 import {
   ADMIT,
@@ -165,4 +170,38 @@ test('[MB5] only a node that the promotion names, and that has caught up, makes 
     data: { executed: false },
   })
   expect(ledger.sign({ kind: 'remove', cluster: C4, reason: 'leaves' }, O4)).toMatchObject({ data: { executed: true } })
+})
+
+test('[MB2, MB4, LE2] actions, hashes of changes, announcements and proofs keep their bytes', () => {
+  const ledger = new Consortium()
+  const motions: Motion[] = [
+    ADMIT,
+    PROMOTE,
+    ejection(C4),
+    { kind: 'policy', policy: { ...ledger.set.policy, audit: { threshold: 9 } } },
+    { kind: 'claim-owner', cluster: C4, key: ALICE, windowMs: 5 },
+  ]
+  const actions: MemberAction[] = [
+    ...motions.map((what) => signing(nextChange(ledger.chain.members, what), [O1])),
+    { kind: 'activate', cluster: C5, height: 7 as Height },
+    { kind: 'keep-owner', cluster: C4 },
+    { kind: 'replace-owner', cluster: C4 },
+  ]
+  const { network, genesis } = ledger.chain
+  const head = { network, genesis, sender: CARRIER, nonce: 'nonce', until: 1 as Height }
+  const vectors = actions.map((action) => ({
+    kind: action.kind,
+    bytes: toHex(encodeBundle({ ...head, actions: [action] })),
+  }))
+  const change = nextChange(ledger.chain.members, ADMIT)
+  const executed = { change, height: 1 as Height, time: 1_000, signers: [C1, C2, C3] }
+  const announcement = { header: Uint8Array.of(1), certificate: Uint8Array.of(2), credentials: [] }
+  ledger.sign(ADMIT, O1, O2, O3)
+  expect(ledger.chain.members.changes).toEqual([executed])
+  expectGolden('ledger-members', [
+    ...vectors,
+    { kind: 'what an owner signs', bytes: toHex(changeSignBytes(sha256, change)) },
+    { kind: 'hash of the announcing token table', bytes: ledger.chain.nextTokens.hash },
+    { kind: 'proof', bytes: toHex(encodeChangeProof({ executed, announcement })) },
+  ])
 })

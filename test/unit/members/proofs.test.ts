@@ -1,5 +1,6 @@
 /** Readers that know only genesis, on a chain that c5 joins and c2 leaves, and on which c3 gets a new owner key. */
-import { cpSync, mkdtempSync, rmSync } from 'node:fs'
+
+import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
@@ -26,6 +27,7 @@ import { OUTSIDER } from '../../support/samples/fixed-network.ts'
 import { ownerOf, signedGenesis } from '../../support/samples/signed-chain.ts'
 import { createMemoryService } from '../api/memory-service.ts'
 import { startApi } from '../api/start-api.ts'
+import { runBaton } from '../cli/run-baton.ts'
 import { type Donor, fetchHistory, takeState } from '../daemon/snapshots/donor.ts'
 import { storedBlocksOf } from '../daemon/stored-blocks.ts'
 import { C1, C2, C3, C4, C5, NEW_OWNER, SignedConsortium } from './signed-consortium.ts'
@@ -166,6 +168,13 @@ test(
     expect((await (await clientOf(fork)).provenBlock(8)).height).toBe(8)
     const { notices } = await (await clientOf(network)).provenMembers()
     await expect((await clientOf(fork, { notices })).provenBlock(8)).rejects.toMatchObject({ code: 'PROOF_INVALID' })
+    const { text } = await (await clientOf(fork)).proof({ block: 8 })
+    await expect(verifyProofFile(text, { genesis, notices })).rejects.toMatchObject({ code: 'PROOF_INVALID' })
+    const files = { proof: text, genesis: JSON.stringify(genesis), changes: notices.join('\n') }
+    for (const [name, content] of Object.entries(files)) writeFileSync(join(root, name), content)
+    const command = ['verify', join(root, 'proof'), '--genesis', join(root, 'genesis')]
+    expect(await runBaton(command)).toMatchObject({ status: 0 })
+    expect((await runBaton([...command, '--owner-changes', join(root, 'changes')])).stderr).toContain('PROOF_INVALID')
     const incomplete = await clientOf(fork, { notices: notices.slice(1) })
     await expect(incomplete.provenBlock(8)).rejects.toMatchObject({ code: 'BAD_REQUEST' })
   },

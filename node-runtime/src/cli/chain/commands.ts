@@ -219,6 +219,7 @@ function addVerify(program: Command): void {
     )
     .option('--genesis <file>', 'genesis document, from a source that you trust', 'genesis.json')
     .option(...APPLICATION_OPTION)
+    .option('--owner-changes <file>', 'from `baton owner changes`: refuses what only former members have signed')
     .option('--at <height>', 'for a folder: also print the result at this height, to compare two nodes', wholeNumber)
     .option('--json', 'print JSON')
     .action(guarded(async (path, options) => (await import('./verify.ts')).verify(path, options)))

@@ -6,8 +6,7 @@ import { scenarioLine, untestedLines } from '../../../drill/report/sentences.ts'
 import { REPORT_START } from '../../../drill/report/signed-file.ts'
 import { describeReport } from '../../../drill/report/terminal.ts'
 import { print, printJson } from '../../../program/command-io.ts'
-import { trusted } from '../proving.ts'
-import type { Verifiable } from './verifiable.ts'
+import { trustedBy, type Verifiable } from './verifiable.ts'
 
 /** Above a drill of the largest network, with all its bounds used up. */
 const REPORT_BYTES_MAX = 256 * 1024 * 1024
@@ -17,7 +16,7 @@ export const DRILL_REPORT: Verifiable = {
   fits: ({ start }) => REPORT_START.test(start),
   async verify({ path, bytes }, options) {
     if (bytes > REPORT_BYTES_MAX) throw invalid(`it has ${bytes} bytes, and a report at most ${REPORT_BYTES_MAX}`)
-    const trust = await trusted(options.genesis, options.application)
+    const trust = await trustedBy(options)
     const report = await verifyReport(await readFile(path), trust)
     const { plan, key, steps, findings } = report
     if (options.json) return printJson({ kind: 'drill', network: plan.network, key, plan, findings })

@@ -5,15 +5,14 @@ import type { Genesis } from '@baton/shared/genesis'
 import { DATABASE_FILE } from '../../../adapters/sqlite/schema.ts'
 import { hasJournal } from '../../../backup/data-folder.ts'
 import { MANIFEST_FILE } from '../../../backup/manifest.ts'
-import { type Stage, type VerifiedFolder, verifyFolder } from '../../../backup/verify-folder.ts'
+import { type Asked, type Stage, type VerifiedFolder, verifyFolder } from '../../../backup/verify-folder.ts'
 import { reasonOf } from '../../../config/file-error.ts'
 import { PARTIAL } from '../../../config/whole-output.ts'
 import { print, printJson } from '../../../program/command-io.ts'
 import { limitHeapGrowth } from '../../../program/heap-growth.ts'
 import { stageProgress } from '../../stage-progress.ts'
 import { exitOnSignal } from '../../stop-signal.ts'
-import { trusted } from '../proving.ts'
-import type { Verifiable, VerifyOptions } from './verifiable.ts'
+import { trustedBy, type Verifiable, type VerifyOptions } from './verifiable.ts'
 
 const STAGES: Readonly<Record<Stage, string>> = {
   copy: 'copying bytes',
@@ -28,20 +27,24 @@ export const FOLDER: Verifiable = {
   fits: ({ isFolder }) => isFolder,
   async verify({ path }, options) {
     const folder = dataIn(path)
-    const { genesis } = await trusted(options.genesis)
+    const { genesis, notices } = await trustedBy({ ...options, application: undefined })
     limitHeapGrowth()
-    const verified = await withProgress(folder, genesis, options)
+    const verified = await withProgress(folder, { genesis, notices }, options)
     if (options.json) printJson(asJson(verified, genesis))
     else print(asLines(verified, genesis).join('\n'))
   },
 }
 
-async function withProgress(folder: string, genesis: Genesis, options: VerifyOptions): Promise<VerifiedFolder> {
+async function withProgress(
+  folder: string,
+  trust: Pick<Asked, 'genesis' | 'notices'>,
+  options: VerifyOptions,
+): Promise<VerifiedFolder> {
   // Only then is there a copy to remove. Otherwise a signal ends the process even in the midst of SQLite's long check.
   if (hasJournal(folder)) exitOnSignal()
   using shown = stageProgress(options)
   const progress = (stage: Stage, done: number, all: number) => shown.show(STAGES[stage], done, all)
-  return await verifyFolder(folder, { genesis, at: options.at, progress })
+  return await verifyFolder(folder, { ...trust, at: options.at, progress })
 }
 
 function asJson(verified: VerifiedFolder, { network }: Genesis) {

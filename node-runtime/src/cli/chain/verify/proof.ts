@@ -5,8 +5,8 @@ import { LIMITS } from '@baton/shared/limits'
 import { verifyProofFile } from '../../../client/anchor.ts'
 import { PROOF_FILE_START } from '../../../client/proof-file.ts'
 import { print, printJson } from '../../../program/command-io.ts'
-import { trusted, whenOf } from '../proving.ts'
-import type { Verifiable } from './verifiable.ts'
+import { whenOf } from '../proving.ts'
+import { trustedBy, type Verifiable } from './verifiable.ts'
 
 export const PROOF: Verifiable = {
   name: 'a proof, as `baton query --save`, `baton block --save` or the console has saved it',
@@ -14,7 +14,7 @@ export const PROOF: Verifiable = {
   async verify({ path, bytes }, options) {
     if (bytes > LIMITS.proofFileBytes)
       throw damaged(`${path} has ${bytes} bytes, and a proof at most ${LIMITS.proofFileBytes}`)
-    const trust = await trusted(options.genesis, options.application)
+    const trust = await trustedBy(options)
     const text = fromUtf8(await readFile(path))
     if (text === null) throw damaged(`${path} was changed or damaged after it was saved: it is not UTF-8`)
     const { subject, shows } = await verifyProofFile(text, trust)

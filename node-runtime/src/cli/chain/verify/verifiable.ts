@@ -1,8 +1,11 @@
+import { noticesIn } from '../../../identity/known-notices.ts'
 import type { OutputOptions } from '../../../program/command-io.ts'
+import { trusted } from '../proving.ts'
 
 export interface VerifyOptions extends OutputOptions {
   readonly genesis: string
-  readonly application?: string
+  readonly application?: string | undefined
+  readonly ownerChanges?: string
   readonly at?: number
 }
 
@@ -22,4 +25,10 @@ export interface Verifiable {
   fits(given: Given): boolean
   /** Prints what is proven. @throws BatonError */
   verify(given: Given, options: VerifyOptions): Promise<void>
+}
+
+/** What the options say to trust. @throws BatonError as `trusted` and `noticesIn` */
+export async function trustedBy(options: VerifyOptions) {
+  const trust = await trusted(options.genesis, options.application)
+  return { ...trust, notices: (await noticesIn(trust.genesis, options.ownerChanges)).statements }
 }
