@@ -20,7 +20,7 @@ export const genesisAuditSchema = z.strictObject({
   missedInARow: z.int().positive().max(LIMITS.auditHeights).optional(),
 })
 
-/** The network's policy: values of genesis, defaults for the rest. */
+/** The network's policy: values of genesis or of a later change, defaults for the rest. */
 export function auditPolicyOf({ audit = {} }: Pick<Genesis, 'audit'>): AuditPolicy {
   const { windowMs, threshold, weights, missedInARow } = audit
   return {

@@ -12,6 +12,25 @@ function errors(audit: AuditUnderTest, cluster: string, times: number, epoch = 1
 }
 
 describe('the threshold', () => {
+  test('[PO8] a lower one orders nothing for earlier errors, and counts the next ones', () => {
+    const audit = new AuditUnderTest()
+    errors(audit, 'c2', 2)
+    audit.send({ kind: 'policy', policy: { ...audit.state.policy, threshold: 2 } })
+    errors(audit, 'c2', 1)
+    expect(audit.orders).toEqual([])
+    errors(audit, 'c2', 1)
+    expect(audit.orders).toMatchObject([{ order: { why: '2 × equivocation' } }])
+  })
+
+  test('[PO8] an owner does not get rid of errors by a change of its own policy', () => {
+    const audit = new AuditUnderTest()
+    errors(audit, 'c2', 2)
+    const recoverAfterOf = new Map([[by('c2').cluster, 9_000]])
+    audit.send({ kind: 'policy', policy: { ...audit.state.policy, recoverAfterOf } })
+    errors(audit, 'c2', 1)
+    expect(audit.orders).toHaveLength(1)
+  })
+
   test('[NW5] is exact: the error that reaches it causes the order, and later errors cause no other', () => {
     const audit = new AuditUnderTest()
     errors(audit, 'c2', 2)

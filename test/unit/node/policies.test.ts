@@ -1,5 +1,6 @@
 import { type ClusterPolicy, TIMING_PRESETS } from '@baton/shared/genesis'
 import { expect, test } from 'vitest'
+import { changingWorld, makes } from '../../support/world/changing.ts'
 import { describeWorld } from '../../support/world/checks.ts'
 import type { WorldOptions } from '../../support/world/network.ts'
 import { epochOf, settledWorld, submitsUntilAcknowledged, syncSetOf } from '../../support/world/settled.ts'
@@ -142,4 +143,14 @@ test('[PO1, MJ1] arbiter nodes record a policy', () => {
   world.run(500)
   const { registry } = world.authorities.get(world.host(MASTER).cluster)!.state
   expect(registry).toMatchObject({ policy: { settleTimeMs: 7_000 }, policyChange: { sequence: 1 }, epoch: 1 })
+})
+
+test('[PO7] an idle chain makes blocks as often as the members have decided', () => {
+  const world = changingWorld({ nodes: 1, changes: [] })
+  for (const heartbeatBlockMs of [1_000, 100]) {
+    makes(world, { kind: 'policy', heartbeatBlockMs })
+    const { tip } = world.watch.voters
+    world.run(3.5 * heartbeatBlockMs)
+    expect(world.watch.voters.tip - tip).toBe(3)
+  }
 })

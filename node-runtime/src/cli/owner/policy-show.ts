@@ -1,10 +1,13 @@
-/** `baton policy show`: the policy of each cluster, and who lacks it (PO6). */
+/** `baton policy show`: the policies of the clusters and of the network, and who lacks one (PO6). */
+
 import { describeLag, describeTimings } from '@baton/shared/core/cluster-policy'
+import { newestSet, presentIn } from '@baton/shared/core/members/member-list'
 import { policyOf } from '@baton/shared/crypto/policy-changes'
 import type { ClusterPolicy } from '@baton/shared/genesis'
 import type { ClusterId } from '@baton/shared/ids'
 import { lacksPolicy } from '@baton/shared/insight/overview'
 import { askNotices } from '../../identity/known-notices.ts'
+import { networkPolicyLines } from '../../network/changes/network-policy.ts'
 import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
 import { formatTable } from '../../text/table.ts'
 import { genesisOf } from './genesis-option.ts'
@@ -40,22 +43,25 @@ const HEADING = [
 /** @throws BatonError */
 export async function policyShow(options: ShowOptions): Promise<void> {
   const genesis = genesisOf(options.genesis)
-  const shown = await withSource(genesis, options, async (source) => {
+  const { shown, network } = await withSource(genesis, options, async (source) => {
     const { trust } = await askNotices(source, genesis)
-    const clusters = options.cluster === undefined ? trust.clusters : [clusterIn(trust, options.cluster)]
+    const set = newestSet(trust.members)
+    const clusters = options.cluster === undefined ? presentIn(set) : [clusterIn(trust, options.cluster)]
     const all: Shown[] = []
     for (const listed of clusters) {
       const { sequence, policy } = policyOf(trust, listed)
       all.push({ cluster: listed.cluster, sequence, policy, now: await source.cluster(listed.cluster) })
     }
-    return all
+    return { shown: all, network: options.cluster === undefined ? set.policy : null }
   })
   if (options.json === true) {
     for (const { now, ...one } of shown) printJson({ ...one, recordedPolicy: now?.recordedPolicy, nodes: now?.nodes })
+    if (network !== null) printJson({ network: genesis.network, policy: network })
     return
   }
   print(formatTable([HEADING, ...shown.map(row)]))
   for (const line of shown.flatMap(lagLines)) print(line)
+  if (network !== null) print([`\nnetwork ${genesis.network}`, ...networkPolicyLines(network)].join('\n  '))
 }
 
 function row({ cluster, sequence, policy }: Shown): string[] {

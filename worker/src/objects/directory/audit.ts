@@ -16,6 +16,7 @@ import type {
   AuditStep,
   AuditWrite,
 } from '@baton/shared/core/audit/types'
+import { newestSet } from '@baton/shared/core/members/member-list'
 import type { WitnessContext } from '@baton/shared/core/split/witness'
 import type { Trust } from '@baton/shared/crypto/authority-keys'
 import { sha256 } from '@baton/shared/crypto/hash-node'
@@ -55,8 +56,8 @@ export class Audit {
   #state: AuditState
   /** Version of the master table that the machine knows. */
   #version = -1
-  /** The changes of policies that the machine knows. */
-  #changes: Trust['policyChanges']
+  /** What the machine's policy was made from. */
+  #policyFrom: Partial<Record<'policyChanges' | 'members', unknown>> = {}
 
   constructor(parts: AuditParts) {
     this.#parts = parts
@@ -86,9 +87,6 @@ export class Audit {
     const { masters, trust } = this.#parts
     const { version } = masters
     if (version === this.#version) return []
-    // A newcomer brings a policy.
-    if (trust.members !== undefined && trust.members.changes.length > this.#state.members.changes.length)
-      this.#changes = undefined
     const present = masters.all().filter(({ cluster }) => formerMember(trust, cluster) === null)
     const inputs: readonly AuditInput[] = [
       { kind: 'members', members: trust.members ?? this.#state.members },
@@ -109,17 +107,18 @@ export class Audit {
   }
 
   #learnPolicy(): readonly AuditStep[] {
-    const { policyChanges } = this.#parts.trust
-    if (policyChanges === this.#changes) return []
+    const { policyChanges, members } = this.#parts.trust
+    if (policyChanges === this.#policyFrom.policyChanges && members === this.#policyFrom.members) return []
     const taken = this.#step({ input: { kind: 'policy', policy: this.#policy() } })
-    this.#changes = policyChanges
+    this.#policyFrom = { policyChanges, members }
     return [taken]
   }
 
   #policy(): AuditPolicy {
     const { genesis, trust } = this.#parts
     const times = [...policiesOf(trust)].map(([cluster, { policy }]) => [cluster, policy.recoverAfterMs] as const)
-    return { ...auditPolicyOf(genesis), recoverAfterOf: new Map(times) }
+    const ofNetwork = trust.members === undefined ? genesis : newestSet(trust.members).policy
+    return { ...auditPolicyOf(ofNetwork), recoverAfterOf: new Map(times) }
   }
 
   #step({ input, evidence, statement }: Verified, notes: readonly object[] = []): AuditStep {

@@ -1,10 +1,12 @@
 /** Where the commands of `baton policy` read the notices and the state of a cluster, and hand a change over: the control plane, or a node. */
+
 import { BatonError } from '@baton/shared/errors'
 import type { Genesis } from '@baton/shared/genesis'
 import * as id from '@baton/shared/id-schemas'
 import type { ClusterId, Jws } from '@baton/shared/ids'
 import { knowsRegistry, type NodeFacts, type RoundTrips } from '@baton/shared/insight/overview'
 import { z } from 'zod'
+import { askChanges } from '../../../client/ask-changes.ts'
 import { Endpoint, type EndpointRequest } from '../../../client/endpoint.ts'
 import { normalizeUrl } from '../../../client/node-url.ts'
 import { overviewSchema } from '../../../console/local/sources.ts'
@@ -104,7 +106,10 @@ function throughNodes(nodes: readonly Endpoint[], { network }: Genesis): PolicyS
     }
   }
   return {
-    notices: async () => (await ask(noticesSchema, { method: 'GET', path: '/v1/notices' })).notices,
+    async notices() {
+      const { notices } = await ask(noticesSchema, { method: 'GET', path: '/v1/notices' })
+      return [...notices, ...(await askChanges((path) => ask(z.unknown(), { method: 'GET', path }), 0))]
+    },
     async notice(statement) {
       const body = Buffer.from(JSON.stringify({ statement }))
       const request = { method: 'POST', path: '/v1/notices', body, contentType: 'application/json' } as const
