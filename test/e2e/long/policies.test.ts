@@ -1,4 +1,5 @@
 /** Owners change the policies of their clusters under load. The tests run in order. c1 has the control plane as its arbiter, and c2 is its own. */
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { TIMING_PRESETS } from '@baton/shared/genesis'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -106,6 +107,38 @@ test.each(['c1', 'c2'])(
     expect(await network.epochs(), network.electionOf(cluster)).toEqual(epochs)
   },
 )
+
+test('[PO7] the members change the policy of the network, and nodes and control plane show it', LONG, async () => {
+  const epochs = await network.epochs()
+  const [proposal, audit] = [join(network.folder, 'policy.json'), join(network.folder, 'audit.json')]
+  writeFileSync(audit, '{ "threshold": 5 }')
+  const node = [...genesis(), ...throughNode('c1-n1')]
+  const values = ['--heartbeat-block', '2s', '--preferred-site', 'y', '--audit', audit]
+  const proposed = await baton('policy', 'propose', ...node, ...values, '--out', proposal, '--json')
+  expect(proposed.status, proposed.errors).toBe(0)
+  const { fingerprint } = JSON.parse(proposed.output)
+  const copies = network.files.owners.map(({ cluster }) => `${proposal}.${cluster}`)
+  for (const [at, { keyFile }] of network.files.owners.entries()) {
+    await baton(
+      'member',
+      'sign',
+      proposal,
+      ...genesis(),
+      '--fingerprint',
+      fingerprint,
+      '--owner-key',
+      keyFile,
+      '--out',
+      copies[at]!,
+    )
+  }
+  expect(await baton('member', 'submit', ...copies, ...node)).toMatchObject({ status: 0 })
+  for (const source of [controlPlane(), throughNode('c2-n3')]) {
+    const shown = async () => (await baton('policy', 'show', ...genesis(), ...source)).output
+    await expect.poll(shown, SOON).toMatch(/heartbeatBlockMs: 2000\s+preferredSite: y[\s\S]*audit.threshold: 5/)
+  }
+  expect(await network.epochs()).toEqual(epochs)
+})
 
 test('[PO5] a dry run changes nothing, and what would stall the cluster is refused', async () => {
   const dry = await tryChange('c1', ...controlPlane(), '--preset', 'wan', '--dry-run')

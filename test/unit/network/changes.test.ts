@@ -2,9 +2,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Motion } from '@baton/shared/core/members/change'
-import { nextChange } from '@baton/shared/core/members/member-list'
+import { newestSet, nextChange } from '@baton/shared/core/members/member-list'
 import { signEd25519 } from '@baton/shared/crypto/ed25519'
-import type { ClusterId, UnixMs } from '@baton/shared/ids'
+import type { ClusterId, SiteId, UnixMs } from '@baton/shared/ids'
 import { afterAll, expect, test } from 'vitest'
 import { believed } from '../../../node-runtime/src/identity/known-notices.ts'
 import {
@@ -135,4 +135,15 @@ test('[MB62] a newcomer cannot have the name or a port of a known node', async (
   expect(dryRun(overviewOf(), admit(named)).refusal?.why).toBe('c5/c1-n3 and c1/c1-n3 have the same name')
   const there = overviewOf({ 'c1-n3': { apiAddress: 'c5-n1.example.org:7101' } })
   expect(dryRun(there, admit(C5)).refusal?.why).toContain('the same port')
+})
+
+test('[PO7] a change of the policy names each value and its effect, and needs a node at the preferred site', () => {
+  const { policy } = newestSet(trust.members)
+  const preferring = (site: string) =>
+    proposal({ kind: 'policy', policy: { ...policy, preferredSite: site as SiteId, audit: { threshold: 5 } } })
+  expect(describeProposal(preferring('y'))).toMatch(
+    /preferredSite: \(none\) → y\naudit.threshold: 3 → 5\n.*site y does.*\n.*orders no switch/,
+  )
+  expect(dryRun(overviewOf(), preferring('y')).refusal).toBeNull()
+  expect(dryRun(overviewOf(), preferring('w')).refusal?.why).toBe('no node is known at the preferred site w')
 })

@@ -47,7 +47,7 @@ export function oneOf<Known extends string>(option: string, value: string, known
 }
 
 /** The content is checked with the rest of genesis. Its fields are sorted, so that their order does not change the bytes of genesis. */
-function readPart(option: string, file: string): object {
+export function readPart(option: string, file: string): object {
   try {
     const part: unknown = JSON.parse(readText(file), (_, value: unknown) =>
       isObject(value) ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))) : value,

@@ -1,6 +1,8 @@
 /** Commands that sign with the key of an owner, most of them on an offline machine (ID1–ID3, ID8). */
+
 import { type Command, Option } from 'commander'
 import { guarded } from '../../program/command-io.ts'
+import { proposing } from '../members/commands.ts'
 import { collect, URL_HELP } from '../node-urls.ts'
 import { addEvictAndClear } from '../operate/commands.ts'
 import {
@@ -282,6 +284,20 @@ function addPolicy(program: Command): void {
     .option('--out <file>', 'file for the signed policy; without an address, it is sent later with `baton policy send`')
     .option(...dryRun)
     .action(guarded(async (options) => (await import('./policy-change.ts')).policyChange(options)))
+  proposing(policy.command('propose'))
+    .description(
+      'write a change of the policy of the network, which the owners sign with `baton member sign`; needs no key',
+    )
+    .option('--heartbeat-block <time>', 'how often an idle chain makes a block, such as 30s', duration)
+    .option('--preferred-site <name>', 'where the chain continues in a split, if both sides could')
+    .option('--no-preferred-site', 'prefer no site any more')
+    .option('--audit <file>', 'JSON with the whole policy for errors of masters; what it leaves out has its default')
+    .option(
+      '--owner-key-wait <time>',
+      'how long an owner can object to a claim that its key is lost, such as 7d',
+      duration,
+    )
+    .action(guarded(async (options) => (await import('./policy-propose.ts')).policyPropose(options)))
   asking(policy.command('send'))
     .description('check and send a policy that was signed on an offline machine')
     .argument('<file>', 'file written by `baton policy change --out`')

@@ -1,5 +1,6 @@
 import { X509Certificate } from 'node:crypto'
 import { dirname } from 'node:path'
+import type { Trust } from '@baton/shared/crypto/authority-keys'
 import { systemClock } from '../../adapters/clock.ts'
 import { nodeFiles } from '../../adapters/open-files.ts'
 import { loadApplication } from '../../application/load.ts'
@@ -21,9 +22,10 @@ const END_MS = 1_000
 export async function configCheck(file: string, { json }: OutputOptions): Promise<void> {
   const loaded = loadConfig(file)
   if (!loaded.ok) throw loaded.error
-  const { node, cluster, site, genesis, listen, timing, durability, syncReplicas, peers, authorityUrl } = loaded.value
+  const { node, cluster, site, genesis, listen, peers, authorityUrl } = loaded.value
   if (loaded.value.awaitsAdmission) return tellNewcomer(loaded.value, json)
-  const identity = await checkIdentity(loaded.value)
+  const { trust } = new NodeNotices({ ...loaded.value, onTaken: () => undefined })
+  const identity = await checkIdentity(loaded.value, trust)
   await checkApplication(loaded.value)
   const files = nodeFiles(loaded.value)
   const warnings = [
@@ -47,10 +49,7 @@ export async function configCheck(file: string, { json }: OutputOptions): Promis
   print(`  listens on   peers ${listen.peer.host}:${listen.peer.port}, api ${listen.api.host}:${listen.api.port}`)
   print(`  certificate  ${identity.certificateFile}, until ${new Date(identity.certificate.expiresAt).toISOString()}`)
   print(`  authority    ${authorityUrl ?? 'none: the nodes decide by a majority'}`)
-  print(
-    `  timing       heartbeat ${timing.heartbeatMs} ms, a silent master is suspected after ${timing.suspectAfterMs} ms (${timing.preset})`,
-  )
-  print(`  durability   ${durability}, ${syncReplicas} standby${syncReplicas === 1 ? '' : 's'} in the sync set`)
+  for (const line of policyLines(loaded.value, trust)) print(line)
   print(`  peers        ${peers.length}`)
   print(`  open files   ${files.limit ?? 'no limit'} in this shell: ${files.clients} connections of clients at once`)
   for (const warning of warnings) print(`warning: ${warning}`)
@@ -63,8 +62,19 @@ function tellNewcomer({ file, node, cluster, genesis: { network } }: NodeConfig,
   else print(`${file} is valid: node ${node} of cluster ${cluster}, network ${network}\nwarning: ${warning}`)
 }
 
-async function checkIdentity(config: NodeConfig): Promise<ReadIdentity> {
-  const { trust } = new NodeNotices({ ...config, onTaken: () => undefined })
+/** PO1: a changed policy in the data folder replaces the values of the file. */
+function policyLines(config: NodeConfig, trust: Trust): readonly string[] {
+  const change = trust.policyChanges?.get(config.cluster)
+  const { heartbeatMs, suspectAfterMs } = change?.policy ?? config.timing
+  const { durability, syncReplicas } = change?.policy ?? config
+  const origin = change === undefined ? config.timing.preset : `policy ${change.sequence}`
+  return [
+    `  timing       heartbeat ${heartbeatMs} ms, a silent master is suspected after ${suspectAfterMs} ms (${origin})`,
+    `  durability   ${durability}, ${syncReplicas} standby${syncReplicas === 1 ? '' : 's'} in the sync set`,
+  ]
+}
+
+async function checkIdentity(config: NodeConfig, trust: Trust): Promise<ReadIdentity> {
   const identity = await readIdentity({ ...config, genesis: trust })
   checkExpiry(identity, systemClock.wallNow())
   return identity

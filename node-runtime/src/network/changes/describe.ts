@@ -1,5 +1,6 @@
 /** A change in plain words. */
-import type { Motion, NetworkPolicy } from '@baton/shared/core/members/change'
+
+import type { Motion } from '@baton/shared/core/members/change'
 import { type MemberSet, memberIn, newestSet } from '@baton/shared/core/members/member-list'
 import { areEnough, type Needed, neededFor } from '@baton/shared/core/members/signers'
 import type { ClusterId } from '@baton/shared/ids'
@@ -8,6 +9,7 @@ import { formatDuration } from '../../text/duration.ts'
 import { indented, memberLines } from '../founding/describe.ts'
 import { type Proposal, signersOf } from './change-file.ts'
 import { type DryRun, toleranceOf, votersAfter } from './dry-run.ts'
+import { networkChangeLines } from './network-policy.ts'
 
 /** All that an owner agrees to. */
 export function describeProposal(proposal: Proposal): string {
@@ -55,17 +57,8 @@ function meaningLines({ change: { what }, member }: Proposal, set: MemberSet): r
         `After that, the certificates of the present keys count for ${formatDuration(what.windowMs)}.`,
       ]
     case 'policy':
-      return policyLines(set.policy, what.policy)
+      return networkChangeLines(set.policy, what.policy)
   }
-}
-
-function policyLines(before: NetworkPolicy, after: NetworkPolicy): readonly string[] {
-  const names = Object.keys({ ...before, ...after }) as (keyof NetworkPolicy)[]
-  const lines = names.flatMap((name) => {
-    const [from, to] = [before, after].map((policy) => JSON.stringify(policy[name]) ?? 'not set')
-    return from === to ? [] : `${name}: ${from} → ${to}`
-  })
-  return lines.length === 0 ? ['Every value stays as it is.'] : lines
 }
 
 function voteLines({ change: { what } }: Proposal, { voters }: MemberSet): readonly string[] {

@@ -2,11 +2,11 @@
 import { quorum } from '@baton/shared/core/ledger/types'
 import type { Motion } from '@baton/shared/core/members/change'
 import { newestSet, votersIn } from '@baton/shared/core/members/member-list'
-import type { ClusterId } from '@baton/shared/ids'
+import type { ClusterId, SiteId } from '@baton/shared/ids'
 import { NO_LOSS } from '@baton/shared/insight/cluster-outcome'
 import { type LayoutCluster, overviewOfLayout } from '@baton/shared/insight/layout'
 import { explainLoss, type LossExplanation } from '@baton/shared/insight/loss'
-import type { ClusterFacts, Overview } from '@baton/shared/insight/overview'
+import { type ClusterFacts, type Overview, sitesOf } from '@baton/shared/insight/overview'
 import { LIMITS } from '@baton/shared/limits'
 import { formatAddress, parseAddress } from '../../config/address.ts'
 import { layoutOf } from '../founding/risks.ts'
@@ -64,13 +64,26 @@ export function dryRun(overview: Overview, proposal: Proposal): DryRun {
   const sites = [...new Set(all.flatMap(({ nodes }) => nodes.map(({ site }) => site)))]
     .sort()
     .map((site) => ({ site, before: outcome(before, site), after: outcome(after, site) }))
-  const refusal =
-    change.what.kind === 'admit'
-      ? clashOf(overview, member!)
-      : change.what.kind === 'remove' && set.voters.includes(change.what.cluster)
-        ? stopOf(overview, after)
-        : null
-  return { before, after, sites, refusal }
+  return { before, after, sites, refusal: refusalOf(overview, proposal, after) }
+}
+
+function refusalOf(
+  overview: Overview,
+  { change: { what }, members, member }: Proposal,
+  after: Tolerance,
+): DryRun['refusal'] {
+  const set = newestSet(members)
+  if (what.kind === 'admit') return clashOf(overview, member!)
+  if (what.kind === 'remove') return set.voters.includes(what.cluster) ? stopOf(overview, after) : null
+  const site = what.kind === 'policy' ? what.policy.preferredSite : undefined
+  return site === undefined || site === set.policy.preferredSite ? null : emptySite(overview, site)
+}
+
+/** PO7. */
+function emptySite({ clusters }: Overview, site: SiteId): DryRun['refusal'] {
+  const known = sitesOf(clusters.flatMap(({ nodes }) => nodes))
+  if (known.includes(site)) return null
+  return { why: `no node is known at the preferred site ${site}`, remedy: `choose from: ${known.join(', ')}` }
 }
 
 /** The API of another member is often closed, so this takes only what every node knows of the others: their nodes, sites and masters. */
