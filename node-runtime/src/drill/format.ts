@@ -89,7 +89,7 @@ export const probeSchema = z.strictObject({ id: id.hash, height: id.count, at: t
 const eventSchema = z.strictObject({
   seq: id.count,
   at: time.pipe(id.unixMs),
-  event: z.looseObject({ event: z.string(), who: z.string(), why: z.string(), after: z.looseObject({}) }),
+  event: z.looseObject({ event: z.string(), who: z.string(), why: z.string() }),
   previous: id.hash,
   hash: id.hash,
 })

@@ -82,6 +82,7 @@ test(
     const { findings, results } = await host.report('crash-2027')
     expect(findings.clusters.map(({ away }) => away?.master)).toEqual(['c1-n2', 'c2-n2', 'c3-n1', 'c4-n1'])
     expect(findings.clusters.map(({ cause }) => cause).slice(0, 2)).toEqual(['refused', 'refused'])
+    expect(findings.untested).toContainEqual({ code: 'silence', names: ['c1', 'c2'] })
     expect(new Set(results.nodes.map(({ result }) => result)).size).toBe(1)
     await next(/^valid: report of drill[\s\S]*PASSED/)
     expect(printed).toEqual([])

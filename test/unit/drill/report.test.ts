@@ -103,6 +103,11 @@ test.each<[string, Change]>([
   expect(findingsOf(changed(change), proven)).toMatchObject({ verdict: 'failed', deviations: [{ code }] })
 })
 
+test('[DR6] a grant with evidence of an unknown form has no cause', () => {
+  const odd = changed(({ records }) => records[0].events.map(({ event }: { event: object }) => Object.assign(event, { evidence: { kind: 'claim' } })))
+  expect(findingsOf(odd, proven).clusters[0]!.cause).toBeNull()
+})
+
 test.each([
   ['unproven', 'record'],
   ['move-unproven', 'away'],

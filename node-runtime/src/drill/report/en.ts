@@ -49,6 +49,8 @@ const deviations: Readonly<Record<Deviation, (names: string) => string>> = {
 
 const untested: Readonly<Record<Untested, (names: string) => string>> = {
   crash: () => 'A crash. The masters have handed over as planned, and no host was stopped.',
+  silence: (names) =>
+    `A host that falls silent, which takes longer to notice. In ${names}, the master died on a host that still answered.`,
   'site-loss': () => 'The loss of a whole site.',
   'left-out': (names) => `The whole site: ${names} took no part, and stayed there.`,
   'still-running': (names) => `A longer absence of ${names}: running at the end of the time on the standbys.`,
@@ -117,20 +119,20 @@ export const en = {
     note: 'The objectives were stated before the drill: the first probes put their hash on the chain.',
   },
   outage: {
-    heads: ['Client of', 'Longest wait: leaving', 'on the standby', 'returning', 'Median wait'],
+    heads: ['Client of', 'Longest wait: leaving', 'away', 'returning', 'Median wait'],
     plot: (cluster: string, longest: string) => `Wait of the probes of ${cluster}; the longest was ${longest}`,
     note: (switching: string, holding: string) =>
       `One client for each cluster wrote probes through the nodes of that cluster, one after the other. It paused ${switching} between two, and ${holding} in the shaded time on the standbys. An outage can be longer than the wait by one pause.`,
   },
   probes: {
-    heads: ['Cluster', 'Acknowledged', 'On the standby', 'In the chain', 'Lost', 'Record'],
+    heads: ['Cluster', 'Acknowledged', 'While away', 'In the chain', 'Lost', 'Record'],
     note: 'The probes of a cluster are the versions of one record, and each names all before it by a hash. So the proof of that record shows that each has executed exactly once.',
   },
   masters: {
     heads: ['Cluster', 'When', 'Master', 'Epoch', 'Block', 'Probe'],
     before: 'before',
-    away: 'on the standby',
-    after: 'after the return',
+    away: 'during',
+    after: 'after',
   },
   timeline: {
     heads: ['Time (UTC)', 'Source', 'What', 'Hash of the event'],

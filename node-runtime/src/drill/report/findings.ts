@@ -1,9 +1,15 @@
 /** DR6: the verdict of a drill. It follows from the evidence alone, so `baton verify` derives it again. */
 import { brokenLink } from '@baton/shared/core/registry/event-chain'
 import { sha256 } from '@baton/shared/crypto/hash-node'
-import { type Switch, switchesIn } from '@baton/shared/insight/switches'
+import { z } from 'zod'
 import { type Cause, type ClusterRecord, EVENTS_MAX, type Evidence, isCause, type Step, stepOfKind } from '../format.ts'
 import type { Proven, ProvenCluster } from './proven.ts'
+
+/** A grant to another node. The evidence that an arbiter node reports may have any form (MJ1). */
+const takeoverSchema = z.object({
+  event: z.literal('granted'),
+  evidence: z.object({ given: z.object({ kind: z.enum(['refused', 'silence', 'resigned', 'ordered', 'planned', 'lost']) }) }),
+})
 
 export interface ClusterFindings extends ProvenCluster {
   readonly cluster: string
@@ -13,7 +19,7 @@ export interface ClusterFindings extends ProvenCluster {
   /** The longest wait of a probe. */
   readonly outageMs: number
   /** Why the master was replaced first, as the arbiter has recorded it. */
-  readonly cause: Switch['cause'] | null
+  readonly cause: z.infer<typeof takeoverSchema>['evidence']['given']['kind'] | null
 }
 
 export interface Finding<Code> {
@@ -61,13 +67,13 @@ function clusterFindings(
   proven: ProvenCluster,
 ): ClusterFindings {
   const { executed } = proven
-  const switches = switchesIn((events ?? []).toReversed())
+  const [takeover] = (events ?? []).flatMap(({ event }) => takeoverSchema.safeParse(event).data ?? [])
   return {
     cluster,
     acknowledged: probes.length,
     lost: executed === null ? null : probes.slice(executed).map(({ id }) => id),
     outageMs: probes.reduce((longest, { ms }) => Math.max(longest, ms), unanswered?.ms ?? 0),
-    cause: switches.findLast(({ cause }) => cause !== 'own')?.cause ?? null,
+    cause: takeover?.evidence.given.kind ?? null,
     ...proven,
   }
 }
@@ -108,6 +114,7 @@ function untestedIn({ plan, steps, records, results }: Evidence, clusters: reado
   const only = (condition: boolean) => (condition ? always : [])
   return found({
     crash: only(crash === null),
+    silence: clusters.filter(({ cause }) => cause === 'refused').map(({ cluster }) => cluster),
     'site-loss': only(site === null),
     'left-out': leftOut,
     'still-running': stepOfKind(steps, 'held')?.nodes ?? [],
