@@ -1,8 +1,12 @@
-/** Drills of other kinds of clusters: with an engine, and with their own arbiter. */
+/** Drills of other kinds of clusters: with an engine, with their own arbiter, and of a member that genesis does not have. */
 import { appendFileSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { exportPrivateJwk } from '@baton/shared/crypto/keys'
+import { signStatement } from '@baton/shared/crypto/statements'
+import type { ClusterId, UnixMs } from '@baton/shared/ids'
 import { expect, onTestFinished, test } from 'vitest'
+import { loadKey } from '../../../node-runtime/src/identity/load-key.ts'
+import { decideChange, untilStanding } from '../../../node-runtime/src/local-network/members.ts'
 import type { NetworkFiles } from '../../../node-runtime/src/network/init.ts'
 import { DrillHost } from '../../support/e2e/drill.ts'
 import { E2eNetwork, type E2eOptions } from '../../support/e2e/network.ts'
@@ -77,5 +81,49 @@ test(
       clusters: [{ lost: [], after: { master: expect.stringMatching(/n[13]/) } }],
     })
     expect(findings.untested).toContainEqual({ code: 'no-events', names: ['c1'] })
+  },
+)
+
+test(
+  '[DR1, DR6] a newcomer is drilled as an observer and as a voter, and a report verifies across a change',
+  TIMEOUT,
+  async () => {
+    const { network, host } = await started({ clusters: [2] })
+    const cluster = 'c2' as ClusterId
+    const client = network.client(['c1-n1', 'c1-n2'])
+    const newcomer = { cluster, nodes: 2, preset: 'wan', policy: { settleTimeMs: 1_000 } } as const
+    const { member, nodes, nodeKeys, ownerKeyFile } = await network.newcomer(newcomer)
+    await decideChange(network.files, client, { kind: 'admit', member })
+    for (const { node } of nodes) network.start(node)
+    const times = { issuedAt: Date.now() as UnixMs, expiresAt: (Date.now() + 3_600_000) as UnixMs }
+    const token = {
+      network: network.files.genesis.network,
+      cluster,
+      name: 'Bob',
+      role: 'operator',
+      id: 'bob',
+      ...times,
+    } as const
+    writeFileSync(
+      host.at('c2.token'),
+      await signStatement('operatorToken', token, (await loadKey(ownerKeyFile)).privateKey),
+    )
+    const typed = async (line: string) => (await host.type(line).ended).output
+    const drill = `baton drill c2 --token c2.token --key ${ownerKeyFile} --hold 1s`
+    await expect.poll(() => typed(`${drill} --dry-run`), { timeout: 90_000, interval: 1_000 }).toContain('could begin')
+    expect(await typed(`${drill} --out observer`)).toContain('PASSED')
+    expect((await host.report('observer')).findings.untested).toContainEqual({ code: 'no-vote', names: ['c2'] })
+
+    const across = host.type('baton drill c1 --token c1.token --key ann.key.json --max-outage 1m --out across')
+    await across.says(/carry the load/)
+    await decideChange(network.files, client, { kind: 'promote', cluster, nodeKeys })
+    await untilStanding(client, cluster, 'voter')
+    process.kill(across.pid, 'SIGTERM')
+    expect((await across.ended).output).toMatch(/INTERRUPTED[\s\S]*c1-n1 > c1-n2 > c1-n1/)
+    expect(await typed(`${drill} --out voter`)).toMatch(/PASSED[\s\S]*c2-n1 > c2-n2 > c2-n1[\s\S]*a key of c2/)
+
+    await Promise.all(network.nodes.map((node) => node.kill()))
+    for (const folder of ['observer', 'across', 'voter'])
+      expect(await typed(`baton verify ${folder}/report.json`)).toMatch(/^valid/)
   },
 )

@@ -8,6 +8,8 @@ import { describeReport } from '../../../node-runtime/src/drill/report/terminal.
 import { jsonIn } from '../../../node-runtime/src/text/json-in.ts'
 import { sampleDrill, sampleKey } from '../../support/samples/drill.ts'
 
+const HEAD_CHARACTERS = 300
+
 const { genesis, report: text } = sampleDrill()
 const { format: _, signature: __, ...report } = JSON.parse(text)
 const [record] = report.records
@@ -15,14 +17,19 @@ const pair = await sampleKey()
 
 export const WORDS = ['null', '1.5', '"granted"', '"evidence":', '"outageMs":', '"whole"', '[]', '{}']
 
-/** The proofs are most of a report, and no change of them is valid. */
+/** A whole report is too long for the fuzzer, so an input is its beginning, or one of its parts. */
 export function seeds() {
   const { steps, results, findings } = report
-  return [text, JSON.stringify({ steps, results, findings, record: { events: record.events, unanswered: null } })]
+  const events = record.events
+    .filter(({ event }: { event: { event: string } }) => event.event === 'granted')
+    .slice(0, 1)
+  const parts = [{ steps }, { results }, { findings }, { record: { events, unanswered: { at: 1, ms: 1 } } }]
+  return [text.slice(0, HEAD_CHARACTERS), ...parts.map((part) => JSON.stringify({ record: {}, ...part }))]
 }
 
 export async function check(input: Buffer): Promise<void> {
-  if (await isValid(input)) assert.equal(input.toString(), text)
+  const file = Buffer.concat([input, toUtf8(text.slice(HEAD_CHARACTERS))])
+  if (await isValid(file)) assert.equal(file.toString(), text)
   const parts = jsonIn(input.toString()) as { record?: object } | null
   if (parts?.record === undefined) return
   await isValid(toUtf8(await signedJson({ ...report, ...parts, records: [{ ...record, ...parts.record }] }, pair)))

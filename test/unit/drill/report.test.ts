@@ -104,7 +104,9 @@ test.each<[string, Change]>([
 })
 
 test('[DR6] a grant with evidence of an unknown form has no cause', () => {
-  const odd = changed(({ records }) => records[0].events.map(({ event }: { event: object }) => Object.assign(event, { evidence: { kind: 'claim' } })))
+  const odd = changed(({ records }) =>
+    records[0].events.map(({ event }: { event: object }) => Object.assign(event, { evidence: { kind: 'claim' } })),
+  )
   expect(findingsOf(odd, proven).clusters[0]!.cause).toBeNull()
 })
 

@@ -8,7 +8,9 @@ import type { Proven, ProvenCluster } from './proven.ts'
 /** A grant to another node. The evidence that an arbiter node reports may have any form (MJ1). */
 const takeoverSchema = z.object({
   event: z.literal('granted'),
-  evidence: z.object({ given: z.object({ kind: z.enum(['refused', 'silence', 'resigned', 'ordered', 'planned', 'lost']) }) }),
+  evidence: z.object({
+    given: z.object({ kind: z.enum(['refused', 'silence', 'resigned', 'ordered', 'planned', 'lost']) }),
+  }),
 })
 
 export interface ClusterFindings extends ProvenCluster {
