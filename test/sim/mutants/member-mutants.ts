@@ -1,14 +1,14 @@
 /** Defects of changes of the members. */
 import { type Mutant, mutant } from './mutant.ts'
 
-const VOTERS = 'node/voters.ts'
+const LIST = 'shared/src/core/members/member-list.ts'
 const SET_NOW = 'setAt(state.chain.members, tipHeight(state) + 1)'
 const STANDING_NOW = 'standingAt(state.chain.members, cluster, tipHeight(state) + 1)'
 
 /** The node takes voters and its own standing from the set of another height. */
 function shifted(name: string, what: string, height: string): Mutant {
   const patches = [SET_NOW, STANDING_NOW].map((find) => ({
-    file: `shared/src/core/${VOTERS}`,
+    file: 'shared/src/core/node/voters.ts',
     find,
     replace: find.replace('tipHeight(state) + 1', height),
   }))
@@ -22,19 +22,21 @@ const DEFECTS: readonly Mutant[] = [
     'the new voters already decide the height before their first',
     'tipHeight(state) + 2',
   ),
-  mutant(
-    'change-in-force-late',
-    'the ledger puts a change in force three heights after its block, and all nodes agree on that',
-    'members/member-list.ts',
-    'export const CHANGE_DELAY = 2',
-    'export const CHANGE_DELAY = 3',
-  ),
+  {
+    name: 'change-in-force-late',
+    what: 'the ledger announces a change and puts it in force one height late, and all nodes agree on that',
+    patches: [
+      { file: LIST, find: 'CHANGE_DELAY = 2', replace: 'CHANGE_DELAY = 3' },
+      { file: LIST, find: 'last?.height === height - 1', replace: 'last?.height === height - 2' },
+    ],
+  },
   mutant(
     'observers-vote',
     'consensus counts observers like voters',
     'node/heights/height.ts',
     'clusters: votersNow(state),',
     'clusters: membersNow(state).toSorted(),',
+    { focus: ['voteWithoutSeat', 'missChanges'], network: [3, 1] },
   ),
   mutant(
     'horizon-by-observers',
@@ -58,6 +60,7 @@ const DEFECTS: readonly Mutant[] = [
     'audit/missed-votes.ts',
     'const voters = votersAt(state.members, height)',
     'const voters = votersAt(state.members, 1)',
+    { focus: ['missChanges'], network: [4, 1], loadEveryMs: 20 },
   ),
   {
     ...mutant(

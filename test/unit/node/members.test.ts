@@ -1,11 +1,13 @@
 /** Observers, and clusters that begin or end to vote. The invariants of the world check every act against the voters of its height. */
+import { buildProposal } from '@baton/shared/core/ledger/blocks/build-proposal'
 import { isLeading, tipHeight } from '@baton/shared/core/node/state'
 import { hasLeft } from '@baton/shared/core/node/voters'
-import type { ClusterId, Height } from '@baton/shared/ids'
+import { sha256 } from '@baton/shared/crypto/hash-node'
+import type { ClusterId, Height, Round } from '@baton/shared/ids'
 import { expect, test } from 'vitest'
 import { admit, changingWorld, eject, executes, makes, promote, reaches } from '../../support/world/changing.ts'
 import { describeWorld, violations } from '../../support/world/checks.ts'
-import { blockOf } from '../../support/world/decoded.ts'
+import { blockOf, certificateIn } from '../../support/world/decoded.ts'
 import { clusterRecovers, loseDisks } from '../../support/world/lost-disks.ts'
 import {
   actsUnder,
@@ -16,6 +18,7 @@ import {
   startCluster,
 } from '../../support/world/recovering.ts'
 import { epochOf, submitsUntilAcknowledged, syncSetOf } from '../../support/world/settled.ts'
+import { factsOfProposed } from '../../support/world/verification.ts'
 import type { World } from '../../support/world/world.ts'
 
 /** The heights of the acts in the log of a cluster's master, under any epoch. */
@@ -50,6 +53,30 @@ test('[MB21] an observer is not missed, and replaces no voter', () => {
   killCluster(world, 'c3')
   expect(stalls(world)).toBe(true)
   allIsWell(world)
+})
+
+test('[MB21] a voter neither keeps the block of an observer, nor waits for one', () => {
+  const world = changingWorld({ heartbeatBlockMs: 1_000 })
+  makes(world, admit('c5'))
+  world.run(100)
+  const [voter, { node: from, cluster, state }] = [world.masterOf('c1')!, world.masterOf('c5')!]
+  const { chain, peers } = voter.state
+  const lastCommit = certificateIn(voter.store.block(chain.tip.height)!.certificate)
+  const input = { proposer: 'c2' as ClusterId, time: chain.tip.time, transactions: [], masterships: [], lastCommit }
+  const { block } = buildProposal(chain, input, { hash: sha256, reader: voter.store })
+  const act = { cluster, ...state.guard.token, height: block.header.height, round: 0 as Round, validRound: -1 }
+  const proposal = { ...act, block: block.hash, signature: new Uint8Array(64) }
+  voter.feed({
+    kind: 'proposal',
+    from,
+    proposal,
+    block,
+    facts: factsOfProposed(block, voter.state, world.signer),
+    clock: 0,
+  })
+  voter.feed({ kind: 'arriving', peer: from, lane: 'chain' })
+  world.run(1)
+  expect([voter.state.log.bodies.size, voter.state.peers.delays]).toEqual([0, peers.delays])
 })
 
 test.each(['lives', 'is killed'])('[MB20] a newcomer votes from its first height on, while its master %s', (master) => {

@@ -7,7 +7,7 @@ import { awaitsFallback, mayFallBack, missingLogs } from '@baton/shared/core/nod
 import { unheardNodes } from '@baton/shared/core/node/restart/known-nodes'
 import { silentClusters } from '@baton/shared/core/node/restart/master'
 import type { NodeState } from '@baton/shared/core/node/state'
-import { votersNow } from '@baton/shared/core/node/voters'
+import { isVoter, votersNow } from '@baton/shared/core/node/voters'
 import { patienceMs } from '@baton/shared/core/waits'
 import type { Instant, NodeId } from '@baton/shared/ids'
 import type { Wait } from '@baton/shared/protocol/wait'
@@ -86,7 +86,7 @@ function ofRecovery(
     ...forNodes('recovery', state, missingLogs(state)),
     ...(horizon === null ? {} : { height: horizon + 1 }),
     ...(awaitsFallback(state, now) ? { fallbackMs: Math.max(0, Math.ceil(leftMs)) } : {}),
-    ...(faultsTolerated(votersNow(state).length) === 0 ? { isNeeded: true } : {}),
+    ...(isVoter(state) && faultsTolerated(votersNow(state).length) === 0 ? { isNeeded: true } : {}),
   }
 }
 

@@ -3,6 +3,7 @@
 import type { ClusterId, NodeId } from '../../../ids.ts'
 import { type CurrentStep, sendTo, setPeers } from '../current-step.ts'
 import { isLeading, tipHeight } from '../state.ts'
+import { votersNow } from '../voters.ts'
 import { clusterLedBy, foreignMasters } from './masters.ts'
 
 /** A master repeats `delayed` after so many heartbeat intervals. */
@@ -26,10 +27,10 @@ export function receiveDelayed(step: CurrentStep, from: NodeId, height: number):
   if (cluster !== null && height >= tipHeight(step.state)) noteDelay(step, cluster)
 }
 
-/** Pieces of a proposal keep arriving from this node. */
+/** Pieces of a proposal keep arriving from this node. No time limit waits for an observer (MB21). */
 export function noteArrivingProposal(step: CurrentStep, from: NodeId): void {
   const cluster = clusterLedBy(step.state, from)
-  if (cluster === null) return
+  if (cluster === null || !votersNow(step.state).includes(cluster)) return
   setPeers(step, { delays: { ...step.state.peers.delays, arrivingAt: step.context.now } })
   noteDelay(step, cluster)
   noteOwnDelay(step)

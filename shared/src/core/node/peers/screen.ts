@@ -8,6 +8,7 @@ import { entryOf } from '../../ledger/blocks/tokens.ts'
 import { reject } from '../../step.ts'
 import { type CurrentStep, sendTo } from '../current-step.ts'
 import { isLeading, type NodeState } from '../state.ts'
+import { mayVoteAt } from '../voters.ts'
 import { supersededOf } from './superseded.ts'
 
 /**
@@ -83,9 +84,13 @@ export function screenVote(step: CurrentStep, from: NodeId, vote: Vote, verified
   return counts
 }
 
-/** Proposals count only under the highest known token of their cluster. */
+/** Proposals count only under the highest known token of their cluster. The block of an observer is not even judged (MB21). */
 export function screenProposal(step: CurrentStep, from: NodeId, proposal: Proposal): boolean {
   if (!isLeading(step.state)) return false
+  if (!mayVoteAt(step.state, proposal.cluster, proposal.height)) {
+    reject(step, { code: 'PEER_UNEXPECTED', why: `${proposal.cluster} has no vote at height ${proposal.height}` })
+    return false
+  }
   const known = step.state.peers.masterships.get(proposal.cluster)
   if (known !== undefined && sameToken(proposal, known)) return true
   answerLower(step, from, proposal)
