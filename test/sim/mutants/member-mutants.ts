@@ -1,4 +1,5 @@
 /** Defects of changes of the members. */
+import { admit, eject, promote } from '../../support/world/plan.ts'
 import { type Mutant, mutant } from './mutant.ts'
 
 const LIST = 'shared/src/core/members/member-list.ts'
@@ -36,7 +37,7 @@ const DEFECTS: readonly Mutant[] = [
     'node/heights/height.ts',
     'clusters: votersNow(state),',
     'clusters: membersNow(state).toSorted(),',
-    { focus: ['voteWithoutSeat', 'missChanges'], network: [3, 1] },
+    { focus: ['voteWithoutSeat', 'missChanges'], network: [3, 1], plan: [admit('c4')] },
   ),
   mutant(
     'horizon-by-observers',
@@ -44,15 +45,7 @@ const DEFECTS: readonly Mutant[] = [
     'node/recovery/recovery.ts',
     'isQuorumOf(votersOf(state, (height + 1) as Height), acks)',
     '3 * acks.size > 2 * votersOf(state, (height + 1) as Height).length',
-    { focus: ['forgetSyncSet', 'hideSyncSet'], network: [4, 3], safetyMs: 16_000 },
-  ),
-  mutant(
-    'observer-recovers-unfenced',
-    "an observer's recovery ends although no block names its token",
-    'node/recovery/ending.ts',
-    ' && isFenced(recovery))',
-    ')',
-    { focus: ['loseEveryDisk', 'hideSyncSet', 'cut'], network: [2, 3], safetyMs: 16_000 },
+    { focus: ['forgetSyncSet', 'hideSyncSet'], network: [4, 3], safetyMs: 16_000, plan: [admit('c5')] },
   ),
   mutant(
     'audit-by-the-founders',
@@ -60,7 +53,7 @@ const DEFECTS: readonly Mutant[] = [
     'audit/missed-votes.ts',
     'const voters = votersAt(state.members, height)',
     'const voters = votersAt(state.members, 1)',
-    { focus: ['missChanges'], network: [4, 1], loadEveryMs: 20 },
+    { focus: ['missChanges'], network: [4, 1], loadEveryMs: 20, plan: [admit('c5'), promote('c5'), eject('c2')] },
   ),
   {
     ...mutant(
@@ -69,7 +62,7 @@ const DEFECTS: readonly Mutant[] = [
       'node/restart/master.ts',
       '  startCatchUp(step, highestPeerHeight(state))\n',
       '',
-      { focus: ['missChanges', 'powerCut'], network: [4, 1], safetyMs: 16_000 },
+      { focus: ['missChanges'], network: [5, 1], safetyMs: 4_000, plan: [eject('c2'), eject('c3')] },
     ),
     stalls: true,
   },

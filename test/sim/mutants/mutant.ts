@@ -1,3 +1,4 @@
+import type { PlannedChange } from '../../support/world/plan.ts'
 import type { FaultKind } from '../faults/kinds.ts'
 import type { Patch } from '../jobs/bundle.ts'
 
@@ -30,6 +31,8 @@ export interface Wanted {
   readonly appendEntries?: number
   /** For defects that show only with foreign engines, or only without. */
   readonly engines?: boolean
+  /** For defects that show only after certain changes of the members. */
+  readonly plan?: readonly PlannedChange[]
 }
 
 export function mutant(

@@ -8,13 +8,8 @@ import type { RunSpec } from './spec.ts'
 const CLUSTERS_MAX = 8
 const NEWCOMERS_MAX = 3
 
-type Changing = Pick<
-  RunSpec,
-  'changes' | 'changeEveryMs' | 'lyingNewcomer' | 'rules2From' | 'rules3' | 'switchesPerHour'
->
-
 /** The lying clusters of the spec stay within f at every height. */
-export function drawChanges(random: Random, spec: RunSpec): Changing {
+export function drawChanges(random: Random, spec: RunSpec): Pick<RunSpec, 'changes' | 'lyingNewcomer'> {
   const { clusters, traitors } = spec
   const lyingNewcomer = random.chance(0.15) ? random.pick(['wrongResults', 'slanders', 'equivocates'] as const) : null
   const liars = [...traitors.map((_, n) => `c${clusters - n}`), ...(lyingNewcomer === null ? [] : [`c${clusters + 1}`])]
@@ -25,15 +20,7 @@ export function drawChanges(random: Random, spec: RunSpec): Changing {
     )
     changes.push(random.pick(bearable))
   }
-  return {
-    changes,
-    changeEveryMs: random.pick([0, 300, 1_500]),
-    ...(lyingNewcomer === null ? {} : { lyingNewcomer }),
-    rules2From: spec.rules2From ?? 1,
-    rules3: true,
-    // An admission carries the newcomer's policy, which must be a valid one.
-    switchesPerHour: Math.min(spec.switchesPerHour, 3_600),
-  }
+  return lyingNewcomer === null ? { changes } : { changes, lyingNewcomer }
 }
 
 /** What can follow these changes. A change that is listed more often is drawn more often. */

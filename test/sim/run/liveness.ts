@@ -260,9 +260,9 @@ function heightsOf(world: World, clusters: readonly string[]): ReadonlyMap<strin
   return new Map(clusters.map((cluster) => [cluster, heightOf(cluster)]))
 }
 
-/** Voters and observers. */
-function clustersOf(world: World): readonly ClusterId[] {
-  return world.watch.voters.newest.present
+/** Voters and observers, and a leaving voter whose last height is not decided yet. */
+function clustersOf({ watch: { voters } }: World): readonly ClusterId[] {
+  return [...new Set([...voters.at(voters.tip + 1), ...voters.newest.present])]
 }
 
 /** The voters of the next height, and of those after it. */

@@ -1,5 +1,6 @@
 /** Command line changes to a drawn spec. They are used to shrink and replay a failing seed. */
 import { faultsTolerated } from '@baton/shared/core/ledger/types'
+import type { PlannedChange } from '../../support/world/plan.ts'
 import { FAULT_KINDS, type FaultKind } from '../faults/kinds.ts'
 import { SIGNS_EVERY_MS } from './aim.ts'
 import { changesMembers, drawSpec, type RunSpec, withChanges } from './spec.ts'
@@ -21,6 +22,8 @@ export interface Overrides {
   readonly engines?: boolean
   /** Whether the members change; default: as drawn, but not with `focus`. */
   readonly changes?: boolean
+  /** Instead of drawn changes. Use it with `focus`, so that no cluster lies. */
+  readonly plan?: readonly PlannedChange[]
   readonly traitors?: RunSpec['traitors']
   readonly liveness?: boolean
   readonly real?: boolean
@@ -28,7 +31,7 @@ export interface Overrides {
 
 export function specOf(seed: number, overrides: Overrides = {}): RunSpec {
   const drawn = drawSpec(seed)
-  const { without = [], focus, network, engines, changes, ...rest } = overrides
+  const { without = [], focus, network, engines, changes, plan, ...rest } = overrides
   const rates =
     focus === undefined ? drawn.faults : Object.fromEntries(focus.map((kind) => [kind, FAULT_KINDS[kind].weight * 6]))
   const faults = Object.fromEntries(Object.entries(rates).filter(([kind]) => !without.includes(kind))) as Partial<
@@ -56,7 +59,7 @@ export function specOf(seed: number, overrides: Overrides = {}): RunSpec {
     faults,
   }
   const isChanging = changes ?? (focus === undefined && changesMembers(seed))
-  return isChanging && !without.includes(CHANGES) ? withChanges(spec) : spec
+  return isChanging && !without.includes(CHANGES) ? withChanges(spec, plan) : spec
 }
 
 /** The command that reproduces the same run. */

@@ -95,8 +95,17 @@ export function changesMembers(seed: number): boolean {
   return new Random(seed * 1_024 + STREAM.changing).chance(0.5)
 }
 
-export function withChanges(spec: RunSpec): RunSpec {
-  return { ...spec, ...drawChanges(new Random(spec.seed * 1_024 + STREAM.changes), spec) }
+export function withChanges(spec: RunSpec, plan?: readonly PlannedChange[]): RunSpec {
+  const random = new Random(spec.seed * 1_024 + STREAM.changes)
+  return {
+    ...spec,
+    ...(plan === undefined ? drawChanges(random, spec) : { changes: plan }),
+    changeEveryMs: random.pick([0, 300, 1_500]),
+    rules2From: spec.rules2From ?? 1,
+    rules3: true,
+    // An admission carries the newcomer's policy, which must be a valid one.
+    switchesPerHour: Math.min(spec.switchesPerHour, 3_600),
+  }
 }
 
 function drawOn(seed: number, network: Partial<Pick<RunSpec, 'clusters' | 'nodes'>>): RunSpec {

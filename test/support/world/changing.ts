@@ -4,12 +4,8 @@ import { expect } from 'vitest'
 import { describeWorld } from './checks.ts'
 import { smallWorld } from './lost-disks.ts'
 import type { WorldOptions } from './network.ts'
-import type { PlannedChange } from './plan.ts'
+import { admit, type PlannedChange } from './plan.ts'
 import type { World } from './world.ts'
-
-export const admit = (cluster: string): PlannedChange => ({ kind: 'admit', cluster })
-export const promote = (cluster: string): PlannedChange => ({ kind: 'promote', cluster })
-export const eject = (cluster: string): PlannedChange => ({ kind: 'ejected', cluster })
 
 /** Four founders and the hosts of the newcomer c5, which is not admitted yet. */
 export function changingWorld(options: Partial<WorldOptions> = {}): World {

@@ -6,6 +6,10 @@ export type PlannedChange =
   | { readonly kind: 'admit' | 'promote' | 'leaves' | 'ejected'; readonly cluster: string }
   | { readonly kind: 'policy'; readonly heartbeatBlockMs: number }
 
+export const admit = (cluster: string): PlannedChange => ({ kind: 'admit', cluster })
+export const promote = (cluster: string): PlannedChange => ({ kind: 'promote', cluster })
+export const eject = (cluster: string): PlannedChange => ({ kind: 'ejected', cluster })
+
 export interface Plan {
   /** The number of founders. Newcomers have the next numbers. */
   readonly clusters: number

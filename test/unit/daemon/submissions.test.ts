@@ -14,7 +14,8 @@ import { Mempool } from '../../../node-runtime/src/daemon/transactions/mempool.t
 import { Submissions } from '../../../node-runtime/src/daemon/transactions/submissions.ts'
 import { MemoryStore } from '../../support/memory-store.ts'
 import { OUTSIDER } from '../../support/samples/fixed-network.ts'
-import { admit, changingWorld, eject, makes } from '../../support/world/changing.ts'
+import { changingWorld, makes } from '../../support/world/changing.ts'
+import { admit, eject } from '../../support/world/plan.ts'
 import { settledWorld } from '../../support/world/settled.ts'
 
 const world = settledWorld()

@@ -5,10 +5,11 @@ import { hasLeft } from '@baton/shared/core/node/voters'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { ClusterId, Height, Round } from '@baton/shared/ids'
 import { expect, test } from 'vitest'
-import { admit, changingWorld, eject, executes, makes, promote, reaches } from '../../support/world/changing.ts'
+import { changingWorld, executes, makes, reaches } from '../../support/world/changing.ts'
 import { describeWorld, violations } from '../../support/world/checks.ts'
 import { blockOf, certificateIn } from '../../support/world/decoded.ts'
 import { clusterRecovers, loseDisks } from '../../support/world/lost-disks.ts'
+import { admit, eject, promote } from '../../support/world/plan.ts'
 import {
   actsUnder,
   allIsWell,
@@ -138,6 +139,27 @@ test('[MB23] an observer recovers by a block that names its token, and keeps tha
   expect(state.chain.nextTokens.entries.at(-1)).toMatchObject(row)
   expect(Math.min(...actsOf(world, 'c5'))).toBe(from)
   allIsWell(world)
+})
+
+test('[MB23] the recovery of an observer outlasts H + 1 if the proposers up to there did not know of it', () => {
+  const world = changingWorld({ clusters: 7, nodes: 1, changes: [admit('c8')], heartbeatBlockMs: 60_000 })
+  const from = executes(world, admit('c8'))
+  while (world.watch.voters.tip < from) submitsUntilAcknowledged(world, 1)
+  world.run(1_000)
+  const horizon = world.watch.voters.tip + 1
+  for (const height of [horizon, horizon + 1]) {
+    const unaware = `c${(height % 7) + 1}-n1`
+    world.cut(unaware, 'c8-n1')
+    world.cutEdge(unaware)
+  }
+  loseDisks(world, 'c8')
+  const host = clusterRecovers(world, 'c8')
+  expect(world.run(1_000, () => host.state.recovery?.horizon !== null)).toBe(true)
+  while (world.watch.voters.tip <= horizon) submitsUntilAcknowledged(world, 1)
+  recoveryEnds(world, host)
+  expect(eventsOf(host, 'recovery-horizon')).toMatchObject([{ height: horizon }])
+  expect(eventsOf(host, 'recovery-ended')).toMatchObject([{ height: horizon + 2 }])
+  expect(violations(world)).toEqual([])
 })
 
 test('[MB23] the acknowledgement of an observer does not end the recovery of a voter', () => {
