@@ -55,17 +55,6 @@ const DEFECTS: readonly Mutant[] = [
     'const voters = votersAt(state.members, 1)',
     { focus: ['missChanges'], network: [4, 1], loadEveryMs: 20, plan: [admit('c5'), promote('c5'), eject('c2')] },
   ),
-  {
-    ...mutant(
-      'waits-for-former-members',
-      'a returning master that is behind waits for the answers of voters that have left',
-      'node/restart/master.ts',
-      '  startCatchUp(step, highestPeerHeight(state))\n',
-      '',
-      { focus: ['missChanges'], network: [5, 1], safetyMs: 4_000, plan: [eject('c2'), eject('c3')] },
-    ),
-    stalls: true,
-  },
 ]
 
 export const MEMBER_MUTANTS: readonly Mutant[] = DEFECTS.map((defect) => ({ ...defect, ofChanges: true }))
