@@ -3,6 +3,7 @@ import { sha256 } from '@baton/shared/crypto/hash-node'
 import { BatonError } from '@baton/shared/errors'
 import type { Genesis } from '@baton/shared/genesis'
 import { genesisHash } from '@baton/shared/genesis-schema'
+import * as id from '@baton/shared/id-schemas'
 import { LIMITS } from '@baton/shared/limits'
 import { z } from 'zod'
 import { AuthorityHttp } from '../http/authority-http.ts'
@@ -76,12 +77,21 @@ function clockFinding({ now }: Health, here: number): Finding {
   return { what: 'clock', ok: false, detail: `${detail}: correct the clock that is wrong (\`timedatectl\`)` }
 }
 
-/** Each registry is an object of its own, and so is the directory. */
-async function registries(http: AuthorityHttp, { network, clusters }: Genesis): Promise<readonly Finding[]> {
-  const base = `/v1/networks/${network}`
-  const directory = await asked(http.ask(z.unknown(), `${base}/masters`))
+const listed = z
+  .array(z.object({ cluster: id.clusterId }))
+  .max(LIMITS.clusters)
+  .default([])
+const listedSchema = z.object({ masters: listed, former: listed })
+
+/** Each registry is an object of its own, and so is the directory, which names newcomers and former members. */
+async function registries(http: AuthorityHttp, genesis: Genesis): Promise<readonly Finding[]> {
+  const base = `/v1/networks/${genesis.network}`
+  const directory = await asked(http.ask(listedSchema, `${base}/masters`))
+  const { masters, former } = directory instanceof BatonError ? listedSchema.parse({}) : directory
+  const named = new Set([...genesis.clusters, ...masters].map(({ cluster }) => cluster))
+  const clusters = [...named].filter((name) => !former.some(({ cluster }) => cluster === name))
   const silent: string[] = []
-  const waiting = clusters.map(({ cluster }) => cluster)
+  const waiting = [...clusters]
   const worker = async () => {
     for (let cluster = waiting.pop(); cluster !== undefined; cluster = waiting.pop()) {
       const answer = await asked(http.ask(z.unknown(), `${base}/clusters/${cluster}`))

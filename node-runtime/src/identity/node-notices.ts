@@ -46,6 +46,7 @@ export class NodeNotices {
   readonly #known = new Map<Jws, ClusterId>()
   /** By number, without gaps. */
   readonly #changes: Jws[] = []
+  readonly #lines: Jws[] = []
   readonly #book: NoticeBook
 
   /** @throws BatonError STORAGE_FAILED */
@@ -87,6 +88,11 @@ export class NodeNotices {
   /** What a process lacks that has `known` changes of the members: all notices of owners, and as many proofs as fit one message. */
   after(known: number): readonly Jws[] {
     return [...this.all(), ...pageOfChanges(this.#changes.slice(known))]
+  }
+
+  /** Notices and proofs in the order of their arrival, in which each verifies after those before it. */
+  inOrder(): readonly Jws[] {
+    return this.#lines
   }
 
   /** The notices of owners. */
@@ -131,6 +137,7 @@ export class NodeNotices {
 
   #add({ statement, notice }: VerifiedNotice): void {
     this.#book.add(notice)
+    this.#lines.push(statement)
     if (notice.kind !== 'change') this.#known.set(statement, notice.payload.cluster)
     else if (this.#book.provenChanges > this.#changes.length) this.#changes.push(statement)
   }

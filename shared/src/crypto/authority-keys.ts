@@ -29,28 +29,28 @@ export interface Trust extends Pick<Genesis, 'network' | 'authorityKeys'> {
 }
 
 /**
- * Applies changes of the authority's keys to `genesis`, which may already include rotated owner keys. `changes` are
+ * Applies changes of the authority's keys to `before`, which may already include rotated owner keys. `changes` are
  * verified. A change takes effect when the owners of more than two thirds of the voters have signed the same one and it
  * names every earlier key. The highest number wins. Each change names the set of voters that it is for, so no later change
  * of the members makes it fail or succeed (MB44).
  */
-export function trustAfter(genesis: Trust, changes: readonly AuthorityKeys[]): Trust {
+export function trustAfter(before: Trust, changes: readonly AuthorityKeys[]): Trust {
   const votes = new Map<string, { readonly change: AuthorityKeys; readonly owners: Set<string> }>()
   for (const change of changes) {
     const content = contentOf(change)
     const known = votes.get(content) ?? { change, owners: new Set<string>() }
-    if (votersFor(genesis, change).includes(change.cluster)) known.owners.add(change.cluster)
+    if (votersFor(before, change).includes(change.cluster)) known.owners.add(change.cluster)
     votes.set(content, known)
   }
   const agreed = [...votes.values()]
-    .filter(({ change, owners }) => 3 * owners.size > 2 * votersFor(genesis, change).length)
+    .filter(({ change, owners }) => 3 * owners.size > 2 * votersFor(before, change).length)
     .map(({ change }) => change)
     .sort((a, b) => a.sequence - b.sequence)
-  let trust: Trust = genesis
+  let trust: Trust = before
   for (const { keys, retired, members = 0 } of agreed) {
     const named = new Set<PublicKey>([...keys, ...retired.map(({ key }) => key)])
-    const later = keysAfter(genesis, members)
-    const owners = new Set(genesis.clusters.flatMap(({ ownerKeys }) => ownerKeys.filter((key) => !later.has(key))))
+    const later = keysAfter(before, members)
+    const owners = new Set(before.clusters.flatMap(({ ownerKeys }) => ownerKeys.filter((key) => !later.has(key))))
     const complete = knownKeys(trust).every((key) => named.has(key))
     // An authority that owns a cluster could admit nodes (ID4).
     if (complete && ![...named].some((key) => owners.has(key))) trust = { ...trust, authorityKeys: keys, retired }

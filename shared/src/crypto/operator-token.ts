@@ -1,4 +1,5 @@
 /** ID7: identifies operators and checks their roles. There are no accounts: the owner's signature on the token is enough. */
+import { clusterOf } from '../genesis-schema.ts'
 import type { ClusterId, Jws, UnixMs } from '../ids.ts'
 import { failure, type Result, success } from '../result.ts'
 import type { Trust } from './authority-keys.ts'
@@ -13,7 +14,7 @@ import { peekStatement, verifySigned } from './statements.ts'
  * not check revocation, which only the authority can.
  */
 export async function verifyOperatorToken(
-  genesis: Trust,
+  trust: Trust,
   cluster: ClusterId | null,
   jws: string,
   now: UnixMs,
@@ -21,16 +22,16 @@ export async function verifyOperatorToken(
   const read = peekStatement('operatorToken', jws)
   if (!read.ok) return failure('UNAUTHENTICATED', read.why)
   const { payload } = read
-  if (payload.network !== genesis.network) {
-    return failure('UNAUTHENTICATED', `the operator token is for network ${payload.network}, not ${genesis.network}`)
+  if (payload.network !== trust.network) {
+    return failure('UNAUTHENTICATED', `the operator token is for network ${payload.network}, not ${trust.network}`)
   }
-  const owned = genesis.clusters.find((candidate) => candidate.cluster === payload.cluster)
-  if (owned === undefined) return failure('UNAUTHENTICATED', whyUnknown(payload.cluster))
+  const owned = clusterOf(trust, payload.cluster)
+  if (owned === null) return failure('UNAUTHENTICATED', whyUnknown(payload.cluster))
   const verified = await verifySigned('operatorToken', jws, owned.ownerKeys)
   if (!verified.ok) return failure('UNAUTHENTICATED', verified.why)
-  const former = whyFormer(genesis, payload.cluster)
+  const former = whyFormer(trust, payload.cluster)
   if (former !== null) return failure('FORMER_MEMBER', former)
-  const end = endOfOwnerKey(genesis, payload.cluster, verified.signer)
+  const end = endOfOwnerKey(trust, payload.cluster, verified.signer)
   if (end !== null && now >= end) {
     return failure('UNAUTHENTICATED', `the owner key that signed the operator token of ${payload.name} was replaced`)
   }

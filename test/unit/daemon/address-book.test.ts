@@ -65,3 +65,13 @@ test('[ID5] one cluster can fill only its own part of the address book', () => {
   expect(known.peers().size).toBe(1 + LIMITS.nodesPerCluster)
   expect(known.learn(C3, [at('c3-n1', 'host:1')])).toBe(true)
 })
+
+test('[MB43] the nodes of a former member are dropped, and a newcomer can take their names', () => {
+  const known = book()
+  known.learn(C2, [at('c2-n9', 'host:8')])
+  known.prove(node('c2-n1'), C2)
+  expect(known.learnSigned(C3, node('c2-n1'), { address: 'new:1' })).toBe(false)
+  expect([known.forget(C2), known.forget(C2), known.peers().size]).toEqual([true, false, 0])
+  known.learnSigned(C3, node('c2-n1'), { address: 'new:1' })
+  expect(known.peers().get(node('c2-n1'))).toMatchObject({ address: 'new:1', cluster: C3 })
+})

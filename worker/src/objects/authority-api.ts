@@ -3,7 +3,7 @@
 import type { ForeignSilenceOf } from '@baton/shared/core/audit/types'
 import type { ChainedEvent } from '@baton/shared/core/registry/event-chain'
 import type { OperatorAction, RegistryEvent } from '@baton/shared/core/registry/messages'
-import type { Trust } from '@baton/shared/crypto/authority-keys'
+import type { BookTrust } from '@baton/shared/crypto/notice-book'
 import type { OperatorToken } from '@baton/shared/crypto/statement-types'
 import type { ErrorCode } from '@baton/shared/errors'
 import type { ClusterId, Jws, NodeId, PublicKey, SiteId, UnixMs, Version } from '@baton/shared/ids'
@@ -143,7 +143,7 @@ export interface OrderAnswer {
 }
 
 /** The members with their present owner keys, as plain data. */
-export type OwnerKeys = Pick<Trust, 'network' | 'clusters' | 'authorityKeys' | 'ownerKeyEnds' | 'members'>
+export type OwnerKeys = Pick<BookTrust, 'network' | 'clusters' | 'authorityKeys' | 'ownerKeyEnds' | 'members'>
 
 /** A request that the Worker refused before it had read the whole body. */
 export interface UnreadRequest {

@@ -5,6 +5,7 @@ import type { ForeignSilenceOf } from '@baton/shared/core/audit/types'
 import { asAdmitted, memberIn, newestSet } from '@baton/shared/core/members/member-list'
 import type { ChainedEvent } from '@baton/shared/core/registry/event-chain'
 import { whyUnknown } from '@baton/shared/crypto/standing'
+import { messageOf } from '@baton/shared/errors'
 import type { ClusterId, Jws } from '@baton/shared/ids'
 import type { ClusterExplanation } from '@baton/shared/insight/explain-cluster'
 import type { OrderView } from '@baton/shared/protocol/registry-view'
@@ -207,7 +208,9 @@ export class ClusterAuthority extends DurableObject<Env> implements AuthorityApi
     const opened = this.#open(cluster)
     if (opened.ok || opened.code !== 'UNKNOWN_CLUSTER' || this.#config?.ok !== true) return opened
     const { config } = this.#config
-    const statements = await networkDirectory(this.env, config.genesis.network).notices()
+    const statements = await networkDirectory(this.env, config.genesis.network)
+      .notices()
+      .catch((error: unknown) => failure('UNREACHABLE', `the directory does not answer: ${messageOf(error)}`))
     if (!statements.ok) return statements
     await this.#notices(config).take(statements.value, null)
     return this.#open(cluster)

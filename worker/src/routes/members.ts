@@ -4,8 +4,10 @@
  */
 import { type MemberSet, memberIn, newestSet } from '@baton/shared/core/members/member-list'
 import { type ClusterId, type Hash, isName } from '@baton/shared/ids'
+import { success } from '@baton/shared/result'
 import type { Config, Env } from '../env.ts'
-import { networkDirectory } from '../place.ts'
+import { codedError } from '../error-answer.ts'
+import { clusterAuthority, networkDirectory } from '../place.ts'
 
 /** The context after `requireConfig`. */
 export interface Configured {
@@ -20,22 +22,34 @@ export function knownMembers({ var: { config } }: Configured): MemberSet {
   return last?.genesis === config.genesisHash ? last.members : newestSet(config.trust.members)
 }
 
-/** Asks the directory. Without an answer, the known ones have to do. */
+/** Asks the control plane's objects. Without an answer, the known members have to do. */
 export async function askMembers(context: Configured): Promise<MemberSet> {
-  const { genesis, genesisHash } = context.var.config
-  try {
-    const answer = await networkDirectory(context.env, genesis.network).members()
-    if (answer.ok && answer.value.number > knownMembers(context).number)
-      last = { genesis: genesisHash, members: answer.value }
-  } catch (error) {
-    console.warn('the directory could not be reached', error)
-  }
+  await learnMembers(context).catch((error: unknown) => console.warn('the members could not be read', error))
   return knownMembers(context)
 }
 
-/** Null when no such cluster was ever admitted. Asks the directory only for a name that is not known. */
+/** Null when no such cluster was ever admitted. Makes a call only for a name that is not known. @throws what the objects throw */
 export async function findCluster(context: Configured, name: string): Promise<ClusterId | null> {
   if (!isName(name)) return null
   const cluster = name as ClusterId
-  return (memberIn(knownMembers(context), cluster) ?? memberIn(await askMembers(context), cluster))?.cluster ?? null
+  if (memberIn(knownMembers(context), cluster) === null) await learnMembers(context)
+  return memberIn(knownMembers(context), cluster)?.cluster ?? null
+}
+
+/** Every authority knows the members too, so the failover of a newcomer does not need the directory. */
+async function learnMembers(context: Configured): Promise<void> {
+  const {
+    env,
+    var: {
+      config: { genesis, genesisHash },
+    },
+  } = context
+  const ofAuthority = async () => {
+    const { cluster } = knownMembers(context).everyone[0]!
+    const owners = await clusterAuthority(env, genesis.network, cluster).owners(cluster)
+    return owners.ok ? success(newestSet(owners.value.members)) : owners
+  }
+  const answer = await networkDirectory(env, genesis.network).members().catch(ofAuthority)
+  if (!answer.ok) throw codedError(answer.code, answer.why)
+  if (answer.value.number > knownMembers(context).number) last = { genesis: genesisHash, members: answer.value }
 }

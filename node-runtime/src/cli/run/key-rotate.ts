@@ -2,6 +2,7 @@ import { existsSync, mkdirSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { exportPrivateJwk, generateKeyPair } from '@baton/shared/crypto/keys'
 import { clusterOf } from '@baton/shared/genesis-schema'
+import { membersInFolder } from '../../config/known-members.ts'
 import { replaceFile } from '../../identity/durable-file.ts'
 import { laterCertificateFile } from '../../identity/identity-files.ts'
 import { readKeyFile } from '../../identity/key-file.ts'
@@ -20,7 +21,7 @@ export async function keyRotate({ config: file, json }: OutputOptions & { readon
   print(`${next} written (mode 0600)\npublic key: ${publicKey}`)
   const { genesis, cluster, node } = config
   const certificateFile = laterCertificateFile(config.certificateFile, config.dataFolder)
-  if (clusterOf(genesis, cluster)?.arbiter === undefined) {
+  if (clusterOf(membersInFolder(genesis, config.dataFolder), cluster)?.arbiter === undefined) {
     print(
       `Next, the owner runs: baton node certify --certificate ${shellWord(certificateFile)} --key ${publicKey} --out next.jws …`,
     )

@@ -18,8 +18,6 @@ export interface AddressBookPorts {
   readonly configured: readonly PeerConfig[]
   /** The address that this node advertises. */
   readonly advertised: string
-  /** MB43: whether this node has no links with a cluster any more. Default: never. */
-  readonly isGone?: (cluster: ClusterId) => boolean
 }
 
 /** MB41: which of two addresses of a node is dialed. The configured one may be outdated, or may be a proxy in front of the signed one. */
@@ -40,7 +38,7 @@ interface Claim {
 
 export class AddressBook {
   readonly #ports: AddressBookPorts
-  readonly #configured: ReadonlyMap<NodeId, PeerAddress>
+  readonly #configured: Map<NodeId, PeerAddress>
   /** For each name, the address from each cluster that claims it. The first one is tried now. */
   readonly #claims = new Map<NodeId, ReadonlyMap<ClusterId, Claim>>()
   /** For each name, the cluster in the certificate that it was seen with. */
@@ -57,8 +55,7 @@ export class AddressBook {
 
   peers(): ReadonlyMap<NodeId, PeerAddress> {
     const learned = [...this.#claims].map(([node, claims]) => [node, this.#peerOf(node, claims)] as const)
-    const all = new Map([...this.#configured, ...learned])
-    return new Map([...all].filter(([, { cluster }]) => this.#ports.isGone?.(cluster) !== true))
+    return new Map([...this.#configured, ...learned])
   }
 
   routes(): readonly Route[] {
@@ -124,6 +121,22 @@ export class AddressBook {
     const changed = this.#proven.get(node) !== cluster && this.#claims.has(node)
     this.#proven.set(node, cluster)
     return changed
+  }
+
+  /** MB43: drops the nodes of a former member, whose names are free from now on. True when there were any. */
+  forget(cluster: ClusterId): boolean {
+    const configured = [...this.#configured].filter(([, peer]) => peer.cluster === cluster)
+    for (const [node] of configured) {
+      this.#configured.delete(node)
+      this.#routes.delete(node)
+    }
+    const claimed = [...this.#claims].filter(([, claims]) => claims.has(cluster))
+    for (const [node, claims] of claimed) {
+      if (claims.size === 1) this.#claims.delete(node)
+      else this.#claims.set(node, new Map([...claims].filter(([claimant]) => claimant !== cluster)))
+    }
+    for (const [node, proven] of this.#proven) if (proven === cluster) this.#proven.delete(node)
+    return configured.length + claimed.length > 0
   }
 
   /** Tries the next claim for each name that several clusters claim and that was not seen with a certificate. True when there are any. */

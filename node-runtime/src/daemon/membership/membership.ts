@@ -76,8 +76,6 @@ export class Membership {
   #revoked: ReadonlySet<NodeId> = new Set()
   /** The node of this cluster that has refused this one as revoked, until one accepts it. */
   #refusedBy: NodeId | null = null
-  /** How many former members were gone at the last look. */
-  #gone = 0
   #sweep: NodeJS.Timeout | undefined
 
   /** @throws BatonError STORAGE_FAILED, IDENTITY_INVALID */
@@ -109,9 +107,7 @@ export class Membership {
     const isRefused = (certificate: NodeCertificate) => this.objection(certificate) !== null
     const take: MemberChangesPorts['take'] = (lines, from) => this.takeNotices(lines, from)
     this.changes = new MemberChanges({ ...ports, take, onChange: () => this.#keysChanged() })
-    const isGone = (cluster: ClusterId) =>
-      this.#sweep !== undefined && this.changes.departures.whyNoLinks(cluster) !== null
-    this.addresses = new SignedAddresses({ ...ports, keys: identity.keys, isRefused, isGone })
+    this.addresses = new SignedAddresses({ ...ports, keys: identity.keys, isRefused })
     this.book = this.addresses.book
     this.#notices = ports.notices
   }
@@ -135,7 +131,7 @@ export class Membership {
     this.#learnRevoked()
     this.#sweep = setInterval(() => this.#look(), SWEEP_MS)
     this.#sweep.unref()
-    this.#dialBook()
+    this.#partFromFormer()
   }
 
   stop(): void {
@@ -231,8 +227,7 @@ export class Membership {
   #keysChanged(): void {
     this.#learnPolicies()
     this.#learnRevoked()
-    this.#closeRevoked()
-    this.#dialBook()
+    this.#closeRefused()
     this.#ports.authority().learnAgain()
     void this.#watch.look()
   }
@@ -340,20 +335,26 @@ export class Membership {
   #look(): void {
     this.#learnPolicies()
     this.changes.look()
-    const gone = this.#notices.trust.clusters.filter(({ cluster }) => this.changes.departures.whyGone(cluster) !== null)
-    if (this.book.tryNextClaims() || gone.length !== this.#gone) this.#dialBook()
-    this.#gone = gone.length
-    if (gone.some(({ cluster }) => cluster === this.#ports.config.cluster)) this.#ports.authority().leave()
+    this.#partFromFormer()
+    if (this.book.tryNextClaims()) this.#dialBook()
     this.addresses.look()
     this.#learnRevoked()
-    this.#closeRevoked()
+    this.#closeRefused()
     const master = this.revokedMaster()
     if (master === null) return
     const orders = this.#ports.state().election.view?.orders ?? []
     if (orders.every(({ node }) => node !== master.node)) this.#ports.authority().tellNotices(this.#notices.all())
   }
 
-  #closeRevoked(): void {
+  /** MB43. */
+  #partFromFormer(): void {
+    const { departures } = this.changes
+    const gone = this.#notices.trust.clusters.filter(({ cluster }) => departures.whyNoLinks(cluster) !== null)
+    if (gone.filter(({ cluster }) => this.book.forget(cluster)).length > 0) this.#dialBook()
+    if (departures.whyGone(this.#ports.config.cluster) !== null) this.#ports.authority().leave()
+  }
+
+  #closeRefused(): void {
     const links = this.#ports.links()
     for (const { node, certificate } of links.open()) if (this.objection(certificate) !== null) links.terminate(node)
   }

@@ -4,7 +4,7 @@ import { certificateExpired, peekCertificate, replacedBy } from '@baton/shared/c
 import type { KeyPair } from '@baton/shared/crypto/keys'
 import type { NodeAddress, NodeCertificate } from '@baton/shared/crypto/statement-types'
 import { peekStatement, signStatement, verifyStatement } from '@baton/shared/crypto/statements'
-import type { ClusterId, Jws, NodeId, UnixMs } from '@baton/shared/ids'
+import type { Jws, NodeId, UnixMs } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import type { Log } from '@baton/shared/ports/log'
 import type { LinkedPeer, PeerLinks } from '@baton/shared/ports/peer-links'
@@ -26,8 +26,6 @@ export interface SignedAddressesPorts {
   readonly verify: (certificate: Jws) => Promise<Result<NodeCertificate>>
   /** Whether this certificate opens no link although it verifies. */
   readonly isRefused: (certificate: NodeCertificate) => boolean
-  /** MB43: whether this node has no links with a cluster any more. */
-  readonly isGone: (cluster: ClusterId) => boolean
   readonly log: Log
   readonly refusals: Pick<RefusalLog, 'refused'>
 }
@@ -52,7 +50,7 @@ export class SignedAddresses {
     this.#ports = ports
     const { node: self, cluster, peers: configured, advertise, dataFolder } = ports.config
     const { statements, routes } = readAddresses(dataFolder)
-    this.book = new AddressBook({ self, cluster, configured, advertised: advertise.peer, isGone: ports.isGone }, routes)
+    this.book = new AddressBook({ self, cluster, configured, advertised: advertise.peer }, routes)
     for (const read of statements.map(peek)) if (read.ok) this.#keep(read.value)
   }
 

@@ -193,7 +193,7 @@ function outsideOf({ config, identity, notices, refusals }: Base): Outside & { r
     own: config.links.relays,
     tls: identity.tls,
     proxyOf,
-    statements: () => notices.after(0),
+    statements: () => notices.inOrder(),
     silentMs: () => linkSilenceIn(policiesOf(notices.trust)),
     onLost(relay, why) {
       const sentence = `this node has no session with the relay ${relay}, and keeps trying: ${why}`
