@@ -93,13 +93,14 @@ export function fullParts(seed: number): readonly Section[] {
       files: long('manual', 'firewalls', 'one-machine', 'samples', 'systemd-unit', 'control-plane'),
     },
     { name: 'founding', needs: ['softhsm', 'opensc'], files: long('founding') },
+    { name: 'members', files: long('members*') },
     { name: 'languages', needs: ['java', 'python-cryptography'], files: long('languages', 'subscribe') },
     { name: 'sites', needs: ['iproute2', 'socat'], files: long('sites', 'silent-names') },
     { name: 'drills', files: long('drill*') },
     { name: 'restarts', files: long('restarts*', 'old-disk', 'mixed-versions') },
     {
       name: 'operations',
-      files: long('*-keys', '*operators', 'join', 'restore', 'backup*', 'home', 'policies*'),
+      files: without(long('*-keys', '*operators', 'join', 'restore', 'backup*', 'home', 'policies*'), long('members*')),
     },
   ]
   const faults = { name: 'faults', files: without(long('*'), [...landing, ...filesOf(named)]) }

@@ -1,5 +1,4 @@
 /** Owner notices and changes of the members since genesis, for commands: fetched from the control plane, read from a file, and stored for a node. */
-import { mkdirSync } from 'node:fs'
 import { type BookTrust, NoticeBook, type RefusedNotice } from '@baton/shared/crypto/notice-book'
 import { BatonError } from '@baton/shared/errors'
 import type { Genesis } from '@baton/shared/genesis'
@@ -47,7 +46,6 @@ export async function keepNotices(
   dataFolder: string,
   statements: readonly Jws[],
 ): Promise<{ readonly trust: BookTrust; readonly refused: readonly RefusedNotice[] }> {
-  if (statements.length > 0) mkdirSync(dataFolder, { recursive: true })
   const notices = new NodeNotices({ genesis, dataFolder, onTaken: () => {} })
   const { refused } = await notices.take(statements)
   return { trust: notices.trust, refused }

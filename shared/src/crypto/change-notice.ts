@@ -41,7 +41,7 @@ export function peekChangeNotice(line: string): Result<ChangeNotice> {
 }
 
 /** The first of these lines, as many as fit one answer or message. */
-export function pageOfChanges(lines: readonly Jws[]): readonly Jws[] {
+export function pageOfChanges<Line extends string>(lines: readonly Line[]): readonly Line[] {
   let room: number = LIMITS.changePageCharacters
   return lines.slice(0, LIMITS.changesPerPage).filter((line) => {
     room -= line.length

@@ -68,7 +68,9 @@ test('[MB42, MB43, MB46] under load a fifth member joins and a founder leaves, w
     { code: 'former-member', why: expect.stringContaining('c4 has left the network by change 4') },
   ])
   await waitFor('the links of c4 to end', WAIT_MS, async () => (await former.nodes()).length === 1)
-  await waitFor('the others to drop c4', WAIT_MS, async () => (await client.nodes()).every(({ cluster }) => cluster !== C4))
+  await waitFor('the others to drop c4', WAIT_MS, async () =>
+    (await client.nodes()).every(({ cluster }) => cluster !== C4),
+  )
   expect((await former.provenBlock(before.height)).height).toBe(before.height)
   await network.node('c4-n1').kill()
   network.start('c4-n1')

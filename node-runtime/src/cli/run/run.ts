@@ -1,5 +1,6 @@
 import type { Log } from '@baton/shared/ports/log'
 import { loadConfig } from '../../config/load.ts'
+import type { NodeConfig } from '../../config/types.ts'
 import type { RunningNode } from '../../daemon/run-node.ts'
 import { limitHeapGrowth } from '../../program/heap-growth.ts'
 import { runService } from '../service.ts'
@@ -18,10 +19,7 @@ export interface RunOptions {
 export function run({ config: file, wait = false }: RunOptions): Promise<void> {
   return runService(() => {
     const loaded = loadConfig(file)
-    // MB46: the file may fit changes of the members that the data folder does not have.
-    const provisional = loaded.ok ? loaded : loadConfig(file, 'there', 'to-come')
-    if (!provisional.ok) throw (loaded.ok ? provisional : loaded).error
-    const config = provisional.value
+    const config = loaded.ok ? loaded.value : provisionalConfig(file, loaded.error)
     const fitsMembers = loaded.ok && !config.awaitsAdmission
     return {
       log: { level: config.log.level, base: { node: config.node, cluster: config.cluster } },
@@ -34,6 +32,13 @@ export function run({ config: file, wait = false }: RunOptions): Promise<void> {
       serve,
     }
   })
+}
+
+/** MB46: the file may fit changes of the members that the data folder does not have. @throws `error` if it has other problems */
+function provisionalConfig(file: string, error: Error): NodeConfig {
+  const loaded = loadConfig(file, 'there', 'to-come')
+  if (!loaded.ok) throw error
+  return loaded.value
 }
 
 /** A node that ends by itself has set `process.exitCode`. */

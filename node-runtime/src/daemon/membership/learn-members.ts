@@ -1,5 +1,4 @@
 /** MB46: before its start, a node learns the changes of the members that its configuration depends on, such as the admission of its own cluster. */
-import { mkdirSync } from 'node:fs'
 import { BatonError, messageOf } from '@baton/shared/errors'
 import type { Jws } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
@@ -27,7 +26,6 @@ export function admissionAnswer(notices: Pick<NodeNotices, 'after'>, path: strin
  */
 export async function learnMembers(provisional: NodeConfig, log: Log): Promise<NodeConfig> {
   const { genesis, dataFolder, cluster, file } = provisional
-  mkdirSync(dataFolder, { recursive: true, mode: 0o700 })
   const notices = new NodeNotices({ genesis, dataFolder, onTaken: (notice) => logNotice(log, notice) })
   const silence = await askControlPlane(provisional, notices)
   let loaded = loadConfig(file)

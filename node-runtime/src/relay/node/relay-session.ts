@@ -1,6 +1,7 @@
 /** RL2: the session of a node with one relay. It is opened again until it is stopped, tells who else is there, and answers calls. */
 import type { Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { pageOfChanges } from '@baton/shared/crypto/change-notice'
 import type { WebSocket } from 'ws'
 import { FAREWELL_MS, HANDSHAKE_MS, REDIAL_MS } from '../../adapters/peer-links/constants.ts'
 import type { Way } from '../../adapters/peer-links/way.ts'
@@ -13,7 +14,7 @@ export interface RelaySessionPorts {
   /** To the relay itself. */
   readonly way: Way
   readonly tls: () => TlsIdentity
-  /** RL3: what the relay must know beyond genesis. The list only grows. */
+  /** RL3: what the relay must know beyond genesis. The list only grows at its end. */
   readonly statements: () => readonly string[]
   readonly silentMs: () => number
   readonly onCall: (connection: Socket) => void
@@ -162,11 +163,11 @@ export class RelaySession {
 
   async #keepHandingIn(): Promise<void> {
     while (!this.#stop.signal.aborted) {
-      const statements = this.#ports.statements()
-      const webSocket = this.#webSocket
-      if (this.#handedIn !== null && this.#handedIn < statements.length) {
-        const isTaken = await this.#request((target) => handIn(target, statements)).catch(() => false)
-        if (isTaken && webSocket === this.#webSocket) this.#handedIn = statements.length
+      const [from, webSocket] = [this.#handedIn, this.#webSocket]
+      const page = from === null ? [] : pageOfChanges(this.#ports.statements().slice(from))
+      if (from !== null && page.length > 0) {
+        const isTaken = await this.#request((target) => handIn(target, page)).catch(() => false)
+        if (isTaken && webSocket === this.#webSocket) this.#handedIn = from + page.length
       }
       await this.#pause(HAND_IN_EVERY_MS * (0.5 + Math.random()))
     }
