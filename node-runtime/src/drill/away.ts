@@ -37,18 +37,7 @@ type Masters = ReadonlyMap<Part, NodeId>
 
 export async function goAway(drill: Drill): Promise<Masters> {
   const moving = drill.journal.plan.parts.filter(({ heir }) => heir !== null)
-  const masters = new Map<Part, NodeId>()
-  const began = performance.now()
-  if (drill.journal.plan.crash !== null) {
-    await stopHosts(drill)
-    const arrivals = await Promise.allSettled(
-      moving.map(async (part) => masters.set(part, await arrive(drill, part, began))),
-    )
-    for (const arrival of arrivals) if (arrival.status === 'rejected') throw arrival.reason
-  } else {
-    // One after the other: the chain never lacks more than one vote.
-    for (const part of moving) masters.set(part, await switchOver(drill, part))
-  }
+  const masters = await (drill.journal.plan.crash === null ? switchOver : crash)(drill, moving)
   await served(drill)
   await planReturn(drill, moving)
   return masters
@@ -69,8 +58,9 @@ async function planReturn({ access, journal: { plan } }: Drill, moved: readonly 
   await Promise.allSettled(moved.map((part) => access.switchover(plan, part, part.home.node, { at })))
 }
 
-async function stopHosts(drill: Drill): Promise<void> {
+async function crash(drill: Drill, moving: readonly Part[]): Promise<Masters> {
   const { journal, signal } = drill
+  const began = performance.now()
   journal.note({ kind: 'stopping', nodes: journal.plan.crash!.nodes })
   // The process that takes over must know that hosts may be off.
   mayGoOn(drill)
@@ -78,15 +68,21 @@ async function stopHosts(drill: Drill): Promise<void> {
   signal.throwIfAborted()
   if (!ok) throw new GaveUp({ kind: 'stop-failed', detail: said })
   journal.note({ kind: 'stopped' })
+  return new Map(await Promise.all(moving.map(async (part) => [part, await arrive(drill, part, began)] as const)))
 }
 
-async function switchOver(drill: Drill, part: Part): Promise<NodeId> {
-  mayGoOn(drill)
-  const began = performance.now()
-  await drill.access.switchover(drill.journal.plan, part, part.heir!.node).catch((error: unknown) => {
-    throw new GaveUp({ kind: 'switch-failed', cluster: part.cluster, detail: messageOf(error) })
-  })
-  return arrive(drill, part, began)
+/** One after the other: the chain never lacks more than one vote. */
+async function switchOver(drill: Drill, moving: readonly Part[]): Promise<Masters> {
+  const masters = new Map<Part, NodeId>()
+  for (const part of moving) {
+    mayGoOn(drill)
+    const began = performance.now()
+    await drill.access.switchover(drill.journal.plan, part, part.heir!.node).catch((error: unknown) => {
+      throw new GaveUp({ kind: 'switch-failed', cluster: part.cluster, detail: messageOf(error) })
+    })
+    masters.set(part, await arrive(drill, part, began))
+  }
+  return masters
 }
 
 async function arrive({ access, journal, signal }: Drill, part: Part, began: number): Promise<NodeId> {

@@ -3,7 +3,7 @@ import { roleSuffices } from '@baton/shared/crypto/operator-token'
 import type { OperatorToken } from '@baton/shared/crypto/statement-types'
 import { BatonError } from '@baton/shared/errors'
 import type { ClusterId, SiteId } from '@baton/shared/ids'
-import { NO_LOSS } from '@baton/shared/insight/cluster-outcome'
+import { type ClusterOutcome, NO_LOSS } from '@baton/shared/insight/cluster-outcome'
 import { explainLoss } from '@baton/shared/insight/loss'
 import { type ClusterFacts, type NodeFacts, type Overview, sitesOf } from '@baton/shared/insight/overview'
 import { VERSION } from '../program/version.ts'
@@ -32,6 +32,8 @@ export interface Planned {
 
 /** Every switchover of a drill has an id that begins so. */
 export const SWITCHOVER_MARK = 'drill-'
+
+const GOES_ON: readonly ClusterOutcome['outcome'][] = ['unaffected', 'drops-standby', 'fails-over']
 
 /** @throws BatonError BAD_REQUEST for a name that the network does not have, DRILL_REFUSED when there is nothing to move */
 export function planDrill(overview: Overview, wish: Wish): Planned {
@@ -169,11 +171,7 @@ function switchoverRefusal({ cluster, switchover }: ClusterFacts, takesPart: boo
 function crashOutlook(overview: Overview, { crash, parts, bounds }: Plan): Omit<Planned, 'plan'> {
   const { chain, stallMs, clusters } = explainLoss(overview, { ...NO_LOSS, nodes: crash!.nodes })
   const stuck = clusters.filter(
-    ({ cluster, outcome }) =>
-      parts.some((part) => part.cluster === cluster) &&
-      outcome !== 'fails-over' &&
-      outcome !== 'drops-standby' &&
-      outcome !== 'unaffected',
+    ({ cluster, outcome }) => parts.some((part) => part.cluster === cluster) && !GOES_ON.includes(outcome),
   )
   const refusals = [
     ...stuck.map(({ cluster }) => `${cluster} would not go on by a failover after this crash.`),

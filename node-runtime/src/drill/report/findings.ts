@@ -117,7 +117,7 @@ function untestedIn({ plan, steps, records, results }: Evidence, clusters: reado
   return found({
     crash: only(crash === null),
     silence: clusters.filter(({ cause }) => cause === 'refused').map(({ cluster }) => cluster),
-    'site-loss': only(site === null),
+    'site-loss': only(site === null || crash === null),
     'left-out': leftOut,
     'still-running': stepOfKind(steps, 'held')?.nodes ?? [],
     engine: parts.filter(({ engine }) => engine !== null).map(({ cluster }) => cluster),
