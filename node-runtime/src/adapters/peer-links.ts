@@ -1,10 +1,9 @@
 /** Links to all peers over mutually authenticated TLS 1.3 (ID5). Implements the port in `shared/src/ports/peer-links.ts`. */
 
-import { randomBytes } from 'node:crypto'
 import type { Trust } from '@baton/shared/crypto/authority-keys'
 import type { ProcessInstance } from '@baton/shared/crypto/session-proof'
 import type { NodeCertificate } from '@baton/shared/crypto/statement-types'
-import type { ClusterId, NodeId } from '@baton/shared/ids'
+import type { NodeId } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import type { Clock } from '@baton/shared/ports/clock'
 import type {
@@ -23,22 +22,17 @@ import type { TlsIdentity } from '../identity/load-identity.ts'
 import type { Admission, Objection } from './peer-links/admission.ts'
 import {
   ANSWER_MS,
-  HAND_OVER_MS,
   HANDSHAKE_MS,
   LOOKS_PER_SILENCE,
   PROBE_MS,
   PROGRESS_MS,
   STRANGERS_MAX,
 } from './peer-links/constants.ts'
-import { Dialer } from './peer-links/dialer.ts'
+import { Dialing, type Outside } from './peer-links/dialing.ts'
 import { type Earlier, earlierThan, type Newcomer } from './peer-links/earlier.ts'
 import { type Inbound, type InboundOptions, inboundLinks } from './peer-links/inbound.ts'
 import { Link, type LinkHandler, type OpenedSocket } from './peer-links/link.ts'
-import { type DialOptions, type DialResult, dial, handOver, type LinkRequest } from './peer-links/outbound.ts'
-import { probeAddress } from './peer-links/probe.ts'
-import { Route } from './peer-links/route.ts'
 import { type TwinAnswer, TwinQuestions } from './peer-links/twin-questions.ts'
-import { type Detours, type ProxyOf, type Way, wayTo } from './peer-links/way.ts'
 
 export interface PeerLinksOptions {
   readonly self: NodeId
@@ -74,15 +68,6 @@ export interface PeerLinksOptions {
   readonly progressMs?: number
 }
 
-export interface Outside {
-  /** The cluster of this node. Its nodes connect to each other directly. */
-  readonly cluster: ClusterId
-  /** RL1: other members cannot connect to this node. */
-  readonly isDialOnly: boolean
-  readonly proxyOf: ProxyOf
-  readonly detours: Detours
-}
-
 /** Links that can show a renewed certificate and distinguish the processes of a node. */
 export interface TlsLinks extends PeerLinks {
   /** Shows this certificate on new links; open links stay. */
@@ -104,33 +89,37 @@ class TlsPeerLinks implements TlsLinks {
   readonly #admission: Admission
   readonly #inbound: Inbound
   readonly #links = new Map<NodeId, Link>()
-  readonly #routes = new Map<NodeId, Route>()
-  readonly #dialers = new Map<NodeId, Dialer>()
-  readonly #handedOverAt = new WeakMap<Route, number>()
+  readonly #dialing: Dialing
   readonly #questions: TwinQuestions
-  readonly #series = randomBytes(12).toString('base64url')
-  #attempts = 0
   #asked = 0
-  #peers: ReadonlyMap<NodeId, PeerAddress>
-  #tls: TlsIdentity
   #running = false
   #looking: NodeJS.Timeout | undefined
 
   constructor(options: PeerLinksOptions) {
     this.#options = options
-    this.#tls = options.tls
-    this.#peers = new Map()
-    this.setPeers(options.peers)
     this.#admission = {
       genesis: options.genesis,
       self: options.self,
       clock: options.clock,
       objection: options.objection ?? (() => null),
       clusterOf: (node) => {
-        const peer = this.#peers.get(node)
+        const peer = this.#dialing.peers.get(node)
         return peer?.claimed === true ? undefined : peer?.cluster
       },
     }
+    this.#dialing = new Dialing({
+      tls: options.tls,
+      admission: this.#admission,
+      protocol: options.protocol ?? PEER_PROTOCOL,
+      outside: options.outside,
+      instance: () => options.instance?.() ?? null,
+      ownAddress: () => options.ownAddress?.(),
+      statements: () => options.statements?.() ?? [],
+      link: (node) => this.#links.get(node),
+      onOpened: (opened) => this.#opened(opened),
+      onRefused: (refused) => options.handler.onRefused(refused),
+    })
+    this.#dialing.setPeers(options.peers)
     this.#inbound = inboundLinks({
       listen: options.listen,
       tls: options.tls,
@@ -138,13 +127,8 @@ class TlsPeerLinks implements TlsLinks {
       protocol: options.protocol ?? PEER_PROTOCOL,
       handshakeMs: options.handshakeMs ?? HANDSHAKE_MS,
       strangers: options.strangers ?? STRANGERS_MAX,
-      isClosedTo: (cluster) => this.#isClosedTo(cluster),
-      onRequest: (node, { asks, isDialOnly }) => {
-        this.#routes.get(node)?.heard(isDialOnly)
-        if (asks) this.#routes.get(node)?.asked()
-        // The peer may have stopped to dial by itself.
-        if (asks) this.#dialers.get(node)?.dial()
-      },
+      isClosedTo: (cluster) => this.#dialing.isClosedTo(cluster),
+      onRequest: (node, request) => this.#dialing.requested(node, request),
       hasRoomFor: (certificate) => this.#hasRoomFor(certificate),
       instance: () => options.instance?.() ?? null,
       earlier: (node, newcomer) => this.#earlier(node, newcomer),
@@ -155,9 +139,9 @@ class TlsPeerLinks implements TlsLinks {
       onRefused: (refused) => options.handler.onRefused(refused),
     })
     this.#questions = new TwinQuestions({
-      peers: () => this.#peers,
-      silent: (node) => this.#routes.get(node)?.waits === true && !this.#links.has(node),
-      ask: (peer, signal) => this.#ask(peer, signal),
+      peers: () => this.#dialing.peers,
+      silent: (node) => this.#dialing.routeTo(node)?.waits === true && !this.#links.has(node),
+      ask: (peer, signal) => this.#dialing.ask(peer, signal),
       onTwin: (refused) => options.handler.onRefused(refused),
     })
   }
@@ -180,7 +164,7 @@ class TlsPeerLinks implements TlsLinks {
   }
 
   show(tls: TlsIdentity): void {
-    this.#tls = tls
+    this.#dialing.show(tls)
     this.#inbound.show(tls)
     this.#options.outside?.detours.show(tls)
   }
@@ -190,10 +174,10 @@ class TlsPeerLinks implements TlsLinks {
     this.#running = true
     this.#options.outside?.detours.start({
       onCall: (connection, relay) => this.#inbound.take(connection, relay),
-      onChange: () => this.#dialAll(),
+      onChange: () => this.#dialing.dialAll(),
     })
     this.#look()
-    this.setPeers(this.#peers)
+    this.#dialing.start()
     if (this.#options.instance !== undefined) this.#questions.start()
   }
 
@@ -202,8 +186,7 @@ class TlsPeerLinks implements TlsLinks {
     if (!this.#running) return
     this.#running = false
     clearTimeout(this.#looking)
-    for (const dialer of this.#dialers.values()) dialer.stop()
-    this.#dialers.clear()
+    this.#dialing.stop()
     await Promise.all([...this.#links.values()].map((link) => link.closeInOrder(why)))
     this.#options.outside?.detours.stop()
     await this.#inbound.stop()
@@ -250,7 +233,7 @@ class TlsPeerLinks implements TlsLinks {
   }
 
   whyMissing(node: NodeId): MissingLink | null {
-    return this.#links.has(node) ? null : (this.#routes.get(node)?.whyMissing() ?? null)
+    return this.#links.has(node) ? null : (this.#dialing.routeTo(node)?.whyMissing() ?? null)
   }
 
   open() {
@@ -258,79 +241,20 @@ class TlsPeerLinks implements TlsLinks {
   }
 
   setPeers(peers: ReadonlyMap<NodeId, PeerAddress>): void {
-    const gone = [...this.#peers.keys()].filter((node) => !peers.has(node))
-    this.#peers = new Map(peers)
-    this.#options.outside?.detours.setPeers(this.#peers)
-    for (const node of gone) {
-      this.#dialers.get(node)?.stop()
-      this.#dialers.delete(node)
-      this.#routes.delete(node)
-      this.#links.get(node)?.close('removed')
-    }
-    for (const node of peers.keys()) {
-      if (node === this.#options.self) continue
-      const route = this.#routes.get(node) ?? this.#routeTo(node)
-      this.#routes.set(node, route)
-      if (this.#running && !this.#dialers.has(node)) this.#dialers.set(node, this.#dialerOf(node, route))
-    }
-    this.#dialAll()
+    for (const node of this.#dialing.setPeers(peers)) this.#links.get(node)?.close('removed')
   }
 
   terminate(node: NodeId): void {
     this.#links.get(node)?.close('terminated')
   }
 
-  /** RL6: a connection through a relay would only show that the relay listens. */
-  async probe(node: NodeId, timeoutMs: number = PROBE_MS): Promise<ProbeResult> {
-    const peer = this.#peers.get(node)
-    if (peer === undefined) return 'timeout'
-    const direct = probeAddress(peer.address, timeoutMs)
-    const relay = this.#routes.get(node)?.lastRelay ?? null
-    const ended = relay === null ? undefined : this.#options.outside?.detours.hasEnded(node, relay, timeoutMs)
-    if (ended === undefined) return direct
-    const told = ended.then((hasEnded) => (hasEnded ? 'refused' : direct))
-    return Promise.race([told, direct.then((result) => (result === 'timeout' ? told : result))])
+  probe(node: NodeId, timeoutMs: number = PROBE_MS): Promise<ProbeResult> {
+    return this.#dialing.probe(node, timeoutMs)
   }
 
   /** It follows the policies of the members. */
   #silentMs(): number {
     return this.#options.silentMs ?? LIMITS.linkSilentMs
-  }
-
-  #isOutside(cluster: ClusterId): boolean {
-    return (this.#options.outside?.cluster ?? cluster) !== cluster
-  }
-
-  #isClosedTo(cluster: ClusterId): boolean {
-    return this.#options.outside?.isDialOnly === true && this.#isOutside(cluster)
-  }
-
-  /** A route lives only as long as its node is a peer. */
-  #routeTo(node: NodeId): Route {
-    const { self, outside } = this.#options
-    const peer = () => this.#peers.get(node)!
-    return new Route({
-      isLower: self < node,
-      isClosedToPeer: () => this.#isClosedTo(peer().cluster),
-      isSaidClosed: () => peer().dialOnly === true && this.#isOutside(peer().cluster),
-      link: () => this.#links.get(node),
-      direct: () => wayTo(peer().address, this.#isOutside(peer().cluster) ? outside?.proxyOf(peer().address) : null),
-      relays: () => outside?.detours.waysTo(node) ?? [],
-    })
-  }
-
-  #dialerOf(node: NodeId, route: Route): Dialer {
-    return new Dialer({
-      wanted: () => route.wanted(),
-      attempt: (way, signal, mayAsk) =>
-        this.#dial(node, way, signal, () => (mayAsk() ? this.#requestLink(node) : null)),
-      onOpened: (opened) => this.#opened(opened),
-      onRefused: (refused) => this.#options.handler.onRefused(refused),
-    })
-  }
-
-  #dialAll(): void {
-    for (const dialer of this.#dialers.values()) dialer.dial()
   }
 
   /** RL5: watches the links that have another way. */
@@ -339,64 +263,8 @@ class TlsPeerLinks implements TlsLinks {
     for (const [node, link] of this.#links) {
       if (link.peer.relay === undefined && !this.#options.outside?.detours.waysTo(node).length) continue
       link.look()
-      this.#dialers.get(node)?.dial()
+      this.#dialing.dial(node)
     }
-  }
-
-  /** ID9: asks on every way at once. The first answer of the peer itself counts. */
-  async #ask(node: NodeId, stopped: AbortSignal): Promise<DialResult> {
-    const answered = new AbortController()
-    const stop = () => answered.abort()
-    stopped.addEventListener('abort', stop, { once: true })
-    const question = () => ({ kind: 'question', ownAddress: this.#options.ownAddress?.() }) as const
-    const asked = (this.#routes.get(node)?.ways() ?? []).map(async (way) => {
-      const answer = await this.#dial(node, way, answered.signal, question)
-      if (answer.result !== 'no-twin' && (answer.result !== 'refused' || answer.refused.by === 'us')) throw answer
-      return answer
-    })
-    const answer = await Promise.any(asked).catch(() => ({ result: 'unreachable' }) as const)
-    stopped.removeEventListener('abort', stop)
-    stop()
-    return answer
-  }
-
-  async #dial(node: NodeId, way: Way, signal: AbortSignal, request: () => LinkRequest | null): Promise<DialResult> {
-    const [peer, route] = [this.#peers.get(node), this.#routes.get(node)]
-    if (peer === undefined || route === undefined) return { result: 'unreachable' }
-    const { protocol = PEER_PROTOCOL, instance } = this.#options
-    const own = { tls: this.#tls, instance: instance?.() ?? null, isDialOnly: this.#isClosedTo(peer.cluster) }
-    const onDialOnly = (isDialOnly: boolean) => route.heard(isDialOnly)
-    const result = await dial({
-      ...own,
-      node,
-      peer,
-      way,
-      admission: this.#admission,
-      protocol,
-      request,
-      onDialOnly,
-      signal,
-    })
-    if (!signal.aborted && this.#routes.get(node) === route) route.attempted(way, result)
-    if (result.result === 'refused' && result.refused.reason === 'unknown-member' && result.refused.by === 'them') {
-      await this.#handOver(route, { node, peer, way, signal })
-    }
-    return result
-  }
-
-  /** MB42: at most once in `HAND_OVER_MS`, because a peer may refuse whatever it gets. */
-  async #handOver(route: Route, to: Pick<DialOptions, 'node' | 'peer' | 'way' | 'signal'>): Promise<void> {
-    const now = performance.now()
-    if (now - (this.#handedOverAt.get(route) ?? -HAND_OVER_MS) < HAND_OVER_MS) return
-    this.#handedOverAt.set(route, now)
-    await handOver({ ...to, tls: this.#tls, admission: this.#admission }, this.#options.statements?.() ?? [])
-  }
-
-  /** RL5: a request that replaces an open link is announced there. */
-  #requestLink(node: NodeId): LinkRequest {
-    const attempt = { series: this.#series, number: ++this.#attempts }
-    this.#links.get(node)?.announce(attempt)
-    return { kind: 'link', attempt }
   }
 
   #earlier(node: NodeId, newcomer: Newcomer): Promise<Earlier> {
@@ -427,7 +295,7 @@ class TlsPeerLinks implements TlsLinks {
     const { progressMs = PROGRESS_MS } = this.#options
     const link = new Link(opened, handler, { silentMs: () => this.#silentMs(), progressMs })
     this.#links.set(node, link)
-    this.#routes.get(node)?.opened(link)
+    this.#dialing.routeTo(node)?.opened(link)
     this.#options.handler.onOpen(opened.peer)
     link.begin()
   }
@@ -435,9 +303,8 @@ class TlsPeerLinks implements TlsLinks {
   #closed(link: Link, reason: LinkCloseReason, said: string): void {
     const { node } = link.peer
     if (this.#links.get(node) === link) this.#links.delete(node)
-    this.#routes.get(node)?.closed(link, reason)
-    this.#dialers.get(node)?.linkClosed()
+    this.#dialing.linkClosed(link, reason)
     this.#options.handler.onClose(node, reason, said)
-    if (reason !== 'replaced') this.#dialers.get(node)?.dial()
+    if (reason !== 'replaced') this.#dialing.dial(node)
   }
 }

@@ -122,6 +122,11 @@ test('[RL3, ID8] a node hands in a revocation: the revoked node loses its sessio
   await expect(clientOf(again, identity).session()).rejects.toMatchObject({ refusal: 'certificate' })
 })
 
+test('[RL3] a relay refuses the data folder of another network', async () => {
+  const { dataFolder } = await openRelay()
+  await expect(openRelay({ dataFolder, genesis: FOUR })).rejects.toMatchObject({ code: 'DATA_FOLDER_FOREIGN' })
+})
+
 test('[RL3, MB42, MB43] a relay serves a newcomer that hands in its admission, and ends the session of a former member', async () => {
   const relay = await openRelay({ genesis: FOUR })
   const chain = new ProvenChanges(FOUR)

@@ -1,30 +1,30 @@
 /** RL3: whom a relay serves. It begins with genesis, and follows the signed statements that nodes hand to it, which it stores. */
-import { mkdirSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import type { TLSSocket } from 'node:tls'
 import { linkSilenceIn } from '@baton/shared/core/node/policies'
+import { sha256 } from '@baton/shared/crypto/hash-node'
 import { policiesOf } from '@baton/shared/crypto/policy-changes'
 import { whyFormer } from '@baton/shared/crypto/standing'
 import type { NodeCertificate } from '@baton/shared/crypto/statement-types'
 import { BatonError } from '@baton/shared/errors'
 import type { Genesis } from '@baton/shared/genesis'
+import { genesisHash } from '@baton/shared/genesis-schema'
 import type { Jws } from '@baton/shared/ids'
 import type { Clock } from '@baton/shared/ports/clock'
 import { checkSocket, type Objection } from '../../adapters/peer-links/admission.ts'
 import { reasonOf } from '../../config/file-error.ts'
 import type { PeerCheck } from '../../identity/check-peer.ts'
+import { replaceFile } from '../../identity/durable-file.ts'
 import { NodeNotices } from '../../identity/node-notices.ts'
 
 export class Admitted {
   readonly #notices: NodeNotices
   readonly #clock: Clock
 
-  /** @throws BatonError STORAGE_FAILED */
+  /** @throws BatonError STORAGE_FAILED, DATA_FOLDER_FOREIGN */
   constructor(genesis: Genesis, dataFolder: string, clock: Clock) {
-    try {
-      mkdirSync(dataFolder, { recursive: true })
-    } catch (error) {
-      throw new BatonError('STORAGE_FAILED', `${dataFolder} cannot be used: ${reasonOf(error)}`, { cause: error })
-    }
+    claimFolder(dataFolder, genesis)
     this.#notices = new NodeNotices({ genesis, dataFolder, onTaken: () => undefined })
     this.#clock = clock
   }
@@ -52,4 +52,22 @@ export class Admitted {
     const { fresh, changes } = await this.#notices.take(statements as readonly Jws[], this.#clock.wallNow())
     return fresh.length + changes
   }
+}
+
+/** Stored statements are not verified again, so those of another network must not be there. @throws BatonError STORAGE_FAILED, DATA_FOLDER_FOREIGN */
+function claimFolder(folder: string, genesis: Genesis): void {
+  const [file, hash] = [join(folder, 'genesis.hash'), genesisHash(sha256, genesis)]
+  try {
+    mkdirSync(folder, { recursive: true })
+    if (!existsSync(file)) replaceFile(file, hash)
+    if (readFileSync(file, 'utf8') === hash) return
+  } catch (error) {
+    throw new BatonError('STORAGE_FAILED', `${folder} cannot be used: ${reasonOf(error)}`, {
+      remedy: 'name a folder that this user can write with --data',
+      cause: error,
+    })
+  }
+  throw new BatonError('DATA_FOLDER_FOREIGN', `${folder} belongs to a relay with another genesis`, {
+    remedy: 'name an empty folder with --data',
+  })
 }

@@ -48,7 +48,7 @@ const GRACE_MS = 10_000
 const EVENTS_PER_SOURCE = 10
 const YEAR_MS = 365 * 24 * 3_600_000
 
-/** @throws BatonError PORT_TAKEN, CONFIG_INVALID, STORAGE_FAILED */
+/** @throws BatonError PORT_TAKEN, CONFIG_INVALID, STORAGE_FAILED, DATA_FOLDER_FOREIGN */
 export async function startRelay(options: RelayOptions): Promise<Relay> {
   const keys = await generateKeyPair()
   const from = options.clock.wallNow()
