@@ -1,5 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { PEER_PROTOCOL } from '@baton/shared/protocol/peer'
 import { expect, onTestFinished, test } from 'vitest'
 import { WebSocket } from 'ws'
@@ -102,6 +104,16 @@ test('[RL2, ID5] a relay that joins a call with the wrong node opens no link', a
   const { a, b } = await closedPair({ relays: [liar.address] })
   await expect.poll(() => b.refused[0]).toMatchObject({ reason: 'other-node', by: 'us', address: liar.address })
   expect([a.events, b.events, other.events]).toEqual([[], [], []])
+})
+
+test('[RL7] a node says why it has no session', async () => {
+  const web = createServer().listen(0, '127.0.0.1')
+  onTestFinished(() => void web.close())
+  await once(web, 'listening')
+  const peer = await openNode('c1-b')
+  const node = await openNode('c1-a', { relays: [NOWHERE, `127.0.0.1:${(web.address() as AddressInfo).port}`, peer.address()] })
+  const problems = [/ECONNREFUSED/, /^what answers there is no relay, or/, /^what answers there is no relay$/]
+  await expect.poll(() => node.relays.states().map(({ problem }) => problem)).toEqual(problems.map((one) => expect.stringMatching(one)))
 })
 
 test('[RL2] a node ends its session with a relay that floods it, and opens the next one', async () => {

@@ -83,7 +83,7 @@ export class RelaySession {
         ({ webSocket, socket }) => this.#hold(webSocket, socket),
         (error: Error) => {
           this.#handedIn = error instanceof RelayRefused && error.refusal === 'certificate' ? 0 : null
-          return error.name === 'AbortError' ? `it does not answer within ${HANDSHAKE_MS} ms` : error.message
+          return whyFailed(error)
         },
       )
       if (this.#stop.signal.aborted) return
@@ -193,6 +193,13 @@ export class RelaySession {
   #pause(ms: number): Promise<void> {
     return sleep(ms, undefined, { signal: this.#stop.signal }).catch(() => undefined)
   }
+}
+
+/** The texts of OpenSSL differ from process to process, and a failure at each of several addresses has none. */
+function whyFailed({ name, code = '', message }: NodeJS.ErrnoException): string {
+  if (name === 'AbortError') return `it does not answer within ${HANDSHAKE_MS} ms`
+  if (code.startsWith('ERR_SSL_') || code === 'EPROTO') return `what answers there is no relay, or something inspects TLS (${code})`
+  return message || code
 }
 
 /** The function tells whether more has arrived lately than `NEWS_BUDGET` allows. */
