@@ -111,9 +111,13 @@ test('[RL7] a node says why it has no session', async () => {
   onTestFinished(() => void web.close())
   await once(web, 'listening')
   const peer = await openNode('c1-b')
-  const node = await openNode('c1-a', { relays: [NOWHERE, `127.0.0.1:${(web.address() as AddressInfo).port}`, peer.address()] })
+  const node = await openNode('c1-a', {
+    relays: [NOWHERE, `127.0.0.1:${(web.address() as AddressInfo).port}`, peer.address()],
+  })
   const problems = [/ECONNREFUSED/, /^what answers there is no relay, or/, /^what answers there is no relay$/]
-  await expect.poll(() => node.relays.states().map(({ problem }) => problem)).toEqual(problems.map((one) => expect.stringMatching(one)))
+  await expect
+    .poll(() => node.relays.states().map(({ problem }) => problem))
+    .toEqual(problems.map((one) => expect.stringMatching(one)))
 })
 
 test('[RL2] a node ends its session with a relay that floods it, and opens the next one', async () => {

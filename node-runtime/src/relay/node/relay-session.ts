@@ -198,7 +198,8 @@ export class RelaySession {
 /** The texts of OpenSSL differ from process to process, and a failure at each of several addresses has none. */
 function whyFailed({ name, code = '', message }: NodeJS.ErrnoException): string {
   if (name === 'AbortError') return `it does not answer within ${HANDSHAKE_MS} ms`
-  if (code.startsWith('ERR_SSL_') || code === 'EPROTO') return `what answers there is no relay, or something inspects TLS (${code})`
+  if (code.startsWith('ERR_SSL_') || code === 'EPROTO')
+    return `what answers there is no relay, or something inspects TLS (${code})`
   return message || code
 }
 
