@@ -14,7 +14,7 @@ afterEach(() => void vi.useRealTimers())
 /** A proposer with its mempool. Each block takes all waiting transactions. */
 class Proposer {
   readonly mempool = new Mempool()
-  readonly filler = new BlockFiller(this.mempool, PROPOSE_MS)
+  readonly filler = new BlockFiller(this.mempool, () => PROPOSE_MS)
   readonly blocks: { readonly size: number; readonly afterMs: number }[] = []
   #count = 0
 
@@ -106,9 +106,11 @@ test('only a proposal of round 0 waits, and a later round ends the wait without 
   expect(proposer.blocks.slice(before)).toEqual([{ size: 1, afterMs: 0 }])
 })
 
-test('the wait is a small part of the propose timeout', () => {
+test('the wait is a small part of the propose timeout that is in force', () => {
   const proposer = new Proposer()
-  const hasty = new BlockFiller(proposer.mempool, 50 as Ms)
+  let proposeMs = PROPOSE_MS
+  const hasty = new BlockFiller(proposer.mempool, () => proposeMs)
+  proposeMs = 50 as Ms
   let proposed = 0
   for (let block = 0; block < 100; block++) {
     proposer.arrives()

@@ -47,10 +47,10 @@ export interface TransactionNeeds {
 }
 
 export function transactionPart(base: Base, needs: TransactionNeeds): TransactionPart {
-  const { store, application, core, config, clock, metrics } = base
+  const { store, application, config, clock, metrics } = base
   const { state, enqueue, send, hasRoom, whyStalled } = needs
   const mempool = new Mempool(demandsOf(base, state))
-  const filler = new BlockFiller(mempool, core.timeouts.proposeMs, config.gatherMs)
+  const filler = new BlockFiller(mempool, () => state().config.timeouts.proposeMs, config.gatherMs)
   const certifying = new CertifyingBlock(
     () => state().chain.tip.height > 0 && certifiedParts(sha256, store, state().chain) === null,
     () => state().chain.nextTokens.announces !== null,

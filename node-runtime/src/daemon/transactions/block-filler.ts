@@ -24,17 +24,19 @@ interface Filling {
 
 export class BlockFiller {
   readonly #mempool: Pick<Mempool, 'oldestSince' | 'bytes'>
-  readonly #longestMs: number
+  readonly #proposeMs: () => Ms
+  readonly #gatherMs: Ms
   #filling: Filling | null = null
   #triesLeft = 0
   #pause: number = PAUSE.least
   #pauseLeft: number = PAUSE.least
   #hurryUntil = 0
 
-  /** @param proposeMs the propose timeout of round 0 */
-  constructor(mempool: Pick<Mempool, 'oldestSince' | 'bytes'>, proposeMs: Ms, gatherMs: Ms = LIMITS.gatherMs) {
+  /** @param proposeMs the propose timeout of round 0, which follows the cluster's policy */
+  constructor(mempool: Pick<Mempool, 'oldestSince' | 'bytes'>, proposeMs: () => Ms, gatherMs: Ms = LIMITS.gatherMs) {
     this.#mempool = mempool
-    this.#longestMs = Math.min(gatherMs, proposeMs / 5)
+    this.#proposeMs = proposeMs
+    this.#gatherMs = gatherMs
   }
 
   /** Calls `propose` at once or after the wait. A new call ends an earlier wait without its proposal, because its round is over. */
@@ -84,8 +86,9 @@ export class BlockFiller {
   #leftMs(): number {
     const { oldestSince, bytes } = this.#mempool
     if (oldestSince === null || bytes >= LIMITS.gatheredBytes) return 0
-    const leftMs = oldestSince + this.#longestMs - performance.now()
-    return leftMs < this.#longestMs / 2 ? 0 : leftMs
+    const longestMs = Math.min(this.#gatherMs, this.#proposeMs() / 5)
+    const leftMs = oldestSince + longestMs - performance.now()
+    return leftMs < longestMs / 2 ? 0 : leftMs
   }
 
   #isWorthIt(): boolean {
