@@ -70,7 +70,7 @@ export async function signedAnew(statement: Jws, sign: SignBytes): Promise<Jws> 
   return signStatementWith<typeof kind>(kind, payload, sign)
 }
 
-/** True for this cluster's revocations, new keys of arbiter nodes, and consent to other keys of the authority. */
+/** True for this cluster's revocations, policies, new keys of arbiter nodes, and consent to other keys of the authority. */
 export function isSaidBy(cluster: ClusterId, statement: Jws): boolean {
   const read = peekNotice(statement)
   return read.ok && read.value.kind !== 'ownerRotation' && read.value.payload.cluster === cluster

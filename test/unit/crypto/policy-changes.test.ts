@@ -1,12 +1,15 @@
 import type { KeyPair } from '@baton/shared/crypto/keys'
 import { NoticeBook } from '@baton/shared/crypto/notice-book'
 import { verifyNotice } from '@baton/shared/crypto/notices'
+import { withOwnerKeys } from '@baton/shared/crypto/owner-keys'
 import { policiesOf, policyProblem } from '@baton/shared/crypto/policy-changes'
 import { signStatement } from '@baton/shared/crypto/statements'
 import type { ClusterPolicy } from '@baton/shared/genesis'
 import type { Jws, UnixMs } from '@baton/shared/ids'
 import { expect, test } from 'vitest'
-import { C1, C2, GENESIS, OWNER_C1, OWNER_C2, PAYLOADS } from '../../support/samples/fixed-network.ts'
+import { isSaidBy, signedAnew } from '../../../node-runtime/src/identity/owner-rotation.ts'
+import { signWith } from '../../../node-runtime/src/identity/signing-key.ts'
+import { C1, C2, GENESIS, OUTSIDER, OWNER_C1, OWNER_C2, PAYLOADS } from '../../support/samples/fixed-network.ts'
 
 const { policy: SAMPLE } = PAYLOADS.policy
 
@@ -52,6 +55,18 @@ test('[PO1] no number can be left out, and only the owner of the cluster signs',
     why: 'it is policy 2 of c1, but the next one is 1',
   })
   expect(await verifyNotice(GENESIS, await signed(1, {}, 0, OWNER_C2))).toMatchObject({ code: 'STATEMENT_INVALID' })
+})
+
+test('[PO1] a rotation of the owner key signs the policies again, so a node that comes after the window can verify them', async () => {
+  const { ownerRotation } = PAYLOADS
+  const trust = withOwnerKeys(GENESIS, [ownerRotation])
+  const old = await signed(1)
+  expect(await verifyNotice(trust, old, ownerRotation.until)).toMatchObject({ code: 'STATEMENT_INVALID' })
+  expect(isSaidBy(C1, old)).toBe(true)
+  const anew = await signedAnew(old, (message) => signWith(OUTSIDER, message))
+  expect(await verifyNotice(trust, anew, ownerRotation.until)).toMatchObject({
+    value: { kind: 'policy', payload: { sequence: 1, issuedAt: PAYLOADS.policy.issuedAt } },
+  })
 })
 
 test.each([
