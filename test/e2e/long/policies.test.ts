@@ -86,8 +86,9 @@ test.each(['c1', 'c2'])(
     expect((await operate(network, cluster, 'explain', cluster)).output).toContain(
       'Policy 1 is in force: timings 1500/',
     )
-    const events = await operate(network, cluster, 'events', cluster, '--kind', 'policy-changed')
-    expect(events.output).toContain('heartbeatMs 100 → 1500')
+    // The events of a cluster that is its own arbiter reach the control plane's log with a later report.
+    const events = async () => (await operate(network, cluster, 'events', cluster, '--kind', 'policy-changed')).output
+    await expect.poll(events, SOON).toContain('heartbeatMs 100 → 1500')
 
     const back = [
       '--recovery',
