@@ -208,7 +208,7 @@ function heal(world: World, away: Away): void {
     host.diskSlowness = 1
     // NW6: a node whose clock is far behind refuses dates, so its cluster counts among the f, like one that lies or stays dead.
     if (liars(world).length + away.clusters.size > 0) host.clock.offsetMs = 0
-    if (away.nodes.has(host.node)) {
+    if (away.nodes.has(host.node) || isSwitchedOff(world, host.cluster)) {
       world.kill(host.node)
       continue
     }
@@ -222,6 +222,14 @@ function heal(world: World, away: Away): void {
   for (const a of nodes) for (const b of nodes) if (a < b) world.mend(a, b)
   // On an unreliable link, messages were lost without the link closing. The ends must notice, as after a closed link.
   world.renewLinks()
+}
+
+/** A former member may switch its hosts off once the chain has gone on without it. A node that lags then gets no help from them. */
+function isSwitchedOff({ watch: { voters } }: World, cluster: ClusterId): boolean {
+  const standings = voters.series
+    .filter(({ from }) => from <= voters.tip)
+    .map(({ present }) => present.includes(cluster))
+  return standings.includes(true) && standings.at(-1) === false
 }
 
 /** Operators keep lifting bars and pauses: an earlier operation of theirs may have found no majority. */

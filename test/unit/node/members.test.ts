@@ -195,7 +195,10 @@ test('[MB24] a restarted master whose voters have left catches up, and asks the 
   killCluster(world, 'c1')
   makes(world, admit('c5'), promote('c5'), eject('c2'), admit('c6'), promote('c6'), eject('c3'))
   world.run(500)
+  for (const former of ['c2', 'c3']) killCluster(world, former)
   const host = world.host('c1-n1')
+  // A claim would bring it blocks too (GU7).
+  world.cutEdgeAndCarriers(host.node)
   world.start(host.node)
   expect(
     world.run(10_000, () => isLeading(host.state)),
@@ -204,5 +207,6 @@ test('[MB24] a restarted master whose voters have left catches up, and asks the 
   expect(['c2', 'c3'].map((cluster) => hasLeft(host.state, cluster as ClusterId))).toEqual([true, true])
   killCluster(world, 'c4')
   reaches(world, tipHeight(host.state) + 5)
+  world.mendEdge(host.node)
   allIsWell(world)
 })
