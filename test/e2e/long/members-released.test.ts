@@ -1,0 +1,78 @@
+/** A network of a released version is upgraded, votes for version 3 of the ledger rules, and changes its members. */
+import { generateKeyPair } from '@baton/shared/crypto/keys'
+import type { ClusterId } from '@baton/shared/ids'
+import { expect, onTestFinished, test } from 'vitest'
+import { verifyFolder } from '../../../node-runtime/src/backup/verify-folder.ts'
+import { BatonClient, loadKey } from '../../../node-runtime/src/client/index.ts'
+import { decideChange, untilStanding } from '../../../node-runtime/src/local-network/members.ts'
+import { releasedClient, startReleasedNetwork } from '../../support/released/programs.ts'
+import { RELEASES } from '../../support/released/releases.ts'
+
+const [C2, C3] = ['c2', 'c3'] as unknown as [ClusterId, ClusterId]
+/** Blocks between the votes and the height. */
+const AHEAD = 20
+
+test.each(RELEASES)(
+  '[MB4, MB6] in a network of $version a member joins and one leaves; its clients write and read, and prove nothing of the new members',
+  async (release) => {
+    const released = await startReleasedNetwork(release, { clusters: [1, 1] })
+    const { network } = released
+    onTestFinished(() => network.stop())
+    const { genesis, nodes, owners } = network.files
+    const urls = [nodes[0]!.apiAddress]
+    const { library } = await releasedClient(release, network.folder)
+    const old = new library.BatonClient({ urls, genesis, route: 'masters', retryForMs: 60_000 })
+    onTestFinished(() => old.close())
+    const signer = { network: genesis.network, pair: await generateKeyPair() }
+    let writes = 0
+    const write = async (pair = signer.pair, key = `old/${writes++}`, value = 'written') => {
+      const submitted = await old.submit((await library.signPut({ ...signer, pair }, { key, value })).bytes)
+      expect(submitted.receipt).toMatchObject({ ok: true })
+      return submitted
+    }
+    const ofRelease = await write()
+
+    await released.upgradeControlPlane()
+    for (const { node } of nodes) await released.upgradeNode(node)
+    const before = await write()
+    const start = before.height + AHEAD
+    for (const { cluster, keyFile } of owners) await write(await loadKey(keyFile), `rules/3/${cluster}`, `${start}`)
+    while ((await write()).height < start);
+
+    const client = network.client([nodes[0]!.node])
+    const { member, nodeKeys } = await network.newcomer({ cluster: C3, nodes: 1, preset: 'metro' })
+    await decideChange(network.files, client, { kind: 'admit', member })
+    network.start('c3-n1')
+    await network.whole(120_000)
+    await write()
+    const observed = await write()
+    expect(await old.provenTransaction(observed.id)).toMatchObject({ id: observed.id })
+    await decideChange(network.files, client, { kind: 'promote', cluster: C3, nodeKeys })
+    await untilStanding(client, C3, 'voter')
+    const between = await write()
+    await decideChange(network.files, client, { kind: 'remove', cluster: C2, reason: 'leaves' })
+    await untilStanding(client, C2, 'former')
+    await network.retire(C2)
+    const after = await write()
+
+    expect((await old.query(`record/old/${writes - 1}`)).value).toMatchObject({ value: 'written' })
+    expect(await old.provenTransaction(before.id)).toMatchObject({ id: before.id })
+    const impatient = new library.BatonClient({ urls, genesis, retryForMs: 0 })
+    const stranger = new BatonClient({ urls: [network.node('c3-n1').files.apiAddress], genesis })
+    onTestFinished(() => Promise.all([impatient.close(), stranger.close()]).then(() => undefined))
+    for (const { id } of [between, after]) {
+      await expect(impatient.provenTransaction(id)).rejects.toMatchObject({ code: 'PROOF_INVALID' })
+    }
+    await network.agreed()
+    for (const { id, height } of [after, ofRelease, between]) {
+      expect(await stranger.provenTransaction(id)).toMatchObject({ id, height })
+    }
+    for (const { files } of network.nodes) {
+      network.signal(files.node, 'SIGTERM')
+      await network.ended(files.node)
+      const { height, blocks } = await verifyFolder(files.dataFolder, { genesis, progress: () => {} })
+      expect([blocks, height >= after.height]).toEqual([height, true])
+    }
+  },
+  480_000,
+)
