@@ -24,11 +24,13 @@ export async function verifyHeader(
 ): Promise<Result<OpenedHeader>> {
   const certificate = decodeCertificate(said.certificate)
   if (!certificate.ok) return invalid(`the certificate is not valid: ${certificate.why}`)
-  const masterships = await verifyAll(trust, said.credentials)
-  if (!masterships.ok) return masterships
-  const late = await verifyAll(trust, certificate.value.credentials)
-  if (!late.ok) return late
-  const opened = openDecidedHeader(hash, members, said, masterships.value, late.value)
+  const verifyAll = (all: readonly Credential[]) => Promise.all(all.map((one) => verifyCredential(trust, one)))
+  const table = await verifyAll(said.credentials)
+  const wrong = table.find((one) => !one.ok)
+  if (wrong !== undefined) return invalid(`a credential is not valid: ${wrong.why}`)
+  // No signature covers these, and nodes keep a certificate with one that is not valid. A vote that needs it fails.
+  const late = await verifyAll(certificate.value.credentials)
+  const opened = openDecidedHeader(hash, members, said, valuesOf(table), valuesOf(late))
   if (!opened.ok) return invalid(opened.why)
   const valid = await Promise.all(
     opened.value.checks.map(({ key, vote }) =>
@@ -90,13 +92,8 @@ async function follow(
   return opened.value.header.height === executed.height + 1 ? next : invalid('the header does not announce it')
 }
 
-async function verifyAll(trust: Trust, credentials: readonly Credential[]): Promise<Result<readonly Mastership[]>> {
-  const masterships: Mastership[] = []
-  for (const one of await Promise.all(credentials.map((credential) => verifyCredential(trust, credential)))) {
-    if (!one.ok) return invalid(`a credential is not valid: ${one.why}`)
-    masterships.push(one.value)
-  }
-  return success(masterships)
+function valuesOf(verified: readonly Result<Mastership>[]): readonly Mastership[] {
+  return verified.flatMap((one) => (one.ok ? [one.value] : []))
 }
 
 function invalid(why: string): Failure {

@@ -15,7 +15,8 @@ const AHEAD = 20
 test.each(RELEASES)(
   '[MB4, MB6] in a network of $version a member joins and one leaves; its clients write and read, and prove nothing of the new members',
   async (release) => {
-    const released = await startReleasedNetwork(release, { clusters: [1, 1] })
+    const releaseOf = (node: string) => (node === 'c3-n1' ? null : release)
+    const released = await startReleasedNetwork(release, { clusters: [1, 1], releaseOf })
     const { network } = released
     onTestFinished(() => network.stop())
     const { genesis, nodes, owners } = network.files

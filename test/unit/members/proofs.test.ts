@@ -4,10 +4,12 @@ import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
+import { decodeCertificate, encodeCertificate } from '@baton/shared/codec/certificate'
 import { decodeChangeProof, encodeChangeProof } from '@baton/shared/core/ledger/proofs/change-proof'
 import { decidedHeader } from '@baton/shared/core/ledger/proofs/decided-header'
 import { answerYielding } from '@baton/shared/core/ledger/proofs/queries'
 import { loadChain } from '@baton/shared/core/ledger/state/stored-chain'
+import { changeNotice } from '@baton/shared/crypto/change-notice'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import { followChanges, verifyHeader } from '@baton/shared/crypto/verify-header'
 import type { Genesis } from '@baton/shared/genesis'
@@ -23,7 +25,7 @@ import { trustWith } from '../../../node-runtime/src/client/proof-file.ts'
 import { chainService } from '../../../node-runtime/src/daemon/api-thread/chain-service.ts'
 import { verifyTransactions } from '../../../node-runtime/src/daemon/verification/transaction-signatures.ts'
 import { readDatabase } from '../../../node-runtime/src/local-network/checker/read-database.ts'
-import { OUTSIDER } from '../../support/samples/fixed-network.ts'
+import { OPAQUE_JWS, OUTSIDER } from '../../support/samples/fixed-network.ts'
 import { ownerOf, signedGenesis } from '../../support/samples/signed-chain.ts'
 import { createMemoryService } from '../api/memory-service.ts'
 import { startApi } from '../api/start-api.ts'
@@ -123,6 +125,19 @@ test('[MB6] a proof is refused with another height, another change, another head
     const { members, refusal } = await follow([...before, forged])
     expect([members.changes.length, refusal?.code]).toEqual([3, 'PROOF_INVALID'])
   }
+})
+
+test('[MB6] a useless credential that a faulty peer has added to the certificate does not spoil a proof', async () => {
+  const read = decodeChangeProof(network.proofs[0]!)
+  const certificate = read.ok ? decodeCertificate(read.value.announcement.certificate) : read
+  if (!read.ok || !certificate.ok) throw new Error('the proof cannot be read')
+  const credentials = [{ grant: OPAQUE_JWS, certificate: OPAQUE_JWS }]
+  const announcement = {
+    ...read.value.announcement,
+    certificate: encodeCertificate({ ...certificate.value, credentials }),
+  }
+  const trust = await trustOf([changeNotice(encodeChangeProof({ ...read.value, announcement }))])
+  expect(trust.members.changes).toHaveLength(1)
 })
 
 test('[MB4] a reader that knows only genesis accepts the headers of the founders, except announcements', async () => {
