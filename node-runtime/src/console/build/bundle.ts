@@ -21,7 +21,7 @@ const ownCryptography: Plugin = {
   },
 }
 
-/** Leaves out what the page does not use of zod: its translations, formats of text such as `email`, and the conversion to JSON Schema. */
+/** Leaves out what the page does not use of zod: its translations, formats of text such as `email`, its compiler, and the conversion to JSON Schema. */
 const smallZod: Plugin = {
   name: 'small-zod',
   setup({ onLoad }) {
@@ -33,7 +33,11 @@ const smallZod: Plugin = {
       }
     })
     onLoad({ filter: /zod.v4.classic.schemas\.js$/ }, ({ path }) => ({
-      contents: readFileSync(path, 'utf8').replace(/(?<=^export const ZodString = [^}]*\}, \{\n).*?(?=^\}\);)/ms, ''),
+      contents: readFileSync(path, 'utf8')
+        .replace(/(?<=^export const ZodString = [^}]*\}, \{\n).*?(?=^\}\);)/ms, '')
+        // The content security policy forbids compiled parsers, and JSON has no cycles.
+        .replace('core.$ZodObjectJIT.init', 'core.$ZodObject.init')
+        .replace('core.config({ memoizer: core.memoizer() })', ''),
     }))
     onLoad({ filter: /zod.v4.core.(to-json-schema|json-schema-processors)\.js$/ }, ({ path }) => {
       const names = [...readFileSync(path, 'utf8').matchAll(/^export (?:const|function) (\w+)/gm)].map(

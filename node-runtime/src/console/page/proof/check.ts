@@ -1,5 +1,4 @@
 /** Proves what the page shows from genesis, with the code of the client library. Loaded when it is first needed. */
-import './no-eval.ts'
 import { queryRecord } from '@baton/shared/core/ledger/built-in/records'
 import { type MemberList, newestSet } from '@baton/shared/core/members/member-list'
 import { BatonError, isErrorCode } from '@baton/shared/errors'
