@@ -15,7 +15,7 @@ import { type MemberFile, readMemberFile } from '../../network/member-file.ts'
 import { shellWord } from '../../text/shell-word.ts'
 import { parseTime, printTime } from '../duration.ts'
 import { genesisOf } from '../owner/genesis-option.ts'
-import { askMembers, askOverview, type NodeOptions, withNodes } from './nodes.ts'
+import { askMembers, askOverview, type NodeOptions, requireChangeable, withNodes } from './nodes.ts'
 import { requireHarmless, showChange } from './show-change.ts'
 
 export interface ProposeOptions extends NodeOptions {
@@ -55,7 +55,10 @@ export async function proposeChange(
   refuseExisting(out)
   const expiresAt = parseTime('--expires', options.expires, Date.now())
   const genesis = genesisOf(options.genesis)
-  const { trust, statements } = await withNodes(options, genesis, (client) => askMembers(client, genesis))
+  const { trust, statements } = await withNodes(options, genesis, async (client) => {
+    await requireChangeable(client)
+    return askMembers(client, genesis)
+  })
   const read = motionSchema.safeParse({ ...nextChange(trust.members, motionAfter(trust.members)), expiresAt })
   if (!read.success) throw new BatonError('BAD_REQUEST', `the change is not valid: ${explainIssues(read.error)}`)
   const proposal = proposalAfter(trust, { change: read.data, member, signatures: [], notices: statements }, Date.now())

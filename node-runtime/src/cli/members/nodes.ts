@@ -27,7 +27,7 @@ export interface Asked extends KnownNotices {
 const RETRY_MS = 15_000
 const PAUSE_MS = 200
 
-/** @throws BatonError GENESIS_INVALID for a node of another network; BAD_REQUEST before version 3 of the ledger rules; UNREACHABLE */
+/** @throws BatonError GENESIS_INVALID for a node of another network; PROTOCOL_VERSION for an old one; UNREACHABLE */
 export async function withNodes<Done>(
   { url }: Pick<NodeOptions, 'url'>,
   genesis: Genesis | null,
@@ -37,15 +37,16 @@ export async function withNodes<Done>(
   const client = new BatonClient({ ...apiCredentials(), ...known, urls: nodeUrls(url), retryForMs: RETRY_MS })
   try {
     const status = await client.status()
-    const facts = factsOf(status, genesis)
-    if (facts.rules < 3) {
+    if (status.members === undefined) {
       throw new BatonError(
-        'BAD_REQUEST',
-        `the network has version ${facts.rules} of the ledger rules, so its members are those of genesis`,
-        { remedy: 'upgrade all nodes and the control plane, and vote for version 3: docs/upgrades.md' },
+        'PROTOCOL_VERSION',
+        `${status.node} is older than 0.3.0, and knows only the members of genesis`,
+        {
+          remedy: 'upgrade it first (docs/upgrades.md)',
+        },
       )
     }
-    if (facts.genesis !== status.genesis) {
+    if (factsOf(status, genesis).genesis !== status.genesis) {
       throw new BatonError('GENESIS_INVALID', `${status.node} runs another network than that of --genesis`, {
         remedy: 'give --url of a node of this network, or --genesis of that one',
       })
@@ -75,6 +76,19 @@ export async function askMembers(client: BatonClient, genesis: Genesis, least = 
     }
     await pause(PAUSE_MS)
   }
+}
+
+/** @throws BatonError BAD_REQUEST before version 3 of the ledger rules */
+export async function requireChangeable(client: BatonClient): Promise<void> {
+  const { rules } = await client.chainFacts()
+  if (rules >= 3) return
+  throw new BatonError(
+    'BAD_REQUEST',
+    `the network has version ${rules} of the ledger rules, and a change needs version 3`,
+    {
+      remedy: 'upgrade all nodes and the control plane, and let the members vote: baton rules vote 3',
+    },
+  )
 }
 
 /** As all nodes see it that answer this host. @throws BatonError UNREACHABLE */
