@@ -15,6 +15,8 @@ export interface Fault {
   /** An operator requested the change, so no request may fail. */
   readonly planned?: true
   readonly joined?: JoinedNode
+  /** A new member, whose first master is no switch. */
+  readonly admitted?: string
 }
 
 /** A node that has joined. Both times start when it gets its join token. */
@@ -124,9 +126,10 @@ export function unexplainedSwitches(
   sinceMs: number,
   untilMs = Number.POSITIVE_INFINITY,
 ): string[] {
-  const explained = new Set(
-    faults.flatMap(({ lostMasters }) => lostMasters.map(({ cluster, epoch }) => `${cluster} ${epoch + 1}`)),
-  )
+  const explained = new Set([
+    ...faults.flatMap(({ lostMasters }) => lostMasters.map(({ cluster, epoch }) => `${cluster} ${epoch + 1}`)),
+    ...faults.flatMap(({ admitted }) => (admitted === undefined ? [] : `${admitted} 1`)),
+  ])
   return timeline
     .promotions(sinceMs)
     .filter(({ atMs }) => atMs < untilMs)

@@ -22,6 +22,6 @@ export const memberJoins: DemoCase = {
     tell(`${NEWCOMER} votes from height ${height} on`)
     await underLoad(load)
     await network.whole()
-    return { case: 'member-joins', atMs, healedAtMs: nowMs(), lostMasters: [] }
+    return { case: 'member-joins', atMs, healedAtMs: nowMs(), lostMasters: [], admitted: NEWCOMER }
   },
 }
