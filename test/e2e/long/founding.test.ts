@@ -6,6 +6,7 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync }
 import { basename, delimiter, dirname, join } from 'node:path'
 import { generateKeyPair } from '@baton/shared/crypto/keys'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { compileCacheEnvironment } from '../../../node-runtime/src/local-network/compile-cache.ts'
 import { listenAlone, writeTlsFiles } from '../../support/manual/by-hand.ts'
 import { ManualReader, type Step } from '../../support/manual/reader.ts'
 
@@ -41,6 +42,7 @@ beforeAll(async () => {
     ...(await writeTlsFiles(at('neutral'))),
     PATH: [at('bin'), process.env.PATH].join(delimiter),
     BATON_PASSPHRASE_FILE: at('passphrase'),
+    ...compileCacheEnvironment(at('compile-cache')),
     BATON_URL: 'c2-n1.y.example.org:7101',
     SOFTHSM2_CONF: at('c2/softhsm.conf'),
     HSM_MODULE: '/usr/lib/softhsm/libsofthsm2.so',
@@ -55,7 +57,7 @@ const JOINING: readonly Step[] = [
     command: 'baton member propose admit',
     at: 'c1',
     before: () => send('c4/c4.member.json', 'c1'),
-    shows: /x +pauses +pauses\n +y +pauses +continues\n +z +pauses +continues/,
+    shows: /3 of 4 votes[\s\S]*x +pauses +pauses\n +y +pauses +pauses/,
     after: (output) => handOver(output, 'admit.json', ['c2', 'c3', 'c4']),
   },
   {
@@ -348,13 +350,9 @@ async function refusedWhileAMemberIsAway(): Promise<void> {
   const away = nodesOf('c4').map(({ node }) => node)
   for (const node of away.toReversed()) await reader.end(node)
   expect(await reader.run(`baton member submit leave.signed.json ${GENESIS}`, at('c1'))).toMatchObject({
-    status: 64,
+    status: 65,
     output: expect.stringContaining('would stop the chain'),
   })
   for (const node of away) reader.startNode(node)
-  await reader.shown(
-    `baton member submit leave.signed.json --dry-run ${GENESIS} && echo harmless`,
-    /^harmless/m,
-    at('c1'),
-  )
+  await reader.shown(`baton member submit leave.signed.json --dry-run ${GENESIS}`, /nothing was sent/, at('c1'))
 }

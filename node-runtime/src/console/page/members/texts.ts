@@ -6,7 +6,7 @@ const en = {
   quorum: (needed: number, spare: number) => `A block needs ${needed} votes, so ${spare || 'none'} may fail or cheat.`,
   member: 'Member',
   since: 'Since height',
-  ownerKey: 'Key that signs changes',
+  ownerKey: 'Owner key in the ledger',
   standings: { voter: 'votes', observer: 'observer', former: 'former member' },
   promoted: 'Votes as soon as it has caught up.',
   claimed: (from: string) =>
@@ -45,7 +45,7 @@ const zh: typeof en = {
   quorum: (needed, spare) => `一个区块需要 ${needed} 票，可容忍 ${spare} 个成员故障或作恶。`,
   member: '成员',
   since: '起始高度',
-  ownerKey: '签署变更的密钥',
+  ownerKey: '账本中的所有者密钥',
   standings: { voter: '参与投票', observer: '观察员', former: '前成员' },
   promoted: '追上最新区块后即参与投票。',
   claimed: (from) => `其所有者密钥被声明丢失。如无异议，以下密钥可自 ${from} 起接管：`,
