@@ -1,4 +1,5 @@
 /** The page Members, served by a node: c5 is an observer, and c1 has signed that c4 leaves. */
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -9,6 +10,7 @@ import type { Browser } from 'playwright-core'
 import { afterAll, beforeAll, test } from 'vitest'
 import { askMembers } from '../../node-runtime/src/cli/members/nodes.ts'
 import { BatonClient } from '../../node-runtime/src/client/baton-client.ts'
+import { sendMemberAction } from '../../node-runtime/src/client/member-action.ts'
 import { DemoNetwork } from '../../node-runtime/src/local-network/network.ts'
 import { hashOf, proposalAfter, signProposal } from '../../node-runtime/src/network/changes/change-file.ts'
 import { fingerprintText } from '../../node-runtime/src/text/fingerprint.ts'
@@ -31,7 +33,7 @@ beforeAll(async () => {
   const change = nextChange(trust.members, { kind: 'remove', cluster: 'c4' as ClusterId, reason: 'leaves' })
   const proposal = proposalAfter(trust, { change, member: null, signatures: [], notices: [] }, Date.now())
   const { signatures } = (await signProposal(proposal, await network.owner('c1'))).signed
-  await client.sendMemberAction(await generateKeyPair(), { kind: 'sign-change', change, signatures })
+  await sendMemberAction(client, await generateKeyPair(), { kind: 'sign-change', change, signatures })
   await client.close()
   fingerprint = fingerprintText(hashOf(proposal))
 })

@@ -1,6 +1,5 @@
 import { encodeCanonical } from '@baton/shared/codec/cbor'
 import type { UsedReference } from '@baton/shared/core/ledger/owned/references'
-import type { MemberAction } from '@baton/shared/core/members/change'
 import { BatonError, isErrorCode } from '@baton/shared/errors'
 import type { Genesis } from '@baton/shared/genesis'
 import type { Hash, Jws, NetworkId } from '@baton/shared/ids'
@@ -389,12 +388,6 @@ export class BatonClient {
   /** The members at every height, verified from genesis. @throws BatonError BAD_REQUEST without `genesis`; PROOF_INVALID */
   async provenMembers(options?: CallOptions): Promise<ProvenMembers> {
     return this.#proven.members(takes.options(options))
-  }
-
-  /** Signs and submits an action about members. The commands of `baton member` make these. @internal */
-  async sendMemberAction(key: SigningKey, action: MemberAction, options?: CallOptions): Promise<Submitted> {
-    const transaction = transactionFor(await this.chainFacts(options), key.publicKey, [action])
-    return this.submit((await signTransaction(key, transaction)).bytes, options)
   }
 
   /** The status of the first node that answers. */

@@ -1,4 +1,5 @@
 /** Changes the members of a local network, whose owner keys are all on this machine. */
+
 import { changeSignBytes } from '@baton/shared/codec/member-change'
 import type { Change, Motion } from '@baton/shared/core/members/change'
 import { memberIn, type Standing } from '@baton/shared/core/members/member-list'
@@ -9,6 +10,7 @@ import { BatonError } from '@baton/shared/errors'
 import { genesisHash } from '@baton/shared/genesis-schema'
 import type { ClusterId } from '@baton/shared/ids'
 import type { BatonClient } from '../client/baton-client.ts'
+import { sendMemberAction } from '../client/member-action.ts'
 import { openKeyFile } from '../identity/owner-signer.ts'
 import { addressesOfPorts } from '../network/addresses.ts'
 import { createNewcomer, type NetworkFiles, type NewcomerFiles } from '../network/init.ts'
@@ -61,7 +63,7 @@ export async function decideChange(
       signature: await signEd25519(privateKey, changeSignBytes(sha256, change)),
     })),
   )
-  const { receipt } = await client.sendMemberAction(pairs[0]!, { kind: 'sign-change', change, signatures })
+  const { receipt } = await sendMemberAction(client, pairs[0]!, { kind: 'sign-change', change, signatures })
   if (!receipt.ok) throw new BatonError('TRANSACTION_REJECTED', `${receipt.code}: ${receipt.why}`)
   return receipt.height
 }

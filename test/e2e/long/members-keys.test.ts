@@ -1,9 +1,11 @@
 /** Keys are replaced in a network whose members have changed, with the commands of the manual. */
+
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ClusterId } from '@baton/shared/ids'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { BatonClient, loadKey } from '../../../node-runtime/src/client/index.ts'
+import { sendMemberAction } from '../../../node-runtime/src/client/member-action.ts'
 import { freePorts } from '../../../node-runtime/src/local-network/free-ports.ts'
 import { decideChange, untilStanding } from '../../../node-runtime/src/local-network/members.ts'
 import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
@@ -148,7 +150,7 @@ test('[MB45] after its lost owner key is replaced, a node says when its certific
     windowMs: 3_600_000,
   })
   await waitFor('the end of the waiting time', WAIT_MS, async () => {
-    return (await client.sendMemberAction(next, { kind: 'replace-owner', cluster: C2 })).receipt.ok
+    return (await sendMemberAction(client, next, { kind: 'replace-owner', cluster: C2 })).receipt.ok
   })
   const ofC2 = network.client(['c2-n1'])
   const expires = async () => (await ofC2.health()).reasons.some(({ code }) => code === 'certificate-expires')

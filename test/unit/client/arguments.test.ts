@@ -119,6 +119,8 @@ const CALLS: Readonly<Record<string, readonly unknown[]>> = {
   provenQuery: ['record/a'],
   provenHistory: ['a'],
   proof: [{ block: 1 }],
+  members: [],
+  provenMembers: [],
   status: [],
   nodes: [],
   health: [],

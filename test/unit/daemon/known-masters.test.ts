@@ -5,6 +5,7 @@ import { expect, test } from 'vitest'
 import type { NodeConfig } from '../../../node-runtime/src/config/types.ts'
 import { knownMasters } from '../../../node-runtime/src/daemon/status/known-masters.ts'
 import { C1, C1A, C1B, C2, C2A, GENESIS, OPAQUE_JWS } from '../../support/samples/fixed-network.ts'
+import { founders } from '../../support/samples/member-lists.ts'
 
 const credential = { grant: OPAQUE_JWS, certificate: OPAQUE_JWS }
 
@@ -32,7 +33,7 @@ test('[NW1, NW2] a node tells clients the masters that it knows, with proof, and
     },
     // The registry knows a node that has not greeted this process yet.
     election: { view: { members: [{ node: C1B, apiAddress: 'b:1' }] } },
-    chain: { tip: { height: 7 } },
+    chain: { tip: { height: 7 }, members: founders(4) },
   } as unknown as NodeState
   const shown = { generation: 0, recovering: false, credential }
   const links = { isHeard: (peer: NodeId) => state.peers.links.has(peer) }

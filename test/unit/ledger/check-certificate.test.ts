@@ -48,7 +48,7 @@ test('[LE10] accepts each cluster of the network once, in sorted order', () => {
   const [c1, c2, c3] = MASTERS as [Mastership, Mastership, Mastership]
   expect(check([c1, c2, c2])).toMatchObject({ ok: false, why: 'votes are not sorted' })
   expect(check([c1, c3, c2])).toMatchObject({ ok: false, why: 'votes are not sorted' })
-  expect(check([c1, c2, mastership('c9')])).toMatchObject({ ok: false, why: 'c9 is not a cluster of this network' })
+  expect(check([c1, c2, mastership('c9')])).toMatchObject({ ok: false, why: 'c9 is not a voter at this height' })
 })
 
 test('[NW3] a vote under a lower token than the one in the block is void: it neither counts nor is verified', () => {

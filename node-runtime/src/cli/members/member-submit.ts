@@ -1,10 +1,12 @@
 /** `baton member submit`: brings signatures to the chain, which collects them. */
+
 import { neededFor } from '@baton/shared/core/members/signers'
 import { generateKeyPair } from '@baton/shared/crypto/keys'
 import { BatonError } from '@baton/shared/errors'
 import type { ClusterId } from '@baton/shared/ids'
 import { describeEffect } from '@baton/shared/insight/describe-change'
 import type { BatonClient } from '../../client/baton-client.ts'
+import { sendMemberAction } from '../../client/member-action.ts'
 import { type ChangeFile, hashOf, type Proposal, proposalAfter, readCopies } from '../../network/changes/change-file.ts'
 import { sequelLines, signaturesLine } from '../../network/changes/describe.ts'
 import { dryRun } from '../../network/changes/dry-run.ts'
@@ -66,7 +68,7 @@ function lacking(asked: Asked, proposal: Proposal): ChangeFile['signatures'] {
 /** True when these signatures have made the change. */
 async function send(client: BatonClient, signed: Pick<ChangeFile, 'change' | 'signatures'>): Promise<boolean> {
   // The owners' signatures are the authority, so any key can carry them.
-  const { receipt } = await client.sendMemberAction(await generateKeyPair(), { kind: 'sign-change', ...signed })
+  const { receipt } = await sendMemberAction(client, await generateKeyPair(), { kind: 'sign-change', ...signed })
   if (!receipt.ok) throw new BatonError('TRANSACTION_REJECTED', `${receipt.code}: ${receipt.why}`)
   return (receipt.data as { readonly executed: boolean }).executed
 }

@@ -1,7 +1,9 @@
 /** The two ends of a claim that an owner key is lost. Each is a transaction of the one key that may ask for it. */
+
 import { type Member, memberIn } from '@baton/shared/core/members/member-list'
 import { BatonError } from '@baton/shared/errors'
 import type { ClusterId, PublicKey } from '@baton/shared/ids'
+import { sendMemberAction } from '../../client/member-action.ts'
 import { KEY_OPTIONS, type KeyOptions, signingKeyOf } from '../key-options.ts'
 import { type Asked, askMembers, type NodeOptions, withNodes } from '../members/nodes.ts'
 import { genesisOf } from './genesis-option.ts'
@@ -34,7 +36,7 @@ export async function endClaim(
       })
     }
     check(asked, claim, key.publicKey)
-    const { receipt, height } = await client.sendMemberAction(key, { kind, cluster })
+    const { receipt, height } = await sendMemberAction(client, key, { kind, cluster })
     if (!receipt.ok) throw new BatonError('TRANSACTION_REJECTED', `${receipt.code}: ${receipt.why}`)
     await askMembers(client, genesis, asked.answer.set.number + 1)
     return { cluster, claim, height }
