@@ -1,9 +1,10 @@
 /** The built console: part of the published package, and made on demand in a checkout. */
 import { execFile } from 'node:child_process'
-import { mkdir, readFile, rename, stat, writeFile } from 'node:fs/promises'
+import { readFile, rename, stat, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 import type { ConsoleFiles } from '@baton/shared/insight/console-files'
+import { makeFolder } from '../config/make-folder.ts'
 
 export interface BuiltConsole {
   readonly files: ConsoleFiles
@@ -42,7 +43,7 @@ async function readCache(): Promise<BuiltConsole | null> {
 
 async function writeCache(text: string): Promise<void> {
   const own = `${CACHE}.${crypto.randomUUID()}`
-  await mkdir(dirname(CACHE), { recursive: true })
+  makeFolder(dirname(CACHE))
   await writeFile(own, text)
   await rename(own, CACHE)
 }

@@ -1,5 +1,6 @@
 import { constants, copyFileSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve } from 'node:path'
+import { makeFolder } from './make-folder.ts'
 import { isTaken, notWritten, PartialOutput, refuseExisting } from './whole-output.ts'
 
 export interface FileToWrite {
@@ -43,7 +44,7 @@ export async function writeNewFolder<Filled>(folder: string, fill: (path: string
   const discard = () => output.discard()
   process.once('exit', discard)
   try {
-    mkdirSync(dirname(output.path), { recursive: true })
+    makeFolder(dirname(output.path))
     mkdirSync(output.path, { mode: 0o700 })
     const filled = await fill(output.path)
     output.finish()
@@ -61,7 +62,7 @@ function writeNew(parent: string, files: readonly NewFile[], name: string): void
   const outputs = new Map<string, PartialOutput>()
   const finished: string[] = []
   try {
-    mkdirSync(parent, { recursive: true, mode: 0o755 })
+    makeFolder(parent, 0o755)
     for (const file of files) {
       const path = join(parent, file.path)
       const top = firstMissing(path)
@@ -86,7 +87,7 @@ function firstMissing(path: string): string {
 }
 
 function write(path: string, file: NewFile): void {
-  mkdirSync(dirname(path), { recursive: true, mode: 0o755 })
+  makeFolder(dirname(path), 0o755)
   if ('copyOf' in file) copyFileSync(file.copyOf, path, constants.COPYFILE_EXCL)
   else writeFileSync(path, file.content, { mode: file.secret === true ? 0o600 : 0o644, flag: 'wx' })
 }

@@ -1,10 +1,11 @@
 /** Copies the databases of a control plane while it runs. */
 
-import { mkdirSync, readdirSync } from 'node:fs'
+import { readdirSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { backup, DatabaseSync } from 'node:sqlite'
 import { BatonError } from '@baton/shared/errors'
 import { reasonOf } from '../config/file-error.ts'
+import { makeFolder } from '../config/make-folder.ts'
 import { writeNewFolder } from '../config/write-files.ts'
 import { DATABASES } from './run-control-plane.ts'
 
@@ -18,7 +19,7 @@ export async function backUpControlPlane(data: string, out: string): Promise<num
   await writeNewFolder(out, async (folder) => {
     for (const file of files) {
       const copy = join(folder, DATABASES, file)
-      mkdirSync(dirname(copy), { recursive: true })
+      makeFolder(dirname(copy))
       await copyDatabase(join(data, DATABASES, file), copy)
     }
   })

@@ -1,8 +1,9 @@
 /** The control plane on this machine: the Worker under miniflare, with its databases on disk. */
-import { appendFileSync, mkdirSync, readFileSync } from 'node:fs'
+import { appendFileSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { BatonError } from '@baton/shared/errors'
 import type { Genesis } from '@baton/shared/genesis'
+import { makeFolder } from '../config/make-folder.ts'
 import { bundledWorker } from './bundled-worker.ts'
 import { miniflareOptions } from './miniflare-options.ts'
 import { startWorkerd } from './workerd.ts'
@@ -34,7 +35,7 @@ export interface LocalAuthority {
 export async function startLocalAuthority(options: LocalAuthorityOptions): Promise<LocalAuthority> {
   const { port, genesis, authorityKeyJwk, authorityChanges } = options
   const folder = resolve(options.persistFolder)
-  mkdirSync(folder, { recursive: true })
+  makeFolder(folder)
   const log = (level: string, message: string) => appendLine(join(folder, 'workerd.log'), level, message)
   const worker = {
     port,

@@ -1,5 +1,4 @@
 /** A control plane on a host of one's own: workerd with its databases, behind a server for the outside. */
-import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { Server as TlsServer } from 'node:tls'
 import { BatonError, isErrorCode } from '@baton/shared/errors'
@@ -8,6 +7,7 @@ import { entranceFiles } from '../adapters/open-files.ts'
 import { type FolderLock, lockFolder } from '../adapters/sqlite/folder-lock.ts'
 import { SecretsWatch } from '../api/access/secrets-watch.ts'
 import { formatAddress } from '../config/address.ts'
+import { makeFolder } from '../config/make-folder.ts'
 import { whyNotWritable } from '../config/writable.ts'
 import { stopStep } from '../program/end-process.ts'
 import { bundledWorker } from './bundled-worker.ts'
@@ -65,7 +65,7 @@ function makeDataFolder(folder: string): void {
       remedy: 'name a folder that this user can write with --data; all other files may be read-only',
     })
   }
-  mkdirSync(folder, { recursive: true, mode: 0o700 })
+  makeFolder(folder, 0o700)
 }
 
 async function workerOptions({ network, authorityKeyJwk, data, alerts }: ControlPlaneOptions, log: Log) {

@@ -2,7 +2,7 @@
  * Owner notices and proven changes of the members at a node (ID8, MB42): stored in a file of the data folder, one per line, and synced before they count. They come from the authority and
  * from peers, and each is accepted only when it verifies.
  */
-import { closeSync, fsyncSync, mkdirSync, openSync, writeFileSync } from 'node:fs'
+import { closeSync, fsyncSync, openSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { MemberList } from '@baton/shared/core/members/member-list'
 import { pageOfChanges } from '@baton/shared/crypto/change-notice'
@@ -20,6 +20,7 @@ import { STATEMENT_TYPES } from '@baton/shared/crypto/statement-types'
 import { typeOf } from '@baton/shared/crypto/statements'
 import type { Genesis } from '@baton/shared/genesis'
 import type { ClusterId, Jws, UnixMs } from '@baton/shared/ids'
+import { makeFolder } from '../config/make-folder.ts'
 import { NOTICES_FILE, storedNotices, unusableNotices } from '../config/stored-notices.ts'
 
 const NOT_ABOUT_KEYS: ReadonlySet<string | null> = new Set([STATEMENT_TYPES.revocation, STATEMENT_TYPES.policy])
@@ -144,7 +145,7 @@ export class NodeNotices {
 
   #append(statements: readonly Jws[]): void {
     try {
-      mkdirSync(this.#ports.dataFolder, { recursive: true, mode: 0o700 })
+      makeFolder(this.#ports.dataFolder, 0o700)
       const file = openSync(this.#file, 'a', 0o600)
       try {
         // The newline comes first, so that a line that a crash has cut off does not spoil the next one.

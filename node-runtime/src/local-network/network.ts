@@ -1,6 +1,6 @@
 /** A whole network on this machine: the control plane and each node run as separate processes, on free ports. */
 
-import { mkdirSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Motion } from '@baton/shared/core/members/change'
 import type { Standing } from '@baton/shared/core/members/member-list'
@@ -8,6 +8,7 @@ import type { SignBytes } from '@baton/shared/crypto/statements'
 import type { ClusterPolicy, TimingPreset } from '@baton/shared/genesis'
 import type { ClusterId } from '@baton/shared/ids'
 import { BatonClient } from '../client/baton-client.ts'
+import { makeFolder } from '../config/make-folder.ts'
 import { startLocalAuthority } from '../control-plane/local-authority.ts'
 import { ownerSigner } from '../identity/owner-signer.ts'
 import { addressesOfPorts } from '../network/addresses.ts'
@@ -117,7 +118,7 @@ export class DemoNetwork {
     this.#options = options
     this.settings = settingsOf(options)
     this.#cacheFolder = join(options.folder, 'compile-cache')
-    mkdirSync(this.logsFolder, { recursive: true })
+    makeFolder(this.logsFolder)
     this.#nodes = files.nodes.map((node) => this.#processOf(node))
     this.relays = new Map(relays.map((address, at) => [address, this.#relayAt(address, `relay-${at + 1}`)]))
   }

@@ -2,7 +2,7 @@
  * ID3: a new host becomes a node of a running network. Every step first checks what exists, so that joining can be repeated after a crash at any
  * point: the key is made once, its certificate is made once, and the authority counts one use of the join token.
  */
-import { existsSync, mkdirSync, readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { isIPv6 } from 'node:net'
 import { join as joinPath, resolve } from 'node:path'
 import type { Trust } from '@baton/shared/crypto/authority-keys'
@@ -20,6 +20,7 @@ import { systemClock } from '../adapters/clock.ts'
 import { formatAddress, isLoopback } from '../config/address.ts'
 import { reasonOf } from '../config/file-error.ts'
 import { readGenesis } from '../config/genesis-file.ts'
+import { makeFolder } from '../config/make-folder.ts'
 import { replaceFile } from '../identity/durable-file.ts'
 import { IdentityClient, type ListedNode } from '../identity/identity-client.ts'
 import { readKeyFile } from '../identity/key-file.ts'
@@ -74,7 +75,7 @@ export async function joinNetwork(options: JoinOptions): Promise<Joined> {
   const genesis = await fetchGenesis(client, token)
   const { trust, statements } = await askNotices(client, genesis)
   checkMayJoin(trust, token.token.cluster)
-  makeFolder(folder)
+  createFolder(folder)
   keepGenesis(joinPath(folder, 'genesis.json'), genesis)
   const keys = await ensureKey(joinPath(folder, 'node.key.json'))
   const certificateFile = joinPath(folder, 'node.certificate.jws')
@@ -139,9 +140,9 @@ async function fetchGenesis(client: IdentityClient, token: OpenedJoinToken): Pro
   )
 }
 
-function makeFolder(folder: string): void {
+function createFolder(folder: string): void {
   try {
-    mkdirSync(folder, { recursive: true, mode: 0o755 })
+    makeFolder(folder, 0o755)
   } catch (error) {
     throw new BatonError('STORAGE_FAILED', `${folder} cannot be created: ${reasonOf(error)}`, { cause: error })
   }

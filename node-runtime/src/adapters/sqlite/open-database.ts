@@ -1,8 +1,8 @@
 /** The database of one data folder, opened so that a commit is on stable storage when it returns. */
-import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { BatonError, messageOf } from '@baton/shared/errors'
+import { makeFolder } from '../../config/make-folder.ts'
 import { syncFolder } from '../../config/whole-output.ts'
 import { type FolderLock, lockFolder } from './folder-lock.ts'
 import { rewriteJournal } from './journal.ts'
@@ -58,7 +58,7 @@ export function openDurable(folder: string, file: string, prepare: (database: Da
 
 function createFolder(folder: string): void {
   try {
-    mkdirSync(folder, { recursive: true, mode: 0o700 })
+    makeFolder(folder, 0o700)
   } catch (error) {
     const reason = messageOf(error)
     throw new BatonError('STORAGE_FAILED', `cannot create the data folder ${folder}: ${reason}`, {

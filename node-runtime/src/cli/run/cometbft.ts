@@ -1,11 +1,11 @@
 /** `baton cometbft`: a validator comes under Baton, leaves it, or signs again after its log was lost; its process starts again. */
-import { mkdirSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import type { SignPlace } from '@baton/shared/core/signer/sign-rules'
 import { BatonError } from '@baton/shared/errors'
 import { loadConfig } from '../../config/load.ts'
+import { makeFolder } from '../../config/make-folder.ts'
 import type { CometbftConfig, NodeConfig } from '../../config/types.ts'
 import { engineProcessOf, NO_DOUBLE_SIGN_CHECK, programOf, startArguments } from '../../engines/cometbft/engine.ts'
 import { giveToOwnerOfFolder } from '../../engines/cometbft/file-owner.ts'
@@ -62,7 +62,7 @@ export async function adopt(named: string, options: CometbftOptions): Promise<vo
       remedy: 'stop it, then repeat the command',
     })
   }
-  if (mkdirSync(dataFolder, { recursive: true, mode: 0o700 }) !== undefined) giveToOwnerOfFolder(dataFolder)
+  if (makeFolder(dataFolder, 0o700)) giveToOwnerOfFolder(dataFolder)
   takeKey(home, engine)
   if (place !== null) writeOrder(dataFolder, place)
   if (json === true) printJson({ node, cluster, signedUpTo: place })

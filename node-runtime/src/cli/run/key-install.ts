@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, rmSync } from 'node:fs'
+import { existsSync, rmSync } from 'node:fs'
 import { dirname } from 'node:path'
 import type { Trust } from '@baton/shared/crypto/authority-keys'
 import { verifyCertificate } from '@baton/shared/crypto/certificate-chain'
@@ -8,6 +8,7 @@ import { BatonError } from '@baton/shared/errors'
 import type { Genesis } from '@baton/shared/genesis'
 import type { Jws, PublicKey } from '@baton/shared/ids'
 import { reasonOf } from '../../config/file-error.ts'
+import { makeFolder } from '../../config/make-folder.ts'
 import type { NodeConfig } from '../../config/types.ts'
 import { canReplace } from '../../config/writable.ts'
 import { replaceFile } from '../../identity/durable-file.ts'
@@ -76,7 +77,7 @@ async function writeIdentity(
   certificate: Jws,
   config: NodeConfig,
 ): Promise<void> {
-  mkdirSync(dirname(target.certificateFile), { recursive: true, mode: 0o700 })
+  makeFolder(dirname(target.certificateFile), 0o700)
   if ((await keysIn(config.keyFile))?.publicKey !== keys.publicKey) await installKey(keys, target.keyFile)
   replaceFile(target.certificateFile, certificate)
   await ensureX509File(target.certificateFile, certificate, keys)

@@ -1,8 +1,9 @@
-import { existsSync, mkdirSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { exportPrivateJwk, generateKeyPair } from '@baton/shared/crypto/keys'
 import { clusterOf } from '@baton/shared/genesis-schema'
 import { membersInFolder } from '../../config/known-members.ts'
+import { makeFolder } from '../../config/make-folder.ts'
 import { replaceFile } from '../../identity/durable-file.ts'
 import { laterCertificateFile } from '../../identity/identity-files.ts'
 import { readKeyFile } from '../../identity/key-file.ts'
@@ -14,7 +15,7 @@ import { configOf, nextKeyFile } from './key-files.ts'
 export async function keyRotate({ config: file, json }: OutputOptions & { readonly config: string }): Promise<void> {
   const config = configOf(file)
   const next = nextKeyFile(config)
-  mkdirSync(dirname(next), { recursive: true, mode: 0o700 })
+  makeFolder(dirname(next), 0o700)
   if (!existsSync(next)) replaceFile(next, await exportPrivateJwk(await generateKeyPair()), true)
   const { publicKey } = await readKeyFile(next)
   if (json) return printJson({ file: next, publicKey })

@@ -1,9 +1,9 @@
 /** The identity with which a node starts, and where its renewed certificate is kept (HO5). */
-import { mkdirSync } from 'node:fs'
 import type { Trust } from '@baton/shared/crypto/authority-keys'
 import { certificateExpired } from '@baton/shared/crypto/certificate-chain'
 import type { Jws, UnixMs } from '@baton/shared/ids'
 import type { Log } from '@baton/shared/ports/log'
+import { makeFolder } from '../../config/make-folder.ts'
 import type { NodeConfig } from '../../config/types.ts'
 import { replaceFile } from '../../identity/durable-file.ts'
 import { IdentityClient } from '../../identity/identity-client.ts'
@@ -40,6 +40,6 @@ export function renewerOf({ authorityUrl, genesis }: NodeConfig): CertificateWat
 
 /** @throws BatonError STORAGE_FAILED */
 export function storeCertificate({ dataFolder }: NodeConfig, certificate: Jws): void {
-  mkdirSync(dataFolder, { recursive: true, mode: 0o700 })
+  makeFolder(dataFolder, 0o700)
   replaceFile(filesInData(dataFolder).certificateFile, certificate)
 }

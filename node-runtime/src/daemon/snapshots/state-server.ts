@@ -1,6 +1,6 @@
 /** Gives other nodes the state of the chain in pages (LE20). All pages of a height come from one view. */
 import { randomUUID } from 'node:crypto'
-import { mkdirSync, rmSync } from 'node:fs'
+import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { Allowance } from '@baton/shared/allowance'
 import { isSelfContained } from '@baton/shared/core/ledger/execution/earlier-records'
@@ -17,6 +17,7 @@ import type { PeerMessage, WantState } from '@baton/shared/protocol/peer'
 import type { ReportLimit } from '../../adapters/metrics/table.ts'
 import { DATABASE_FILE } from '../../adapters/sqlite/schema.ts'
 import type { TimeSlices } from '../../api/time-slices.ts'
+import { makeFolder } from '../../config/make-folder.ts'
 import { LargePages } from './large-pages.ts'
 import { StateView } from './state-view.ts'
 
@@ -140,7 +141,7 @@ export class StateServer {
 
   #openFor(peer: NodeId): StateView {
     const { folder, journalBytesMax = LIMITS.stateJournalBytes } = this.#ports
-    mkdirSync(join(folder, COPIES), { recursive: true })
+    makeFolder(join(folder, COPIES))
     const file = join(folder, COPIES, `${randomUUID()}.db`)
     const view = new StateView(peer, { database: join(folder, DATABASE_FILE), file, journalBytesMax })
     this.#views.add(view)

@@ -1,10 +1,11 @@
 /** Moves a validator between CometBFT's own signer and Baton: its key, and the place of its last signature. */
 
-import { existsSync, mkdirSync, realpathSync } from 'node:fs'
+import { existsSync, realpathSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { comparePlaces, SIGN_STEPS, type SignPlace } from '@baton/shared/core/signer/sign-rules'
 import { BatonError } from '@baton/shared/errors'
 import { formatAddress } from '../../config/address.ts'
+import { makeFolder } from '../../config/make-folder.ts'
 import type { CometbftConfig } from '../../config/types.ts'
 import { replaceFile } from '../../identity/durable-file.ts'
 import { readText } from '../../text/read-text.ts'
@@ -117,7 +118,7 @@ function keyAt(file: string): ValidatorKey {
 }
 
 function writeSecret(file: string, text: string): void {
-  if (mkdirSync(dirname(file), { recursive: true, mode: 0o700 }) !== undefined) giveToOwnerOfFolder(dirname(file))
+  if (makeFolder(dirname(file), 0o700)) giveToOwnerOfFolder(dirname(file))
   replaceFile(file, text, true)
   giveToOwnerOfFolder(file)
 }

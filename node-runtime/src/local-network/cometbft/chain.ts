@@ -1,8 +1,9 @@
 /** CometBFT nodes with the built-in `kvstore`, on free ports of this machine: some under Baton, others with their own signer. */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { appendFileSync, copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { appendFileSync, copyFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { makeFolder } from '../../config/make-folder.ts'
 import { engineProcessOf } from '../../engines/cometbft/engine.ts'
 import type { NodeFiles } from '../../network/init.ts'
 import { pidIn } from '../../program/pid-file.ts'
@@ -62,7 +63,7 @@ export class CometbftChain {
     )
     const chain = new CometbftChain(program, homes)
     const peerPort = (name: string) => ports[2 * names.indexOf(name) + 1]
-    mkdirSync(folder, { recursive: true })
+    makeFolder(folder)
     for (const home of homes) chain.#run('init', home)
     const ids = new Map(homes.map((home) => [home.name, chain.#run('show-node-id', home)]))
     const first = (validator: string) => homes.find((home) => home.validator === validator)!

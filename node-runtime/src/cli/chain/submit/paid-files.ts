@@ -2,13 +2,14 @@
  * What this user has paid from files on this host, whatever they are called (CLI21). A run claims all its payments before it sends one, and gives back
  * those that it has not made when it ends. So a copy is also recognized while the run goes on, and after a crash.
  */
-import { accessSync, constants, mkdirSync } from 'node:fs'
+import { accessSync, constants } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { BatonError } from '@baton/shared/errors'
 import { LIMITS } from '@baton/shared/limits'
 import { reasonOf } from '../../../config/file-error.ts'
+import { makeFolder } from '../../../config/make-folder.ts'
 import type { Spelling } from './plan.ts'
 import type { Submitter } from './progress-file.ts'
 
@@ -101,7 +102,7 @@ export function stateFolder(): string {
 /** Null when the folder can be written. */
 export function whyUnwritable(folder: string): string | null {
   try {
-    mkdirSync(folder, { recursive: true, mode: 0o700 })
+    makeFolder(folder, 0o700)
     accessSync(folder, constants.W_OK)
     return null
   } catch (error) {

@@ -1,9 +1,10 @@
 /** Where a CometBFT process that Baton starts listens for its signer. Whoever can listen there can ask for signatures. */
 import { createHash } from 'node:crypto'
-import { existsSync, lstatSync, mkdirSync, realpathSync } from 'node:fs'
+import { existsSync, lstatSync, realpathSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { BatonError } from '@baton/shared/errors'
+import { makeFolder } from '../../../config/make-folder.ts'
 
 /** Longer paths do not fit into the address of a socket. */
 const SOCKET_PATH_BYTES = 100
@@ -22,7 +23,7 @@ export function preparedSocketPath(dataFolder: string, temporary = tmpdir()): st
   const path = socketPath(dataFolder, temporary)
   const folder = dirname(path)
   if (folder === realFolder(dataFolder)) return path
-  mkdirSync(folder, { recursive: true, mode: 0o700 })
+  makeFolder(folder, 0o700)
   const { uid, mode } = lstatSync(folder)
   if (uid === process.getuid?.() && (mode & 0o077) === 0) return path
   throw new BatonError('CONFIG_INVALID', `other users can reach ${folder}, which is for the socket of the signer`, {
