@@ -47,7 +47,7 @@ export function switchesIn(events: readonly ChainedEvent[]): readonly Switch[] {
     if (grant.event !== 'granted') return []
     const { seq, at, who: to, evidence, after } = grant
     const earlier = log.slice(index + 1)
-    const given = evidence?.kind === 'claim' ? evidence.given : null
+    const given = givenIn(evidence)
     const id = given?.kind === 'ordered' ? given.order : given?.kind === 'planned' ? given.switchover : undefined
     const asked = id === undefined ? undefined : earlier.find((event) => idOf(event) === id)
     const isSplit = asked?.event === 'side-chosen'
@@ -77,6 +77,11 @@ export function switchesIn(events: readonly ChainedEvent[]): readonly Switch[] {
   })
 }
 
+/** Evidence that an arbiter node reports may have any form (MJ1). */
+function givenIn(evidence: RegistryEvent['evidence']): ClaimEvidence | null {
+  return evidence?.kind === 'claim' && typeof evidence.given?.kind === 'string' ? evidence.given : null
+}
+
 /** The arbiter also grants a recovery that the claim has not asked for (EL6), and only its reason shows that. */
 function causeOf(given: ClaimEvidence | null, why: string): Switch['cause'] {
   if (given === null) return 'founded'
@@ -88,7 +93,7 @@ function claimedOutage(given: ClaimEvidence | null): number | null {
   return given !== null && 'forMs' in given && typeof given.forMs === 'number' ? given.forMs : null
 }
 
-/** The id of the order or switchover. Evidence that an arbiter node reports may have any form (MJ1). */
+/** The id of the order or switchover, in evidence of any form. */
 function idOf({ evidence }: RegistryEvent): unknown {
   const parts = evidence as { readonly [part: string]: { readonly id?: unknown } | undefined } | null
   return (parts?.action ?? parts?.order ?? parts?.switchover ?? parts)?.id

@@ -100,6 +100,11 @@ test('[RC3] the outage of a recovery lasts until its end', () => {
   expect([log, log.slice(1)].map((events) => switchesIn(events)[0]!.outageMs)).toEqual([30_700, null])
 })
 
+test.each([undefined, null, 'text', 7, {}])('[MJ1] a grant is listed although its claim gives %j', (given) => {
+  const event = { event: 'granted', why: '', who: 'c1-n2', after: {}, evidence: { kind: 'claim', given } }
+  expect(switchesIn([{ seq: 1, at: 1, event }] as never[])).toMatchObject([{ to: 'c1-n2', outageMs: null }])
+})
+
 describe('after a restart', () => {
   const waits = (kind: string, on: string[], more = {}) => {
     return { waits: { kind, on, away: on, arbiter: true, recovery: 'automatic', ...more } }
