@@ -38,8 +38,8 @@ export async function open(browser: Browser, url: string, options: BrowserContex
     expect(wrong).toEqual([])
   })
   await page.goto(url)
-  // The page starts when its texts have come, which is after the event `load`. Until then its address has the key.
-  await page.locator('#console > *').first().waitFor()
+  // The console starts when its texts have come, which is after the event `load`. Until then its address has the key.
+  await page.locator('#console:not(:has(*))').waitFor({ state: 'detached' })
   return page
 }
 
