@@ -13,10 +13,11 @@ const MAIN = join(import.meta.dirname, '../../../node-runtime/src/cli/main.ts')
 const SAID_MS_MAX = 120_000
 const LOOK_MS = 100
 
-/** `off` kills, `stop` ends cleanly, and `on` asks the test, which owns the processes. */
+/** `off` kills, `stop` ends cleanly, and `on` asks the test, which owns the processes. A node that is still ending would not be started. */
 const POWER = `#!/bin/sh
 if [ "$1" = on ]; then echo "$BATON_NODES" > wanted.new && exec mv wanted.new wanted; fi
-for node in $BATON_NODES; do kill -s "$([ "$1" = off ] && echo KILL || echo TERM)" "$(cat "$node.pid")"; done
+for node in $BATON_NODES; do kill -s "$([ "$1" = off ] && echo KILL || echo TERM)" "$(cat "$node.pid")" || exit; done
+for node in $BATON_NODES; do while kill -0 "$(cat "$node.pid")" 2>/dev/null; do sleep 0.1; done; done
 `
 
 export interface RunningCommand {
