@@ -18,12 +18,13 @@ export interface LayoutCluster extends GenesisCluster {
   readonly nodes: readonly LayoutNode[]
 }
 
-export interface Layout extends Pick<Genesis, 'network' | 'preferredSite'> {
+export interface Layout extends Pick<Genesis, 'network' | 'preferredSite'>, Pick<Overview, 'dialers'> {
   readonly clusters: readonly LayoutCluster[]
   readonly noControlPlane?: boolean
 }
 
-export function overviewOfLayout({ network, preferredSite, clusters, noControlPlane = false }: Layout): Overview {
+export function overviewOfLayout(layout: Layout): Overview {
+  const { network, preferredSite, clusters, dialers, noControlPlane = false } = layout
   return {
     network,
     at: 0 as UnixMs,
@@ -33,6 +34,7 @@ export function overviewOfLayout({ network, preferredSite, clusters, noControlPl
     chain: null,
     clusters: clusters.map(wholeCluster),
     preferredSite: preferredSite ?? null,
+    ...(dialers && { dialers }),
   }
 }
 

@@ -93,6 +93,12 @@ export interface RoundTripsFrom extends RoundTrips {
   readonly site: SiteId
 }
 
+/** A node that only dials (RL1), with those of its relays that work. */
+export interface Dialer {
+  readonly node: NodeId
+  readonly relays: readonly string[]
+}
+
 export interface Overview {
   readonly network: NetworkId
   /** The clock of whoever answers. */
@@ -107,6 +113,8 @@ export interface Overview {
   readonly clusters: readonly ClusterFacts[]
   /** One for each node that was asked. The control plane and older nodes have none. */
   readonly roundTrips?: readonly RoundTripsFrom[]
+  /** The control plane and older nodes do not tell. */
+  readonly dialers?: readonly Dialer[]
   /** From genesis. Older versions lack this and `split`. */
   readonly preferredSite?: SiteId | null
   /** A node repeats what the control plane has told it. */

@@ -1,18 +1,20 @@
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { rmSync } from 'node:fs'
 import { NO_LOSS } from '@baton/shared/insight/cluster-outcome'
 import { overviewOfLayout } from '@baton/shared/insight/layout'
 import { explainLoss } from '@baton/shared/insight/loss'
 import type { Overview } from '@baton/shared/insight/overview'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, test } from 'vitest'
+import { writeNewFiles } from '../../../node-runtime/src/config/write-files.ts'
 import { countOf, describeLosses } from '../../../node-runtime/src/drill/check/describe.ts'
 import { checkLosses, isSurvived, type Surroundings } from '../../../node-runtime/src/drill/check/every-loss.ts'
 import { readLayout } from '../../../node-runtime/src/drill/check/read-layout.ts'
 import { addressesFrom } from '../../../node-runtime/src/network/addresses.ts'
+import { assemble, foundingFiles } from '../../../node-runtime/src/network/founding/founding.ts'
 import { createNetwork } from '../../../node-runtime/src/network/init.ts'
 import { planLayout } from '../../../node-runtime/src/network/layouts.ts'
 import { withMajorities } from '../../../node-runtime/src/network/plan.ts'
+import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
+import { keyOf, member } from '../network/member-files.ts'
 import { laidOut, TWO_SITES, withCluster, withNodes } from './layouts.ts'
 
 function fatal(overview: Overview, surroundings: Surroundings = {}): readonly string[] {
@@ -42,6 +44,35 @@ test('[DR7] nodes on one host are lost together, and a cluster that cannot be se
   expect(fatal(unseen)).toContain('two-hosts c1-n1 c1-n2: unknown')
 })
 
+test('[DR7] the loss of a relay stops the chain if too many members that only dial depend on it', () => {
+  const dialing = (names: RegExp, ...relays: string[]): Overview => {
+    const overview = laidOut(TWO_SITES)
+    const nodes = overview.clusters.flatMap((facts) => facts.nodes).filter(({ node }) => names.test(node))
+    return { ...overview, dialers: nodes.map(({ node }) => ({ node, relays })) }
+  }
+  const ofRelays = (overview: Overview) =>
+    checkLosses(overview).flatMap(({ kind, chain }) => (kind === 'relay' ? chain : []))
+  expect(ofRelays(dialing(/^c[34]/, 'a:1'))).toEqual(['continues'])
+  expect(ofRelays(dialing(/^c/, 'a:1', 'b:1'))).toEqual(['stalls', 'stalls'])
+  expect(fatal(dialing(/^c/, 'a:1'))).toEqual(['relay a:1: stops'])
+  expect(describeLosses(checkLosses(dialing(/^c/, 'a:1')))).toContain('Without the relay a:1, the chain stops.')
+  expect(fatal(dialing(/^c/))).toContain('control-plane : stops')
+})
+
+test('[DR7] reads the layout of a founding, which does not say who only dials', async () => {
+  const out = temporaryFolder()
+  const members = await Promise.all([member('c1'), member('c2', 'yz'), member('c3', 'zxy', { arbiter: 'majority' })])
+  const terms = { authorityUrl: 'https://baton.example.org', authorityKey: (await keyOf('authority')).publicKey }
+  const files = members.map((one) => ({ file: one.cluster, member: one }))
+  writeNewFiles(out, foundingFiles(assemble(files, terms)))
+  const overview = overviewOfLayout(await readLayout(out))
+  expect(overview.dialers).toBeUndefined()
+  expect(fatal(overview)).toEqual(
+    expect.arrayContaining(['two-hosts c1-n1 c1-n2: stops', 'two-hosts c3-n2 c3-n3: stops']),
+  )
+  expect(fatal(overview).filter((line) => !line.startsWith('two-hosts'))).toEqual(['link x z: stops'])
+})
+
 test('[DR7] equal hosts are calculated once, with the result of calculating every pair', () => {
   const overview = laidOut(['xyxyxyx', 'xyzzz', 'yxxx'])
   const nodes = overview.clusters.flatMap((facts) => facts.nodes.map(({ node }) => node))
@@ -54,14 +85,21 @@ test('[DR7] equal hosts are calculated once, with the result of calculating ever
   expect(counted.sort()).toEqual(each.map(({ chain }) => chain).sort())
 })
 
-test('[DR7] reads the layout of a folder whose private keys are gone, with its arbiter nodes', async () => {
-  const out = mkdtempSync(join(tmpdir(), 'baton-check-'))
-  onTestFinished(() => rmSync(out, { recursive: true }))
+test('[DR7] reads the layout of a folder whose private keys are gone, with its arbiter nodes and its relay', async () => {
+  const out = temporaryFolder()
   const clusters = withMajorities(planLayout({ layout: 'two-company', nodesPerCluster: 3 }), ['c1', 'c2'])
   const addressOf = addressesFrom('{node}.example.org', 7100, clusters)
-  const { nodes } = await createNetwork({ network: 'trade', out, clusters, addressOf, authorityUrl: 'http://a:1' })
+  const links = { dialOnly: ['all'], relays: ['r.example.org:7400'] }
+  const { nodes } = await createNetwork({
+    network: 'trade',
+    out,
+    clusters,
+    addressOf,
+    authorityUrl: 'http://a:1',
+    links,
+  })
   for (const { keyFile } of nodes) rmSync(keyFile)
-  expect(fatal(overviewOfLayout(await readLayout(out)))).toEqual(['site x: stops'])
+  expect(fatal(overviewOfLayout(await readLayout(out)))).toEqual(['site x: stops', 'relay r.example.org:7400: stops'])
   rmSync(nodes[0]!.folder, { recursive: true })
   await expect(readLayout(out)).rejects.toThrow('lacks c1-n1')
 })

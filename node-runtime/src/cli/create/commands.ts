@@ -91,7 +91,7 @@ function addNetwork(program: Command): void {
     )
   withSources(network.command('check'))
     .description(
-      'go through every loss of one host, two hosts, a site, a link between sites and the control plane; fail if one stops the chain',
+      'go through every loss of one host, two hosts, a site, a link between sites, a relay and the control plane; fail if one stops the chain',
     )
     .argument(
       '[folder]',

@@ -26,12 +26,15 @@ export async function networkCheck(folder: string | undefined, options: NetworkC
   }
   const losses = checkLosses(overview, options)
   const fatal = losses.filter((loss) => !isSurvived(loss))
-  const problems = folder === undefined ? problemLines(overview) : []
+  const problems = [
+    ...(folder === undefined ? problemLines(overview) : []),
+    ...(overview.dialers === undefined ? [relaysUnknown(folder)] : []),
+  ]
   if (json) printJson({ network: overview.network, survives: fatal.length === 0, problems, losses })
   else {
-    const size = `${overview.clusters.length} clusters, ${nodes.length} nodes, sites ${sites.join(', ')}`
+    const size = `clusters: ${overview.clusters.length}, nodes: ${nodes.length}, sites: ${sites.join(', ')}`
     print(
-      [`${overview.network}, ${folder === undefined ? 'as it runs now' : 'as planned'}: ${size}`, ...problems].join(
+      [`${overview.network}, ${folder === undefined ? 'as it runs now' : 'as planned'}; ${size}`, ...problems].join(
         '\n',
       ),
     )
@@ -42,6 +45,12 @@ export async function networkCheck(folder: string | undefined, options: NetworkC
       fatal.some(({ chain }) => chain === 'stops'),
       `${countOf(fatal)} of ${countOf(losses)}`,
     )
+}
+
+function relaysUnknown(folder: string | undefined): string {
+  return folder === undefined
+    ? 'Relays are not checked: no node has told which members only dial. Name a node of 0.3.0 or later with --url.'
+    : 'Relays are not checked: member files do not say who only dials. Check the network again when it runs.'
 }
 
 function fragile(stops: boolean, share: string): BatonError {

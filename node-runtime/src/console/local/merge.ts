@@ -1,8 +1,14 @@
 /** Makes one overview from those of the control plane and of the nodes. */
+
+import * as id from '@baton/shared/id-schemas'
 import type { ClusterFacts, NodeFacts, Overview } from '@baton/shared/insight/overview'
 import { splitOf } from '@baton/shared/insight/split'
+import { LIMITS } from '@baton/shared/limits'
+import { z } from 'zod'
 
 const SOURCES: readonly ClusterFacts['source'][] = ['control-plane', 'member', 'outside', 'nobody']
+
+const dialersSchema = z.array(z.object({ node: id.nodeId, relays: z.array(z.string()).max(LIMITS.relays) }))
 
 /** @param seen at least one; that of the control plane first */
 export function mergeOverviews(seen: readonly Overview[]): Overview {
@@ -44,7 +50,15 @@ export function mergeOverviews(seen: readonly Overview[]): Overview {
   const merged = { network, at, node: null, controlPlaneUp, ...none, chain, clusters, roundTrips, preferredSite }
   // Nodes alone may see only their side of a cut.
   const told = first.node === null ? undefined : seen.find(({ split }) => split)?.split
-  return { ...merged, split: told ?? splitOf(merged) }
+  return { ...merged, ...mergeDialers(seen), split: told ?? splitOf(merged) }
+}
+
+/** A relay works if any node has a session with it. */
+function mergeDialers(seen: readonly Overview[]): Pick<Overview, 'dialers'> {
+  const lists = seen.map(({ dialers }) => dialersSchema.safeParse(dialers).data).filter((list) => list !== undefined)
+  if (lists.length === 0) return {}
+  const told = [...Map.groupBy(lists.flat(), ({ node }) => node)]
+  return { dialers: told.map(([node, all]) => ({ node, relays: [...new Set(all.flatMap(({ relays }) => relays))] })) }
 }
 
 /** The arbiter knows best, even with a lower version after a restore (RG8). Of arbiter nodes, the control plane has only a copy (MJ1). */

@@ -10,6 +10,7 @@ import type { Credential } from '@baton/shared/crypto/statement-types'
 import type { ClusterId, NodeId, SiteId, UnixMs } from '@baton/shared/ids'
 import {
   type ClusterFacts,
+  type Dialer,
   type NodeFacts,
   namesOf,
   type Overview,
@@ -57,7 +58,15 @@ export function nodeOverview(ports: NodeServicePorts): Overview {
     preferredSite: setNow(state).policy.preferredSite ?? null,
     split,
     roundTrips: [{ site: config.site, ...ports.roundTrips() }],
+    dialers: dialersOf(ports),
   }
+}
+
+function dialersOf({ config, peers, relayReport }: NodeServicePorts): readonly Dialer[] {
+  const working = relayReport().relays.flatMap(({ address, problem }) => (problem === null ? address : []))
+  return [[config.node, config.links] as const, ...peers()].flatMap(([node, { dialOnly, relays = [] }]) =>
+    dialOnly === true ? { node, relays: relays.filter((relay) => working.includes(relay)) } : [],
+  )
 }
 
 /** Null for a node of another cluster that has had no link with this process. */

@@ -1,5 +1,6 @@
 /** What `baton network check` prints. */
 import { en } from '../../console/page/text/en.ts'
+import { withoutInvisible } from '../../text/invisible.ts'
 import { formatTable } from '../../text/table.ts'
 import { span } from '../span.ts'
 import { type CheckedLoss, isSurvived, LOSS_KINDS } from './every-loss.ts'
@@ -11,6 +12,7 @@ const NAMES: Readonly<Record<CheckedLoss['kind'], { readonly all: string; one(na
   'two-hosts': { all: 'two hosts', one: (hosts) => `the hosts of ${hosts.join(' and ')}` },
   site: { all: 'a site', one: ([site]) => `site ${site}` },
   link: { all: 'a link between sites', one: (sites) => `the link between ${sites.join(' and ')}` },
+  relay: { all: 'a relay', one: ([relay]) => `the relay ${withoutInvisible(relay!)}` },
   'control-plane': { all: 'the control plane', one: () => 'the control plane' },
 }
 

@@ -1,25 +1,30 @@
-/** DR7: goes through every loss of one host, two hosts, a site, a link between sites and the control plane. */
+/** DR7: goes through every loss of one host, two hosts, a site, a link between sites, a relay and the control plane. */
 import { linkSilenceMs } from '@baton/shared/core/waits'
 import { type Loss, NO_LOSS } from '@baton/shared/insight/cluster-outcome'
 import { explainLoss, type LossExplanation } from '@baton/shared/insight/loss'
 import { type NodeFacts, type Overview, sitesOf } from '@baton/shared/insight/overview'
 import { HEAD_START_MS } from '../../adapters/peer-links/constants.ts'
 import { isLoopback, parseAddress } from '../../config/address.ts'
+import { relaysOf, withoutRelays } from './relays.ts'
 
-export const LOSS_KINDS = ['host', 'two-hosts', 'site', 'link', 'control-plane'] as const
+export const LOSS_KINDS = ['host', 'two-hosts', 'site', 'link', 'relay', 'control-plane'] as const
 
 interface NamedLoss {
   readonly kind: (typeof LOSS_KINDS)[number]
-  /** Hosts, by their nodes, or sites. */
+  /** Hosts, by their nodes; sites; or a relay. */
   readonly names: readonly string[]
   /** How many losses it stands for: more than one, if other hosts have the same part in the same cluster and site. */
   readonly count: number
   readonly loss: Loss
-  /** Until links have gone around a cut. */
+  /** The network in which it happens, if that lacks links too. */
+  readonly within?: Overview
+  /** Until links have found another way. */
   readonly detourMs?: number
 }
 
-export interface CheckedLoss extends Omit<NamedLoss, 'loss' | 'detourMs'>, Pick<LossExplanation, 'chain' | 'stallMs'> {
+export interface CheckedLoss
+  extends Omit<NamedLoss, 'loss' | 'within' | 'detourMs'>,
+    Pick<LossExplanation, 'chain' | 'stallMs'> {
   /** The clusters that do not vote again by themselves, or of which that is unknown. */
   readonly silent: readonly Pick<LossExplanation['clusters'][number], 'cluster' | 'reasons'>[]
 }
@@ -35,13 +40,14 @@ export interface Surroundings {
   readonly relayApart?: boolean | undefined
 }
 
-export function checkLosses(overview: Overview, surroundings: Surroundings = {}): readonly CheckedLoss[] {
-  const losses = [...hostLosses(overview), ...siteLosses(overview, surroundings)]
+export function checkLosses(given: Overview, surroundings: Surroundings = {}): readonly CheckedLoss[] {
+  const overview = withoutRelays(given, [])
+  const losses = [...hostLosses(overview), ...siteLosses(overview, surroundings), ...relayLosses(overview)]
   if (overview.noControlPlane !== true) {
     losses.push({ kind: 'control-plane', names: [], count: 1, loss: { ...NO_LOSS, controlPlane: true } })
   }
-  return losses.map(({ loss, detourMs = 0, ...named }) => {
-    const { chain, stallMs, clusters } = explainLoss(overview, loss)
+  return losses.map(({ loss, within = overview, detourMs = 0, ...named }) => {
+    const { chain, stallMs, clusters } = explainLoss(within, loss)
     const silent = clusters.flatMap(({ cluster, silentMs, reasons }) => (silentMs === null ? { cluster, reasons } : []))
     if (stallMs === null || detourMs === 0) return { ...named, chain, stallMs, silent }
     return { ...named, chain: 'stalls', stallMs: stallMs + detourMs, silent }
@@ -100,14 +106,35 @@ function siteLosses(overview: Overview, { controlPlaneSite, relayApart }: Surrou
   })
   const cut = pairsOf(sites).map((pair): NamedLoss => {
     const link = { kind: 'link', names: pair, count: 1 } as const
-    // RL5: a link looks for another way after a third of its silence.
-    if (relayApart) return { ...link, loss: NO_LOSS, detourMs: Math.ceil(linkSilenceMs(overview) / 3) + HEAD_START_MS }
+    if (relayApart) return { ...link, loss: NO_LOSS, detourMs: detourMsIn(overview) }
     const beyond = pair.filter((site) => site !== controlPlaneSite)
     // To the control plane, a site beyond a cut from its own site is as good as lost.
     const loss = beyond.length === 1 ? { ...NO_LOSS, sites: beyond } : { ...NO_LOSS, cut: pair }
     return { ...link, loss }
   })
   return [...lost, ...cut]
+}
+
+function relayLosses(overview: Overview): readonly NamedLoss[] {
+  const relays = relaysOf(overview)
+  // Any one relay may carry all links, and the chain waits while they move, unless it can do without them.
+  const isNeeded = explainLoss(withoutRelays(overview, relays), NO_LOSS).chain !== 'continues'
+  const detourMs = isNeeded ? detourMsIn(overview) : 0
+  return relays.map((relay) => {
+    return {
+      kind: 'relay',
+      names: [relay],
+      count: 1,
+      loss: NO_LOSS,
+      within: withoutRelays(overview, [relay]),
+      detourMs,
+    }
+  })
+}
+
+/** RL5: a link looks for another way after a third of its silence. */
+function detourMsIn(overview: Overview): number {
+  return Math.ceil(linkSilenceMs(overview) / 3) + HEAD_START_MS
 }
 
 function pairsOf<One>(all: readonly One[]): readonly (readonly [One, One])[] {

@@ -20,7 +20,8 @@ export async function readLayout(folder: string): Promise<Layout> {
   const configs = configsIn(folder, 'to-come')
   const { genesis } = configs[0]!
   const clusters = genesis.clusters.map((one) => configured(one, configs, folder))
-  return { ...genesis, clusters, noControlPlane: configs.every(({ authorityUrl }) => authorityUrl === null) }
+  const dialers = configs.flatMap(({ node, links: { dialOnly, relays } }) => (dialOnly ? { node, relays } : []))
+  return { ...genesis, clusters, dialers, noControlPlane: configs.every(({ authorityUrl }) => authorityUrl === null) }
 }
 
 function configured(known: GenesisCluster, all: readonly NodeConfig[], folder: string): LayoutCluster {
