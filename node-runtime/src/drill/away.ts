@@ -9,6 +9,7 @@ import { runHostCommand } from './host-commands.ts'
 import type { Journal } from './journal.ts'
 import { masterOf } from './plan.ts'
 import { faultsOf } from './redundancy.ts'
+import { span } from './span.ts'
 import { Arrival, factsOf, lookUntil, missingNow } from './watch.ts'
 
 const SERVED_LOOK_MS = 50
@@ -60,14 +61,14 @@ async function planReturn({ access, journal: { plan } }: Drill, moved: readonly 
 
 async function crash(drill: Drill, moving: readonly Part[]): Promise<Masters> {
   const { journal, signal } = drill
-  const began = performance.now()
   journal.note({ kind: 'stopping', nodes: journal.plan.crash!.nodes })
   // The process that takes over must know that hosts may be off.
   mayGoOn(drill)
-  const { ok, said } = await runHostCommand('stop', journal, signal)
+  const { ok, said } = await runHostCommand('stop', journal, { forMs: journal.plan.bounds.returnMs, signal })
   signal.throwIfAborted()
   if (!ok) throw new GaveUp({ kind: 'stop-failed', detail: said })
   journal.note({ kind: 'stopped' })
+  const began = performance.now()
   return new Map(await Promise.all(moving.map(async (part) => [part, await arrive(drill, part, began)] as const)))
 }
 
@@ -95,8 +96,10 @@ async function arrive({ access, journal, signal }: Drill, part: Part, began: num
     ...(plan.crash === null ? faultsOf(seen, plan) : []),
   ]
   const lines = await lookUntil(access, missing, { forMs: plan.bounds.switchMs, signal })
-  if (lines.length > 0) throw new GaveUp({ kind: 'switch-failed', cluster, detail: lines.join(' ') })
   const ms = Math.round(performance.now() - began)
+  if (lines.length > 0 || ms > plan.bounds.switchMs) {
+    throw new GaveUp({ kind: 'switch-failed', cluster, detail: lines.join(' ') || `It has taken ${span(ms)}.` })
+  }
   const { node } = arrival.master!
   journal.note({ kind: 'moved', cluster, nodes: [node], ms })
   return node

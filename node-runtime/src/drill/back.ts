@@ -56,7 +56,9 @@ export class WayBack {
   /** If the command fails, somebody can still start the hosts while the return waits. */
   async #startHosts(): Promise<void> {
     for (let attempt = 1; attempt <= START_ATTEMPTS && performance.now() < this.#until; attempt++) {
-      const { ok, said } = await runHostCommand('start', this.#journal, new AbortController().signal)
+      const telling = setInterval(this.#tell, LOOK_MS, ['The start command has not ended yet.'])
+      const { ok, said } = await runHostCommand('start', this.#journal, { forMs: this.#until - performance.now() })
+      clearInterval(telling)
       if (ok) return this.#journal.note({ kind: 'started' })
       this.#journal.note({ kind: 'start-failed', detail: said })
       await sleep(START_PAUSE_MS)
@@ -105,7 +107,7 @@ export class WayBack {
     return (there.find(({ role }) => role === 'master') ?? there[0])?.node
   }
 
-  async #switchBack(part: Part, from: NodeId, to: NodeId): Promise<string> {
+  async #switchBack(part: Part, from: NodeId, to: NodeId): Promise<string | null> {
     const { plan } = this.#journal
     // A refusal is an event, and the settle time would cause one at each look.
     await this.#access.switchover(plan, part, to, { dryRun: true })
@@ -116,6 +118,6 @@ export class WayBack {
     if (missing.length > 0) return missing.join(' ')
     const ms = Math.round(performance.now() - began)
     this.#journal.note({ kind: 'returned', cluster: part.cluster, nodes: [arrival.master!.node], ms })
-    return `${part.cluster} has just returned.`
+    return null
   }
 }

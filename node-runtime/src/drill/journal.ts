@@ -1,8 +1,8 @@
 /**
  * DR5: what a drill has done so far, one JSON line each, so that another process can return the masters and write the report. One process at a time has
- * the journal. A line that cannot be written stays in memory: a full disk must not keep the masters away.
+ * the journal. A full or read-only disk must not keep the masters away, so lines wait in memory until they can be written.
  */
-import { closeSync, fdatasyncSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { fdatasyncSync, openSync, readFileSync, rmSync, writeFileSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
 import { BatonError } from '@baton/shared/errors'
 import * as id from '@baton/shared/id-schemas'
@@ -23,7 +23,8 @@ const settingsSchema = z.strictObject({
   authorityUrl: z.string(),
   url: z.array(z.string()),
   token: z.array(z.string()),
-  key: z.string(),
+  /** Missing with a signer command. */
+  key: z.string().optional(),
   genesis: z.string(),
   application: z.string().optional(),
 })
@@ -53,16 +54,22 @@ export class Journal {
   readonly beginning: Beginning
   readonly plan: Plan
   readonly steps: Step[] = []
-  /** Why a line is not on disk; null while all are. */
+  /** Why a line could not be written at once. */
   failure: string | null = null
   onStep: (step: Step) => void = () => undefined
   readonly #probes: Exclude<Entry, { step: Step }>[] = []
-  readonly #lock: FolderLock
-  readonly #file: number
+  /** In order: a gap among the probes would make the report invalid. */
+  readonly #unwritten: Buffer[] = []
+  readonly #lock: FolderLock | null
+  #file: number | undefined
 
   /** @throws BatonError CONFIG_INVALID when the folder exists, STORAGE_FAILED */
   static async create(folder: string, beginning: Beginning): Promise<Journal> {
-    await writeNewFolder(folder, async (path) => writeFileSync(join(path, FILE), JSON.stringify(beginning)))
+    await writeNewFolder(folder, async (path) => {
+      writeFileSync(join(path, FILE), JSON.stringify(beginning))
+      // No drill begins in a folder that has no room for the lock.
+      lock(path).release()
+    })
     return new Journal(folder)
   }
 
@@ -71,17 +78,12 @@ export class Journal {
     this.folder = folder
     this.beginning = beginningIn(folder)
     this.plan = this.beginning.plan
-    this.#lock = lockFile(join(folder, LOCK), (holder) => {
-      return new BatonError('BAD_REQUEST', `${inWords(holder).who} still runs the drill of ${folder}`, {
-        remedy: 'wait for its report. SIGTERM makes that process return the masters now',
-      })
-    })
+    this.#lock = lockIfWritable(folder)
     for (const line of linesIn(folder).slice(1)) {
       // The line that a killed process was writing is not whole.
       const entry = parseJson(entrySchema, line, 'BAD_REQUEST', FILE)
       if (entry.ok) this.#remember(entry.value)
     }
-    this.#file = openSync(join(folder, FILE), 'a')
   }
 
   note(step: Omit<Step, 'at'>): void {
@@ -93,8 +95,14 @@ export class Journal {
   /** Probes do not wait for the disk, which would count as an outage. */
   add(entry: Entry): void {
     this.#remember(entry)
+    const lines = this.#unwritten
+    lines.push(Buffer.from(`\n${JSON.stringify(entry)}`))
     try {
-      writeFileSync(this.#file, `\n${JSON.stringify(entry)}`)
+      this.#file ??= openSync(join(this.folder, FILE), 'a')
+      for (let line = lines[0]; line !== undefined; line = lines[0]) {
+        lines[0] = line.subarray(writeSync(this.#file, line))
+        if (lines[0].length === 0) lines.shift()
+      }
       if ('step' in entry) fdatasyncSync(this.#file)
     } catch (error) {
       this.failure ??= `${join(this.folder, FILE)} cannot be written: ${reasonOf(error)}`
@@ -109,19 +117,34 @@ export class Journal {
     return { probes: [this.beginning.firsts[part]!.probe, ...probes], unanswered }
   }
 
-  close(): void {
-    closeSync(this.#file)
-    this.#lock.release()
-  }
-
   /** Once the report has it all. */
   remove(): void {
     for (const name of [FILE, LOCK]) rmSync(join(this.folder, name), { force: true })
+    this.#lock?.release()
   }
 
   #remember(entry: Entry): void {
     if ('step' in entry) this.steps.push(entry.step)
     else this.#probes.push(entry)
+  }
+}
+
+/** @throws BatonError BAD_REQUEST when another process has it; errors of SQLite */
+function lock(folder: string): FolderLock {
+  return lockFile(join(folder, LOCK), (holder) => {
+    return new BatonError('BAD_REQUEST', `${inWords(holder).who} still runs the drill of ${folder}`, {
+      remedy: 'wait for its report. SIGTERM makes that process return the masters now',
+    })
+  })
+}
+
+/** Null: the lock cannot be written. */
+function lockIfWritable(folder: string): FolderLock | null {
+  try {
+    return lock(folder)
+  } catch (error) {
+    if (error instanceof BatonError) throw error
+    return null
   }
 }
 

@@ -1,8 +1,9 @@
 /** DR3: a client of one cluster, which writes one probe after the other and measures how long each waits. */
-import type { KeyPair } from '@baton/shared/crypto/keys'
+
 import { BatonError } from '@baton/shared/errors'
 import type { Hash } from '@baton/shared/ids'
 import type { BatonClient } from '../client/baton-client.ts'
+import type { SigningKey } from '../identity/signing-key.ts'
 import type { Plan, Probe } from './format.ts'
 import { hashAfter, hashOfPlan, probeKey, probeValue } from './probe-chain.ts'
 
@@ -12,15 +13,15 @@ const RETRY_FOR_MS = 86_400_000
 export class Prober {
   readonly cluster: Plan['parts'][number]['cluster']
   readonly client: BatonClient
-  readonly #pair: KeyPair
+  readonly #signer: SigningKey
   readonly #key: string
   #acknowledged = 0
   #before: Hash
 
-  constructor(plan: Plan, cluster: Prober['cluster'], client: BatonClient, pair: KeyPair) {
+  constructor(plan: Plan, cluster: Prober['cluster'], client: BatonClient, signer: SigningKey) {
     this.cluster = cluster
     this.client = client
-    this.#pair = pair
+    this.#signer = signer
     this.#key = probeKey(plan, cluster)
     this.#before = hashOfPlan(plan)
   }
@@ -31,7 +32,7 @@ export class Prober {
     const call = { signal, retryForMs: RETRY_FOR_MS }
     const ifVersion = this.#acknowledged
     const put = { kind: 'put', key: this.#key, value: probeValue(ifVersion + 1, this.#before), ifVersion } as const
-    const { id, bytes } = await this.client.sign(this.#pair, put, call)
+    const { id, bytes } = await this.client.sign(this.#signer, put, call)
     const { height, receipt } = await this.client.submit(bytes, call)
     if (!receipt.ok) throw new BatonError('TRANSACTION_REJECTED', `${receipt.code}: ${receipt.why}`)
     this.#acknowledged += 1

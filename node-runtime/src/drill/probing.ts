@@ -1,6 +1,6 @@
 /** DR3, DR4: keeps the probers of a drill writing, and gives up when a probe waits too long or is refused. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { messageOf } from '@baton/shared/errors'
+import { BatonError, messageOf } from '@baton/shared/errors'
 import type { Cause, Plan } from './format.ts'
 import type { Journal } from './journal.ts'
 import type { Prober } from './prober.ts'
@@ -65,7 +65,8 @@ export class Probing {
       return true
     } catch (error) {
       this.#journal.add({ cluster, unanswered: { at, ms: Math.ceil(performance.now() - began) } })
-      if (!this.#ended.signal.aborted) this.#giveUp({ kind: 'probe-refused', cluster, detail: messageOf(error) })
+      const kind = error instanceof BatonError && error.code === 'SIGNER_FAILED' ? 'error' : 'probe-refused'
+      if (!this.#ended.signal.aborted) this.#giveUp({ kind, cluster, detail: messageOf(error) })
       return false
     } finally {
       clearTimeout(late)

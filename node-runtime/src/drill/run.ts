@@ -1,6 +1,7 @@
 /** The course of a drill: begin, go away, hold, come back. */
-import type { KeyPair } from '@baton/shared/crypto/keys'
+
 import { BatonError, messageOf } from '@baton/shared/errors'
+import type { SigningKey } from '../identity/signing-key.ts'
 import { type Access, urlsOf } from './access.ts'
 import { GaveUp, goAway, hold } from './away.ts'
 import { WayBack } from './back.ts'
@@ -23,10 +24,10 @@ type Tell = (missing: readonly string[]) => void
 export async function beginDrill(
   access: Access,
   { plan, addresses, lastEvents }: Prepared,
-  pair: KeyPair,
+  signer: SigningKey,
 ): Promise<Begun> {
   const probers = plan.parts.map(
-    (part) => new Prober(plan, part.cluster, access.client(urlsOf(plan, part, addresses)), pair),
+    (part) => new Prober(plan, part.cluster, access.client(urlsOf(plan, part, addresses)), signer),
   )
   const inTime = AbortSignal.timeout(plan.bounds.outageMs)
   try {
@@ -37,7 +38,7 @@ export async function beginDrill(
         return { probe, proof: text, lastEvent: lastEvents[at] ?? null }
       }),
     )
-    const key = pair.publicKey
+    const key = signer.publicKey
     const { text: keyProof } = await probers[0]!.client.proof({ query: `key/${key}` }, proofTime(access))
     return { beginning: { plan, key, keyProof, addresses: [...addresses], firsts }, probers }
   } catch (cause) {

@@ -7,9 +7,13 @@ import { ENTRY } from '../program/entry.ts'
 /** Waits until its input closes, which the kernel does also after `kill -9`. A shell waits with far less memory than Node. */
 const WAIT = 'read -r _; exec "$@"'
 
-/** It writes where this process does. @returns the function that dismisses it */
-export async function callUnderstudy(folder: string, json: boolean): Promise<() => void> {
-  const finish = [process.execPath, ENTRY, 'drill', '--finish', folder, ...(json ? ['--json'] : [])]
+/**
+ * It writes where this process does.
+ * @param options of `baton drill --finish`
+ * @returns the function that dismisses it
+ */
+export async function callUnderstudy(folder: string, options: readonly string[]): Promise<() => void> {
+  const finish = [process.execPath, ENTRY, 'drill', '--finish', folder, ...options]
   // In a session of its own, neither Ctrl-C nor the end of the terminal reaches it.
   const child = spawn('/bin/sh', ['-c', WAIT, 'baton-guard', ...finish], {
     stdio: ['pipe', 'inherit', 'inherit'],

@@ -1,11 +1,12 @@
-/** Drills of other kinds of clusters: with an engine, with their own arbiter, and of a member that genesis does not have. */
-import { appendFileSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
+/** Drills of other kinds: with an engine, an own arbiter, a relay, other keys, and of a member that genesis does not have. */
+import { appendFileSync, existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { exportPrivateJwk } from '@baton/shared/crypto/keys'
 import { signStatement } from '@baton/shared/crypto/statements'
 import type { ClusterId, UnixMs } from '@baton/shared/ids'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { loadKey } from '../../../node-runtime/src/identity/load-key.ts'
+import { freePorts } from '../../../node-runtime/src/local-network/free-ports.ts'
 import { decideChange, untilStanding } from '../../../node-runtime/src/local-network/members.ts'
 import type { NetworkFiles } from '../../../node-runtime/src/network/init.ts'
 import { DrillHost } from '../../support/e2e/drill.ts'
@@ -81,6 +82,63 @@ test(
       clusters: [{ lost: [], after: { master: expect.stringMatching(/n[13]/) } }],
     })
     expect(findings.untested).toContainEqual({ code: 'no-events', names: ['c1'] })
+  },
+)
+
+test('[DR5, DR6] a signer command signs also after kill -9, and an encrypted key after --finish', TIMEOUT, async () => {
+  const { network, host, drill } = await started({
+    clusters: [2],
+    policy: { settleTimeMs: 1_000, switchesPerHour: 100 },
+  })
+  const killedIn = async (options: string) => {
+    const running = host.type(`baton drill c1 --token c1.token ${options}`)
+    await running.says(/carry the load/)
+    process.kill(running.pid, 'SIGKILL')
+    return (await running.ended).output
+  }
+  const { keyFile } = network.files.owners[0]!
+  const signer = `cat > $$.bytes; openssl pkeyutl -sign -rawin -inkey ${keyFile} -in $$.bytes | base64; rm $$.bytes`
+  const outside = `--signer-command '${signer}' --public-key=${(await loadKey(keyFile)).publicKey}`
+  expect(await killedIn(`${outside} --out outside`)).toMatch(/INTERRUPTED[\s\S]*Signed with a key of c1/)
+
+  // As a passphrase that is typed, this one is gone when the second process needs it.
+  vi.stubEnv('BATON_PASSPHRASE_FILE', host.at('passphrase'))
+  onTestFinished(() => void vi.unstubAllEnvs())
+  writeFileSync(host.at('passphrase'), 'a long passphrase')
+  await host.type('baton key create --passphrase --out sealed.json').ended
+  await expect.poll(() => drill('--dry-run'), { timeout: 60_000, interval: 1_000 }).toContain('could begin')
+  const sealed = killedIn('--key sealed.json --out sealed')
+  await expect.poll(() => existsSync(host.at('sealed')), { timeout: 60_000 }).toBe(true)
+  renameSync(host.at('passphrase'), host.at('away'))
+  expect(await sealed).toMatch(/The network is whole[\s\S]*the drill has no report[\s\S]*--finish/)
+  renameSync(host.at('away'), host.at('passphrase'))
+  expect((await host.type('baton drill --finish sealed').ended).output).toContain('INTERRUPTED')
+  for (const folder of ['outside', 'sealed'])
+    expect((await host.type(`baton verify ${folder}/report.html`).ended).output).toMatch(/^valid/)
+})
+
+test(
+  '[DR7] a running network whose members only dial does not survive the loss of its last relay',
+  TIMEOUT,
+  async () => {
+    const [relay, dead] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`)
+    const links = `\n[links]\ndialOnly = true\nrelays = ["${relay}", "${dead}"]\n`
+    const network = await E2eNetwork.start({
+      clusters: [1, 1],
+      preset: 'wan',
+      prepare({ nodes }) {
+        for (const { configFile } of nodes) appendFileSync(configFile, links)
+      },
+    })
+    const host = new DrillHost(network)
+    onTestFinished(() => host.end().finally(() => network.stop()))
+    await host.writeTokens()
+    host.type(`baton relay run --genesis genesis.json --data relay --listen ${relay}`)
+    const check = async (what: string) => (await host.type(`baton network check ${what}`).ended).output
+    await expect
+      .poll(() => check('--token c1.token'), { timeout: 90_000, interval: 1_000 })
+      .toContain(`Without the relay ${relay}, the chain stops`)
+    expect(await check(network.files.folder)).toMatch(/a relay +2 +0 +2 +0 /)
   },
 )
 

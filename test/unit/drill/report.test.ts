@@ -1,5 +1,6 @@
 import { toUtf8 } from '@baton/shared/crypto/bytes'
-import { generateKeyPair } from '@baton/shared/crypto/keys'
+import { signEd25519 } from '@baton/shared/crypto/ed25519'
+import { generateKeyPair, type KeyPair } from '@baton/shared/crypto/keys'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Evidence } from '../../../node-runtime/src/drill/format.ts'
@@ -62,6 +63,14 @@ test.each(files)('[DR6] $path does not verify with a byte changed, added or remo
   for (const windows of [`\uFEFF${content}`, content.replace('\n', '\r\n')]) {
     await expect(verifyReport(toUtf8(windows), trusted)).rejects.toMatchObject(INVALID)
   }
+})
+
+test('[DR6] a key outside the process signs the same files, and a wrong signer none', async () => {
+  const outside = ({ privateKey }: KeyPair) => {
+    return { publicKey: pair.publicKey, sign: (message: Uint8Array) => signEd25519(privateKey, message) }
+  }
+  expect(await reportFiles(report, outside(pair))).toEqual(files)
+  await expect(reportFiles(report, outside(await generateKeyPair()))).rejects.toMatchObject({ code: 'SIGNER_FAILED' })
 })
 
 test('[DR6] another key cannot sign a report again', async () => {

@@ -2,7 +2,7 @@
 import type { Command } from 'commander'
 import { guarded, list } from '../../program/command-io.ts'
 import { collect } from '../node-urls.ts'
-import { asOperator, wholeNumberFromZero, withSources } from '../options.ts'
+import { asOperator, externalKeyOptions, wholeNumberFromZero, withSources } from '../options.ts'
 
 const YES = ['--yes', 'do not ask for confirmation'] as const
 
@@ -40,7 +40,7 @@ function addFailover(program: Command): void {
 }
 
 function addDrill(program: Command): void {
-  withSources(program.command('drill'))
+  externalKeyOptions(withSources(program.command('drill')), '--key')
     .description(
       'move clusters or a site to their standbys, run there, return, and write a signed report; with --stop, by a real crash',
     )

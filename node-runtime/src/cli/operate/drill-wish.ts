@@ -8,11 +8,11 @@ import type { Settings } from '../../drill/journal.ts'
 import type { Wish } from '../../drill/plan.ts'
 import type { OutputOptions } from '../../program/command-io.ts'
 import { parseDuration } from '../duration.ts'
+import type { KeyOptions } from '../key-options.ts'
 import { type SourceOptions, tokenFilesOf } from '../source-options.ts'
 
-export interface DrillOptions extends OutputOptions, SourceOptions {
+export interface DrillOptions extends OutputOptions, SourceOptions, KeyOptions {
   readonly site?: string
-  readonly key?: string
   readonly genesis: string
   readonly application?: string
   readonly out?: string
@@ -40,9 +40,9 @@ export function wishOf(clusters: readonly string[], options: DrillOptions): Omit
   if ((reason?.length ?? 0) > LIMITS.operatorTextCharacters) {
     throw wrong(`--reason has more than ${LIMITS.operatorTextCharacters} characters`)
   }
-  if (options.key === undefined && options.dryRun !== true) {
+  if (!namesKey(options) && options.dryRun !== true) {
     throw new BatonError('BAD_REQUEST', 'a drill needs a key that signs its probes and its report', {
-      remedy: 'give --key FILE; `baton key create --out FILE` makes one',
+      remedy: 'give --key FILE, a key created with `baton key create`, or --signer-command with --public-key',
     })
   }
   return {
@@ -61,6 +61,10 @@ export function wishOf(clusters: readonly string[], options: DrillOptions): Omit
   }
 }
 
+export function namesKey({ key, signerCommand, publicKey }: KeyOptions): boolean {
+  return (key ?? signerCommand ?? publicKey) !== undefined
+}
+
 /** @param reached the addresses, also if they are from the environment @throws BatonError BAD_REQUEST */
 export function settingsOf(options: DrillOptions, reached: Pick<Settings, 'authorityUrl' | 'url'>): Settings {
   const { key, genesis, application } = options
@@ -68,7 +72,7 @@ export function settingsOf(options: DrillOptions, reached: Pick<Settings, 'autho
     directory: process.cwd(),
     ...reached,
     token: tokenFilesOf(options).map((file) => lasting('--token', file)),
-    key: lasting('--key', key!),
+    ...(key === undefined ? {} : { key: lasting('--key', key) }),
     genesis: lasting('--genesis', genesis),
     ...(application === undefined ? {} : { application: resolve(application) }),
   }

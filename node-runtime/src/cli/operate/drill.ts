@@ -1,7 +1,6 @@
 /** `baton drill`: rehearses the loss of masters on a live network, and writes a signed report. */
 import { join, resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
-import type { KeyPair } from '@baton/shared/crypto/keys'
 import { BatonError, messageOf } from '@baton/shared/errors'
 import { refuseExisting } from '../../config/whole-output.ts'
 import { writeNewFiles } from '../../config/write-files.ts'
@@ -15,16 +14,18 @@ import type { Report } from '../../drill/report/signed-file.ts'
 import { describePlan, describeReport, describeStep } from '../../drill/report/terminal.ts'
 import { beginDrill, runDrill, takeOver } from '../../drill/run.ts'
 import { callUnderstudy } from '../../drill/understudy.ts'
-import { loadKey } from '../../identity/load-key.ts'
+import { loadAnyKey } from '../../identity/load-key.ts'
+import type { SigningKey } from '../../identity/signing-key.ts'
 import { fail, type OutputOptions, print, printJson } from '../../program/command-io.ts'
 import { exitSoon } from '../../program/end-process.ts'
 import { shieldOutput } from '../../program/service-output.ts'
 import { shellWord } from '../../text/shell-word.ts'
 import { trusted } from '../chain/proving.ts'
 import { confirm } from '../confirm.ts'
+import { KEY_OPTIONS, type KeyOptions, signingKeyOf } from '../key-options.ts'
 import { type SourceOptions, sourcesOptionsOf, tokenFilesOf } from '../source-options.ts'
 import { SERVICE_STOP_SIGNALS, stopSignal } from '../stop-signal.ts'
-import { type DrillOptions, settingsOf, wishOf } from './drill-wish.ts'
+import { type DrillOptions, namesKey, settingsOf, wishOf } from './drill-wish.ts'
 
 /** How often the return says what it waits for. */
 const TELL_MS = 10_000
@@ -37,7 +38,7 @@ export async function drill(clusters: readonly string[], options: DrillOptions):
     options.out ?? `drill-${new Date().toISOString().slice(0, 19).replace('T', '-').replaceAll(':', '')}`,
   )
   refuseExisting(folder)
-  const pair = options.key === undefined ? null : await loadKey(options.key)
+  const signer = namesKey(options) ? await signerOf(options) : null
   const { access, given } = await connect(options)
   try {
     const wish = { ...asked, operators: given.tokens.map(({ operator }) => operator) }
@@ -45,10 +46,14 @@ export async function drill(clusters: readonly string[], options: DrillOptions):
     showPlan(prepared, options)
     if (options.dryRun === true) return
     const settings = settingsOf(options, { authorityUrl: given.authorityUrl, url: [...given.urls] })
-    await run(access, await confirmed(access, wish, prepared, options), { pair: pair!, settings, folder }, options)
+    await run(access, await confirmed(access, wish, prepared, options), { signer: signer!, settings, folder }, options)
   } finally {
     await access.close()
   }
+}
+
+function signerOf(options: KeyOptions): Promise<SigningKey> {
+  return signingKeyOf(options, KEY_OPTIONS, loadAnyKey)
 }
 
 async function connect(options: SourceOptions & Pick<Settings, 'genesis' | 'application'>) {
@@ -89,17 +94,24 @@ async function confirmed(access: Access, wish: Wish, prepared: Prepared, { yes }
 async function run(
   access: Access,
   prepared: Prepared,
-  { pair, settings, folder }: { readonly pair: KeyPair; readonly settings: Settings; readonly folder: string },
-  options: OutputOptions,
+  { signer, settings, folder }: { readonly signer: SigningKey; readonly settings: Settings; readonly folder: string },
+  options: DrillOptions,
 ): Promise<void> {
-  const { beginning, probers } = await beginDrill(access, prepared, pair)
+  const { beginning, probers } = await beginDrill(access, prepared, signer)
   const journal = await Journal.create(folder, { ...beginning, settings })
   const { interrupted, tell } = attend(journal, options)
-  const dismiss = await callUnderstudy(folder, options.json === true)
+  const dismiss = await callUnderstudy(folder, finishOptions(options, signer))
   await runDrill(access, journal, { probers, interrupted, tell })
-  await conclude(access, journal, async () => pair, options)
+  // A signer command that has failed for a probe, as by Ctrl-C, gets a new chance for the report.
+  await conclude(access, journal, async () => ('sign' in signer ? signerOf(options) : signer), options)
   dismiss()
   await exitSoon()
+}
+
+/** A signer command may contain a PIN, so the journal does not have it. */
+function finishOptions({ json, signerCommand }: DrillOptions, { publicKey }: SigningKey): readonly string[] {
+  const signer = signerCommand === undefined ? [] : [`--signer-command=${signerCommand}`, `--public-key=${publicKey}`]
+  return json === true ? [...signer, '--json'] : signer
 }
 
 async function finish(clusters: readonly string[], options: DrillOptions): Promise<void> {
@@ -108,12 +120,16 @@ async function finish(clusters: readonly string[], options: DrillOptions): Promi
   }
   const journal = new Journal(resolve(options.finish!))
   const { settings } = journal.beginning
-  // Tokens may have expired while the host was lost.
-  const token = options.token?.map((file) => resolve(file)) ?? settings.token
-  process.chdir(settings.directory)
-  const { access } = await connect({ ...settings, token, url: settings.url.length === 0 ? undefined : settings.url })
+  // Tokens may have expired while the host was lost, and the node that stood for the control plane may be off.
+  const { access } = await connect({
+    ...settings,
+    authorityUrl: options.authorityUrl ?? settings.authorityUrl,
+    token: options.token ?? settings.token,
+    url: options.url ?? (settings.url.length === 0 ? undefined : settings.url),
+  })
   await takeOver(access, journal, attend(journal, options).tell)
-  await conclude(access, journal, () => loadKey(settings.key), options)
+  // The return must not wait for a passphrase.
+  await conclude(access, journal, () => signerOf(namesKey(options) ? options : settings), options)
   await exitSoon()
 }
 
@@ -135,11 +151,11 @@ function attend(journal: Journal, { json }: OutputOptions) {
 async function conclude(
   access: Access,
   journal: Journal,
-  keyOf: () => Promise<KeyPair>,
+  openSigner: () => Promise<SigningKey>,
   { json }: OutputOptions,
 ): Promise<void> {
   try {
-    const report = await writeReport(access, journal, await keyOf())
+    const report = await writeReport(access, journal, await openSigner())
     const { plan, key, findings } = report
     if (json === true) printJson({ folder: journal.folder, id: plan.id, key, findings })
     else print(`\n${describeReport(report)}\nThe report: ${join(journal.folder, 'report.html')}`)
@@ -151,15 +167,15 @@ async function conclude(
   }
 }
 
-async function writeReport(access: Access, journal: Journal, pair: KeyPair): Promise<Report> {
-  if (pair.publicKey !== journal.beginning.key) {
+async function writeReport(access: Access, journal: Journal, signer: SigningKey): Promise<Report> {
+  if (signer.publicKey !== journal.beginning.key) {
     throw new BatonError(
       'IDENTITY_INVALID',
-      `${journal.beginning.settings.key} is not the key that has signed the probes`,
+      `the probes were signed with the key ${journal.beginning.key}, not with ${signer.publicKey}`,
     )
   }
   const report = await reportOf(await gatherEvidence(access, journal), access.trusted)
-  writeNewFiles(journal.folder, await reportFiles(report, pair))
+  writeNewFiles(journal.folder, await reportFiles(report, signer))
   journal.remove()
   return report
 }

@@ -99,7 +99,7 @@ export const en = {
     time: 'Time (UTC)',
     operators: 'Operators',
     members: 'Network',
-    size: (members: number, nodes: number, sites: string) => `${members} members, ${nodes} nodes; sites ${sites}`,
+    size: (members: number, nodes: number, sites: string) => `members: ${members}, nodes: ${nodes}, sites: ${sites}`,
     stop: 'Stop command',
     start: 'Start command',
     stopped: 'Stopped nodes',
@@ -108,6 +108,7 @@ export const en = {
   objectives: {
     heads: ['Objective', 'Stated', 'Measured', 'Met'],
     outage: 'Longest wait of a client (recovery time)',
+    switch: 'Longest switch, from its order or the end of the stop command',
     lost: 'Acknowledged transactions lost (recovery point)',
     hold: 'Time on the standbys',
     back: 'Time until the network is whole again',

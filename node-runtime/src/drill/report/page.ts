@@ -89,8 +89,15 @@ function objectives({ plan, steps, findings }: Report, texts: Texts) {
   const held = holdOf(steps)
   const lost = namesOf('unproven').length > 0 ? console.words.unknown : clusters.flatMap((one) => one.lost).length
   const longest = span(Math.max(...clusters.map(({ outageMs }) => outageMs)))
+  const switches = steps.flatMap(({ kind, ms = 0 }) => (kind === 'moved' ? ms : []))
   const rows = [
     [words.outage, words.atMost(span(plan.bounds.outageMs)), longest, without('outage', 'unanswered')],
+    [
+      words.switch,
+      words.atMost(span(plan.bounds.switchMs)),
+      switches.length === 0 ? NONE : span(Math.max(...switches)),
+      met(switches.length === plan.parts.filter(({ heir }) => heir !== null).length),
+    ],
     [words.lost, 0, lost, without('lost', 'unproven')],
     [
       words.hold,

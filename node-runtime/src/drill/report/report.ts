@@ -1,7 +1,7 @@
 /** DR6: makes the files of a report, and verifies one. */
 import { isDeepStrictEqual } from 'node:util'
-import type { KeyPair } from '@baton/shared/crypto/keys'
 import type { FileToWrite } from '../../config/write-files.ts'
+import type { SigningKey } from '../../identity/signing-key.ts'
 import type { Trusted } from '../access.ts'
 import type { Evidence } from '../format.ts'
 import { en } from './en.ts'
@@ -16,11 +16,11 @@ export async function reportOf(evidence: Evidence, trusted: Trusted): Promise<Re
   return { ...evidence, findings: findingsOf(evidence, await openProofs(evidence, trusted)) }
 }
 
-export async function reportFiles(report: Report, pair: KeyPair): Promise<readonly FileToWrite[]> {
+export async function reportFiles(report: Report, signer: SigningKey): Promise<readonly FileToWrite[]> {
   return [
-    { path: en.file, content: await signedPage(pageOf(report, en, zh), report, pair) },
-    { path: zh.file, content: await signedPage(pageOf(report, zh, en), report, pair) },
-    { path: 'report.json', content: await signedJson(report, pair) },
+    { path: en.file, content: await signedPage(pageOf(report, en, zh), report, signer) },
+    { path: zh.file, content: await signedPage(pageOf(report, zh, en), report, signer) },
+    { path: 'report.json', content: await signedJson(report, signer) },
   ]
 }
 

@@ -3,10 +3,10 @@
  * text that only people read. The page has the JSON in it.
  */
 import { fromBase64Url, fromUtf8, toBase64Url, toUtf8 } from '@baton/shared/crypto/bytes'
-import { signEd25519, verifyEd25519 } from '@baton/shared/crypto/ed25519'
+import { verifyEd25519 } from '@baton/shared/crypto/ed25519'
 import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { KeyPair } from '@baton/shared/crypto/keys'
 import { z } from 'zod'
+import { type SigningKey, signWith } from '../../identity/signing-key.ts'
 import { jsonIn } from '../../text/json-in.ts'
 import { type Evidence, evidenceSchema, FORMAT } from '../format.ts'
 import type { Findings } from './findings.ts'
@@ -26,19 +26,19 @@ const [DATA_START, DATA_END] = ['<script type="application/json" id="report">', 
 
 const reportSchema = evidenceSchema.extend({ findings: z.unknown() }).strip()
 
-export function signedJson({ findings, ...evidence }: Report, pair: KeyPair): Promise<string> {
-  return signed(JSON_HEAD, `",${JSON.stringify({ findings, ...evidence }, null, 2).slice(1)}\n`, pair)
+export function signedJson({ findings, ...evidence }: Report, signer: SigningKey): Promise<string> {
+  return signed(JSON_HEAD, `",${JSON.stringify({ findings, ...evidence }, null, 2).slice(1)}\n`, signer)
 }
 
 /** @param page from its `html` element on, without the end tags of that and of `body` */
-export function signedPage(page: string, report: Report, pair: KeyPair): Promise<string> {
+export function signedPage(page: string, report: Report, signer: SigningKey): Promise<string> {
   const data = JSON.stringify(report).replaceAll('<', '\\u003c')
-  return signed(PAGE_HEAD, ` -->\n${page}\n${DATA_START}${data}${DATA_END}`, pair)
+  return signed(PAGE_HEAD, ` -->\n${page}\n${DATA_START}${data}${DATA_END}`, signer)
 }
 
-async function signed(head: string, rest: string, { privateKey }: KeyPair): Promise<string> {
+async function signed(head: string, rest: string, signer: SigningKey): Promise<string> {
   const whole = rest.toWellFormed()
-  return `${head}${toBase64Url(await signEd25519(privateKey, messageOf(head, toUtf8(whole))))}${whole}`
+  return `${head}${toBase64Url(await signWith(signer, messageOf(head, toUtf8(whole))))}${whole}`
 }
 
 /** The content, if the key that it names has signed the file. Its proofs and findings are not checked yet. @throws BatonError PROOF_INVALID */

@@ -33,8 +33,9 @@ th, td { padding: 0.3rem 0.75rem 0.3rem 0; border-bottom: 1px solid var(--line);
 th { color: var(--soft); font-weight: 600 }
 td:has(> code) { min-width: 15.5rem }
 td:has(> bdi) { overflow-wrap: anywhere; min-width: 12rem }
-td:has(> bdi) + td { width: 15.5rem }
+td:has(> bdi, > small) ~ td:last-child { width: 15.5rem }
 time, samp { white-space: nowrap; font: inherit }
+section > small { break-before: avoid }
 tr, figure { break-inside: avoid }
 svg { display: block; width: 100%; height: 5rem; border-bottom: 1px solid var(--soft) }
 rect { fill: var(--accent-back) }
@@ -49,5 +50,5 @@ path { stroke: var(--accent) }
   section:not([class]) { padding: 0; border: 0; background: none }
   section:not(:has(table)) { break-inside: avoid }
 }
-@page { margin: 15mm }
+@page { margin: 15mm; @bottom-center { content: counter(page) ' / ' counter(pages); font: 8pt system-ui, sans-serif } }
 `
