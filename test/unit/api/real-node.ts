@@ -116,6 +116,7 @@ export async function realNode() {
       // The simulator needs no key of the authority.
       genesis: { ...world.genesis, authorityKeys: [OWNER_C1.publicKey] },
       advertise: { api: 'h:1' },
+      links: { dialOnly: false, relays: [] },
       timing: {},
     } as never,
     store: host.store,
