@@ -119,3 +119,21 @@ test('[RL1] the proxy is used only if the configuration says so, and must then b
   expect(linksProxy({ proxy: true }, environment)('a.near.example:7100')).toBeNull()
   expect(() => linksProxy({ proxy: true }, {})).toThrow('HTTPS_PROXY does not name an HTTP proxy')
 })
+
+test('[RL1] a peer that is removed while its certificate is checked gets no link, and the node goes on', async () => {
+  const removed = Promise.withResolvers<void>()
+  const b = await openNode('c2-a')
+  const a = await openNode('c1-a', {
+    revoked() {
+      a.links.setPeers(new Map())
+      removed.resolve()
+      return null
+    },
+  })
+  knows(a, b, b.address())
+  await removed.promise
+  const other = await openNode('c1-0')
+  knows(other, b, b.address())
+  await expect.poll(() => b.events).toEqual(['+c1-0'])
+  expect(a.events).toEqual([])
+})

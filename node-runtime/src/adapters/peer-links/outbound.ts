@@ -147,7 +147,8 @@ async function onChecked<Result>(
         ? refusal(options, { by: 'us', reason: 'tls', why: tlsProblem.message })
         : UNREACHABLE
     const check = await admitOutbound(socket, admission, { node, cluster: peer.cluster })
-    if (socket.destroyed) return UNREACHABLE
+    // The TLS socket learns only later that the connection below it has been closed.
+    if (socket.destroyed || attempt.signal.aborted) return UNREACHABLE
     if (!check.ok) {
       sendRefusalRequest(socket, check.reason)
       return refusal(options, { by: 'us', ...check })
