@@ -205,6 +205,19 @@ test('[DI2] a node that hides a rotation or a revocation, or denies a DID, prove
   expect(await lied(absent)).toEqual(['internalError', 'PROOF_INVALID'])
 })
 
+test('[DI2] a node cannot put a present document together with the status list of a moment ago', async () => {
+  const name = await created()
+  const jwt = await did.issueCredential(client, SELLER, { issuer: name, number: 1 }, CLAIMS)
+  const old = new Map<string, Json>()
+  node.liar.lie = (path, body) => old.set(path, body).get(path)
+  await node.read((reader) => did.verifyCredential(reader, jwt, { issuer: name }))
+  await did.revokeCredential(client, AGENT, { issuer: name, number: 1 })
+  node.liar.lie = (path, body) => (path.includes('status') && old.get(path)) || body
+  expect(await refusalOf(node.read((reader) => did.verifyCredential(reader, jwt, { issuer: name })))).toBe(
+    'PROOF_INVALID',
+  )
+})
+
 test('[DI2] a revocation that a node acknowledges and drops is not reported as done', async () => {
   const { did: issuer, transaction, height } = await did.createDid(client, AGENT, newName(), keysOf(SELLER))
   const receipt = { id: transaction, height, index: 0, ok: true }
@@ -244,6 +257,11 @@ test('[DI5] a credential of another issuer, key, form or time is refused', async
     new CompactSign(Buffer.from(JSON.stringify({ ...decodeJwt(jwt), ...payload })))
       .setProtectedHeader({ ...decodeProtectedHeader(jwt), alg: 'EdDSA', ...header })
       .sign(pair.privateKey)
+  const withHeader = (header: object) =>
+    jwt.replace(
+      /^[^.]+/,
+      Buffer.from(JSON.stringify({ ...decodeProtectedHeader(jwt), ...header })).toString('base64url'),
+    )
   const nobody = newName()
   const cases: readonly (readonly [string, string, string?])[] = [
     [await signed({}), 'none'],
@@ -257,6 +275,10 @@ test('[DI5] a credential of another issuer, key, form or time is refused', async
     [await signed({}, { typ: 'JWT' }), 'MALFORMED'],
     [await signed({ credentialStatus: { type: 'BitstringStatusListEntry' } }), 'MALFORMED'],
     [`${jwt.slice(0, jwt.lastIndexOf('.'))}.`, 'SIGNATURE'],
+    [withHeader({ alg: 'none' }), 'MALFORMED'],
+    [withHeader({ alg: 'HS256' }), 'MALFORMED'],
+    [withHeader({ crit: ['b64'], b64: false }), 'MALFORMED'],
+    [await signed({}, { jwk: { kty: 'OKP', crv: 'Ed25519', x: HEIR.publicKey } }, HEIR), 'SIGNATURE'],
     ['x'.repeat(5_000_000), 'MALFORMED'],
   ]
   for (const [index, [given, refusal, trusted = issuer]] of cases.entries()) {
@@ -311,6 +333,7 @@ test('wrong arguments are refused before anything is signed', async () => {
     issue(CLAIMS, 131_072),
     issue({ ...CLAIMS, issuer: 'me' }),
     issue({ credentialSubject: {} }),
+    issue({ credentialSubject: { id: [issuer] } }),
     issue({ ...CLAIMS, validUntil: '2020-01-01T00:00:00Z' }),
     issue({ credentialSubject: { scan: 'x'.repeat(600_000) } }),
     issue({ credentialSubject: { deep: JSON.parse('['.repeat(9_000) + ']'.repeat(9_000)) } }),

@@ -59,7 +59,7 @@ const claimsSchema = z.strictObject({
     .string()
     .regex(/^[A-Za-z]\w{0,99}$/, 'must be a word such as BankConfirmation')
     .optional(),
-  credentialSubject: subject.refine(({ id }) => id === undefined || URL.canParse(id as string), {
+  credentialSubject: subject.refine(({ id }) => id === undefined || (typeof id === 'string' && URL.canParse(id)), {
     path: ['id'],
     message: 'must be a URL, such as a DID',
   }),

@@ -19,8 +19,8 @@ export class DidError extends BatonError {
   /** `error` in the metadata of the resolution. */
   readonly kind: keyof typeof KINDS
 
-  constructor(kind: keyof typeof KINDS, message: string) {
-    super(KINDS[kind].code, message, { remedy: KINDS[kind].remedy })
+  constructor(kind: keyof typeof KINDS, message: string, remedy: string = KINDS[kind].remedy) {
+    super(KINDS[kind].code, message, { remedy })
     this.kind = kind
   }
 }

@@ -133,7 +133,11 @@ export async function resolveAt(
 /** Dates of blocks never fall, so a state that is certified after that second has every version of it. */
 async function historyBeyond(client: BatonClient, id: Identifier, second: number | undefined, options: DidReadOptions) {
   if (second !== undefined && second > secondOf(Date.now()))
-    throw new DidError('invalidDidUrl', 'the time of the version is in the future')
+    throw new DidError(
+      'invalidDidUrl',
+      'the time is in the future',
+      'give an earlier time, or check the clock of this host',
+    )
   let history: DidHistory = await proveVersions(client, id, options)
   while (second !== undefined && secondOf(history.time) <= second) {
     await sleep(NEXT_BLOCK_PAUSE_MS)
