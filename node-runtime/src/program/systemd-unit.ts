@@ -11,6 +11,8 @@ export interface UnitOptions {
   readonly folder: string
   /** Why a stop may take a moment. */
   readonly stop: string
+  /** Those on which it listens, as far as they are known. */
+  readonly ports?: readonly number[]
 }
 
 /** The folder below which systemd keeps the state of services. */
@@ -30,7 +32,10 @@ export function systemdUnit(network: string, node: string): string {
 }
 
 /** A systemd unit for a command of Baton that runs until it is stopped. It ends with the statuses of `EXIT_STATUS`. */
-export function unitText({ name, user, description, start, folder, stop }: UnitOptions): string {
+export function unitText({ name, user, description, start, folder, stop, ports = [] }: UnitOptions): string {
+  const capabilities = ports.some((port) => port < 1_024)
+    ? 'CAP_NET_BIND_SERVICE\nAmbientCapabilities=CAP_NET_BIND_SERVICE'
+    : ''
   return `# systemd looks for \`node\` and \`baton\` in /usr/local/bin and /usr/bin. If they are elsewhere, link them there.
 # Copy the folder of this file to ${folder}, then run there, as root:
 #   systemd-sysusers --inline 'u ${user} - "Baton"'
@@ -71,7 +76,7 @@ ProtectHome=yes
 PrivateTmp=yes
 PrivateDevices=yes
 # A port below 1024 needs CAP_NET_BIND_SERVICE here and in AmbientCapabilities=.
-CapabilityBoundingSet=
+CapabilityBoundingSet=${capabilities}
 NoNewPrivileges=yes
 LockPersonality=yes
 ProtectClock=yes

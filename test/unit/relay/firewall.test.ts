@@ -8,6 +8,7 @@ import { createNetwork } from '../../../node-runtime/src/network/init.ts'
 import { planLayout } from '../../../node-runtime/src/network/layouts.ts'
 import type { LinksPlan } from '../../../node-runtime/src/network/links-plan.ts'
 import { firewallOf } from '../../../node-runtime/src/relay/firewall.ts'
+import { relayUnit } from '../../../node-runtime/src/relay/server/unit.ts'
 import { runBaton } from '../cli/run-baton.ts'
 
 let folder: string
@@ -105,4 +106,13 @@ test('[RL7] the folder of a relay has genesis and a unit, and an address with ot
   expect(readFileSync(join(folder, 'relay/baton-relay.service'), 'utf8')).toMatch(
     /^ExecStart=baton relay run .* --listen 0.0.0.0:7400$/m,
   )
+})
+
+test('[RL7] the unit of a relay on port 443 may listen there, and any other has no capability', () => {
+  const capabilities = (port: number) => relayUnit('trade', { host: '0.0.0.0', port }, null).match(/^\w*Capabilit.*/gm)
+  expect(capabilities(443)).toEqual([
+    'CapabilityBoundingSet=CAP_NET_BIND_SERVICE',
+    'AmbientCapabilities=CAP_NET_BIND_SERVICE',
+  ])
+  expect(capabilities(7400)).toEqual(['CapabilityBoundingSet='])
 })

@@ -15,6 +15,7 @@ export function relayUnit(network: string, listen: Address, monitor: Address | n
     description: `Baton relay of network ${network}`,
     start: `baton relay run --genesis ${FOLDER}/genesis.json --data ${FOLDER}/data --listen ${formatAddress(listen)}${monitoring}`,
     folder: FOLDER,
+    ports: [listen, monitor].flatMap((address) => address?.port ?? []),
     stop: 'On SIGTERM, the relay closes its streams, and the links move to other relays.',
   })
 }
