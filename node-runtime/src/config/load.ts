@@ -42,7 +42,7 @@ export function loadConfig(
     return {
       ok: false,
       error: new BatonError('CONFIG_UNREADABLE', `the configuration ${file} cannot be read: ${reasonOf(error)}`, {
-        remedy: 'name the file with --config, or write one with `baton network init`',
+        remedy: 'name the baton.toml of a node as --help shows, or write one with `baton network init`',
         cause: error,
       }),
     }

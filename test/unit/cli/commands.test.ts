@@ -40,7 +40,7 @@ describe('the command line', { timeout: TIMEOUT_MS }, () => {
       stdout: '',
       stderr: `error CONFIG_UNREADABLE: the configuration ${folder}/nothing.toml cannot be read: no such file
   why: a file that the command or the configuration names cannot be read
-  do:  name the file with --config, or write one with \`baton network init\`
+  do:  name the baton.toml of a node as --help shows, or write one with \`baton network init\`
 `,
     })
   })
