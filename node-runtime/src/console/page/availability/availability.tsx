@@ -50,7 +50,7 @@ type Counts = Pick<Cell, 'voted' | 'missed' | 'outageMs' | 'switches'> & { reado
 function Strips({ record }: { record: Availability }) {
   const text = texts()
   const { slots, members } = record
-  const sum = (name: 'blocks' | 'stalledMs') => slots.reduce((all, slot) => all + slot[name], 0)
+  const sum = (name: 'blocks' | 'stalledMs' | 'unknownMs') => slots.reduce((all, slot) => all + slot[name], 0)
   return (
     <Card title={text.votes}>
       <ul class="keys">
@@ -63,7 +63,13 @@ function Strips({ record }: { record: Availability }) {
         name={text.chain}
         record={record}
         cells={slots.map(chainCell)}
-        total={{ voted: sum('blocks'), missed: 0, outageMs: sum('stalledMs'), switches: 0 }}
+        total={{
+          voted: sum('blocks'),
+          missed: 0,
+          outageMs: sum('stalledMs'),
+          switches: 0,
+          unknownMs: sum('unknownMs'),
+        }}
         states={{ ...text.states, good: text.moves, outage: text.stalled }}
         factsOf={chainFacts}
       />
@@ -95,7 +101,7 @@ function StripRow({ name, record, cells, total, states, factsOf }: StripRowProps
   const { words } = t()
   const summary = factsOf(total) || states.unknown
   return (
-    <div>
+    <div class="states">
       <div class="apart">
         <b>{name}</b> <span class="soft">{summary}</span>
       </div>
@@ -217,7 +223,7 @@ function Plot({ title, record, scale, barsOf, heads, valuesOf, children }: PlotP
       {rows.length === 0 ? (
         <p class="soft">{text.nothing}</p>
       ) : (
-        <div>
+        <div class="plot">
           <Bars label={title} slots={slots} scale={scale} barsOf={barsOf} say={say} />
           <TimeAxis record={record} />
           <AsText name={title} heads={[t().words.time, ...heads, text.states.unknown]} rows={rows} />

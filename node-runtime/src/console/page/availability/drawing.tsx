@@ -5,7 +5,7 @@ import { time } from '../text/language.ts'
 import type { Cell, State } from './states.ts'
 
 const STRIP = { height: 38, bottom: 38, bars: 28 }
-const PLOT = { height: 132, bottom: 130, bars: 112 }
+const PLOT = { height: 126, bottom: 124, bars: 112 }
 /** The rest of a slot's width is the gap to the next one. */
 const BAR_PART = 0.84
 const STATE_BARS: { readonly [Name in State]?: { readonly height: number; readonly fill: string } } = {
@@ -130,7 +130,7 @@ export function Bars({ label, slots, scale, barsOf, say }: BarsProps) {
       {scale.lines.map(({ value, text }) => (
         <g key={value}>
           <rect width="100%" y={PLOT.bottom - heightOf(value)} height="1" fill="var(--edge)" opacity="0.5" />
-          <text y={PLOT.bottom - heightOf(value) - 4} stroke="var(--card)" stroke-width="5" paint-order="stroke">
+          <text x="-6" y={PLOT.bottom - heightOf(value) + 4} text-anchor="end">
             {text}
           </text>
         </g>
