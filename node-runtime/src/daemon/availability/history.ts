@@ -2,6 +2,7 @@
 import type { ClusterId, NodeId } from '@baton/shared/ids'
 import type { Attendance, VoteRun } from '@baton/shared/protocol/peer'
 import { type Availability, type AvailabilityTotals, hasVoted, type Period } from '../../api/availability.ts'
+import { LATE_MS } from '../status/chain-watch.ts'
 import { addLatencies, addLatency, noLatencies } from './latencies.ts'
 import { type Slot, Timeline, tallyOf } from './timeline.ts'
 import { extendRuns, runAt } from './vote-runs.ts'
@@ -62,6 +63,8 @@ export class History {
   /** The date of the last block that was counted. */
   #blockAt: number | null = null
   #stall: Stall | null = null
+  /** Since then, the time is known, and has had neither a block nor a stall. */
+  #quietSince = 0
 
   constructor(stored: StoredHistory, idleMs: () => number) {
     this.stored = stored
@@ -73,6 +76,7 @@ export class History {
   executed(block: CountedBlock, now: number): void {
     // After a crash, a node executes its last blocks again.
     if (block.height <= this.stored.height && block.time < now - COVERED_MS) return
+    this.#quietSince = now
     this.#waiting.push({ block, executedAt: now, tick: this.#ticks })
   }
 
@@ -86,12 +90,17 @@ export class History {
     this.stored.runs.splice(0, this.stored.runs.length - RUNS_KEPT)
     if (chain === 'unseen') return
     const span = { from: this.#isCovered(now) ? this.#knownUntil : now, to: now }
+    if (!this.#isCovered(now)) this.#quietSince = now
     this.#knownUntil = now
     this.#spread(span, now, (slot, ms) => {
       slot.knownMs += ms
       for (const cluster of voters) tallyOf(slot, cluster)
     })
-    if (chain === 'stalled') this.#noteStall(tip, { ...span, absent: absent.filter((one) => voters.includes(one)) })
+    if (chain !== 'stalled') return
+    // A stall is noticed only when its block has been late for a while.
+    const from = Math.min(span.from, Math.max(this.#quietSince, now - LATE_MS))
+    this.#quietSince = now
+    this.#noteStall(tip, { from, to: now, absent: absent.filter((one) => voters.includes(one)) })
   }
 
   /** @param since the date of its grant */

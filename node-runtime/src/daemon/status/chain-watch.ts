@@ -16,7 +16,7 @@ export interface ChainWatchPorts {
 }
 
 /** A block may be this late: longer than a switch of several masters takes, and a few rounds over slow lines. */
-const LATE_MS = 5_000
+export const LATE_MS = 5_000
 
 export class ChainWatch {
   readonly #ports: ChainWatchPorts

@@ -122,6 +122,22 @@ test('[AV3] a stall is an outage of the absent members, and is counted once', ()
   expect(node.hour.members.map(({ outageMs }) => Math.round(outageMs / 1_000))).toEqual([0, 0, 60, 120])
 })
 
+test('[AV3] a stall counts from the time when its block was due, as far as that time is known', () => {
+  const stalledMs = (before: (node: Node) => void) => {
+    const node = new Node()
+    node.runs(10)
+    before(node)
+    node.waits(10, 'stalled', 'c4')
+    const [minute] = node.hour.slots.slice(-1)
+    expect(minute!.members[3]!.outageMs).toBe(minute!.stalledMs)
+    return minute!.stalledMs
+  }
+  expect(stalledMs((node) => node.waits(4, 'moves'))).toBe(14_000)
+  // An idle chain is not late before its heartbeat block is due.
+  expect(stalledMs((node) => node.waits(14, 'moves'))).toBe(14_000)
+  expect(stalledMs((node) => node.waits(14, 'unseen'))).toBe(9_000)
+})
+
 test('[AV3] a stall becomes unknown when its blocks show that only this cluster was cut off', () => {
   const node = new Node()
   node.runs(60)
