@@ -39,6 +39,14 @@ test('[AV1, AV2, AV3, AV4, AV5] master, standby and ordinary node show a lost me
     await expect.poll(async () => (await hour(node)).members.filter(({ voted }) => voted >= 20).length).toBe(4)
   }
 
+  /** Of the blocks in an export, how many have a member in this column. */
+  const exported = async (column: string, ...more: string[]) => {
+    const { output } = await baton('export', 'blocks', '--format', 'jsonl', '--url', urlOf('c1-n3'), ...more)
+    return output.split('\n').filter((line) => line !== '' && JSON.parse(line)[column] !== '').length
+  }
+  expect(await exported('late')).toBeGreaterThan(0)
+  expect(await exported('missing', '--genesis', network.files.genesisFile)).toBe(0)
+
   await network.node('c1-n1').kill()
   await network.master('c1', 2)
   for (const node of ['c1-n3', 'c2-n1']) await expect.poll(() => tally(node, 'c1')).toMatchObject({ switches: 1 })
@@ -46,6 +54,7 @@ test('[AV1, AV2, AV3, AV4, AV5] master, standby and ordinary node show a lost me
 
   await network.node('c4-n1').kill()
   for (const node of ['c1-n2', 'c1-n3']) await expect.poll(() => outside(node)).toEqual(['c4 missing'])
+  expect(await exported('missing')).toBeGreaterThan(0)
   await network.node('c3-n1').kill()
   await expect.poll(async () => (await tally('c1-n3', 'c3'))?.outageMs).toBeGreaterThan(3_000)
   const { output } = await baton('status', '--url', urlOf('c1-n3'))

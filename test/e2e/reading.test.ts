@@ -112,7 +112,7 @@ test('[API5] a block names the nodes that signed it, and who was missing', async
   expect(transactions.map((one) => one.id)).toEqual([id])
   const { stdout } = await runBaton(['block', String(height), '--url', network.files.nodes[0]!.apiAddress])
   // For three seconds, the node cannot tell that the vote does not come.
-  expect(stdout).toMatch(/^missing +c4-n1( \(or late\))?$/m)
+  expect(stdout).toMatch(/^(missing +c4-n1|unknown +c4-n1 \(late or missing\))$/m)
   expect(stdout).toContain(`${id}  put "without-c4"`)
 })
 

@@ -56,6 +56,13 @@ export interface Availability extends AvailabilityTotals {
 /** `late` is set for a vote that is not in the certificate, if this node knows whether it came. */
 export type SeenVote = ClusterVote & { readonly late?: boolean }
 
+export type VoteState = 'signed' | 'late' | 'missing' | 'unknown'
+
+export function stateOfVote({ signed, late }: Pick<SeenVote, 'signed' | 'late'>): VoteState {
+  if (signed) return 'signed'
+  return late === undefined ? 'unknown' : late ? 'late' : 'missing'
+}
+
 export function withLateVotes(votes: readonly ClusterVote[], run: VoteRun | null): readonly SeenVote[] {
   return votes.map((vote) => {
     const late = vote.signed ? null : hasVoted(run, vote.cluster)

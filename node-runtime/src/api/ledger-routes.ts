@@ -4,6 +4,7 @@ import type { LongWork } from '@baton/shared/core/long-work'
 import { BatonError } from '@baton/shared/errors'
 import type { Hash, Height } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
+import type { VoteRun } from '@baton/shared/protocol/peer'
 import { RESPONSE_ALREADY_SENT } from '@hono/node-server/utils/response'
 import type { Hono, HonoRequest } from 'hono'
 import type { z } from 'zod'
@@ -74,7 +75,7 @@ export function ledgerRoutes(app: Hono<NodeRequest>, ports: ApiPorts): void {
   })
   get('GET /v1/transactions', searchAnswer)
   get('GET /v1/transactions/:id', transactionAnswer)
-  get('GET /v1/blocks', ({ chain, read }, { from, to }) => read((tip) => blocksAnswer(chain, rangeOf(from, to, tip))))
+  get('GET /v1/blocks', rangeAnswer)
   get('GET /v1/blocks/summaries', summariesAnswer)
   get('GET /v1/blocks/latest', (reading) => blockAnswer(reading, null))
   get('GET /v1/blocks/:height', (reading, { height }) => blockAnswer(reading, height))
@@ -183,8 +184,19 @@ async function blockAnswer({ mainThread, chain, source, read }: Reading, asked: 
   })
 }
 
-/** Each block becomes text in a step of its own, because a page can have megabytes. */
-function* blocksAnswer(chain: ChainService, { from, to }: BlockRange): LongWork<Answer> {
+async function rangeAnswer(reading: Reading, { from, to }: Given<'GET /v1/blocks'>): Promise<Answer> {
+  const { mainThread, chain, source, read } = reading
+  const heights = Array.from({ length: LIMITS.blocksPerPage }, (_, index) => (from + index) as Height)
+  const runs = await mainThread.votesAt(source, heights)
+  return read((tip) => blocksAnswer(chain, rangeOf(from, to, tip), runs))
+}
+
+/** Each block becomes text in a step of its own, because a page can have megabytes. @param runs of each height, beginning with `from` */
+function* blocksAnswer(
+  chain: ChainService,
+  { from, to }: BlockRange,
+  runs: readonly (VoteRun | null)[],
+): LongWork<Answer> {
   const texts: string[] = []
   let height: number = from
   let transactions = 0
@@ -196,7 +208,7 @@ function* blocksAnswer(chain: ChainService, { from, to }: BlockRange): LongWork<
     if (found === null) throw new BatonError('NOT_FOUND', `this node has no block at height ${height}`)
     transactions += found.block.transactions.length
     bytes += found.executed.reduce((sum, { receiptBytes }) => sum + receiptBytes.length, found.block.bytes.length)
-    texts.push(stringify(renderBlock(found)))
+    texts.push(stringify(renderBlock({ ...found, votes: withLateVotes(found.votes, runs[height - from] ?? null) })))
     height++
     yield
   }

@@ -1,7 +1,7 @@
 /** Ranges of blocks, as a node shows them. */
-import type { ClusterVote } from '@baton/shared/core/ledger/blocks/cluster-votes'
 import type { AnyTransaction, Receipt } from '@baton/shared/core/ledger/types'
 import type { Hash, Height } from '@baton/shared/ids'
+import type { SeenVote } from '../api/availability.ts'
 
 /** Both heights are included. */
 export interface BlockRange {
@@ -23,7 +23,7 @@ export interface ShownBlock {
   readonly header: { readonly time: number; readonly proposer: string; readonly previous: Hash }
   readonly result: Hash
   readonly certificate: { readonly round: number; readonly votes: readonly { cluster: string; epoch: number }[] }
-  readonly votes: readonly ClusterVote[]
+  readonly votes: readonly SeenVote[]
   readonly executed: readonly { readonly id: Hash; readonly transaction: AnyTransaction; readonly receipt: Receipt }[]
 }
 

@@ -2,6 +2,7 @@ import type { BundleAction } from '@baton/shared/core/ledger/owned/types'
 import type { Action } from '@baton/shared/core/ledger/types'
 import { actionsOf } from '@baton/shared/core/ledger/types'
 import { BatonError } from '@baton/shared/errors'
+import { stateOfVote, type VoteState } from '../../api/availability.ts'
 import type { ShownBlock } from '../../client/block-range.ts'
 import type { ProvenBlock } from '../../client/proven-block.ts'
 import { print, printJson } from '../../program/command-io.ts'
@@ -57,9 +58,9 @@ function headLines(
   votes: readonly { cluster: string; node: string | null; epoch: number; signed: boolean; late?: boolean }[],
 ): readonly string[] {
   const signed = votes.filter((vote) => vote.signed)
-  const others = (heading: string, late: boolean | undefined, note = '') => {
-    const names = votes.filter((vote) => !vote.signed && vote.late === late).map(({ cluster, node }) => node ?? cluster)
-    return names.length === 0 ? [] : [`${heading.padEnd(14)}${names.join(', ')}${note}`]
+  const others = (state: VoteState, note = '') => {
+    const names = votes.filter((vote) => stateOfVote(vote) === state).map(({ cluster, node }) => node ?? cluster)
+    return names.length === 0 ? [] : [`${state.padEnd(14)}${names.join(', ')}${note}`]
   }
   return [
     `block         ${height}`,
@@ -68,9 +69,9 @@ function headLines(
     `time          ${new Date(time).toISOString()}`,
     `proposer      ${proposer}`,
     `votes         ${signed.map(({ cluster, node, epoch }) => `${node ?? cluster} (epoch ${epoch})`).join(', ')}`,
-    ...others('late', true),
-    ...others('missing', false),
-    ...others('missing', undefined, ' (or late)'),
+    ...others('late'),
+    ...others('missing'),
+    ...others('unknown', ' (late or missing)'),
   ]
 }
 

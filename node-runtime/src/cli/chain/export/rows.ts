@@ -1,9 +1,9 @@
 /** What `baton export` writes of a block, as rows with fixed columns. */
-import type { ClusterVote } from '@baton/shared/core/ledger/blocks/cluster-votes'
 import { type Effect, effectsOf, type Proposals, spelledOut } from '@baton/shared/core/ledger/built-in/effects'
 import { writtenBy } from '@baton/shared/core/ledger/built-in/records'
 import { type AnyTransaction, actionsOf, type Receipt } from '@baton/shared/core/ledger/types'
 import type { Hash } from '@baton/shared/ids'
+import { type SeenVote, stateOfVote, type VoteState } from '../../../api/availability.ts'
 import type { Search } from '../../../api/node-service.ts'
 import { hasEffectFor, isFoundBy } from '../../../client/search.ts'
 import type { Cell } from './csv.ts'
@@ -14,7 +14,7 @@ export interface ExportedBlock {
   readonly previous: Hash
   readonly time: number
   readonly proposer: string
-  readonly votes: readonly ClusterVote[]
+  readonly votes: readonly SeenVote[]
   readonly transactions: readonly {
     readonly id: Hash
     readonly transaction: AnyTransaction | null
@@ -29,7 +29,7 @@ type Rows = (block: ExportedBlock, search: Search | null, proposals: Proposals) 
 
 /** Every row has the columns of its kind, in this order. */
 export const COLUMNS = {
-  blocks: ['height', 'time', 'proposer', 'signed', 'missing', 'transactions', 'hash', 'previous'],
+  blocks: ['height', 'time', 'proposer', 'signed', 'missing', 'transactions', 'hash', 'previous', 'late', 'unknown'],
   transactions: [
     ...['height', 'index', 'time', 'id', 'sender', 'nonce', 'kind', 'key', 'value', 'ifVersion', 'to', 'amount'],
     ...['sequence', 'ok', 'data', 'code', 'why', 'part', 'details', 'reference', 'effects'],
@@ -58,8 +58,17 @@ export type Exported = keyof typeof COLUMNS
 
 export const ROWS: { readonly [One in Exported]: Rows } = {
   blocks: ({ height, hash, previous, time, proposer, votes, transactions }) => {
-    const nodes = (signed: boolean) => votes.filter((vote) => vote.signed === signed).map(nameOf)
-    const voters = { signed: nodes(true).join(' '), missing: nodes(false).join(' ') }
+    const nodes = (state: VoteState) =>
+      votes
+        .filter((vote) => stateOfVote(vote) === state)
+        .map(nameOf)
+        .join(' ')
+    const voters = {
+      signed: nodes('signed'),
+      late: nodes('late'),
+      missing: nodes('missing'),
+      unknown: nodes('unknown'),
+    }
     return [{ height, time: dateOf(time), proposer, ...voters, transactions: transactions.length, hash, previous }]
   },
   /** One row for each action. That of a proposal or an approval has in `effects` what it executed. */
@@ -144,7 +153,7 @@ function outcomeOf(receipt: Receipt | null): Row {
 }
 
 /** The node, or the cluster when no node is known. */
-function nameOf({ node, cluster }: ClusterVote): string {
+function nameOf({ node, cluster }: SeenVote): string {
   return node ?? cluster
 }
 
