@@ -55,13 +55,18 @@ export function policyProblem(policy: ClusterPolicy, first: ClusterPolicy): stri
   if (policy.durability === 'required' && policy.syncReplicas === 0) {
     return 'durability "required" needs at least 1 standby, but syncReplicas is 0'
   }
+  return beyondBounds(policy, first) ?? timingProblem(policy)
+}
+
+/** PO2: one line about a value that burdens other members, or null. @param allowed its values are not named */
+export function beyondBounds(policy: ClusterPolicy, allowed?: ClusterPolicy): string | null {
   for (const { field, least, most } of BOUNDS) {
     const value = policy[field]
-    if (value !== first[field] && (value < least || value > most)) {
+    if (value !== allowed?.[field] && (value < least || value > most)) {
       return `${field} (${value}) must be from ${least} to ${most}`
     }
   }
-  return timingProblem(policy)
+  return null
 }
 
 /** The input that records the newest policy, unless the registry has it. For the authority and for arbiter nodes alike. */

@@ -173,11 +173,17 @@ test('[FO4] the owner in the HSM submits, freezes a key, admits a node, and repl
   await reader.shown(`baton query record c2/first ${GENESIS} --url c4-n1.x.example.org:7101`, /from the HSM/, at('c4'))
 })
 
-test('[MB63] an owner objects to a claim, and a lost key is replaced', { timeout: 300_000 }, async () => {
+test('[MB61, MB63] an owner objects to a claim, and a lost key is replaced', { timeout: 300_000 }, async () => {
   const asC4 = (command: string) => reader.done(`${command} ${GENESIS}`, at('c4'))
   const change = async (name: string, proposal: string, signers: readonly Bank[]) => {
     await signInTurn(await reader.done(`${proposal} ${GENESIS} --out ${name}.json`, at('c1')), name, signers)
-    await reader.done(`baton member submit ${name}.signed.json ${GENESIS}`, at('c1'))
+    // The replaced key of c2 spoils nothing, and neither does a second sender.
+    send(`c1/${name}.signed.json`, 'c2')
+    const sign = `baton member sign ${name}.signed.json --fingerprint ${fingerprint} --signer-command "$SIGNER"`
+    await reader.done(`${sign} ${GENESIS} --out ${name}.more.json`, at('c2'))
+    const submit = `baton member submit ${name}.more.json ${GENESIS}`
+    const output = await reader.done(`${submit} & ${submit} && wait $!`, at('c2'))
+    expect([output.match(/is made/g)?.length, output.includes('does not count the signature')]).toEqual([2, true])
   }
   await change('wait', 'baton policy propose --owner-key-wait 1s', ['c1', 'c2', 'c4'])
   await reader.follow('docs/members.md', [

@@ -56,10 +56,16 @@ test.each(RELEASES)(
     await network.retire(C2)
     const after = await write()
 
+    const ofNewcomer = [network.node('c3-n1').files.apiAddress]
+    const late = new library.BatonClient({ urls: ofNewcomer, genesis, retryForMs: 60_000 })
+    onTestFinished(() => late.close())
+    const put = await library.signPut(signer, { key: 'old/late', value: 'written' })
+    expect((await late.submit(put.bytes)).receipt).toMatchObject({ ok: true })
+    expect((await late.query('record/old/late')).value).toMatchObject({ value: 'written' })
     expect((await old.query(`record/old/${writes - 1}`)).value).toMatchObject({ value: 'written' })
     expect(await old.provenTransaction(before.id)).toMatchObject({ id: before.id })
     const impatient = new library.BatonClient({ urls, genesis, retryForMs: 0 })
-    const stranger = new BatonClient({ urls: [network.node('c3-n1').files.apiAddress], genesis })
+    const stranger = new BatonClient({ urls: ofNewcomer, genesis })
     onTestFinished(() => Promise.all([impatient.close(), stranger.close()]).then(() => undefined))
     for (const { id } of [between, after]) {
       await expect(impatient.provenTransaction(id)).rejects.toMatchObject({ code: 'PROOF_INVALID' })

@@ -19,8 +19,10 @@ import {
   signersOf,
   signProposal,
 } from '../../../node-runtime/src/network/changes/change-file.ts'
+import { undisputed } from '../../../node-runtime/src/network/changes/configure-newcomer.ts'
 import { describeDryRun, describeProposal } from '../../../node-runtime/src/network/changes/describe.ts'
 import { dryRun } from '../../../node-runtime/src/network/changes/dry-run.ts'
+import { warningsOf } from '../../../node-runtime/src/network/founding/risks.ts'
 import type { MemberFile } from '../../../node-runtime/src/network/member-file.ts'
 import { newGenesis } from '../../../node-runtime/src/network/new-genesis.ts'
 import { overviewOf } from '../console/overviews.ts'
@@ -86,6 +88,7 @@ test('[MB61] a file is refused that was changed, or that shows another member th
     'was changed after': written(await signed(remove('c4'), 'c1'), (text) => text.replace('"c4"', '"c3"')),
     'does not fit its change': written({ ...admit(other), member: C5 }),
     'was changed after the owner of c5': written(admit(C5), (text) => text.replace('c5-n1.example', 'evil.example')),
+    'is not the file of a change': written(admit(C5), () => JSON.stringify(C5)),
     'is damaged': written(admit(C5), (text) => text.slice(0, -40)),
   }
   for (const [why, file] of Object.entries(refusals)) await expect(readChangeFile(file)).rejects.toThrow(why)
@@ -122,12 +125,37 @@ test.each([
   ['is in a failover', { 'c2-n1': { up: false } }],
   ['recovers', { c2: { recovering: true } }],
   ['is unknown', { c2: { source: 'nobody' } }],
-  ['has a master of unknown height', { 'c2-n1': { height: null } }],
-  ['is far behind', { 'c2-n1': { height: -100 } }],
 ])('[MB62] while c2 %s, only c2 can be removed', (_, changes) => {
   const overview = overviewOf(changes)
   expect(dryRun(overview, remove('c3')).refusal?.why).toMatch(/would stop the chain.* and c2 cannot be seen to vote/)
   expect(dryRun(overview, remove('c2')).refusal).toBeNull()
+})
+
+test('[MB62] what one node knows of the other members is enough for a removal, if it has heard their votes', () => {
+  const [outside, linked] = [{ source: 'outside' }, { height: null }]
+  const overview = overviewOf({ c2: outside, c3: outside, c4: outside, 'c2-n1': linked, 'c4-n1': linked })
+  expect(dryRun(overview, remove('c3'), ['c3'] as ClusterId[]).refusal).toBeNull()
+  expect(dryRun(overview, remove('c3'), ['c4'] as ClusterId[]).refusal?.why).toContain('and c4 cannot be seen to vote')
+})
+
+test('[FO3, MB61] a member whose timings burden the others is shown with a warning', async () => {
+  expect(describeProposal(admit(C5))).not.toContain('WARNING')
+  const slow = { ...C5, policy: { ...C5.policy, masterTtlMs: 86_400_000 } }
+  expect(describeProposal(admit(slow))).toMatch(/WARNING: the timings of c5 burden .* masterTtlMs \(86400000\)/)
+  expect(warningsOf([slow], 'https://example.org').join()).toContain('the timings of c5 burden')
+})
+
+test('[MB64] a newcomer is not configured with a name or an address that two nodes claim', () => {
+  const listed = [
+    ['c1', 'c1-n1', 'a:1'],
+    ['c1', 'c1-n2', 'b:1'],
+    ['c1', 'c1-n3', 'c:1'],
+    ['c2', 'c1-n1', 'd:1'],
+    ['c2', 'c2-n1', 'b:1'],
+    ['c2', 'c5-n1', 'e:1'],
+    ['c2', 'c2-n2', 'c5-n1.example.org:7100'],
+  ].map(([cluster, node, address]) => ({ cluster: cluster!, node: node!, address: address! }))
+  expect(undisputed(listed, C5).map(({ node }) => node)).toEqual(['c1-n3'])
 })
 
 test('[MB62] a newcomer cannot have the name or a port of a known node', async () => {

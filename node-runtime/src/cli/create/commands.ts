@@ -151,7 +151,7 @@ export function clusterTerms(command: Command): Command {
 /** Options for the policies of the whole network. */
 function networkTerms(command: Command): Command {
   return command
-    .option('--preferred-site <site>', 'where the chain continues when the sites lose each other; permanent')
+    .option('--preferred-site <site>', 'where the chain continues when the sites lose each other')
     .option(
       '--audit <file>',
       'JSON file with the limits for errors of a master: windowMs, threshold, weights, missedInARow',

@@ -10,13 +10,13 @@ import { refuseExisting } from '../../config/whole-output.ts'
 import { writeNewFile } from '../../config/write-files.ts'
 import { publicKeyOption } from '../../identity/public-file.ts'
 import { admission, changeText, promotion, proposalAfter } from '../../network/changes/change-file.ts'
-import { dryRun } from '../../network/changes/dry-run.ts'
 import { type MemberFile, readMemberFile } from '../../network/member-file.ts'
 import { shellWord } from '../../text/shell-word.ts'
 import { parseTime, printTime } from '../duration.ts'
 import { genesisOf } from '../owner/genesis-option.ts'
-import { askMembers, askOverview, type NodeOptions, requireChangeable, withNodes } from './nodes.ts'
+import { askMembers, type NodeOptions, requireChangeable, withNodes } from './nodes.ts'
 import { requireHarmless, showChange } from './show-change.ts'
+import { tryChange } from './try-change.ts'
 
 export interface ProposeOptions extends NodeOptions {
   readonly expires: string
@@ -62,7 +62,7 @@ export async function proposeChange(
   const read = motionSchema.safeParse({ ...nextChange(trust.members, motionAfter(trust.members)), expiresAt })
   if (!read.success) throw new BatonError('BAD_REQUEST', `the change is not valid: ${explainIssues(read.error)}`)
   const proposal = proposalAfter(trust, { change: read.data, member, signatures: [], notices: statements }, Date.now())
-  const tried = dryRun(await askOverview(options), proposal)
+  const tried = await tryChange(proposal, options)
   requireHarmless(tried)
   writeNewFile(out, changeText(proposal))
   printTime('--expires', 'the change lapses at', expiresAt, options)

@@ -3,17 +3,21 @@
 import { neededFor } from '@baton/shared/core/members/signers'
 import { generateKeyPair } from '@baton/shared/crypto/keys'
 import { BatonError } from '@baton/shared/errors'
+import type { Genesis } from '@baton/shared/genesis'
 import type { ClusterId } from '@baton/shared/ids'
 import { describeEffect } from '@baton/shared/insight/describe-change'
 import type { BatonClient } from '../../client/baton-client.ts'
 import { sendMemberAction } from '../../client/member-action.ts'
 import { type ChangeFile, hashOf, type Proposal, proposalAfter, readCopies } from '../../network/changes/change-file.ts'
 import { sequelLines, signaturesLine } from '../../network/changes/describe.ts'
-import { dryRun } from '../../network/changes/dry-run.ts'
 import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
 import { genesisOf } from '../owner/genesis-option.ts'
-import { type Asked, askMembers, askOverview, type NodeOptions, withNodes } from './nodes.ts'
+import { type Asked, askMembers, type NodeOptions, withNodes } from './nodes.ts'
 import { requireHarmless, showChange } from './show-change.ts'
+import { tryChange } from './try-change.ts'
+
+const WHICH_KEY =
+  '`baton member list` shows the key that signs for each member. After `baton owner rotate-key`, that is the old key until the file of --minter-out is submitted'
 
 /**
  * Can be repeated: it sends only the signatures that the chain lacks.
@@ -30,7 +34,7 @@ export async function memberSubmit(
     if (isMade(before, file)) return tell(before, file, options)
     const proposal = proposalAfter(before.trust, file, Date.now())
     const signatures = lacking(before, proposal)
-    const tried = dryRun(await askOverview(options), proposal)
+    const tried = await tryChange(proposal, options)
     if (options.dryRun === true) showChange(proposal, { dryRun: tried, next: 'dry run: nothing was sent' }, options)
     requireHarmless(tried)
     if (options.dryRun === true) return
@@ -39,8 +43,7 @@ export async function memberSubmit(
         remedy: 'name the files that `baton member sign` has written',
       })
     }
-    const isLast = signatures.length > 0 && (await send(client, { change: file.change, signatures }))
-    tell(await askMembers(client, genesis, isLast ? file.change.number : 0), file, options)
+    tell(signatures.length === 0 ? before : await send(client, genesis, { ...file, signatures }), file, options)
   })
 }
 
@@ -52,25 +55,42 @@ function signersOnChain({ answer }: Asked, file: ChangeFile): readonly ClusterId
   return answer.open.find(({ hash }) => hash === hashOf(file))?.signers ?? []
 }
 
-/** @throws BatonError BAD_REQUEST for a key that the ledger would not count */
+/**
+ * Leaves out a key that the ledger does not count, so that one owner cannot spoil a file that is passed around.
+ * @throws BatonError BAD_REQUEST when no signature counts
+ */
 function lacking(asked: Asked, proposal: Proposal): ChangeFile['signatures'] {
   const { keys } = asked.answer
-  const idle = proposal.signatures.find(({ key }) => keys[key] === undefined)
-  if (idle !== undefined) {
-    throw new BatonError('BAD_REQUEST', `the ledger does not count the owner key ${idle.key}, which has signed`, {
-      remedy:
-        'after `baton owner rotate-key`, the old key signs changes until the file of --minter-out is submitted, and then only the new one',
-    })
+  const counting = proposal.signatures.filter(({ key }) => keys[key] !== undefined)
+  const idle = proposal.signatures.flatMap(({ key }) => (keys[key] === undefined ? key : []))
+  if (idle.length > 0) {
+    const why = `the ledger does not count the signature of ${idle.join(', ')}`
+    if (counting.length === 0) throw new BatonError('BAD_REQUEST', why, { remedy: WHICH_KEY })
+    process.stderr.write(`warning: ${why}: ${WHICH_KEY}\n`)
   }
-  return proposal.signatures.filter(({ key }) => !signersOnChain(asked, proposal).includes(keys[key]!))
+  return notOnChain(asked, { ...proposal, signatures: counting })
 }
 
-/** True when these signatures have made the change. */
-async function send(client: BatonClient, signed: Pick<ChangeFile, 'change' | 'signatures'>): Promise<boolean> {
-  // The owners' signatures are the authority, so any key can carry them.
-  const { receipt } = await sendMemberAction(client, await generateKeyPair(), { kind: 'sign-change', ...signed })
-  if (!receipt.ok) throw new BatonError('TRANSACTION_REJECTED', `${receipt.code}: ${receipt.why}`)
-  return (receipt.data as { readonly executed: boolean }).executed
+function notOnChain(asked: Asked, file: ChangeFile): ChangeFile['signatures'] {
+  return file.signatures.filter(({ key }) => !signersOnChain(asked, file).includes(asked.answer.keys[key]!))
+}
+
+/** The members afterwards. A refusal is no error if another sender was faster, with the same signatures or with enough others. */
+async function send(client: BatonClient, genesis: Genesis, file: ChangeFile): Promise<Asked> {
+  const { change, signatures } = file
+  try {
+    // The owners' signatures are the authority, so any key can carry them.
+    const action = { kind: 'sign-change', change, signatures } as const
+    const { receipt } = await sendMemberAction(client, await generateKeyPair(), action)
+    if (!receipt.ok) throw new BatonError('TRANSACTION_REJECTED', `${receipt.code}: ${receipt.why}`)
+    const { executed } = receipt.data as { readonly executed: boolean }
+    return await askMembers(client, genesis, executed ? change.number : 0)
+  } catch (error) {
+    if (!(error instanceof BatonError) || error.code !== 'TRANSACTION_REJECTED') throw error
+    const after = await askMembers(client, genesis)
+    if (!isMade(after, file) && notOnChain(after, file).length > 0) throw error
+    return after
+  }
 }
 
 function tell(asked: Asked, file: ChangeFile, { json }: OutputOptions): void {

@@ -3,11 +3,9 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { newestSet } from '@baton/shared/core/members/member-list'
 import { BatonError } from '@baton/shared/errors'
 import type { Genesis } from '@baton/shared/genesis'
-import type { Overview } from '@baton/shared/insight/overview'
 import type { MembersAnswer } from '../../api/node-service.ts'
 import { BatonClient } from '../../client/baton-client.ts'
 import { factsOf } from '../../client/chain-facts.ts'
-import { Sources } from '../../console/local/sources.ts'
 import { believed, type KnownNotices } from '../../identity/known-notices.ts'
 import type { OutputOptions } from '../../program/command-io.ts'
 import { apiCredentials } from '../api-credentials.ts'
@@ -89,14 +87,4 @@ export async function requireChangeable(client: BatonClient): Promise<void> {
       remedy: 'upgrade all nodes and the control plane, and let the members vote: baton rules vote 3',
     },
   )
-}
-
-/** As all nodes see it that answer this host. @throws BatonError UNREACHABLE */
-export async function askOverview({ url }: Pick<NodeOptions, 'url'>): Promise<Overview> {
-  const sources = new Sources({ authorityUrl: null, tokens: [], urls: nodeUrls(url), credentials: apiCredentials() })
-  try {
-    return await sources.look()
-  } finally {
-    await sources.close()
-  }
 }

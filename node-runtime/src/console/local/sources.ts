@@ -15,8 +15,9 @@ export interface SourcesOptions {
   readonly authorityUrl: string | null
   /** Of one network; at most one for each cluster. */
   readonly tokens: readonly { readonly text: string; readonly operator: Operator }[]
-  /** More nodes are learned from the answers. */
+  /** More nodes are learned from the answers, unless `onlyGiven` is set. */
   readonly urls: readonly string[]
+  readonly onlyGiven?: boolean
   readonly credentials: Pick<EndpointOptions, 'token' | 'tls'>
 }
 
@@ -203,7 +204,7 @@ export class Sources {
 
   #nodes(): readonly Endpoint[] {
     for (const url of this.#known.urls.slice(0, LIMITS.consoleNodes)) {
-      if (this.#endpoints.has(url)) continue
+      if (this.#endpoints.has(url) || (this.#options.onlyGiven && !this.#known.isGiven(url))) continue
       // API12: a reported address may be anybody's.
       const { tls, token } = this.#options.credentials
       const shown = { tls, token: this.#known.isGiven(url) ? token : undefined }

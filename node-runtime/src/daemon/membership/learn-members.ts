@@ -28,11 +28,8 @@ export async function learnMembers(provisional: NodeConfig, log: Log): Promise<N
   const { genesis, dataFolder, cluster, file } = provisional
   const notices = new NodeNotices({ genesis, dataFolder, onTaken: (notice) => logNotice(log, notice) })
   const silence = await askControlPlane(provisional, notices)
-  let loaded = loadConfig(file)
-  if (!loaded.ok || loaded.value.awaitsAdmission) {
-    await askPeers(provisional, notices)
-    loaded = loadConfig(file)
-  }
+  if (!fits(file)) await askPeers(provisional, notices)
+  const loaded = loadConfig(file)
   if (!loaded.ok) throw loaded.error
   if (!loaded.value.awaitsAdmission) return loaded.value
   const asked =
@@ -42,6 +39,11 @@ export async function learnMembers(provisional: NodeConfig, log: Log): Promise<N
   throw new BatonError('UNKNOWN_CLUSTER', `${cluster} is not in genesis: ${asked}`, {
     remedy: 'start the node when the members have admitted the cluster, or with --wait',
   })
+}
+
+function fits(file: string): boolean {
+  const loaded = loadConfig(file)
+  return loaded.ok && !loaded.value.awaitsAdmission
 }
 
 /** Resolves with why it has not answered, or null. */
@@ -55,7 +57,7 @@ async function askControlPlane({ authorityUrl, genesis }: NodeConfig, notices: N
   return null
 }
 
-/** A peer answers only if it knows the cluster of this node. */
+/** A peer answers only if it knows the cluster of this node. One that sends too few proofs does not end the questions to the others. */
 async function askPeers(config: NodeConfig, notices: NodeNotices): Promise<void> {
   const tls = await unverifiedTlsIdentity(config)
   const admission = {
@@ -70,7 +72,8 @@ async function askPeers(config: NodeConfig, notices: NodeNotices): Promise<void>
     const path = PATH + notices.changes().length
     const text = await askPeer({ node, peer, tls, admission, signal: answered.signal }, path, LIMITS.controlAnswerBytes)
     const lines = (text ?? '').split('\n', LIMITS.notices + LIMITS.changesPerPage) as Jws[]
-    if ((await notices.take(lines, systemClock.wallNow())).changes > 0) answered.abort()
+    const { changes } = await notices.take(lines, systemClock.wallNow())
+    if (changes > 0 && fits(config.file)) answered.abort()
   })
   await Promise.all(asked)
 }

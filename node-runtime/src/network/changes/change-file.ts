@@ -34,7 +34,7 @@ const fileSchema = z.strictObject({
   change: motionSchema,
   member: z.unknown().optional(),
   signatures: z.array(z.strictObject({ key: id.publicKey, signature: z.string() })).max(2 * LIMITS.clusters),
-  notices: z.array(z.string()).max(LIMITS.notices),
+  notices: z.array(z.string()),
 })
 
 /** Its signatures and its member file are verified. */
@@ -63,8 +63,10 @@ export function changeText({ change, member, signatures, notices }: ChangeFile):
 
 /** @throws BatonError CONFIG_UNREADABLE, STATEMENT_INVALID, BAD_REQUEST for a private key */
 export async function readChangeFile(file: string): Promise<ChangeFile> {
-  const read = parseJson(fileSchema, readPublicFile(file, FILE_BYTES), 'STATEMENT_INVALID', 'it')
-  if (!read.ok) throw damaged(`${file} is not the file of a change, or is damaged: ${printable(read.why)}`)
+  const text = readPublicFile(file, FILE_BYTES)
+  if (!text.includes(FORMAT)) throw damaged(`${file} is not the file of a change`)
+  const read = parseJson(fileSchema, text, 'STATEMENT_INVALID', 'it')
+  if (!read.ok) throw damaged(`${file} is damaged: ${printable(read.why)}`)
   const { change } = read.value
   const member =
     read.value.member === undefined ? null : await verifiedMember(`the member in ${file}`, read.value.member)
@@ -118,14 +120,14 @@ export async function proposalIn(genesis: Genesis, file: ChangeFile, now: number
   return proposalAfter((await believed(genesis, file.notices)).trust, file, now)
 }
 
-/** @throws BatonError STATEMENT_INVALID when the change cannot follow the known ones, or when a key has signed it that is not asked */
+/** @throws BatonError BAD_REQUEST when the change cannot follow the known ones; STATEMENT_INVALID when a key has signed it that is not asked */
 export function proposalAfter(trust: BookTrust, file: ChangeFile, now: number): Proposal {
   const { members } = trust
   const proposal = { ...file, members, trust }
   const problem = changeProblem(members, file.change, now) ?? keyProblem(proposal)
   if (problem !== null) {
     const isElsewhere = file.change.genesis !== members.genesis
-    throw new BatonError('STATEMENT_INVALID', `this change cannot be made: ${problem}`, {
+    throw new BatonError('BAD_REQUEST', `this change cannot be made: ${problem}`, {
       remedy: isElsewhere
         ? 'give the genesis of its network as --genesis'
         : '`baton member list` shows the members and their changes. If it is still wanted, propose it anew',

@@ -7,6 +7,7 @@ import { genesisHash } from '@baton/shared/genesis-schema'
 import { IdentityClient } from '../../identity/identity-client.ts'
 import { askNotices, keepNotices } from '../../identity/known-notices.ts'
 import { type Configured, configureHost } from '../founding/configure-host.ts'
+import type { MemberFile } from '../member-file.ts'
 import { type ChangeFile, hashOf } from './change-file.ts'
 
 /** A second call completes the first. @throws BatonError BAD_REQUEST unless the change was made; GENESIS_INVALID, UNREACHABLE, and as `configureHost` */
@@ -45,7 +46,22 @@ export async function configureNewcomer(file: ChangeFile, authorityUrl: string, 
   const peers = listed.flatMap(({ node, cluster, peerAddress: address, revoked }) =>
     revoked ? [] : { node, cluster, address },
   )
-  const configured = await configureHost({ genesis, authorityUrl, members: [member] }, folder, peers)
+  const configured = await configureHost(
+    { genesis, authorityUrl, members: [member] },
+    folder,
+    undisputed(peers, member),
+  )
   await keepNotices(genesis, join(folder, 'data'), statements)
   return configured
+}
+
+/** An owner can list any name and address, and a node does not start with one of them twice. It learns the others from signed addresses (MB40). */
+export function undisputed<Peer extends { readonly node: string; readonly address: string }>(
+  peers: readonly Peer[],
+  { nodes: own }: MemberFile,
+): readonly Peer[] {
+  const all = [...peers, ...own]
+  return peers.filter((peer) =>
+    all.every((other) => other === peer || (other.node !== peer.node && other.address !== peer.address)),
+  )
 }

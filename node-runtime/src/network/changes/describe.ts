@@ -7,6 +7,7 @@ import type { ClusterId } from '@baton/shared/ids'
 import { describeEffect } from '@baton/shared/insight/describe-change'
 import { formatDuration } from '../../text/duration.ts'
 import { indented, memberLines } from '../founding/describe.ts'
+import { burdenOf } from '../founding/risks.ts'
 import { type Proposal, signersOf } from './change-file.ts'
 import { type DryRun, toleranceOf, votersAfter } from './dry-run.ts'
 import { networkChangeLines } from './network-policy.ts'
@@ -37,6 +38,7 @@ function meaningLines({ change: { what }, member }: Proposal, set: MemberSet): r
         'It has no vote, and signs no change, until another change promotes it.',
         '',
         ...memberLines(member!),
+        ...burdenOf(what.member).map((warning) => `WARNING: ${warning}`),
       ]
     case 'promote':
       return [

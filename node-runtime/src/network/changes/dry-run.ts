@@ -7,7 +7,6 @@ import { NO_LOSS } from '@baton/shared/insight/cluster-outcome'
 import { type LayoutCluster, overviewOfLayout } from '@baton/shared/insight/layout'
 import { explainLoss, type LossExplanation } from '@baton/shared/insight/loss'
 import { type ClusterFacts, type Overview, sitesOf } from '@baton/shared/insight/overview'
-import { LIMITS } from '@baton/shared/limits'
 import { formatAddress, parseAddress } from '../../config/address.ts'
 import { layoutOf } from '../founding/risks.ts'
 import type { MemberFile } from '../member-file.ts'
@@ -43,7 +42,8 @@ export function votersAfter(voters: readonly ClusterId[], what: Motion): readonl
   return voters.filter((voter) => what.kind !== 'remove' || voter !== what.cluster)
 }
 
-export function dryRun(overview: Overview, proposal: Proposal): DryRun {
+/** @param unheard the voters that are not known to have voted for the newest block */
+export function dryRun(overview: Overview, proposal: Proposal, unheard: readonly ClusterId[] = []): DryRun {
   const { change, members, member } = proposal
   const set = newestSet(members)
   const [before, after] = [toleranceOf(set.voters), toleranceOf(votersAfter(set.voters, change.what))]
@@ -64,17 +64,18 @@ export function dryRun(overview: Overview, proposal: Proposal): DryRun {
   const sites = [...new Set(all.flatMap(({ nodes }) => nodes.map(({ site }) => site)))]
     .sort()
     .map((site) => ({ site, before: outcome(before, site), after: outcome(after, site) }))
-  return { before, after, sites, refusal: refusalOf(overview, proposal, after) }
+  return { before, after, sites, refusal: refusalOf(overview, proposal, after, unheard) }
 }
 
 function refusalOf(
   overview: Overview,
   { change: { what }, members, member }: Proposal,
   after: Tolerance,
+  unheard: readonly ClusterId[],
 ): DryRun['refusal'] {
   const set = newestSet(members)
   if (what.kind === 'admit') return clashOf(overview, member!)
-  if (what.kind === 'remove') return set.voters.includes(what.cluster) ? stopOf(overview, after) : null
+  if (what.kind === 'remove') return set.voters.includes(what.cluster) ? stopOf(overview, after, unheard) : null
   const site = what.kind === 'policy' ? what.policy.preferredSite : undefined
   return site === undefined || site === set.policy.preferredSite ? null : emptySite(overview, site)
 }
@@ -101,18 +102,18 @@ function placeOf({ policy, master, nodes }: ClusterFacts, { founder }: Pick<Layo
 }
 
 /** A promotion needs no such check: the quorum rises by at most one, and only when the newcomer has caught up (MB5). */
-function stopOf(overview: Overview, { voters, quorum: needed }: Tolerance): DryRun['refusal'] {
-  const outcomes = explainLoss(overview, NO_LOSS).clusters
-  const voting = overview.clusters.filter(({ nodes }, at) => {
-    const height = nodes.find(({ node }) => node === outcomes[at]!.master)?.height ?? null
-    const isClose = height !== null && height >= (overview.chain?.height ?? 0) - LIMITS.lagBlocks
-    return outcomes[at]!.outcome === 'unaffected' && isClose
-  })
-  const missing = voters.filter((voter) => !voting.some(({ cluster }) => cluster === voter))
+function stopOf(
+  overview: Overview,
+  { voters, quorum: needed }: Tolerance,
+  unheard: readonly ClusterId[],
+): DryRun['refusal'] {
+  // The newest block of an idle chain is old, so the master must also run now.
+  const running = explainLoss(overview, NO_LOSS).clusters.filter(({ outcome }) => outcome === 'unaffected')
+  const missing = voters.filter((voter) => unheard.includes(voter) || !running.some(({ cluster }) => cluster === voter))
   if (voters.length - missing.length >= needed) return null
   return {
     why: `this change would stop the chain: a block would need ${needed} of ${voters.join(', ')}, and ${missing.join(', ')} cannot be seen to vote now`,
-    remedy: `bring ${missing.join(', ')} back first, or remove a member that does not vote. \`baton status\` shows what is wrong`,
+    remedy: `bring ${missing.join(', ')} back first, and repeat the command after the next block. \`baton status\` shows what is wrong`,
   }
 }
 

@@ -1,5 +1,6 @@
 /** What stops the chain of a founding. */
 import { quorum } from '@baton/shared/core/ledger/types'
+import { beyondBounds } from '@baton/shared/crypto/policy-changes'
 import { NO_LOSS } from '@baton/shared/insight/cluster-outcome'
 import { type LayoutCluster, overviewOfLayout } from '@baton/shared/insight/layout'
 import { explainLoss } from '@baton/shared/insight/loss'
@@ -30,8 +31,14 @@ export function layoutOf({ cluster, ownerKey, policy, arbiter, nodes }: Declared
   return { cluster, ownerKeys: [ownerKey], founder: nodes[0]!.node, policy, nodes, ...majority }
 }
 
+/** PO2 limits only the changes of a policy. The first one is agreed by all members. */
+export function burdenOf({ cluster, policy }: Pick<Declared, 'cluster' | 'policy'>): readonly string[] {
+  const beyond = beyondBounds(policy)
+  return beyond === null ? [] : [`the timings of ${cluster} burden all members. In a change of its policy, ${beyond}.`]
+}
+
 export function warningsOf(members: readonly Declared[], authorityUrl: string): readonly string[] {
-  const warnings: string[] = []
+  const warnings = members.flatMap(burdenOf)
   if (quorum(members.length) === members.length) {
     warnings.push(
       `${members.length} members are too few to tolerate a fault: any one of them can stop the chain. Four members tolerate one.`,

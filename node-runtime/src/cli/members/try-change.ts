@@ -1,0 +1,43 @@
+/** MB62: the dry run by what the given nodes see. No other node is asked, because the member that is to be ejected could answer with lies. */
+import { setTimeout as pause } from 'node:timers/promises'
+import * as id from '@baton/shared/id-schemas'
+import type { ClusterId } from '@baton/shared/ids'
+import { z } from 'zod'
+import { Sources } from '../../console/local/sources.ts'
+import type { Proposal } from '../../network/changes/change-file.ts'
+import { type DryRun, dryRun } from '../../network/changes/dry-run.ts'
+import { apiCredentials } from '../api-credentials.ts'
+import { nodeUrls } from '../node-urls.ts'
+import type { NodeOptions } from './nodes.ts'
+
+/** A node knows of the late votes for a block after at most five seconds (AV1, AV2). */
+const LATE_VOTES_MS = 6_000
+const PAUSE_MS = 200
+
+const voteSchema = z.object({ cluster: id.clusterId, signed: z.boolean(), late: z.boolean().optional() })
+const summariesSchema = z.object({ blocks: z.tuple([z.object({ height: id.count, votes: z.array(voteSchema) })]) })
+
+/** @throws BatonError UNREACHABLE */
+export async function tryChange(proposal: Proposal, { url }: Pick<NodeOptions, 'url'>): Promise<DryRun> {
+  const given = { urls: nodeUrls(url), credentials: apiCredentials(), onlyGiven: true }
+  const sources = new Sources({ ...given, authorityUrl: null, tokens: [] })
+  try {
+    const unheard = proposal.change.what.kind === 'remove' ? await askUnheard(sources) : []
+    return dryRun(await sources.look(), proposal, unheard)
+  } finally {
+    await sources.close()
+  }
+}
+
+/** The voters that are not known to have voted for the newest block. */
+async function askUnheard(sources: Sources): Promise<readonly ClusterId[]> {
+  const end = performance.now() + LATE_VOTES_MS
+  const summary = async (to = '') =>
+    summariesSchema.parse(await sources.read(`/v1/blocks/summaries?limit=1${to}`)).blocks[0]
+  let block = await summary()
+  while (block.votes.some(({ signed, late }) => !signed && late === undefined) && performance.now() < end) {
+    await pause(PAUSE_MS)
+    block = await summary(`&to=${block.height}`)
+  }
+  return block.votes.flatMap(({ cluster, signed, late }) => (signed || late === true ? [] : cluster))
+}
