@@ -120,7 +120,7 @@ test('policies.md changes the policy of a cluster', async () => {
     { command: 'baton policy change', shows: /policy 1 of c1 is in force/ },
     { command: 'baton policy change', shows: /c1 already has these values/ },
     { command: 'baton policy send', shows: /policy 2 of c1 is in force/ },
-    { command: 'baton policy propose', shows: /heartbeatBlockMs: 10000 → 30000/ },
+    { command: 'baton policy propose', shows: /heartbeatBlockMs: 2000 → 30000/ },
   ])
 })
 
