@@ -1,5 +1,5 @@
 /** RL3: whom a relay serves. It begins with genesis, and follows the signed statements that nodes hand to it, which it stores. */
-import { existsSync, mkdirSync, readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { TLSSocket } from 'node:tls'
 import { linkSilenceIn } from '@baton/shared/core/node/policies'
@@ -14,6 +14,7 @@ import type { Jws } from '@baton/shared/ids'
 import type { Clock } from '@baton/shared/ports/clock'
 import { checkSocket, type Objection } from '../../adapters/peer-links/admission.ts'
 import { reasonOf } from '../../config/file-error.ts'
+import { makeFolder } from '../../config/make-folder.ts'
 import type { PeerCheck } from '../../identity/check-peer.ts'
 import { replaceFile } from '../../identity/durable-file.ts'
 import { NodeNotices } from '../../identity/node-notices.ts'
@@ -58,7 +59,7 @@ export class Admitted {
 function claimFolder(folder: string, genesis: Genesis): void {
   const [file, hash] = [join(folder, 'genesis.hash'), genesisHash(sha256, genesis)]
   try {
-    mkdirSync(folder, { recursive: true })
+    makeFolder(folder, 0o700)
     if (!existsSync(file)) replaceFile(file, hash)
     if (readFileSync(file, 'utf8') === hash) return
   } catch (error) {
