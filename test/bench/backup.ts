@@ -1,7 +1,5 @@
-/** Measures what backups of a master with a long chain cost its cluster under load, and time and memory of `baton backup` and `baton verify`. */
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { readFileSync, rmSync, statSync } from 'node:fs'
+/** Measures what backups of a master with a long chain cost its cluster under load, and time and memory of `baton backup`. */
+import { rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { acknowledgedHeight, SteadyLoad } from '../support/e2e/load.ts'
@@ -9,15 +7,9 @@ import { lengthen } from '../support/e2e/longer-chain.ts'
 import { E2eNetwork } from '../support/e2e/network.ts'
 import { latest, standing } from './heartbeat-gaps.ts'
 import type { JoinOptions } from './join.ts'
-import { processorMs } from './processor-time.ts'
+import { costOf, type ProcessCost, peakDuring } from './process-cost.ts'
 import { publishedProgram } from './program.ts'
 import { quantile, round } from './statistics.ts'
-
-interface Cost {
-  readonly seconds: number
-  readonly processorSeconds: number
-  readonly peakMB: number
-}
 
 interface Felt {
   /** Upper bound of the longest gap between two heartbeats of the master. */
@@ -30,15 +22,13 @@ interface Felt {
 
 export interface BackupFigures extends JoinOptions {
   readonly megabytes: number
-  readonly backup: Cost
-  readonly verify: Cost
+  readonly backup: ProcessCost
   readonly without: Felt
   readonly meanwhile: Felt
 }
 
 const PER_SECOND = 300
 const PHASE_MS = 20_000
-const LOOK_MS = 50
 
 export async function measureBackup({ blocks, records }: JoinOptions): Promise<BackupFigures> {
   const program = await publishedProgram()
@@ -55,7 +45,7 @@ export async function measureBackup({ blocks, records }: JoinOptions): Promise<B
     const load = await SteadyLoad.start(network, { perSecond: PER_SECOND })
     await sleep(PHASE_MS / 2)
     const without = await feltDuring(network, load, dataFolder, () => sleep(PHASE_MS))
-    let backup: Cost = { seconds: 0, processorSeconds: 0, peakMB: 0 }
+    let backup: ProcessCost = { seconds: 0, processorSeconds: 0, peakMB: 0 }
     const meanwhile = await feltDuring(network, load, dataFolder, async () => {
       for (const until = performance.now() + PHASE_MS; performance.now() < until; ) {
         rmSync(out, { recursive: true, force: true })
@@ -64,9 +54,8 @@ export async function measureBackup({ blocks, records }: JoinOptions): Promise<B
     })
     await load.stop()
     for (const node of network.nodes) await node.kill()
-    const verify = await costOf(program, 'verify', out, '--genesis', network.files.genesisFile)
     const megabytes = round(statSync(join(out, 'node.db')).size / 1e6, 0)
-    return { blocks, records, megabytes, backup, verify, without, meanwhile }
+    return { blocks, records, megabytes, backup, without, meanwhile }
   } finally {
     await network.stop()
   }
@@ -88,25 +77,4 @@ async function feltDuring(
     journalMB: round(journal / 1e6, 0),
     switches: after.epochs - before.epochs,
   }
-}
-
-async function costOf(...command: string[]): Promise<Cost> {
-  const began = performance.now()
-  const child = spawn(process.execPath, command, { stdio: ['ignore', 'ignore', 'inherit'] })
-  let processorSeconds = 0
-  const peakKB = await peakDuring(once(child, 'exit'), () => {
-    processorSeconds = round(processorMs(child.pid!) / 1_000)
-    return Number(/^VmHWM:\s+(\d+)/m.exec(readFileSync(`/proc/${child.pid}/status`, 'utf8'))?.[1] ?? 0)
-  })
-  if (child.exitCode !== 0) throw new Error(`${command.join(' ')} has failed`)
-  return { seconds: round((performance.now() - began) / 1_000), processorSeconds, peakMB: round(peakKB / 1_000, 0) }
-}
-
-async function peakDuring(work: Promise<unknown>, look: () => number): Promise<number> {
-  let peak = 0
-  const timer = setInterval(() => {
-    peak = Math.max(peak, look())
-  }, LOOK_MS)
-  await work.finally(() => clearInterval(timer))
-  return peak
 }

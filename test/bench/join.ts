@@ -1,8 +1,8 @@
 /**
- * Measures how long a node without data takes until it can be elected, in a network with a long chain and many records, and what others notice of it. Also
- * measures what a block costs with ten times the records.
+ * Measures a network with a long chain and many records: what a block costs with ten times the records, how long a node takes to start, and one without
+ * data until it can be elected, what others notice of that, and what `baton verify` needs.
  */
-import { rmSync } from 'node:fs'
+import { rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { generateKeyPair } from '@baton/shared/crypto/keys'
@@ -11,6 +11,8 @@ import { signPut } from '../../node-runtime/src/client/sign.ts'
 import { waitFor } from '../../node-runtime/src/local-network/wait.ts'
 import { lengthen } from '../support/e2e/longer-chain.ts'
 import { E2eNetwork } from '../support/e2e/network.ts'
+import { costOf, type ProcessCost } from './process-cost.ts'
+import { publishedProgram } from './program.ts'
 import { quantile, round } from './statistics.ts'
 
 export interface JoinOptions {
@@ -19,6 +21,10 @@ export interface JoinOptions {
 }
 
 export interface JoinFigures extends JoinOptions {
+  readonly megabytes: number
+  /** From the start of a killed node to its first answer. */
+  readonly start: { readonly seconds: number; readonly residentMB: number }
+  readonly verify: ProcessCost
   readonly electableSeconds: number
   readonly peakMB: number
   /** Median latency of one transaction after the other, before the node joins and meanwhile. */
@@ -28,11 +34,13 @@ export interface JoinFigures extends JoinOptions {
 }
 
 const FRESH = 'c1-n2'
-const ELECTABLE_MS_MAX = 600_000
+const RESTARTED = 'c4-n1'
+const ELECTABLE_MS_MAX = 3_600_000
 const BEFORE_MS = 10_000
 
 export async function measureJoin({ blocks, records }: JoinOptions): Promise<JoinFigures> {
-  const network = await E2eNetwork.start({ clusters: [2, 1, 1, 1], preset: 'metro' })
+  const program = await publishedProgram()
+  const network = await E2eNetwork.start({ clusters: [2, 1, 1, 1], preset: 'metro', programOf: () => program })
   try {
     const latency = await latencies(network)
     await latency.during(() => sleep(1_000))
@@ -57,17 +65,37 @@ export async function measureJoin({ blocks, records }: JoinOptions): Promise<Joi
         return status?.role === 'standby' && status.electable && status.height >= blocks
       }),
     )
+    const electableSeconds = round((performance.now() - began) / 1_000)
+    const start = await restart(network)
+    for (const node of network.nodes) await node.kill()
+    const { dataFolder } = network.node(RESTARTED).files
     return {
       blocks,
       records,
-      electableSeconds: round((performance.now() - began) / 1_000),
+      megabytes: round(statSync(join(dataFolder, 'node.db')).size / 1e6, 0),
+      start,
+      verify: await costOf(program, 'verify', dataFolder, '--genesis', network.files.genesisFile),
+      electableSeconds,
       peakMB: round(peakMB, 0),
       latencyMs: { before: quantile(before, 0.5), meanwhile: quantile(meanwhile, 0.5) },
-      blockMs: { tenth: quantile(around(0.1), 0.5), all: quantile(around(1), 0.5) },
+      blockMs: { tenth: meanOf(around(0.1)), all: meanOf(around(1)) },
     }
   } finally {
     await network.stop()
   }
+}
+
+/** Not the median: the commits of the tables belong to the cost of all blocks. */
+function meanOf(times: readonly number[]): number {
+  return round(times.reduce((sum, ms) => sum + ms, 0) / times.length, 2)
+}
+
+async function restart(network: E2eNetwork): Promise<JoinFigures['start']> {
+  await network.node(RESTARTED).kill()
+  const began = performance.now()
+  network.start(RESTARTED)
+  const { residentBytes } = await waitFor('a start', ELECTABLE_MS_MAX, async () => (await network.status(RESTARTED)) ?? undefined)
+  return { seconds: round((performance.now() - began) / 1_000), residentMB: round(residentBytes / 1e6, 0) }
 }
 
 /** Sends one transaction after the other. */

@@ -16,8 +16,7 @@ export interface OutageFigures {
   readonly networkStallMs: Summary
 }
 
-export const OUTAGE_KINDS = ['kill', 'member-kill', 'freeze', 'site'] as const
-export type OutageKind = (typeof OUTAGE_KINDS)[number]
+export type OutageKind = 'kill' | 'member-kill' | 'freeze' | 'site'
 
 export const LOAD_PER_SECOND = 150
 

@@ -1,18 +1,22 @@
-/** The figures of one pass, as the rows of the table that the bench prints. */
+/** The figures of each part, as rows of the table that the bench prints. */
+
 import type { BackupFigures } from './backup.ts'
 import type { BulkFigures } from './bulk.ts'
 import type { BusyHostFigures } from './busy-host.ts'
 import { type ClientOutageFigures, MASTER_FAULTS } from './client-outage.ts'
 import type { CometbftFigures } from './cometbft.ts'
 import type { CometbftFaultsFigures } from './cometbft-faults.ts'
+import type { CostFigures } from './cost.ts'
 import type { FootprintFigures } from './footprint.ts'
 import type { GrowthFigures } from './growth.ts'
 import type { JoinFigures } from './join.ts'
 import type { Machine } from './machine.ts'
+import type { MemberChangeFigures } from './member-changes.ts'
 import { ALERT_MS_MAX, isSilent, STRETCH_BLOCKS } from './missed-stretches.ts'
-import type { OutageFigures, OutageKind } from './outage.ts'
+import type { OutageFigures } from './outage.ts'
 import type { PeersFigures } from './peers.ts'
 import type { PressureFigures } from './pressure.ts'
+import type { ProcessCost } from './process-cost.ts'
 import type { ProvenReadFigures } from './proven-reads.ts'
 import type { RegistryFigures } from './registry/measure.ts'
 import type { RelayFigures } from './relay.ts'
@@ -23,81 +27,20 @@ import type { SteadyFigures } from './steady.ts'
 import type { RateFigures, ThroughputFigures } from './throughput.ts'
 import type { WithoutControlPlaneFigures } from './without-control-plane.ts'
 
-/** All results of one pass. Parts that were not requested are missing. */
-export interface Figures {
-  readonly injectFsyncMs: number
-  readonly outage: Partial<Record<OutageKind, OutageFigures>>
-  readonly client?: readonly ClientOutageFigures[]
-  readonly steady?: SteadyFigures
-  readonly relay?: RelayFigures
-  readonly provenReads?: ProvenReadFigures
-  readonly throughput?: ThroughputFigures
-  readonly stages?: { readonly alone: StageFigures; readonly running: RateFigures }
-  /** Records per second. */
-  readonly bundles?: number
-  readonly bulk?: BulkFigures
-  readonly footprint?: FootprintFigures
-  readonly growth?: readonly GrowthFigures[]
-  readonly standby?: StandbyFigures
-  readonly pressure?: PressureFigures
-  readonly busyHost?: BusyHostFigures
-  readonly withoutControlPlane?: WithoutControlPlaneFigures
-  readonly join?: JoinFigures
-  readonly backup?: BackupFigures
-  readonly registry?: RegistryFigures
-  readonly cometbft?: CometbftFigures
-  readonly cometbftFaults?: CometbftFaultsFigures
-  readonly peers?: PeersFigures
-}
-
 export interface Row {
   readonly what: string
   readonly measured: string
 }
 
-export function rows(figures: Figures, machine: Machine): Row[] {
-  const { outage, throughput, bulk, footprint, growth = [], standby, pressure, busyHost, join, registry } = figures
-  return [
-    ...(outage.kill === undefined ? [] : killRows(outage.kill)),
-    ...(outage['member-kill'] === undefined ? [] : memberKillRows(outage['member-kill'])),
-    ...(outage.freeze === undefined
-      ? []
-      : [amount('freeze → voting again, median', outage.freeze.outageMs.median, 'ms')]),
-    ...(outage.site === undefined
-      ? []
-      : [amount('site lost → next block, median', outage.site.networkStallMs.median, 'ms')]),
-    ...(figures.client ?? []).flatMap(clientRows),
-    ...(figures.steady === undefined ? [] : steadyRows(figures.steady)),
-    ...(figures.relay === undefined ? [] : relayRows(figures.relay)),
-    ...(figures.provenReads === undefined ? [] : provenReadRows(figures.provenReads)),
-    ...(throughput === undefined ? [] : throughputRows(throughput, machine)),
-    ...(figures.stages === undefined ? [] : stageRows(figures.stages)),
-    ...(figures.bundles === undefined ? [] : [amount('records in bundles of 100, 4 × 1 nodes', figures.bundles, '/s')]),
-    ...(bulk === undefined ? [] : bulkRows(bulk)),
-    ...(footprint === undefined ? [] : footprintRows(footprint)),
-    ...growth.flatMap(growthRows),
-    ...(standby === undefined ? [] : standbyRows(standby)),
-    ...(pressure === undefined ? [] : pressureRows(pressure)),
-    ...(busyHost === undefined ? [] : busyHostRows(busyHost)),
-    ...(figures.withoutControlPlane === undefined ? [] : withoutControlPlaneRows(figures.withoutControlPlane)),
-    ...(join === undefined ? [] : joinRows(join)),
-    ...(figures.backup === undefined ? [] : backupRows(figures.backup)),
-    ...(registry === undefined ? [] : registryRows(registry)),
-    ...(figures.cometbft === undefined ? [] : cometbftRows(figures.cometbft)),
-    ...(figures.cometbftFaults === undefined ? [] : cometbftFaultRows(figures.cometbftFaults)),
-    ...(figures.peers === undefined ? [] : peersRows(figures.peers)),
-  ]
-}
-
 /** The cost of MJ1 shows in comparison with an authority, which on one machine has no network distance. */
-function memberKillRows({ outageMs, detectMs, grantMs }: OutageFigures): Row[] {
+export function memberKillRows({ outageMs, detectMs, grantMs }: OutageFigures): Row[] {
   return [
     plain('its own arbiter: kill -9 → voting again, median, p99', `${outageMs.median} ms, ${outageMs.p99} ms`),
     plain('its own arbiter: kill -9: detected, granted, median', `${detectMs.median} ms, ${grantMs.median} ms`),
   ]
 }
 
-function killRows({ outageMs, detectMs, grantMs }: OutageFigures): Row[] {
+export function killRows({ outageMs, detectMs, grantMs }: OutageFigures): Row[] {
   return [
     amount('kill -9 → voting again, median', outageMs.median, 'ms'),
     amount('kill -9 → voting again, p99', outageMs.p99, 'ms'),
@@ -105,7 +48,7 @@ function killRows({ outageMs, detectMs, grantMs }: OutageFigures): Row[] {
   ]
 }
 
-function throughputRows({ perSecond, latencyMs }: ThroughputFigures, machine: Machine): Row[] {
+export function throughputRows({ perSecond, latencyMs }: ThroughputFigures, machine: Machine): Row[] {
   return [
     amount('signed 256 B transactions, 4 clusters × 2 nodes', perSecond, '/s'),
     plain('this machine verifies, per core', `${machine.verifyPerSecond}/s`),
@@ -114,7 +57,31 @@ function throughputRows({ perSecond, latencyMs }: ThroughputFigures, machine: Ma
   ]
 }
 
-function stageRows({ alone, running }: NonNullable<Figures['stages']>): Row[] {
+export function manyMembersRows({ perSecond, latencyMs, blockMs }: ThroughputFigures): Row[] {
+  return [
+    plain('16 × 1 nodes under full load: transactions, time for a block', `${perSecond} /s, ${blockMs.p50} ms`),
+    plain('16 × 1 nodes: latency at 100/s, median and p99', `${latencyMs.p50} ms, ${latencyMs.p99} ms`),
+  ]
+}
+
+export function costRows({ nodesPerCluster, perSecond, latencyMs, roles }: CostFigures): Row[] {
+  const what = `4 × ${nodesPerCluster} nodes, ${perSecond === 0 ? 'idle' : `${perSecond} /s`}`
+  return [
+    ...(perSecond === 0 ? [] : [amount(`${what}: latency, median`, latencyMs, 'ms')]),
+    ...Object.entries(roles).map(([role, { corePercent, residentMB, blockMs, writtenKB }]) => {
+      const work = perSecond === 0 ? '' : `, ${blockMs} ms for a block, ${writtenKB} kB written for a transaction`
+      return plain(`${what}: ${role}`, `${corePercent} % of a core, ${residentMB} MB${work}`)
+    }),
+  ]
+}
+
+export function memberChangeRows(figures: MemberChangeFigures): Row[] {
+  return Object.entries(figures).map(([change, ms]) =>
+    amount(`${change} while a master is killed: longest wait of a write`, ms, 'ms'),
+  )
+}
+
+export function stageRows({ alone, running }: { readonly alone: StageFigures; readonly running: RateFigures }): Row[] {
   return [
     ...Object.entries(alone).flatMap(([workload, stages]) =>
       Object.entries(stages).map(([stage, us]) => plain(`${workload}: ${stage}`, `${us} µs`)),
@@ -127,7 +94,12 @@ function stageRows({ alone, running }: NonNullable<Figures['stages']>): Row[] {
   ]
 }
 
-function bulkRows({ singlePerSecond, sharedPerSecond, paymentsPerSecond, referencedPerSecond }: BulkFigures): Row[] {
+export function bulkRows({
+  singlePerSecond,
+  sharedPerSecond,
+  paymentsPerSecond,
+  referencedPerSecond,
+}: BulkFigures): Row[] {
   const times = round(sharedPerSecond / singlePerSecond, 1)
   return [
     plain('`baton submit`, one transaction for each record', `${singlePerSecond} records/s`),
@@ -137,7 +109,13 @@ function bulkRows({ singlePerSecond, sharedPerSecond, paymentsPerSecond, referen
   ]
 }
 
-function footprintRows({ idleMB, afterLoadMB, idleCpuPercent, growthPercent, loadMinutes }: FootprintFigures): Row[] {
+export function footprintRows({
+  idleMB,
+  afterLoadMB,
+  idleCpuPercent,
+  growthPercent,
+  loadMinutes,
+}: FootprintFigures): Row[] {
   return [
     amount('resident per node, idle', idleMB.max, 'MB'),
     amount(`resident per node after ${loadMinutes} min of load`, afterLoadMB.max, 'MB'),
@@ -147,7 +125,7 @@ function footprintRows({ idleMB, afterLoadMB, idleCpuPercent, growthPercent, loa
 }
 
 /** Measured over some seconds. A million transactions take hours at these rates, so their size is extrapolated. */
-function growthRows({ perSecond, blocksPerSecond, bytesPerTransaction, latencyMs }: GrowthFigures): Row[] {
+export function growthRows({ perSecond, blocksPerSecond, bytesPerTransaction, latencyMs }: GrowthFigures): Row[] {
   const what = `single transactions at ${perSecond}/s`
   return [
     plain(`${what}: blocks, latency median and p99`, `${blocksPerSecond}/s, ${latencyMs.p50} ms, ${latencyMs.p99} ms`),
@@ -155,7 +133,7 @@ function growthRows({ perSecond, blocksPerSecond, bytesPerTransaction, latencyMs
   ]
 }
 
-function standbyRows({ alone, withStandby, blocksAlone, blocksWithStandby }: StandbyFigures): Row[] {
+export function standbyRows({ alone, withStandby, blocksAlone, blocksWithStandby }: StandbyFigures): Row[] {
   return [
     plain('cost of the standby: throughput', `${alone.perSecond}/s alone, ${withStandby.perSecond}/s with it`),
     amount('… less', round(100 - (100 * withStandby.perSecond) / alone.perSecond), '%'),
@@ -165,7 +143,15 @@ function standbyRows({ alone, withStandby, blocksAlone, blocksWithStandby }: Sta
   ]
 }
 
-function pressureRows({ readers, posts, switches, heartbeatMs, delayMs, proofs, posted }: PressureFigures): Row[] {
+export function pressureRows({
+  readers,
+  posts,
+  switches,
+  heartbeatMs,
+  delayMs,
+  proofs,
+  posted,
+}: PressureFigures): Row[] {
   const what = `${readers} readers of proofs and ${posts} of the largest posts at once`
   return [
     amount(`${readers} readers of proofs: longest delay of a heartbeat, at most`, delayMs, 'ms'),
@@ -175,7 +161,7 @@ function pressureRows({ readers, posts, switches, heartbeatMs, delayMs, proofs, 
   ]
 }
 
-function busyHostRows({ minutes, switches, acknowledged, failures }: BusyHostFigures): Row[] {
+export function busyHostRows({ minutes, switches, acknowledged, failures }: BusyHostFigures): Row[] {
   const what = `${minutes} min of load beside other work on every core`
   return [
     amount(`${what}: switches`, switches),
@@ -183,14 +169,14 @@ function busyHostRows({ minutes, switches, acknowledged, failures }: BusyHostFig
   ]
 }
 
-function withoutControlPlaneRows({ up, down }: WithoutControlPlaneFigures): Row[] {
+export function withoutControlPlaneRows({ up, down }: WithoutControlPlaneFigures): Row[] {
   return [
     plain('latency with and without the control plane, p99', `${up.latencyMs} ms, ${down.latencyMs} ms`),
     plain('longest time without a block, with and without the control plane', `${up.gapMs} ms, ${down.gapMs} ms`),
   ]
 }
 
-function cometbftRows({ signatureMs, silentMs, missed, rates, evidence, migrations }: CometbftFigures): Row[] {
+export function cometbftRows({ signatureMs, silentMs, missed, rates, evidence, migrations }: CometbftFigures): Row[] {
   return [
     ...Object.entries(signatureMs).map(([signer, { runs, median, p99 }]) =>
       plain(`${runs} signatures for CometBFT, ${signer}: median, 99th percentile`, `${median} ms, ${p99} ms`),
@@ -210,7 +196,7 @@ function cometbftRows({ signatureMs, silentMs, missed, rates, evidence, migratio
   ]
 }
 
-function cometbftFaultRows({ minutes, faults, notHealed, found, stretches }: CometbftFaultsFigures): Row[] {
+export function cometbftFaultRows({ minutes, faults, notHealed, found, stretches }: CometbftFaultsFigures): Row[] {
   const raised = summarize(stretches.flatMap(({ alertMs }) => alertMs ?? []))
   const { height, written, signed, signedTwice, unknown } = found
   return [
@@ -234,7 +220,7 @@ function cometbftFaultRows({ minutes, faults, notHealed, found, stretches }: Com
   ]
 }
 
-function clientRows(figures: ClientOutageFigures): Row[] {
+export function clientRows(figures: ClientOutageFigures): Row[] {
   const layout = `${figures.clusters} × 3 nodes, ${figures.preset}, ${figures.majority ? 'own arbiter' : 'control plane'}`
   return MASTER_FAULTS.map((fault) => {
     const { firstWriteMs, longestWaitMs } = figures[fault]
@@ -243,14 +229,14 @@ function clientRows(figures: ClientOutageFigures): Row[] {
   })
 }
 
-function steadyRows({ minutes, suspicions, switches, waitMs }: SteadyFigures): Row[] {
+export function steadyRows({ minutes, suspicions, switches, waitMs }: SteadyFigures): Row[] {
   return [
     plain(`fast, ${waitMs.runs} writes in ${minutes} minutes: suspicions, switches`, `${suspicions}, ${switches}`),
     plain('… wait of a write: median, p99, longest', `${waitMs.median} ms, ${waitMs.p99} ms, ${waitMs.max} ms`),
   ]
 }
 
-function relayRows({ direct, relayed }: RelayFigures): Row[] {
+export function relayRows({ direct, relayed }: RelayFigures): Row[] {
   return [
     plain(
       '4 × 1 nodes, direct and through a relay: round trip of a link',
@@ -262,7 +248,7 @@ function relayRows({ direct, relayed }: RelayFigures): Row[] {
   ]
 }
 
-function provenReadRows({ afterWriteMs, laterMs, blocksPerWrite }: ProvenReadFigures): Row[] {
+export function provenReadRows({ afterWriteMs, laterMs, blocksPerWrite }: ProvenReadFigures): Row[] {
   return [
     plain('proven read right after a write: median, longest', `${afterWriteMs.median} ms, ${afterWriteMs.max} ms`),
     plain('… later, on the idle chain', `${laterMs.median} ms, ${laterMs.max} ms`),
@@ -270,7 +256,7 @@ function provenReadRows({ afterWriteMs, laterMs, blocksPerWrite }: ProvenReadFig
   ]
 }
 
-function peersRows({ turns, outageMs, perSecond }: PeersFigures): Row[] {
+export function peersRows({ turns, outageMs, perSecond }: PeersFigures): Row[] {
   const rate = round(perSecond.baton / perSecond.cometbft, 2)
   return [
     ...Object.entries(outageMs).flatMap(([fault, { baton, etcd }]) => [
@@ -282,19 +268,24 @@ function peersRows({ turns, outageMs, perSecond }: PeersFigures): Row[] {
   ]
 }
 
-function joinRows({ blocks, records, electableSeconds, peakMB, latencyMs, blockMs }: JoinFigures): Row[] {
-  const what = `a fresh node, ${records} records and ${blocks} blocks`
+export function joinRows(figures: JoinFigures): Row[] {
+  const { blocks, records, megabytes, start, electableSeconds, peakMB, latencyMs, blockMs, verify } = figures
   const times = round(blockMs.all / blockMs.tenth, 2)
   return [
-    amount(`${what}: can be elected after`, electableSeconds, 's'),
-    amount(`${what}: its memory at most`, peakMB, 'MB'),
-    amount(`latency of others meanwhile (${latencyMs.before} ms before)`, latencyMs.meanwhile, 'ms'),
-    amount(`a block with ten times the records (${round(blockMs.tenth, 2)} ms with a tenth)`, times, 'times'),
+    amount(`${records} records in ${blocks} blocks: database`, megabytes, 'MB'),
+    plain('… a block, with a tenth of them and with all', `${blockMs.tenth} ms, ${blockMs.all} ms: ${times} times`),
+    plain('… a node starts after kill -9, and then has', `${start.seconds} s, ${start.residentMB} MB`),
+    plain('… a fresh node can be elected after, and has at most', `${electableSeconds} s, ${peakMB} MB`),
+    plain('… latency of others, before and meanwhile', `${latencyMs.before} ms, ${latencyMs.meanwhile} ms`),
+    plain('… `baton verify`', cost(verify)),
   ]
 }
 
-function backupRows({ blocks, records, megabytes, backup, verify, without, meanwhile }: BackupFigures): Row[] {
-  const cost = (of: typeof backup) => `${of.seconds} s, ${of.processorSeconds} s of a core, ${of.peakMB} MB of memory`
+function cost({ seconds, processorSeconds, peakMB }: ProcessCost): string {
+  return `${seconds} s, ${processorSeconds} s of a core, ${peakMB} MB of memory`
+}
+
+export function backupRows({ megabytes, backup, without, meanwhile }: BackupFigures): Row[] {
   const both = (what: keyof typeof without, unit: string) => `${without[what]}${unit}, ${meanwhile[what]}${unit}`
   return [
     plain(`backup of a master under load, ${megabytes} MB`, cost(backup)),
@@ -302,11 +293,10 @@ function backupRows({ blocks, records, megabytes, backup, verify, without, meanw
     plain('latency of a transaction, p99: without, with backups', both('latencyMs', ' ms')),
     plain('longest journal: without, with backups', both('journalMB', ' MB')),
     plain('switches: without, with backups', both('switches', '')),
-    plain(`verify, ${records} records and ${blocks} blocks`, cost(verify)),
   ]
 }
 
-function registryRows(figures: RegistryFigures): Row[] {
+export function registryRows(figures: RegistryFigures): Row[] {
   const { nodes, clusters, networks, grantMs, cpuPercent, perNodeHour, perSwitch, sessionsLost, heardPercent } = figures
   const { requests, messages, rowsRead, rowsWritten, activeSeconds } = perNodeHour
   const shape = `${nodes} nodes, ${clusters} clusters, ${networks} networks`
@@ -342,7 +332,7 @@ function change({ before, after }: BlockRates): string {
   return `${show(before)} → ${show(after)}`
 }
 
-function amount(what: string, value: number, unit = ''): Row {
+export function amount(what: string, value: number, unit = ''): Row {
   return plain(what, `${value} ${unit}`.trim())
 }
 

@@ -125,8 +125,10 @@ export class DemoNetwork {
 
   /** Writes keys, genesis and configurations; starts no process. */
   static async create(options: DemoNetworkOptions): Promise<DemoNetwork> {
-    const planned = planLayout({ layout: 'two-company', nodesPerCluster: options.nodesPerCluster })
-    const clusters = withMajorities(planned.slice(0, options.clusters), options.majorities ?? [])
+    const { clusters: count = 4, nodesPerCluster } = options
+    const names = Array.from({ length: Math.max(4, count) }, (_, at) => `c${at + 1}`)
+    const planned = planLayout({ layout: 'custom', clusters: names, sites: ['x', 'y'], nodesPerCluster })
+    const clusters = withMajorities(planned.slice(0, count), options.majorities ?? [])
     const [authorityPort, ...ports] = await freePorts(
       1 + 2 * clusters.length * options.nodesPerCluster + (options.relayed?.relays ?? 0),
     )

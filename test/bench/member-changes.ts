@@ -1,0 +1,49 @@
+/** How long writes wait while the members change from four to five and back, with a master killed during each change. */
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { ClusterId } from '@baton/shared/ids'
+import type { DemoNetwork } from '../../node-runtime/src/local-network/network.ts'
+import { withNetwork } from './bench-network.ts'
+import { steadyWriter } from './client-outage.ts'
+import { round } from './statistics.ts'
+
+/** The longest wait of a write, in ms. */
+export type MemberChangeFigures = Record<'admit' | 'promote' | 'leave', number>
+
+const WRITES_PER_SECOND = 50
+const WARM_UP_MS = 5_000
+/** The change has been sent by then, and is not yet in force. */
+const KILL_AFTER_MS = 60
+const DEAD_MS = 3_000
+const LEAVING = 'c4' as ClusterId
+
+export function measureMemberChanges(): Promise<MemberChangeFigures> {
+  return withNetwork({ nodesPerCluster: 2, injectFsyncMs: 0 }, async ({ network }) => {
+    const urls = network.files.nodes.filter(({ cluster }) => cluster !== LEAVING).map(({ apiAddress }) => apiAddress)
+    const writer = await steadyWriter(network, urls, WRITES_PER_SECOND)
+    await sleep(WARM_UP_MS)
+    async function during<Result>(cluster: string, change: () => Promise<Result>) {
+      const first = writer.writes.length
+      const result = await losingMaster(network, cluster, change)
+      const waits = writer.writes.slice(first).map(({ beganAt, endedAt }) => endedAt - beganAt)
+      return { result, longestMs: round(Math.max(...waits), 0) }
+    }
+    const admit = await during('c1', () => network.admitMember('c5'))
+    const promote = await during('c2', () => network.promoteMember(admit.result))
+    const leave = await during('c3', () => network.removeMember(LEAVING))
+    await writer.stop()
+    return { admit: admit.longestMs, promote: promote.longestMs, leave: leave.longestMs }
+  })
+}
+
+async function losingMaster<Result>(network: DemoNetwork, cluster: string, change: () => Promise<Result>) {
+  const { node } = await network.master(cluster)
+  const lose = async () => {
+    await sleep(KILL_AFTER_MS)
+    await node.kill()
+    await sleep(DEAD_MS)
+    await network.restart([node])
+  }
+  const [result] = await Promise.all([change(), lose()])
+  await network.whole()
+  return result
+}

@@ -1,0 +1,126 @@
+/** The parts of the bench, by their names in `--only`. */
+import type { TimingPreset } from '@baton/shared/genesis'
+import { measureBackup } from './backup.ts'
+import { measureBulk } from './bulk.ts'
+import { measureBusyHost } from './busy-host.ts'
+import { measureClientOutages } from './client-outage.ts'
+import { measureCometbft } from './cometbft.ts'
+import { measureCometbftFaults } from './cometbft-faults.ts'
+import { measureCost } from './cost.ts'
+import { measureFootprint } from './footprint.ts'
+import { measureGrowth } from './growth.ts'
+import { type JoinOptions, measureJoin } from './join.ts'
+import type { Machine } from './machine.ts'
+import { measureMemberChanges } from './member-changes.ts'
+import { measureOutage, type OutageKind } from './outage.ts'
+import { measurePeers } from './peers.ts'
+import { measurePressure } from './pressure.ts'
+import { measureProvenReads } from './proven-reads.ts'
+import { measureRegistry } from './registry/measure.ts'
+import { measureRelay } from './relay.ts'
+import * as rows from './rows.ts'
+import { measureStages } from './stages.ts'
+import { measureStandby } from './standby.ts'
+import { measureSteady } from './steady.ts'
+import { measureBundles, measureRate, measureThroughput } from './throughput.ts'
+import { measureWithoutControlPlane } from './without-control-plane.ts'
+
+export interface Settings {
+  readonly injectFsyncMs: number
+  readonly runs: number
+  readonly loadMinutes: number
+  readonly faultMinutes: number
+  readonly faultPreset: TimingPreset
+  readonly chain: JoinOptions
+  readonly registry: { readonly nodes: number; readonly seconds: number }
+  readonly machine: Machine
+}
+
+export interface Measured {
+  readonly figures: unknown
+  readonly rows: readonly rows.Row[]
+}
+
+type Part = (settings: Settings) => Promise<Measured>
+
+/** They run once for each value of `--fsync`. */
+export const ON_EACH_DISK: Readonly<Record<string, Part>> = {
+  kill: part(outage('kill'), rows.killRows),
+  'member-kill': part(outage('member-kill'), rows.memberKillRows),
+  freeze: part(outage('freeze'), ({ outageMs }) => [
+    rows.amount('freeze → voting again, median', outageMs.median, 'ms'),
+  ]),
+  site: part(outage('site'), ({ networkStallMs }) => [
+    rows.amount('site lost → next block, median', networkStallMs.median, 'ms'),
+  ]),
+  throughput: part((given) => measureThroughput(nodes(2, given)), rows.throughputRows),
+  bundles: part(
+    (given) => measureBundles(nodes(1, given)),
+    (rate) => [rows.amount('records in bundles of 100, 4 × 1 nodes', rate, '/s')],
+  ),
+  bulk: part((given) => measureBulk(nodes(1, given)), rows.bulkRows),
+  cost: part(
+    ({ injectFsyncMs }) => measureCost(injectFsyncMs),
+    (all) => all.flatMap(rows.costRows),
+  ),
+  footprint: part((given) => measureFootprint(given.loadMinutes, nodes(3, given)), rows.footprintRows),
+  growth: part(
+    (given) => measureGrowth(nodes(2, given)),
+    (all) => all.flatMap(rows.growthRows),
+  ),
+  standby: part(({ injectFsyncMs }) => measureStandby({ injectFsyncMs }), rows.standbyRows),
+}
+
+/** A slower disk makes no difference to these. */
+export const ONCE: Readonly<Record<string, Part>> = {
+  client: part(
+    ({ runs }) => measureClientOutages(runs),
+    (all) => all.flatMap(rows.clientRows),
+  ),
+  steady: part(({ loadMinutes }) => measureSteady(loadMinutes), rows.steadyRows),
+  relay: part(measureRelay, rows.relayRows),
+  'member-changes': part(measureMemberChanges, rows.memberChangeRows),
+  'many-members': part(
+    (given) => measureThroughput({ ...nodes(1, given), clusters: 16, preset: 'metro' }),
+    rows.manyMembersRows,
+  ),
+  'proven-reads': part(({ runs }) => measureProvenReads(runs), rows.provenReadRows),
+  stages: part(
+    async (given) => ({ alone: measureStages(), running: await measureRate(nodes(1, given)) }),
+    rows.stageRows,
+  ),
+  pressure: part(measurePressure, rows.pressureRows),
+  'busy-host': part(({ loadMinutes }) => measureBusyHost(loadMinutes), rows.busyHostRows),
+  'without-control-plane': part(measureWithoutControlPlane, rows.withoutControlPlaneRows),
+  join: part(({ chain }) => measureJoin(chain), rows.joinRows),
+  backup: part(({ chain }) => measureBackup(chain), rows.backupRows),
+  registry: part(({ registry }) => measureRegistry(registry), rows.registryRows),
+}
+
+/** They need programs that have to be installed first, and run once, when they are named. */
+export const FOREIGN: Readonly<Record<string, Part>> = {
+  cometbft: part(({ runs }) => measureCometbft(runs), rows.cometbftRows),
+  'cometbft-faults': part(
+    ({ faultMinutes, faultPreset }) => measureCometbftFaults(faultMinutes, faultPreset),
+    rows.cometbftFaultRows,
+  ),
+  peers: part(({ runs }) => measurePeers(runs), rows.peersRows),
+}
+
+function part<Figures>(
+  measure: (settings: Settings) => Promise<Figures>,
+  rowsOf: (figures: Figures, machine: Machine) => readonly rows.Row[],
+): Part {
+  return async (settings) => {
+    const figures = await measure(settings)
+    return { figures, rows: rowsOf(figures, settings.machine) }
+  }
+}
+
+function outage(kind: OutageKind) {
+  return (given: Settings) => measureOutage(kind, given.runs, nodes(3, given))
+}
+
+function nodes(nodesPerCluster: number, { injectFsyncMs }: Settings) {
+  return { nodesPerCluster, injectFsyncMs }
+}
