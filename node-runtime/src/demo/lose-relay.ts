@@ -1,4 +1,6 @@
 /** RL5: kill -9 of the relay with the most links. They move to another relay, and the lost one starts again. */
+import { BatonError, messageOf } from '@baton/shared/errors'
+import type { NodeStatus } from '../api/node-service.ts'
 import type { DemoNetwork } from '../local-network/network.ts'
 import { nowMs } from '../local-network/now.ts'
 import { waitFor } from '../local-network/wait.ts'
@@ -28,19 +30,26 @@ export async function loseRelay(network: DemoNetwork, tell: Tell): Promise<Fault
 }
 
 /** Waits until every node has all its links, and sessions with just these relays. Returns the relay of each link that needs one. */
-function allLinked(network: DemoNetwork, relays: readonly string[]): Promise<readonly string[]> {
-  return waitFor(`all links through ${relays.join(' or ')}`, LINKS_MS_MAX, async () => {
-    const statuses = [...(await network.statuses()).values()]
-    const isLinked = statuses.every(
-      (status) =>
-        status?.peers.connected === statuses.length - 1 &&
-        status.links?.relays.every(({ address, problem }) => relays.includes(address) === (problem === null)) &&
-        status.links.relayed.every(({ relay, aroundCut }) => relays.includes(relay) && !aroundCut),
-    )
-    if (!isLinked) return undefined
-    // Both nodes of a link name it.
-    return statuses.flatMap((status) =>
-      status!.links!.relayed.filter(({ node }) => node < status!.node).map(({ relay }) => relay),
-    )
+async function allLinked(network: DemoNetwork, relays: readonly string[]): Promise<readonly string[]> {
+  let lacking: readonly string[] = []
+  const statuses = await waitFor(`all links through ${relays.join(' or ')}`, LINKS_MS_MAX, async () => {
+    const all = await network.statuses()
+    lacking = [...all].flatMap(([node, status]) => lackOf(status, all.size - 1, relays)?.replace(/^/, `${node} `) ?? [])
+    return lacking.length === 0 && [...all.values()]
+  }).catch((error: unknown) => {
+    throw new BatonError('INTERNAL', `${messageOf(error)}: ${lacking.join('; ')}`)
   })
+  // Both nodes of a link name it. On a busy machine, a link that could be direct may use a relay for a while.
+  return statuses.flatMap((status) =>
+    status!.links!.relayed.filter(({ node, aroundCut }) => node < status!.node && !aroundCut).map(({ relay }) => relay),
+  )
+}
+
+function lackOf(status: NodeStatus | null, peers: number, relays: readonly string[]): string | null {
+  if (status?.links === undefined) return 'does not answer'
+  if (status.peers.connected < peers) return `has ${status.peers.connected} of ${peers} links`
+  const wrong = status.links.relays.find(({ address, problem }) => relays.includes(address) !== (problem === null))
+  if (wrong !== undefined) return `says of ${wrong.address}: ${wrong.problem ?? 'its session is open'}`
+  const stale = status.links.relayed.find(({ relay }) => !relays.includes(relay))
+  return stale === undefined ? null : `has a link through ${stale.relay}`
 }

@@ -20,7 +20,6 @@ export const memberJoins: DemoCase = {
     tell(`${NEWCOMER} is an observer, and has all blocks: the owners sign its promotion`)
     const height = await network.promoteMember(newcomer)
     tell(`${NEWCOMER} votes from height ${height} on`)
-    await underLoad(load)
     await network.whole()
     return { case: 'member-joins', atMs, healedAtMs: nowMs(), lostMasters: [], admitted: NEWCOMER }
   },

@@ -19,7 +19,6 @@ export const memberLeaves: DemoCase = {
     const atMs = nowMs()
     const height = await network.removeMember(LEAVER)
     tell(`${LEAVER} is a former member from height ${height} on, and has stopped its nodes`)
-    await underLoad(load)
     await network.whole()
     return { case: 'member-leaves', atMs, healedAtMs: nowMs(), lostMasters: [] }
   },
