@@ -62,6 +62,24 @@ test('[MJ1, RG3] two of three nodes replace a dead master, and the claimant gets
   await known((view) => view.epoch === 2, [C1C])
 })
 
+test('[MJ1, RG11] a decision is an event also when the round that proposed it has timed out, and a later one finds it accepted', async () => {
+  await founded()
+  arbiterNodes.end(C1A)
+  let isLost = false
+  arbiterNodes.tamper = (_from, _to, text) => {
+    if (isLost || !text.includes('"m":"accepted"')) return text
+    isLost = true
+    return null
+  }
+  await arbiterNodes.of(C1B).bridge.claim(7, claimOf(C1B))
+  await untilTrue('the reply', () => replies(C1B).length > 0, BOUND_MS)
+  const events = arbiterNodes.of(C1B).events.flatMap((one) => (one.kind === 'registry' ? [one.event] : []))
+  expect(events.filter(({ after }) => after.epoch === 2).map(({ event }) => event)).toEqual([
+    'granted',
+    'grant-repeated',
+  ])
+})
+
 test('[MJ1, EL6] a node that lost its seat gets it back from all others, and knows what was decided', async () => {
   await founded()
   arbiterNodes.end(C1C)
