@@ -29,10 +29,11 @@ test('[RG6, RC2, RC3] a cluster whose hosts all come back with empty disks recov
   }
   for (const { files } of hosts) network.start(files.node)
 
-  const { name } = await waitFor('a master of a higher epoch', RECOVERED_MS_MAX, () =>
-    network.master('c1', before.epoch + 1),
+  await waitFor('a master of a higher epoch', RECOVERED_MS_MAX, () => network.master('c1', before.epoch + 1))
+  // An order for the votes that the old master has missed may come after that grant, and the other host then ends the recovery.
+  await waitFor('the end of the recovery', RECOVERED_MS_MAX, () =>
+    hosts.some(({ files }) => network.logOf(files.node).includes('"recovery-ended"')),
   )
-  await waitFor('the end of the recovery', RECOVERED_MS_MAX, () => network.logOf(name).includes('"recovery-ended"'))
   await load.more(PER_SECOND)
   await network.whole()
   await load.more(PER_SECOND)
