@@ -11,9 +11,11 @@ const CLOCK_SLACK_MS = 5
 interface Sign {
   readonly token: Token
   readonly heardAt: number
-  /** When the node was first asked after this report, and the time that it has for its answer. */
+  /** From then to the report. */
+  readonly ageMs: number
+  readonly roundTripMs: number
+  /** When the node was first asked after this report. */
   askedAt: number | null
-  readonly limitMs: number
 }
 
 export class LivingMasters {
@@ -37,10 +39,13 @@ export class LivingMasters {
     // A refused reconnect counts only after the master's session is closed. While the session is open, the master must be silent.
     const died = kind === 'refused' && hearing.sessions.get(registry.master)?.state === 'closed'
     if (died || (kind !== 'silence' && kind !== 'refused')) return
+    // The policy at the time of the claim counts, which may be another than at that of a report (PO1).
+    const { masterTtlMs, suspectAfterMs } = registry.policy
     for (const node of registry.members.keys()) {
       const sign = this.#signs.get(node)
-      if (sign === undefined || !sameToken(sign.token, registry)) continue
-      const endsAt = Math.min(sign.heardAt + registry.policy.masterTtlMs, (sign.askedAt ?? Infinity) + sign.limitMs)
+      if (sign === undefined || !sameToken(sign.token, registry) || sign.ageMs >= suspectAfterMs) continue
+      const answerDueAt = (sign.askedAt ?? Infinity) + suspectAfterMs / 2 + 2 * sign.roundTripMs
+      const endsAt = Math.min(sign.heardAt + masterTtlMs, answerDueAt)
       if (now >= endsAt - CLOCK_SLACK_MS) continue
       const what = `${input.claim.node} is granted on ${kind}, but by the report of ${node}, ${registry.master} was heard ${now - sign.heardAt} ms ago`
       this.#scene.breach('RG3 a master that is heard is not replaced', what)
@@ -48,11 +53,10 @@ export class LivingMasters {
   }
 
   /** Only the last report of a node counts: a master may have stalled or resigned since the one before. */
-  #reported({ master, policy }: FoundedRegistry, node: NodeId, report: Report, now: number): void {
+  #reported({ master }: FoundedRegistry, node: NodeId, report: Report, now: number): void {
     const { token, role, stalled, heardMasterMs, roundTripMs = Infinity } = report
     const ageMs = node !== master ? heardMasterMs : role === 'master' && !stalled ? 0 : null
-    const limitMs = policy.suspectAfterMs / 2 + 2 * roundTripMs
-    if (ageMs === null || ageMs >= policy.suspectAfterMs) this.#signs.delete(node)
-    else this.#signs.set(node, { token, heardAt: now - ageMs, askedAt: null, limitMs })
+    if (ageMs === null) this.#signs.delete(node)
+    else this.#signs.set(node, { token, heardAt: now - ageMs, ageMs, roundTripMs, askedAt: null })
   }
 }
