@@ -156,6 +156,24 @@ describe('votes', () => {
     expect(nodes.outcomes.get(request)).toEqual({ ok: true })
     expect(nodes.states.get(B)!.decided!.value.proof).toBe(before)
   })
+
+  test('[MJ1] an overtaken round does not give the proof of the decided grant to another grant of that epoch', () => {
+    const nodes = withoutMaster()
+    nodes.claim(B, REFUSED)
+    pass(nodes, is('prepare', C))
+    pass(nodes, is('promise', B))
+    nodes.letters.splice(0)
+    nodes.confirm(C, nodes.known(C))
+    pass(nodes, is('prepare', B))
+    const late = nodes.letters.splice(0).find(is('promise', C))!
+    nodes.cut(B)
+    nodes.mend(A)
+    nodes.claim(A, { kind: 'own' })
+    nodes.advance(100)
+    expect(nodes.known(C)).toMatchObject({ epoch: 2, master: A })
+    nodes.feed(C, { kind: 'message', from: B, message: late.message })
+    expect(nodes.states.get(C)!.proposal).toMatchObject({ value: { registry: { epoch: 2, master: B }, proof: null } })
+  })
 })
 
 describe('an arbiter node that has lost its disk', () => {

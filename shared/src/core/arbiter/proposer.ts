@@ -188,15 +188,18 @@ function foundingStep(step: CurrentStep, ask: Ask): RegistryStep | null {
   return { ...founded, events: [...created.events, ...founded.events] }
 }
 
-/** Adds the proof of the grant if this node already knows it, so that signatures need not be collected again. A token has only one grant. */
+/** Adds the proof of the grant if this node already knows it, so that signatures need not be collected again. */
 function withKnownProof(step: CurrentStep, value: RegisterValue): RegisterValue {
   const known = step.state.decided?.value
   if (value.proof !== null || known === undefined || !sameGrant(known.registry, value.registry)) return value
   return { ...value, proof: known.proof }
 }
 
+/** A token has one decided grant, but a round that was overtaken may build on another. */
 function sameGrant(a: Created, b: Created): boolean {
-  return a.status === 'founded' && b.status === 'founded' && sameToken(a.lastGrant, b.lastGrant)
+  if (a.status !== 'founded' || b.status !== 'founded') return false
+  const [one, other] = [a.lastGrant, b.lastGrant]
+  return sameToken(one, other) && one.node === other.node && one.nonce === other.nonce
 }
 
 function isProven({ registry, proof }: RegisterValue): boolean {
