@@ -182,7 +182,9 @@ export class ProvenReads {
 
   #learn(time: CallTime): Promise<void> {
     return this.#nodes.attempt(time, async (get) => {
-      const { notices } = await askNode(get, this.#known.changes)
+      const { notices } = await askNode(get, this.#known.changes).catch((error: unknown) => {
+        throw error instanceof BatonError && error.code === 'PEER_MALFORMED' ? notProven(error.message) : error
+      })
       await this.#known.learnNotices(notices)
       if (!areProven(notices, this.#known.changes))
         throw notProven(`it has no valid proof of change ${this.#known.changes + 1} of the members`)

@@ -42,6 +42,7 @@ const CALLS: readonly Call[] = [
   ['provenTransactions', { key: 'invoice/10' }],
   ['provenTransactions', { account: BUYER.publicKey }],
   ['provenHistory', 'invoice/1'],
+  ['provenMembers', undefined],
   ['proof', { transaction: ids.approval }],
   ['proof', { block: 2 }],
 ]
