@@ -269,13 +269,14 @@ function heightsOf(world: World, clusters: readonly string[]): ReadonlyMap<strin
 }
 
 /** Voters and observers, and a leaving voter whose last height is not decided yet. */
-function clustersOf({ watch: { voters } }: World): readonly ClusterId[] {
-  return [...new Set([...voters.at(voters.tip + 1), ...voters.newest.present])]
+function clustersOf(world: World): readonly ClusterId[] {
+  return [...new Set([...votersOf(world).flat(), ...world.watch.voters.newest.present])]
 }
 
-/** The voters of the next height, and of those after it. */
-function votersOf({ watch: { voters } }: World): readonly (readonly ClusterId[])[] {
-  return [voters.at(voters.tip + 1), voters.newest.voters]
+/** The voters of the next height, and of those after it. A height whose only decision was lost with a disk must be decided again. */
+function votersOf({ hosts, watch: { voters } }: World): readonly (readonly ClusterId[])[] {
+  const kept = Math.max(...[...hosts.values()].map(({ state }) => state.chain.tip.height))
+  return [voters.at(Math.min(kept, voters.tip) + 1), voters.at(voters.tip + 1), voters.newest.voters]
 }
 
 function liars(world: World): readonly ClusterId[] {

@@ -30,7 +30,7 @@ const CLOCK_SLACK_MS = 20
 
 export class Rulings {
   readonly #scene: Scene
-  /** When each node last reported an intact log to its authority, by the authority's clock. */
+  /** When each node last reported an intact log to its authority, by the authority's clock, unless it has since reported that it must re-sync. */
   readonly #reported = new Map<NodeId, number>()
   /** The last switch of each cluster: which node was replaced, and when. */
   readonly #switched = new Map<ClusterId, { readonly from: NodeId; readonly at: number }>()
@@ -49,6 +49,7 @@ export class Rulings {
     if (input.kind === 'report' && step.rejected === undefined) {
       const { state, alive } = this.#scene.hosts.get(input.node)!
       if (alive && state.log.resync === null) this.#reported.set(input.node, clock.now())
+      else if (input.report.complete === false) this.#reported.delete(input.node)
     }
     this.#marked(registry, input, step)
     if (input.kind === 'operator') this.#asked(cluster, input, step, clock.wall())
