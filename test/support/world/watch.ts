@@ -156,6 +156,7 @@ export class Watch {
     this.#ends.stepped(host, step)
     this.#fallbacks.stepped(host, before, input, step)
     this.#recoveries.stepped(host, step)
+    this.#signatures.stepped(host, step)
   }
 
   registryStepped(cluster: ClusterId, before: RegistryState, input: RegistryInput, step: RegistryStep): void {

@@ -1,5 +1,6 @@
 /** What the clusters sign for their foreign engines (SG1, SG2). */
-import { comparePlaces, type SignLock, type SignRequest } from '@baton/shared/core/signer/sign-rules'
+import type { NodeStep } from '@baton/shared/core/node/current-step'
+import type { SignLock, SignRequest } from '@baton/shared/core/signer/sign-rules'
 import { toHex } from '@baton/shared/crypto/bytes'
 import { type ClusterId, compareTokens, formatToken, type Hash, sameToken, type Token } from '@baton/shared/ids'
 import { contentOf } from '../decoded.ts'
@@ -9,6 +10,8 @@ import type { Scene } from './scene.ts'
 interface Signed {
   /** Content and date of each place. */
   readonly places: Map<string, string>
+  /** The requests that masters have logged. A disk does not show under which token: compaction writes the newest one again. */
+  readonly logged: Set<string>
   lock: SignLock | null
   /** The highest height with a signature. */
   height: number
@@ -24,6 +27,15 @@ export class Signatures {
 
   highest(cluster: ClusterId): number {
     return this.#of(cluster).height
+  }
+
+  stepped(host: Host, { write }: NodeStep): void {
+    for (const one of write) {
+      if (one.kind !== 'entry' || one.entry.kind !== 'signature') continue
+      const content = contentOf(one.entry)
+      if (content?.kind !== 'signature' || content.state.last === null) continue
+      this.#of(host.cluster).logged.add(requestKey(one.entry.token, content.state.last))
+    }
   }
 
   /** @param date with which it is signed */
@@ -45,7 +57,9 @@ export class Signatures {
     const binds = lock !== null && lock.height === height && compareTokens(lock.token, token) < 0
     const against = (locked: Hash) =>
       block !== locked && (step === 'prevote' || (step === 'precommit' && block !== null))
-    if (binds && against(lock.block) && against(lastLocked(host, lock)) && !wasAskedByHolder(host, lock, ask)) {
+    // The engine that knew the lock had asked for this very vote, and its signature never left. It is that engine's vote, only late.
+    const isLate = lock !== null && signed.logged.has(requestKey(lock.token, ask))
+    if (binds && against(lock.block) && against(lastLocked(host, lock)) && !isLate) {
       const what = `${host.node} signs ${place} for ${block} under ${formatToken(token)}, but ${lock.block} is locked`
       this.#scene.breach('SG2 the lock of an engine survives a switch', what)
     }
@@ -55,19 +69,14 @@ export class Signatures {
   #of(cluster: ClusterId): Signed {
     const known = this.#signed.get(cluster)
     if (known !== undefined) return known
-    const none = { places: new Map(), lock: null, height: 0 }
+    const none = { places: new Map(), logged: new Set<string>(), lock: null, height: 0 }
     this.#signed.set(cluster, none)
     return none
   }
 }
 
-/** The engine that knew the lock had asked for this very vote, and its signature never left. It is that engine's vote, only late. */
-function wasAskedByHolder({ disk }: Host, lock: SignLock, ask: SignRequest): boolean {
-  return disk.entries.some((entry) => {
-    const content = entry.kind === 'signature' && sameToken(entry.token, lock.token) ? contentOf(entry) : null
-    const last = content?.kind === 'signature' ? content.state.last : null
-    return last !== null && comparePlaces(last, ask) === 0 && last.content === ask.content
-  })
+function requestKey(token: Token, { step, height, round, content }: Omit<SignRequest, 'block'>): string {
+  return `${formatToken(token)} ${step} ${height}/${round} ${content}`
 }
 
 /** The master that locked `lock` may have locked another block later, in an entry whose signature never left. */
