@@ -6,6 +6,7 @@ import { withPolicies } from '@baton/shared/core/node/policies'
 import type { CoreNodeConfig } from '@baton/shared/core/node/state'
 import { patienceMs } from '@baton/shared/core/waits'
 import type { Trust } from '@baton/shared/crypto/authority-keys'
+import { clusterOf } from '@baton/shared/genesis-schema'
 import type { Ms } from '@baton/shared/ids'
 import type { NodeConfig } from '../config/types.ts'
 import { storedEngineNodes } from './engine/engine-nodes.ts'
@@ -14,7 +15,8 @@ import { knownPolicies } from './policy-in-force.ts'
 /** @param trust has the policies that owners have signed since genesis */
 export function coreConfig(config: NodeConfig, trust: Trust = config.genesis): CoreNodeConfig {
   const known = knownPolicies(config, trust)
-  return withPolicies(configured(config, known), known)
+  const arbiterNodes = clusterOf(trust, config.cluster)?.arbiter?.members.map(({ node }) => node) ?? []
+  return withPolicies({ ...configured(config, known), arbiterNodes }, known)
 }
 
 function configured(config: NodeConfig, known: KnownPolicies): CoreNodeConfig {

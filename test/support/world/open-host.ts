@@ -13,7 +13,7 @@ import type { World } from './world.ts'
 
 /** @throws BatonError STORAGE_DAMAGED */
 export function openHost(
-  world: Pick<World, 'genesis' | 'application' | 'clusters'>,
+  world: Pick<World, 'genesis' | 'application' | 'clusters' | 'authorities' | 'nodesOf'>,
   host: Host,
   store: MemoryStore,
 ): NodeState {
@@ -25,5 +25,7 @@ export function openHost(
     ...configured,
     policies: new Map([...configured.policies, ...host.policies]),
   })
-  return openNode(config, store.load(), chain, sha256, host.clock.now())
+  const isOwnArbiter = world.authorities.get(host.cluster)?.arbiter === 'majority'
+  const arbiterNodes = isOwnArbiter ? world.nodesOf(host.cluster).map(({ node }) => node) : []
+  return openNode({ ...config, arbiterNodes }, store.load(), chain, sha256, host.clock.now())
 }

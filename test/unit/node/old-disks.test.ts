@@ -10,7 +10,7 @@ import type { Host } from '../../support/world/host.ts'
 import { Random } from '../../support/world/random.ts'
 import { RECOVER_AFTER } from '../../support/world/recovering.ts'
 import { settledWorld, syncSetOf } from '../../support/world/settled.ts'
-import type { World } from '../../support/world/world.ts'
+import { World } from '../../support/world/world.ts'
 
 /** Longer than a failover, and shorter than the wait for a fallback. */
 const AWAY_MS = 2_000
@@ -165,6 +165,17 @@ test('[RC3] if the only good disk stays away and the chain stands still, the clu
   expect(world.watch.fallbacks).toBe(1)
   expect(world.watch.excused?.invariant).toBe('NW3 no two acts for one height, round and type')
   expect(world.watch.breaches).toEqual([])
+})
+
+test('[RG2, MJ1] the first copy of a disk already names the arbiter nodes, so its master does not resume without them', () => {
+  const world = new World({ seed: 1, clusters: 1, nodes: 3, majorities: 1, jitterMs: 50, codec: false })
+  const founder = world.host('c1-n1')
+  expect(world.run(10_000, () => founder.disk.entries.length > 0)).toBe(true)
+  const copy = founder.disk.copy()
+  expect(world.run(10_000, () => syncSetOf(world, 'c1').length > 1)).toBe(true)
+  for (const node of ['c1-n2', 'c1-n3']) world.kill(node)
+  restartOn(world, founder, copy)
+  expect(world.run(RECOVER_AFTER, () => isLeading(founder.state))).toBe(false)
 })
 
 test('the simulator does not take the last good disk of a sync set', () => {

@@ -126,7 +126,7 @@ export function openNode(
       recovered: stored.recovered,
       crossed: stored.crossed,
     },
-    restart: { phase: { kind: 'asking' }, nodes: storedNodes(stored, config.election.node) },
+    restart: { phase: { kind: 'asking' }, nodes: storedNodes(stored, config) },
     heights: blankHeights(now),
     mastership: { engineReady: config.engine !== true },
   }

@@ -1,6 +1,6 @@
 /** The state of one node: that of each machine, and one slice for each folder. */
 
-import type { ClusterId, Height } from '../../ids.ts'
+import type { ClusterId, Height, NodeId } from '../../ids.ts'
 import type { NumberedPolicy } from '../cluster-policy.ts'
 import type { ConsensusTimeouts } from '../consensus/timeouts.ts'
 import type { ConsensusState } from '../consensus/types.ts'
@@ -28,6 +28,8 @@ export interface CoreNodeConfig {
   readonly engine?: boolean
   /** This cluster signs for a foreign engine (SG1). */
   readonly signs?: boolean
+  /** Of a cluster that is its own arbiter (MJ1). */
+  readonly arbiterNodes?: readonly NodeId[]
 }
 
 /** Only the folder of the same name writes a slice. SPEC.md says which folder runs each machine. */

@@ -5,12 +5,18 @@ import type { StoredNode } from '../../../ports/node-store.ts'
 import { heardOf } from '../../election/known.ts'
 import type { RequiredSet } from '../../guard/types.ts'
 import { type CurrentStep, setRestart } from '../current-step.ts'
-import type { NodeState } from '../state.ts'
+import type { CoreNodeConfig, NodeState } from '../state.ts'
 
-/** A data folder from before 0.3.0 has no list. It names its master, and the sync set if the node has led. */
-export function storedNodes({ nodes, own, required }: StoredNode, self: NodeId): readonly NodeId[] {
+/**
+ * A new data folder has no list, nor has one from before 0.3.0. It names its master, and the sync set if the node has led. The arbiter nodes are
+ * known from the start, so that even the first copy of a disk has them.
+ */
+export function storedNodes(
+  { nodes, own, required }: StoredNode,
+  { election, arbiterNodes = [] }: CoreNodeConfig,
+): readonly NodeId[] {
   const named = [...(own === null ? [] : [own.node]), ...(required?.syncSet ?? []), ...(required?.pending ?? [])]
-  return nodes ?? [...new Set(named)].filter((node) => node !== self)
+  return nodes ?? [...new Set([...named, ...arbiterNodes])].filter((node) => node !== election.node)
 }
 
 /**
