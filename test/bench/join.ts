@@ -94,7 +94,11 @@ async function restart(network: E2eNetwork): Promise<JoinFigures['start']> {
   await network.node(RESTARTED).kill()
   const began = performance.now()
   network.start(RESTARTED)
-  const { residentBytes } = await waitFor('a start', ELECTABLE_MS_MAX, async () => (await network.status(RESTARTED)) ?? undefined)
+  const { residentBytes } = await waitFor(
+    'a start',
+    ELECTABLE_MS_MAX,
+    async () => (await network.status(RESTARTED)) ?? undefined,
+  )
   return { seconds: round((performance.now() - began) / 1_000), residentMB: round(residentBytes / 1e6, 0) }
 }
 
