@@ -69,7 +69,7 @@ export function resolveConfig(raw: RawConfig, file: string, genesis: Genesis, me
     gatherMs: (raw.consensus?.gatherMs ?? LIMITS.gatherMs) as Ms,
     application: genesis.application,
     applicationFile: APPLICATION_FILE.test(raw.application ?? '') ? resolve(folder, raw.application!) : null,
-    indexTransactions: raw.index?.transactions ?? true,
+    indexTransactions: raw.index?.transactions ?? 'on-demand',
     fetchHistory: raw.history?.fetch ?? true,
     voteJournal: raw.debug?.voteJournal ?? false,
     injectFsyncMs: (raw.debug?.injectFsyncMs ?? 0) as Ms,

@@ -140,7 +140,7 @@ export interface NodeConfig {
   /** Appends every received vote to `votes.jsonl` in the data folder, for checkers to read. */
   readonly voteJournal: boolean
   /** Keeps the index that finds transactions. */
-  readonly indexTransactions: boolean
+  readonly indexTransactions: boolean | 'on-demand'
   /** Fetches the blocks before a state that was taken from a peer (LE20). */
   readonly fetchHistory: boolean
   /** Milliseconds added to every fsync; 0 in production (bench only). */

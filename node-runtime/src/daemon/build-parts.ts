@@ -143,6 +143,7 @@ export async function buildParts(
     transactions: transactions.service,
     slices,
     disk: status.disk,
+    isMaster: () => state().election.role.kind === 'master',
     repair,
     fail,
   })

@@ -29,7 +29,7 @@ describe('a valid file', () => {
       syncReplicas: 1,
       noFailover: false,
       application: 'ledger',
-      indexTransactions: true,
+      indexTransactions: 'on-demand',
       fetchHistory: true,
       voteJournal: false,
       injectFsyncMs: 0,

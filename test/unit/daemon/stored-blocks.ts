@@ -12,7 +12,8 @@ export const UNWATCHED = {
   hash: sha256,
   note: ignore,
   failed: ignore,
-  load: async () => ({ isBusy: false, room: null }),
+  load: async () => ({ isBusy: false, room: null, isMaster: false }),
+  onDemand: false,
 }
 
 /** @param members missing for a simulated chain, whose certificates have no real signatures */

@@ -1,6 +1,7 @@
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { writeHistoryPlace } from '@baton/shared/core/ledger/state/first-block'
 import { damagedHeightIn } from '@baton/shared/core/ledger/state/stored-block'
 import type { SignedTransaction } from '@baton/shared/core/ledger/types'
@@ -17,12 +18,14 @@ import { ALICE, BOB, bundle, CAROL, Ledger, mint, OWNER, put, signed, transfer }
 let folder: string
 let ledger: Ledger
 let room: DiskRoom | null
+let isMaster: boolean
 const [warn, note, failed] = [vi.fn(), vi.fn(), vi.fn()]
 const running: TransactionIndex[] = []
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'baton-index-'))
   ledger = new Ledger()
   room = null
+  isMaster = false
   vi.clearAllMocks()
 })
 afterEach(() => {
@@ -30,7 +33,10 @@ afterEach(() => {
   rmSync(folder, { recursive: true })
 })
 
-function open(chain = ledger, limits: { readonly pagesMax?: number } = {}): TransactionIndex {
+function open(
+  chain = ledger,
+  options: { readonly pagesMax?: number; readonly onDemand?: true } = {},
+): TransactionIndex {
   const ports = {
     folder,
     reader: chain.store,
@@ -38,9 +44,10 @@ function open(chain = ledger, limits: { readonly pagesMax?: number } = {}): Tran
     log: { warn },
     note,
     failed,
-    load: async () => ({ isBusy: false, room }),
+    load: async () => ({ isBusy: false, room, isMaster }),
+    onDemand: false,
   }
-  const index = new TransactionIndex({ ...ports, ...limits })
+  const index = new TransactionIndex({ ...ports, ...options })
   running.push(index)
   index.start()
   return index
@@ -84,6 +91,33 @@ test('[API15] transactions are found by sender, account and the beginning of a k
   expect(found(index, { account: CAROL })).toEqual([])
   expect(found(index, { key: 'a/' })).toEqual(['2.0', '1.1'])
   expect(found(index, { key: '' })).toEqual(['2.1', '2.0', '1.1'])
+})
+
+test('[API15] a follower begins its index with its first search, and keeps it from then on', async () => {
+  ledger.run(signed(ALICE, put('a/1', 'v')))
+  const index = open(ledger, { onDemand: true })
+  await sleep(20)
+  expect(readdirSync(folder)).toEqual([])
+  expect(found(await whole(index), { key: 'a/' })).toEqual(['1.0'])
+  index.stop()
+  ledger.run(signed(ALICE, put('a/2', 'v')))
+  note.mockClear()
+  open(ledger, { onDemand: true })
+  await expect.poll(() => note.mock.calls.length, { timeout: 10_000 }).toBeGreaterThan(0)
+})
+
+test('[API15] a master begins its index unasked', async () => {
+  isMaster = true
+  open(ledger, { onDemand: true })
+  await expect.poll(() => readdirSync(folder)).toContain('index.db')
+})
+
+test('[API15] an index that was begun on demand answers BUSY, not a part of the matches, until it has reached the tip', async () => {
+  ledger.run(...many(3, 'a/'))
+  room = { free: 0, size: 1e12 }
+  const index = open(ledger, { onDemand: true })
+  await expect.poll(() => reach(index) ?? readdirSync(folder)).toContain('index.db')
+  expect(() => found(index, { key: 'a/' })).toThrow(/its index has reached height 0 so far/)
 })
 
 /** The node has the blocks from this height on. */

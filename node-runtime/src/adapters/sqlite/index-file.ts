@@ -5,7 +5,7 @@
  * It is divided into parts of consecutive transactions. A search visits them from the newest to the oldest and sorts within one part only, so it never
  * has to sort a long chain. New rows all go into the last part, so that few pages change.
  */
-import { renameSync, rmSync } from 'node:fs'
+import { existsSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import type { Hash, Height } from '@baton/shared/ids'
@@ -82,6 +82,10 @@ export function openIndexFile(folder: string, name: IndexName, pagesMax?: number
   }
   deleteDatabase(path)
   return openAs(path, pagesMax)!
+}
+
+export function hasIndexFile(folder: string): boolean {
+  return existsSync(join(folder, FILES.current))
 }
 
 export function deleteIndexFiles(folder: string): void {

@@ -10,7 +10,7 @@ export function openIndex(
   reader: ChainReader,
   ports: Pick<TransactionIndexPorts, 'load' | 'log' | 'note' | 'failed'>,
 ): TransactionIndex | null {
-  if (!indexTransactions) {
+  if (indexTransactions === false) {
     try {
       deleteIndexFiles(folder)
     } catch (error) {
@@ -21,5 +21,5 @@ export function openIndex(
     }
     return null
   }
-  return new TransactionIndex({ folder, reader, hash: sha256, ...ports })
+  return new TransactionIndex({ folder, reader, hash: sha256, onDemand: indexTransactions === 'on-demand', ...ports })
 }

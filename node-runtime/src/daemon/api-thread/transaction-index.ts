@@ -21,6 +21,7 @@ import type { ChainReader } from '@baton/shared/ports/node-store'
 import {
   adoptNextIndex,
   deleteIndexFiles,
+  hasIndexFile,
   type Indexed,
   type IndexFile,
   type IndexName,
@@ -38,6 +39,7 @@ export interface NodeLoad {
   readonly isBusy: boolean
   /** Of the folder's disk; null while it is not known. */
   readonly room: DiskRoom | null
+  readonly isMaster: boolean
 }
 
 export interface TransactionIndexPorts {
@@ -49,6 +51,8 @@ export interface TransactionIndexPorts {
   readonly note: NoteObstacle
   /** Gets every error of a read of the chain. */
   readonly failed: (error: unknown) => void
+  /** A node that has no index begins one only when it is master, or is asked to search. */
+  readonly onDemand: boolean
   /** As for `openIndexFile`. */
   readonly pagesMax?: number
 }
@@ -86,9 +90,12 @@ export class TransactionIndex {
   #timer: NodeJS.Timeout | null = null
   /** False after a failure or on a full disk, until the next try. */
   #mayGrow = false
+  /** An index that was begun on demand answers no search before it has reached the tip. */
+  #stage: 'unwanted' | 'begun' | 'kept'
 
   constructor(ports: TransactionIndexPorts) {
     this.#ports = ports
+    this.#stage = ports.onDemand && !hasIndexFile(ports.folder) ? 'unwanted' : 'kept'
   }
 
   start(): void {
@@ -108,6 +115,7 @@ export class TransactionIndex {
    * @throws BatonError BUSY while the index cannot be used; NOT_HERE when only earlier blocks are left to search
    */
   *find(search: Search, before: Place | null, limit: number, effects = false): LongWork<FoundPlaces> {
+    if (this.#stage === 'unwanted') this.#begin()
     for (let slices = 0; slices < LIMITS.indexSearchSlices && this.#mayGrow && this.#grow(); slices++) yield
     const indexed = this.#read((open) => (open.isOfThisChain ? open.indexed.height : (0 as Height)))
     // The index can be older than the state that the node has taken.
@@ -148,25 +156,33 @@ export class TransactionIndex {
 
   #read<T>(query: (open: Open) => T): T {
     try {
-      if (this.#open !== null) return query(this.#open)
+      if (this.#open !== null && this.#stage === 'kept') return query(this.#open)
     } catch (error) {
       this.#failed(error)
     }
-    throw new BatonError('BUSY', `this node cannot search for transactions now: ${this.#why}`, {
-      remedy: 'ask another node, or this one again later: it repairs its index by itself',
+    const why = this.#open === null ? this.#why : `its index has reached height ${this.#open.indexed.height} so far`
+    throw new BatonError('BUSY', `this node cannot search for transactions now: ${why}`, {
+      remedy: 'ask another node, or this one again later: it builds its index by itself',
     })
   }
 
+  #begin(): void {
+    this.#stage = 'begun'
+    if (this.#timer !== null) this.#again(0)
+  }
+
   #again(ms: number): void {
+    if (this.#timer !== null) clearTimeout(this.#timer)
     this.#timer = setTimeout(() => void this.#advance(), ms)
     this.#timer.unref()
   }
 
   async #advance(): Promise<void> {
     const timer = this.#timer
-    const { isBusy, room } = await this.#ports.load()
+    const { isBusy, room, isMaster } = await this.#ports.load()
     if (this.#timer !== timer) return
     this.#mayGrow = room === null || room.free >= Math.min(room.size * LIMITS.indexFreePart, LIMITS.indexFreeBytes)
+    if (this.#stage === 'unwanted') return isMaster ? this.#begin() : this.#again(LIMITS.indexRetryMs)
     if (!this.#mayGrow) this.#ports.note('its disk has too little free space')
     // Blocks come first. One slice is made all the same, so that the index never stalls.
     const hasMore = this.#grow()
@@ -180,7 +196,10 @@ export class TransactionIndex {
   #grow(): boolean {
     try {
       this.#open ??= this.#opened('current')
-      return this.#mayGrow && (this.#slice(this.#open) || this.#fill(this.#open))
+      if (!this.#mayGrow) return false
+      if (this.#slice(this.#open)) return true
+      this.#stage = 'kept'
+      return this.#fill(this.#open)
     } catch (error) {
       this.#mayGrow = false
       this.#failed(error)

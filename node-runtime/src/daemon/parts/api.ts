@@ -24,6 +24,7 @@ export interface ApiNeeds {
   readonly slices: TimeSlices
   readonly disk: Pick<DiskRoomWatch, 'room'>
   readonly repair: Pick<BlockRepair, 'found'>
+  readonly isMaster: () => boolean
   readonly fail: (error: unknown) => void
 }
 
@@ -45,7 +46,7 @@ export function apiPart(base: Base, needs: ApiNeeds): ApiPart {
     async load() {
       const { utilization } = performance.eventLoopUtilization(used)
       used = performance.eventLoopUtilization()
-      return { isBusy: utilization > LIMITS.indexBusyPart, room: disk.room }
+      return { isBusy: utilization > LIMITS.indexBusyPart, room: disk.room, isMaster: needs.isMaster() }
     },
   }
   let thread: ApiThread | null = null
