@@ -10,7 +10,7 @@ import type {
   ArbiterTimer,
 } from '@baton/shared/core/arbiter/messages'
 import type { Accepted, ArbiterState, GrantAtBallot, Seat } from '@baton/shared/core/arbiter/types'
-import type { Outcome, RegistryInput, Report } from '@baton/shared/core/registry/messages'
+import type { Outcome, RegistryEvent, RegistryInput, Report } from '@baton/shared/core/registry/messages'
 import type { FoundedRegistry } from '@baton/shared/core/registry/types'
 import type { Claim, ClaimEvidence, Reshape } from '@baton/shared/crypto/statement-types'
 import type { Epoch, Instant, Jws, LogIndex, NodeId, Token, UnixMs } from '@baton/shared/ids'
@@ -49,6 +49,7 @@ export class ArbiterNodes {
   /** Every decision that an arbiter machine reported to its node, in order. */
   readonly told: { readonly node: NodeId; readonly decided: Accepted }[] = []
   readonly heard: { readonly node: NodeId; readonly report: number }[] = []
+  readonly events: RegistryEvent[] = []
   readonly askedToReport: NodeId[] = []
   readonly #timers = new Map<string, number>()
   readonly #cut = new Set<string>()
@@ -148,6 +149,7 @@ export class ArbiterNodes {
     this.states.set(name, step.state)
     for (const { seat } of step.write) this.disks.set(name, seat)
     for (const send of step.send) this.#perform(name, send)
+    for (const one of step.events) if (one.kind === 'registry') this.events.push(one.event)
     for (const { name: timer, after } of step.timers) this.#setTimer(name, timer, after)
   }
 

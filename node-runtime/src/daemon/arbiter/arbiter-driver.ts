@@ -16,7 +16,6 @@ import type { Clock } from '@baton/shared/ports/clock'
 import type { Timers } from '@baton/shared/ports/timers'
 import type { SeatStore } from '../../adapters/seat-store.ts'
 import { namedTimers } from '../../adapters/timers.ts'
-import { UntoldEvents } from './untold-events.ts'
 
 export interface ArbiterDriverPorts {
   readonly clock: Clock
@@ -34,7 +33,6 @@ export class ArbiterDriver {
   readonly #ports: ArbiterDriverPorts
   readonly #queue: ArbiterInput[] = []
   readonly #timers: Timers<ArbiterTimer>
-  readonly #untold = new UntoldEvents()
   #running = false
   #stopped = false
 
@@ -79,7 +77,7 @@ export class ArbiterDriver {
     this.#state = step.state
     for (const send of step.send) perform(send)
     for (const { name, after } of step.timers) this.#timers.set(name, after)
-    for (const event of [...this.#untold.after(step.state, step.events), ...step.events]) observe(event)
+    for (const event of step.events) observe(event)
     if (step.rejected !== undefined) rejected(step.rejected, input)
   }
 }

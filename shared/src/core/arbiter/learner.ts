@@ -8,6 +8,7 @@ import { keepSeat, tell } from './current-step.ts'
 import type { ArbiterMessage } from './messages.ts'
 import { contradiction } from './objection.ts'
 import type { Accepted, ArbiterState } from './types.ts'
+import { tellUntold } from './untold.ts'
 
 type Message<Name extends ArbiterMessage['m']> = Extract<ArbiterMessage, { readonly m: Name }>
 
@@ -20,6 +21,7 @@ export function learn(step: CurrentStep, decided: Accepted): void {
   if (known !== null && !isAbove(decided.ballot, known.ballot)) return
   if (step.state.votingStatus.kind !== 'asking') hold(step, decided)
   setState(step, { decided, counter: Math.max(step.state.counter, decided.ballot.counter) })
+  tellUntold(step, decided.value)
   if (step.state.hasRead) step.send.push({ kind: 'decided', decided })
 }
 

@@ -37,6 +37,7 @@ export function startArbiter(config: ArbiterConfig, seat: Seat, life: string, st
     hearing: { since: startedAt, reports: new Map(), links: new Map(), grantedAt: null, foreignSilence: null },
     askedAt: null,
     proposal: null,
+    untold: [],
     asks: [],
     up: false,
     unheard: [],

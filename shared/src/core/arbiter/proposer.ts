@@ -20,6 +20,7 @@ import { beginAnew, goOnFrom, isBehind } from './overtaken.ts'
 import { askMs, roundMs } from './pace.ts'
 import { type Basis, basisOf } from './quorum.ts'
 import type { Accepted, Ask, Proposal, ProvenGrant, RegisterValue } from './types.ts'
+import { keepUntold, untoldOf } from './untold.ts'
 
 type Message<Name extends ArbiterMessage['m']> = Extract<ArbiterMessage, { readonly m: Name }>
 type In<Phase extends Proposal['kind']> = Extract<Proposal, { readonly kind: Phase }>
@@ -139,11 +140,15 @@ function propose(
   proposal: In<'preparing'>,
   basis: Basis,
   value: RegisterValue,
-  { send, events }: Pick<RegistryStep, 'send' | 'events'>,
+  taken: Pick<RegistryStep, 'send' | 'events'>,
 ): void {
   const founding = basis.needed > majorityOf(step.state.config.nodes)
   const { ask, attempt, until, ballot } = proposal
-  const accepting = { ask, attempt, until, ballot, value, needed: basis.needed, send, events }
+  const { base, needed } = basis
+  const isChange = value.registry.version !== base?.value.registry.version
+  // A change decides its base too, which this node may then never see as a value of its own.
+  const events = [...(base !== null && isChange ? untoldOf(step, base.value) : []), ...taken.events]
+  const accepting = { ask, attempt, until, ballot, value, needed, send: taken.send, events, isChange }
   setState(step, { proposal: { ...accepting, kind: 'accepting', signatures: new Map() } })
   tellOthers(step, { m: 'accept', ballot, value, founding })
   setTimer(step, 'proposal', roundMs(step.state.config.policy))
@@ -240,6 +245,7 @@ export function onRefused(step: CurrentStep, from: NodeId, { ballot, promised }:
   // The node has promised this ballot before, and received the question twice.
   const answered = proposal.kind === 'accepting' || proposal.promises.has(from)
   if (answered && compareBallots(promised, ballot) <= 0) return
+  keepUntold(step)
   const { ask, attempt, until } = proposal
   setState(step, { proposal: { kind: 'waiting', ask, attempt, until } })
   const rank = config.nodes.indexOf(config.self.node) + 1
@@ -250,6 +256,7 @@ export function onRefused(step: CurrentStep, from: NodeId, { ballot, promised }:
 export function onProposalTimer(step: CurrentStep): void {
   const { proposal } = step.state
   if (proposal === null) return
+  keepUntold(step)
   const { ask, attempt, until } = proposal
   if (step.context.now >= until) {
     refuseAsk(step, ask, 'no majority of the arbiter nodes has answered in time')
@@ -263,6 +270,7 @@ export function onProposalTimer(step: CurrentStep): void {
 export function startAgain(step: CurrentStep): void {
   const { proposal } = step.state
   if (proposal === null || proposal.kind === 'waiting') return
+  keepUntold(step)
   const { ask, attempt, until } = proposal
   setState(step, { proposal: { kind: 'waiting', ask, attempt, until } })
   setTimer(step, 'proposal', LIMITS.arbiterBackOffMs)

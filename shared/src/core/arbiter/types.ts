@@ -103,6 +103,8 @@ export type Proposal =
       /** The replies and events of the registry machine. They are released only when the value is decided. */
       readonly send: readonly RegistrySend[]
       readonly events: readonly RegistryEvent[]
+      /** False when the value is the one that the majority had. */
+      readonly isChange: boolean
     })
 
 /** Fixed when the cluster is created. */
@@ -137,6 +139,8 @@ export interface ArbiterState {
   /** When a claim of this node last made it ask the nodes for a report (RG3). */
   readonly askedAt: Instant | null
   readonly proposal: Proposal | null
+  /** The changes of rounds that this node has given up, oldest first. They may still be decided. */
+  readonly untold: readonly { readonly registry: Created; readonly events: readonly RegistryEvent[] }[]
   readonly asks: readonly Ask[]
   /** Whether the session with the arbiter is up: this node may vote, and is linked to a majority including itself. */
   readonly up: boolean

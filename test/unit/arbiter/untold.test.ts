@@ -1,0 +1,53 @@
+import { expect, test } from 'vitest'
+import { A, type ArbiterNodes, B, C, foundedNodes, is, pass } from './fixture.ts'
+
+/** B asks for a pause. C has accepted it if `isAccepted`, but B has not heard so. */
+function unfinished(isAccepted: boolean): ArbiterNodes {
+  const nodes = foundedNodes()
+  nodes.events.splice(0)
+  nodes.pause(B, 60_000)
+  pass(nodes, is('prepare', C))
+  pass(nodes, is('promise', B))
+  if (isAccepted) pass(nodes, is('accept', C))
+  nodes.letters.splice(0)
+  return nodes
+}
+
+/** B's request is out of time when its round ends. */
+function giveUp(nodes: ArbiterNodes): void {
+  nodes.now += 30_000
+  nodes.ring(`${B} proposal`)
+  expect(nodes.events).toEqual([])
+}
+
+const told = ({ events }: ArbiterNodes) => events.map(({ event }) => event)
+
+test('[MJ1, RG11] a change that was given up is told once when the next change of its node is based on it', () => {
+  const nodes = unfinished(true)
+  giveUp(nodes)
+  nodes.pause(B, -1)
+  nodes.advance(1_000)
+  expect(told(nodes)).toEqual(['paused', 'resumed'])
+})
+
+test('[MJ1, RG11] a change that was given up is told when another node decides it', () => {
+  const nodes = unfinished(true)
+  giveUp(nodes)
+  nodes.confirm(C, nodes.known(C))
+  for (let letter = nodes.letters.shift(); letter !== undefined; letter = nodes.letters.shift()) {
+    nodes.arrive(structuredClone(letter))
+  }
+  expect(told(nodes).filter((event) => event === 'paused')).toHaveLength(1)
+})
+
+test('[MJ1, RG11] a change that was given up is never told when another one takes its version', () => {
+  const nodes = unfinished(false)
+  giveUp(nodes)
+  nodes.cut(B)
+  nodes.pause(A, 90_000)
+  nodes.advance(1_000)
+  nodes.mend(B)
+  nodes.advance(1_000)
+  expect(nodes.known(B).version).toBe(nodes.known(A).version)
+  expect(nodes.events.map(({ event, who }) => [event, who])).toEqual([['paused', A]])
+})
