@@ -191,7 +191,12 @@ export class DemoNetwork {
     const { nodesPerCluster: nodes, preset, policy = {} } = this.#options
     const terms = { cluster, nodes, preset, policy, authorityUrl: this.authorityUrl, settings: this.settings }
     const newcomer = await prepareNewcomer(this.files, terms)
-    await this.#change({ kind: 'admit', member: newcomer.member }, newcomer.member.cluster, 'observer')
+    const { member } = newcomer
+    await this.#change(
+      { kind: 'admit', member, nodes: newcomer.nodes.map(({ node }) => node) },
+      member.cluster,
+      'observer',
+    )
     this.#files = withOwnerOf(this.#files, newcomer)
     await this.restart(newcomer.nodes.map((files) => this.adopt(files)))
     await this.whole()

@@ -33,7 +33,11 @@ const networkPolicySchema = z
   .check(checkedBy(({ audit }) => auditProblem({ audit })))
 
 const MOTIONS = [
-  z.strictObject({ kind: z.literal('admit'), member: genesisClusterSchema.check(checkedBy(clusterProblem)) }),
+  z.strictObject({
+    kind: z.literal('admit'),
+    member: genesisClusterSchema.check(checkedBy(clusterProblem)),
+    nodes: z.array(id.nodeId).max(LIMITS.nodesPerCluster).optional(),
+  }),
   z.strictObject({
     kind: z.literal('promote'),
     cluster,

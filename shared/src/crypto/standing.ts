@@ -1,6 +1,6 @@
 /** Who is a member now, as far as a process knows (MB43). A `Trust` without a list is genesis itself. */
-import { type Member, memberIn, newestSet } from '../core/members/member-list.ts'
-import type { ClusterId } from '../ids.ts'
+import { type Member, memberIn, nameHolder, newestSet } from '../core/members/member-list.ts'
+import type { ClusterId, NodeId } from '../ids.ts'
 import type { Trust } from './authority-keys.ts'
 
 type Known = Pick<Trust, 'members'>
@@ -20,6 +20,17 @@ export function whyFormer(known: Known, cluster: ClusterId): string | null {
     return `${cluster} ${what} by change ${change.number}, in block ${height}`
   }
   return null
+}
+
+/** MB47: one line for people, or null unless the name belongs to another member than `cluster`. */
+export function whyForeignName(
+  { members }: Known,
+  { node, cluster }: { readonly node: NodeId; readonly cluster: ClusterId },
+): string | null {
+  const holder = members === undefined ? null : nameHolder(members, node)
+  return holder === null || holder === cluster
+    ? null
+    : `${node} is a node of ${holder}, but this certificate is for ${cluster}`
 }
 
 /** Voters and observers. */

@@ -11,7 +11,8 @@ export function founders(count: number): MemberList {
   return foundingMembers(genesisOf({ clusters: count, nodes: 1 }), GENESIS_HASH)
 }
 
-function changed(list: MemberList, what: Change['what'], from: number): MemberList {
+/** The list with a further change, which is in force from a height on. */
+export function changed(list: MemberList, what: Change['what'], from: number): MemberList {
   const executed = { change: nextChange(list, what), height: (from - 2) as Height, time: 0, signers: [] }
   const next = withChange(sha256, list, executed)
   if (!next.ok) throw new Error(next.why)

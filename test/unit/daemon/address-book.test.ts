@@ -75,3 +75,19 @@ test('[MB43] the nodes of a former member are dropped, and a newcomer can take t
   known.learnSigned(C3, node('c2-n1'), { address: 'new:1' })
   expect(known.peers().get(node('c2-n1'))).toMatchObject({ address: 'new:1', cluster: C3 })
 })
+
+test('[MB47] a name in an admission leads to that member, also after a link with a rival of that name', () => {
+  let holder: ClusterId | null = null
+  const known = new AddressBook({
+    self: node('c1-n1'),
+    cluster: C1,
+    configured: [],
+    advertised: 'self:1',
+    holderOf: () => holder,
+  })
+  known.learn(C2, [at('bank-1', 'rival:1')])
+  known.prove(node('bank-1'), C2)
+  holder = C3
+  known.learn(C3, [at('bank-1', 'real:1')])
+  expect([...known.peers()]).toEqual([['bank-1', { address: 'real:1', cluster: C3 }]])
+})

@@ -107,7 +107,7 @@ export async function opened() {
     orders = nodes.map((node) => ({ node }))
   }
   const membership = await Membership.open(ports)
-  return { membership, dataFolder, masterships, open, terminated, sent, fed, told, refused, ordered }
+  return { membership, notices, dataFolder, masterships, open, terminated, sent, fed, told, refused, ordered }
 }
 
 export const revocationOf = (node: NodeId, key: PublicKey) =>

@@ -14,6 +14,8 @@ import {
   OWNER_C1,
   PAYLOADS,
 } from '../../support/samples/fixed-network.ts'
+import { FIFTH } from '../../support/samples/four-members.ts'
+import { changed } from '../../support/samples/member-lists.ts'
 import { certificateOf, memberOf, NOW, opened, revocationOf, underToken } from './membership-fixture.ts'
 
 test('[ID3] a backdated certificate from a join token cannot replace a known node', async () => {
@@ -161,4 +163,17 @@ test('[ID8] a node knows that it is revoked: from the notice, or because its own
   expect(membership.revocation()).toBeNull()
   await membership.takeNotices([await revocationOf(C1A, NODE.publicKey)], null)
   expect(membership.revocation()).toBe(PAYLOADS.revocation.reason)
+})
+
+test('[MB47] a certificate of another cluster with a name from an admission is refused, also that of a master', async () => {
+  const { membership, notices, masterships } = await opened()
+  const { certificate } = await certificateOf({ node: C1B })
+  masterships.set(C1, { node: C1B, key: certificate.key } as Mastership)
+  expect(membership.objection(certificate)).toBeNull()
+  notices.follow(changed(notices.trust.members, { kind: 'admit', member: FIFTH, nodes: [C1B] }, 10))
+  expect(membership.objection(certificate)).toEqual({
+    reason: 'other-node',
+    why: 'c1-b is a node of c5, but this certificate is for c1',
+  })
+  expect(membership.objection({ ...certificate, cluster: FIFTH.cluster })).toBeNull()
 })

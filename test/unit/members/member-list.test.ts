@@ -5,6 +5,7 @@ import {
   listUpTo,
   type MemberList,
   memberIn,
+  nameHolder,
   newestSet,
   nextChange,
   presentIn,
@@ -82,6 +83,18 @@ test('[MB2] a newcomer has nothing of a member, a former member or the authority
   const many = Array.from({ length: LIMITS.clusters - 4 }, (_, at) => clusterNamed(`m${at}`, publicKey(100 + at)))
   const full = after(...many.map((member) => ({ kind: 'admit', member }) as const))
   expect(problemOf(full, ADMIT)).toMatch(/at most 64/)
+})
+
+test('[MB47] the names in an admission belong to that member until it leaves, and are no names of other members', () => {
+  const name = 'bank-1' as NodeId
+  const admitted = { ...ADMIT, nodes: [name] }
+  const rival = (node: NodeId) =>
+    ({ kind: 'admit', member: clusterNamed('rival', publicKey(100)), nodes: [node] }) as const
+  const [before, during, later] = [after(), after(admitted), after(admitted, eject(NEWCOMER.cluster))]
+  expect([before, during, later].map((list) => nameHolder(list, name))).toEqual([null, NEWCOMER.cluster, null])
+  expect(problemOf(during, rival(name))).toBe(`bank-1 is a node of ${NEWCOMER.cluster}`)
+  expect(problemOf(during, rival('c1-a' as NodeId))).toBe('c1-a is a node of c1')
+  expect(problemOf(later, rival(name))).toBeNull()
 })
 
 test('[MB2] only a promoted observer becomes a voter, a former member never, and the last voter stays', () => {

@@ -8,7 +8,7 @@ import type { PeerRefusal } from '@baton/shared/ports/peer-links'
 import { checkPeerCertificate, type PeerCheck, refuse } from '../../identity/check-peer.ts'
 
 export interface Objection {
-  readonly reason: Extract<PeerRefusal, 'revoked' | 'replaced' | 'former-member'>
+  readonly reason: Extract<PeerRefusal, 'revoked' | 'replaced' | 'former-member' | 'other-node'>
   readonly why: string
 }
 

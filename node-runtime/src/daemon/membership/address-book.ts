@@ -1,7 +1,7 @@
 /**
  * Knows where the nodes of the network listen: from the configuration, and from what each node has signed (MB40). For nodes that sign nothing, because
  * they run an older program, the registry (own cluster) and the nodes of their cluster (other clusters) tell. An address proves nothing; TLS does (ID5).
- * Several clusters may claim one name: the certificate that was seen on a link decides, and until then their addresses are tried in turn.
+ * Several clusters may claim one name: an admission or the certificate that was seen on a link decides, and until then their addresses are tried in turn.
  */
 import type { Reach } from '@baton/shared/crypto/reach'
 import type { ClusterId, NodeId } from '@baton/shared/ids'
@@ -18,6 +18,8 @@ export interface AddressBookPorts {
   readonly configured: readonly PeerConfig[]
   /** The address that this node advertises. */
   readonly advertised: string
+  /** MB47: the member whose admission names this node. */
+  readonly holderOf?: (node: NodeId) => ClusterId | null
 }
 
 /** MB41: which of two addresses of a node is dialed. The configured one may be outdated, or may be a proxy in front of the signed one. */
@@ -170,7 +172,7 @@ export class AddressBook {
     const [claimant, { peer }] = [...claims][0]!
     const route = this.#routes.get(node)
     if (route !== undefined) return { ...peer, address: route[route.use], cluster: claimant }
-    const cluster = this.#proven.get(node)
+    const cluster = this.#ports.holderOf?.(node) ?? this.#proven.get(node)
     if (cluster === undefined) return { ...peer, cluster: claimant, claimed: true }
     return { ...(claims.get(cluster)?.peer ?? peer), cluster }
   }

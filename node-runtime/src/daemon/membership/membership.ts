@@ -2,10 +2,11 @@
  * Who belongs to the network, as this node sees it while it runs: members and nodes that came or went, revocations, and the node's own certificate (ID3, ID8).
  */
 
+import { nameHolder } from '@baton/shared/core/members/member-list'
 import type { NodeInput } from '@baton/shared/core/node/io'
 import type { NodeState } from '@baton/shared/core/node/state'
 import { peekCertificate, replacedBy } from '@baton/shared/crypto/certificate-chain'
-import { whyFormer } from '@baton/shared/crypto/standing'
+import { whyForeignName, whyFormer } from '@baton/shared/crypto/standing'
 import type { NodeCertificate, Revocation } from '@baton/shared/crypto/statement-types'
 import { BatonError } from '@baton/shared/errors'
 import type { ClusterId, Jws, NodeId, UnixMs } from '@baton/shared/ids'
@@ -105,9 +106,10 @@ export class Membership {
     this.#watch = watch
     this.#certificate = identity.certificateJws
     const isRefused = (certificate: NodeCertificate) => this.objection(certificate) !== null
+    const holderOf = (node: NodeId) => nameHolder(ports.notices.trust.members, node)
     const take: MemberChangesPorts['take'] = (lines, from) => this.takeNotices(lines, from)
-    this.changes = new MemberChanges({ ...ports, take, onChange: () => this.#keysChanged() })
-    this.addresses = new SignedAddresses({ ...ports, keys: identity.keys, isRefused })
+    this.changes = new MemberChanges({ ...ports, take, onChange: () => this.#membersChanged() })
+    this.addresses = new SignedAddresses({ ...ports, keys: identity.keys, isRefused, holderOf })
     this.book = this.addresses.book
     this.#notices = ports.notices
   }
@@ -150,6 +152,8 @@ export class Membership {
     const { cluster, node, key, token } = certificate
     const gone = this.changes.departures.whyNoLinks(cluster)
     if (gone !== null) return { reason: 'former-member', why: gone }
+    const foreign = whyForeignName(this.#notices.trust, certificate)
+    if (foreign !== null) return { reason: 'other-node', why: foreign }
     const master = this.#ports.state().peers.masterships.get(cluster)
     if (master?.node === node && master.key === key) return null
     const revocation = this.#notices.revocations.of(certificate)
@@ -222,6 +226,11 @@ export class Membership {
       'BAD_REQUEST',
       `its cluster has no place left among the ${LIMITS.notices} notices of the network`,
     )
+  }
+
+  #membersChanged(): void {
+    this.#keysChanged()
+    this.#dialBook()
   }
 
   #keysChanged(): void {

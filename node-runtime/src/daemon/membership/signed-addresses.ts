@@ -12,7 +12,7 @@ import { type Result, success } from '@baton/shared/result'
 import type { NodeConfig } from '../../config/types.ts'
 import type { PeerWire } from '../peers/peer-wire.ts'
 import type { RefusalLog } from '../peers/refusal-log.ts'
-import { AddressBook } from './address-book.ts'
+import { AddressBook, type AddressBookPorts } from './address-book.ts'
 import { readAddresses, writeAddresses } from './address-file.ts'
 import { reachOf } from './reach.ts'
 
@@ -26,6 +26,7 @@ export interface SignedAddressesPorts {
   readonly verify: (certificate: Jws) => Promise<Result<NodeCertificate>>
   /** Whether this certificate opens no link although it verifies. */
   readonly isRefused: (certificate: NodeCertificate) => boolean
+  readonly holderOf: NonNullable<AddressBookPorts['holderOf']>
   readonly log: Log
   readonly refusals: Pick<RefusalLog, 'refused'>
 }
@@ -50,7 +51,10 @@ export class SignedAddresses {
     this.#ports = ports
     const { node: self, cluster, peers: configured, advertise, dataFolder } = ports.config
     const { statements, routes } = readAddresses(dataFolder)
-    this.book = new AddressBook({ self, cluster, configured, advertised: advertise.peer }, routes)
+    this.book = new AddressBook(
+      { self, cluster, configured, advertised: advertise.peer, holderOf: ports.holderOf },
+      routes,
+    )
     for (const read of statements.map(peek)) if (read.ok) this.#keep(read.value)
   }
 

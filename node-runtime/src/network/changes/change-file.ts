@@ -103,7 +103,7 @@ function withSignatures<File extends ChangeFile>(file: File, more: ChangeFile['s
 }
 
 export function admission(member: MemberFile): Motion {
-  return { kind: 'admit', member: genesisCluster(member) }
+  return { kind: 'admit', member: genesisCluster(member), nodes: member.nodes.map(({ node }) => node) }
 }
 
 export function promotion({ cluster, nodes }: MemberFile): Motion {

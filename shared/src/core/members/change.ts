@@ -1,6 +1,6 @@
 /** The changes of a network's members, and the actions that bring them to the chain. Their encodings are in `codec/member-change.ts`. */
 import type { GenesisAudit, GenesisCluster } from '../../genesis.ts'
-import type { ClusterId, Hash, Height, PublicKey, SiteId, UnixMs } from '../../ids.ts'
+import type { ClusterId, Hash, Height, NodeId, PublicKey, SiteId, UnixMs } from '../../ids.ts'
 
 /** What the members decide together. Genesis has the first values. */
 export interface NetworkPolicy {
@@ -13,8 +13,8 @@ export interface NetworkPolicy {
 
 /** What owners sign. */
 export type Motion =
-  /** A newcomer becomes an observer. */
-  | { readonly kind: 'admit'; readonly member: GenesisCluster }
+  /** A newcomer becomes an observer. No other member can use the names of its `nodes` (MB47). */
+  | { readonly kind: 'admit'; readonly member: GenesisCluster; readonly nodes?: readonly NodeId[] | undefined }
   /** An observer may vote as soon as a node with one of these keys has caught up (MB5). */
   | { readonly kind: 'promote'; readonly cluster: ClusterId; readonly nodeKeys: readonly PublicKey[] }
   /** A voter or an observer becomes a former member. `leaves` needs its own signature too. */

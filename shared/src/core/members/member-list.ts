@@ -1,6 +1,6 @@
 /** MB1: the one list of members by height, made from genesis and the executed changes. Plain JSON. */
 import type { Genesis, GenesisCluster } from '../../genesis.ts'
-import type { ClusterId, Hash, Height, NetworkId, PublicKey, UnixMs } from '../../ids.ts'
+import type { ClusterId, Hash, Height, NetworkId, NodeId, PublicKey, UnixMs } from '../../ids.ts'
 import type { Change, ExecutedChange, Motion, NetworkPolicy, Sequel } from './change.ts'
 
 /** A change is in force this many heights after its block. The block in between announces it (MB4). */
@@ -91,6 +91,16 @@ export function setAt({ sets }: MemberList, height: number): MemberSet {
 
 export function votersAt(list: MemberList, height: number): readonly ClusterId[] {
   return setAt(list, height).voters
+}
+
+/** MB47: the present member whose admission names this node, or null. */
+export function nameHolder(list: MemberList, node: NodeId): ClusterId | null {
+  for (const { change } of list.changes) {
+    const { what } = change
+    if (what.kind !== 'admit' || !what.nodes?.includes(node)) continue
+    if (memberIn(newestSet(list), what.member.cluster)?.standing !== 'former') return what.member.cluster
+  }
+  return null
 }
 
 /** Null: the cluster was not admitted until then. */

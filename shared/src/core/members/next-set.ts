@@ -2,7 +2,7 @@
 import { unreachable } from '../../assert.ts'
 import { changeHash } from '../../codec/member-change.ts'
 import type { GenesisCluster } from '../../genesis.ts'
-import type { Height, PublicKey, UnixMs } from '../../ids.ts'
+import type { Height, NodeId, PublicKey, UnixMs } from '../../ids.ts'
 import { LIMITS } from '../../limits.ts'
 import { failure, type Result, success } from '../../result.ts'
 import type { HashFunction } from '../step.ts'
@@ -14,6 +14,7 @@ import {
   type MemberSet,
   memberIn,
   memberSet,
+  nameHolder,
   newestSet,
   newMember,
 } from './member-list.ts'
@@ -48,7 +49,7 @@ export function changeProblem(list: MemberList, change: Change, time: number): s
   if (change.previous !== set.hash) return `it follows another change ${set.number} than the one that was executed`
   if (expiresAt !== undefined && time > expiresAt) return 'the change has expired'
   if (what.kind === 'policy') return null
-  if (what.kind === 'admit') return newcomerProblem(list, what.member)
+  if (what.kind === 'admit') return newcomerProblem(list, what.member) ?? namesProblem(list, what.nodes ?? [])
   const member = memberIn(set, what.cluster)
   if (member === null) return `${what.cluster} is not a member`
   if (member.standing === 'former') return `${what.cluster} is a former member`
@@ -63,6 +64,15 @@ function newcomerProblem(list: MemberList, newcomer: GenesisCluster): string | n
   if (set.everyone.length >= LIMITS.clusters)
     return `a network has at most ${LIMITS.clusters} members, former ones included`
   return takenProblem(list, newcomer.ownerKeys) ?? repeatedAmong([...set.everyone, newcomer], list.authorityKeys)
+}
+
+function namesProblem(list: MemberList, nodes: readonly NodeId[]): string | null {
+  const members = newestSet(list).everyone.filter(({ standing }) => standing !== 'former')
+  for (const node of nodes) {
+    const holder = nameHolder(list, node) ?? members.find(({ founder }) => founder === node)?.cluster
+    if (holder !== undefined) return `${node} is a node of ${holder}`
+  }
+  return null
 }
 
 function memberProblem(list: MemberList, member: Member, what: AboutMember, time: number): string | null {
