@@ -26,7 +26,10 @@ export interface MachinePart {
 }
 
 export interface MachineNeeds extends Pick<OutboxPorts, 'engine' | 'fetchesBlocks'> {
-  readonly transactions: Pick<TransactionPart, 'mempool' | 'filler' | 'certifying' | 'gossip' | 'submissions'>
+  readonly transactions: Pick<
+    TransactionPart,
+    'mempool' | 'filler' | 'certifying' | 'gossip' | 'submissions' | 'activation'
+  >
   readonly control: Pick<ControlPart, 'bridge' | 'arbiterNode' | 'clocks' | 'results' | 'findings'>
   readonly peers: Pick<PeerPart, 'links' | 'wire' | 'blocks' | 'inbox'>
   readonly availability: Pick<AvailabilityRecorder, 'observe'>
@@ -40,7 +43,7 @@ export interface MachineNeeds extends Pick<OutboxPorts, 'engine' | 'fetchesBlock
 export function machinePart(base: Base, needs: MachineNeeds): MachinePart {
   const { config, log, clock, identity, application, metrics, store, credentials, refusals, core, chain } = base
   const { engine, fetchesBlocks, observe, onStall, fail } = needs
-  const { mempool, filler, certifying, gossip, submissions } = needs.transactions
+  const { mempool, filler, certifying, gossip, submissions, activation } = needs.transactions
   const { bridge, arbiterNode, clocks, results, findings } = needs.control
   const { links, wire, blocks, inbox } = needs.peers
   const outbox = new Outbox({
@@ -76,6 +79,7 @@ export function machinePart(base: Base, needs: MachineNeeds): MachinePart {
     perform(send, to) {
       outbox.perform(send, to)
       needs.availability.observe(send)
+      if (send.kind === 'executed' || send.kind === 'mastership') activation.wake()
     },
     checkStall: () => void stalls.check(),
     flush: () => links.flush(),

@@ -28,6 +28,7 @@ export interface TransactionPart {
   readonly certifying: CertifyingBlock
   readonly gossip: Gossip
   readonly submissions: Submissions
+  readonly activation: Activation
   /** For the API. */
   readonly service: TransactionService
   /** The share of the thread that clients get. */
@@ -94,6 +95,7 @@ export function transactionPart(base: Base, needs: TransactionNeeds): Transactio
     certifying,
     gossip,
     submissions,
+    activation,
     service: transactionService({ submissions, mempool, metrics, now: clock.now, waited: needs.clientWaited }),
     slices,
     verifier,

@@ -3,7 +3,7 @@
  * refuses a height that is too old. So the master need not know how far the others are.
  */
 import { encodeTransaction, joinSignature } from '@baton/shared/codec/transaction'
-import { memberIn, newestSet } from '@baton/shared/core/members/member-list'
+import { type Member, memberIn, newestSet } from '@baton/shared/core/members/member-list'
 import { isLeading, type NodeState } from '@baton/shared/core/node/state'
 import { messageOf } from '@baton/shared/errors'
 import type { Height } from '@baton/shared/ids'
@@ -23,25 +23,37 @@ const LOOK_MS = 500
 
 export class Activation {
   readonly #ports: ActivationPorts
-  readonly #timer: NodeJS.Timeout
+  /** Runs only while this cluster is promoted, and has no vote yet. */
+  #timer: NodeJS.Timeout | null = null
+  #isStopped = false
   /** The height in the request that has no answer yet. */
   #asked: Height | null = null
 
   constructor(ports: ActivationPorts) {
     this.#ports = ports
-    this.#timer = setInterval(() => void this.#look(), LOOK_MS)
-    this.#timer.unref()
+  }
+
+  /** Call it when a block was executed, and when this node has become master. */
+  wake(): void {
+    if (this.#timer !== null || this.#isStopped || promotionOf(this.#ports.state()) === null) return
+    this.#timer = setInterval(() => void this.#look(), LOOK_MS).unref()
   }
 
   stop(): void {
-    clearInterval(this.#timer)
+    this.#isStopped = true
+    this.#rest()
+  }
+
+  #rest(): void {
+    if (this.#timer !== null) clearInterval(this.#timer)
+    this.#timer = null
   }
 
   async #look(): Promise<void> {
     const { signer, submissions, note } = this.#ports
     const state = this.#ports.state()
-    const { cluster } = state.config.election
-    const promotion = memberIn(newestSet(state.chain.members), cluster)?.promotion ?? null
+    const promotion = promotionOf(state)
+    if (promotion === null) this.#rest()
     if (promotion === null || !isLeading(state)) return note(null)
     if (!promotion.nodeKeys.includes(signer.publicKey)) {
       return note('the promotion does not name the key of this master: switch to a node that it names')
@@ -76,4 +88,8 @@ export class Activation {
       return messageOf(error)
     }
   }
+}
+
+function promotionOf({ chain, config }: NodeState): Member['promotion'] {
+  return memberIn(newestSet(chain.members), config.election.cluster)?.promotion ?? null
 }

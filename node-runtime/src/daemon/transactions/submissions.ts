@@ -67,13 +67,12 @@ export class Submissions {
   #isSweeping = false
   /** Something has changed for submissions that the running sweep has already passed. */
   #sweepAgain = false
-  readonly #sweeper: NodeJS.Timeout
+  /** Runs only while submissions are open. */
+  #sweeper: NodeJS.Timeout | undefined
 
   constructor(ports: SubmissionPorts) {
     this.#ports = ports
     this.#slices = ports.slices ?? new TimeSlices()
-    this.#sweeper = setInterval(() => this.#sweep(), SWEEP_MS)
-    this.#sweeper.unref()
   }
 
   get open(): number {
@@ -91,7 +90,7 @@ export class Submissions {
   }
 
   stop(): void {
-    clearInterval(this.#sweeper)
+    this.#endSweeps()
     for (const waiting of this.#waiting.all()) {
       this.#waiting.settle(waiting, { ok: false, error: unknownOutcome(waiting.id, 'this node is stopping') })
     }
@@ -112,6 +111,7 @@ export class Submissions {
     }
     this.#open.take(source, 1)
     this.#openBytes.take(source, length)
+    this.#sweeper ??= setInterval(() => this.#sweep(), SWEEP_MS).unref()
     try {
       return await this.#submit(bytes)
     } finally {
@@ -344,7 +344,10 @@ export class Submissions {
   }
 
   #sweep(): void {
-    if (this.open === 0) return
+    if (this.open === 0) {
+      this.#endSweeps()
+      return
+    }
     this.#sweepAgain = this.#isSweeping
     if (this.#isSweeping) return
     this.#isSweeping = true
@@ -352,6 +355,11 @@ export class Submissions {
       this.#isSweeping = false
       if (this.#sweepAgain) this.#sweep()
     })
+  }
+
+  #endSweeps(): void {
+    clearInterval(this.#sweeper)
+    this.#sweeper = undefined
   }
 
   /** Sends the transactions that no master has, and gives up on those that have waited too long. */
