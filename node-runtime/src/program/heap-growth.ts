@@ -1,11 +1,13 @@
 import { setFlagsFromString } from 'node:v8'
 
 /**
- * Lets V8 collect the old generation when it has doubled. Otherwise it grows to four times the live data, which is about 80 MB more under full load.
+ * Lets V8 collect the old generation when it has 2.5 times its live data. Otherwise it grows to four times, and a node under full load beyond 400 MB.
+ * The young generation is collected by one thread: on a busy host, several need more processor time and wait for each other.
  *
- * Call it when the node runs. With another value of this option V8 refuses the cached code of Node's modules, so a start would take longer. And a
- * later Node that does not know the option only prints a line, while it would not start with it on its command line.
+ * Call it when the node runs. With other values of these options V8 refuses the cached code of Node's modules, so a start would take longer. And a
+ * later Node that does not know an option only prints a line, while it would not start with it on its command line.
  */
 export function limitHeapGrowth(): void {
-  setFlagsFromString('--heap-growing-percent=100')
+  setFlagsFromString('--heap-growing-percent=150')
+  setFlagsFromString('--no-parallel-scavenge')
 }

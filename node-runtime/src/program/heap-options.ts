@@ -1,9 +1,9 @@
 /**
- * Options of Node for a node process: a young generation of 4 MiB, which saves about 30 MB against one of 16 MiB.
+ * Options of Node for a node process: a young generation that grows to 32 MiB under load, so that most transactions end before they are copied.
  * V8 reads the option before any code runs: `launch.ts` starts Node anew with it, in the same
  * process, and code that starts `main.ts` must pass it.
  */
-export const HEAP_OPTIONS: readonly string[] = ['--max-semi-space-size=4']
+export const HEAP_OPTIONS: readonly string[] = ['--max-semi-space-size=32']
 
 /** Empty if Node was started with them, or with values that the operator has chosen. */
 export function missingHeapOptions(given: readonly string[], environment = ''): readonly string[] {

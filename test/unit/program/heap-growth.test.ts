@@ -12,7 +12,7 @@ limitHeapGrowth()
 console.log(cachedDataVersionTag() !== before)
 `
 
-test('this Node knows the option that limits the growth of the heap, and takes it while it runs', () => {
+test('this Node knows the options for the heap, and takes them while it runs', () => {
   const run = spawnSync(process.execPath, ['--input-type=module', '--eval', PROGRAM], { encoding: 'utf8' })
   expect(run).toMatchObject({ stderr: '', stdout: 'true\n' })
 })
