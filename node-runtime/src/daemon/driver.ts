@@ -41,7 +41,7 @@ export interface DriverPorts {
 /** Inputs that are processed before their writes are committed. */
 const BATCH_MAX = 256
 /** Other connections to the database see a write after this time, unless one of them asks for it earlier. The longer, the fewer pages are written. */
-const TABLES_COMMIT_MS = 4_000
+const TABLES_COMMIT_MS = 10_000
 const TICK = { kind: 'timer', name: 'election:tick' } as const satisfies NodeInput
 
 export class Driver {

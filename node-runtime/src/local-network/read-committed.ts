@@ -1,8 +1,9 @@
 /** What a node has committed, read without changing its folder. So the node may be running, or killed. */
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
-import { type RedoWrite, redoWrites } from '../adapters/sqlite/redo.ts'
+import { redoWrites } from '../adapters/sqlite/redo.ts'
 import { readRedoFile } from '../adapters/sqlite/redo-file.ts'
+import type { RedoWrite } from '../adapters/sqlite/redo-record.ts'
 import { DATABASE_FILE } from '../adapters/sqlite/schema.ts'
 
 /** @param read gets the tables in one state, and the writes that follow it */

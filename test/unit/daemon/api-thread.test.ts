@@ -54,7 +54,7 @@ async function running(
     connections: 64,
     founding: foundingMembers(world.genesis, GENESIS_HASH),
   }
-  const load = async () => ({ isBusy: false, room: null })
+  const load = async () => ({ isBusy: false, room: null, isMaster: true })
   const failed = Promise.withResolvers<unknown>()
   const calls = {
     ...mainThread,

@@ -8,11 +8,10 @@
 import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
 import type { DatabaseSync } from 'node:sqlite'
-import { decodeCanonical, encodeCanonical } from '@baton/shared/codec/cbor'
-import { changeLeaves, EMPTY_LEAVES } from '@baton/shared/core/ledger/state/bucket'
-import type { ChainReader, NodeWrite } from '@baton/shared/ports/node-store'
+import type { NodeWrite } from '@baton/shared/ports/node-store'
 import { JournalSync } from './journal-sync.ts'
 import { RedoWriter, readRedoFile, recordsOf, SALT_BYTES } from './redo-file.ts'
+import { decodeRecord, encodeRecord, type PackedWrite, packed, type RedoWrite } from './redo-record.ts'
 import { isMarkedForRedo, markForRedo, REDO_FILE } from './schema.ts'
 import { storageDamaged } from './storage-error.ts'
 
@@ -32,12 +31,6 @@ const FREQUENT: ReadonlySet<NodeWrite['kind']> = new Set([
 
 const TABLE = 'CREATE TABLE IF NOT EXISTS redo (only INTEGER PRIMARY KEY CHECK (only = 1), salt BLOB NOT NULL) STRICT'
 
-type BucketWrite = Extract<NodeWrite, { readonly kind: 'bucket' }>
-/** In a large state, the leaves of a bucket have many kilobytes. */
-type BucketChange = Required<Omit<BucketWrite, 'kind' | 'leaves'>> & { readonly kind: 'bucketChange' }
-/** A record of the file is a list of these, as canonical CBOR. */
-export type RedoWrite = NodeWrite | BucketChange
-
 export class Redo {
   readonly sync: JournalSync
   readonly #database: DatabaseSync
@@ -45,7 +38,7 @@ export class Redo {
   readonly #storeSalt: (salt: Uint8Array) => void
   #isMarked: boolean
   /** The writes since the last record. Null: the tables must take the next commit, as they must take the first. */
-  #noted: RedoWrite[] | null = null
+  #noted: PackedWrite[] | null = null
   /** Writes since the last commit of the tables. */
   #count = 0
   #isEnding = false
@@ -69,13 +62,13 @@ export class Redo {
   note(writes: readonly NodeWrite[] | null): void {
     this.#count += writes?.length ?? 0
     if (this.#count > REDO_WRITES_MAX || !writes?.every(({ kind }) => FREQUENT.has(kind))) this.#noted = null
-    else this.#noted?.push(...writes.map(shortened))
+    else this.#noted?.push(...writes.map(packed))
   }
 
   /** Appends the noted writes, which are durable after `sync`. False: the tables must be committed instead. */
   append(): boolean {
     if (this.#noted === null) return false
-    const content = encodeCanonical(this.#noted)
+    const content = encodeRecord(this.#noted)
     if (this.#writer.bytes + content.length > REDO_BYTES_MAX) return false
     this.#writer.append(content)
     this.#noted = []
@@ -106,18 +99,6 @@ export class Redo {
   }
 }
 
-function shortened(write: NodeWrite): RedoWrite {
-  if (write.kind !== 'bucket' || write.changes === undefined) return write
-  return { kind: 'bucketChange', bucket: write.bucket, hash: write.hash, changes: write.changes }
-}
-
-/** @param tables must have all writes before this one */
-export function completed(write: RedoWrite, tables: Pick<ChainReader, 'bucketLeaves'>): NodeWrite {
-  if (write.kind !== 'bucketChange') return write
-  const { bucket, hash, changes } = write
-  return { kind: 'bucket', bucket, hash, leaves: changeLeaves(tables.bucketLeaves(bucket) ?? EMPTY_LEAVES, changes) }
-}
-
 /**
  * The committed writes that the tables lack, in order.
  * @param file the redo file. If the node runs, read it before the transaction of `database` begins: newer tables then have all of it.
@@ -135,8 +116,8 @@ export function redoWrites(
     storageDamaged(folder, `record ${record + 1} of ${REDO_FILE} is damaged`, { file: REDO_FILE, record })
   if (hasGap) throw damaged(contents.length)
   return contents.flatMap((content, record) => {
-    const decoded = decodeCanonical(content, content.length)
-    if (!decoded.ok) throw damaged(record)
-    return decoded.value as RedoWrite[]
+    const writes = decodeRecord(content)
+    if (writes === null) throw damaged(record)
+    return writes
   })
 }

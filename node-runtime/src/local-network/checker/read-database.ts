@@ -10,7 +10,7 @@ import type { Change } from '@baton/shared/core/members/change'
 import { toHex } from '@baton/shared/crypto/bytes'
 import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { Credential } from '@baton/shared/crypto/statement-types'
-import type { RedoWrite } from '../../adapters/sqlite/redo.ts'
+import type { RedoWrite } from '../../adapters/sqlite/redo-record.ts'
 import { readCommitted } from '../read-committed.ts'
 import type { ChainCopy, CopiedBlock, Position } from './evidence.ts'
 
