@@ -65,12 +65,15 @@ export async function withNetwork<Result>(
   }
 }
 
+/** Counts through all loads, because a record belongs to the key that has written it first. */
+let puts = 0
+
 /** An endless supply of independent records. */
 function endlessPuts(valueCharacters: number): Input {
   return {
     count: Number.POSITIVE_INFINITY,
     async *actions(): AsyncGenerator<Action> {
-      for (let number = 0; ; number += 1) yield putNumber(number, valueCharacters)
+      for (;;) yield putNumber(puts++, valueCharacters)
     },
   }
 }

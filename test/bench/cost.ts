@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { residentMB } from '../../node-runtime/src/local-network/resident-memory.ts'
 import { type BenchNetwork, steadyLoad, withNetwork } from './bench-network.ts'
 import { processorMs } from './processor-time.ts'
-import { quantile, round } from './statistics.ts'
+import { median } from './statistics.ts'
 
 /** Medians of the nodes with one role. */
 interface NodeCost {
@@ -76,10 +76,6 @@ function medianCost(costs: readonly NodeCost[]): NodeCost {
     blockMs: of('blockMs'),
     writtenKB: of('writtenKB'),
   }
-}
-
-function median(values: readonly number[]): number {
-  return round(quantile(values, 0.5))
 }
 
 /** NaN on other systems than Linux. */

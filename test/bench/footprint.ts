@@ -3,7 +3,7 @@ import type { DemoNetwork } from '../../node-runtime/src/local-network/network.t
 import { residentMB } from '../../node-runtime/src/local-network/resident-memory.ts'
 import { type BenchOptions, steadyLoad, withNetwork } from './bench-network.ts'
 import { processorMs } from './processor-time.ts'
-import { round } from './statistics.ts'
+import { mean, round } from './statistics.ts'
 
 export interface FootprintFigures {
   readonly idleMB: { readonly mean: number; readonly max: number }
@@ -46,10 +46,6 @@ export function measureFootprint(loadMinutes: number, options: BenchOptions): Pr
 function memory(network: DemoNetwork): { mean: number; max: number } {
   const each = network.nodes.map(({ pid }) => residentMB([pid!]))
   return { mean: mean(each), max: Math.max(...each) }
-}
-
-function mean(values: readonly number[]): number {
-  return round(values.reduce((sum, value) => sum + value, 0) / values.length)
 }
 
 function pause(ms: number): Promise<void> {

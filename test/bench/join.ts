@@ -13,7 +13,7 @@ import { lengthen } from '../support/e2e/longer-chain.ts'
 import { E2eNetwork } from '../support/e2e/network.ts'
 import { costOf, type ProcessCost } from './process-cost.ts'
 import { publishedProgram } from './program.ts'
-import { quantile, round } from './statistics.ts'
+import { mean, quantile, round } from './statistics.ts'
 
 export interface JoinOptions {
   readonly blocks: number
@@ -29,7 +29,7 @@ export interface JoinFigures extends JoinOptions {
   readonly peakMB: number
   /** Median latency of one transaction after the other, before the node joins and meanwhile. */
   readonly latencyMs: { readonly before: number; readonly meanwhile: number }
-  /** Execution of one block with a tenth of the records, and with all. */
+  /** Execution of one block with a tenth of the records, and with all. A mean, because the commits of the tables belong to all blocks. */
   readonly blockMs: { readonly tenth: number; readonly all: number }
 }
 
@@ -78,16 +78,11 @@ export async function measureJoin({ blocks, records }: JoinOptions): Promise<Joi
       electableSeconds,
       peakMB: round(peakMB, 0),
       latencyMs: { before: quantile(before, 0.5), meanwhile: quantile(meanwhile, 0.5) },
-      blockMs: { tenth: meanOf(around(0.1)), all: meanOf(around(1)) },
+      blockMs: { tenth: mean(around(0.1), 2), all: mean(around(1), 2) },
     }
   } finally {
     await network.stop()
   }
-}
-
-/** Not the median: the commits of the tables belong to the cost of all blocks. */
-function meanOf(times: readonly number[]): number {
-  return round(times.reduce((sum, ms) => sum + ms, 0) / times.length, 2)
 }
 
 async function restart(network: E2eNetwork): Promise<JoinFigures['start']> {

@@ -2,6 +2,8 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ClusterId } from '@baton/shared/ids'
 import type { DemoNetwork } from '../../node-runtime/src/local-network/network.ts'
+import { nowMs } from '../../node-runtime/src/local-network/now.ts'
+import { waitFor } from '../../node-runtime/src/local-network/wait.ts'
 import { withNetwork } from './bench-network.ts'
 import { steadyWriter } from './client-outage.ts'
 import { round } from './statistics.ts'
@@ -11,8 +13,8 @@ export type MemberChangeFigures = Record<'admit' | 'promote' | 'leave', number>
 
 const WRITES_PER_SECOND = 50
 const WARM_UP_MS = 5_000
-/** The change has been sent by then, and is not yet in force. */
-const KILL_AFTER_MS = 60
+const LOOK_MS = 2
+const PROVEN_MS_MAX = 30_000
 const DEAD_MS = 3_000
 const LEAVING = 'c4' as ClusterId
 
@@ -37,8 +39,10 @@ export function measureMemberChanges(): Promise<MemberChangeFigures> {
 
 async function losingMaster<Result>(network: DemoNetwork, cluster: string, change: () => Promise<Result>) {
   const { node } = await network.master(cluster)
+  const since = nowMs()
   const lose = async () => {
-    await sleep(KILL_AFTER_MS)
+    // The first node has the proof, so the new members are about to decide their first block.
+    await waitFor('the change', PROVEN_MS_MAX, () => network.timeline.hasChangedMembers(since), LOOK_MS)
     await node.kill()
     await sleep(DEAD_MS)
     await network.restart([node])

@@ -10,8 +10,8 @@ import { clientOutages, MASTER_FAULTS, type MasterFault } from './client-outage.
 import { loadedRate } from './cometbft-rates.ts'
 import { EtcdCluster } from './etcd-cluster.ts'
 import { LOAD_PER_SECOND } from './outage.ts'
-import { round } from './statistics.ts'
-import { measureRate } from './throughput.ts'
+import { median } from './statistics.ts'
+import { measureRate, type RateFigures } from './throughput.ts'
 
 /** Medians. */
 export interface PeersFigures {
@@ -21,8 +21,10 @@ export interface PeersFigures {
    * new master itself, while the writes to etcd go to the living members.
    */
   readonly outageMs: Record<MasterFault, { readonly baton: number; readonly etcd: number }>
-  /** Four members with one node each. Baton verifies a signature of each transaction, and `kvstore` none. */
-  readonly perSecond: { readonly baton: number; readonly cometbft: number }
+  /** Four members with one node each, and Baton also with two. Baton verifies a signature of each transaction, and `kvstore` none. */
+  readonly perSecond: { readonly baton: number; readonly withStandby: number; readonly cometbft: number }
+  /** Of a master under that load. */
+  readonly residentMB: number
 }
 
 const FAULTS_IN_A_TURN = 5
@@ -37,28 +39,25 @@ export async function measurePeers(runs: number): Promise<PeersFigures> {
   const turns = Math.max(1, Math.round(runs / FAULTS_IN_A_TURN))
   const outages = () => ({ baton: [] as number[], etcd: [] as number[] })
   const outage = { kill: outages(), freeze: outages() }
-  const rates = { baton: [] as number[], cometbft: [] as number[] }
+  const rates = { baton: [] as RateFigures[], withStandby: [] as RateFigures[], cometbft: [] as number[] }
   for (let turn = 0; turn < turns; turn++) {
     const baton = await clientOutages(LIKE_ETCD, FAULTS_IN_A_TURN, LOAD_PER_SECOND)
     for (const fault of MASTER_FAULTS) {
       outage[fault].baton.push(...baton[fault].map(({ firstWriteMs }) => firstWriteMs))
       outage[fault].etcd.push(...(await etcdOutages(fault)))
     }
-    rates.baton.push((await measureRate({ nodesPerCluster: 1, injectFsyncMs: 0 })).perSecond)
+    rates.baton.push(await measureRate({ nodesPerCluster: 1, injectFsyncMs: 0 }))
+    rates.withStandby.push(await measureRate({ nodesPerCluster: 2, injectFsyncMs: 0 }))
     rates.cometbft.push(await cometbftRate())
   }
   const medians = ({ baton, etcd }: typeof outage.kill) => ({ baton: median(baton), etcd: median(etcd) })
+  const rateOf = (all: readonly RateFigures[]) => median(all.map(({ perSecond }) => perSecond))
   return {
     turns,
     outageMs: { kill: medians(outage.kill), freeze: medians(outage.freeze) },
-    perSecond: { baton: median(rates.baton), cometbft: median(rates.cometbft) },
+    perSecond: { baton: rateOf(rates.baton), withStandby: rateOf(rates.withStandby), cometbft: median(rates.cometbft) },
+    residentMB: median(rates.baton.map(({ residentMB }) => residentMB)),
   }
-}
-
-/** Of an even number of values, the mean of the two in the middle: neither side gets its better one. */
-function median(values: readonly number[]): number {
-  const sorted = values.toSorted((a, b) => a - b)
-  return round((sorted[(sorted.length - 1) >> 1]! + sorted[sorted.length >> 1]!) / 2)
 }
 
 async function etcdOutages(fault: MasterFault): Promise<readonly number[]> {

@@ -256,7 +256,7 @@ export function provenReadRows({ afterWriteMs, laterMs, blocksPerWrite }: Proven
   ]
 }
 
-export function peersRows({ turns, outageMs, perSecond }: PeersFigures): Row[] {
+export function peersRows({ turns, outageMs, perSecond, residentMB }: PeersFigures): Row[] {
   const rate = round(perSecond.baton / perSecond.cometbft, 2)
   return [
     ...Object.entries(outageMs).flatMap(([fault, { baton, etcd }]) => [
@@ -265,6 +265,11 @@ export function peersRows({ turns, outageMs, perSecond }: PeersFigures): Row[] {
     ]),
     plain('transactions of 4 × 1 nodes, Baton; CometBFT', `${perSecond.baton} /s; ${perSecond.cometbft} /s`),
     amount('… Baton against CometBFT', rate, 'times'),
+    amount('… memory of a master', residentMB, 'MB'),
+    plain(
+      '… Baton with standbys',
+      `${perSecond.withStandby} /s: ${round(perSecond.withStandby / perSecond.baton, 2)} times`,
+    ),
   ]
 }
 

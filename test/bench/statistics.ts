@@ -12,6 +12,16 @@ export function quantile(values: readonly number[], q: number): number {
   return sorted[Math.min(sorted.length - 1, Math.max(0, Math.ceil(q * sorted.length) - 1))] ?? Number.NaN
 }
 
+/** Of an even number of values, the mean of the two in the middle. NaN for an empty list. */
+export function median(values: readonly number[]): number {
+  const sorted = values.toSorted((a, b) => a - b)
+  return round((sorted[(sorted.length - 1) >> 1]! + sorted[sorted.length >> 1]!) / 2)
+}
+
+export function mean(values: readonly number[], digits = 1): number {
+  return round(values.reduce((sum, value) => sum + value, 0) / values.length, digits)
+}
+
 export function summarize(values: readonly number[]): Summary {
   return {
     runs: values.length,

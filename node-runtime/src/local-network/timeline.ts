@@ -8,6 +8,7 @@ import type { LoggedEvent } from './node-process.ts'
 const SUSPICION: ReadonlySet<string> = new Set(['suspected', 'claiming'])
 const GRANT: ReadonlySet<string> = new Set(['granted', 'promoted'])
 const RECOVERED: ReadonlySet<string> = new Set(['recovery-ended'])
+const MEMBERS_CHANGED = 'members-changed'
 const DECIDED = 'decided'
 /** Limit of stored events. `decided` events are not stored, only counted. */
 const EVENTS_KEPT = 10_000
@@ -94,6 +95,11 @@ export class Timeline {
   /** Whether the cluster has had a new master with a higher epoch. */
   isPromotedAbove(cluster: string, epoch: number): boolean {
     return this.promotions(0).some((event) => event.cluster === cluster && (event.epoch ?? 0) > epoch)
+  }
+
+  /** Whether a node has got the proof of a change of the members since then. */
+  hasChangedMembers(sinceMs: number): boolean {
+    return this.#events.some(({ name, atMs }) => name === MEMBERS_CHANGED && atMs >= sinceMs)
   }
 
   /** All switches, in order. */

@@ -42,7 +42,8 @@ export interface Longer {
  * be far behind then.
  */
 export const FAR_AHEAD = 2 * LIMITS.stateAheadMin
-const COMMIT_EVERY = 500
+/** A running node commits its tables about as often. */
+const COMMIT_EVERY_RECORDS = 1_500
 
 /** Returns the last transaction. The network needs version 2 of the ledger rules. */
 export async function lengthen(genesis: Genesis, nodes: readonly NodeFiles[], by: Longer): Promise<SignedTransaction> {
@@ -89,7 +90,7 @@ async function extend(
     const executed = executeBlock(chain, { ...proposal, certificate: encodeCertificate(lastCommit) }, context)
     if (!executed.receipts[0]!.ok) throw new Error(JSON.stringify(executed.receipts[0]))
     store.apply(executed.writes)
-    if (number % COMMIT_EVERY === 0) store.commit()
+    if (number % Math.ceil(COMMIT_EVERY_RECORDS / (records + 2)) === 0) store.commit()
     observe?.(performance.now() - began)
     chain = executed.chain
   }
