@@ -11,7 +11,9 @@ const LINKS_MS_MAX = 30_000
 
 export async function loseRelay(network: DemoNetwork, tell: Tell): Promise<Fault> {
   const before = await allLinked(network, [...network.relays.keys()])
-  const [lost, links] = [...Map.groupBy(before, (relay) => relay)].sort(([, a], [, b]) => b.length - a.length)[0]!
+  const [busiest] = [...Map.groupBy(before, (relay) => relay)].sort(([, a], [, b]) => b.length - a.length)
+  if (busiest === undefined) throw new BatonError('INTERNAL', 'no link needs a relay, so its loss would show nothing')
+  const [lost, links] = busiest
   const others = [...network.relays.keys()].filter((relay) => relay !== lost)
   tell(
     `kill -9 of the relay ${lost}, which carries ${links.length} of the ${before.length} links between members that only dial`,
