@@ -6,11 +6,15 @@ import { rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { generateKeyPair } from '@baton/shared/crypto/keys'
+import { LIMITS } from '@baton/shared/limits'
+import { REDO_WRITES_MAX } from '../../node-runtime/src/adapters/sqlite/redo.ts'
 import type { BatonClient } from '../../node-runtime/src/client/baton-client.ts'
-import { signPut } from '../../node-runtime/src/client/sign.ts'
+import { signActions, signPut } from '../../node-runtime/src/client/sign.ts'
+import { readCommitted } from '../../node-runtime/src/local-network/read-committed.ts'
 import { waitFor } from '../../node-runtime/src/local-network/wait.ts'
 import { lengthen } from '../support/e2e/longer-chain.ts'
 import { E2eNetwork } from '../support/e2e/network.ts'
+import { putNumber } from './bench-network.ts'
 import { costOf, type ProcessCost } from './process-cost.ts'
 import { publishedProgram } from './program.ts'
 import { mean, quantile, round } from './statistics.ts'
@@ -24,6 +28,8 @@ export interface JoinFigures extends JoinOptions {
   readonly megabytes: number
   /** From the start of a killed node to its first answer. */
   readonly start: { readonly seconds: number; readonly residentMB: number }
+  /** The same when the redo file is nearly full. */
+  readonly replay: { readonly seconds: number; readonly writes: number }
   readonly verify: ProcessCost
   readonly electableSeconds: number
   readonly peakMB: number
@@ -36,7 +42,9 @@ export interface JoinFigures extends JoinOptions {
 const FRESH = 'c1-n2'
 const RESTARTED = 'c4-n1'
 const ELECTABLE_MS_MAX = 3_600_000
+const START_MS_MAX = 120_000
 const BEFORE_MS = 10_000
+const RECORDS_AT_ONCE = 200
 
 export async function measureJoin({ blocks, records }: JoinOptions): Promise<JoinFigures> {
   const program = await publishedProgram()
@@ -44,6 +52,7 @@ export async function measureJoin({ blocks, records }: JoinOptions): Promise<Joi
   try {
     const latency = await latencies(network)
     await latency.during(() => sleep(1_000))
+    await network.agreed()
     for (const { files } of network.nodes) await network.node(files.node).kill()
     const times: number[] = []
     const { genesis, nodes } = network.files
@@ -53,7 +62,7 @@ export async function measureJoin({ blocks, records }: JoinOptions): Promise<Joi
       times.slice(Math.floor(blocks * part) - Math.floor(blocks / 50), Math.floor(blocks * part))
     rmSync(join(network.node(FRESH).files.dataFolder, 'node.db'))
     for (const { files } of network.nodes) if (files.node !== FRESH) network.start(files.node)
-    await waitFor('the chain', ELECTABLE_MS_MAX, async () => (await network.status('c1-n1'))?.role === 'master')
+    await waitFor('the chain', START_MS_MAX, async () => (await network.status('c1-n1'))?.role === 'master')
     const before = await latency.during(() => sleep(BEFORE_MS))
     network.start(FRESH)
     const began = performance.now()
@@ -66,7 +75,10 @@ export async function measureJoin({ blocks, records }: JoinOptions): Promise<Joi
       }),
     )
     const electableSeconds = round((performance.now() - began) / 1_000)
+    await network.status(RESTARTED)
     const start = await restart(network)
+    await fillRedoFile(network)
+    const replay = await restart(network)
     for (const node of network.nodes) await node.kill()
     const { dataFolder } = network.node(RESTARTED).files
     return {
@@ -74,6 +86,7 @@ export async function measureJoin({ blocks, records }: JoinOptions): Promise<Joi
       records,
       megabytes: round(statSync(join(dataFolder, 'node.db')).size / 1e6, 0),
       start,
+      replay,
       verify: await costOf(program, 'verify', dataFolder, '--genesis', network.files.genesisFile),
       electableSeconds,
       peakMB: round(peakMB, 0),
@@ -85,16 +98,31 @@ export async function measureJoin({ blocks, records }: JoinOptions): Promise<Joi
   }
 }
 
-async function restart(network: E2eNetwork): Promise<JoinFigures['start']> {
+/** A status commits the tables, and each record is two writes. */
+async function fillRedoFile(network: E2eNetwork): Promise<void> {
+  const client = network.client([RESTARTED])
+  const { network: id, genesis } = await client.status()
+  const signer = { network: id, genesis: genesis!, pair: await generateKeyPair() }
+  const write = async (from: number, count: number) => {
+    const puts = Array.from({ length: count }, (_, at) => putNumber(from + at, 100))
+    await client.submit((await signActions(signer, puts, LIMITS.transactionHeights)).bytes)
+  }
+  await write(0, 1)
+  await network.status(RESTARTED)
+  for (let from = 1; from < 0.4 * REDO_WRITES_MAX; from += RECORDS_AT_ONCE) await write(from, RECORDS_AT_ONCE)
+}
+
+async function restart(network: E2eNetwork): Promise<JoinFigures['start'] & JoinFigures['replay']> {
   await network.node(RESTARTED).kill()
+  const writes = readCommitted(network.node(RESTARTED).files.dataFolder, (_, later) => later.length)
   const began = performance.now()
   network.start(RESTARTED)
   const { residentBytes } = await waitFor(
     'a start',
-    ELECTABLE_MS_MAX,
+    START_MS_MAX,
     async () => (await network.status(RESTARTED)) ?? undefined,
   )
-  return { seconds: round((performance.now() - began) / 1_000), residentMB: round(residentBytes / 1e6, 0) }
+  return { seconds: round((performance.now() - began) / 1_000, 2), residentMB: round(residentBytes / 1e6, 0), writes }
 }
 
 /** Sends one transaction after the other. */

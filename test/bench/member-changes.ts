@@ -15,7 +15,6 @@ const WRITES_PER_SECOND = 50
 const WARM_UP_MS = 5_000
 const LOOK_MS = 2
 const PROVEN_MS_MAX = 30_000
-const DEAD_MS = 3_000
 const LEAVING = 'c4' as ClusterId
 
 export function measureMemberChanges(): Promise<MemberChangeFigures> {
@@ -38,13 +37,13 @@ export function measureMemberChanges(): Promise<MemberChangeFigures> {
 }
 
 async function losingMaster<Result>(network: DemoNetwork, cluster: string, change: () => Promise<Result>) {
-  const { node } = await network.master(cluster)
+  const { node, epoch } = await network.master(cluster)
   const since = nowMs()
   const lose = async () => {
     // The first node has the proof, so the new members are about to decide their first block.
     await waitFor('the change', PROVEN_MS_MAX, () => network.timeline.hasChangedMembers(since), LOOK_MS)
     await node.kill()
-    await sleep(DEAD_MS)
+    await network.promoted([{ cluster, epoch }])
     await network.restart([node])
   }
   const [result] = await Promise.all([change(), lose()])

@@ -274,12 +274,13 @@ export function peersRows({ turns, outageMs, perSecond, residentMB }: PeersFigur
 }
 
 export function joinRows(figures: JoinFigures): Row[] {
-  const { blocks, records, megabytes, start, electableSeconds, peakMB, latencyMs, blockMs, verify } = figures
+  const { blocks, records, megabytes, start, replay, electableSeconds, peakMB, latencyMs, blockMs, verify } = figures
   const times = round(blockMs.all / blockMs.tenth, 2)
   return [
     amount(`${records} records in ${blocks} blocks: database`, megabytes, 'MB'),
     plain('… a block, with a tenth of them and with all', `${blockMs.tenth} ms, ${blockMs.all} ms: ${times} times`),
     plain('… a node starts after kill -9, and then has', `${start.seconds} s, ${start.residentMB} MB`),
+    plain(`… the same with ${replay.writes} writes in its redo file`, `${replay.seconds} s`),
     plain('… a fresh node can be elected after, and has at most', `${electableSeconds} s, ${peakMB} MB`),
     plain('… latency of others, before and meanwhile', `${latencyMs.before} ms, ${latencyMs.meanwhile} ms`),
     plain('… `baton verify`', cost(verify)),
