@@ -113,7 +113,11 @@ export const configSchema = z.strictObject({
       gatherMs: ms(0, 1_000).optional(),
     })
     .optional(),
-  index: z.strictObject({ transactions: z.boolean('must be true or false').optional() }).optional(),
+  index: z
+    .strictObject({
+      transactions: z.literal([true, false, 'on-demand'], 'must be true, false or "on-demand"').optional(),
+    })
+    .optional(),
   history: z.strictObject({ fetch: z.boolean('must be true or false').optional() }).optional(),
   log: z
     .strictObject({
