@@ -1,3 +1,5 @@
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { cloudflareTest } from '@cloudflare/vitest-plugin'
 import { defineConfig } from 'vitest/config'
@@ -12,7 +14,9 @@ const LIBRARIES = ['zod', 'jose', 'cborg', 'hono', 'hono/factory', 'hono/http-ex
 const POLL = { poll: { timeout: 15_000 } }
 
 // `baton submit` remembers paid files there, and those of tests do not belong into the home folder.
-process.env.XDG_STATE_HOME = join(import.meta.dirname, 'node_modules/.cache/state')
+const state = mkdtempSync(join(tmpdir(), 'baton-state-'))
+process.env.XDG_STATE_HOME = state
+process.once('exit', () => rmSync(state, { recursive: true, force: true }))
 
 /** What a test gets from outside: the tools that the checks have installed, and the seed that replaces the named ones. */
 const env = toolEnvironment()
