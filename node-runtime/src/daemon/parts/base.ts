@@ -22,10 +22,13 @@ import { BackgroundWork } from '../status/background-work.ts'
 import { startMetrics } from '../status/node-metrics.ts'
 import { Credentials } from '../verification/credentials.ts'
 
-/** HO4: what is in use of the operator's files. A node that starts again in the same process goes on with it, whatever the files contain by then. */
+/** What a node goes on with when it starts again in the same process. */
 export interface Kept {
+  /** HO4: these two are in use, whatever the operator's files contain by then. */
   identity?: NodeIdentity
   apiTexts?: ApiTexts
+  /** LE20: how far the chain went on while this node took its last state. */
+  missedBlocks?: number
 }
 
 export type Base = Awaited<ReturnType<typeof openBase>>

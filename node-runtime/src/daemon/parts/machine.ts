@@ -86,7 +86,8 @@ export function machinePart(base: Base, needs: MachineNeeds): MachinePart {
     executed: (transactions, ms) => mempool.executed(transactions, ms),
     observe: (event) => {
       countEvent(metrics, event)
-      if (!misleads(event, driver.state)) logEvent(log, event)
+      const isHeldBack = event.kind === 'catching-up' && !fetchesBlocks()
+      if (!isHeldBack && !misleads(event, driver.state)) logEvent(log, event)
       if (event.kind === 'tokenSeen' && event.own.node !== master) {
         master = event.own.node
         metrics.add('baton_switches_total', 1)

@@ -37,7 +37,7 @@ export interface SnapshotNeeds {
 }
 
 export function snapshotPart(base: Base, needs: SnapshotNeeds): SnapshotPart {
-  const { config, log, notices, store, credentials, genesisState, metrics, work } = base
+  const { config, log, notices, store, credentials, genesisState, metrics, work, kept } = base
   const { state, send, linked, slices, restart, commitExecuted: commit } = needs
   const here = { folder: config.dataFolder, state, hash: sha256, log }
   const server = new StateServer({
@@ -59,7 +59,12 @@ export function snapshotPart(base: Base, needs: SnapshotNeeds): SnapshotPart {
     ...asking,
     changes: () => notices.changes(),
     note: (why) => work.note('snapshot', why),
-    taken: restart,
+    store,
+    missed: kept.missedBlocks ?? 0,
+    taken(missed) {
+      kept.missedBlocks = missed
+      restart()
+    },
   })
   const writing = { ...asking, store, commit, hash: sha256, log }
   const history = new HistoryFetcher({ ...writing, note: (why) => work.note('history', why) })

@@ -34,7 +34,7 @@ import { messageOf } from '@baton/shared/errors'
 import type { Height, Jws, NodeId } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import type { Log } from '@baton/shared/ports/log'
-import type { LedgerWrite } from '@baton/shared/ports/node-store'
+import type { ChainReader, LedgerWrite } from '@baton/shared/ports/node-store'
 import type { LinkedPeer } from '@baton/shared/ports/peer-links'
 import { deleteStateFile, StateFile } from '../../adapters/sqlite/state-file.ts'
 import { openHeader } from '../../client/open-header.ts'
@@ -44,10 +44,12 @@ import { type TokenPorts, tokensAfter } from './certified-tokens.ts'
 import { readEntries, readRows } from './page-rows.ts'
 import { Sources } from './sources.ts'
 import type { StateQuestions } from './state-questions.ts'
+import { blocksAStateCosts } from './worth-taking.ts'
 
 export interface StateTakerPorts extends TokenPorts {
   readonly folder: string
   readonly state: () => NodeState
+  readonly store: Pick<ChainReader, 'bucketLeaves'>
   readonly links: () => readonly LinkedPeer[]
   readonly questions: Pick<StateQuestions, 'ask'>
   /** The verified proofs of the changes of the members, by number. */
@@ -56,8 +58,10 @@ export interface StateTakerPorts extends TokenPorts {
   readonly log: Pick<Log, 'info' | 'warn'>
   /** Fewer missing blocks are fetched one by one. Default: LIMITS.stateAheadMin. */
   readonly aheadMin?: number
-  /** The new state is complete: the node starts again with it. */
-  readonly taken: () => void
+  /** What `taken` was told before this start; 0 if it was not called. */
+  readonly missed: number
+  /** The new state is complete, and the chain has made `missed` blocks since its height: the node starts again with it. */
+  readonly taken: (missed: number) => void
 }
 
 const LOOK_MS = 250
@@ -91,7 +95,8 @@ export class StateTaker {
 
   #look(): void {
     if (this.#stopped) return
-    const isFarBehind = this.#lacks() >= this.#aheadMin
+    const beyondMin = this.#lacks() - this.#aheadMin
+    const isFarBehind = beyondMin >= 0 && beyondMin >= this.#cost()
     if (!isFarBehind) this.#ports.note(null)
     const peer = isFarBehind ? this.#sources.next() : undefined
     if (peer === undefined) {
@@ -102,6 +107,11 @@ export class StateTaker {
 
   get #aheadMin(): number {
     return this.#ports.aheadMin ?? LIMITS.stateAheadMin
+  }
+
+  #cost(): number {
+    const { state, store, missed } = this.#ports
+    return blocksAStateCosts(state().chain.tree, store, missed)
   }
 
   /** How many blocks peers say that this node lacks. */
@@ -116,7 +126,7 @@ export class StateTaker {
   }
 
   async #takeFrom(peer: NodeId): Promise<void> {
-    const { log, folder, note, taken } = this.#ports
+    const { log, folder, note, state, taken } = this.#ports
     const began = performance.now()
     this.isTaking = true
     let file: StateFile | null = null
@@ -124,15 +134,17 @@ export class StateTaker {
       const head = await this.#head(peer)
       if (head === null) return void this.#sources.failed(peer, 'it has no state that is worth taking')
       note(null)
+      const { height } = head.parts
+      const taking = `this node takes the state of height ${height} from ${peer}, and fetches no blocks meanwhile`
+      log.info({ event: 'state-taking', peer, height }, taking)
       file = new StateFile(folder)
       const entries = await this.#fill(file, peer, head)
       const seconds = Math.round((performance.now() - began) / 1_000)
-      const { height } = head.parts
       const sentence = `this node has taken the state of height ${height} from ${peer}: ${entries} entries in ${seconds} s`
       log.info({ event: 'state-taken', peer, height, entries, seconds }, sentence)
       file.close()
       file = null
-      if (!this.#stopped) taken()
+      if (!this.#stopped) taken(state().chain.tip.height + this.#lacks() - height)
       this.#stopped = true
     } catch (error) {
       if (this.#stopped) return
@@ -163,7 +175,7 @@ export class StateTaker {
     }
     const [proof, next] = [await openHeader(genesis, head.proof), await openHeader(genesis, head.next)]
     const certified = accepted(checkStateHead(hash, head, proof, next))
-    if (height < state().chain.tip.height + this.#aheadMin / 2) return null
+    if (height < state().chain.tip.height + this.#aheadMin / 2 + this.#cost()) return null
     return { ...certified, tokens: await tokensAfter(this.#ports, null, height, head.proof.credentials) }
   }
 

@@ -30,23 +30,29 @@ export interface Donor {
 
 export type Alter = (page: StatePage, of: PeerMessage) => StatePage
 
-/** The outcome is `taken`, or why not. */
+/** The outcome is `taken`, or why not. `missed` is what the taker has told with it. */
 export async function takeState(donor: Donor, own: string, alter?: Alter) {
   openSqliteStore({ folder: own }).close()
   const outcome: string[] = []
+  let missed: number | null = null
   const link = between(donor, alter)
   const taker = new StateTaker({
     ...link.asking,
     folder: own,
-    state: () => stateOf(genesisChain(sha256, donor.origin), donor),
+    state: () => stateOf(genesisChain(sha256, donor.origin), donor.chain.tip.height),
     changes: () => donor.changes,
     log: { info: () => {}, warn: (_, why) => void outcome.push(String(why)) },
     aheadMin: 2,
-    taken: () => void outcome.push('taken'),
+    store: { bucketLeaves: () => null },
+    missed: 0,
+    taken(blocks) {
+      missed = blocks
+      outcome.push('taken')
+    },
   })
   taker.start()
   try {
-    return { own, outcome: await waitFor('the end', 20_000, () => outcome[0]) }
+    return { own, outcome: await waitFor('the end', 20_000, () => outcome[0]), missed }
   } finally {
     taker.stop()
     await link.stop()
@@ -71,7 +77,7 @@ function between(donor: Donor, alter: Alter = (page) => page) {
   let last: PeerMessage
   const server = new StateServer({
     folder,
-    state: () => stateOf(chain, donor),
+    state: () => stateOf(chain, chain.tip.height),
     store,
     hash: sha256,
     genesisResult: chain.genesisResult,
@@ -99,12 +105,12 @@ function between(donor: Donor, alter: Alter = (page) => page) {
 }
 
 /** What the two sides look at. */
-function stateOf(chain: ChainState, donor: Donor): NodeState {
+export function stateOf(chain: ChainState, peerHeight: number): NodeState {
   return {
     chain,
     guard: { role: { kind: 'following' } },
     election: { view: {}, peers: new Map() },
-    peers: { heights: new Map([[DONOR, donor.chain.tip.height]]) },
+    peers: { heights: new Map([[DONOR, peerHeight]]) },
     log: { catchUp: null },
     results: { verifying: null },
   } as unknown as NodeState

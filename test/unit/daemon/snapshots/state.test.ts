@@ -105,8 +105,8 @@ function decode(page: Uint8Array): unknown {
 }
 
 test('[LE20] the state is taken whole, with the ids of earlier transactions but without their results; then the earlier blocks follow', async () => {
-  const { own, outcome } = await take()
-  expect(outcome).toBe('taken')
+  const { own, outcome, missed } = await take()
+  expect([outcome, missed]).toEqual(['taken', 1])
   adoptStateFile(own)
   const store = openSqliteStore({ folder: own })
   try {

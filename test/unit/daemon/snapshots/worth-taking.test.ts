@@ -1,0 +1,57 @@
+/** When a node asks a peer for its state, and when it executes the blocks that it lacks. */
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { ChainState } from '@baton/shared/core/ledger/chain'
+import { changeState, createStateTree } from '@baton/shared/core/ledger/state/state-tree'
+import { sha256 } from '@baton/shared/crypto/hash-node'
+import { LIMITS } from '@baton/shared/limits'
+import type { LinkedPeer } from '@baton/shared/ports/peer-links'
+import { afterAll, expect, test } from 'vitest'
+import { StateTaker, type StateTakerPorts } from '../../../../node-runtime/src/daemon/snapshots/state-taker.ts'
+import { stateOf } from './donor.ts'
+
+const HEIGHT = 100_000
+const MIN = LIMITS.stateAheadMin
+const folder = mkdtempSync(join(tmpdir(), 'baton-worth-'))
+afterAll(() => rmSync(folder, { recursive: true }))
+
+/** A node with so many entries. Its function says whether it asks for a state. */
+function nodeWith(entries: number): (lacks: number, missed?: number) => boolean {
+  const tree = createStateTree(sha256, 256)
+  const changes = Array.from({ length: entries }, (_, at) => [`r/${at}`, new Uint8Array(1)] as const)
+  const writes = changeState(sha256, tree, changes, { bucketLeaves: () => null })
+  const buckets = new Map(writes.map(({ bucket, leaves }) => [bucket, leaves]))
+  const chain = { tree, tip: { height: HEIGHT } } as ChainState
+  return (lacks, missed = 0) => {
+    const ports: Partial<StateTakerPorts> = {
+      folder,
+      state: () => stateOf(chain, HEIGHT + lacks),
+      store: { bucketLeaves: (bucket) => buckets.get(bucket) ?? null },
+      links: () => [{ node: 'c1-1', protocol: 7 } as LinkedPeer],
+      questions: { ask: () => new Promise(() => {}) },
+      note: () => {},
+      missed,
+    }
+    const taker = new StateTaker(ports as StateTakerPorts)
+    taker.start()
+    taker.stop()
+    return taker.isTaking
+  }
+}
+
+test('[LE20] a node without data takes the state when it lacks 2,000 blocks', () => {
+  const takes = nodeWith(0)
+  expect([takes(MIN - 1), takes(MIN)]).toEqual([false, true])
+})
+
+test('[LE20] a node executes the blocks that the chain has made while it took its state, however many they are', () => {
+  const takes = nodeWith(0)
+  const missed = 3 * MIN
+  expect([missed, missed + MIN - 1, missed + MIN].map((lacks) => takes(lacks, missed))).toEqual([false, false, true])
+})
+
+test('[LE20] the larger its own state, the more blocks a node executes rather than taking another', () => {
+  const takes = nodeWith(500 * LIMITS.stateEntriesPerBlock)
+  expect([takes(MIN + 450), takes(MIN + 550)]).toEqual([false, true])
+})
