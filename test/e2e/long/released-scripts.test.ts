@@ -1,7 +1,7 @@
 /** What a script for a released version does in a new network, with the defaults of this version. */
-import { rmSync, writeFileSync } from 'node:fs'
+import { readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { ENTRY } from '../../../node-runtime/src/program/entry.ts'
 import { baton, commandWithin } from '../../support/e2e/command.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
@@ -10,7 +10,7 @@ import { RELEASES } from '../../support/released/releases.ts'
 
 let network: E2eNetwork
 beforeAll(async () => {
-  network = await E2eNetwork.start({ clusters: [1], preset: 'metro' })
+  network = await E2eNetwork.start({ clusters: [2], preset: 'metro' })
 })
 afterAll(() => network?.stop())
 
@@ -67,3 +67,16 @@ test.each(PROGRAMS)(
     expect(await run('query', 'record', record)).toMatchObject([{ value: { value: 'b', version: 2 } }])
   },
 )
+
+test('[API15] the library of 0.2.0 searches a standby that has not begun its index', async () => {
+  const { folder, files } = network
+  const { apiAddress, dataFolder } = files.nodes[1]!
+  await network.agreed()
+  expect(readdirSync(dataFolder)).not.toContain('index.db')
+  const { library } = await releasedClient(RELEASES.find(({ version }) => version === '0.2.0')!, folder)
+  const client = new library.BatonClient({ urls: [apiAddress] })
+  onTestFinished(() => client.close())
+  const page = await client.transactions({ key: 'receivable/' })
+  expect(page.next).toBeNull()
+  for (const { name } of PROGRAMS) expect(JSON.stringify(page)).toContain(`receivable/${name}`)
+})

@@ -112,12 +112,17 @@ test('[API15] a master begins its index unasked', async () => {
   await expect.poll(() => readdirSync(folder)).toContain('index.db')
 })
 
-test('[API15] an index that was begun on demand answers BUSY, not a part of the matches, until it has reached the tip', async () => {
+test('[API15] an index that was begun on demand answers BUSY, not a part of the matches, until it has reached the tip, also after a restart', async () => {
   ledger.run(...many(3, 'a/'))
   room = { free: 0, size: 1e12 }
   const index = open(ledger, { onDemand: true })
   await expect.poll(() => reach(index) ?? readdirSync(folder)).toContain('index.db')
   expect(() => found(index, { key: 'a/' })).toThrow(/its index has reached height 0 so far/)
+  index.stop()
+  note.mockClear()
+  const restarted = open(ledger, { onDemand: true })
+  await expect.poll(() => note.mock.calls.length).toBeGreaterThan(0)
+  expect(() => found(restarted, { key: 'a/' })).toThrow(/its index has reached height 0 so far/)
 })
 
 /** The node has the blocks from this height on. */

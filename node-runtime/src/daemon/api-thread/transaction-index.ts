@@ -90,12 +90,12 @@ export class TransactionIndex {
   #timer: NodeJS.Timeout | null = null
   /** False after a failure or on a full disk, until the next try. */
   #mayGrow = false
-  /** An index that was begun on demand answers no search before it has reached the tip. */
-  #stage: 'unwanted' | 'begun' | 'kept'
+  /** An index on demand answers no search before it has reached the tip: its file may be half built. */
+  #stage: 'unwanted' | 'begun' | 'kept' = 'kept'
 
   constructor(ports: TransactionIndexPorts) {
     this.#ports = ports
-    this.#stage = ports.onDemand && !hasIndexFile(ports.folder) ? 'unwanted' : 'kept'
+    if (ports.onDemand) this.#stage = hasIndexFile(ports.folder) ? 'begun' : 'unwanted'
   }
 
   start(): void {
