@@ -1,5 +1,5 @@
 /** Who is a member now, as far as a process knows (MB43). A `Trust` without a list is genesis itself. */
-import { type Member, memberIn, nameHolder, newestSet } from '../core/members/member-list.ts'
+import { type Member, memberIn, newestSet } from '../core/members/member-list.ts'
 import type { ClusterId, NodeId } from '../ids.ts'
 import type { Trust } from './authority-keys.ts'
 
@@ -22,15 +22,13 @@ export function whyFormer(known: Known, cluster: ClusterId): string | null {
   return null
 }
 
-/** MB47: one line for people, or null unless the name belongs to another member than `cluster`. */
+/** ID5, MB47: one line for people, or null unless the name on a certificate belongs to another cluster, its `holder`. */
 export function whyForeignName(
-  { members }: Known,
+  holder: ClusterId | null,
   { node, cluster }: { readonly node: NodeId; readonly cluster: ClusterId },
 ): string | null {
-  const holder = members === undefined ? null : nameHolder(members, node)
-  return holder === null || holder === cluster
-    ? null
-    : `${node} is a node of ${holder}, but this certificate is for ${cluster}`
+  if (holder === null || holder === cluster) return null
+  return `${node} is a node of ${holder}, but this certificate is for ${cluster}`
 }
 
 /** Voters and observers. */

@@ -13,34 +13,17 @@ import {
   votersAt,
   votersIn,
 } from '@baton/shared/core/members/member-list'
-import { changeProblem, withChange } from '@baton/shared/core/members/next-set'
+import { changeProblem } from '@baton/shared/core/members/next-set'
 import { areEnough, isAsked, neededFor, signingKeys } from '@baton/shared/core/members/signers'
 import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { ClusterId, Height, NodeId, UnixMs } from '@baton/shared/ids'
+import type { GenesisCluster } from '@baton/shared/genesis'
+import type { ClusterId, NodeId, UnixMs } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import { expect, test } from 'vitest'
 import { CLUSTERS, clusterNamed, FOUNDING, ORIGIN, OWNERS, publicKey } from '../ledger/ledger-network.ts'
+import { ADMIT, after, attempt, C0, eject, NEWCOMER, PROMOTE } from './lists.ts'
 
 const [C1, C2, C3, C4] = CLUSTERS as [ClusterId, ClusterId, ClusterId, ClusterId]
-const NEWCOMER = clusterNamed('c0', publicKey(40))
-const C0 = NEWCOMER.cluster
-const ADMIT = { kind: 'admit', member: NEWCOMER } as const
-const PROMOTE = { kind: 'promote', cluster: C0, nodeKeys: [publicKey(41)] } as const
-const eject = (cluster: ClusterId) => ({ kind: 'remove', cluster, reason: 'ejected' }) as const
-
-function attempt(list: MemberList, what: Change['what'], height: number) {
-  return withChange(sha256, list, { change: nextChange(list, what), height: height as Height, time: 0, signers: [] })
-}
-
-/** Executes change N at height 10 × N. */
-function after(...whats: Change['what'][]): MemberList {
-  return whats.reduce((list, what, at) => {
-    const next = attempt(list, what, 10 * (at + 1))
-    if (!next.ok) throw new Error(next.why)
-    return next.value
-  }, ORIGIN.members)
-}
-
 const problemOf = (list: MemberList, what: Change['what']) => changeProblem(list, nextChange(list, what), 0)
 
 test('[MB1] the list names the voters and the standing of each member at every height', () => {
@@ -95,6 +78,22 @@ test('[MB47] the names in an admission belong to that member until it leaves, an
   expect(problemOf(during, rival(name))).toBe(`bank-1 is a node of ${NEWCOMER.cluster}`)
   expect(problemOf(during, rival('c1-a' as NodeId))).toBe('c1-a is a node of c1')
   expect(problemOf(later, rival(name))).toBeNull()
+})
+
+test('[MB47] the founder and the arbiter nodes of a newcomer count among its names, also where `nodes` leaves them out', () => {
+  const name = 'bank-1' as NodeId
+  const rival = clusterNamed('rival', publicKey(100))
+  const withArbiter = (member: GenesisCluster, node: NodeId, key: number): GenesisCluster => ({
+    ...member,
+    arbiter: { kind: 'majority', members: [{ node, key: publicKey(key) }] },
+  })
+  const taken = `bank-1 is a node of ${NEWCOMER.cluster}`
+  const named = after({ ...ADMIT, nodes: [name] })
+  expect(problemOf(named, { kind: 'admit', member: { ...rival, founder: name } })).toBe(taken)
+  expect(problemOf(named, { kind: 'admit', member: withArbiter(rival, name, 101) })).toBe(taken)
+  const arbitrated = after({ kind: 'admit', member: withArbiter(NEWCOMER, name, 102) })
+  expect(problemOf(arbitrated, { kind: 'admit', member: rival, nodes: [name] })).toBe(taken)
+  expect(nameHolder(after(ADMIT), NEWCOMER.founder)).toBe(NEWCOMER.cluster)
 })
 
 test('[MB2] only a promoted observer becomes a voter, a former member never, and the last voter stays', () => {

@@ -1,6 +1,7 @@
 /** ID5: checks which node is at the other end of a TLS socket. Both sides do this before any upgrade. */
 import type { TLSSocket } from 'node:tls'
 import type { Trust } from '@baton/shared/crypto/authority-keys'
+import { whyForeignName } from '@baton/shared/crypto/standing'
 import type { NodeCertificate } from '@baton/shared/crypto/statement-types'
 import type { ClusterId, NodeId } from '@baton/shared/ids'
 import type { Clock } from '@baton/shared/ports/clock'
@@ -46,11 +47,9 @@ export async function checkSocket(
 export async function admitInbound(socket: TLSSocket, admission: Admission): Promise<PeerCheck> {
   const check = await checkSocket(socket, admission)
   if (!check.ok) return check
-  const { node, cluster } = check.value
-  const known = admission.clusterOf(node)
-  if (known !== undefined && known !== cluster) {
-    return refuse('other-node', `${node} is a node of ${known}, but this certificate is for ${cluster}`, node)
-  }
+  const { node } = check.value
+  const foreign = whyForeignName(admission.clusterOf(node) ?? null, check.value)
+  if (foreign !== null) return refuse('other-node', foreign, node)
   if (node === admission.self) return refuse('own-identity', `it has this node's own certificate (${node})`, node)
   return check
 }

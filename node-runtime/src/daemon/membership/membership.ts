@@ -152,7 +152,7 @@ export class Membership {
     const { cluster, node, key, token } = certificate
     const gone = this.changes.departures.whyNoLinks(cluster)
     if (gone !== null) return { reason: 'former-member', why: gone }
-    const foreign = whyForeignName(this.#notices.trust, certificate)
+    const foreign = whyForeignName(nameHolder(this.#notices.trust.members, node), certificate)
     if (foreign !== null) return { reason: 'other-node', why: foreign }
     const master = this.#ports.state().peers.masterships.get(cluster)
     if (master?.node === node && master.key === key) return null

@@ -93,11 +93,16 @@ export function votersAt(list: MemberList, height: number): readonly ClusterId[]
   return setAt(list, height).voters
 }
 
+/** MB47: the nodes that genesis or an admission names for a member. */
+export function namedNodes({ founder, arbiter }: GenesisCluster, others: readonly NodeId[] = []): readonly NodeId[] {
+  return [founder, ...(arbiter?.members ?? []).map(({ node }) => node), ...others]
+}
+
 /** MB47: the present member whose admission names this node, or null. */
 export function nameHolder(list: MemberList, node: NodeId): ClusterId | null {
   for (const { change } of list.changes) {
     const { what } = change
-    if (what.kind !== 'admit' || !what.nodes?.includes(node)) continue
+    if (what.kind !== 'admit' || !namedNodes(what.member, what.nodes).includes(node)) continue
     if (memberIn(newestSet(list), what.member.cluster)?.standing !== 'former') return what.member.cluster
   }
   return null

@@ -14,6 +14,7 @@ import {
   type MemberSet,
   memberIn,
   memberSet,
+  namedNodes,
   nameHolder,
   newestSet,
   newMember,
@@ -49,7 +50,9 @@ export function changeProblem(list: MemberList, change: Change, time: number): s
   if (change.previous !== set.hash) return `it follows another change ${set.number} than the one that was executed`
   if (expiresAt !== undefined && time > expiresAt) return 'the change has expired'
   if (what.kind === 'policy') return null
-  if (what.kind === 'admit') return newcomerProblem(list, what.member) ?? namesProblem(list, what.nodes ?? [])
+  if (what.kind === 'admit') {
+    return newcomerProblem(list, what.member) ?? namesProblem(list, namedNodes(what.member, what.nodes))
+  }
   const member = memberIn(set, what.cluster)
   if (member === null) return `${what.cluster} is not a member`
   if (member.standing === 'former') return `${what.cluster} is a former member`
@@ -69,7 +72,7 @@ function newcomerProblem(list: MemberList, newcomer: GenesisCluster): string | n
 function namesProblem(list: MemberList, nodes: readonly NodeId[]): string | null {
   const members = newestSet(list).everyone.filter(({ standing }) => standing !== 'former')
   for (const node of nodes) {
-    const holder = nameHolder(list, node) ?? members.find(({ founder }) => founder === node)?.cluster
+    const holder = nameHolder(list, node) ?? members.find((member) => namedNodes(member).includes(node))?.cluster
     if (holder !== undefined) return `${node} is a node of ${holder}`
   }
   return null
