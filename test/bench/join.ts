@@ -24,12 +24,19 @@ export interface JoinOptions {
   readonly records: number
 }
 
+interface Start {
+  readonly seconds: number
+  readonly residentMB: number
+  /** Those in the redo file. */
+  readonly writes: number
+}
+
 export interface JoinFigures extends JoinOptions {
   readonly megabytes: number
   /** From the start of a killed node to its first answer. */
-  readonly start: { readonly seconds: number; readonly residentMB: number }
+  readonly start: Start
   /** The same when the redo file is nearly full. */
-  readonly replay: { readonly seconds: number; readonly writes: number }
+  readonly replay: Start
   readonly verify: ProcessCost
   readonly electableSeconds: number
   readonly peakMB: number
@@ -112,7 +119,7 @@ async function fillRedoFile(network: E2eNetwork): Promise<void> {
   for (let from = 1; from < 0.4 * REDO_WRITES_MAX; from += RECORDS_AT_ONCE) await write(from, RECORDS_AT_ONCE)
 }
 
-async function restart(network: E2eNetwork): Promise<JoinFigures['start'] & JoinFigures['replay']> {
+async function restart(network: E2eNetwork): Promise<Start> {
   await network.node(RESTARTED).kill()
   const writes = readCommitted(network.node(RESTARTED).files.dataFolder, (_, later) => later.length)
   const began = performance.now()

@@ -1,3 +1,4 @@
+import { readArbiterMessage, writeArbiterMessage } from '@baton/shared/protocol/arbiter/messages'
 import { expect, test } from 'vitest'
 import { A, type ArbiterNodes, B, C, foundedNodes, is, pass } from './fixture.ts'
 
@@ -35,7 +36,9 @@ test('[MJ1, RG11] a change that was given up is told when another node decides i
   giveUp(nodes)
   nodes.confirm(C, nodes.known(C))
   for (let letter = nodes.letters.shift(); letter !== undefined; letter = nodes.letters.shift()) {
-    nodes.arrive(structuredClone(letter))
+    const read = readArbiterMessage(writeArbiterMessage(letter.message))
+    if (!read.ok) throw new Error(read.why)
+    nodes.arrive({ ...letter, message: read.value })
   }
   expect(told(nodes).filter((event) => event === 'paused')).toHaveLength(1)
 })

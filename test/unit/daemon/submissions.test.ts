@@ -7,7 +7,7 @@ import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { Hash, Height } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
 import type { PeerMessage } from '@baton/shared/protocol/peer'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { ed25519Verifier } from '../../../node-runtime/src/adapters/verifier/verifier.ts'
 import { signPut } from '../../../node-runtime/src/client/sign.ts'
 import { Mempool } from '../../../node-runtime/src/daemon/transactions/mempool.ts'
@@ -197,4 +197,19 @@ test('[MB21, MB22] an observer repeats the gossip of a transaction that waits, a
   expect(await answer).toContain('this member has left the network')
   expect(mempool.size).toBe(0)
   await expect(submissions.submit(bytes)).rejects.toThrow('c5 is a former member')
+})
+
+test('submissions have a timer only while one is open', async () => {
+  vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
+  onTestFinished(() => void vi.useRealTimers())
+  const { submissions, execute } = submissionsOf(master)
+  const { id, bytes } = await put('timed')
+  expect(vi.getTimerCount()).toBe(0)
+  const answer = submissions.submit(bytes)
+  expect(vi.getTimerCount()).toBe(1)
+  execute(id)
+  submissions.held(1 as Height)
+  await answer
+  vi.advanceTimersToNextTimer()
+  expect(vi.getTimerCount()).toBe(0)
 })
