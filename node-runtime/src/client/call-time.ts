@@ -49,8 +49,8 @@ export class CallTime {
   }
 
   /** For a request beside the call, whose failure is not that of the call. */
-  forOneAttempt(): CallTime {
-    return new CallTime(0, this.leftMs, this.signal)
+  aside(retryForMs = 0): CallTime {
+    return new CallTime(Math.min(retryForMs, this.#retryForMs - this.usedMs), this.leftMs, this.signal)
   }
 
   /** Waits before another attempt. False at once if no time would be left for it. @throws the reason of the signal */

@@ -7,7 +7,6 @@ import { z } from 'zod'
 import { stringify } from '../api/answer.ts'
 import { notProven, readSaid } from './open-header.ts'
 import { saidStateSchema } from './proven-state.ts'
-import { isNotHere } from './retry.ts'
 import { pageSchema, searchPath } from './search.ts'
 
 /** Answers are JSON. Each has the header that certifies its results. */
@@ -30,9 +29,13 @@ export interface AskedNode {
   awaitBlock(): Promise<void>
 }
 
-const REFUSED_SEARCH = ['BAD_REQUEST', 'NOT_FOUND', 'BUSY']
+const REFUSED_SEARCH = ['BAD_REQUEST', 'NOT_FOUND']
+/** Another node may have the index or the blocks. */
+const SEARCH_ELSEWHERE = ['BUSY', 'NOT_HERE']
 /** With these codes, an answer goes without what a search would have added. */
-export const NO_SEARCH = [...REFUSED_SEARCH, 'NOT_HERE', 'UNREACHABLE']
+export const NO_SEARCH = [...REFUSED_SEARCH, ...SEARCH_ELSEWHERE, 'UNREACHABLE']
+/** So long an answer waits for a node that can search. */
+export const SEARCH_RETRY_MS = 2_000
 
 /** An empty block has no results to wait for. */
 const uncertifiedSchema = z.object({
@@ -46,7 +49,8 @@ export function nodeSource({ get, getElsewhere = get, awaitBlock }: AskedNode): 
     try {
       return await get(path)
     } catch (error) {
-      return isNotHere(error) ? getElsewhere(path).catch(nullFor(...NO_SEARCH)) : nullFor(...REFUSED_SEARCH)(error)
+      const isElsewhere = error instanceof BatonError && SEARCH_ELSEWHERE.includes(error.code)
+      return isElsewhere ? getElsewhere(path).catch(nullFor(...NO_SEARCH)) : nullFor(...REFUSED_SEARCH)(error)
     }
   }
 

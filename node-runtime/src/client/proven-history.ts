@@ -43,7 +43,7 @@ export interface ProvenHistory {
   readonly versions: readonly ProvenVersion[]
   /** The transaction that wrote the next older version; null at the end. */
   readonly next: Hash | null
-  /** The last ones that the node finds, newest first; it can leave some out. Null on later pages, and when the node cannot search. */
+  /** The last ones that the node finds, newest first; it can leave some out. Null on later pages, and when no node can search. */
   readonly ownerChanges: readonly OwnerChange[] | null
 }
 

@@ -14,7 +14,7 @@ import type { KnownNetwork } from './known-network.ts'
 import { lacks, notProven, readSaid } from './open-header.ts'
 import { type ProvenTransaction, verifyProof } from './proof.ts'
 import { type Anchor, makeProof, type SavedProof, type Subject } from './proof-file.ts'
-import { nodeSource } from './proof-source.ts'
+import { nodeSource, SEARCH_RETRY_MS } from './proof-source.ts'
 import { type ProvenBlock, verifyBlock, verifyBlocks } from './proven-block.ts'
 import { type ProvenHistory, proveHistory } from './proven-history.ts'
 import { type ProvenAnswer, Prover } from './prover.ts'
@@ -155,7 +155,7 @@ export class ProvenReads {
       const overdue = performance.now() + newestSet(this.#known.trust!.members).policy.heartbeatBlockMs + OVERDUE_MS
       const source = nodeSource({
         get,
-        getElsewhere: (path) => this.#nodes.attempt(time.forOneAttempt(), (other) => other(path)),
+        getElsewhere: (path) => this.#nodes.attempt(time.aside(SEARCH_RETRY_MS), (other) => other(path)),
         async awaitBlock() {
           if (performance.now() > overdue) throw notProven('the block that certifies it is overdue')
           if (!(await time.pause(NEXT_BLOCK_PAUSE_MS))) throw time.failure ?? noNextBlock()
@@ -174,7 +174,7 @@ export class ProvenReads {
     } catch (error) {
       if (!(error instanceof BatonError) || error.code !== 'PROOF_INVALID') throw error
       // Keys or members may have changed since genesis, and this client does not know it yet (ID1, MB6).
-      await this.#learn(time.forOneAttempt()).catch(() => null)
+      await this.#learn(time.aside()).catch(() => null)
       if (this.#known.notices.length === before) throw error
       return verify(trust)
     }

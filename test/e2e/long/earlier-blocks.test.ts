@@ -43,6 +43,7 @@ beforeAll(async () => {
   const { dataFolder, configFile } = network.node(SHORT).files
   rmSync(join(dataFolder, 'node.db'))
   appendFileSync(configFile, LEAVE_OUT)
+  appendFileSync(network.node(FULL).files.configFile, '\n[index]\ntransactions = true\n')
   for (const name of [FULL, STANDBY, SHORT]) network.start(name)
   await vi.waitUntil(() => hasLogged('state-taken'), SLOWLY)
   await network.whole()

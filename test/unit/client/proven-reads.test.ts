@@ -98,6 +98,23 @@ describe('queries', () => {
     })
   })
 
+  test('[API15, API21] a history asks again when a search is answered BUSY, and goes without it when that lasts', async () => {
+    const own = await ownNode()
+    await own.decide(put('v'))
+    await own.decide()
+    await own.indexed()
+    for (const [refusals, ownerChanges] of [
+      [2, []],
+      [Number.POSITIVE_INFINITY, null],
+    ] as const) {
+      let asked = 0
+      own.liar.lie = (path, body) =>
+        path.includes('writers=') && asked++ < refusals ? new BatonError('BUSY', 'its index is being built') : body
+      const history = await own.read((client) => client.provenHistory('k', { retryForMs: 30_000 }))
+      expect(history).toMatchObject({ versions: [{ value: 'v' }], ownerChanges })
+    }
+  })
+
   test('[API21] `verifyAnswer` checks path and value too, and with genesis the kinds that depend on it', async () => {
     const [answer, none] = [await ask('query?path=record/invoice/1'), await ask('query?path=record/none')]
     const { result } = answer

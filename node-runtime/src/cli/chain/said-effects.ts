@@ -6,7 +6,7 @@ import { LIMITS } from '@baton/shared/limits'
 import type { FoundTransaction } from '../../api/node-service.ts'
 import type { BatonClient } from '../../client/baton-client.ts'
 import type { CallOptions } from '../../client/call-time.ts'
-import { NO_SEARCH, nullFor } from '../../client/proof-source.ts'
+import { NO_SEARCH, nullFor, SEARCH_RETRY_MS } from '../../client/proof-source.ts'
 import { type OwnerChange, ownerChangeIn } from '../../client/proven-history.ts'
 import type { PageOptions, TransactionPage } from '../../client/search.ts'
 
@@ -34,7 +34,11 @@ export async function saidEffects(client: BatonClient, said: Said): Promise<Owne
 export async function saidOwnerChanges(client: BatonClient, key: string, height: Height) {
   const found: FoundTransaction[] = []
   for (let before: string | null = String(height + 1); before !== null && found.length < LIMITS.historyVersions; ) {
-    const options: PageOptions & CallOptions = { before, limit: LIMITS.historyVersions - found.length, retryForMs: 0 }
+    const options: PageOptions & CallOptions = {
+      before,
+      limit: LIMITS.historyVersions - found.length,
+      retryForMs: SEARCH_RETRY_MS,
+    }
     const page: TransactionPage | null = await client
       .transactions({ writers: key }, options)
       .catch(nullFor(...NO_SEARCH))
