@@ -59,7 +59,8 @@ async function startOldClients(network: E2eNetwork, owner: KeyPair) {
     const pay = { kind: 'pay', to: ofLibrary.publicKey, amount: 1, asset: ASSET } as const
     const { id, receipt } = await client.execute(payer, [pay, { kind: 'put', key: 'paid', value: `${number}` }])
     expect(receipt).toMatchObject({ ok: true })
-    expect(await client.provenTransaction(id)).toMatchObject({ id, height: receipt.height })
+    // The receipt may come from a master that has executed the block before the one that is asked now.
+    await expect.poll(() => client.provenTransaction(id)).toMatchObject({ id, height: receipt.height })
     await client.provenQuery(balanceOf(ofLibrary))
   })
   const files = repeat(async (number) => {
