@@ -89,8 +89,8 @@ test('[SG5] nothing is promoted before the proof, and the proof is asked for aga
   expect(new Set(changes())).toEqual(new Set(['fence']))
   expect(engine.heldBack()).toContain('fence has failed')
   rmSync(join(folder, 'no-fence'))
-  await expect.poll(() => changes().at(-1)).toBe('promote')
-  expect(engine.heldBack()).toBeNull()
+  await expect.poll(() => engine.heldBack()).toBeNull()
+  expect(changes().at(-1)).toBe('promote')
 })
 
 test('[SG5] a mastership that ends during a promotion ends the command, and the node leaves the chain', async () => {
