@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterEach, describe, expect, test } from 'vitest'
 import { CometbftChain, killEngine } from '../../../node-runtime/src/local-network/cometbft/chain.ts'
+import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
 import { pidIn } from '../../../node-runtime/src/program/pid-file.ts'
 import { commandLine } from '../../../node-runtime/src/program/process-of.ts'
 import { batonWithin } from '../../support/e2e/command.ts'
@@ -164,7 +165,10 @@ test(
     await start({
       prepared() {
         writeFileSync(inHome(NODES[0], 'broken'), '')
-        void chain.allVote('v2').then(() => rmSync(inHome(NODES[0], 'broken')))
+        // The time for the handover counts from the start of the nodes, which comes much later on a busy machine.
+        void waitFor('the daemon of the standby', SOON.timeout, () => daemonOf(NODES[1]) !== null)
+          .then(() => chain.allVote('v2'))
+          .then(() => rmSync(inHome(NODES[0], 'broken')))
       },
     })
     const { name, epoch } = await network.master('c1')
