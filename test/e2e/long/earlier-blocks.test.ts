@@ -43,12 +43,13 @@ beforeAll(async () => {
   const { dataFolder, configFile } = network.node(SHORT).files
   rmSync(join(dataFolder, 'node.db'))
   appendFileSync(configFile, LEAVE_OUT)
-  appendFileSync(network.node(FULL).files.configFile, '\n[index]\ntransactions = true\n')
   for (const name of [FULL, STANDBY, SHORT]) network.start(name)
   await vi.waitUntil(() => hasLogged('state-taken'), SLOWLY)
   await network.whole()
   const { height } = await client.execute(pair, { kind: 'put', key: 'invoice', value: 'paid' })
   await reaches(SHORT, height + 1)
+  // The first search begins the index, and the library asks again until it has all blocks.
+  await network.client([FULL]).transactions({ key: 'invoice' }, { retryForMs: SLOWLY.timeout })
 }, 240_000)
 afterAll(() => network?.stop())
 
