@@ -125,6 +125,16 @@ test('[API15] an index that was begun on demand answers BUSY, not a part of the 
   expect(() => found(restarted, { key: 'a/' })).toThrow(/its index has reached height 0 so far/)
 })
 
+test('[API15] an index that has once reached the tip answers after a restart, also when the disk is too full for it to grow', async () => {
+  ledger.run(signed(ALICE, put('a/1', 'v')))
+  ;(await whole(open(ledger, { onDemand: true }))).stop()
+  ledger.run(signed(ALICE, put('a/2', 'v')))
+  room = { free: 0, size: 1e12 }
+  const restarted = open(ledger, { onDemand: true })
+  await expect.poll(() => reach(restarted)).toBe(1)
+  expect(found(restarted, { key: 'a/' })).toEqual(['1.0'])
+})
+
 /** The node has the blocks from this height on. */
 function beginAt(end: number): void {
   ledger.store.apply([writeHistoryPlace({ next: 1 as Height, changed: 0 as Height, end: end as Height })])

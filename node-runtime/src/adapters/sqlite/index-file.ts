@@ -15,7 +15,7 @@ import { isDamaged } from './storage-error.ts'
 const FILES = { current: 'index.db', next: 'index-next.db' } as const
 export type IndexName = keyof typeof FILES
 /** Raise it when the rows get another meaning: an index of another format is made anew. */
-const FORMAT = 3
+const FORMAT = 4
 const CACHE_KIB = 4_096
 
 /** How far the index reaches. */
@@ -28,6 +28,8 @@ export interface Indexed {
   /** The place at which the last part begins, and the number of transactions in it. */
   readonly part: number
   readonly size: number
+  /** It has once had all blocks of the node. */
+  readonly hasReachedTip: boolean
 }
 
 /** `term` names a sender, an account or a key; `at` is the place of the transaction. */
@@ -60,7 +62,7 @@ export interface IndexFile {
 const TABLES = `
   CREATE TABLE IF NOT EXISTS indexed (
     only INTEGER PRIMARY KEY CHECK (only = 1), first INTEGER NOT NULL, height INTEGER NOT NULL, hash TEXT,
-    part INTEGER NOT NULL, size INTEGER NOT NULL
+    part INTEGER NOT NULL, size INTEGER NOT NULL, has_reached_tip INTEGER NOT NULL
   ) STRICT;
   CREATE TABLE IF NOT EXISTS found (
     part INTEGER NOT NULL, term BLOB NOT NULL, at INTEGER NOT NULL, PRIMARY KEY (part, term, at)
@@ -125,9 +127,11 @@ function openAs(path: string, pagesMax?: number): IndexFile | null {
 }
 
 function fileOver(database: DatabaseSync): IndexFile {
-  const select = database.prepare('SELECT first, height, hash, part, size FROM indexed')
+  const select = database.prepare(
+    'SELECT first, height, hash, part, size, has_reached_tip AS hasReachedTip FROM indexed',
+  )
   const replace = database.prepare(
-    'REPLACE INTO indexed (only, first, height, hash, part, size) VALUES (1, ?, ?, ?, ?, ?)',
+    'REPLACE INTO indexed (only, first, height, hash, part, size, has_reached_tip) VALUES (1, ?, ?, ?, ?, ?, ?)',
   )
   const insert = database.prepare('INSERT OR IGNORE INTO found (part, term, at) VALUES (?, ?, ?)')
   const newest = database.prepare('SELECT max(part) AS part FROM found WHERE part < ?')
@@ -136,14 +140,14 @@ function fileOver(database: DatabaseSync): IndexFile {
   )
   const stored = select.get() as Indexed | undefined
   return {
-    indexed: stored === undefined ? null : { ...stored },
+    indexed: stored === undefined ? null : { ...stored, hasReachedTip: Boolean(stored.hasReachedTip) },
     add(part, rows) {
       if (!database.isTransaction) database.exec('BEGIN IMMEDIATE')
       for (const { term, at } of rows) insert.run(part, term, at)
     },
-    commit({ first, height, hash, part, size }) {
+    commit({ first, height, hash, part, size, hasReachedTip }) {
       if (!database.isTransaction) database.exec('BEGIN IMMEDIATE')
-      replace.run(first, height, hash, part, size)
+      replace.run(first, height, hash, part, size, Number(hasReachedTip))
       database.exec('COMMIT')
     },
     partBefore: (at) => (newest.get(at)?.part ?? null) as number | null,

@@ -51,7 +51,7 @@ export interface TransactionIndexPorts {
   readonly note: NoteObstacle
   /** Gets every error of a read of the chain. */
   readonly failed: (error: unknown) => void
-  /** A node that has no index begins one only when it is master, or is asked to search. */
+  /** A node that has no index begins one only when it is master, or is asked to search. It answers no search from a half-built one. */
   readonly onDemand: boolean
   /** As for `openIndexFile`. */
   readonly pagesMax?: number
@@ -78,6 +78,8 @@ interface Open {
   changedAt: number | null
 }
 
+const EMPTY = { height: 0 as Height, hash: null, part: 0, size: 0, hasReachedTip: false }
+
 class ForeignIndex extends Error {}
 
 export class TransactionIndex {
@@ -90,12 +92,11 @@ export class TransactionIndex {
   #timer: NodeJS.Timeout | null = null
   /** False after a failure or on a full disk, until the next try. */
   #mayGrow = false
-  /** An index on demand answers no search before it has reached the tip: its file may be half built. */
-  #stage: 'unwanted' | 'begun' | 'kept' = 'kept'
+  #isWanted: boolean
 
   constructor(ports: TransactionIndexPorts) {
     this.#ports = ports
-    if (ports.onDemand) this.#stage = hasIndexFile(ports.folder) ? 'begun' : 'unwanted'
+    this.#isWanted = !ports.onDemand || hasIndexFile(ports.folder)
   }
 
   start(): void {
@@ -115,7 +116,7 @@ export class TransactionIndex {
    * @throws BatonError BUSY while the index cannot be used; NOT_HERE when only earlier blocks are left to search
    */
   *find(search: Search, before: Place | null, limit: number, effects = false): LongWork<FoundPlaces> {
-    if (this.#stage === 'unwanted') this.#begin()
+    if (!this.#isWanted) this.#begin()
     for (let slices = 0; slices < LIMITS.indexSearchSlices && this.#mayGrow && this.#grow(); slices++) yield
     const indexed = this.#read((open) => (open.isOfThisChain ? open.indexed.height : (0 as Height)))
     // The index can be older than the state that the node has taken.
@@ -156,7 +157,7 @@ export class TransactionIndex {
 
   #read<T>(query: (open: Open) => T): T {
     try {
-      if (this.#open !== null && this.#stage === 'kept') return query(this.#open)
+      if (this.#open !== null && (this.#open.indexed.hasReachedTip || !this.#ports.onDemand)) return query(this.#open)
     } catch (error) {
       this.#failed(error)
     }
@@ -167,7 +168,7 @@ export class TransactionIndex {
   }
 
   #begin(): void {
-    this.#stage = 'begun'
+    this.#isWanted = true
     if (this.#timer !== null) this.#again(0)
   }
 
@@ -182,7 +183,7 @@ export class TransactionIndex {
     const { isBusy, room, isMaster } = await this.#ports.load()
     if (this.#timer !== timer) return
     this.#mayGrow = room === null || room.free >= Math.min(room.size * LIMITS.indexFreePart, LIMITS.indexFreeBytes)
-    if (this.#stage === 'unwanted') return isMaster ? this.#begin() : this.#again(LIMITS.indexRetryMs)
+    if (!this.#isWanted) return isMaster ? this.#begin() : this.#again(LIMITS.indexRetryMs)
     if (!this.#mayGrow) this.#ports.note('its disk has too little free space')
     // Blocks come first. One slice is made all the same, so that the index never stalls.
     const hasMore = this.#grow()
@@ -197,9 +198,7 @@ export class TransactionIndex {
     try {
       this.#open ??= this.#opened('current')
       if (!this.#mayGrow) return false
-      if (this.#slice(this.#open)) return true
-      this.#stage = 'kept'
-      return this.#fill(this.#open)
+      return this.#slice(this.#open) || this.#fill(this.#open)
     } catch (error) {
       this.#mayGrow = false
       this.#failed(error)
@@ -227,7 +226,7 @@ export class TransactionIndex {
     const { folder, reader, pagesMax } = this.#ports
     const file = openIndexFile(folder, name, pagesMax)
     try {
-      const indexed = file.indexed ?? { first: firstBlock(reader), height: 0 as Height, hash: null, part: 0, size: 0 }
+      const indexed = file.indexed ?? { ...EMPTY, first: firstBlock(reader) }
       return { file, indexed, reading: null, block: null, isOfThisChain: this.#isOfThisChain(indexed), changedAt: null }
     } catch (error) {
       file.close()
@@ -273,7 +272,10 @@ export class TransactionIndex {
     const { first, height, part, size } = open.indexed
     if (open.reading === null) {
       const next = Math.max(first, height + 1) as Height
-      if (next > reader.tip()) return false
+      if (next > reader.tip()) {
+        reachTip(open)
+        return false
+      }
       open.reading = checkStoredBlock(hash, reader, next)
     }
     const step = open.reading.next()
@@ -333,6 +335,13 @@ export class TransactionIndex {
       // It is tried again later.
     }
   }
+}
+
+function reachTip(open: Open): void {
+  if (open.indexed.hasReachedTip) return
+  open.indexed = { ...open.indexed, hasReachedTip: true }
+  // An index without a block stores nothing: its first block is not settled before the node has one.
+  if (open.indexed.height > 0) open.changedAt ??= performance.now()
 }
 
 function closeQuietly({ file, indexed, block, changedAt }: Open): void {
