@@ -78,7 +78,7 @@ const PAGE = {
   limit: orDigits(positive.max(LIMITS.transactionsPerPage)).optional(),
 }
 export const SIGN_OPTIONS = CALL_OPTIONS.extend({ reference: reference.optional() })
-export const PAGE_OPTIONS = CALL_OPTIONS.extend(PAGE)
+export const PAGE_OPTIONS = CALL_OPTIONS.extend({ ...PAGE, minHeight: count.optional() })
 export const STATE_OPTIONS = CALL_OPTIONS.extend({ minHeight: count.optional(), maxAgeMs: duration.optional() })
 export const HISTORY_OPTIONS = STATE_OPTIONS.extend({ from: orNull(transactionId) })
 

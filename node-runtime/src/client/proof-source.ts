@@ -2,12 +2,11 @@
 
 import { BatonError } from '@baton/shared/errors'
 import type { Hash, Height } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
 import { z } from 'zod'
 import { stringify } from '../api/answer.ts'
 import { notProven, readSaid } from './open-header.ts'
 import { saidStateSchema } from './proven-state.ts'
-import { pageSchema, searchPath } from './search.ts'
+import { askPage, lastOwnerChanges, pageSchema } from './search.ts'
 
 /** Answers are JSON. Each has the header that certifies its results. */
 export interface ProofSource {
@@ -19,12 +18,14 @@ export interface ProofSource {
   ownerChanges(key: string, height: Height): Promise<readonly Hash[] | null>
 }
 
+type Work = (get: AskedNode['get']) => Promise<unknown>
+
 /** One node. */
 export interface AskedNode {
   /** @throws BatonError */
   get(path: string): Promise<unknown>
-  /** The same from any node that has it. Missing: `get` has asked them all. */
-  getElsewhere?(path: string): Promise<unknown>
+  /** Does the work with any node that can. Missing: `get` asks them all. */
+  elsewhere?(work: Work): Promise<unknown>
   /** Waits before the node is asked again for the next block. @throws BatonError when that block is overdue */
   awaitBlock(): Promise<void>
 }
@@ -43,14 +44,14 @@ const uncertifiedSchema = z.object({
   transactions: z.array(z.unknown()).min(1).optional(),
 })
 
-export function nodeSource({ get, getElsewhere = get, awaitBlock }: AskedNode): ProofSource {
+export function nodeSource({ get, elsewhere = (work) => work(get), awaitBlock }: AskedNode): ProofSource {
   /** Null when no node can tell: a node of 0.2.0 does not know every search, and a node can lack its index, or rebuild it. */
-  async function searched(path: string): Promise<unknown> {
+  async function searched(work: Work): Promise<unknown> {
     try {
-      return await get(path)
+      return await work(get)
     } catch (error) {
       const isElsewhere = error instanceof BatonError && SEARCH_ELSEWHERE.includes(error.code)
-      return isElsewhere ? getElsewhere(path).catch(nullFor(...NO_SEARCH)) : nullFor(...REFUSED_SEARCH)(error)
+      return isElsewhere ? elsewhere(work).catch(nullFor(...NO_SEARCH)) : nullFor(...REFUSED_SEARCH)(error)
     }
   }
 
@@ -81,17 +82,11 @@ export function nodeSource({ get, getElsewhere = get, awaitBlock }: AskedNode): 
     transaction: (wanted) => certified(`/v1/transactions/${wanted}`),
     block: (height) => certified(`/v1/blocks/${height}`),
     async ownerChanges(key, height) {
-      const search = { writers: key }
-      const ids: Hash[] = []
-      for (let before: string | null = String(height + 1); before !== null && ids.length < LIMITS.historyVersions; ) {
-        const path = searchPath(search, { before, limit: LIMITS.historyVersions - ids.length })
-        const answer = await searched(path)
-        const page: z.infer<typeof pageSchema> | null = answer === null ? null : readSaid(pageSchema, answer)
-        if (page === null || page.indexed < height) return null
-        ids.push(...page.transactions.map(({ id }) => id))
-        before = page.next
-      }
-      return ids
+      const found = await lastOwnerChanges(height, async (options) => {
+        const answer = await searched((one) => askPage(one, { writers: key }, options))
+        return answer === null ? null : readSaid(pageSchema, answer)
+      })
+      return found?.map(({ id }) => id) ?? null
     },
   }
 }

@@ -155,7 +155,7 @@ export class ProvenReads {
       const overdue = performance.now() + newestSet(this.#known.trust!.members).policy.heartbeatBlockMs + OVERDUE_MS
       const source = nodeSource({
         get,
-        getElsewhere: (path) => this.#nodes.attempt(time.aside(SEARCH_RETRY_MS), (other) => other(path)),
+        elsewhere: (search) => this.#nodes.attempt(time.aside(SEARCH_RETRY_MS), search),
         async awaitBlock() {
           if (performance.now() > overdue) throw notProven('the block that certifies it is overdue')
           if (!(await time.pause(NEXT_BLOCK_PAUSE_MS))) throw time.failure ?? noNextBlock()

@@ -5,6 +5,7 @@ import type { AnyTransaction } from '@baton/shared/core/ledger/types'
 import { BatonError } from '@baton/shared/errors'
 import * as id from '@baton/shared/id-schemas'
 import type { Height } from '@baton/shared/ids'
+import { LIMITS } from '@baton/shared/limits'
 import { z } from 'zod'
 import type { FoundTransactions, Place, Search } from '../api/node-service.ts'
 import { height } from './open-header.ts'
@@ -15,6 +16,8 @@ export interface PageOptions {
   readonly before?: string
   /** At most `LIMITS.transactionsPerPage`, which is the default. */
   readonly limit?: number
+  /** A node whose index has not reached this height counts as BUSY. */
+  readonly minHeight?: number
 }
 
 /** Newest first. */
@@ -41,16 +44,49 @@ export const pageSchema = z.object({
   indexed: height,
 })
 
-/** Asks also for the transactions that match only by their effects. A node of 0.2.0 refuses that, and is asked without. */
+const reachSchema = pageSchema.pick({ indexed: true })
+
+/**
+ * Asks also for the transactions that match only by their effects. A node of 0.2.0 refuses that, and is asked without.
+ * @throws BatonError BUSY when the node's index is below `minHeight`
+ */
 export async function askPage(get: (path: string) => Promise<unknown>, search: Search, options: PageOptions) {
   const path = searchPath(search, options)
-  return get(`${path}&effects=true`).catch((error: unknown) => {
+  const page = await get(`${path}&effects=true`).catch((error: unknown) => {
     if (error instanceof BatonError && error.code === 'BAD_REQUEST') return get(path)
     throw error
   })
+  const { minHeight = 0 } = options
+  const indexed = reachSchema.safeParse(page).data?.indexed ?? 0
+  if (indexed >= minHeight) return page
+  throw new BatonError(
+    'BUSY',
+    `the index of the node has reached height ${indexed}, and height ${minHeight} is needed`,
+    {
+      remedy: 'ask another node, or this one again later',
+    },
+  )
 }
 
-export function searchPath(search: Search, { before, limit }: PageOptions): string {
+/**
+ * The last transactions up to this height that gave a record other writers, newest first.
+ * @param ask makes one page of the search for the record's `writers`; null when no node can, and then the result is null too
+ */
+export async function lastOwnerChanges<One>(
+  upTo: Height,
+  ask: (options: PageOptions) => Promise<TransactionPage<One> | null>,
+): Promise<readonly One[] | null> {
+  const found: One[] = []
+  for (let before: string | null = String(upTo + 1); before !== null && found.length < LIMITS.historyVersions; ) {
+    const page = await ask({ before, limit: LIMITS.historyVersions - found.length, minHeight: upTo })
+    if (page === null) return null
+    found.push(...page.transactions)
+    before = page.next
+  }
+  return found
+}
+
+function searchPath(search: Search, { before, limit }: PageOptions): string {
   const given = { ...search, ...(before === undefined ? {} : { before }), ...(limit === undefined ? {} : { limit }) }
   const parameters = Object.entries(given).map(([name, value]) => `${name}=${encodeURIComponent(value)}`)
   return `/v1/transactions?${parameters.join('&')}`

@@ -98,21 +98,39 @@ describe('queries', () => {
     })
   })
 
-  test('[API15, API21] a history asks again when a search is answered BUSY, and goes without it when that lasts', async () => {
+  test.each([
+    ['is answered BUSY', () => new BatonError('BUSY', 'its index is being built')],
+    ['ends below its height', (body: Json) => ({ ...body, indexed: 0 })],
+  ])('[API15, API21] a history asks again when a search %s, and goes without it when that lasts', async (_, unfit) => {
     const own = await ownNode()
     await own.decide(put('v'))
     await own.decide()
     await own.indexed()
-    for (const [refusals, ownerChanges] of [
+    for (const [times, ownerChanges] of [
       [2, []],
       [Number.POSITIVE_INFINITY, null],
     ] as const) {
       let asked = 0
-      own.liar.lie = (path, body) =>
-        path.includes('writers=') && asked++ < refusals ? new BatonError('BUSY', 'its index is being built') : body
+      own.liar.lie = (path, body) => (path.includes('writers=') && asked++ < times ? unfit(body) : body)
       const history = await own.read((client) => client.provenHistory('k', { retryForMs: 30_000 }))
       expect(history).toMatchObject({ versions: [{ value: 'v' }], ownerChanges })
     }
+  })
+
+  test('[API15] a search with `minHeight` takes no page from an index below that height', async () => {
+    const own = await ownNode()
+    await own.decide(put('v'))
+    await own.decide()
+    await own.indexed()
+    await own.read(async (client) => {
+      const { indexed } = await client.transactions({ key: 'k' })
+      for (const search of ['transactions', 'provenTransactions'] as const) {
+        expect((await client[search]({ key: 'k' }, { minHeight: indexed })).transactions).toHaveLength(1)
+        await expect(client[search]({ key: 'k' }, { minHeight: indexed + 1, retryForMs: 0 })).rejects.toThrow(
+          `has reached height ${indexed}, and height ${indexed + 1} is needed`,
+        )
+      }
+    })
   })
 
   test('[API21] `verifyAnswer` checks path and value too, and with genesis the kinds that depend on it', async () => {

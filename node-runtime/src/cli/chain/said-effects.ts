@@ -2,13 +2,10 @@
 import { effectsOf, executedProposals, type Proposals, spelledOut } from '@baton/shared/core/ledger/built-in/effects'
 import type { AnyTransaction, Receipt } from '@baton/shared/core/ledger/types'
 import type { Hash, Height } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
-import type { FoundTransaction } from '../../api/node-service.ts'
 import type { BatonClient } from '../../client/baton-client.ts'
-import type { CallOptions } from '../../client/call-time.ts'
 import { NO_SEARCH, nullFor, SEARCH_RETRY_MS } from '../../client/proof-source.ts'
 import { type OwnerChange, ownerChangeIn } from '../../client/proven-history.ts'
-import type { PageOptions, TransactionPage } from '../../client/search.ts'
+import { lastOwnerChanges } from '../../client/search.ts'
 
 interface Said {
   readonly transaction: AnyTransaction | null
@@ -32,20 +29,10 @@ export async function saidEffects(client: BatonClient, said: Said): Promise<Owne
 }
 
 export async function saidOwnerChanges(client: BatonClient, key: string, height: Height) {
-  const found: FoundTransaction[] = []
-  for (let before: string | null = String(height + 1); before !== null && found.length < LIMITS.historyVersions; ) {
-    const options: PageOptions & CallOptions = {
-      before,
-      limit: LIMITS.historyVersions - found.length,
-      retryForMs: SEARCH_RETRY_MS,
-    }
-    const page: TransactionPage | null = await client
-      .transactions({ writers: key }, options)
-      .catch(nullFor(...NO_SEARCH))
-    if (page === null || page.indexed < height) return null
-    found.push(...page.transactions)
-    before = page.next
-  }
+  const found = await lastOwnerChanges(height, (options) =>
+    client.transactions({ writers: key }, { ...options, retryForMs: SEARCH_RETRY_MS }).catch(nullFor(...NO_SEARCH)),
+  )
+  if (found === null) return null
   const proposals = await saidProposals(client, found)
   return proposals && found.map((one) => ownerChangeIn(one, proposals))
 }
