@@ -117,7 +117,7 @@ export const LIMITS = {
   earlierEntries: 250,
   /** LE20: how many blocks a node without data must lack to take the state from a peer instead of executing them. */
   stateAheadMin: 2_000,
-  /** LE20: taking this many entries lasts about as long as fetching and executing a small block. */
+  /** LE20: an estimate of how many entries a node takes in the time in which it fetches and executes a small block. */
   stateEntriesPerBlock: 100,
   /** A page of the state or of earlier blocks ends after the item that reaches this many bytes. A piece of a large page has as many. */
   statePageBytes: 256 * 1024,

@@ -86,8 +86,7 @@ export function machinePart(base: Base, needs: MachineNeeds): MachinePart {
     executed: (transactions, ms) => mempool.executed(transactions, ms),
     observe: (event) => {
       countEvent(metrics, event)
-      const isHeldBack = event.kind === 'catching-up' && !fetchesBlocks()
-      if (!isHeldBack && !misleads(event, driver.state)) logEvent(log, event)
+      if (!misleads(event, driver.state, fetchesBlocks())) logEvent(log, event)
       if (event.kind === 'tokenSeen' && event.own.node !== master) {
         master = event.own.node
         metrics.add('baton_switches_total', 1)

@@ -12,8 +12,16 @@ const SAMPLE = 16
  * @param missed the blocks that the chain has made while this node took its last state. The next state would leave it as far behind.
  */
 export function blocksAStateCosts(tree: StateTree, reader: Pick<ChainReader, 'bucketLeaves'>, missed: number): number {
+  return Math.max(missed, Math.floor(entriesIn(tree, reader) / LIMITS.stateEntriesPerBlock))
+}
+
+function entriesIn(tree: StateTree, reader: Pick<ChainReader, 'bucketLeaves'>): number {
   let bytes = 0
-  for (let bucket = 0; bucket < SAMPLE; bucket++) bytes += leavesOf(tree, bucket, reader).length
-  const entries = (bytes / LEAF_BYTES / SAMPLE) * tree.buckets
-  return Math.max(missed, Math.floor(entries / LIMITS.stateEntriesPerBlock))
+  try {
+    for (let bucket = 0; bucket < SAMPLE; bucket++) bytes += leavesOf(tree, bucket, reader).length
+  } catch {
+    // A state that cannot be read is not worth keeping. The first block that needs it reports the damage.
+    return 0
+  }
+  return (bytes / LEAF_BYTES / SAMPLE) * tree.buckets
 }

@@ -41,10 +41,13 @@ export function logEvent(log: Log, event: NodeEvent): void {
 }
 
 /**
- * RG2: whether the line of an event would be untrue after a restart. A master that is granted its own next epoch steps down and leads again in one
- * step. Before that, its required set is no sync set, and no node leaves it. @param state after the step
+ * Whether the line of an event would be untrue. RG2: after a restart, a master that is granted its own next epoch steps down and leads again in one
+ * step. Before that, its required set is no sync set, and no node leaves it.
+ * @param state after the step
+ * @param fetchesBlocks false while the node takes the state of a peer (LE20)
  */
-export function misleads({ kind }: NodeEvent, state: NodeState): boolean {
+export function misleads({ kind }: NodeEvent, state: NodeState, fetchesBlocks = true): boolean {
+  if (kind === 'catching-up') return !fetchesBlocks
   if (kind === 'stepped-down') return isLeading(state)
   return (kind === 'guard-leading' || kind === 'guard-suspect') && needsEveryNode(state)
 }

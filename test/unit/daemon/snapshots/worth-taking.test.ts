@@ -17,7 +17,7 @@ const folder = mkdtempSync(join(tmpdir(), 'baton-worth-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
 /** A node with so many entries. Its function says whether it asks for a state. */
-function nodeWith(entries: number): (lacks: number, missed?: number) => boolean {
+function nodeWith(entries: number, store?: StateTakerPorts['store']): (lacks: number, missed?: number) => boolean {
   const tree = createStateTree(sha256, 256)
   const changes = Array.from({ length: entries }, (_, at) => [`r/${at}`, new Uint8Array(1)] as const)
   const writes = changeState(sha256, tree, changes, { bucketLeaves: () => null })
@@ -27,7 +27,7 @@ function nodeWith(entries: number): (lacks: number, missed?: number) => boolean 
     const ports: Partial<StateTakerPorts> = {
       folder,
       state: () => stateOf(chain, HEIGHT + lacks),
-      store: { bucketLeaves: (bucket) => buckets.get(bucket) ?? null },
+      store: store ?? { bucketLeaves: (bucket) => buckets.get(bucket) ?? null },
       links: () => [{ node: 'c1-1', protocol: 7 } as LinkedPeer],
       questions: { ask: () => new Promise(() => {}) },
       note: () => {},
@@ -54,4 +54,13 @@ test('[LE20] a node executes the blocks that the chain has made while it took it
 test('[LE20] the larger its own state, the more blocks a node executes rather than taking another', () => {
   const takes = nodeWith(500 * LIMITS.stateEntriesPerBlock)
   expect([takes(MIN + 450), takes(MIN + 550)]).toEqual([false, true])
+})
+
+test('[LE20] a node that cannot read its own state takes that of a peer', () => {
+  const takes = nodeWith(500 * LIMITS.stateEntriesPerBlock, {
+    bucketLeaves() {
+      throw new Error('database disk image is malformed')
+    },
+  })
+  expect(takes(MIN)).toBe(true)
 })
