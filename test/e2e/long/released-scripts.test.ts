@@ -1,6 +1,7 @@
 /** What a script for a released version does in a new network, with the defaults of this version. */
 import { readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { generateKeyPair } from '@baton/shared/crypto/keys'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { ENTRY } from '../../../node-runtime/src/program/entry.ts'
 import { baton, commandWithin } from '../../support/e2e/command.ts'
@@ -71,12 +72,12 @@ test.each(PROGRAMS)(
 test('[API15] the library of 0.2.0 searches a standby that has not begun its index', async () => {
   const { folder, files } = network
   const { apiAddress, dataFolder } = files.nodes[1]!
+  const master = network.client([files.nodes[0]!.node])
+  const { id } = await master.execute(await generateKeyPair(), [{ kind: 'put', key: 'searched/1', value: '' }])
   await network.agreed()
   expect(readdirSync(dataFolder)).not.toContain('index.db')
   const { library } = await releasedClient(RELEASES.find(({ version }) => version === '0.2.0')!, folder)
   const client = new library.BatonClient({ urls: [apiAddress] })
   onTestFinished(() => client.close())
-  const page = await client.transactions({ key: 'receivable/' })
-  expect(page.next).toBeNull()
-  for (const { name } of PROGRAMS) expect(JSON.stringify(page)).toContain(`receivable/${name}`)
+  expect(await client.transactions({ key: 'searched/' })).toMatchObject({ transactions: [{ id }], next: null })
 })

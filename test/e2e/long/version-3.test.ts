@@ -43,6 +43,10 @@ function repeat(step: (number: number) => Promise<void>) {
   }
 }
 
+function notYet(error: { readonly code?: string }): undefined {
+  if (error.code !== 'NOT_FOUND') throw error
+}
+
 /** The library and `baton submit` of 0.2.0, each paying an account of its own. */
 async function startOldClients(network: E2eNetwork, owner: KeyPair) {
   const { library, command } = await releasedClient(RELEASE, network.folder)
@@ -60,7 +64,8 @@ async function startOldClients(network: E2eNetwork, owner: KeyPair) {
     const { id, receipt } = await client.execute(payer, [pay, { kind: 'put', key: 'paid', value: `${number}` }])
     expect(receipt).toMatchObject({ ok: true })
     // The receipt may come from a master that has executed the block before the one that is asked now.
-    await expect.poll(() => client.provenTransaction(id)).toMatchObject({ id, height: receipt.height })
+    const proven = () => client.provenTransaction(id).catch(notYet)
+    expect(await waitFor(`the proof of ${id}`, 15_000, proven)).toMatchObject({ id, height: receipt.height })
     await client.provenQuery(balanceOf(ofLibrary))
   })
   const files = repeat(async (number) => {
