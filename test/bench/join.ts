@@ -42,7 +42,7 @@ export interface JoinFigures extends JoinOptions {
   readonly peakMB: number
   /** Median latency of one transaction after the other, before the node joins and meanwhile. */
   readonly latencyMs: { readonly before: number; readonly meanwhile: number }
-  /** Execution of one block with a tenth of the records, and with all. A mean, because the commits of the tables belong to all blocks. */
+  /** Processor time of one block with a tenth of the records, and with all. A mean, because the commits of the tables belong to all blocks. */
   readonly blockMs: { readonly tenth: number; readonly all: number }
 }
 

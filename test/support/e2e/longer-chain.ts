@@ -33,7 +33,7 @@ export interface Longer {
   readonly records: number
   /** Further transactions of the last block. */
   readonly more?: readonly SignedTransaction[]
-  /** Is told how long each block took to execute and store. */
+  /** Is told the processor time that each block took to execute and store. */
   readonly executed?: (ms: number) => void
 }
 
@@ -86,12 +86,13 @@ async function extend(
     const input = { proposer: proposer!, time: chain.tip.time + 50, transactions, masterships: [], lastCommit }
     const proposal = buildProposal(chain, input, context)
     lastCommit = await certified(genesis, proposal.block, chain, signers)
-    const began = performance.now()
+    const began = process.cpuUsage()
     const executed = executeBlock(chain, { ...proposal, certificate: encodeCertificate(lastCommit) }, context)
     if (!executed.receipts[0]!.ok) throw new Error(JSON.stringify(executed.receipts[0]))
     store.apply(executed.writes)
     if (number % Math.ceil(COMMIT_EVERY_RECORDS / (records + 2)) === 0) store.commit()
-    observe?.(performance.now() - began)
+    const { user, system } = process.cpuUsage(began)
+    observe?.((user + system) / 1_000)
     chain = executed.chain
   }
   store.commit()
