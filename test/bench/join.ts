@@ -108,11 +108,11 @@ export async function measureJoin({ blocks, records }: JoinOptions): Promise<Joi
 /** A status commits the tables, and each record is two writes. */
 async function fillRedoFile(network: E2eNetwork): Promise<void> {
   const client = network.client([RESTARTED])
-  const { network: id, genesis } = await client.status()
+  const { network: id, genesis, height } = await client.status()
   const signer = { network: id, genesis: genesis!, pair: await generateKeyPair() }
   const write = async (from: number, count: number) => {
     const puts = Array.from({ length: count }, (_, at) => putNumber(from + at, 100))
-    await client.submit((await signActions(signer, puts, LIMITS.transactionHeights)).bytes)
+    await client.submit((await signActions(signer, puts, height + LIMITS.transactionHeights)).bytes)
   }
   await write(0, 1)
   await network.status(RESTARTED)
