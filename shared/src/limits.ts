@@ -131,10 +131,11 @@ export const LIMITS = {
   scanRestMs: 10_000 as Ms,
   /** Damaged blocks that wait to be fetched again. */
   damagedBlocks: 1_024,
-  /** Heights whose state a node keeps readable for others: how many, how long after the last page, and how long at most. */
+  /** Heights whose state a node keeps readable for others: how many, how long after the last page, how long at most, and how much longer for each MB. */
   stateViews: 2,
   stateIdleMs: 30_000 as Ms,
   stateViewMs: 1_800_000 as Ms,
+  stateMegabyteMs: 10_000 as Ms,
   /** LM4: the copy of a state is given up when the journal is longer than this, and the next one begins after a pause. */
   stateJournalBytes: 128 * 1024 * 1024,
   statePauseMs: 60_000 as Ms,

@@ -1,4 +1,5 @@
 /** The state of one height, as it was committed, while the node goes on executing blocks. A thread copies it, and reads the pages (LM4). */
+import { statSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Worker } from 'node:worker_threads'
@@ -28,7 +29,8 @@ export class StateView {
   readonly #worker: Worker
   readonly #calls: CopyCalls
   readonly #idle = setTimeout(() => this.close(), LIMITS.stateIdleMs).unref()
-  readonly #old = setTimeout(() => this.close(), LIMITS.stateViewMs).unref()
+  readonly #began = performance.now()
+  readonly #file: string
   /** Of the calls that the thread has not answered. */
   readonly #waiting = new Set<(result: null) => void>()
   #isOpen = true
@@ -36,6 +38,7 @@ export class StateView {
 
   constructor(openedFor: NodeId, settings: Omit<CopySettings, 'ranges'>) {
     this.openedFor = openedFor
+    this.#file = settings.file
     const workerData: CopySettings = { ...settings, ranges: STATE_RANGES }
     this.#worker = new Worker(THREAD_FILE, { name: 'state-copy', workerData })
     this.#calls = connectThreads<CopyCalls>(this.#worker, {})
@@ -56,9 +59,11 @@ export class StateView {
     return this.#isOpen
   }
 
-  /** Keeps the view open for another while. */
+  /** Keeps the view open for another while, until a slow link could have carried all of it: no peer keeps a copy for good. */
   use(): void {
-    if (this.#isOpen) this.#idle.refresh()
+    const megabytes = (statSync(this.#file, { throwIfNoEntry: false })?.size ?? 0) / 1e6
+    const lifeMs = LIMITS.stateViewMs + megabytes * LIMITS.stateMegabyteMs
+    if (this.#isOpen && performance.now() - this.#began < lifeMs) this.#idle.refresh()
   }
 
   /** Null when the view has closed. */
@@ -76,7 +81,6 @@ export class StateView {
     this.#isOpen = false
     this.#failure = failure
     clearTimeout(this.#idle)
-    clearTimeout(this.#old)
     for (const answer of this.#waiting) answer(null)
     void this.#worker.terminate()
   }

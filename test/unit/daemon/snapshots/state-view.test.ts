@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Hash, Height, NodeId } from '@baton/shared/ids'
 import { LIMITS } from '@baton/shared/limits'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { JOURNAL_BYTES } from '../../../../node-runtime/src/adapters/sqlite/checkpoints.ts'
 import { openSqliteStore } from '../../../../node-runtime/src/adapters/sqlite-store.ts'
 import { readEntries } from '../../../../node-runtime/src/daemon/snapshots/page-rows.ts'
@@ -14,11 +14,12 @@ import { waitFor } from '../../../../node-runtime/src/local-network/wait.ts'
 /** On both sides of the keys that are not part of the state, and more than one step of the copy. */
 const KEYS = ['r/', 'z/'].flatMap((prefix) => Array.from({ length: 1_500 }, (_, at) => `${prefix}${1_000 + at}`))
 
-function viewOf(journalBytesMax: number) {
+function viewOf(journalBytesMax: number, valueBytes = 1_000) {
   const folder = mkdtempSync(join(tmpdir(), 'baton-view-'))
   const store = openSqliteStore({ folder })
   const write = (byte: number) => {
-    store.apply([...KEYS, 'sys/own'].map((key) => ({ kind: 'state', key, value: new Uint8Array(1_000).fill(byte) })))
+    const value = new Uint8Array(valueBytes).fill(byte)
+    store.apply([...KEYS, 'sys/own'].map((key) => ({ kind: 'state', key, value })))
     store.commit()
   }
   const [hash, bytes] = ['00' as Hash, new Uint8Array(1)]
@@ -59,4 +60,19 @@ test('[LM4] a copy is given up and deleted when the journal is too long', async 
   const { view, file } = viewOf(1_000)
   expect((await view.closed)?.message).toContain('the journal of the database has grown too long')
   expect([view.isOpen, existsSync(file)]).toEqual([false, false])
+})
+
+test('[LM4] a view that is in use lasts 30 minutes and ten seconds for each megabyte, and then ends', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] })
+  onTestFinished(() => void vi.useRealTimers())
+  const { view, file } = viewOf(LIMITS.stateJournalBytes, 4_000)
+  await view.opened
+  while (view.isOpen && statSync(file).size < 12e6) await view.page('hashes', '-1')
+  let seconds = 0
+  for (; view.isOpen && seconds < 3_600; seconds++) {
+    view.use()
+    vi.advanceTimersByTime(1_000)
+  }
+  expect(seconds).toBeGreaterThanOrEqual(1_800 + 120)
+  expect(seconds).toBeLessThan(1_800 + 130 + LIMITS.stateIdleMs / 1_000)
 })
