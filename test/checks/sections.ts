@@ -74,8 +74,9 @@ export function fullParts(seed: number): readonly Section[] {
     {
       name: 'engines',
       needs: [...versions, 'etcd', 'curl', 'jq'],
-      files: without(long('*cometbft*', 'engines', 'exec-engine', 'scripts'), [...landing, ...hangs, ...votes]),
+      files: long('engines', 'exec-engine', 'scripts'),
     },
+    { name: 'validators', needs: versions, files: without(long('*cometbft*'), [...landing, ...hangs, ...votes]) },
     { name: 'hangs', needs: versions, files: hangs },
     { name: 'votes', needs: versions, files: votes },
     {
