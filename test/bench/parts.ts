@@ -12,6 +12,7 @@ import { measureGrowth } from './growth.ts'
 import { type JoinOptions, measureJoin } from './join.ts'
 import type { Machine } from './machine.ts'
 import { measureMemberChanges } from './member-changes.ts'
+import { measureNarrowLinks } from './narrow-link.ts'
 import { measureOutage, type OutageKind } from './outage.ts'
 import { measurePeers } from './peers.ts'
 import { measurePressure } from './pressure.ts'
@@ -104,6 +105,7 @@ export const FOREIGN: Readonly<Record<string, Part>> = {
     ({ faultMinutes, faultPreset }) => measureCometbftFaults(faultMinutes, faultPreset),
     rows.cometbftFaultRows,
   ),
+  'narrow-link': part(measureNarrowLinks, (all) => all.flatMap(rows.narrowLinkRows)),
   peers: part(({ runs }) => measurePeers(runs), rows.peersRows),
 }
 

@@ -13,6 +13,7 @@ import type { JoinFigures } from './join.ts'
 import type { Machine } from './machine.ts'
 import type { MemberChangeFigures } from './member-changes.ts'
 import { ALERT_MS_MAX, isSilent, STRETCH_BLOCKS } from './missed-stretches.ts'
+import type { NarrowLinkFigures } from './narrow-link.ts'
 import type { OutageFigures } from './outage.ts'
 import type { PeersFigures } from './peers.ts'
 import type { PressureFigures } from './pressure.ts'
@@ -245,6 +246,15 @@ export function relayRows({ direct, relayed }: RelayFigures): Row[] {
     plain('… median wait of a write', `${direct.waitMs.median} ms, ${relayed.waitMs.median} ms`),
     plain('… p99', `${direct.waitMs.p99} ms, ${relayed.waitMs.p99} ms`),
     plain('… processor time of the relay', `${relayed.relayPercent} % of a core`),
+  ]
+}
+
+export function narrowLinkRows(figures: NarrowLinkFigures): Row[] {
+  return [
+    plain(`${figures.megabits} Mbit/s between the sites: a burst takes`, `${figures.burstSeconds} s`),
+    plain('… longest wait of a small write', `${figures.longestWaitSeconds} s`),
+    plain('… bytes between the sites', `${figures.megabytes} MB`),
+    plain('… switches, and failed writes or processes', `${figures.switches}, ${figures.problems}`),
   ]
 }
 

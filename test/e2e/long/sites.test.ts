@@ -1,18 +1,15 @@
 /** Real processes in network namespaces, with faults of packets. `test/support/sites/faults.ts` has the table. */
-import { execFile, spawnSync } from 'node:child_process'
+import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { promisify } from 'node:util'
 import { beforeAll, expect, test } from 'vitest'
 import { missingPrograms } from '../../checks/tools.ts'
 import { FAULTS } from '../../support/sites/faults.ts'
 import { FIREWALL_FAULTS } from '../../support/sites/firewall-faults.ts'
+import { ALONE, runAlone } from '../../support/sites/run-alone.ts'
 
 const RUN = join(import.meta.dirname, '../../support/sites/run.ts')
-/** A run has no way out of its own network, and none of its processes outlives it. */
-const ALONE = ['--net', '--pid', '--mount-proc', '--kill-child']
-const RUN_MS_MAX = 230_000
 
 beforeAll(() => {
   const missing = [...missingPrograms('iproute2'), ...missingPrograms('socat')]
@@ -37,14 +34,8 @@ test.each(Object.keys(FIREWALL_FAULTS))(
 
 async function run(fault: string): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), 'baton-sites-'))
-  const env = { PATH: process.env.PATH, HOME: process.env.HOME }
   // A failed run keeps its folder with the logs. The error names it.
-  const { stdout } = await promisify(execFile)('unshare', [...ALONE, process.execPath, RUN, fault, folder], {
-    env,
-    timeout: RUN_MS_MAX,
-    killSignal: 'SIGKILL',
-  })
-  const lines = stdout.trim().split('\n')
+  const lines = await runAlone(RUN, fault, folder)
   const outcome = JSON.parse(lines.pop()!)
   expect(outcome, folder).toMatchObject({ verdict: 'true', findings: [], problems: [] })
   console.log([`${fault}: ${outcome.acknowledged} writes`, ...lines, `whole after ${outcome.wholeMs} ms`].join(', '))

@@ -8,7 +8,7 @@ import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
 import type { SitesNetwork } from './network.ts'
 import type { Way } from './places.ts'
 
-const BETWEEN_SITES: readonly Way[] = ['xy', 'yx']
+export const BETWEEN_SITES: readonly Way[] = ['xy', 'yx']
 const OUT_OF_X: readonly Way[] = ['xy', 'xz']
 const INTO_X: readonly Way[] = ['yx', 'zx']
 const AROUND_X = [...OUT_OF_X, ...INTO_X]
@@ -16,7 +16,7 @@ const AROUND_X = [...OUT_OF_X, ...INTO_X]
 const LONG_MS = 28_000
 const UP_MS = 1_000
 /** Each record must cross the link for two masters and four standbys. */
-const BURST = { records: 20, bytes: 30_000, receivers: 6 } as const
+export const BURST = { records: 20, bytes: 30_000, receivers: 6 } as const
 const FAILOVER_MS_MAX = 20_000
 
 export const FAULTS: Readonly<Record<string, (network: SitesNetwork) => Promise<void>>> = {
