@@ -62,6 +62,18 @@ test('[GU5 GU6] a follower that needs compacted entries is told to fetch blocks 
   expect(bench.take(C, 'catchUp')).toHaveLength(1)
 })
 
+test('[GU5] a follower that lacks compacted entries reports this of itself, not of its master', () => {
+  const bench = led()
+  bench.passes = (_, to) => to !== C
+  bench.append(A, 20)
+  bench.pump()
+  compact(bench, A, 15)
+  const message = { t: 'behind', token: token(1), base: bench.state(A).base, height: 0 } as const
+  expect(bench.step(C, { kind: 'message', from: A, message }).events).toEqual([
+    { kind: 'guard-needs-blocks', peer: A, last: 15 },
+  ])
+})
+
 test('[GU5] a node whose log ends below the base continues from the base when it has the blocks', () => {
   const bench = led()
   bench.unlink(A, C)

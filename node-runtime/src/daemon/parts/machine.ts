@@ -11,7 +11,7 @@ import { rulesEnd } from '../host/known-rules.ts'
 import { underThisKey } from '../host/under-this-key.ts'
 import { Outbox, type OutboxPorts } from '../outbox.ts'
 import { tellRejected } from '../peers/rejected-inputs.ts'
-import { logEvent, misleads } from '../status/event-log.ts'
+import { eventLog, misleads } from '../status/event-log.ts'
 import { countEvent } from '../status/node-metrics.ts'
 import type { Base } from './base.ts'
 import type { ControlPart } from './control.ts'
@@ -71,6 +71,7 @@ export function machinePart(base: Base, needs: MachineNeeds): MachinePart {
   })
   const stored = underThisKey(store.load(), identity)
   let master = stored.own?.node
+  const logEvent = eventLog(log, clock.now)
   const driver: Driver = new Driver(openNode(core, stored, chain, sha256, clock.now()), {
     now: clock.now,
     hash: sha256,
@@ -86,7 +87,7 @@ export function machinePart(base: Base, needs: MachineNeeds): MachinePart {
     executed: (transactions, ms) => mempool.executed(transactions, ms),
     observe: (event) => {
       countEvent(metrics, event)
-      if (!misleads(event, driver.state, fetchesBlocks())) logEvent(log, event)
+      if (!misleads(event, driver.state, fetchesBlocks())) logEvent(event)
       if (event.kind === 'tokenSeen' && event.own.node !== master) {
         master = event.own.node
         metrics.add('baton_switches_total', 1)

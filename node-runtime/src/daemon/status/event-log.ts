@@ -5,7 +5,9 @@ import type { ElectionEvent } from '@baton/shared/core/election/outputs'
 import type { Standing } from '@baton/shared/core/members/member-list'
 import type { NodeEvent } from '@baton/shared/core/node/io'
 import { isLeading, type NodeState } from '@baton/shared/core/node/state'
-import { formatToken, type NodeId } from '@baton/shared/ids'
+import { EventBudget } from '@baton/shared/event-budget'
+import { formatToken, type Ms, type NodeId } from '@baton/shared/ids'
+import type { Clock } from '@baton/shared/ports/clock'
 import type { Log } from '@baton/shared/ports/log'
 import { needsEveryNode } from './wait.ts'
 
@@ -35,9 +37,17 @@ const STANDINGS: Readonly<Record<Standing, string>> = {
   former: 'this cluster is a former member: it gets no further blocks, and keeps those that it has',
 }
 
-export function logEvent(log: Log, event: NodeEvent): void {
-  const { level, name, fields, sentence } = describe(event)
-  log[level]({ event: name, ...fields }, sentence)
+/** A follower that is behind asks its master again and again, also while it takes a state. Each of the two says so once a minute. */
+export function eventLog(log: Log, now: Clock['now']): (event: NodeEvent) => void {
+  const behind = new EventBudget<NodeId>({ told: 1, windowMs: 60_000 as Ms, sources: Number.POSITIVE_INFINITY })
+  return (event) => {
+    if (event.kind === 'guard-behind' || event.kind === 'guard-needs-blocks') {
+      behind.settle(now())
+      if (!behind.spend(event.peer, now())) return
+    }
+    const { level, name, fields, sentence } = describe(event)
+    log[level]({ event: name, ...fields }, sentence)
+  }
 }
 
 /**
@@ -235,7 +245,14 @@ export function describe(event: NodeEvent): Line {
         'info',
         'follower-behind',
         { peer: event.peer, index: event.last },
-        `${event.peer} is behind: the log from index ${event.last} was compacted, so it needs blocks first`,
+        `${event.peer} is behind: the log up to index ${event.last} was compacted, so it needs blocks first`,
+      )
+    case 'guard-needs-blocks':
+      return line(
+        'info',
+        'behind-master',
+        { peer: event.peer, index: event.last },
+        `this node needs blocks first: its master ${event.peer} has compacted the log up to index ${event.last}`,
       )
     case 'guard-suspect':
       return line(

@@ -4,7 +4,7 @@ import { LIMITS } from '../../limits.ts'
 import type { LogBase } from '../../ports/node-store.ts'
 import { reject, stepOf, unchanged } from '../step.ts'
 import { compactTo, isHere, positionAt } from './log.ts'
-import type { GuardContext, GuardSend, GuardStep, MutableGuardStep } from './machine-types.ts'
+import type { GuardContext, GuardStep, MutableGuardStep } from './machine-types.ts'
 import { mergeEntries } from './merge.ts'
 import type { GuardState } from './state.ts'
 import type { Append, Attach, Behind, ShowLog } from './types.ts'
@@ -135,12 +135,12 @@ export function receiveBehind(state: GuardState, from: NodeId, message: Behind, 
   if (!sameToken(message.token, state.token) || state.role.kind !== 'following' || state.role.master !== from) {
     return unchanged(state, { code: 'PEER_UNEXPECTED', why: `${from} is not this node's master` })
   }
-  const send: GuardSend = { kind: 'catchUp', base: message.base, height: message.height as never, master: from }
-  const step: MutableGuardStep = isHere(state, context.log, message.base)
-    ? continueFrom(state, message.base, context)
-    : stepOf(state, { send: [send] })
-  step.events.push({ kind: 'guard-behind', peer: from, last: state.last.index })
-  return step
+  const { base, height } = message
+  if (isHere(state, context.log, base)) return continueFrom(state, base, context)
+  return stepOf(state, {
+    send: [{ kind: 'catchUp', base, height: height as never, master: from }],
+    events: [{ kind: 'guard-needs-blocks', peer: from, last: base.index }],
+  })
 }
 
 /**

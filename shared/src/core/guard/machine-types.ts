@@ -60,7 +60,8 @@ export type GuardSend =
 export type GuardEvent =
   | { readonly kind: 'guard-leading'; readonly token: Token; readonly syncSet: readonly NodeId[] }
   | { readonly kind: 'guard-attached'; readonly peer: NodeId; readonly at: LogIndex }
-  | { readonly kind: 'guard-behind'; readonly peer: NodeId; readonly last: LogIndex }
+  /** GU5, on the master and on the follower: the master's log has no entries up to `last` any more, and the follower lacks some of them. */
+  | { readonly kind: 'guard-behind' | 'guard-needs-blocks'; readonly peer: NodeId; readonly last: LogIndex }
   | { readonly kind: 'guard-suspect'; readonly peer: NodeId; readonly why: string }
   | { readonly kind: 'guard-adding'; readonly peer: NodeId }
   | { readonly kind: 'guard-sync-set'; readonly syncSet: readonly NodeId[]; readonly version: Version }
