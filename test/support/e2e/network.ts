@@ -139,7 +139,10 @@ export class E2eNetwork {
         network.#watchdog.start()
         await Promise.all([network.startAuthority(), fillCompileCache(join(folder, 'compile-cache'))])
         for (const name of network.#nodes.keys()) network.start(name, environmentOf?.(name))
-        await network.whole(START_MS_MAX)
+        await network.whole(START_MS_MAX).catch((cause) => {
+          const logs = network.nodes.map(({ files }) => network.#logEnd(files.node))
+          throw new Error(['the network did not start', ...logs].join('\n'), { cause })
+        })
         return network
       } catch (error) {
         await network.stop()
@@ -321,7 +324,11 @@ export class E2eNetwork {
 
   #failure(name: string): Error {
     const why = this.#endings.get(name) ?? 'killed'
-    return new Error(`${name} does not run (${why}); its log ends with\n${this.logOf(name).slice(-LOG_END_CHARACTERS)}`)
+    return new Error(`${name} does not run (${why}); ${this.#logEnd(name)}`)
+  }
+
+  #logEnd(name: string): string {
+    return `the log of ${name} ends with\n${this.logOf(name).slice(-LOG_END_CHARACTERS)}`
   }
 
   #logFile(name: string): string {
