@@ -4,6 +4,9 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { CometbftChain } from '../../../node-runtime/src/local-network/cometbft/chain.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 
+/** The process of the standby starts later, and skips block sync. It then gets about three blocks a second, so the chain must make fewer. */
+const PAUSE_MS = 1_000
+
 let network: E2eNetwork
 let chain: CometbftChain
 
@@ -12,7 +15,8 @@ beforeAll(async () => {
     clusters: [2],
     release: () => chain?.stop(),
     async prepare(files) {
-      chain = await CometbftChain.create(join(files.folder, 'chain'), { c1: files.nodes.map(({ node }) => node) })
+      const validators = { c1: files.nodes.map(({ node }) => node) }
+      chain = await CometbftChain.create(join(files.folder, 'chain'), validators, PAUSE_MS)
       for (const node of files.nodes) chain.giveTo(node)
     },
   })
