@@ -41,6 +41,7 @@ const SWITCH_MS_MAX = 45_000
 const WHOLE_MS_MAX = 60_000
 const END_MS_MAX = 20_000
 const LOG_END_CHARACTERS = 3_000
+const LAST_EVENTS = 25
 const SETTINGS = { logLevel: 'info', voteJournal: true } as const
 const ELECTION_EVENTS = new Set([
   'role',
@@ -139,10 +140,7 @@ export class E2eNetwork {
         network.#watchdog.start()
         await Promise.all([network.startAuthority(), fillCompileCache(join(folder, 'compile-cache'))])
         for (const name of network.#nodes.keys()) network.start(name, environmentOf?.(name))
-        await network.whole(START_MS_MAX).catch((cause) => {
-          const logs = network.nodes.map(({ files }) => network.#logEnd(files.node))
-          throw new Error(['the network did not start', ...logs].join('\n'), { cause })
-        })
+        await network.whole(START_MS_MAX)
         return network
       } catch (error) {
         await network.stop()
@@ -283,7 +281,7 @@ export class E2eNetwork {
 
   /** The running master of a cluster under `epochMin` or a higher epoch. Waits until there is one. */
   master(cluster: string, epochMin = 1): Promise<{ readonly name: string; readonly epoch: number }> {
-    return waitFor(`a master of ${cluster} under epoch ${epochMin}`, SWITCH_MS_MAX, async () => {
+    return this.#waitFor(`a master of ${cluster} under epoch ${epochMin}`, SWITCH_MS_MAX, async () => {
       const view = (await this.clusters()).find((candidate) => candidate.cluster === cluster)
       if (view === undefined || view.master === null || view.epoch < epochMin) return undefined
       return { name: view.master, epoch: view.epoch }
@@ -292,7 +290,7 @@ export class E2eNetwork {
 
   /** Waits until every node runs and follows, and every cluster has its master and standby. */
   whole(boundMs: number = WHOLE_MS_MAX): Promise<true> {
-    return waitFor('the network to be whole', boundMs, async () => {
+    return this.#waitFor('the network to be whole', boundMs, async () => {
       const statuses = await readStatuses(this.files.nodes)
       const dead = this.nodes.find(({ running, frozen }) => !running && !frozen)
       if (dead !== undefined) throw this.#failure(dead.files.node)
@@ -308,7 +306,9 @@ export class E2eNetwork {
 
   /** Waits until all nodes have the same chain and result, and returns its height. */
   agreed(): Promise<number> {
-    return waitFor('all nodes to agree', WHOLE_MS_MAX, async () => agreedHeight(await readStatuses(this.files.nodes)))
+    return this.#waitFor('all nodes to agree', WHOLE_MS_MAX, async () =>
+      agreedHeight(await readStatuses(this.files.nodes)),
+    )
   }
 
   /** Kills all processes and removes the folder. */
@@ -324,12 +324,20 @@ export class E2eNetwork {
 
   #failure(name: string): Error {
     const why = this.#endings.get(name) ?? 'killed'
-    return new Error(`${name} does not run (${why}); ${this.#logEnd(name)}`)
+    return new Error(`${name} does not run (${why}); its log ends with\n${this.logOf(name).slice(-LOG_END_CHARACTERS)}`)
   }
 
-  #logEnd(name: string): string {
-    return `the log of ${name} ends with\n${this.logOf(name).slice(-LOG_END_CHARACTERS)}`
-  }
+  /** The logs go with the folder, so a wait that fails quotes what each node has said last. */
+  #waitFor: typeof waitFor = (...wait) =>
+    waitFor(...wait).catch((error: Error) => {
+      const said = [...this.#events].flatMap(([name, events]) =>
+        events
+          .filter(({ event }) => event !== 'decided')
+          .slice(-LAST_EVENTS)
+          .map(({ at, msg }) => `${new Date(at).toISOString()} ${name}: ${msg}`),
+      )
+      throw new Error([error.message, ...said.toSorted()].join('\n'), { cause: error })
+    })
 
   #logFile(name: string): string {
     return join(this.folder, 'logs', `${name}.log`)
