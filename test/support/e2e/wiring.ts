@@ -1,9 +1,11 @@
 /** A wire between each two hosts of a network, so that a test can cut single links. A dead node behind a wire refuses no connection, like a dead host. */
-import { readFileSync, writeFileSync } from 'node:fs'
-import type { NetworkFiles } from '../../../node-runtime/src/network/init.ts'
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs'
+import type { NetworkFiles, NodeFiles } from '../../../node-runtime/src/network/init.ts'
 import { layWire, type Wire } from '../connections/wire.ts'
 
 export const CONTROL_PLANE = 'control plane'
+
+const portOf = (address: string) => Number(address.split(':').at(-1))
 
 export class Wiring {
   readonly #wires = new Map<Wire, readonly string[]>()
@@ -13,7 +15,16 @@ export class Wiring {
   async betweenNodes({ nodes }: NetworkFiles): Promise<void> {
     for (const from of nodes) {
       for (const to of nodes) if (to !== from) await this.lay([from.node, to.node], from.configFile, to.peerAddress)
+      await this.#hide(from)
     }
+  }
+
+  /** MB41: a peer without a link also tries the address that a node has signed, and would get around a cut. So the node signs one that never answers. */
+  async #hide({ configFile, peerAddress }: NodeFiles): Promise<void> {
+    const wire = await layWire(portOf(peerAddress))
+    wire.cut('there', 'back')
+    this.#wires.set(wire, [])
+    appendFileSync(configFile, `\n[advertise]\npeer = "${wire.address}"\n`)
   }
 
   /** Call before the nodes start. */
@@ -26,7 +37,7 @@ export class Wiring {
 
   /** Replaces the address in the file by that of a new wire. */
   async lay(ends: readonly [string, string], file: string, address: string): Promise<void> {
-    const wire = await layWire(Number(address.split(':').at(-1)))
+    const wire = await layWire(portOf(address))
     this.#wires.set(wire, ends)
     const text = readFileSync(file, 'utf8')
     if (!text.includes(address)) throw new Error(`${file} does not name ${address}`)
