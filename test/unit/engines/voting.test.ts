@@ -92,6 +92,15 @@ test('[SG8] status believes the node that sees most, and fails only for the clus
   expect(absentOf(votings, [{ cluster: 'c1' }, { cluster: 'c3' }]).toSorted()).toEqual(['c1', 'c3'])
 })
 
+test('[SG8] status believes a master whose engine cannot take part before an older report of it, unless it is replaced', () => {
+  const stateAt = (standbyEpoch: number) =>
+    votingsIn([
+      { cluster: 'c1', role: 'master', epoch: 2, voting: votingOf([behind(MASTER)], MASTER) },
+      { cluster: 'c1', role: 'standby', epoch: standbyEpoch, voting: votingOf([inStep(MASTER)], MASTER) },
+    ] as NodeStatus[]).c1?.state
+  expect([stateAt(2), stateAt(3)]).toEqual(['held-back', 'votes'])
+})
+
 test('[SG8] the console names the votes of the engine first, and once', () => {
   const codes = (engine: NodeEngine) => {
     const health = [{ code: 'missed-blocks', why: '' }]

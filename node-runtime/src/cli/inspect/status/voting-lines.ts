@@ -6,16 +6,25 @@ import type { NodeStatus } from '../../../api/node-service.ts'
 /** By cluster. */
 export type Votings = Readonly<Record<string, Voting>>
 
-/** Of each cluster, the word of the node that sees most blocks; among equals, that of the master. */
+/**
+ * Of each cluster, the word of the node that sees most blocks; among equals, that of the master. A present master whose engine cannot take part comes
+ * first: it sees no blocks, and the others still have its last report.
+ */
 export function votingsIn(statuses: readonly NodeStatus[]): Votings {
-  const told = statuses.flatMap(({ cluster, role, voting }) =>
-    voting === undefined ? [] : [{ cluster, role, voting }],
+  const told = statuses.flatMap(({ cluster, role, epoch, voting }) =>
+    voting === undefined ? [] : [{ cluster, role, epoch, voting }],
   )
   type Told = (typeof told)[number]
   const isKnown = ({ voting }: Told) => Number(voting.state !== 'unknown')
   const height = ({ voting }: Told) => voting.chain?.height ?? -1
   const leads = ({ role }: Told) => Number(role === 'master')
-  const bestLast = told.sort((a, b) => isKnown(a) - isKnown(b) || height(a) - height(b) || leads(a) - leads(b))
+  const isReplaced = ({ cluster, epoch }: Told) =>
+    statuses.some((other) => other.cluster === cluster && other.epoch > epoch)
+  const admits = (node: Told) =>
+    Number(node.role === 'master' && node.voting.state === 'held-back' && !isReplaced(node))
+  const bestLast = told.sort(
+    (a, b) => admits(a) - admits(b) || isKnown(a) - isKnown(b) || height(a) - height(b) || leads(a) - leads(b),
+  )
   return Object.fromEntries(bestLast.map(({ cluster, voting }) => [cluster, voting]))
 }
 
