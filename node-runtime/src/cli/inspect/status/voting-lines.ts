@@ -7,8 +7,8 @@ import type { NodeStatus } from '../../../api/node-service.ts'
 export type Votings = Readonly<Record<string, Voting>>
 
 /**
- * Of each cluster, the word of the node that sees most blocks; among equals, that of the master. A present master whose engine cannot take part comes
- * first: it sees no blocks, and the others still have its last report.
+ * Of each cluster, the word of the node that sees most blocks; among equals, that of the master. A master of the highest epoch whose engine cannot
+ * take part comes first: it may see no blocks, while the others still have its last report from before.
  */
 export function votingsIn(statuses: readonly NodeStatus[]): Votings {
   const told = statuses.flatMap(({ cluster, role, epoch, voting }) =>
@@ -20,10 +20,10 @@ export function votingsIn(statuses: readonly NodeStatus[]): Votings {
   const leads = ({ role }: Told) => Number(role === 'master')
   const isReplaced = ({ cluster, epoch }: Told) =>
     statuses.some((other) => other.cluster === cluster && other.epoch > epoch)
-  const admits = (node: Told) =>
+  const isHeldBack = (node: Told) =>
     Number(node.role === 'master' && node.voting.state === 'held-back' && !isReplaced(node))
   const bestLast = told.sort(
-    (a, b) => admits(a) - admits(b) || isKnown(a) - isKnown(b) || height(a) - height(b) || leads(a) - leads(b),
+    (a, b) => isHeldBack(a) - isHeldBack(b) || isKnown(a) - isKnown(b) || height(a) - height(b) || leads(a) - leads(b),
   )
   return Object.fromEntries(bestLast.map(({ cluster, voting }) => [cluster, voting]))
 }
