@@ -8,7 +8,7 @@ export interface NarrowLinkFigures {
   readonly megabits: number
   /** Until the last record of the burst is acknowledged. */
   readonly burstSeconds: number
-  /** Of the small writes that began meanwhile. */
+  /** Of two small writes a second, beside the ten that the network always gets. */
   readonly longestWaitSeconds: number
   readonly megabytes: number
   readonly switches: number
