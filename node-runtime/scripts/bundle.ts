@@ -8,7 +8,7 @@ import { copyFileSync, cpSync, globSync, mkdirSync, readdirSync, readFileSync, r
 import { basename, join, relative } from 'node:path'
 import { type BuildOptions, build, type Plugin } from 'esbuild'
 import { builtConsole } from '../src/api/console-files.ts'
-import { withConsole } from '../src/control-plane/bundled-worker.ts'
+import { withConsole } from '../src/operator/control-plane/bundled-worker.ts'
 import { bundleTypes } from './bundle-types.ts'
 
 export const ROOT = join(import.meta.dirname, '../..')
@@ -45,7 +45,7 @@ const httpOnDemand: Plugin = {
 /** Library entries of the package (`exports` in its manifest): source → file in `dist`. */
 const LIBRARIES = {
   'node-runtime/src/client/index.ts': 'client.js',
-  'node-runtime/src/application/module.ts': 'application.js',
+  'node-runtime/src/setup/application-module.ts': 'application.js',
 } as const
 
 /** @returns the output folder */
@@ -61,7 +61,7 @@ async function bundlePackage(dist: string = join(PACKAGE, 'dist')): Promise<stri
     external: ['./main.js'],
   })
   const threads = await bundleThreads(dist)
-  await bundleThread('node-runtime/src/engines/exec/end-command.ts', join(dist, 'end-command.js'), [])
+  await bundleThread('node-runtime/src/daemon/engines/exec/end-command.ts', join(dist, 'end-command.js'), [])
   const libraries = await Promise.all(
     Object.entries(LIBRARIES).map(([entry, file]) =>
       build({ ...COMMON, platform: 'node', entryPoints: [entry], outfile: join(dist, file), banner: { js: REQUIRE } }),
@@ -80,7 +80,7 @@ async function bundlePackage(dist: string = join(PACKAGE, 'dist')): Promise<stri
   })
   const { files, sources } = await builtConsole()
   writeFileSync(join(dist, 'console.json'), JSON.stringify(files))
-  for (const file of ['local-network/load/receivables.jsonl', 'local-network/faulty-application.mjs']) {
+  for (const file of ['trial/local-network/load/receivables.jsonl', 'trial/local-network/faulty-application.mjs']) {
     copyFileSync(join(PACKAGE, 'src', file), join(dist, basename(file)))
   }
   writeFileSync(
@@ -99,8 +99,8 @@ export function bundleCommand(outfile: string): ReturnType<typeof build> {
 /** The other threads of a node, into the folder of the bundled command. */
 export function bundleThreads(folder: string): Promise<Awaited<ReturnType<typeof build>>[]> {
   return Promise.all([
-    bundleThread('node-runtime/src/daemon/api-thread/main.ts', join(folder, 'api-thread.js'), []),
-    bundleThread('node-runtime/src/daemon/snapshots/copy-thread.ts', join(folder, 'copy-thread.js'), []),
+    bundleThread('node-runtime/src/daemon/chain/api-thread/main.ts', join(folder, 'api-thread.js'), []),
+    bundleThread('node-runtime/src/daemon/chain/snapshots/copy-thread.ts', join(folder, 'copy-thread.js'), []),
   ])
 }
 

@@ -2,10 +2,10 @@
 import { mkdtempSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { ClusterId, Hash, Height, Round } from '@baton/shared/ids'
-import { History, noHistory } from '../../node-runtime/src/daemon/availability/history.ts'
-import { writeHistory } from '../../node-runtime/src/daemon/availability/history-file.ts'
-import { VoteWatch } from '../../node-runtime/src/daemon/availability/vote-watch.ts'
+import type { ClusterId, Hash, Height, Round } from '@baton/shared/base/ids'
+import { History, noHistory } from '../../node-runtime/src/daemon/status/availability/history.ts'
+import { writeHistory } from '../../node-runtime/src/daemon/status/availability/history-file.ts'
+import { VoteWatch } from '../../node-runtime/src/daemon/status/availability/vote-watch.ts'
 
 const SECONDS = 86_400
 const BLOCKS_PER_SECOND = 2

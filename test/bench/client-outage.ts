@@ -1,9 +1,9 @@
 /** The outage that a program sees: the client library with its defaults writes steadily to a master, which is killed or frozen. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { BatonClient } from '../../node-runtime/src/client/baton-client.ts'
-import { participants } from '../../node-runtime/src/local-network/load/participants.ts'
-import type { DemoNetwork } from '../../node-runtime/src/local-network/network.ts'
-import { waitFor } from '../../node-runtime/src/local-network/wait.ts'
+import { participants } from '../../node-runtime/src/trial/local-network/load/participants.ts'
+import type { DemoNetwork } from '../../node-runtime/src/trial/local-network/network.ts'
+import { waitFor } from '../../node-runtime/src/trial/local-network/wait.ts'
 import { type BenchOptions, putNumber, withNetwork } from './bench-network.ts'
 import { type Summary, summarize } from './statistics.ts'
 

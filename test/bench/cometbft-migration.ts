@@ -1,7 +1,7 @@
 /** Four plain validators become four clusters by the steps of docs/cometbft.md, one after the other, while a client writes. */
 import { join } from 'node:path'
-import { CometbftChain } from '../../node-runtime/src/local-network/cometbft/chain.ts'
-import { Writes } from '../../node-runtime/src/local-network/cometbft/writes.ts'
+import { CometbftChain } from '../../node-runtime/src/trial/local-network/cometbft/chain.ts'
+import { Writes } from '../../node-runtime/src/trial/local-network/cometbft/writes.ts'
 import { batonWithin } from '../support/e2e/command.ts'
 import { E2eNetwork } from '../support/e2e/network.ts'
 import { enginesReady } from '../support/engines/ready.ts'

@@ -1,6 +1,6 @@
 /** How fast a CometBFT chain decides, with and without a validator under Baton, and after one of four validators has lost its host. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { CometbftChain } from '../../node-runtime/src/local-network/cometbft/chain.ts'
+import type { CometbftChain } from '../../node-runtime/src/trial/local-network/cometbft/chain.ts'
 import { round } from './statistics.ts'
 
 export interface ChainRates {

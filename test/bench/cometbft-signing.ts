@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { Message } from '../../node-runtime/src/engines/cometbft/fields.ts'
+import { Message } from '../../node-runtime/src/daemon/engines/cometbft/fields.ts'
 
 /** A checksum and a length. */
 const HEAD_BYTES = 8

@@ -1,7 +1,7 @@
 /** What a node costs at a steady rate, by its role: processor time, memory and writes to its disk. */
 import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { residentMB } from '../../node-runtime/src/local-network/resident-memory.ts'
+import { residentMB } from '../../node-runtime/src/trial/local-network/resident-memory.ts'
 import { type BenchNetwork, steadyLoad, withNetwork } from './bench-network.ts'
 import { processorMs } from './processor-time.ts'
 import { median } from './statistics.ts'

@@ -2,8 +2,8 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { freePorts } from '../../node-runtime/src/local-network/free-ports.ts'
-import { waitFor } from '../../node-runtime/src/local-network/wait.ts'
+import { freePorts } from '../../node-runtime/src/trial/local-network/free-ports.ts'
+import { waitFor } from '../../node-runtime/src/trial/local-network/wait.ts'
 import type { MasterFault } from './client-outage.ts'
 
 interface EtcdMember {

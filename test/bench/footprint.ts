@@ -1,6 +1,6 @@
 /** Memory and processor time of a node, when idle and after a long load. */
-import type { DemoNetwork } from '../../node-runtime/src/local-network/network.ts'
-import { residentMB } from '../../node-runtime/src/local-network/resident-memory.ts'
+import type { DemoNetwork } from '../../node-runtime/src/trial/local-network/network.ts'
+import { residentMB } from '../../node-runtime/src/trial/local-network/resident-memory.ts'
 import { type BenchOptions, steadyLoad, withNetwork } from './bench-network.ts'
 import { processorMs } from './processor-time.ts'
 import { mean, round } from './statistics.ts'

@@ -16,7 +16,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { TIMING_PRESETS, type TimingPreset } from '@baton/shared/genesis'
+import { TIMING_PRESETS, type TimingPreset } from '@baton/shared/formats/genesis/genesis'
 import { measureMachine } from './machine.ts'
 import { FOREIGN, ON_EACH_DISK, ONCE } from './parts.ts'
 

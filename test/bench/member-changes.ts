@@ -1,9 +1,9 @@
 /** How long writes wait while the members change from four to five and back, with a master killed during each change. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { ClusterId } from '@baton/shared/ids'
-import type { DemoNetwork } from '../../node-runtime/src/local-network/network.ts'
-import { nowMs } from '../../node-runtime/src/local-network/now.ts'
-import { waitFor } from '../../node-runtime/src/local-network/wait.ts'
+import type { ClusterId } from '@baton/shared/base/ids'
+import type { DemoNetwork } from '../../node-runtime/src/trial/local-network/network.ts'
+import { nowMs } from '../../node-runtime/src/trial/local-network/now.ts'
+import { waitFor } from '../../node-runtime/src/trial/local-network/wait.ts'
 import { withNetwork } from './bench-network.ts'
 import { steadyWriter } from './client-outage.ts'
 import { round } from './statistics.ts'

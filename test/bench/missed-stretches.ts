@@ -1,7 +1,7 @@
 /** Whether each stretch of blocks without the vote of a cluster has had an alert in time. */
 import { VOTING_ALERTS } from '@baton/shared/insight/voting'
-import type { SeenBlock } from '../../node-runtime/src/local-network/cometbft/votes-seen.ts'
-import type { LoggedEvent } from '../../node-runtime/src/local-network/node-process.ts'
+import type { SeenBlock } from '../../node-runtime/src/trial/local-network/cometbft/votes-seen.ts'
+import type { LoggedEvent } from '../../node-runtime/src/trial/local-network/node-process.ts'
 
 export const STRETCH_BLOCKS = 5
 /** From the last of these blocks. */

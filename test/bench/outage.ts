@@ -2,10 +2,15 @@
  * Measures how long a cluster is out after a fault: `kill -9`, a freeze, or the loss of a site, repeated on one running
  * network. `member-kill` is `kill -9` with clusters whose nodes are their arbiter (MJ1).
  */
-import { freezeMaster, killMaster, loseSite } from '../../node-runtime/src/demo/faults.ts'
-import { type Fault, networkStallMs, type SwitchFigures, switchFigures } from '../../node-runtime/src/demo/figures.ts'
-import { readCommits } from '../../node-runtime/src/demo/scenario.ts'
-import type { DemoNetwork } from '../../node-runtime/src/local-network/network.ts'
+import { freezeMaster, killMaster, loseSite } from '../../node-runtime/src/trial/demo/faults.ts'
+import {
+  type Fault,
+  networkStallMs,
+  type SwitchFigures,
+  switchFigures,
+} from '../../node-runtime/src/trial/demo/figures.ts'
+import { readCommits } from '../../node-runtime/src/trial/demo/scenario.ts'
+import type { DemoNetwork } from '../../node-runtime/src/trial/local-network/network.ts'
 import { type BenchOptions, steadyLoad, withNetwork } from './bench-network.ts'
 import { type Summary, summarize } from './statistics.ts'
 

@@ -1,5 +1,5 @@
 /** The parts of the bench, by their names in `--only`. */
-import type { TimingPreset } from '@baton/shared/genesis'
+import type { TimingPreset } from '@baton/shared/formats/genesis/genesis'
 import { measureBackup } from './backup.ts'
 import { measureBulk } from './bulk.ts'
 import { measureBusyHost } from './busy-host.ts'

@@ -4,9 +4,9 @@
  * standby heard its master. The readers also ask for what the main thread answers: proofs of the state, and metrics.
  */
 
-import { encodeCanonical } from '@baton/shared/codec/cbor'
-import { generateKeyPair } from '@baton/shared/crypto/keys'
-import { LIMITS } from '@baton/shared/limits'
+import { encodeCanonical } from '@baton/shared/base/codec/cbor'
+import { generateKeyPair } from '@baton/shared/base/crypto/keys'
+import { LIMITS } from '@baton/shared/base/limits'
 import { Pool } from 'undici'
 import { signPut } from '../../node-runtime/src/client/sign.ts'
 import { E2eNetwork } from '../support/e2e/network.ts'

@@ -1,7 +1,7 @@
 /** How long a proven read takes on an idle chain: right after a write, and later. */
-import { generateKeyPair } from '@baton/shared/crypto/keys'
+import { generateKeyPair } from '@baton/shared/base/crypto/keys'
 import { BatonClient } from '../../node-runtime/src/client/baton-client.ts'
-import { nowMs } from '../../node-runtime/src/local-network/now.ts'
+import { nowMs } from '../../node-runtime/src/trial/local-network/now.ts'
 import { withNetwork } from './bench-network.ts'
 import { type Summary, summarize } from './statistics.ts'
 

@@ -1,5 +1,5 @@
 /** Measures what a standby costs in normal operation, and what it saves when a master dies and does not come back. */
-import { nowMs } from '../../node-runtime/src/local-network/now.ts'
+import { nowMs } from '../../node-runtime/src/trial/local-network/now.ts'
 import { type BenchOptions, steadyLoad, withNetwork } from './bench-network.ts'
 import { quantile, round } from './statistics.ts'
 import { measureThroughput, type ThroughputFigures } from './throughput.ts'

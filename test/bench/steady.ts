@@ -1,6 +1,6 @@
 /** The price of the preset `fast`: how often a healthy master under a steady load is suspected, and how often it is replaced. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { nowMs } from '../../node-runtime/src/local-network/now.ts'
+import { nowMs } from '../../node-runtime/src/trial/local-network/now.ts'
 import { withNetwork } from './bench-network.ts'
 import { steadyWriter } from './client-outage.ts'
 import { LOAD_PER_SECOND } from './outage.ts'

@@ -1,6 +1,6 @@
 /** Compares a steady load before and during an outage of the control plane. No block waits for it, so the figures should not differ. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { nowMs } from '../../node-runtime/src/local-network/now.ts'
+import { nowMs } from '../../node-runtime/src/trial/local-network/now.ts'
 import { SteadyLoad } from '../support/e2e/load.ts'
 import { E2eNetwork } from '../support/e2e/network.ts'
 

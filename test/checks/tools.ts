@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { delimiter, join } from 'node:path'
-import { cometbftProgram, INSTALL_COMETBFT } from '../../node-runtime/src/local-network/cometbft/program.ts'
+import { cometbftProgram, INSTALL_COMETBFT } from '../../node-runtime/src/trial/local-network/cometbft/program.ts'
 import { runCommand } from './command.ts'
 import { failed, type Outcome } from './outcome.ts'
 

@@ -2,9 +2,9 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { OperatorRole } from '@baton/shared/crypto/statement-types'
+import type { OperatorRole } from '@baton/shared/formats/statements/types'
 import { onTestFinished } from 'vitest'
-import { DemoNetwork } from '../../node-runtime/src/local-network/network.ts'
+import { DemoNetwork } from '../../node-runtime/src/trial/local-network/network.ts'
 import { tokenOf } from '../support/e2e/operator.ts'
 import { card, launch, open, press } from './browser.ts'
 

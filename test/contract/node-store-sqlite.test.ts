@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
-import { openSqliteStore } from '../../node-runtime/src/adapters/sqlite-store.ts'
+import { openSqliteStore } from '../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { nodeStoreContract } from './node-store.suite.ts'
 
 nodeStoreContract('over node:sqlite', () => {

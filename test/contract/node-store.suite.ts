@@ -1,10 +1,6 @@
 /** What every `NodeStore` must do. Each implementation has a test file that runs this suite. */
-import { ZERO_HASH } from '@baton/shared/codec/hash-bytes'
-import { logEntryHash } from '@baton/shared/codec/log-entry'
-import type { EntryKind, LogEntry, RequiredSet } from '@baton/shared/core/guard/types'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { RecordedReshape } from '@baton/shared/crypto/recorded-sync-set'
-import type { Mastership } from '@baton/shared/crypto/statement-types'
+import { ZERO_HASH } from '@baton/shared/base/codec/hash-bytes'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type {
   ClusterId,
   Epoch,
@@ -18,8 +14,13 @@ import type {
   PublicKey,
   Token,
   Version,
-} from '@baton/shared/ids'
-import type { LedgerWrite, LogBase, NodeStore, NodeWrite } from '@baton/shared/ports/node-store'
+} from '@baton/shared/base/ids'
+import type { LedgerWrite } from '@baton/shared/core/chain/store'
+import type { NodeStore, NodeWrite } from '@baton/shared/core/node/store'
+import { logEntryHash } from '@baton/shared/formats/log/entry-codec'
+import type { EntryKind, LogBase, LogEntry, RequiredSet } from '@baton/shared/formats/log/types'
+import type { RecordedReshape } from '@baton/shared/formats/statements/recorded-sync-set'
+import type { Mastership } from '@baton/shared/formats/statements/types'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 
 /** One disk, on which a store can be opened repeatedly. */

@@ -1,11 +1,11 @@
 /** Transactions of format 2 as users send and read them. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { KeyPair } from '@baton/shared/crypto/keys'
+import type { KeyPair } from '@baton/shared/base/crypto/keys'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { BatonClient } from '../../node-runtime/src/client/baton-client.ts'
-import { loadKey } from '../../node-runtime/src/identity/load-key.ts'
-import { waitFor } from '../../node-runtime/src/local-network/wait.ts'
+import { loadKey } from '../../node-runtime/src/setup/identity/load-key.ts'
+import { waitFor } from '../../node-runtime/src/trial/local-network/wait.ts'
 import { baton, type EndedCommand } from '../support/e2e/command.ts'
 import { E2eNetwork } from '../support/e2e/network.ts'
 

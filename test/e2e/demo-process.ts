@@ -5,8 +5,8 @@ import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { expect } from 'vitest'
-import type { RunReport } from '../../node-runtime/src/demo/report.ts'
-import { SAMPLE_FILE } from '../../node-runtime/src/local-network/load/input.ts'
+import type { RunReport } from '../../node-runtime/src/trial/demo/report.ts'
+import { SAMPLE_FILE } from '../../node-runtime/src/trial/local-network/load/input.ts'
 
 const MAIN = join(import.meta.dirname, '../../node-runtime/src/cli/main.ts')
 

@@ -4,17 +4,17 @@ import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { exportPrivateJwk } from '@baton/shared/crypto/keys'
-import type { NodeView } from '@baton/shared/protocol/registry-view'
+import { exportPrivateJwk } from '@baton/shared/base/crypto/keys'
+import type { NodeView } from '@baton/shared/formats/registry-view'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import nodeManifest from '../../node-runtime/package.json' with { type: 'json' }
 import {
   type LocalAuthority,
   type LocalAuthorityOptions,
   startLocalAuthority,
-} from '../../node-runtime/src/control-plane/local-authority.ts'
-import { COMPATIBILITY_DATE } from '../../node-runtime/src/control-plane/miniflare-options.ts'
-import { freePorts } from '../../node-runtime/src/local-network/free-ports.ts'
+} from '../../node-runtime/src/operator/control-plane/local-authority.ts'
+import { COMPATIBILITY_DATE } from '../../node-runtime/src/operator/control-plane/miniflare-options.ts'
+import { freePorts } from '../../node-runtime/src/trial/local-network/free-ports.ts'
 import manifest from '../../package.json' with { type: 'json' }
 import { openSession } from '../support/connections/authority-session.ts'
 import { AUTHORITY, C1, GENESIS, NETWORK } from '../support/samples/fixed-network.ts'

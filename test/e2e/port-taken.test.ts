@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { freePorts } from '../../node-runtime/src/local-network/free-ports.ts'
-import { addressesOfPorts } from '../../node-runtime/src/network/addresses.ts'
-import { createNetwork } from '../../node-runtime/src/network/init.ts'
+import { addressesOfPorts } from '../../node-runtime/src/operator/network/addresses.ts'
+import { createNetwork } from '../../node-runtime/src/operator/network/init.ts'
+import { freePorts } from '../../node-runtime/src/trial/local-network/free-ports.ts'
 
 const MAIN = join(import.meta.dirname, '../../node-runtime/src/cli/main.ts')
 

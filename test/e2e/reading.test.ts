@@ -1,11 +1,11 @@
 /** What a member reads from a real network, and proves from genesis alone. */
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { generateKeyPair } from '@baton/shared/crypto/keys'
+import { generateKeyPair } from '@baton/shared/base/crypto/keys'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { BatonClient } from '../../node-runtime/src/client/baton-client.ts'
 import { type ReadyTransaction, type Signer, signPut, signTransfer } from '../../node-runtime/src/client/sign.ts'
-import { waitFor } from '../../node-runtime/src/local-network/wait.ts'
+import { waitFor } from '../../node-runtime/src/trial/local-network/wait.ts'
 import { signBundle } from '../support/e2e/bundle.ts'
 import { E2eNetwork } from '../support/e2e/network.ts'
 import { runBaton } from '../unit/cli/run-baton.ts'

@@ -18,7 +18,7 @@ const PLANTED: Omit<Job, 'seed'> = {
   target: 'cbor',
   seconds: 400,
   planted: {
-    file: 'shared/src/codec/plain-cbor.ts',
+    file: 'shared/src/base/codec/plain-cbor.ts',
     from: 'const codes: number[] = []',
     to: `const codes: number[] = []
       if (bytes[at] === 0x62 && bytes[at + 1] === 0x75 && bytes[at + 2] === 0x67 && bytes[at + 3] === 0x21) throw new Error('planted bug')`,

@@ -1,10 +1,10 @@
 /** Reads a table as `baton submit` does, for the targets of CSV and workbooks. */
 import assert from 'node:assert/strict'
-import { BatonError } from '@baton/shared/errors'
-import type { InputLine } from '../../node-runtime/src/input/input-line.ts'
-import { recordMapping } from '../../node-runtime/src/input/table/mapping.ts'
-import { Survey } from '../../node-runtime/src/input/table/survey.ts'
-import type { TableOptions } from '../../node-runtime/src/input/table/table.ts'
+import { BatonError } from '@baton/shared/base/errors'
+import type { InputLine } from '../../node-runtime/src/ledger-tools/input/input-line.ts'
+import { recordMapping } from '../../node-runtime/src/ledger-tools/input/table/mapping.ts'
+import { Survey } from '../../node-runtime/src/ledger-tools/input/table/survey.ts'
+import type { TableOptions } from '../../node-runtime/src/ledger-tools/input/table/table.ts'
 
 const BY_NUMBER = recordMapping('r/{No}')
 

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { NO_SEAT } from '@baton/shared/core/arbiter/machine'
+import { NO_SEAT } from '@baton/shared/core/mastership/arbiter/machine'
 import { describe, expect, test } from 'vitest'
 import { NODES } from './cluster/types.ts'
 import { startNode } from './majority/actions.ts'

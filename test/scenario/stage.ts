@@ -1,10 +1,11 @@
 /** Carries out the commands of scenarios on a world. Each command is a line of plain words. */
+
+import { type ClusterId, formatToken, type Generation, type NodeId, type UnixMs } from '@baton/shared/base/ids'
+import { whyFrozen } from '@baton/shared/core/mastership/registry/eligibility/freeze'
+import type { OperatorAction } from '@baton/shared/core/mastership/registry/messages'
+import { explain } from '@baton/shared/core/mastership/registry/operators/explain'
+import type { Registry } from '@baton/shared/core/mastership/registry/types'
 import { isLeading } from '@baton/shared/core/node/state'
-import { whyFrozen } from '@baton/shared/core/registry/eligibility/freeze'
-import type { OperatorAction } from '@baton/shared/core/registry/messages'
-import { explain } from '@baton/shared/core/registry/operators/explain'
-import type { Registry } from '@baton/shared/core/registry/types'
-import { type ClusterId, formatToken, type Generation, type NodeId, type UnixMs } from '@baton/shared/ids'
 import { miscounting } from '../sim/faults/miscounting.ts'
 import type { WorldAuthority } from '../support/world/authority.ts'
 import { agree, lost, unsettled, violations } from '../support/world/checks.ts'

@@ -3,17 +3,18 @@
  * Closing the store discards what was applied after the last commit, as when a process dies.
  */
 
-import { unreachable } from '@baton/shared/assert'
-import { ZERO_HASH } from '@baton/shared/codec/hash-bytes'
-import { isIntactEntry } from '@baton/shared/codec/log-entry'
-import type { LogEntry, RequiredSet } from '@baton/shared/core/guard/types'
-import type { HashFunction } from '@baton/shared/core/step'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { RecordedReshape } from '@baton/shared/crypto/recorded-sync-set'
-import type { Mastership } from '@baton/shared/crypto/statement-types'
-import { BatonError } from '@baton/shared/errors'
-import type { ClusterId, Epoch, Generation, Hash, Height, LogIndex, NodeId, Token } from '@baton/shared/ids'
-import type { LogBase, NodeStore, NodeWrite, OwnToken, StoredNode } from '@baton/shared/ports/node-store'
+import { unreachable } from '@baton/shared/base/assert'
+import { ZERO_HASH } from '@baton/shared/base/codec/hash-bytes'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import { BatonError } from '@baton/shared/base/errors'
+import type { ClusterId, Epoch, Generation, Hash, Height, LogIndex, NodeId, Token } from '@baton/shared/base/ids'
+import type { HashFunction } from '@baton/shared/base/step'
+import type { OwnToken } from '@baton/shared/core/mastership/store'
+import type { NodeStore, NodeWrite, StoredNode } from '@baton/shared/core/node/store'
+import { isIntactEntry } from '@baton/shared/formats/log/entry-codec'
+import type { LogBase, LogEntry, RequiredSet } from '@baton/shared/formats/log/types'
+import type { RecordedReshape } from '@baton/shared/formats/statements/recorded-sync-set'
+import type { Mastership } from '@baton/shared/formats/statements/types'
 
 /** The base of an empty log. */
 const FIRST_BASE: LogBase = {

@@ -1,16 +1,24 @@
-import { posix } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { codeOnly, importsOf, sourceFiles } from './source-files.ts'
+import { codeOnly, importedFile, importsOf, sourceFiles } from './source-files.ts'
 
 /** What would let time, chance, the outside world or concurrency into a machine. */
 const FORBIDDEN =
   /\b(Date|setTimeout|setInterval|setImmediate|queueMicrotask|fetch|process|console|performance|Promise|async|await|crypto|globalThis|Buffer|WebSocket|require)\b|\bMath\.random\b|\bimport\(/g
-const MAY_IMPORT =
-  /^shared\/src\/(core\/.+|codec\/.+|ids\.ts|limits\.ts|errors\.ts|assert\.ts|result\.ts|genesis\.ts|ports\/node-store\.ts)$/
-/** Shapes only: the code of these folders does IO or cryptography. */
-const MAY_IMPORT_TYPES = /^shared\/src\/(crypto|protocol)\/.+$/
+/** Packages that only compute. */
+const PURE_PACKAGES = ['cborg', '@scure/base', 'zod']
 
-const files = sourceFiles('shared/src/core', /\.ts$/)
+const shared = new Map(sourceFiles('shared/src', /\.ts$/).map((file) => [file.path, file]))
+/** The core, and every file whose code it runs. A set also visits what is added while it is walked. */
+const running = new Set([...shared.values()].filter(({ path }) => path.startsWith('shared/src/core/')))
+const packages = new Set<string>()
+for (const { path, text } of running) {
+  for (const { specifier } of importsOf(text).filter(({ typeOnly }) => !typeOnly)) {
+    const target = importedFile(path, specifier)
+    if (target === null) packages.add(specifier)
+    else running.add(shared.get(target)!)
+  }
+}
+const files = [...running]
 
 describe('shared/src/core is pure', () => {
   test('there is a core to look at', () => {
@@ -24,20 +32,12 @@ describe('shared/src/core is pure', () => {
         .filter((match) => !isMember(codeOnly(text), match.index, match[0].length))
         .map((match) => `${path}: ${match[0]}`),
     )
-    expect(found).toEqual([])
+    // It looks for the host's faster codecs of hex and base64.
+    expect(found).toEqual(['shared/src/base/crypto/bytes.ts: globalThis'])
   })
 
-  test('imports nothing but the core, ids, limits, errors, assertions, codecs and shapes', () => {
-    const found = files.flatMap(({ path, text }) =>
-      importsOf(text)
-        .filter(({ specifier, typeOnly }) => {
-          if (!specifier.startsWith('.')) return true
-          const target = posix.join(posix.dirname(path), specifier)
-          return !(MAY_IMPORT.test(target) || (typeOnly && MAY_IMPORT_TYPES.test(target)))
-        })
-        .map(({ specifier }) => `${path} imports ${specifier}`),
-    )
-    expect(found).toEqual([])
+  test('runs no package but those that only compute', () => {
+    expect([...packages].sort()).toEqual([...PURE_PACKAGES].sort())
   })
 
   test('the scan itself sees what it looks for', () => {

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { sourceFiles } from './source-files.ts'
 
 /** What the package gives to programs that use it. */
-const PUBLISHED = /^node-runtime\/src\/(client\/index|application\/module)\.ts$/
+const PUBLISHED = /^node-runtime\/src\/(client\/index|setup\/application-module)\.ts$/
 
 test('every exported function, class and constant is used by another file', () => {
   const files = sourceFiles('.', /\.(tsx?|mjs)$/).map(({ path, text }) => {

@@ -1,6 +1,6 @@
 import { posix } from 'node:path'
-import { expect, test } from 'vitest'
-import { importsOf, type SourceFile, sourceFiles } from './source-files.ts'
+import { describe, expect, test } from 'vitest'
+import { filesImportedBy, importsOf, sourceFiles } from './source-files.ts'
 
 /** The workspaces from the bottom up: nothing imports upward, and the two on top never import each other. */
 const MAY_IMPORT: Record<string, readonly string[]> = {
@@ -9,30 +9,21 @@ const MAY_IMPORT: Record<string, readonly string[]> = {
   'node-runtime': ['node-runtime', 'shared'],
 }
 
-/** The folders of `node-runtime/src` from the bottom up. */
-const RUNTIME_FOLDERS = [
-  'text',
-  'program',
-  'config',
-  'http',
-  'input',
-  'identity',
-  'adapters',
-  'relay',
-  'application',
-  'engines',
-  'api',
-  'client',
-  'console',
-  'control-plane',
-  'network',
-  'daemon',
-  'backup',
-  'drill',
-  'local-network',
-  'demo',
-  'cli',
-]
+/** The tables of the code map are the rule: a row names a folder, and in its last cell the folders that it may import. */
+const LAYERS = new Map(
+  [
+    ...sourceFiles('docs', /architecture\.md$/)[0]!.text.matchAll(
+      /^\| `((?:shared|node-runtime)\/src\/)` \|.*\n((?:\|.*\n)+)/gm,
+    ),
+  ].flatMap(([, root, rows]) =>
+    [...rows!.matchAll(/^\| `([\w/-]+)` \|.*\|([^|]*)\|$/gm)].map(([, name, imports]) => [
+      name!,
+      { path: `${root}${name}/`, imports: [...imports!.matchAll(/`([\w/-]+)`/g)].map(([, other]) => other!) },
+    ]),
+  ),
+)
+/** The one file of the daemon that knows the built-in ledger. */
+const LOADER = 'node-runtime/src/daemon/chain/application/load.ts'
 
 const WORKSPACE_OF_PACKAGE: Record<string, string> = {
   '@baton/shared': 'shared',
@@ -62,17 +53,38 @@ test('the product never imports tests', () => {
   expect(found).toEqual([])
 })
 
-test('the folders of the runtime import only those before them', () => {
-  const folderOf = (path: string) => /^node-runtime\/src\/([^/]+)\//.exec(path)?.[1]
-  const files = sourceFiles('node-runtime/src', /\.(tsx?|mjs)$/)
-  expect(new Set(files.map(({ path }) => folderOf(path)))).toEqual(new Set(RUNTIME_FOLDERS))
-  const rank = (path: string) => RUNTIME_FOLDERS.indexOf(folderOf(path) ?? '')
-  const upward = files.flatMap((file) =>
-    filesImportedBy(file)
-      .filter((target) => rank(target) > rank(file.path))
-      .map((target) => `${file.path} imports ${target}`),
-  )
-  expect(upward).toEqual([])
+describe('the layers of the code map', () => {
+  const files = ['shared/src', 'node-runtime/src'].flatMap((folder) => sourceFiles(folder, /\.(tsx?|mjs)$/))
+
+  test('hold every file', () => {
+    expect(new Set(files.map(({ path }) => layerAt(path) ?? path))).toEqual(new Set(LAYERS.keys()))
+  })
+
+  test('import only what their row names, and what those rows name', () => {
+    const found = files.flatMap((file) => {
+      const allowed = reachedFrom(layerAt(file.path)!)
+      if (file.path === LOADER) allowed.add('core/ledger')
+      return filesImportedBy(file)
+        .filter((target) => !allowed.has(layerAt(target) ?? layerAt(file.path)!))
+        .map((target) => `${file.path} imports ${target}`)
+    })
+    expect(found).toEqual([])
+  })
+
+  test.each([
+    ['core/mastership', 'core/chain'],
+    ['core/chain', 'core/mastership'],
+    ['core/node', 'core/ledger'],
+    ['insight', 'core/node'],
+    ['daemon', 'core/ledger'],
+    ['daemon', 'client'],
+    ['client', 'daemon'],
+    ['ledger-tools', 'daemon'],
+    ['operator', 'ledger-tools'],
+  ])('keep %s from %s', (layer, other) => {
+    expect(LAYERS.has(other)).toBe(true)
+    expect(reachedFrom(layer)).not.toContain(other)
+  })
 })
 
 test('no file of shared imports itself over others, also not through types', () => {
@@ -90,10 +102,12 @@ test('the search for circles finds one', () => {
   expect(circlesIn(imports)).toEqual([['a', 'b', 'd', 'a']])
 })
 
-function filesImportedBy({ path, text }: SourceFile): string[] {
-  return importsOf(text)
-    .filter(({ specifier }) => specifier.startsWith('.'))
-    .map(({ specifier }) => posix.join(posix.dirname(path), specifier))
+function layerAt(path: string): string | undefined {
+  return [...LAYERS].find(([, layer]) => path.startsWith(layer.path))?.[0]
+}
+
+function reachedFrom(name: string): Set<string> {
+  return new Set([name, ...LAYERS.get(name)!.imports.flatMap((other) => [...reachedFrom(other)])])
 }
 
 /** Each as a walk that ends where it began. */

@@ -1,7 +1,7 @@
 /** After a change of a help text or an error, `UPDATE_MANUAL=1 npm run test:tidy` writes the pages anew. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { ERROR_CODES } from '@baton/shared/errors'
+import { ERROR_CODES } from '@baton/shared/base/errors'
 import type { Command } from 'commander'
 import { expect, test } from 'vitest'
 import { wholeProgram } from './commands.ts'

@@ -1,8 +1,8 @@
 /** The parts of the manual that are made from the code: all commands, and all error codes. */
-import { ERROR_CODES, type ErrorCode, type ErrorOwner } from '@baton/shared/errors'
+import { ERROR_CODES, type ErrorCode, type ErrorOwner } from '@baton/shared/base/errors'
 import type { Command } from 'commander'
-import { EXIT_STATUS } from '../../node-runtime/src/program/exit-status.ts'
-import { EXPLANATIONS } from '../../node-runtime/src/program/explain-error.ts'
+import { EXIT_STATUS } from '../../node-runtime/src/platform/program/exit-status.ts'
+import { EXPLANATIONS } from '../../node-runtime/src/platform/program/explain-error.ts'
 
 const ERROR_HEADINGS: Readonly<Record<ErrorOwner, string>> = {
   config: 'Configuration of this host',

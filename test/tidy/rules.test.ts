@@ -10,7 +10,7 @@ const manual = page('docs/rules.md')
 
 test('every machine has a SPEC.md', () => {
   expect(specs.map(({ path }) => path.split('/').at(-2)).sort()).toEqual(
-    expect.arrayContaining(['arbiter', 'consensus', 'election', 'guard', 'ledger', 'registry']),
+    expect.arrayContaining(['arbiter', 'consensus', 'election', 'guard', 'chain', 'registry']),
   )
 })
 

@@ -1,6 +1,6 @@
 /** The files of the repository as the tidy tests see them: everything but what is generated or installed. */
 import { readdirSync, readFileSync } from 'node:fs'
-import { join, relative, sep } from 'node:path'
+import { join, posix, relative, sep } from 'node:path'
 
 export const ROOT = join(import.meta.dirname, '..', '..')
 const GENERATED = new Set(['node_modules', 'dist', '.git', '.wrangler', 'coverage', 'bench-results', 'data'])
@@ -37,6 +37,17 @@ export function importsOf(text: string): { specifier: string; typeOnly: boolean 
     ...[...statements].map((match) => ({ specifier: match[2]!, typeOnly: match[1] !== undefined })),
     ...[...bare, ...dynamic].map((match) => ({ specifier: match[1]!, typeOnly: false })),
   ]
+}
+
+/** The files of the repository that a file imports. */
+export function filesImportedBy({ path, text }: SourceFile): string[] {
+  return importsOf(text).flatMap(({ specifier }) => importedFile(path, specifier) ?? [])
+}
+
+/** Null for a package of others. */
+export function importedFile(importer: string, specifier: string): string | null {
+  if (specifier.startsWith('.')) return posix.join(posix.dirname(importer), specifier)
+  return specifier.startsWith('@baton/shared/') ? `${specifier.replace('@baton/shared', 'shared/src')}.ts` : null
 }
 
 /** The text without comments and string contents, so that a word in a sentence is not taken for code. */

@@ -1,15 +1,15 @@
 /** Tables that list everything there is: the documents and the code must name the same. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { SETTINGS } from '@baton/shared/core/ledger/owned/setting-names'
-import { genesisAuditSchema } from '@baton/shared/genesis-audit'
-import { clusterPolicySchema } from '@baton/shared/genesis-cluster'
-import { LIMITS } from '@baton/shared/limits'
+import { LIMITS } from '@baton/shared/base/limits'
+import { genesisAuditSchema } from '@baton/shared/formats/genesis/audit'
+import { clusterPolicySchema } from '@baton/shared/formats/genesis/cluster'
+import { SETTINGS } from '@baton/shared/formats/genesis/setting-names'
 import { describe, expect, test } from 'vitest'
 import { ROUTES } from '../../node-runtime/src/api/route-table.ts'
-import { KNOWN_KEYS } from '../../node-runtime/src/config/schema.ts'
 import { healthOf, type ReasonCode } from '../../node-runtime/src/daemon/status/health.ts'
-import { EXIT_STATUS, EXIT_USAGE, FINAL_STATUSES } from '../../node-runtime/src/program/exit-status.ts'
+import { EXIT_STATUS, EXIT_USAGE, FINAL_STATUSES } from '../../node-runtime/src/platform/program/exit-status.ts'
+import { KNOWN_KEYS } from '../../node-runtime/src/setup/config/schema.ts'
 import { codeSpansOf, firstColumnOf, page, sectionOf } from './markdown.ts'
 import { ROOT } from './source-files.ts'
 
@@ -65,7 +65,7 @@ describe('docs/configuration.md', () => {
 describe('the alerts of docs/operating.md', () => {
   const text = sectionOf(page('docs/operating.md').text, 'Alerts')
   const ofNodes = wordsOfType(source('node-runtime/src/daemon/status/health.ts'), 'ReasonCode')
-  const ofControlPlane = wordsOfType(source('shared/src/core/registry/alerts.ts'), 'AuthorityAlert')
+  const ofControlPlane = wordsOfType(source('shared/src/core/mastership/registry/alerts.ts'), 'AuthorityAlert')
   /** The codes from these words to the end of their sentence. */
   const listedAfter = (words: string) =>
     codeSpansOf(text.replaceAll(/\s+/g, ' ').split(words)[1]!.split('. ')[0]!).sort()
@@ -135,9 +135,11 @@ test('the code map of docs/architecture.md names every folder of the machines, t
   const named = new Set(map.flatMap((code) => code.split('/').at(-1)!))
   const parents = [
     'shared/src/core',
+    'shared/src/core/chain',
     'shared/src/core/ledger',
+    'shared/src/core/mastership',
     'shared/src/core/node',
-    'shared/src/core/registry',
+    'shared/src/core/mastership/registry',
     'worker/src/objects/authority',
   ]
   const missing = [...parents, 'node-runtime/src', 'node-runtime/src/daemon'].flatMap((parent) =>
@@ -146,10 +148,4 @@ test('the code map of docs/architecture.md names every folder of the machines, t
       .map(({ name }) => `${parent}/${name}`),
   )
   expect(missing).toEqual([])
-})
-
-test('the code map of docs/architecture.md has the folders of the runtime in the order of their imports', () => {
-  const order = /const RUNTIME_FOLDERS = \[([^\]]*)\]/.exec(source('test/tidy/layers.test.ts'))![1]!.match(/[\w-]+/g)
-  const [, table] = /in order: .*\n\n((?:\|.*\n)+)/.exec(sectionOf(page('docs/architecture.md').text, 'Code map'))!
-  expect(firstColumnOf(table!)).toEqual(order)
 })

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { VERSION } from '../../node-runtime/src/program/version.ts'
+import { VERSION } from '../../node-runtime/src/platform/program/version.ts'
 import { VERSION as WORKER_VERSION } from '../../worker/src/version.ts'
 import { RELEASES } from '../support/released/releases.ts'
 import { codeSpansOf, DOCUMENTS, page, shellBlocksOf } from './markdown.ts'

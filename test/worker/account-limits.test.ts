@@ -1,7 +1,7 @@
 /** The database of a real object fails with the words that Cloudflare uses for an exceeded limit. */
 import { runInDurableObject } from 'cloudflare:test'
 import { env } from 'cloudflare:workers'
-import type { ClusterId } from '@baton/shared/ids'
+import type { ClusterId } from '@baton/shared/base/ids'
 import { expect, test } from 'vitest'
 import { CLOSE } from '../../worker/src/objects/authority/sessions/sockets.ts'
 import { CLUSTERS, NETWORK } from './network.ts'

@@ -1,5 +1,5 @@
-import { newestSet } from '@baton/shared/core/members/member-list'
-import type { Epoch, Generation } from '@baton/shared/ids'
+import type { Epoch, Generation } from '@baton/shared/base/ids'
+import { newestSet } from '@baton/shared/formats/members/member-list'
 import { expect, test } from 'vitest'
 import { ProvenChanges } from '../support/samples/proven-changes.ts'
 import { allMasters, bring, eventsOf, RIGHT, reportOf } from './audited.ts'

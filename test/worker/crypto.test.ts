@@ -1,8 +1,8 @@
-import { verifyCredential, verifyGrant } from '@baton/shared/crypto/credential'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import { exportPrivateJwk, exportPrivatePem, importPrivateJwk, importPrivatePem } from '@baton/shared/crypto/keys'
-import { verifyStatement } from '@baton/shared/crypto/statements'
-import { genesisHash } from '@baton/shared/genesis-schema'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import { exportPrivateJwk, exportPrivatePem, importPrivateJwk, importPrivatePem } from '@baton/shared/base/crypto/keys'
+import { genesisHash } from '@baton/shared/formats/genesis/schema'
+import { verifyCredential, verifyGrant } from '@baton/shared/trust/credential'
+import { verifyStatement } from '@baton/shared/trust/statements'
 import { describe, expect, test } from 'vitest'
 import genesis from '../golden/genesis.json' with { type: 'json' }
 import majority from '../golden/majority-grant.json' with { type: 'json' }

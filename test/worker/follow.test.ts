@@ -4,8 +4,8 @@
  */
 
 import { env } from 'cloudflare:workers'
-import { signStatement } from '@baton/shared/crypto/statements'
-import type { ClusterId, UnixMs } from '@baton/shared/ids'
+import type { ClusterId, UnixMs } from '@baton/shared/base/ids'
+import { signStatement } from '@baton/shared/trust/statements'
 import { describe, expect, test } from 'vitest'
 import { OPAQUE_JWS } from '../support/samples/fixed-network.ts'
 import { join, makeToken, nodeSubject, post, revocationOf, sendNotice, tokenNode } from './identity-fixture.ts'

@@ -1,5 +1,5 @@
-import { exportPrivateJwk } from '@baton/shared/crypto/keys'
-import { LIMITS } from '@baton/shared/limits'
+import { exportPrivateJwk } from '@baton/shared/base/crypto/keys'
+import { LIMITS } from '@baton/shared/base/limits'
 import { describe, expect, test } from 'vitest'
 import { createApp } from '../../worker/src/app.ts'
 import type { Env } from '../../worker/src/env.ts'

@@ -1,7 +1,8 @@
 /** Tokens, joins and notices for tests of how nodes are admitted. */
-import type { JoinToken, NodeCertificate, Revocation } from '@baton/shared/crypto/statement-types'
-import { signStatement } from '@baton/shared/crypto/statements'
-import type { ClusterId, Jws, NodeId, SiteId, UnixMs } from '@baton/shared/ids'
+
+import type { ClusterId, Jws, NodeId, SiteId, UnixMs } from '@baton/shared/base/ids'
+import type { JoinToken, NodeCertificate, Revocation } from '@baton/shared/formats/statements/types'
+import { signStatement } from '@baton/shared/trust/statements'
 import { keyOf, NETWORK } from './network.ts'
 import { clusterUrl, get, ORIGIN, TestNode } from './test-node.ts'
 

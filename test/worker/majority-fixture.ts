@@ -1,13 +1,14 @@
 /** A cluster with arbiter nodes (MJ1) as the control plane sees it: what the nodes have decided, and what a majority of them has signed. */
-import { registryStep } from '@baton/shared/core/registry/machine'
-import type { RegistryEvent, RegistryInput } from '@baton/shared/core/registry/messages'
-import { type FoundedRegistry, type RegistryState, startAuthority } from '@baton/shared/core/registry/types'
-import { grantOf } from '@baton/shared/core/registry/view'
-import type { KeyPair } from '@baton/shared/crypto/keys'
-import { assembleGrant } from '@baton/shared/crypto/majority-grant'
-import { signStatement } from '@baton/shared/crypto/statements'
-import type { Epoch, Instant, Jws, NodeId, Token, UnixMs } from '@baton/shared/ids'
-import { writeValue } from '@baton/shared/protocol/arbiter/messages'
+
+import type { KeyPair } from '@baton/shared/base/crypto/keys'
+import type { Epoch, Instant, Jws, NodeId, Token, UnixMs } from '@baton/shared/base/ids'
+import { registryStep } from '@baton/shared/core/mastership/registry/machine'
+import type { RegistryEvent, RegistryInput } from '@baton/shared/core/mastership/registry/messages'
+import { type FoundedRegistry, type RegistryState, startAuthority } from '@baton/shared/core/mastership/registry/types'
+import { grantOf } from '@baton/shared/core/mastership/registry/view'
+import { assembleGrant } from '@baton/shared/trust/majority-grant'
+import { signStatement } from '@baton/shared/trust/statements'
+import { writeValue } from '@baton/shared/wire/arbiter/messages'
 import { ARBITER_NODES, founderOf, keyOf, NETWORK, OWN_ARBITER, POLICY } from './network.ts'
 import { TestNode } from './test-node.ts'
 

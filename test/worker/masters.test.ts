@@ -1,8 +1,8 @@
 /** The master table as clients and nodes poll it. */
 import { evictDurableObject, runInDurableObject } from 'cloudflare:test'
 import { env } from 'cloudflare:workers'
-import { peekStatement, signStatement, verifyStatement } from '@baton/shared/crypto/statements'
-import type { Jws } from '@baton/shared/ids'
+import type { Jws } from '@baton/shared/base/ids'
+import { peekStatement, signStatement, verifyStatement } from '@baton/shared/trust/statements'
 import { expect, test } from 'vitest'
 import { eventually } from './eventually.ts'
 import { CLUSTERS, keyOf, NETWORK, testGenesis } from './network.ts'

@@ -1,9 +1,9 @@
 /** The network of the authentication node in these tests: fixed keys, short timings, and enough clusters for separate tests. */
 
-import { exportPrivateJwk } from '@baton/shared/crypto/keys'
-import type { ClusterPolicy, Genesis } from '@baton/shared/genesis'
-import { POLICY_DEFAULTS } from '@baton/shared/genesis'
-import type { ClusterId, NetworkId, NodeId } from '@baton/shared/ids'
+import { exportPrivateJwk } from '@baton/shared/base/crypto/keys'
+import type { ClusterId, NetworkId, NodeId } from '@baton/shared/base/ids'
+import type { ClusterPolicy, Genesis } from '@baton/shared/formats/genesis/genesis'
+import { POLICY_DEFAULTS } from '@baton/shared/formats/genesis/genesis'
 import { keyOf } from '../support/samples/proven-changes.ts'
 
 export const NETWORK = 'testnet' as NetworkId

@@ -1,5 +1,5 @@
-import type { ClusterId } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+import type { ClusterId } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
 import { describe, expect, test } from 'vitest'
 import { CLUSTERS } from './network.ts'
 import { act, eventsOf } from './operator-client.ts'

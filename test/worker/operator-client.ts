@@ -1,8 +1,9 @@
 /** An operator of a cluster: real tokens, signed by the owner, and requests with them. */
-import type { OperatorAction } from '@baton/shared/core/registry/messages'
-import type { OperatorRole, OperatorToken } from '@baton/shared/crypto/statement-types'
-import { signStatement } from '@baton/shared/crypto/statements'
-import type { ClusterId, Jws, UnixMs } from '@baton/shared/ids'
+
+import type { ClusterId, Jws, UnixMs } from '@baton/shared/base/ids'
+import type { OperatorAction } from '@baton/shared/core/mastership/registry/messages'
+import type { OperatorRole, OperatorToken } from '@baton/shared/formats/statements/types'
+import { signStatement } from '@baton/shared/trust/statements'
 import { keyOf, NETWORK } from './network.ts'
 import { clusterUrl, get } from './test-node.ts'
 

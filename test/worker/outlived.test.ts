@@ -1,7 +1,7 @@
 /** What a Durable Object knows of others, and they of it, when one of them is reset, evicted or slow. */
 import { evictDurableObject, runInDurableObject } from 'cloudflare:test'
 import { env } from 'cloudflare:workers'
-import type { ClusterId } from '@baton/shared/ids'
+import type { ClusterId } from '@baton/shared/base/ids'
 import { expect, test } from 'vitest'
 import { attachmentOf, CLOSE, Sockets } from '../../worker/src/objects/authority/sessions/sockets.ts'
 import { eventually } from './eventually.ts'

@@ -1,10 +1,10 @@
 /** The routes that the console reads. */
 import { runInDurableObject } from 'cloudflare:test'
 import { env } from 'cloudflare:workers'
+import { LIMITS } from '@baton/shared/base/limits'
 import type { LossExplanation } from '@baton/shared/insight/loss'
 import type { Overview } from '@baton/shared/insight/overview'
 import type { Switch } from '@baton/shared/insight/switches'
-import { LIMITS } from '@baton/shared/limits'
 import { expect, test } from 'vitest'
 import type { FoundEvents } from '../../worker/src/adapters/event-search.ts'
 import { CLUSTERS, NETWORK } from './network.ts'

@@ -1,8 +1,8 @@
 /** An owner replaces its key while the control plane and its nodes keep working (ID1, ID8). */
 import { abortAllDurableObjects } from 'cloudflare:test'
-import type { NodeCertificate, OwnerRotation } from '@baton/shared/crypto/statement-types'
-import { signStatement } from '@baton/shared/crypto/statements'
-import type { ClusterId, Jws, PublicKey, UnixMs } from '@baton/shared/ids'
+import type { ClusterId, Jws, PublicKey, UnixMs } from '@baton/shared/base/ids'
+import type { NodeCertificate, OwnerRotation } from '@baton/shared/formats/statements/types'
+import { signStatement } from '@baton/shared/trust/statements'
 import { expect, test } from 'vitest'
 import { CLOSE } from '../../worker/src/objects/authority/sessions/sockets.ts'
 import { join, makeToken, nodeSubject, revocationOf, sendNotice, tokenNode } from './identity-fixture.ts'

@@ -1,4 +1,4 @@
-import { signStatement } from '@baton/shared/crypto/statements'
+import { signStatement } from '@baton/shared/trust/statements'
 import { expect, test } from 'vitest'
 import { eventually } from './eventually.ts'
 import { CLUSTERS, NETWORK, POLICY } from './network.ts'

@@ -1,7 +1,8 @@
 /** RG11: refused and repeated requests of nodes do not fill the log. */
-import type { RegistryEvent } from '@baton/shared/core/registry/messages'
-import type { Instant } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+
+import type { Instant } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { RegistryEvent } from '@baton/shared/core/mastership/registry/messages'
 import { expect, test } from 'vitest'
 import { RegistryLog } from '../../worker/src/objects/authority/registry/registry-log.ts'
 import type { IdentityEvent } from '../../worker/src/objects/authority/sessions/identity-events.ts'

@@ -1,9 +1,9 @@
 /** Registries and directories stored by released versions are opened completely by the current objects, and can be used further. */
 import { abortAllDurableObjects, runInDurableObject } from 'cloudflare:test'
 import { env } from 'cloudflare:workers'
-import { brokenLink, type ChainedEvent } from '@baton/shared/core/registry/event-chain'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { ClusterId } from '@baton/shared/ids'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { ClusterId } from '@baton/shared/base/ids'
+import { brokenLink, type ChainedEvent } from '@baton/shared/core/mastership/registry/event-chain'
 import { beforeAll, expect, test } from 'vitest'
 import clusterAuthority from '../released/6bc14a0/control-plane/cluster-authority.sql?raw'
 import genesis from '../released/6bc14a0/control-plane/genesis.json?raw'

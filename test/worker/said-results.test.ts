@@ -1,8 +1,9 @@
 /** NW4: the signed reports attached to a finding, and which of them are left out when there is no room. */
-import { step } from '@baton/shared/core/audit/machine'
-import type { AuditEvent, AuditInput } from '@baton/shared/core/audit/types'
-import type { Instant, Jws } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+
+import type { Instant, Jws } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import { step } from '@baton/shared/core/mastership/audit/machine'
+import type { AuditEvent, AuditInput } from '@baton/shared/core/mastership/audit/types'
 import { expect, test } from 'vitest'
 import { SaidResults } from '../../worker/src/objects/directory/said-results.ts'
 import { AuditUnderTest, by, entry, SEVEN } from '../unit/audit/fixture.ts'

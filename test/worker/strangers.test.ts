@@ -1,7 +1,7 @@
 /** Connections that never prove their identity. */
 import { evictDurableObject } from 'cloudflare:test'
 import { env } from 'cloudflare:workers'
-import { LIMITS } from '@baton/shared/limits'
+import { LIMITS } from '@baton/shared/base/limits'
 import { expect, test } from 'vitest'
 import { CLOSE } from '../../worker/src/objects/authority/sessions/sockets.ts'
 import { CLUSTERS, NETWORK } from './network.ts'

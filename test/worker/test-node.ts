@@ -1,11 +1,18 @@
 /** A node of a cluster as the authority sees it: real keys, real certificates, and a real WebSocket to workerd. */
 import { exports } from 'cloudflare:workers'
-import type { KeyPair } from '@baton/shared/crypto/keys'
-import type { Claim, ClaimEvidence, NodeCertificate, Reshape, SessionProof } from '@baton/shared/crypto/statement-types'
-import { signStatement } from '@baton/shared/crypto/statements'
-import type { ClusterId, Epoch, Jws, LogIndex, NodeId, SiteId, UnixMs } from '@baton/shared/ids'
-import { CONTROL_PROTOCOL, type FromAuthority, type ToAuthority } from '@baton/shared/protocol/control'
-import type { RegistryView } from '@baton/shared/protocol/registry-view'
+import type { KeyPair } from '@baton/shared/base/crypto/keys'
+import type { ClusterId, Epoch, Jws, LogIndex, NodeId, SiteId, UnixMs } from '@baton/shared/base/ids'
+import type { ToAuthority } from '@baton/shared/core/mastership/registry/node-requests'
+import type { RegistryView } from '@baton/shared/formats/registry-view'
+import type {
+  Claim,
+  ClaimEvidence,
+  NodeCertificate,
+  Reshape,
+  SessionProof,
+} from '@baton/shared/formats/statements/types'
+import { signStatement } from '@baton/shared/trust/statements'
+import { CONTROL_PROTOCOL, type FromAuthority } from '@baton/shared/wire/control'
 import { eventually } from './eventually.ts'
 import { keyOf, NETWORK } from './network.ts'
 

@@ -1,9 +1,9 @@
 /** The HTTP API of the control plane. Every error has a code, and a remedy where one is known. */
 
-import { BatonError } from '@baton/shared/errors'
-import { explainIssues } from '@baton/shared/json-text'
-import { limitInException } from '@baton/shared/platform-limit'
-import { httpDisagreement } from '@baton/shared/protocol/http'
+import { BatonError } from '@baton/shared/base/errors'
+import { explainIssues } from '@baton/shared/base/json-text'
+import { limitInException } from '@baton/shared/base/platform-limit'
+import { httpDisagreement } from '@baton/shared/wire/http'
 import { OpenAPIHono } from '@hono/zod-openapi'
 import { HTTPException } from 'hono/http-exception'
 import { answerOf, errorAnswer } from './error-answer.ts'

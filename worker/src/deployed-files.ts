@@ -2,10 +2,10 @@
  * Genesis and the owners' changes as files of the deployed Worker. The platform limits a variable to 5 KB, which the genesis of eleven members
  * exceeds.
  */
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { Genesis } from '@baton/shared/genesis'
-import { genesisHash, parseGenesis } from '@baton/shared/genesis-schema'
-import { failure, type Result, success } from '@baton/shared/result'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import { failure, type Result, success } from '@baton/shared/base/result'
+import type { Genesis } from '@baton/shared/formats/genesis/genesis'
+import { genesisHash, parseGenesis } from '@baton/shared/formats/genesis/schema'
 
 export interface DeployedFiles {
   /** The text of genesis.json; empty when the variable GENESIS has it. */

@@ -1,5 +1,5 @@
 /** Converts errors to HTTP answers: `{error, message, remedy?}` with the status of the code. */
-import { BatonError, ERROR_CODES, type ErrorCode } from '@baton/shared/errors'
+import { BatonError, ERROR_CODES, type ErrorCode } from '@baton/shared/base/errors'
 
 const REMEDIES: { readonly [Code in ErrorCode]?: string } = {
   NOT_FOUND: 'see /openapi.json for the routes',

@@ -2,7 +2,7 @@
  * The only access to the Durable Objects: the first access to an object fixes its location and jurisdiction, so every one
  * must pass the same values.
  */
-import type { ClusterId, NetworkId } from '@baton/shared/ids'
+import type { ClusterId, NetworkId } from '@baton/shared/base/ids'
 import type { Env } from './env.ts'
 import type { AuthorityApi } from './objects/authority-api.ts'
 import type { DirectoryApi } from './objects/directory-api.ts'

@@ -1,7 +1,7 @@
 /** Answers of the HTTP API: JSON bodies and coded errors. */
-import { toBase64Url } from '@baton/shared/crypto/bytes'
-import { BatonError, ERROR_CODES, type ErrorCode } from '@baton/shared/errors'
-import type { Log } from '@baton/shared/ports/log'
+import { toBase64Url } from '@baton/shared/base/crypto/bytes'
+import { BatonError, ERROR_CODES, type ErrorCode } from '@baton/shared/base/errors'
+import type { Log } from '@baton/shared/base/log'
 import type { MasterAddress } from './node-service.ts'
 
 export interface Answer {

@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http'
-import type { BatonError } from '@baton/shared/errors'
-import type { ReportLimit } from '../adapters/metrics/table.ts'
+import type { BatonError } from '@baton/shared/base/errors'
+import type { ReportLimit } from '../platform/metrics/table.ts'
 import type { ApiReports } from './answer.ts'
 import type { StreamBounds } from './block-stream/subscribers.ts'
 import type { MainThread } from './main-thread.ts'

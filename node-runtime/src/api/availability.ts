@@ -1,7 +1,8 @@
 /** What a node tells about the last hour and day (`daemon/availability`), and how late votes appear in a block. */
-import type { ClusterVote } from '@baton/shared/core/ledger/blocks/cluster-votes'
-import type { ClusterId, NodeId } from '@baton/shared/ids'
-import type { VoteRun } from '@baton/shared/protocol/peer'
+
+import type { ClusterId, NodeId } from '@baton/shared/base/ids'
+import type { ClusterVote } from '@baton/shared/core/chain/blocks/cluster-votes'
+import type { VoteRun } from '@baton/shared/formats/peer-messages'
 
 export type Period = 'hour' | 'day'
 

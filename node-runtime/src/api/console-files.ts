@@ -4,7 +4,7 @@ import { readFile, rename, stat, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 import type { ConsoleFiles } from '@baton/shared/insight/console-files'
-import { makeFolder } from '../config/make-folder.ts'
+import { makeFolder } from '../platform/files/make-folder.ts'
 
 export interface BuiltConsole {
   readonly files: ConsoleFiles
@@ -27,7 +27,7 @@ export async function consoleFiles(): Promise<ConsoleFiles> {
 export async function builtConsole(): Promise<BuiltConsole> {
   const cached = await readCache().catch(() => null)
   if (cached !== null) return cached
-  const script = join(import.meta.dirname, '../console/build/bundle.ts')
+  const script = join(import.meta.dirname, '../operator/console/build/bundle.ts')
   const { stdout } = await promisify(execFile)(process.execPath, [script], { maxBuffer: BUILT_BYTES_MAX })
   // A checkout that cannot be written builds each time.
   await writeCache(stdout).catch(() => undefined)

@@ -1,6 +1,6 @@
 /** Passes requests of `node:http` to the routes. It is loaded at the first one that needs it: Hono and the web classes take 14 MB. */
 import type { RequestListener } from 'node:http'
-import { BatonError } from '@baton/shared/errors'
+import { BatonError } from '@baton/shared/base/errors'
 import { getRequestListener, RequestError } from '@hono/node-server'
 import { answerError, type ReportError, reply } from './answer.ts'
 import type { ApiPorts } from './api-ports.ts'

@@ -1,7 +1,7 @@
 /** API16: a question to the main thread stays open when its client has left. While the main thread hangs, they would pile up. */
-import { Allowance } from '@baton/shared/allowance'
-import { LIMITS } from '@baton/shared/limits'
-import type { ReportLimit } from '../adapters/metrics/table.ts'
+import { Allowance } from '@baton/shared/base/allowance'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { ReportLimit } from '../platform/metrics/table.ts'
 import type { MainThread } from './main-thread.ts'
 import { noRoom } from './open-requests.ts'
 

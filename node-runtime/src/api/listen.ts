@@ -1,7 +1,7 @@
 import type { Server } from 'node:net'
-import { BatonError } from '@baton/shared/errors'
-import { formatAddress } from '../config/address.ts'
-import type { Address } from '../config/types.ts'
+import { BatonError } from '@baton/shared/base/errors'
+import type { Address } from '../platform/sockets/address.ts'
+import { formatAddress } from '../platform/sockets/address.ts'
 
 /**
  * Listens on an address. Errors name the setting that causes them.

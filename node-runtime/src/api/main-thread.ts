@@ -3,11 +3,11 @@
  * threads, so they are plain data. Each question waits for a time slice of its `source` (`time-slices.ts`).
  */
 
-import { type LongWork, withoutYield } from '@baton/shared/core/long-work'
-import type { OperatorAction } from '@baton/shared/core/registry/messages'
-import type { OperatorRole, OperatorToken } from '@baton/shared/crypto/statement-types'
-import { BatonError } from '@baton/shared/errors'
-import type { Hash, Height, Jws } from '@baton/shared/ids'
+import { BatonError } from '@baton/shared/base/errors'
+import type { Hash, Height, Jws } from '@baton/shared/base/ids'
+import { type LongWork, withoutYield } from '@baton/shared/base/long-work'
+import type { OperatorAction } from '@baton/shared/core/mastership/registry/messages'
+import type { OperatorRole, OperatorToken } from '@baton/shared/formats/statements/types'
 import { type Answer, answerJson, masterHeaders, type ReportError, toBatonError } from './answer.ts'
 import type { NodeService, TransactionService } from './node-service.ts'
 import type { OperatorService } from './operator-service.ts'

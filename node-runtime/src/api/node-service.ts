@@ -3,21 +3,10 @@
  * decides the HTTP status.
  */
 
-import type { ClusterVote } from '@baton/shared/core/ledger/blocks/cluster-votes'
-import type { ResultParts } from '@baton/shared/core/ledger/chain'
-import type { DecidedHeader } from '@baton/shared/core/ledger/proofs/decided-header'
-import type { QueryAnswer } from '@baton/shared/core/ledger/proofs/queries'
-import type { ProvenTransaction } from '@baton/shared/core/ledger/proofs/transaction-proof'
-import type { AnyTransaction, Block, Receipt } from '@baton/shared/core/ledger/types'
-import type { LongWork } from '@baton/shared/core/long-work'
-import type { Change, ExecutedChange, Motion } from '@baton/shared/core/members/change'
-import type { MemberSet } from '@baton/shared/core/members/member-list'
-import type { Needed } from '@baton/shared/core/members/signers'
-import type { Credential } from '@baton/shared/crypto/statement-types'
-import type { BatonError, ErrorCode } from '@baton/shared/errors'
-import type { ClusterPolicy, Genesis } from '@baton/shared/genesis'
+import type { BatonError, ErrorCode } from '@baton/shared/base/errors'
 import type {
   ClusterId,
+  Credential,
   Epoch,
   Generation,
   Hash,
@@ -28,15 +17,25 @@ import type {
   PublicKey,
   SiteId,
   UnixMs,
-} from '@baton/shared/ids'
+} from '@baton/shared/base/ids'
+import type { LongWork } from '@baton/shared/base/long-work'
+import type { ClusterVote } from '@baton/shared/core/chain/blocks/cluster-votes'
+import type { ResultParts } from '@baton/shared/core/chain/chain'
+import type { DecidedHeader } from '@baton/shared/core/chain/proofs/decided-header'
+import type { QueryAnswer } from '@baton/shared/core/chain/proofs/queries'
+import type { ProvenTransaction } from '@baton/shared/core/chain/proofs/transaction-proof'
+import type { AnyTransaction, Block, Receipt } from '@baton/shared/core/chain/types'
+import type { EngineReport } from '@baton/shared/formats/engine-report'
+import type { ClusterPolicy, Genesis } from '@baton/shared/formats/genesis/genesis'
+import type { Change, ExecutedChange, Motion } from '@baton/shared/formats/members/change'
+import type { MemberSet } from '@baton/shared/formats/members/member-list'
+import type { Needed } from '@baton/shared/formats/members/signers'
+import type { VoteRun } from '@baton/shared/formats/peer-messages'
+import type { QuarantineView } from '@baton/shared/formats/registry-view'
 import type { Overview, RoundTrips } from '@baton/shared/insight/overview'
 import type { Voting } from '@baton/shared/insight/voting'
-import type { MissingLink } from '@baton/shared/ports/peer-links'
-import type { EngineReport } from '@baton/shared/protocol/engine-report'
-import type { VoteRun } from '@baton/shared/protocol/peer'
-import type { QuarantineView } from '@baton/shared/protocol/registry-view'
-import type { Split } from '@baton/shared/protocol/split'
-import type { RelayReport } from '../relay/node/relay-report.ts'
+import type { MissingLink } from '@baton/shared/wire/peer-links'
+import type { Split } from '@baton/shared/wire/split'
 import type { Availability, AvailabilityTotals, Period, SeenVote } from './availability.ts'
 import type { OperatorService } from './operator-service.ts'
 
@@ -55,7 +54,7 @@ export interface Submitted {
   readonly receipt: Receipt
 }
 
-/** A stored block. `certificate` is the commit certificate, encoded by `codec/certificate`. */
+/** A stored block. `certificate` is the commit certificate, encoded by `core/chain/codec/certificate.ts`. */
 export interface DecidedBlock {
   readonly block: Block
   readonly certificate: Uint8Array
@@ -357,4 +356,25 @@ export interface NodeService {
   isCutOff(): boolean
   /** Prometheus text format. */
   metrics(): Promise<string>
+}
+
+export interface RelayState {
+  readonly address: string
+  /** False: only a peer names it. */
+  readonly own: boolean
+  /** Why there is no session; null while there is one. */
+  readonly problem: string | null
+}
+
+export interface RelayedLink {
+  readonly node: NodeId
+  readonly relay: string
+  /** False: both nodes only dial, so there is no direct way. */
+  readonly aroundCut: boolean
+}
+
+export interface RelayReport {
+  readonly dialOnly: boolean
+  readonly relays: readonly RelayState[]
+  readonly relayed: readonly RelayedLink[]
 }

@@ -1,10 +1,10 @@
 /** Bounds the memory of open requests: bodies until they are answered, and answers until the client has read them. No address can use all of it (LM3). */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
-import { Allowance, isAllowed } from '@baton/shared/allowance'
-import { BatonError } from '@baton/shared/errors'
-import { LIMITS } from '@baton/shared/limits'
-import type { ReportLimit } from '../adapters/metrics/table.ts'
+import { Allowance, isAllowed } from '@baton/shared/base/allowance'
+import { BatonError } from '@baton/shared/base/errors'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { ReportLimit } from '../platform/metrics/table.ts'
 import { sourceOf } from './time-slices.ts'
 
 /** Counting all open answers for each request would cost more than the request itself. */

@@ -4,9 +4,9 @@
  */
 
 import type { IncomingMessage } from 'node:http'
-import type { OperatorRole, OperatorToken } from '@baton/shared/crypto/statement-types'
-import { BatonError } from '@baton/shared/errors'
-import { LIMITS } from '@baton/shared/limits'
+import { BatonError } from '@baton/shared/base/errors'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { OperatorRole, OperatorToken } from '@baton/shared/formats/statements/types'
 import type { HttpBindings } from '@hono/node-server'
 import type { Context, Hono } from 'hono'
 import { answerJson, type ReportRefusal, reply } from './answer.ts'
@@ -30,7 +30,7 @@ export function operatorRoutes(app: Hono<NodeRequest>, { mainThread, refused }: 
   /** Reports each refusal, so that attempts with a stolen or guessed token show in the log (RG11). */
   async function admit(context: Context<NodeRequest>, role: OperatorRole): Promise<OperatorToken> {
     try {
-      const { bearerToken } = await import('@baton/shared/crypto/operator-token')
+      const { bearerToken } = await import('@baton/shared/trust/operator-token')
       const token = bearerToken(context.req.header('authorization') ?? null)
       if (!token.ok) throw new BatonError(token.code, token.why)
       return await mainThread.admit(from(context), token.value, role)
@@ -55,7 +55,7 @@ export function operatorRoutes(app: Hono<NodeRequest>, { mainThread, refused }: 
   })
   app.post(`${CLUSTER}/acts/:act`, async (context) => {
     await checkArbiter(context)
-    const { OPERATIONS, operationStatus } = await import('@baton/shared/protocol/operations')
+    const { OPERATIONS, operationStatus } = await import('@baton/shared/wire/operations')
     const name = context.req.param('act') as keyof typeof OPERATIONS
     if (!Object.hasOwn(OPERATIONS, name)) {
       throw new BatonError('NOT_FOUND', `there is no operation ${name}`, {

@@ -1,10 +1,10 @@
 /** Port of the API to an arbiter node, for operators (MJ1, ID7). The answers have the same form as those of the control plane. */
 
-import type { OperatorAction, Outcome, RegistryEvent } from '@baton/shared/core/registry/messages'
-import type { OperatorRole, OperatorToken } from '@baton/shared/crypto/statement-types'
-import type { ClusterId, Jws, NodeId, SiteId } from '@baton/shared/ids'
+import type { ClusterId, Jws, NodeId, SiteId } from '@baton/shared/base/ids'
+import type { OperatorAction, Outcome, RegistryEvent } from '@baton/shared/core/mastership/registry/messages'
+import type { RegistryView } from '@baton/shared/formats/registry-view'
+import type { OperatorRole, OperatorToken } from '@baton/shared/formats/statements/types'
 import type { ClusterExplanation } from '@baton/shared/insight/explain-cluster'
-import type { RegistryView } from '@baton/shared/protocol/registry-view'
 
 export interface RegistryStatus {
   readonly cluster: ClusterId

@@ -1,7 +1,7 @@
 /** The parameters of the routes. The same schemas check a request and describe it in the OpenAPI document. */
-import { parseAccount } from '@baton/shared/codec/account'
-import { BatonError } from '@baton/shared/errors'
-import { HASH_PATTERN, type Hash, type Height } from '@baton/shared/ids'
+import { parseAccount } from '@baton/shared/base/codec/account'
+import { BatonError } from '@baton/shared/base/errors'
+import { HASH_PATTERN, type Hash, type Height } from '@baton/shared/base/ids'
 import { z } from 'zod'
 import type { Place } from './node-service.ts'
 

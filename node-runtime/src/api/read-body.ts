@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http'
-import { BatonError } from '@baton/shared/errors'
-import { LIMITS } from '@baton/shared/limits'
+import { BatonError } from '@baton/shared/base/errors'
+import { LIMITS } from '@baton/shared/base/limits'
 import type { ReportRefusal } from './answer.ts'
 import { type BodyRoom, noRoom } from './open-requests.ts'
 

@@ -1,7 +1,7 @@
 import type { ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
-import { BatonError } from '@baton/shared/errors'
-import { http } from '../http/node-http.ts'
+import { BatonError } from '@baton/shared/base/errors'
+import { http } from '../platform/http/node-http.ts'
 import type { RefusedRequest, ReportRefusal } from './answer.ts'
 
 /** Errors of Node's parser for malformed or timed-out requests: the HTTP status, the kind for the log, and a message. */

@@ -1,8 +1,9 @@
 /** JSON forms of a block, of a proven transaction and of its place. `stringify` turns bytes into base64url. */
-import { decodeCertificate } from '@baton/shared/codec/certificate'
-import { decodeSigned } from '@baton/shared/codec/transaction'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import { BatonError } from '@baton/shared/errors'
+
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import { BatonError } from '@baton/shared/base/errors'
+import { decodeCertificate } from '@baton/shared/core/chain/codec/certificate'
+import { decodeSigned } from '@baton/shared/core/chain/codec/transaction'
 import type { DecidedBlock, Place, ProvenTransaction } from './node-service.ts'
 
 /**

@@ -1,7 +1,7 @@
 /** API18: every route of a node, with what it takes. Requests are checked against this table, and the OpenAPI document is made from it. */
-import { jws } from '@baton/shared/id-schemas'
-import type { Height } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+import { jws } from '@baton/shared/base/id-schemas'
+import type { Height } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
 import { z } from 'zod'
 import { account, changeNumber, height, limit, place, queryPath, transactionId } from './parameters.ts'
 

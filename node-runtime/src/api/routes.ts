@@ -1,8 +1,8 @@
 /** All routes except the submission of transactions (`submit-handler.ts`). Slow work runs in the slices of `time-slices.ts`. */
 
-import { BatonError } from '@baton/shared/errors'
-import { parseJson } from '@baton/shared/json-text'
-import { httpDisagreement } from '@baton/shared/protocol/http'
+import { BatonError } from '@baton/shared/base/errors'
+import { parseJson } from '@baton/shared/base/json-text'
+import { httpDisagreement } from '@baton/shared/wire/http'
 import { Hono } from 'hono'
 import { type Answer, answerError, answerJson, reply } from './answer.ts'
 import type { ApiPorts } from './api-ports.ts'

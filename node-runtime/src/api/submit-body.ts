@@ -1,8 +1,8 @@
 /** Reads submitted transactions from the body of a request: signed bytes, either raw or inside JSON. */
-import { byteStrings } from '@baton/shared/codec/cbor-head'
-import type { LongWork } from '@baton/shared/core/long-work'
-import { BatonError } from '@baton/shared/errors'
-import { LIMITS } from '@baton/shared/limits'
+import { byteStrings } from '@baton/shared/base/codec/cbor-head'
+import { BatonError } from '@baton/shared/base/errors'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { LongWork } from '@baton/shared/base/long-work'
 
 /** Allows for base64url and the JSON around it. */
 export const SINGLE_BODY_BYTES = Math.ceil((LIMITS.transactionBytes * 4) / 3) + 256

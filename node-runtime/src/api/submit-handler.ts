@@ -3,7 +3,7 @@
  * for each request, which raises its CPU time from about 45 µs to 85 µs.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { type LongWork, withoutYield } from '@baton/shared/core/long-work'
+import { type LongWork, withoutYield } from '@baton/shared/base/long-work'
 import { type Answer, answerError, answerJson, masterHeaders } from './answer.ts'
 import type { ApiPorts } from './api-ports.ts'
 import type { BodyRoom } from './open-requests.ts'

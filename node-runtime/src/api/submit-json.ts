@@ -1,9 +1,9 @@
 /** Reads submitted transactions from JSON. The cost of a body is bounded before it is parsed. Loaded at the first such request, with the schemas. */
-import { fromBase64Url } from '@baton/shared/crypto/bytes'
-import { BatonError } from '@baton/shared/errors'
-import { LIMITS } from '@baton/shared/limits'
+import { fromBase64Url } from '@baton/shared/base/crypto/bytes'
+import { BatonError } from '@baton/shared/base/errors'
+import { LIMITS } from '@baton/shared/base/limits'
 import type { z } from 'zod'
-import { checkInput } from '../text/check-input.ts'
+import { checkInput } from '../platform/text/check-input.ts'
 import { ROUTES } from './route-table.ts'
 import type { BodyFormat } from './submit-body.ts'
 

@@ -4,10 +4,10 @@
  * Jobs run one after the other, so that few are in progress at once.
  */
 import type { IncomingMessage } from 'node:http'
-import type { LongWork } from '@baton/shared/core/long-work'
-import { BatonError } from '@baton/shared/errors'
-import { LIMITS } from '@baton/shared/limits'
-import type { ReportLimit } from '../adapters/metrics/table.ts'
+import { BatonError } from '@baton/shared/base/errors'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { LongWork } from '@baton/shared/base/long-work'
+import type { ReportLimit } from '../platform/metrics/table.ts'
 
 interface Job {
   readonly steps: Pick<LongWork<unknown>, 'next'>

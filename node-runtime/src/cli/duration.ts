@@ -1,6 +1,6 @@
 /** Durations and times on the command line: 90s, 15m, 2h, 30d, 5y, 2026-11-30T02:00:00Z. */
-import { BatonError } from '@baton/shared/errors'
-import type { OutputOptions } from '../program/command-io.ts'
+import { BatonError } from '@baton/shared/base/errors'
+import type { OutputOptions } from '../platform/program/command-io.ts'
 
 const UNIT_MS: Readonly<Record<string, number>> = {
   s: 1_000,

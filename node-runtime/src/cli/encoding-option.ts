@@ -1,5 +1,5 @@
 import { InvalidArgumentError } from 'commander'
-import { encodingNamed } from '../text/decoder.ts'
+import { encodingNamed } from '../platform/text/decoder.ts'
 
 export const ENCODING_OPTION = [
   '--encoding <name>',

@@ -6,8 +6,8 @@ await Promise.all([
   import('./logger.ts'),
   import('./run/run.ts'),
   import('../daemon/run-node.ts'),
-  import('../daemon/api-thread/main.ts'),
-  import('../daemon/api-thread/chain-service.ts'),
+  import('../daemon/chain/api-thread/main.ts'),
+  import('../daemon/chain/api-thread/chain-service.ts'),
   import('../api/hono-listener.ts'),
 ])
 flushCompileCache()

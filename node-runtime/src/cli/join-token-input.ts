@@ -1,9 +1,9 @@
 /** Reads a join token. Any user of a host can see the arguments of its processes, so the token should come from a file or from standard input. */
 import { createInterface } from 'node:readline/promises'
 import { buffer } from 'node:stream/consumers'
-import { BatonError } from '@baton/shared/errors'
-import { reasonOf } from '../config/file-error.ts'
-import { readText, textOf } from '../text/read-text.ts'
+import { BatonError } from '@baton/shared/base/errors'
+import { reasonOf } from '../platform/files/file-error.ts'
+import { readText, textOf } from '../platform/text/read-text.ts'
 
 export interface JoinTokenOptions {
   readonly tokenFile?: string

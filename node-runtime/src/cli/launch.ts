@@ -3,8 +3,8 @@
  * Entry of the published package. It checks the version of Node before it loads `main.js`, the bundle beside it: an older Node would
  * fail on a missing module.
  */
-import { missingHeapOptions } from '../program/heap-options.ts'
-import { ignoreSignals } from '../program/signals.ts'
+import { missingHeapOptions } from '../platform/program/heap-options.ts'
+import { ignoreSignals } from '../platform/program/signals.ts'
 
 const NEEDED = 24
 

@@ -1,7 +1,7 @@
-import { type Log, type LogFields, OWN_FIELDS } from '@baton/shared/ports/log'
+import { type Log, type LogFields, OWN_FIELDS } from '@baton/shared/base/log'
 import { type DestinationStream, type Logger, pino } from 'pino'
-import { preciseClock } from '../adapters/precise-clock.ts'
-import type { LogLevel } from '../config/types.ts'
+import { preciseClock } from '../platform/precise-clock.ts'
+import type { LogLevel } from '../setup/config/types.ts'
 
 export interface LoggerOptions {
   readonly level: LogLevel

@@ -1,13 +1,14 @@
 /** Address of the control plane and the operator token: shared by all commands of operators. */
-import type { OperatorToken } from '@baton/shared/crypto/statement-types'
-import { peekStatement } from '@baton/shared/crypto/statements'
-import { BatonError } from '@baton/shared/errors'
+
+import { BatonError } from '@baton/shared/base/errors'
+import type { OperatorToken } from '@baton/shared/formats/statements/types'
+import { peekStatement } from '@baton/shared/trust/statements'
+import { apiCredentials } from '../client/api-credentials.ts'
 import { AuthorityClient } from '../client/authority-client.ts'
-import { reasonOf } from '../config/file-error.ts'
-import { authorityUrlOf } from '../http/authority-url.ts'
-import type { OutputOptions } from '../program/command-io.ts'
-import { readText } from '../text/read-text.ts'
-import { apiCredentials } from './api-credentials.ts'
+import { reasonOf } from '../platform/files/file-error.ts'
+import { authorityUrlOf } from '../platform/http/authority-url.ts'
+import type { OutputOptions } from '../platform/program/command-io.ts'
+import { readText } from '../platform/text/read-text.ts'
 import { plainHttpWarning } from './plain-http.ts'
 import { tokenWarning } from './token-warning.ts'
 

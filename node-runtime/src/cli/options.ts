@@ -1,7 +1,7 @@
 /** Options and arguments that commands of several groups take. */
 import { type Command, InvalidArgumentError, Option } from 'commander'
+import { collect } from '../client/node-urls.ts'
 import { readDuration } from './duration.ts'
-import { collect } from './node-urls.ts'
 
 export function wholeNumber(text: string): number {
   if (!/^\d{1,9}$/.test(text) || Number(text) === 0) throw new InvalidArgumentError('It must be a whole number from 1.')

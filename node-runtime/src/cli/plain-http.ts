@@ -1,6 +1,6 @@
 /** A token that travels over plain `http://` can be read and used by anyone on the way. */
 
-import { isLoopback } from '../config/address.ts'
+import { isLoopback } from '../platform/sockets/address.ts'
 
 /** The warning for an operator token that is sent to `url`; null when nobody else can read it. */
 export function plainHttpWarning(url: string): string | null {

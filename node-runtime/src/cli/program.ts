@@ -1,7 +1,7 @@
 /** Declares all commands. Each group of `baton --help` is a folder, whose `commands.ts` declares the commands of that group. */
 import { Command, type CommanderError } from 'commander'
-import { EXIT_USAGE } from '../program/exit-status.ts'
-import { VERSION } from '../program/version.ts'
+import { EXIT_USAGE } from '../platform/program/exit-status.ts'
+import { VERSION } from '../platform/program/version.ts'
 import * as chain from './chain/commands.ts'
 import * as create from './create/commands.ts'
 import { addExamples, HELP } from './help.ts'

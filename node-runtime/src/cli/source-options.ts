@@ -1,11 +1,11 @@
 /** Whom a command asks that looks at the whole network: the control plane, with a token for each cluster, and nodes. */
 
-import type { OperatorToken } from '@baton/shared/crypto/statement-types'
-import { BatonError } from '@baton/shared/errors'
-import type { SourcesOptions } from '../console/local/sources.ts'
-import { authorityUrlOf } from '../http/authority-url.ts'
-import { apiCredentials } from './api-credentials.ts'
-import { nodeUrls } from './node-urls.ts'
+import { BatonError } from '@baton/shared/base/errors'
+import type { OperatorToken } from '@baton/shared/formats/statements/types'
+import { apiCredentials } from '../client/api-credentials.ts'
+import { nodeUrls } from '../client/node-urls.ts'
+import type { SourcesOptions } from '../operator/console/local/sources.ts'
+import { authorityUrlOf } from '../platform/http/authority-url.ts'
 import { operatorTokenIn } from './operator-connection.ts'
 import { plainHttpWarning } from './plain-http.ts'
 import { tokenWarning } from './token-warning.ts'

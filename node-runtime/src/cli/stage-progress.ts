@@ -1,5 +1,5 @@
 /** Progress of a long command, on standard error. */
-import type { OutputOptions } from '../program/command-io.ts'
+import type { OutputOptions } from '../platform/program/command-io.ts'
 
 /** A terminal has one line that is redrawn. A log gets a line for each stage, and few more. */
 const EVERY_MS = { terminal: 100, log: 5_000 }

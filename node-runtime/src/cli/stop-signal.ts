@@ -1,5 +1,5 @@
 import { constants } from 'node:os'
-import { exitNow } from '../program/end-process.ts'
+import { exitNow } from '../platform/program/end-process.ts'
 
 /** By default, the last two end a process without a handover, and write its memory with the keys into a core file. */
 export const SERVICE_STOP_SIGNALS: readonly NodeJS.Signals[] = ['SIGINT', 'SIGTERM', 'SIGQUIT', 'SIGXCPU']

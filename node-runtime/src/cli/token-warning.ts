@@ -1,5 +1,5 @@
-import type { OperatorToken } from '@baton/shared/crypto/statement-types'
-import { LIMITS } from '@baton/shared/limits'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { OperatorToken } from '@baton/shared/formats/statements/types'
 
 const HOUR_MS = 3_600_000
 const DAY_MS = 24 * HOUR_MS

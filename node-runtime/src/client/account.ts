@@ -1,6 +1,6 @@
-import { parseAccount } from '@baton/shared/codec/account'
-import { BatonError } from '@baton/shared/errors'
-import type { PublicKey } from '@baton/shared/ids'
+import { parseAccount } from '@baton/shared/base/codec/account'
+import { BatonError } from '@baton/shared/base/errors'
+import type { PublicKey } from '@baton/shared/base/ids'
 
 /**
  * The public key of an account, from its written form (`baton1…`) or from base64url.

@@ -1,12 +1,12 @@
 /** The fields of each action, in a JSON line and in a call of the library. Names and meanings are those of `Action` and `OwnedAction`. */
-import { parseAccount } from '@baton/shared/codec/account'
-import { SETTINGS } from '@baton/shared/core/ledger/owned/setting-names'
-import type { OwnedAction, PlainAction } from '@baton/shared/core/ledger/owned/types'
-import type { Action } from '@baton/shared/core/ledger/types'
-import { HASH_PATTERN, NAME_PATTERN } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+import { parseAccount } from '@baton/shared/base/codec/account'
+import { HASH_PATTERN, NAME_PATTERN } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { OwnedAction, PlainAction } from '@baton/shared/core/chain/transactions/actions'
+import type { Action } from '@baton/shared/core/chain/types'
+import { SETTINGS } from '@baton/shared/formats/genesis/setting-names'
 import { z } from 'zod'
-import { HALF_CHARACTER } from '../text/json-field.ts'
+import { HALF_CHARACTER } from '../platform/text/json-field.ts'
 
 const TOO_LARGE = `must have at most ${LIMITS.recordValueBytes / 1024} KiB`
 

@@ -3,13 +3,14 @@
  * Checks the actions that a program gives to the library, `{ kind: 'put', … }`, against the same fields.
  * In a line, the value of a record is text. An object or a list stands for its compact JSON text (`fieldText`).
  */
-import type { OwnedAction } from '@baton/shared/core/ledger/owned/types'
-import type { Action } from '@baton/shared/core/ledger/types'
-import { LIMITS } from '@baton/shared/limits'
-import { failure, type Result, success } from '@baton/shared/result'
+
+import { LIMITS } from '@baton/shared/base/limits'
+import { failure, type Result, success } from '@baton/shared/base/result'
+import type { OwnedAction } from '@baton/shared/core/chain/transactions/actions'
+import type { Action } from '@baton/shared/core/chain/types'
 import type { z } from 'zod'
-import { type Checked, checkInput, wrongField } from '../text/check-input.ts'
-import { fieldText, itemTexts } from '../text/json-field.ts'
+import { type Checked, checkInput, wrongField } from '../platform/text/check-input.ts'
+import { fieldText, itemTexts } from '../platform/text/json-field.ts'
 import { FORMAT_1_FIELDS, PLAIN_FIELDS, PROPOSAL_FIELDS } from './action-fields.ts'
 
 /** An action of a transaction of either format. */

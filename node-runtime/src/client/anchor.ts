@@ -1,12 +1,12 @@
 /** What a reader trusts: genesis, and the application that runs its queries. */
 
+import { BatonError } from '@baton/shared/base/errors'
+import type { Jws } from '@baton/shared/base/ids'
+import type { Queries } from '@baton/shared/core/chain/proofs/proven-view'
 import { RECORDS_AND_TRANSFERS, RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-and-transfers'
-import type { Queries } from '@baton/shared/core/ledger/proofs/proven-view'
-import { BatonError } from '@baton/shared/errors'
-import type { Genesis } from '@baton/shared/genesis'
-import type { Jws } from '@baton/shared/ids'
-import type { ApplicationModule } from '../application/module.ts'
-import { checked } from '../text/check-input.ts'
+import type { Genesis } from '@baton/shared/formats/genesis/genesis'
+import { checked } from '../platform/text/check-input.ts'
+import type { ApplicationModule } from '../setup/application-module.ts'
 import * as takes from './call-arguments.ts'
 import { type Anchor, checkProofFile, type Statement } from './proof-file.ts'
 

@@ -1,11 +1,11 @@
 /** The proofs of the changes of the members (MB6), from a node or from the caller. A `NoticeBook` verifies them. */
 
-import { changeNoticeSchema, isChangeNotice, peekChangeNotice } from '@baton/shared/crypto/change-notice'
-import { BatonError } from '@baton/shared/errors'
-import type { Jws } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+import { BatonError } from '@baton/shared/base/errors'
+import type { Jws } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import { changeNoticeSchema, isChangeNotice, peekChangeNotice } from '@baton/shared/trust/change-notice'
 import { z } from 'zod'
-import { readSaid } from './open-header.ts'
+import { readSaid } from '../api/open-header.ts'
 import { nullFor } from './proof-source.ts'
 
 const pageSchema = z.object({ changes: z.array(changeNoticeSchema).max(LIMITS.changesPerPage), more: z.boolean() })

@@ -1,11 +1,11 @@
 /** HTTP client for operators, who authenticate with their token (ID7). */
 
-import type { OperatorAction, RegistryEvent } from '@baton/shared/core/registry/messages'
-import type { Explanation } from '@baton/shared/core/registry/operators/explain'
-import type { ClusterId, NetworkId } from '@baton/shared/ids'
-import type { RegistryView } from '@baton/shared/protocol/registry-view'
+import type { ClusterId, NetworkId } from '@baton/shared/base/ids'
+import type { OperatorAction, RegistryEvent } from '@baton/shared/core/mastership/registry/messages'
+import type { Explanation } from '@baton/shared/core/mastership/registry/operators/explain'
+import type { RegistryView } from '@baton/shared/formats/registry-view'
 import { z } from 'zod'
-import { AuthorityHttp, type Question } from '../http/authority-http.ts'
+import { AuthorityHttp, type Question } from '../platform/http/authority-http.ts'
 
 export interface AuthorityClientOptions {
   /** `http://` or `https://`. */

@@ -1,6 +1,7 @@
 /** Ranges of blocks, as a node shows them. */
-import type { AnyTransaction, Receipt } from '@baton/shared/core/ledger/types'
-import type { Hash, Height } from '@baton/shared/ids'
+
+import type { Hash, Height } from '@baton/shared/base/ids'
+import type { AnyTransaction, Receipt } from '@baton/shared/core/chain/types'
 import type { SeenVote } from '../api/availability.ts'
 
 /** Both heights are included. */

@@ -3,12 +3,12 @@
  * have read rightly against their declared types is converted, so a call must use the checked value.
  */
 import { isArrayBuffer, isUint8Array } from 'node:util/types'
-import { HASH_PATTERN, NAME_PATTERN, PUBLIC_KEY_PATTERN } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+import { HASH_PATTERN, NAME_PATTERN, PUBLIC_KEY_PATTERN } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
 import { z } from 'zod'
 import type { Search } from '../api/node-service.ts'
-import { APPLICATION_INTERFACE, type ApplicationModule } from '../application/module.ts'
-import { checked } from '../text/check-input.ts'
+import { checked } from '../platform/text/check-input.ts'
+import { APPLICATION_INTERFACE, type ApplicationModule } from '../setup/application-module.ts'
 import { count, positive, publicKey, recordKey, reference, text, transactionId } from './action-fields.ts'
 import type { CallOptions } from './call-time.ts'
 import type { Subject } from './proof-file.ts'

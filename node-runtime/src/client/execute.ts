@@ -1,11 +1,11 @@
 /** Signs and submits actions. A transaction whose reference was executed before gets the result of that execution (API20). */
 
+import { BatonError } from '@baton/shared/base/errors'
+import type { Hash, PublicKey } from '@baton/shared/base/ids'
+import type { Receipt } from '@baton/shared/core/chain/types'
 import type { Referenced, UsedReference } from '@baton/shared/core/ledger/owned/references'
-import type { Receipt } from '@baton/shared/core/ledger/types'
-import { BatonError } from '@baton/shared/errors'
-import type { Hash, PublicKey } from '@baton/shared/ids'
 import type { QueryAnswer, Submitted } from '../api/node-service.ts'
-import type { SigningKey } from '../identity/signing-key.ts'
+import type { SigningKey } from '../setup/identity/signing-key.ts'
 import type { AnyAction } from './action.ts'
 import { callOptionsIn } from './call-arguments.ts'
 import type { CallOptions, CallTime } from './call-time.ts'

@@ -8,19 +8,19 @@
  * const { height, receipt } = await client.execute(pair, [{ kind: 'put', key: 'a', value: 'b' }, { kind: 'put', key: 'c', value: 'd' }])
  * ```
  */
-import { BatonError } from '@baton/shared/errors'
-import type { Genesis } from '@baton/shared/genesis'
-import { parseGenesis } from '@baton/shared/genesis-schema'
-import { wrongField } from '../text/check-input.ts'
+import { BatonError } from '@baton/shared/base/errors'
+import type { Genesis } from '@baton/shared/formats/genesis/genesis'
+import { parseGenesis } from '@baton/shared/formats/genesis/schema'
+import { wrongField } from '../platform/text/check-input.ts'
 
-export { formatAccount } from '@baton/shared/codec/account'
+export { formatAccount } from '@baton/shared/base/codec/account'
+export { generateKeyPair, type KeyPair } from '@baton/shared/base/crypto/keys'
+export { BatonError, type ErrorCode } from '@baton/shared/base/errors'
+export type { ClusterId, Hash, NetworkId, NodeId, PublicKey } from '@baton/shared/base/ids'
+export type { OwnedAction, Party, PlainAction, Writers } from '@baton/shared/core/chain/transactions/actions'
+export type { Action, Receipt } from '@baton/shared/core/chain/types'
 export type { UsedReference } from '@baton/shared/core/ledger/owned/references'
-export type { OwnedAction, Party, PlainAction, Writers } from '@baton/shared/core/ledger/owned/types'
-export type { Action, Receipt } from '@baton/shared/core/ledger/types'
-export { generateKeyPair, type KeyPair } from '@baton/shared/crypto/keys'
-export { BatonError, type ErrorCode } from '@baton/shared/errors'
-export type { Genesis } from '@baton/shared/genesis'
-export type { ClusterId, Hash, NetworkId, NodeId, PublicKey } from '@baton/shared/ids'
+export type { Genesis } from '@baton/shared/formats/genesis/genesis'
 export type {
   FoundTransaction,
   Health,
@@ -30,8 +30,8 @@ export type {
   Search,
   Submitted,
 } from '../api/node-service.ts'
-export { loadKey } from '../identity/load-key.ts'
-export type { ExternalKey } from '../identity/signing-key.ts'
+export { loadKey } from '../setup/identity/load-key.ts'
+export type { ExternalKey } from '../setup/identity/signing-key.ts'
 export { readAccount } from './account.ts'
 export type { AnyAction } from './action.ts'
 export { verifyProofFile } from './anchor.ts'

@@ -1,12 +1,6 @@
 /** The masters and node addresses that a client knows (NW1). */
 
-import { memberIn, newestSet } from '@baton/shared/core/members/member-list'
-import { verifyCredential } from '@baton/shared/crypto/credential'
-import type { BookTrust } from '@baton/shared/crypto/notice-book'
-import { NoticeBook } from '@baton/shared/crypto/notice-book'
-import { hasRoomForNotice } from '@baton/shared/crypto/notice-room'
-import type { Credential } from '@baton/shared/crypto/statement-types'
-import type { Genesis } from '@baton/shared/genesis'
+import type { Credential } from '@baton/shared/base/ids'
 import {
   type ClusterId,
   compareTokens,
@@ -15,8 +9,14 @@ import {
   type Jws,
   type NodeId,
   type UnixMs,
-} from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+} from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { Genesis } from '@baton/shared/formats/genesis/genesis'
+import { memberIn, newestSet } from '@baton/shared/formats/members/member-list'
+import { verifyCredential } from '@baton/shared/trust/credential'
+import type { BookTrust } from '@baton/shared/trust/notice-book'
+import { NoticeBook } from '@baton/shared/trust/notice-book'
+import { hasRoomForNotice } from '@baton/shared/trust/notice-room'
 import { normalizeUrl } from './node-url.ts'
 
 /** A known master. `url` is null while its address is unknown. */

@@ -1,5 +1,5 @@
-import type { MemberAction } from '@baton/shared/core/members/change'
-import type { SigningKey } from '../identity/signing-key.ts'
+import type { MemberAction } from '@baton/shared/formats/members/change'
+import type { SigningKey } from '../setup/identity/signing-key.ts'
 import type { BatonClient } from './baton-client.ts'
 import { transactionFor } from './chain-facts.ts'
 import { signTransaction } from './sign.ts'

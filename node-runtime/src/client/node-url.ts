@@ -1,4 +1,4 @@
-import { BatonError } from '@baton/shared/errors'
+import { BatonError } from '@baton/shared/base/errors'
 
 /** Paths of the API itself, which people copy with an address. What is before them belongs to a proxy. */
 const API_PATH = /\/+(?:(?:v1|health|metrics)(?:\/.*)?)?$/

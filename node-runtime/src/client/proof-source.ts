@@ -1,10 +1,10 @@
 /** Where proofs come from: a node, or a saved file. Nothing that a source returns is trusted. */
 
-import { BatonError } from '@baton/shared/errors'
-import type { Hash, Height } from '@baton/shared/ids'
+import { BatonError } from '@baton/shared/base/errors'
+import type { Hash, Height } from '@baton/shared/base/ids'
 import { z } from 'zod'
 import { stringify } from '../api/answer.ts'
-import { notProven, readSaid } from './open-header.ts'
+import { notProven, readSaid } from '../api/open-header.ts'
 import { saidStateSchema } from './proven-state.ts'
 import { askPage, lastOwnerChanges, pageSchema } from './search.ts'
 

@@ -1,16 +1,17 @@
 /** Verifies from genesis alone that a transaction is on the chain, and with which result. The node that answers need not be trusted. */
-import { decodeReceipt } from '@baton/shared/codec/receipt'
-import { decodeSigned, transactionId } from '@baton/shared/codec/transaction'
-import type { ClusterVote } from '@baton/shared/core/ledger/blocks/cluster-votes'
-import { verifyTransactionProof } from '@baton/shared/core/ledger/proofs/transaction-proof'
-import type { AnyTransaction, Receipt } from '@baton/shared/core/ledger/types'
-import { verifyInclusion } from '@baton/shared/core/merkle/merkle'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { BookTrust } from '@baton/shared/crypto/notice-book'
-import * as id from '@baton/shared/id-schemas'
-import type { Hash, Height } from '@baton/shared/ids'
+
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import * as id from '@baton/shared/base/id-schemas'
+import type { Hash, Height } from '@baton/shared/base/ids'
+import { verifyInclusion } from '@baton/shared/base/merkle/merkle'
+import type { ClusterVote } from '@baton/shared/core/chain/blocks/cluster-votes'
+import { decodeReceipt } from '@baton/shared/core/chain/codec/receipt'
+import { decodeSigned, transactionId } from '@baton/shared/core/chain/codec/transaction'
+import { verifyTransactionProof } from '@baton/shared/core/chain/proofs/transaction-proof'
+import type { AnyTransaction, Receipt } from '@baton/shared/core/chain/types'
+import type { BookTrust } from '@baton/shared/trust/notice-book'
 import { z } from 'zod'
-import { bytes, evidenceSchema, notProven, openHeader, partsSchema, readSaid } from './open-header.ts'
+import { bytes, evidenceSchema, notProven, openHeader, partsSchema, readSaid } from '../api/open-header.ts'
 
 /** A transaction that more than two thirds of the clusters have decided. */
 export interface ProvenTransaction {

@@ -1,21 +1,18 @@
 /** The versions of a record of the built-in application, each proven by the transaction that wrote it, and the changes of its owner. */
+
+import type { Hash, Height, PublicKey } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
 import {
   effectsOf,
   givenBy,
   type Proposals,
   type SpelledOut,
   spelledOut,
-} from '@baton/shared/core/ledger/built-in/effects'
-import {
-  decodeRecordEntry,
-  queryRecord,
-  type RecordVersion,
   writtenBy,
-} from '@baton/shared/core/ledger/built-in/records'
-import type { Hash, Height, PublicKey } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+} from '@baton/shared/core/chain/transactions/effects'
+import { decodeRecordEntry, queryRecord, type RecordVersion } from '@baton/shared/core/ledger/built-in/records'
 import type { FoundTransaction } from '../api/node-service.ts'
-import { notProven } from './open-header.ts'
+import { notProven } from '../api/open-header.ts'
 import type { Prover } from './prover.ts'
 import { isNewestFirst } from './search.ts'
 

@@ -1,14 +1,15 @@
 /** Verifies from genesis alone what entries the state of a height has, or lacks. */
-import { areResultParts, type ResultParts, resultHash } from '@baton/shared/core/ledger/chain'
-import type { EntryProof } from '@baton/shared/core/ledger/proofs/queries'
-import { verifyStateProof } from '@baton/shared/core/ledger/proofs/state-proof'
-import { merkleRoot } from '@baton/shared/core/merkle/merkle'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { BookTrust } from '@baton/shared/crypto/notice-book'
-import type { Hash, Height } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { Hash, Height } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import { merkleRoot } from '@baton/shared/base/merkle/merkle'
+import { areResultParts, type ResultParts, resultHash } from '@baton/shared/core/chain/chain'
+import type { EntryProof } from '@baton/shared/core/chain/proofs/queries'
+import { verifyStateProof } from '@baton/shared/core/chain/proofs/state-proof'
+import type { BookTrust } from '@baton/shared/trust/notice-book'
 import { z } from 'zod'
-import { bytes, headerSchema, height, notProven, openHeader, partsSchema } from './open-header.ts'
+import { bytes, headerSchema, height, notProven, openHeader, partsSchema } from '../api/open-header.ts'
 
 export interface ProvenState {
   readonly height: Height

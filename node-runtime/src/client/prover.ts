@@ -2,16 +2,17 @@
  * API21: derives what a reader has asked from the proofs of one source. The library, the console and `baton verify` all read through it, so nothing
  * that a source merely says reaches them.
  */
-import { executedProposals } from '@baton/shared/core/ledger/built-in/effects'
-import { type ProvenFacts, type Queries, rerunQuery } from '@baton/shared/core/ledger/proofs/proven-view'
-import type { AnyTransaction, Receipt } from '@baton/shared/core/ledger/types'
-import type { BookTrust } from '@baton/shared/crypto/notice-book'
-import { BatonError, isErrorCode } from '@baton/shared/errors'
-import { type Genesis, ownersOf } from '@baton/shared/genesis'
-import type { Hash, Height } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+
+import { BatonError, isErrorCode } from '@baton/shared/base/errors'
+import type { Hash, Height } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import { type ProvenFacts, type Queries, rerunQuery } from '@baton/shared/core/chain/proofs/proven-view'
+import { executedProposals } from '@baton/shared/core/chain/transactions/effects'
+import type { AnyTransaction, Receipt } from '@baton/shared/core/chain/types'
+import { type Genesis, ownersOf } from '@baton/shared/formats/genesis/genesis'
+import type { BookTrust } from '@baton/shared/trust/notice-book'
 import { stringify } from '../api/answer.ts'
-import { lacks, notProven, readSaid } from './open-header.ts'
+import { lacks, notProven, readSaid } from '../api/open-header.ts'
 import { type ProvenTransaction, transactionProofSchema, verifyProof } from './proof.ts'
 import type { ProofSource } from './proof-source.ts'
 import { blockProofSchema, type ProvenBlock, verifyBlock } from './proven-block.ts'

@@ -1,6 +1,11 @@
 /** The reference of a transaction is its idempotency key: the ledger executes it once, from any client (API20). */
-import { encodeCanonical } from '@baton/shared/codec/cbor'
-import { encodeOwnedAction } from '@baton/shared/codec/owned-action'
+import { encodeCanonical } from '@baton/shared/base/codec/cbor'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import { BatonError } from '@baton/shared/base/errors'
+import type { Hash, PublicKey } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import { encodeOwnedAction } from '@baton/shared/core/chain/codec/owned-action'
+import type { OwnedAction } from '@baton/shared/core/chain/transactions/actions'
 import {
   hasReference,
   isRepeatOf,
@@ -8,11 +13,6 @@ import {
   type Referenced,
   type UsedReference,
 } from '@baton/shared/core/ledger/owned/references'
-import type { OwnedAction } from '@baton/shared/core/ledger/owned/types'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import { BatonError } from '@baton/shared/errors'
-import type { Hash, PublicKey } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
 import type { QueryAnswer } from '../api/node-service.ts'
 import { type AnyAction, needsFormat1 } from './action.ts'
 import { callOptionsIn } from './call-arguments.ts'

@@ -1,4 +1,4 @@
-import { BatonError, ERROR_CODES, type ErrorCode } from '@baton/shared/errors'
+import { BatonError, ERROR_CODES, type ErrorCode } from '@baton/shared/base/errors'
 
 /** True when another node, or the same node later, may succeed: after any 503, or a failure of the node itself. */
 export function worthRetrying(error: unknown): boolean {

@@ -1,14 +1,15 @@
 /** Searches for transactions. A node proves what it shows, but not that it shows everything. */
-import { type Effect, givenBy } from '@baton/shared/core/ledger/built-in/effects'
-import { type Named, namedBy, namedIn } from '@baton/shared/core/ledger/built-in/named'
-import type { AnyTransaction } from '@baton/shared/core/ledger/types'
-import { BatonError } from '@baton/shared/errors'
-import * as id from '@baton/shared/id-schemas'
-import type { Height } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+
+import { BatonError } from '@baton/shared/base/errors'
+import * as id from '@baton/shared/base/id-schemas'
+import type { Height } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import { type Effect, givenBy } from '@baton/shared/core/chain/transactions/effects'
+import { type Named, namedBy, namedIn } from '@baton/shared/core/chain/transactions/named'
+import type { AnyTransaction } from '@baton/shared/core/chain/types'
 import { z } from 'zod'
 import type { FoundTransactions, Place, Search } from '../api/node-service.ts'
-import { height } from './open-header.ts'
+import { height } from '../api/open-header.ts'
 import type { ProvenTransaction } from './proof.ts'
 
 export interface PageOptions {

@@ -3,7 +3,7 @@
  * small request of its own, the probe. A node that answers the probe is only slow, unless it says that it is cut off. A node that is silent, is cut
  * off or has failed is avoided until it shows that it is back.
  */
-import { TIMING_PRESETS } from '@baton/shared/genesis'
+import { TIMING_PRESETS } from '@baton/shared/formats/genesis/genesis'
 
 /** An answer is late after twice the usual time. `unknown`: the node has not answered yet. `least` is for the preset `lan` and slower ones. */
 const LATE_MS = { least: 100, unknown: 500, most: 2_000 }

@@ -1,8 +1,8 @@
 /** API24: reads the blocks from a height on, from one node after the other. */
-import { BatonError } from '@baton/shared/errors'
-import { LIMITS } from '@baton/shared/limits'
+import { BatonError } from '@baton/shared/base/errors'
+import { LIMITS } from '@baton/shared/base/limits'
 import { createParser, type EventSourceMessage } from 'eventsource-parser'
-import { codedErrorIn } from '../http/coded-answer.ts'
+import { codedErrorIn } from '../platform/http/coded-answer.ts'
 import type { ShownBlock } from './block-range.ts'
 import { CallTime } from './call-time.ts'
 import type { Choice } from './choice.ts'

@@ -1,9 +1,10 @@
 /** Checks the answer to a query against a result hash that the caller trusts. */
+
+import type { Hash } from '@baton/shared/base/ids'
+import { type ProvenFacts, rerunQuery } from '@baton/shared/core/chain/proofs/proven-view'
+import type { QueryAnswer } from '@baton/shared/core/chain/proofs/queries'
 import { RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-and-transfers'
-import { type ProvenFacts, rerunQuery } from '@baton/shared/core/ledger/proofs/proven-view'
-import type { QueryAnswer } from '@baton/shared/core/ledger/proofs/queries'
-import { type Genesis, ownersOf } from '@baton/shared/genesis'
-import type { Hash } from '@baton/shared/ids'
+import { type Genesis, ownersOf } from '@baton/shared/formats/genesis/genesis'
 import { stringify } from '../api/answer.ts'
 import { provenEntries, saidStateSchema } from './proven-state.ts'
 

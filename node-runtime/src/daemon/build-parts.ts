@@ -4,9 +4,9 @@
  */
 import type { NodeInput } from '@baton/shared/core/node/io'
 import type { NodeState } from '@baton/shared/core/node/state'
-import type { PeerLinks } from '@baton/shared/ports/peer-links'
-import type { AvailabilityRecorder } from './availability/recorder.ts'
-import type { GoingHome } from './home/going-home.ts'
+import type { PeerLinks } from '@baton/shared/wire/peer-links'
+import type { PeerWire } from './links/peer-wire.ts'
+import type { GoingHome } from './mastership/home/going-home.ts'
 import { type ApiPart, apiPart } from './parts/api.ts'
 import { availabilityPart } from './parts/availability.ts'
 import type { Base } from './parts/base.ts'
@@ -19,7 +19,7 @@ import { type PeerPart, peerPart } from './parts/peers.ts'
 import { type SnapshotPart, snapshotPart } from './parts/snapshots.ts'
 import { type StatusPart, statusPart } from './parts/status.ts'
 import { type TransactionPart, transactionPart } from './parts/transactions.ts'
-import type { PeerWire } from './peers/peer-wire.ts'
+import type { AvailabilityRecorder } from './status/availability/recorder.ts'
 
 export interface Parts {
   readonly identity: IdentityPart

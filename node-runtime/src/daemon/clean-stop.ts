@@ -1,6 +1,6 @@
+import type { Instant } from '@baton/shared/base/ids'
 import type { NodeInput } from '@baton/shared/core/node/io'
 import { isLeading, type NodeState } from '@baton/shared/core/node/state'
-import type { Instant } from '@baton/shared/ids'
 
 export interface CleanStopPorts {
   readonly state: () => NodeState

@@ -1,15 +1,15 @@
 /** The part of the configuration that the machines need. */
 
-import { assert } from '@baton/shared/assert'
+import { assert } from '@baton/shared/base/assert'
+import type { Ms } from '@baton/shared/base/ids'
 import type { KnownPolicies } from '@baton/shared/core/node/io'
 import { withPolicies } from '@baton/shared/core/node/policies'
 import type { CoreNodeConfig } from '@baton/shared/core/node/state'
-import { patienceMs } from '@baton/shared/core/waits'
-import type { Trust } from '@baton/shared/crypto/authority-keys'
-import { clusterOf } from '@baton/shared/genesis-schema'
-import type { Ms } from '@baton/shared/ids'
-import type { NodeConfig } from '../config/types.ts'
-import { storedEngineNodes } from './engine/engine-nodes.ts'
+import { clusterOf } from '@baton/shared/formats/genesis/schema'
+import { patienceMs } from '@baton/shared/formats/genesis/waits'
+import type { Trust } from '@baton/shared/trust/authority-keys'
+import type { NodeConfig } from '../setup/config/types.ts'
+import { storedEngineNodes } from './engines/engine-nodes.ts'
 import { knownPolicies } from './policy-in-force.ts'
 
 /** @param trust has the policies that owners have signed since genesis */

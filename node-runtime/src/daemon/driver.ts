@@ -1,23 +1,23 @@
 /**
  * Runs the machine of one node on a real host. Inputs queue up while the event loop runs. The driver steps through each batch, commits its writes
- * with one fsync (group commit), and only then sends anything (core/step.ts): stream → write → fsync → send → timers → events.
+ * with one fsync (group commit), and only then sends anything (base/step.ts): stream → write → fsync → send → timers → events.
  *
  * While the disk syncs, the event loop decodes, verifies and serves clients, but the machine takes no step: it counts its own earlier entries as durable.
  */
 
-import type { Application } from '@baton/shared/core/ledger/application'
+import type { Instant, Ms } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { HashFunction, Rejection } from '@baton/shared/base/step'
+import type { Timers } from '@baton/shared/base/timers'
+import type { Application } from '@baton/shared/core/chain/application'
 import type { NodeStep } from '@baton/shared/core/node/current-step'
 import type { NodeContext, NodeEvent, NodeInput, NodeSend, NodeTimer } from '@baton/shared/core/node/io'
 import { nodeStep } from '@baton/shared/core/node/machine'
 import type { NodeState } from '@baton/shared/core/node/state'
-import type { HashFunction, Rejection } from '@baton/shared/core/step'
-import type { Instant, Ms } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
-import type { NodeWrite } from '@baton/shared/ports/node-store'
-import type { Timers } from '@baton/shared/ports/timers'
-import type { SqliteStore } from '../adapters/sqlite-store.ts'
-import { namedTimers } from '../adapters/timers.ts'
+import type { NodeWrite } from '@baton/shared/core/node/store'
+import { namedTimers } from '../platform/timers.ts'
 import { HeartbeatPace } from './heartbeat-pace.ts'
+import type { SqliteStore } from './store/sqlite-store.ts'
 
 export interface DriverPorts {
   readonly now: () => Instant

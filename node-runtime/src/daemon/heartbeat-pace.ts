@@ -2,9 +2,10 @@
  * EL1: when a master's next heartbeat is due. A long iteration of the event loop holds heartbeats up, and would come on top of the time since the last
  * one. So a master that has had a long iteration sends them more often.
  */
-import type { ElectionState } from '@baton/shared/core/election/types'
-import type { Instant } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+
+import type { Instant } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { ElectionState } from '@baton/shared/core/mastership/election/types'
 
 export class HeartbeatPace {
   #busyUntil = Number.NEGATIVE_INFINITY

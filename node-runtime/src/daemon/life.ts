@@ -1,15 +1,15 @@
 /** A node from one start to its end: the order in which its parts start and stop. */
 import { randomBytes } from 'node:crypto'
+import type { ErrorCode } from '@baton/shared/base/errors'
+import type { Log } from '@baton/shared/base/log'
 import { isLeading } from '@baton/shared/core/node/state'
-import type { ErrorCode } from '@baton/shared/errors'
-import type { Log } from '@baton/shared/ports/log'
-import { checkPeerAddress } from '../adapters/peer-links/listen-for-peers.ts'
-import type { NodeConfig } from '../config/types.ts'
-import { stopStep } from '../program/end-process.ts'
-import { toCoded } from '../program/explain-error.ts'
+import { stopStep } from '../platform/program/end-process.ts'
+import { toCoded } from '../platform/program/explain-error.ts'
+import type { NodeConfig } from '../setup/config/types.ts'
 import { buildParts, type Parts } from './build-parts.ts'
 import { cleanStop } from './clean-stop.ts'
 import { failStop } from './host/fail-stop.ts'
+import { checkPeerAddress } from './links/transport/listen-for-peers.ts'
 import { type Base, type Kept, openBase } from './parts/base.ts'
 
 const PART_STOP_MS = 5_000

@@ -1,15 +1,16 @@
 /** Passes the events of peer links to the parts of the node that handle them. */
+
+import type { ClusterId, Jws, NodeId } from '@baton/shared/base/ids'
 import type { NodeInput } from '@baton/shared/core/node/io'
-import type { ClusterId, Jws, NodeId } from '@baton/shared/ids'
-import type { LinkedPeer, PeerLinksHandler } from '@baton/shared/ports/peer-links'
-import { ACTS_SINCE, PEER_PROTOCOL, type PeerMessage } from '@baton/shared/protocol/peer'
-import type { Metrics } from '../adapters/metrics.ts'
-import type { ArbiterNode } from './arbiter/arbiter-node.ts'
+import { ACTS_SINCE, PEER_PROTOCOL, type PeerMessage } from '@baton/shared/formats/peer-messages'
+import type { LinkedPeer, PeerLinksHandler } from '@baton/shared/wire/peer-links'
+import type { Metrics } from '../platform/metrics/metrics.ts'
+import type { PeerInbox } from './links/peer-inbox.ts'
+import type { PeerWire } from './links/peer-wire.ts'
+import type { RefusalLog } from './links/refusal-log.ts'
+import type { ArbiterNode } from './mastership/arbiter/arbiter-node.ts'
 import type { Membership } from './membership/membership.ts'
-import type { PeerInbox } from './peers/peer-inbox.ts'
-import type { PeerWire } from './peers/peer-wire.ts'
-import type { RefusalLog } from './peers/refusal-log.ts'
-import type { TwinWatch } from './twins/twin-watch.ts'
+import type { TwinWatch } from './membership/twins/twin-watch.ts'
 
 export interface LinkHandlerPorts {
   readonly enqueue: (input: NodeInput) => void

@@ -1,12 +1,13 @@
 /** What follows for a node from the policies that it knows (PO1). */
-import { isNewerPolicy } from '@baton/shared/core/cluster-policy'
-import type { ConsensusTimeouts } from '@baton/shared/core/consensus/timeouts'
+
+import type { ConsensusTimeouts } from '@baton/shared/core/chain/consensus/timeouts'
 import type { KnownPolicies } from '@baton/shared/core/node/io'
-import type { Trust } from '@baton/shared/crypto/authority-keys'
-import { policiesOf } from '@baton/shared/crypto/policy-changes'
-import type { ClusterPolicy } from '@baton/shared/genesis'
-import { consensusDefaults } from '../config/consensus-defaults.ts'
-import type { NodeConfig } from '../config/types.ts'
+import { isNewerPolicy } from '@baton/shared/formats/genesis/cluster-policy'
+import type { ClusterPolicy } from '@baton/shared/formats/genesis/genesis'
+import type { Trust } from '@baton/shared/trust/authority-keys'
+import { policiesOf } from '@baton/shared/trust/policy-changes'
+import { consensusDefaults } from '../setup/config/consensus-defaults.ts'
+import type { NodeConfig } from '../setup/config/types.ts'
 
 export type Timing = Pick<ClusterPolicy, 'heartbeatMs' | 'suspectAfterMs' | 'masterTtlMs'>
 

@@ -1,10 +1,10 @@
 /** Runs one node until it is stopped. After it has taken the state of a peer, the node starts again in the same process. */
-import type { Log } from '@baton/shared/ports/log'
-import { adoptStateFile } from '../adapters/sqlite/state-file.ts'
-import type { NodeConfig } from '../config/types.ts'
+import type { Log } from '@baton/shared/base/log'
+import type { NodeConfig } from '../setup/config/types.ts'
 import { failStop } from './host/fail-stop.ts'
 import { startLife } from './life.ts'
 import type { Kept } from './parts/base.ts'
+import { adoptStateFile } from './store/state-file.ts'
 
 export interface RunningNode {
   /** Resolves when the node has ended by itself: after a failed disk or a broken invariant, for example. `process.exitCode` is then set. */

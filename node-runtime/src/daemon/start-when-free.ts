@@ -1,7 +1,7 @@
 /** Starts a node or another server as soon as nothing is in its way that passes by itself, such as another process on its port. */
 import { setTimeout as pause } from 'node:timers/promises'
-import type { Log } from '@baton/shared/ports/log'
-import { toCoded } from '../program/explain-error.ts'
+import type { Log } from '@baton/shared/base/log'
+import { toCoded } from '../platform/program/explain-error.ts'
 import { portHolder } from './host/port-holder.ts'
 
 export interface Patience {

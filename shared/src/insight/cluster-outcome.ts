@@ -1,8 +1,8 @@
 /** What one cluster does after a loss, if the other clusters are in reach. */
 
-import { holdsVote } from '../core/registry/operators/explain-wait.ts'
-import { patienceMs } from '../core/waits.ts'
-import type { ClusterId, NodeId } from '../ids.ts'
+import type { ClusterId, NodeId } from '../base/ids.ts'
+import { holdsVote } from '../core/mastership/registry/operators/explain-wait.ts'
+import { patienceMs } from '../formats/genesis/waits.ts'
 import { type ClusterFacts, knowsRegistry, type NodeFacts, namesOf, type Overview, reachEachOther } from './overview.ts'
 
 export interface Loss {

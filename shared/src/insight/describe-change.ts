@@ -1,6 +1,6 @@
 /** A change of the members in one line, for logs and events. */
-import { unreachable } from '../assert.ts'
-import type { Change, ExecutedChange } from '../core/members/change.ts'
+import { unreachable } from '../base/assert.ts'
+import type { Change, ExecutedChange } from '../formats/members/change.ts'
 
 export function describeChange({ change, height }: ExecutedChange): string {
   return `change ${change.number} of the members, in block ${height}: ${describeEffect(change.what)}`

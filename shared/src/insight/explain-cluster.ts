@@ -1,10 +1,11 @@
 /** The answer to `baton explain`, from an authority and from an arbiter node. */
-import { type ActiveAlert, activeAlerts } from '../core/registry/alerts.ts'
-import type { RegistryContext } from '../core/registry/messages.ts'
-import { type Explanation, explain } from '../core/registry/operators/explain.ts'
-import type { RegistryState } from '../core/registry/types.ts'
-import type { ClusterId, NodeId } from '../ids.ts'
-import type { NodeEngine } from '../protocol/engine-report.ts'
+
+import type { ClusterId, NodeId } from '../base/ids.ts'
+import { type ActiveAlert, activeAlerts } from '../core/mastership/registry/alerts.ts'
+import type { RegistryContext } from '../core/mastership/registry/messages.ts'
+import { type Explanation, explain } from '../core/mastership/registry/operators/explain.ts'
+import type { RegistryState } from '../core/mastership/registry/types.ts'
+import type { NodeEngine } from '../formats/engine-report.ts'
 import { type Voting, votingOf } from './voting.ts'
 import { engineLines, plain, votingLine } from './voting-lines.ts'
 

@@ -1,7 +1,8 @@
 /** The overview that a network will have when all its nodes run, for `explainLoss` before it is deployed. */
-import { byPriority } from '../core/registry/eligibility/electable.ts'
-import type { Genesis, GenesisCluster } from '../genesis.ts'
-import type { NodeId, SiteId, UnixMs } from '../ids.ts'
+
+import type { NodeId, SiteId, UnixMs } from '../base/ids.ts'
+import { byPriority } from '../core/mastership/registry/eligibility/electable.ts'
+import type { Genesis, GenesisCluster } from '../formats/genesis/genesis.ts'
 import { type ClusterFacts, type NodeFacts, namesOf, type Overview, unknownCluster } from './overview.ts'
 
 export interface LayoutNode {

@@ -3,12 +3,12 @@
  * process that dies on a running host is noticed at once.
  */
 
-import { FOLLOWER_REPORT_MS } from '../core/election/reporting.ts'
-import { quorum } from '../core/ledger/types.ts'
-import { bestSide, type Voter } from '../core/split/sides.ts'
-import { linkSilenceMs } from '../core/waits.ts'
-import type { SiteId } from '../ids.ts'
-import { LIMITS } from '../limits.ts'
+import type { SiteId } from '../base/ids.ts'
+import { LIMITS } from '../base/limits.ts'
+import { quorum } from '../base/quorum.ts'
+import { FOLLOWER_REPORT_MS } from '../core/mastership/election/reporting.ts'
+import { bestSide, type Voter } from '../core/mastership/split/sides.ts'
+import { linkSilenceMs } from '../formats/genesis/waits.ts'
 import {
   type ClusterOutcome,
   clusterOutcome,

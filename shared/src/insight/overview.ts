@@ -1,12 +1,13 @@
 /** The state of a network for people: facts and codes, from which a reader makes sentences in any language. Nothing is decided by it. */
-import type { NumberedPolicy } from '../core/cluster-policy.ts'
-import { areLinked } from '../core/split/sides.ts'
-import type { ClusterPolicy, GenesisCluster } from '../genesis.ts'
-import type { ClusterId, NetworkId, NodeId, SiteId, UnixMs, Version } from '../ids.ts'
-import type { EngineReport } from '../protocol/engine-report.ts'
-import type { OrderView, PauseView, QuarantineView, RegistryView, SwitchoverView } from '../protocol/registry-view.ts'
-import type { Split } from '../protocol/split.ts'
-import type { Wait } from '../protocol/wait.ts'
+
+import type { ClusterId, NetworkId, NodeId, SiteId, UnixMs, Version } from '../base/ids.ts'
+import { areLinked } from '../core/mastership/split/sides.ts'
+import type { EngineReport } from '../formats/engine-report.ts'
+import type { NumberedPolicy } from '../formats/genesis/cluster-policy.ts'
+import type { ClusterPolicy, GenesisCluster } from '../formats/genesis/genesis.ts'
+import type { OrderView, PauseView, QuarantineView, RegistryView, SwitchoverView } from '../formats/registry-view.ts'
+import type { Wait } from '../formats/wait.ts'
+import type { Split } from '../wire/split.ts'
 
 /**
  * Why a node cannot become master. `unelectable`: the node says so, without a reason. `no-session`: it needs a carrier (RG12).

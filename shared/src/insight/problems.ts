@@ -1,7 +1,8 @@
 /** What is wrong in a network, as codes, the worst first. */
-import { holdsVote, waitLine } from '../core/registry/operators/explain-wait.ts'
-import type { ClusterId } from '../ids.ts'
-import { LIMITS } from '../limits.ts'
+
+import type { ClusterId } from '../base/ids.ts'
+import { LIMITS } from '../base/limits.ts'
+import { holdsVote, waitLine } from '../core/mastership/registry/operators/explain-wait.ts'
 import { type ClusterOutcome, NO_LOSS, withoutMaster } from './cluster-outcome.ts'
 import { explainLoss } from './loss.ts'
 import {

@@ -1,7 +1,7 @@
 /** Whether a network is split, and what that means for the chain. Needs an overview with the links of all nodes. */
-import type { SiteId } from '../ids.ts'
-import { LIMITS } from '../limits.ts'
-import type { LostSide, Split } from '../protocol/split.ts'
+import type { SiteId } from '../base/ids.ts'
+import { LIMITS } from '../base/limits.ts'
+import type { LostSide, Split } from '../wire/split.ts'
 import { NO_LOSS, type StopReason } from './cluster-outcome.ts'
 import { explainLoss, type LossExplanation } from './loss.ts'
 import { type NodeFacts, type Overview, reachEachOther, sitesOf } from './overview.ts'

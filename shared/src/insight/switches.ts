@@ -1,9 +1,10 @@
 /** The changes of master of a cluster, read from its event log (RG11). */
-import { RECOVERS_AFTER_RESTART } from '../core/registry/eligibility/restarted.ts'
-import type { ChainedEvent } from '../core/registry/event-chain.ts'
-import type { RegistryEvent, RegistryEventKind } from '../core/registry/messages.ts'
-import type { ClaimEvidence } from '../crypto/statement-types.ts'
-import type { UnixMs } from '../ids.ts'
+
+import type { UnixMs } from '../base/ids.ts'
+import { RECOVERS_AFTER_RESTART } from '../core/mastership/registry/eligibility/restarted.ts'
+import type { ChainedEvent } from '../core/mastership/registry/event-chain.ts'
+import type { RegistryEvent, RegistryEventKind } from '../core/mastership/registry/messages.ts'
+import type { ClaimEvidence } from '../formats/statements/types.ts'
 
 /** The control plane adds to a grant how long the cluster was without a master, if it has seen that. */
 export type MeasuredEvent = RegistryEvent & { readonly outageMs?: number }

@@ -1,6 +1,6 @@
 /** SG8: whether a cluster votes in the chain of its engine, in sentences. */
-import { span } from '../core/registry/operators/explain.ts'
-import type { NodeEngine } from '../protocol/engine-report.ts'
+import { span } from '../core/mastership/registry/operators/explain.ts'
+import type { NodeEngine } from '../formats/engine-report.ts'
 import { type Voting, votes } from './voting.ts'
 
 /** The first line of `baton status` and `baton explain`. */

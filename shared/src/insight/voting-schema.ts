@@ -1,6 +1,6 @@
 /** `Voting` for the descriptions of both HTTP APIs. */
 import { z } from 'zod'
-import { standingSchema } from '../protocol/control-schemas.ts'
+import { standingSchema } from '../wire/control-schemas.ts'
 import { VOTING_STATES } from './voting.ts'
 
 export const votingSchema = z

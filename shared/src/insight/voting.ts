@@ -1,6 +1,6 @@
 /** SG8: whether a cluster votes in the chain of its engine, from what its nodes report now. */
-import type { NodeId } from '../ids.ts'
-import type { ChainReport, NodeEngine, Standing } from '../protocol/engine-report.ts'
+import type { NodeId } from '../base/ids.ts'
+import type { ChainReport, NodeEngine, Standing } from '../formats/engine-report.ts'
 import type { ClusterFacts } from './overview.ts'
 
 /** A takeover costs up to two blocks. */

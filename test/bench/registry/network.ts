@@ -1,14 +1,22 @@
 /** Creates networks with real keys and certificates before anything is measured. Each has its own control plane. */
 import { readdirSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { exportPrivateJwk, generateKeyPair, type KeyPair } from '@baton/shared/crypto/keys'
-import { signStatement } from '@baton/shared/crypto/statements'
-import { type Genesis, type GenesisCluster, POLICY_DEFAULTS, TIMING_PRESETS } from '@baton/shared/genesis'
-import type { ClusterId, Jws, NetworkId, NodeId, SiteId, UnixMs } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
-import { bundledWorker } from '../../../node-runtime/src/control-plane/bundled-worker.ts'
-import { type LocalAuthority, startLocalAuthority } from '../../../node-runtime/src/control-plane/local-authority.ts'
-import { freePorts } from '../../../node-runtime/src/local-network/free-ports.ts'
+import { exportPrivateJwk, generateKeyPair, type KeyPair } from '@baton/shared/base/crypto/keys'
+import type { ClusterId, Jws, NetworkId, NodeId, SiteId, UnixMs } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import {
+  type Genesis,
+  type GenesisCluster,
+  POLICY_DEFAULTS,
+  TIMING_PRESETS,
+} from '@baton/shared/formats/genesis/genesis'
+import { signStatement } from '@baton/shared/trust/statements'
+import { bundledWorker } from '../../../node-runtime/src/operator/control-plane/bundled-worker.ts'
+import {
+  type LocalAuthority,
+  startLocalAuthority,
+} from '../../../node-runtime/src/operator/control-plane/local-authority.ts'
+import { freePorts } from '../../../node-runtime/src/trial/local-network/free-ports.ts'
 
 export const NODES_PER_CLUSTER = 4
 

@@ -2,17 +2,18 @@
  * A node as the control plane sees it: the link, the poll and the report rates of the real node, and its signed
  * statements. It has no chain: heights and logs grow with the clock.
  */
-import { FOLLOWER_REPORT_MS } from '@baton/shared/core/election/reporting'
+
+import type { ClusterId, Epoch, Hash, LogIndex } from '@baton/shared/base/ids'
+import { FOLLOWER_REPORT_MS } from '@baton/shared/core/mastership/election/reporting'
 import { gatherForMs, reportEveryMs } from '@baton/shared/core/node/results/reporting'
-import { signStatement } from '@baton/shared/crypto/statements'
-import type { GenesisCluster } from '@baton/shared/genesis'
-import type { ClusterId, Epoch, Hash, LogIndex } from '@baton/shared/ids'
-import type { ControlLink, ControlReply } from '@baton/shared/ports/control-link'
-import type { RegistryView } from '@baton/shared/protocol/registry-view'
-import { systemClock } from '../../../node-runtime/src/adapters/clock.ts'
-import { controlLink } from '../../../node-runtime/src/adapters/control-link.ts'
-import { masterPoll } from '../../../node-runtime/src/daemon/authority/master-poll.ts'
-import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
+import type { GenesisCluster } from '@baton/shared/formats/genesis/genesis'
+import type { RegistryView } from '@baton/shared/formats/registry-view'
+import { signStatement } from '@baton/shared/trust/statements'
+import type { ControlLink, ControlReply } from '@baton/shared/wire/control-link'
+import { masterPoll } from '../../../node-runtime/src/daemon/mastership/authority/master-poll.ts'
+import { controlLink } from '../../../node-runtime/src/daemon/mastership/control-link/control-link.ts'
+import { systemClock } from '../../../node-runtime/src/platform/clock.ts'
+import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
 import type { Identity } from './network.ts'
 
 /** Simulates a chain that is never idle: this many heights per second are reported to the directory, and logs grow. */

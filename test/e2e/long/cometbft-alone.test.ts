@@ -1,7 +1,7 @@
 /** A chain with one validator, whose cluster has two nodes: no other member keeps the chain going. */
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { CometbftChain } from '../../../node-runtime/src/local-network/cometbft/chain.ts'
+import { CometbftChain } from '../../../node-runtime/src/trial/local-network/cometbft/chain.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 
 /** The process of the standby starts later, and skips block sync. It then gets about three blocks a second, so the chain must make fewer. */

@@ -1,9 +1,9 @@
 /** Drills of a cluster that is a validator of a real CometBFT chain. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { exportPrivateJwk } from '@baton/shared/crypto/keys'
+import { exportPrivateJwk } from '@baton/shared/base/crypto/keys'
 import { expect, onTestFinished, test } from 'vitest'
-import { CometbftChain } from '../../../node-runtime/src/local-network/cometbft/chain.ts'
+import { CometbftChain } from '../../../node-runtime/src/trial/local-network/cometbft/chain.ts'
 import { DrillHost } from '../../support/e2e/drill.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 import { enginesReady } from '../../support/engines/ready.ts'

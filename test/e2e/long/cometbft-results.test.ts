@@ -1,7 +1,7 @@
 /** A master whose application computes a wrong result. CometBFT compares the results of all validators, and this one cannot go on. */
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { CometbftChain } from '../../../node-runtime/src/local-network/cometbft/chain.ts'
+import { CometbftChain } from '../../../node-runtime/src/trial/local-network/cometbft/chain.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 import { askArbiter } from '../../support/e2e/operator.ts'
 import { giveApplications, type TestApplication } from '../../support/engines/application.ts'

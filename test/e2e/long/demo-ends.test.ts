@@ -2,7 +2,7 @@ import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, rmSync } from 'node:fs'
 import { afterEach, expect, test } from 'vitest'
-import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
+import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
 import { descendants, isAlive, printedUntil, startDemo } from '../demo-process.ts'
 
 const LEFT_MS_MAX = 5_000

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { DemoNetwork } from '../../../node-runtime/src/local-network/network.ts'
+import { DemoNetwork } from '../../../node-runtime/src/trial/local-network/network.ts'
 
 test('[EL1] the link between the sites of the demo lets a dead master be noticed at once, and is cut without closing anything', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'baton-site-link-'))

@@ -1,7 +1,7 @@
 /** Drills on real processes, first as docs/drills.md prints them. */
 import { existsSync, symlinkSync } from 'node:fs'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { processesWhere } from '../../../node-runtime/src/program/process-of.ts'
+import { processesWhere } from '../../../node-runtime/src/platform/program/process-of.ts'
 import { DrillHost } from '../../support/e2e/drill.ts'
 import { NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'

@@ -1,6 +1,6 @@
 /** The same cases for every kind of engine: whatever happens to nodes and processes, the member takes part again, and never twice. */
 import { afterAll, beforeAll, describe, test } from 'vitest'
-import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
+import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 import { cometbftMember } from '../../support/engines/cometbft.ts'
 import { embeddedMember } from '../../support/engines/embedded.ts'

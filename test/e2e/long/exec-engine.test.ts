@@ -1,6 +1,6 @@
 /** A Baton cluster is one member of an etcd cluster, with the commands of docs/engines/etcd.sh. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
+import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 import { EtcdMember } from '../../support/engines/etcd.ts'
 

@@ -4,9 +4,9 @@
  */
 import { cpSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { basename, delimiter, dirname, join } from 'node:path'
-import { generateKeyPair } from '@baton/shared/crypto/keys'
+import { generateKeyPair } from '@baton/shared/base/crypto/keys'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { compileCacheEnvironment } from '../../../node-runtime/src/local-network/compile-cache.ts'
+import { compileCacheEnvironment } from '../../../node-runtime/src/trial/local-network/compile-cache.ts'
 import { listenAlone, writeTlsFiles } from '../../support/manual/by-hand.ts'
 import { ManualReader, type Step } from '../../support/manual/reader.ts'
 

@@ -6,11 +6,11 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
-import { formatAccount } from '@baton/shared/codec/account'
-import { exportPrivateJwk, generateKeyPair, type KeyPair } from '@baton/shared/crypto/keys'
+import { formatAccount } from '@baton/shared/base/codec/account'
+import { exportPrivateJwk, generateKeyPair, type KeyPair } from '@baton/shared/base/crypto/keys'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import vectors from '../../../docs/signing-vectors.json' with { type: 'json' }
-import { loadKey } from '../../../node-runtime/src/identity/load-key.ts'
+import { loadKey } from '../../../node-runtime/src/setup/identity/load-key.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 
 const FOLDER = join(import.meta.dirname, '../../../docs/samples/languages')

@@ -1,13 +1,13 @@
 /** `baton account` on a real network: c1 guards the client, c2 is named for recovery, and a stranger interferes. */
 import { writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { formatAccount } from '@baton/shared/codec/account'
-import type { OwnedAction, Party, PlainAction, Writers } from '@baton/shared/core/ledger/owned/types'
-import { exportPrivateJwk, generateKeyPair, type KeyPair } from '@baton/shared/crypto/keys'
-import type { ClusterId, Height, PublicKey } from '@baton/shared/ids'
+import { formatAccount } from '@baton/shared/base/codec/account'
+import { exportPrivateJwk, generateKeyPair, type KeyPair } from '@baton/shared/base/crypto/keys'
+import type { ClusterId, Height, PublicKey } from '@baton/shared/base/ids'
+import type { OwnedAction, Party, PlainAction, Writers } from '@baton/shared/core/chain/transactions/actions'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { BatonClient } from '../../../node-runtime/src/client/baton-client.ts'
-import { loadKey } from '../../../node-runtime/src/identity/load-key.ts'
+import { loadKey } from '../../../node-runtime/src/setup/identity/load-key.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 import { runBaton } from '../../unit/cli/run-baton.ts'
 

@@ -1,5 +1,5 @@
 /** The masters run the chain alone, as the chosen side of a split does, and are then lost for good. */
-import { LIMITS } from '@baton/shared/limits'
+import { LIMITS } from '@baton/shared/base/limits'
 import { expect, onTestFinished, test } from 'vitest'
 import { generateKeyPair } from '../../../node-runtime/src/client/index.ts'
 import { baton } from '../../support/e2e/command.ts'

@@ -1,9 +1,9 @@
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { SEAT_FILE } from '../../../node-runtime/src/adapters/seat-store.ts'
-import { nowMs } from '../../../node-runtime/src/local-network/now.ts'
-import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
+import { SEAT_FILE } from '../../../node-runtime/src/daemon/store/seat-store.ts'
+import { nowMs } from '../../../node-runtime/src/trial/local-network/now.ts'
+import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
 import { NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 

@@ -1,10 +1,10 @@
 /** A network of a released version is upgraded, votes for version 3 of the ledger rules, and changes its members. */
-import { generateKeyPair } from '@baton/shared/crypto/keys'
-import type { ClusterId } from '@baton/shared/ids'
+import { generateKeyPair } from '@baton/shared/base/crypto/keys'
+import type { ClusterId } from '@baton/shared/base/ids'
 import { expect, onTestFinished, test } from 'vitest'
-import { verifyFolder } from '../../../node-runtime/src/backup/verify-folder.ts'
 import { BatonClient, loadKey } from '../../../node-runtime/src/client/index.ts'
-import { decideChange, untilStanding } from '../../../node-runtime/src/local-network/members.ts'
+import { verifyFolder } from '../../../node-runtime/src/operator/backup/verify-folder.ts'
+import { decideChange, untilStanding } from '../../../node-runtime/src/trial/local-network/members.ts'
 import { releasedClient, startReleasedNetwork } from '../../support/released/programs.ts'
 import { RELEASES } from '../../support/released/releases.ts'
 

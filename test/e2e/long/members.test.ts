@@ -1,12 +1,12 @@
 /** The members of a network change under load, on real processes. */
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
-import type { ClusterId, Hash } from '@baton/shared/ids'
+import type { ClusterId, Hash } from '@baton/shared/base/ids'
 import { expect, onTestFinished, test } from 'vitest'
 import { BatonClient } from '../../../node-runtime/src/client/baton-client.ts'
-import { IdentityClient } from '../../../node-runtime/src/identity/identity-client.ts'
-import { freePorts } from '../../../node-runtime/src/local-network/free-ports.ts'
-import { decideChange, untilStanding } from '../../../node-runtime/src/local-network/members.ts'
-import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
+import { IdentityClient } from '../../../node-runtime/src/setup/identity/identity-client.ts'
+import { freePorts } from '../../../node-runtime/src/trial/local-network/free-ports.ts'
+import { decideChange, untilStanding } from '../../../node-runtime/src/trial/local-network/members.ts'
+import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
 import { acknowledgedHeight, NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 

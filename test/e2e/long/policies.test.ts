@@ -1,7 +1,7 @@
 /** Owners change the policies of their clusters under load. The tests run in order. c1 has the control plane as its arbiter, and c2 is its own. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { TIMING_PRESETS } from '@baton/shared/genesis'
+import { TIMING_PRESETS } from '@baton/shared/formats/genesis/genesis'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { baton } from '../../support/e2e/command.ts'
 import { NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'

@@ -1,9 +1,9 @@
 /** What a script for a released version does in a new network, with the defaults of this version. */
 import { readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { generateKeyPair } from '@baton/shared/crypto/keys'
+import { generateKeyPair } from '@baton/shared/base/crypto/keys'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import { ENTRY } from '../../../node-runtime/src/program/entry.ts'
+import { ENTRY } from '../../../node-runtime/src/platform/program/entry.ts'
 import { baton, commandWithin } from '../../support/e2e/command.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 import { releasedClient } from '../../support/released/programs.ts'

@@ -2,12 +2,12 @@
  * Upgrades the nodes and the control plane of each released version one by one under load. Then tests the client, during switches and without the
  * control plane.
  */
-import { generateKeyPair } from '@baton/shared/crypto/keys'
+import { generateKeyPair } from '@baton/shared/base/crypto/keys'
 import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { BatonClient, type BatonClientOptions } from '../../../node-runtime/src/client/baton-client.ts'
 import { signPut } from '../../../node-runtime/src/client/sign.ts'
-import { checkDeployed } from '../../../node-runtime/src/control-plane/check-deployed.ts'
-import { VERSION } from '../../../node-runtime/src/program/version.ts'
+import { checkDeployed } from '../../../node-runtime/src/operator/control-plane/check-deployed.ts'
+import { VERSION } from '../../../node-runtime/src/platform/program/version.ts'
 import { NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 import { startReleasedNetwork } from '../../support/released/programs.ts'

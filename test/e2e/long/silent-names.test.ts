@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect, onTestFinished, test } from 'vitest'
-import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
-import { processOf } from '../../../node-runtime/src/program/process-of.ts'
+import { processOf } from '../../../node-runtime/src/platform/program/process-of.ts'
+import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
 
 const PROGRAM = join(import.meta.dirname, '../../support/e2e/silent-names.ts')
 const SET_UP =

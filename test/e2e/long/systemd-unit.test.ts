@@ -4,8 +4,8 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { systemdUnit } from '../../../node-runtime/src/program/systemd-unit.ts'
-import { relayUnit } from '../../../node-runtime/src/relay/server/unit.ts'
+import { relayUnit } from '../../../node-runtime/src/daemon/links/relay/server/unit.ts'
+import { systemdUnit } from '../../../node-runtime/src/platform/program/systemd-unit.ts'
 
 const UNIT = systemdUnit('trade', 'c1-n1')
 /** Of 100: 0 is a service that may do nothing, 96 one without any restriction. */

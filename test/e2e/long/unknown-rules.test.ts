@@ -1,8 +1,8 @@
-import { KNOWN_RULES } from '@baton/shared/core/ledger/execution/rules-votes'
+import { KNOWN_RULES } from '@baton/shared/core/chain/execution/rules-votes'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { BatonClient } from '../../../node-runtime/src/client/baton-client.ts'
 import { loadKey, type Signer, signPut } from '../../../node-runtime/src/client/index.ts'
-import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
+import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 
 const PROGRAM_OLD = 'exit status 78'

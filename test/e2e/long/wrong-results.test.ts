@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
+import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
 import {
   installFaultyApplication,
   makeWrong,
   putRight,
-} from '../../../node-runtime/src/local-network/wrong-application.ts'
+} from '../../../node-runtime/src/trial/local-network/wrong-application.ts'
 import { NOTHING_WRONG, SteadyLoad } from '../../support/e2e/load.ts'
 import { E2eNetwork } from '../../support/e2e/network.ts'
 import { tokenOf } from '../../support/e2e/operator.ts'

@@ -1,8 +1,8 @@
 /** Canonical CBOR: the fast path and the reader of heads against `cborg`. */
 import assert from 'node:assert/strict'
-import { decodeAny, decodeCanonical, encodeAny, encodeCanonical } from '@baton/shared/codec/cbor'
-import { byteStrings, firstValues } from '@baton/shared/codec/cbor-head'
-import { LIMITS } from '@baton/shared/limits'
+import { decodeAny, decodeCanonical, encodeAny, encodeCanonical } from '@baton/shared/base/codec/cbor'
+import { byteStrings, firstValues } from '@baton/shared/base/codec/cbor-head'
+import { LIMITS } from '@baton/shared/base/limits'
 import { goldenBytes, plainBytes } from '../target.ts'
 
 export const WORDS = ['__proto__', 'constructor', 'toString', '\ufeff', '\ufffd']

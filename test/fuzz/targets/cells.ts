@@ -1,7 +1,7 @@
 /** One cell of a workbook, without the archive that takes most of the time. The lines of an input are its type, value, format and formula. */
 import assert from 'node:assert/strict'
-import { type Cell, cellOf } from '../../../node-runtime/src/input/workbook/cell.ts'
-import type { Workbook } from '../../../node-runtime/src/input/workbook/workbook.ts'
+import { type Cell, cellOf } from '../../../node-runtime/src/ledger-tools/input/workbook/cell.ts'
+import type { Workbook } from '../../../node-runtime/src/ledger-tools/input/workbook/workbook.ts'
 
 export const WORDS = [
   ...['1e308', 'e-30', '-', '2958465.9999', '60', '0x10', 'str', '_x000D_', 'T10:00:00'],

@@ -1,6 +1,6 @@
 /** What a verifier reads before it has checked a signature: a credential, a DID, and the values of its records. */
 import assert from 'node:assert/strict'
-import { BatonError } from '@baton/shared/errors'
+import { BatonError } from '@baton/shared/base/errors'
 import { payloadOf, readCredential } from '../../../node-runtime/src/client/did/credential-jwt.ts'
 import { didValueIn, documentOf, jwkOf } from '../../../node-runtime/src/client/did/document.ts'
 import { identifierIn, readIdentifier } from '../../../node-runtime/src/client/did/identifier.ts'

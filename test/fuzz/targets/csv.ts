@@ -1,8 +1,8 @@
 /** CSV: rows, and the table that is made of them. */
 import assert from 'node:assert/strict'
-import { LIMITS } from '@baton/shared/limits'
-import { CsvRows } from '../../../node-runtime/src/input/table/csv-rows.ts'
-import { readCsv } from '../../../node-runtime/src/input/table/read-csv.ts'
+import { LIMITS } from '@baton/shared/base/limits'
+import { CsvRows } from '../../../node-runtime/src/ledger-tools/input/table/csv-rows.ts'
+import { readCsv } from '../../../node-runtime/src/ledger-tools/input/table/read-csv.ts'
 import { checkTable } from '../tables.ts'
 import { piecesOf } from '../target.ts'
 

@@ -1,11 +1,11 @@
 /** The report of a drill, as it is and signed anew by its own key, so that changes reach the checks behind the signature. */
 import assert from 'node:assert/strict'
-import { toUtf8 } from '@baton/shared/crypto/bytes'
-import { BatonError } from '@baton/shared/errors'
-import { verifyReport } from '../../../node-runtime/src/drill/report/report.ts'
-import { signedJson } from '../../../node-runtime/src/drill/report/signed-file.ts'
-import { describeReport } from '../../../node-runtime/src/drill/report/terminal.ts'
-import { jsonIn } from '../../../node-runtime/src/text/json-in.ts'
+import { toUtf8 } from '@baton/shared/base/crypto/bytes'
+import { BatonError } from '@baton/shared/base/errors'
+import { verifyReport } from '../../../node-runtime/src/operator/drill/report/report.ts'
+import { signedJson } from '../../../node-runtime/src/operator/drill/report/signed-file.ts'
+import { describeReport } from '../../../node-runtime/src/operator/drill/report/terminal.ts'
+import { jsonIn } from '../../../node-runtime/src/platform/text/json-in.ts'
 import { sampleDrill, sampleKey } from '../../support/samples/drill.ts'
 
 const HEAD_CHARACTERS = 300

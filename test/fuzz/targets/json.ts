@@ -1,12 +1,12 @@
 /** Exact JSON against `JSON.parse`, and the splitters that cut a file into actions. */
 import assert from 'node:assert/strict'
-import { LIMITS } from '@baton/shared/limits'
-import { readLine } from '../../../node-runtime/src/cli/chain/submit/prepare-line.ts'
-import type { InputLine, Splitter } from '../../../node-runtime/src/input/input-line.ts'
-import { doubtsInJson } from '../../../node-runtime/src/input/json-doubts.ts'
-import { LineSplitter } from '../../../node-runtime/src/input/split-lines.ts'
-import { ListSplitter } from '../../../node-runtime/src/input/split-list.ts'
-import { fieldText, itemTexts } from '../../../node-runtime/src/text/json-field.ts'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { InputLine, Splitter } from '../../../node-runtime/src/ledger-tools/input/input-line.ts'
+import { doubtsInJson } from '../../../node-runtime/src/ledger-tools/input/json-doubts.ts'
+import { LineSplitter } from '../../../node-runtime/src/ledger-tools/input/split-lines.ts'
+import { ListSplitter } from '../../../node-runtime/src/ledger-tools/input/split-list.ts'
+import { readLine } from '../../../node-runtime/src/ledger-tools/submit/prepare-line.ts'
+import { fieldText, itemTexts } from '../../../node-runtime/src/platform/text/json-field.ts'
 import { piecesOf } from '../target.ts'
 
 export const WORDS = [

@@ -1,7 +1,7 @@
 /** The messages of peers, in every version of the protocol. */
 import assert from 'node:assert/strict'
-import { PEER_PROTOCOL } from '@baton/shared/protocol/peer'
-import { decodePeer, encodePeerAs } from '@baton/shared/protocol/peer-codec'
+import { PEER_PROTOCOL } from '@baton/shared/formats/peer-messages'
+import { decodePeer, encodePeerAs } from '@baton/shared/wire/peer-codec'
 import { goldenBytes, plainBytes } from '../target.ts'
 
 export function seeds() {

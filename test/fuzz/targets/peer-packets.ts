@@ -1,7 +1,8 @@
 /** The packets in which frames of peers travel (FL1). Each three bytes of the input are a byte of flags and a length. */
 import assert from 'node:assert/strict'
-import { LIMITS } from '@baton/shared/limits'
-import { Flow, type Lane } from '@baton/shared/protocol/flow'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { Lane } from '@baton/shared/formats/peer-messages'
+import { Flow } from '@baton/shared/wire/flow'
 
 const LANES: readonly Lane[] = ['urgent', 'chain', 'background']
 const STEPS_MAX = 24

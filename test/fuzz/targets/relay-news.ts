@@ -1,6 +1,6 @@
 /** What a relay tells a node on its session. A relay is trusted with nothing, and its words end in the paths of requests. */
 import assert from 'node:assert/strict'
-import { type News, readNews } from '../../../node-runtime/src/relay/protocol.ts'
+import { type News, readNews } from '../../../node-runtime/src/daemon/links/relay/protocol.ts'
 
 const VALID: readonly News[] = [
   { t: 'here', names: ['c1/c1-n1', 'c2/c2-n3'] },

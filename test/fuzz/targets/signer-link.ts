@@ -1,8 +1,12 @@
 /** The stream between signer and CometBFT node: messages with their lengths, and the secret connection. */
 import assert from 'node:assert/strict'
 import { PassThrough } from 'node:stream'
-import { Channel, ChannelClosed, MESSAGE_BYTES } from '../../../node-runtime/src/engines/cometbft/link/channel.ts'
-import { secretConnection } from '../../../node-runtime/src/engines/cometbft/link/secret-connection.ts'
+import {
+  Channel,
+  ChannelClosed,
+  MESSAGE_BYTES,
+} from '../../../node-runtime/src/daemon/engines/cometbft/link/channel.ts'
+import { secretConnection } from '../../../node-runtime/src/daemon/engines/cometbft/link/secret-connection.ts'
 import { piecesOf, streamOf } from '../target.ts'
 
 export function seeds() {

@@ -1,8 +1,8 @@
 /** The protobuf of a CometBFT node's requests. A request is refused when it is read, or never: afterwards the cluster's log has it. */
 import assert from 'node:assert/strict'
-import { bytesField, fieldsOf, Message, messageOf } from '../../../node-runtime/src/engines/cometbft/fields.ts'
-import type { ValidatorKey } from '../../../node-runtime/src/engines/cometbft/key.ts'
-import { type Ask, readAsk } from '../../../node-runtime/src/engines/cometbft/privval.ts'
+import { bytesField, fieldsOf, Message, messageOf } from '../../../node-runtime/src/daemon/engines/cometbft/fields.ts'
+import type { ValidatorKey } from '../../../node-runtime/src/daemon/engines/cometbft/key.ts'
+import { type Ask, readAsk } from '../../../node-runtime/src/daemon/engines/cometbft/privval.ts'
 import { golden } from '../target.ts'
 
 /** No parser looks at a signature, and real ones would take most of the time. */

@@ -1,14 +1,14 @@
 /** The encodings of users' files against `TextDecoder`, and the parsers of single words and cells. */
 import assert from 'node:assert/strict'
-import { formatAccount, parseAccount } from '@baton/shared/codec/account'
-import type { PublicKey } from '@baton/shared/ids'
-import { limitInPage } from '@baton/shared/platform-limit'
+import { formatAccount, parseAccount } from '@baton/shared/base/codec/account'
+import type { PublicKey } from '@baton/shared/base/ids'
+import { limitInPage } from '@baton/shared/base/platform-limit'
 import { readDuration } from '../../../node-runtime/src/cli/duration.ts'
-import { formatAddress, parseAddress } from '../../../node-runtime/src/config/address.ts'
-import { formatSchema, inMinorUnits, plain } from '../../../node-runtime/src/input/table/format.ts'
-import { isValue } from '../../../node-runtime/src/input/table/loose-number.ts'
-import { parseTemplate } from '../../../node-runtime/src/input/table/template.ts'
-import { Decoder } from '../../../node-runtime/src/text/decoder.ts'
+import { formatSchema, inMinorUnits, plain } from '../../../node-runtime/src/ledger-tools/input/table/format.ts'
+import { isValue } from '../../../node-runtime/src/ledger-tools/input/table/loose-number.ts'
+import { parseTemplate } from '../../../node-runtime/src/ledger-tools/input/table/template.ts'
+import { formatAddress, parseAddress } from '../../../node-runtime/src/platform/sockets/address.ts'
+import { Decoder } from '../../../node-runtime/src/platform/text/decoder.ts'
 import { piecesOf } from '../target.ts'
 
 export const WORDS = ['baton1', 'YYYY', 'MM', 'DD', '234', '56', '€', '年', '（', '{{', '::1', 'Error ', '😀']

@@ -1,5 +1,5 @@
 /** Workbooks. An input is an archive itself, or, since checksums would stop most changes, a format, a shared text and a sheet, one on each line. */
-import { readWorkbook } from '../../../node-runtime/src/input/workbook/read-workbook.ts'
+import { readWorkbook } from '../../../node-runtime/src/ledger-tools/input/workbook/read-workbook.ts'
 import { sheetData, workbookOf } from '../../support/tables/workbook.ts'
 import { checkTable } from '../tables.ts'
 import { streamOf } from '../target.ts'

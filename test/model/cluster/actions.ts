@@ -1,6 +1,7 @@
 /** What the nodes do around their guards: they learn of grants and versions, and claim (EL5, RG2, RC3). */
-import type { Claim } from '@baton/shared/crypto/statement-types'
-import { compareTokens, type NodeId, sameToken, type Token } from '@baton/shared/ids'
+
+import { compareTokens, type NodeId, sameToken, type Token } from '@baton/shared/base/ids'
+import type { Claim } from '@baton/shared/formats/statements/types'
 import { emptyPlace, lose, runGuard } from './guards.ts'
 import { founded, foundRegistry, viewOf } from './registry.ts'
 import { type Cluster, NODES, nonceOf, type Place, place, type View, withPlace } from './types.ts'

@@ -1,11 +1,12 @@
 /** Steps of the real guards. Their writes go to the disk, and their messages onto the wire. */
-import { extend } from '@baton/shared/core/guard/log'
-import { guardStep } from '@baton/shared/core/guard/machine'
-import type { GuardInput, GuardSend, GuardWrite } from '@baton/shared/core/guard/machine-types'
-import { EMPTY_BASE, type GuardPolicy, type GuardState } from '@baton/shared/core/guard/state'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { Height, Instant, LogIndex, Ms, NodeId, Token } from '@baton/shared/ids'
-import type { LogReader } from '@baton/shared/ports/node-store'
+
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { Height, Instant, LogIndex, Ms, NodeId, Token } from '@baton/shared/base/ids'
+import { extend } from '@baton/shared/core/mastership/guard/log'
+import { guardStep } from '@baton/shared/core/mastership/guard/machine'
+import type { GuardInput, GuardSend, GuardWrite } from '@baton/shared/core/mastership/guard/machine-types'
+import { EMPTY_BASE, type GuardPolicy, type GuardState } from '@baton/shared/core/mastership/guard/state'
+import type { LogReader } from '@baton/shared/core/mastership/store'
 import { hold } from './truth.ts'
 import { type Cluster, type Disk, isLeading, type Place, place, withPlace } from './types.ts'
 
@@ -13,7 +14,7 @@ import { type Cluster, type Disk, isLeading, type Place, place, withPlace } from
 const NOW = 0 as Instant
 const CLUSTER = { network: 'testnet', cluster: 'c1' } as const
 
-/** Runs one step. Without `commit`, its writes and messages wait for the next commit. Streamed entries have already left (core/step.ts). */
+/** Runs one step. Without `commit`, its writes and messages wait for the next commit. Streamed entries have already left (base/step.ts). */
 export function runGuard(cluster: Cluster, node: NodeId, input: GuardInput, commit = true): Cluster {
   const at = place(cluster, node)
   if (!at.running) throw new Error(`${node} is down`)

@@ -1,16 +1,17 @@
 /** Steps of the real registry, each checked against its invariants. Every state is kept, because nodes may hear of it late. */
-import { brokenInvariants } from '@baton/shared/core/registry/invariants/invariants'
-import { registryStep } from '@baton/shared/core/registry/machine'
-import type { RegistryInput } from '@baton/shared/core/registry/messages'
+
+import type { ClusterId, Instant, NetworkId, NodeId, UnixMs } from '@baton/shared/base/ids'
+import { brokenInvariants } from '@baton/shared/core/mastership/registry/invariants/invariants'
+import { registryStep } from '@baton/shared/core/mastership/registry/machine'
+import type { RegistryInput } from '@baton/shared/core/mastership/registry/messages'
 import {
   type FoundedRegistry,
   type RegisteredNode,
   type RegistryState,
   startAuthority,
   tokenOf,
-} from '@baton/shared/core/registry/types'
-import { type ClusterPolicy, POLICY_DEFAULTS } from '@baton/shared/genesis'
-import type { ClusterId, Instant, NetworkId, NodeId, UnixMs } from '@baton/shared/ids'
+} from '@baton/shared/core/mastership/registry/types'
+import { type ClusterPolicy, POLICY_DEFAULTS } from '@baton/shared/formats/genesis/genesis'
 import { type Cluster, NODES, place, type Request, type View } from './types.ts'
 
 export const FROM = { channel: 'model', request: 1 }

@@ -1,5 +1,5 @@
 /** Processes die and come back, and disks are put back (RG2). */
-import { type NodeId, sameToken } from '@baton/shared/ids'
+import { type NodeId, sameToken } from '@baton/shared/base/ids'
 import { owesItsLog } from './actions.ts'
 import { breakLink, openGuard, policyOf, runGuard } from './guards.ts'
 import { type Cluster, NODES, nonceOf, place, withPlace } from './types.ts'

@@ -1,5 +1,5 @@
 /** Observes from outside what was ever held, and checks that nothing held is lost (GU1). */
-import type { Hash, NodeId } from '@baton/shared/ids'
+import type { Hash, NodeId } from '@baton/shared/base/ids'
 import { type Cluster, isLeading, type Place, place } from './types.ts'
 
 /** Hashes of the entries that this master holds and has on its own disk, so that they may have left the cluster. */

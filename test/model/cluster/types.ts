@@ -1,12 +1,13 @@
 /** One cluster of real machines as one value: a registry, three guards with disks in memory, and the messages between them. */
-import type { GuardSend } from '@baton/shared/core/guard/machine-types'
-import type { GuardState } from '@baton/shared/core/guard/state'
-import type { LogEntry, RequiredSet } from '@baton/shared/core/guard/types'
-import type { RecoveredBy } from '@baton/shared/core/registry/messages'
-import type { RegistryState } from '@baton/shared/core/registry/types'
-import type { Claim, Reshape } from '@baton/shared/crypto/statement-types'
-import type { Hash, NodeId, Token, Version } from '@baton/shared/ids'
-import type { OwnToken } from '@baton/shared/ports/node-store'
+
+import type { Hash, NodeId, Token, Version } from '@baton/shared/base/ids'
+import type { GuardSend } from '@baton/shared/core/mastership/guard/machine-types'
+import type { GuardState } from '@baton/shared/core/mastership/guard/state'
+import type { RecoveredBy } from '@baton/shared/core/mastership/registry/messages'
+import type { RegistryState } from '@baton/shared/core/mastership/registry/types'
+import type { OwnToken } from '@baton/shared/core/mastership/store'
+import type { LogEntry, RequiredSet } from '@baton/shared/formats/log/types'
+import type { Claim, Reshape } from '@baton/shared/formats/statements/types'
 
 export const NODES = ['a', 'b', 'c'] as unknown as readonly [NodeId, NodeId, NodeId]
 

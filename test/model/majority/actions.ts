@@ -2,13 +2,14 @@
  * Steps of the real arbiter machines. Their writes go to their disks, and their messages onto the wire. No link is ever
  * up, so the machines start nothing by themselves.
  */
-import { arbiterStep, NO_SEAT, startArbiter } from '@baton/shared/core/arbiter/machine'
-import type { ArbiterInput, ArbiterSend } from '@baton/shared/core/arbiter/messages'
-import type { ArbiterState, Seat } from '@baton/shared/core/arbiter/types'
-import type { RegistryInput } from '@baton/shared/core/registry/messages'
-import { tokenOf } from '@baton/shared/core/registry/types'
-import type { Epoch, Instant, Jws, NodeId, UnixMs } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+
+import type { Epoch, Instant, Jws, NodeId, UnixMs } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import { arbiterStep, NO_SEAT, startArbiter } from '@baton/shared/core/mastership/arbiter/machine'
+import type { ArbiterInput, ArbiterSend } from '@baton/shared/core/mastership/arbiter/messages'
+import type { ArbiterState, Seat } from '@baton/shared/core/mastership/arbiter/types'
+import type { RegistryInput } from '@baton/shared/core/mastership/registry/messages'
+import { tokenOf } from '@baton/shared/core/mastership/registry/types'
 import { FROM, NAMES, POLICY, registrationOf } from '../cluster/registry.ts'
 import { NODES } from '../cluster/types.ts'
 import { type ArbiterNodes, type Letter, stateOf, type Vote } from './types.ts'

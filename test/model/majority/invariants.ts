@@ -1,5 +1,5 @@
 /** MJ1: what must hold for three arbiter nodes and their disks, independently of the machines' own assertions. */
-import type { Accepted } from '@baton/shared/core/arbiter/types'
+import type { Accepted } from '@baton/shared/core/mastership/arbiter/types'
 import { NODES } from '../cluster/types.ts'
 import { MAJORITY } from './actions.ts'
 import { type ArbiterNodes, stateOf } from './types.ts'

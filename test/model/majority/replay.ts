@@ -1,5 +1,5 @@
 /** Replays a trace of `spec/majority.qnt` on the real arbiter machines, and compares both states after every step. */
-import type { NodeId } from '@baton/shared/ids'
+import type { NodeId } from '@baton/shared/base/ids'
 import { difference, type Replayed } from '../replay/compare.ts'
 import { key, plainStates } from '../replay/itf.ts'
 import { again, arrive, ask, giveUp, putBack, recall, restart, wipe } from './actions.ts'

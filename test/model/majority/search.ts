@@ -1,6 +1,6 @@
 /** Searches through everything that three real arbiter nodes can do, message by message, up to a limited depth. */
 import { hash } from 'node:crypto'
-import type { NodeId } from '@baton/shared/ids'
+import type { NodeId } from '@baton/shared/base/ids'
 import { NODES } from '../cluster/types.ts'
 import { key } from '../replay/itf.ts'
 import { explore, type Found } from '../search/breadth-first.ts'

@@ -1,8 +1,9 @@
 /** Initial states of the register, reached on the real arbiter machines. */
-import { registryStep } from '@baton/shared/core/registry/machine'
-import type { RegistryInput } from '@baton/shared/core/registry/messages'
-import { type Created, startAuthority, tokenOf } from '@baton/shared/core/registry/types'
-import type { Instant, Jws, UnixMs } from '@baton/shared/ids'
+
+import type { Instant, Jws, UnixMs } from '@baton/shared/base/ids'
+import { registryStep } from '@baton/shared/core/mastership/registry/machine'
+import type { RegistryInput } from '@baton/shared/core/mastership/registry/messages'
+import { type Created, startAuthority, tokenOf } from '@baton/shared/core/mastership/registry/types'
 import { FROM, founded, NAMES, POLICY, registrationOf } from '../cluster/registry.ts'
 import { NODES } from '../cluster/types.ts'
 import { arrive, ask, run, startNode } from './actions.ts'

@@ -1,7 +1,8 @@
 /** Three arbiter nodes as one value: real arbiter machines, their disks, and the messages between them (MJ1). */
-import type { ArbiterMessage } from '@baton/shared/core/arbiter/messages'
-import type { ArbiterState, Seat } from '@baton/shared/core/arbiter/types'
-import type { NodeId } from '@baton/shared/ids'
+
+import type { NodeId } from '@baton/shared/base/ids'
+import type { ArbiterMessage } from '@baton/shared/core/mastership/arbiter/messages'
+import type { ArbiterState, Seat } from '@baton/shared/core/mastership/arbiter/types'
 
 export interface Letter {
   readonly from: NodeId

@@ -1,6 +1,13 @@
 /** The abstraction function of the register: translates the state of the real arbiter nodes into that of the spec (`spec/register.qnt`). */
-import type { Ballot } from '@baton/shared/core/arbiter/ballot'
-import type { Accepted, ArbiterState, Ask, Proposal, RegisterValue, Seat } from '@baton/shared/core/arbiter/types'
+import type { Ballot } from '@baton/shared/core/mastership/arbiter/ballot'
+import type {
+  Accepted,
+  ArbiterState,
+  Ask,
+  Proposal,
+  RegisterValue,
+  Seat,
+} from '@baton/shared/core/mastership/arbiter/types'
 import { NODES } from '../cluster/types.ts'
 import { key, sorted } from '../replay/itf.ts'
 import { type ArbiterNodes, type Letter, stateOf } from './types.ts'

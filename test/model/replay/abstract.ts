@@ -1,6 +1,7 @@
 /** The abstraction function: translates a state of the real machines into that of the spec (`state.qnt`). */
-import type { GuardState } from '@baton/shared/core/guard/state'
-import type { NodeId } from '@baton/shared/ids'
+
+import type { NodeId } from '@baton/shared/base/ids'
+import type { GuardState } from '@baton/shared/core/mastership/guard/state'
 import { type Cluster, NODES, type Place, place, type Request, type View } from '../cluster/types.ts'
 import { entriesOf, lifeOf } from './entries.ts'
 import { type SpecHost, type SpecRequest, type SpecState, type SpecView, sorted } from './itf.ts'

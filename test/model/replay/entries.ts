@@ -1,7 +1,8 @@
 /** Converts the entries of a trace into real log entries and back. The guard reads no body but a barrier's, so the others are a few bytes. */
-import { decodeContent } from '@baton/shared/codec/entry-content'
-import type { GuardInput } from '@baton/shared/core/guard/machine-types'
-import type { LogEntry } from '@baton/shared/core/guard/types'
+
+import type { GuardInput } from '@baton/shared/core/mastership/guard/machine-types'
+import { decodeContent } from '@baton/shared/formats/log/content-codec'
+import type { LogEntry } from '@baton/shared/formats/log/types'
 import type { SpecEntry } from './itf.ts'
 
 type Written = Pick<SpecEntry, 'kind' | 'height'> & Partial<Pick<SpecEntry, 'value' | 'from'>>

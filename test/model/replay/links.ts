@@ -1,5 +1,5 @@
 /** Steps that involve two nodes. A link is up exactly when the spec says so. */
-import type { NodeId } from '@baton/shared/ids'
+import type { NodeId } from '@baton/shared/base/ids'
 import { breakLink, deliverAll, lose, runGuard } from '../cluster/guards.ts'
 import { remind } from '../cluster/restarts.ts'
 import { type Cluster, NODES } from '../cluster/types.ts'

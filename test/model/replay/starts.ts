@@ -1,5 +1,5 @@
 /** The initial states of the spec (`spec/starts.qnt`), reached on the real machines. */
-import type { NodeId } from '@baton/shared/ids'
+import type { NodeId } from '@baton/shared/base/ids'
 import { claim, cross, foundCluster, grantOf, hear, reportEnd } from '../cluster/actions.ts'
 import { deliverAll, runGuard } from '../cluster/guards.ts'
 import { arrive } from '../cluster/registry.ts'

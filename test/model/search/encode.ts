@@ -1,7 +1,7 @@
 /** Encodes a state of the cluster as text. States that behave the same from here on have the same text. */
 import { hash } from 'node:crypto'
-import type { LogEntry, RequiredSet } from '@baton/shared/core/guard/types'
-import type { NodeId, Token } from '@baton/shared/ids'
+import type { NodeId, Token } from '@baton/shared/base/ids'
+import type { LogEntry, RequiredSet } from '@baton/shared/formats/log/types'
 import {
   type Cluster,
   type Disk,

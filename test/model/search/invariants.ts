@@ -1,5 +1,5 @@
 /** What must hold in every state of a cluster, independently of the machines' own assertions. */
-import { compareTokens, sameToken } from '@baton/shared/ids'
+import { compareTokens, sameToken } from '@baton/shared/base/ids'
 import { type Cluster, isLeading, NODES, place } from '../cluster/types.ts'
 
 /** Every broken invariant of the step to `after`, as `RULE: what is wrong`. */

@@ -1,6 +1,7 @@
 /** Everything that can happen next to a cluster of real machines. */
-import { awaited } from '@baton/shared/core/guard/returning'
-import type { NodeId } from '@baton/shared/ids'
+
+import type { NodeId } from '@baton/shared/base/ids'
+import { awaited } from '@baton/shared/core/mastership/guard/returning'
 import { claim, cross, hear, news, owesItsLog, reportEnd } from '../cluster/actions.ts'
 import { breakLink, commitPlace, deliver, runGuard } from '../cluster/guards.ts'
 import { arrive } from '../cluster/registry.ts'

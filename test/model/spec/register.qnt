@@ -94,7 +94,7 @@ module register {
     grants.indices().fold(s.syncSet, (able, i) =>
       if (i == 0) able else able.exclude(Set(grants[i - 1].node)).union(Set(grants[i].node)))
 
-  /// What `core/registry` decides (RG1, RG2).
+  /// What `core/mastership/registry` decides (RG1, RG2).
   pure def decideOver(s: State, n: Node, ask: Ask, grants: List[Grant]): List[Grant] =
     if (ask.kind == "claim" and ask.after == grants.length() and electable(s, grants).contains(n))
       grants.append({ epoch: grants.length() + 1, node: n })

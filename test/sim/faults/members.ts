@@ -1,5 +1,5 @@
 /** Faults that aim at changes of the members. They do nothing in a seed without such changes. */
-import { allProposals } from '@baton/shared/core/consensus/proposal-book'
+import { allProposals } from '@baton/shared/core/chain/consensus/proposal-book'
 import { isLeading } from '@baton/shared/core/node/state'
 import type { Host } from '../../support/world/host.ts'
 import { keyOf } from '../../support/world/statements.ts'

@@ -1,5 +1,5 @@
 /** An application that computes wrong results, on one node or in a whole cluster. */
-import type { Application } from '@baton/shared/core/ledger/application'
+import type { Application } from '@baton/shared/core/chain/application'
 
 /** Every third record gets a wrong result. */
 export function miscounting(application: Application): Application {

@@ -1,6 +1,7 @@
 /** Actions of operators: orders against a node, lifted bars, pauses (RG9, RG10). */
-import type { Registry } from '@baton/shared/core/registry/types'
-import type { ClusterId, Generation, NodeId, UnixMs } from '@baton/shared/ids'
+
+import type { ClusterId, Generation, NodeId, UnixMs } from '@baton/shared/base/ids'
+import type { Registry } from '@baton/shared/core/mastership/registry/types'
 import type { WorldAuthority } from '../../support/world/authority.ts'
 import type { Random } from '../../support/world/random.ts'
 import type { Fault, Stage } from './stage.ts'

@@ -1,6 +1,7 @@
 /** An owner changes the policy of its cluster (PO1). Each node and the arbiter learn of it at a moment of their own. */
-import { type ClusterPolicy, TIMING_PRESETS } from '@baton/shared/genesis'
-import type { ClusterId } from '@baton/shared/ids'
+
+import type { ClusterId } from '@baton/shared/base/ids'
+import { type ClusterPolicy, TIMING_PRESETS } from '@baton/shared/formats/genesis/genesis'
 import type { Random } from '../../support/world/random.ts'
 import type { World } from '../../support/world/world.ts'
 import type { Fault, Stage } from './stage.ts'

@@ -1,5 +1,5 @@
 /** MJ1: arbiter nodes of one cluster make requests at the same time, while their messages are delayed and some of them die. */
-import type { UnixMs } from '@baton/shared/ids'
+import type { UnixMs } from '@baton/shared/base/ids'
 import { WorldMajority } from '../../support/world/majority.ts'
 import type { Random } from '../../support/world/random.ts'
 import type { Fault, Stage } from './stage.ts'

@@ -1,5 +1,5 @@
 /** What faults act on: the world, the choice of nodes to hit, the faults so far and how to undo them. */
-import type { Registry } from '@baton/shared/core/registry/types'
+import type { Registry } from '@baton/shared/core/mastership/registry/types'
 import type { Host } from '../../support/world/host.ts'
 import type { Random } from '../../support/world/random.ts'
 import type { World } from '../../support/world/world.ts'

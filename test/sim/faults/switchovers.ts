@@ -1,6 +1,6 @@
 /** Planned switches (EL8): requested by an operator, during other faults too, and disturbed when they are due. */
-import type { NodeId, UnixMs } from '@baton/shared/ids'
-import type { SwitchoverView } from '@baton/shared/protocol/registry-view'
+import type { NodeId, UnixMs } from '@baton/shared/base/ids'
+import type { SwitchoverView } from '@baton/shared/formats/registry-view'
 import type { WorldAuthority } from '../../support/world/authority.ts'
 import type { Random } from '../../support/world/random.ts'
 import type { Fault, Stage } from './stage.ts'

@@ -1,6 +1,7 @@
 /** ID4: a thief has the key of an authority. It shows a node a forged registry, and then gives it a clean grant for its claim. */
-import type { Grant } from '@baton/shared/crypto/statement-types'
-import { sameToken, type Version } from '@baton/shared/ids'
+
+import { sameToken, type Version } from '@baton/shared/base/ids'
+import type { Grant } from '@baton/shared/formats/statements/types'
 import type { Host } from '../../support/world/host.ts'
 import type { Random } from '../../support/world/random.ts'
 import { credentialOf, openCredential } from '../../support/world/statements.ts'

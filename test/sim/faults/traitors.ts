@@ -2,11 +2,11 @@
  * Clusters that lie. Their nodes run the real core, but their messages are changed on the way and signed with their own
  * keys, so that every correct cluster gets well-formed lies. All lying clusters cooperate.
  */
-import { unreachable } from '@baton/shared/assert'
-import { buildBlock } from '@baton/shared/codec/block'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import { type ClusterId, compareTokens, type Hash, type Height, type NodeId, type Round } from '@baton/shared/ids'
-import type { PeerMessage, ProposalMessage } from '@baton/shared/protocol/peer'
+import { unreachable } from '@baton/shared/base/assert'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import { type ClusterId, compareTokens, type Hash, type Height, type NodeId, type Round } from '@baton/shared/base/ids'
+import { buildBlock } from '@baton/shared/core/chain/codec/block'
+import type { PeerMessage, ProposalMessage } from '@baton/shared/formats/peer-messages'
 import { blockOf } from '../../support/world/decoded.ts'
 import type { Slander } from '../../support/world/directory.ts'
 import type { Host } from '../../support/world/host.ts'

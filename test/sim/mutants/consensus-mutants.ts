@@ -4,7 +4,7 @@ import { type Mutant, mutant } from './mutant.ts'
 const certificateVotes = mutant(
   'old-token-in-certificate',
   'a certificate counts votes under a token lower than that of the block',
-  'consensus/certificate.ts',
+  'chain/consensus/certificate.ts',
   'return entry !== undefined && compareTokens(vote, entry) < 0',
   'return entry === null',
 )
@@ -12,7 +12,7 @@ const certificateVotes = mutant(
 const executedAgain = mutant(
   'executed-twice',
   'a block may contain a transaction that was executed before',
-  'ledger/blocks/validate-block.ts',
+  'chain/blocks/validate-block.ts',
   // biome-ignore lint/suspicious/noTemplateCurlyInString: source text
   "if (reader.transaction(id) !== null) return refuse('transactions', `${id} was executed before`)",
   '',
@@ -30,35 +30,35 @@ export const CONSENSUS_MUTANTS: readonly Mutant[] = [
   mutant(
     'earlier-creators-forgotten',
     'when version 2 begins, a record belongs to its last writer',
-    'ledger/execution/earlier-records.ts',
+    'chain/execution/earlier-records.ts',
     'if (version === 1) found.set(',
     'if (version > 0) found.set(',
   ),
   mutant(
     'lock-does-not-travel',
     'a new master does not take over the lock of its predecessor',
-    'consensus/resume.ts',
+    'chain/consensus/resume.ts',
     'locked = { round: content.round, block: content.block }',
     'locked = null',
   ),
   mutant(
     'own-votes-forgotten',
     'a new master does not take over the votes of its predecessor',
-    'consensus/resume.ts',
+    'chain/consensus/resume.ts',
     'acts = withVote(acts, content.round, content.type, content.block)',
     '',
   ),
   mutant(
     'quorum-too-small',
     'half of the clusters can decide',
-    'ledger/types.ts',
+    '../base/quorum.ts',
     'return Math.floor((clusters * 2) / 3) + 1',
     'return Math.floor(clusters / 2)',
   ),
   mutant(
     'lock-ignored',
     'a new block gets a prevote despite a lock',
-    'consensus/rules.ts',
+    'chain/consensus/rules.ts',
     'const acceptable = judged.valid && (locked === null || locked.block === block)',
     'const acceptable = judged.valid',
     { focus: ['clogOneWay', 'bridge', 'ring'], network: [4, 1], loadEveryMs: 50 },
@@ -66,7 +66,7 @@ export const CONSENSUS_MUTANTS: readonly Mutant[] = [
   mutant(
     'precommit-without-polka',
     'a block gets a precommit after the first prevotes',
-    'consensus/rules.ts',
+    'chain/consensus/rules.ts',
     'const { quorum, total } = votesOfRound(state.votes, round).prevote\n      // L36',
     `const { total, counts } = votesOfRound(state.votes, round).prevote
       const quorum = counts.find(({ block }) => block !== null)?.block
@@ -77,7 +77,7 @@ export const CONSENSUS_MUTANTS: readonly Mutant[] = [
     patches: [
       ...certificateVotes.patches,
       {
-        file: 'shared/src/core/ledger/blocks/check-certificate.ts',
+        file: 'shared/src/core/chain/blocks/check-certificate.ts',
         find: 'if (compareTokens(vote, entry) < 0) continue',
         replace: '',
       },
@@ -88,7 +88,7 @@ export const CONSENSUS_MUTANTS: readonly Mutant[] = [
     patches: [
       ...executedAgain.patches,
       {
-        file: 'shared/src/core/ledger/blocks/build-proposal.ts',
+        file: 'shared/src/core/chain/blocks/build-proposal.ts',
         find: 'if (!fits || reader.transaction(signed.id) !== null) continue',
         replace: 'if (!fits) continue',
       },
@@ -97,14 +97,14 @@ export const CONSENSUS_MUTANTS: readonly Mutant[] = [
   mutant(
     'conflicting-result-accepted',
     'a block that builds on a different result gets votes',
-    'ledger/blocks/validate-block.ts',
+    'chain/blocks/validate-block.ts',
     'if (header.result !== tip.result) {',
     'if (header.height < 0) {',
   ),
   mutant(
     'repeated-vote-counts-again',
     'a vote that is repeated under a later token counts twice',
-    'consensus/tally.ts',
+    'chain/consensus/tally.ts',
     'return { tally: withSlot(tally, position, renewed), outcome: RENEWED }',
     'return { tally: counted(withSlot(tally, position, renewed), vote.block, quorum), outcome: RENEWED }',
   ),

@@ -5,21 +5,21 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
   mutant(
     'token-not-persisted',
     'a new token takes effect without being written',
-    'election/mastership.ts',
+    'mastership/election/mastership.ts',
     "  step.write.push({ kind: 'ownToken', own })\n",
     '',
   ),
   mutant(
     'duplicate-grant-honoured',
     'any copy of a grant that names this node makes it master, also after a restart',
-    'election/mastership.ts',
+    'mastership/election/mastership.ts',
     'return asked !== null && isAsked(state, grant.nonce) && compareTokens(tokenOf(grant), asked.token) === 0',
     "return role.kind !== 'master'",
   ),
   mutant(
     'lower-token-accepted',
     'a node follows a grant below its known token',
-    'election/mastership.ts',
+    'mastership/election/mastership.ts',
     `  if (order < 0) {
     reject(step, { code: 'LOWER_TOKEN', why: \`grant \${formatToken(seen.token)}, known \${formatToken(own!.token)}\` })
     return
@@ -77,7 +77,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
   mutant(
     'answers-unknown-token',
     'a node answers a pre-vote under a token that is not on its disk',
-    'election/pre-vote.ts',
+    'mastership/election/pre-vote.ts',
     'if (compareTokens(message.token, own) > 0) {',
     'if (compareTokens(message.token, own) > 9) {',
   ),

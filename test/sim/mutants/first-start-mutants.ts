@@ -20,7 +20,7 @@ export const FIRST_START_MUTANTS: readonly Mutant[] = [
     ...mutant(
       'last-challenge-only',
       'a founder remembers only the challenge of its last session',
-      'election/authority.ts',
+      'mastership/election/authority.ts',
       '.slice(-LIMITS.challengesKept)',
       '.slice(-1)',
       ALONE,
@@ -30,7 +30,7 @@ export const FIRST_START_MUTANTS: readonly Mutant[] = [
   mutant(
     'first-grant-of-an-earlier-process',
     'a founder leads at once with a first grant that an earlier process has asked for',
-    'election/mastership.ts',
+    'mastership/election/mastership.ts',
     ' && !earlierChallenges.includes(grant.nonce)',
     '',
     { focus: ['forgottenFounding'], network: [1, 2], safetyMs: 4_000 },
@@ -38,7 +38,7 @@ export const FIRST_START_MUTANTS: readonly Mutant[] = [
   mutant(
     'first-epoch-granted-anew',
     'the registry grants epoch 1 again when the founder returns with another nonce, although it may have lost its disk',
-    'registry/machine.ts',
+    'mastership/registry/machine.ts',
     'memberSeen: (state, input) => registerNode(state, input.member),',
     `memberSeen: (state, input, context) => {
       const seen = registerNode(state, input.member)

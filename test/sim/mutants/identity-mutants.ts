@@ -7,7 +7,7 @@ const REVOCATION: readonly Mutant[] = [
   mutant(
     'revoked-key-granted',
     'a node with a revoked key may be elected',
-    'registry/eligibility/electable.ts',
+    'mastership/registry/eligibility/electable.ts',
     'if (registered.revoked === true) return refusal(',
     'if (wallClock < 0) return refusal(',
     REVOKED,
@@ -15,7 +15,7 @@ const REVOCATION: readonly Mutant[] = [
   mutant(
     'revocation-not-recorded',
     'the registry ignores a revocation',
-    'registry/nodes/revoke.ts',
+    'mastership/registry/nodes/revoke.ts',
     'if (registered === undefined || registered.key !== input.key || registered.revoked === true) return stepOf(state)',
     'if (registered === undefined || registered.key === input.key || registered.revoked === true) return stepOf(state)',
     REVOKED,
@@ -23,7 +23,7 @@ const REVOCATION: readonly Mutant[] = [
   mutant(
     'revoked-master-stays',
     'no order is given against a master whose key is revoked',
-    'registry/nodes/revoke.ts',
+    'mastership/registry/nodes/revoke.ts',
     "if (registry.status !== 'founded' || registry.master !== node) return marked",
     "if (registry.status !== 'founded' || registry.master === node) return marked",
     REVOKED,
@@ -31,7 +31,7 @@ const REVOCATION: readonly Mutant[] = [
   mutant(
     'revocation-not-heard',
     'a node ignores a revocation',
-    'election/renewal.ts',
+    'mastership/election/renewal.ts',
     'setState(step, { revoked: new Set(nodes) })',
     'setState(step, { revoked: new Set() })',
     REVOKED,
@@ -39,7 +39,7 @@ const REVOCATION: readonly Mutant[] = [
   mutant(
     'claims-under-a-revoked-key',
     'a node claims although it knows that its key is revoked',
-    'election/candidates.ts',
+    'mastership/election/candidates.ts',
     "if (state.revoked.has(config.node)) return 'its key is revoked'",
     '',
     REVOKED,
@@ -47,7 +47,7 @@ const REVOCATION: readonly Mutant[] = [
   mutant(
     'helps-the-revoked-to-stand',
     'a node gives its pre-vote to a node whose key it knows to be revoked',
-    'election/pre-vote.ts',
+    'mastership/election/pre-vote.ts',
     'if (state.revoked.has(asker)) return',
     'if (state.revoked.has(asker) && now < 0) return',
     REVOKED,
@@ -85,7 +85,7 @@ const THEFT: readonly Mutant[] = [
   mutant(
     'doubted-grant-goes-on',
     'a node that doubts its own grant continues as follower instead of stopping',
-    'election/mastership.ts',
+    'mastership/election/mastership.ts',
     "become(step, { kind: 'frozen', token, nodes: [node, node] }, why)",
     "become(step, { kind: 'follower' }, why)",
     ORDINARY,
@@ -93,7 +93,7 @@ const THEFT: readonly Mutant[] = [
   mutant(
     'doubted-grant-unreported',
     'a node that doubts its own grant stops without reporting it',
-    'election/mastership.ts',
+    'mastership/election/mastership.ts',
     "  step.events.push({ kind: 'grantDoubted', code: 'STATEMENT_INVALID', grant, why })\n",
     '',
     ORDINARY,

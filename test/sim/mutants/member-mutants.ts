@@ -2,7 +2,7 @@
 import { admit, eject, promote } from '../../support/world/plan.ts'
 import { type Mutant, mutant } from './mutant.ts'
 
-const LIST = 'shared/src/core/members/member-list.ts'
+const LIST = 'shared/src/formats/members/member-list.ts'
 const SET_NOW = 'setAt(state.chain.members, tipHeight(state) + 1)'
 const STANDING_NOW = 'standingAt(state.chain.members, cluster, tipHeight(state) + 1)'
 
@@ -50,7 +50,7 @@ const DEFECTS: readonly Mutant[] = [
   mutant(
     'audit-by-the-founders',
     'the audit counts missed votes by the first set',
-    'audit/missed-votes.ts',
+    'mastership/audit/missed-votes.ts',
     'const voters = votersAt(state.members, height)',
     'const voters = votersAt(state.members, 1)',
     { focus: ['missChanges'], network: [4, 1], loadEveryMs: 20, plan: [admit('c5'), promote('c5'), eject('c2')] },

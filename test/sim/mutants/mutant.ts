@@ -1,3 +1,4 @@
+import { posix } from 'node:path'
 import type { PlannedChange } from '../../support/world/plan.ts'
 import type { FaultKind } from '../faults/kinds.ts'
 import type { Patch } from '../jobs/bundle.ts'
@@ -43,7 +44,7 @@ export function mutant(
   replace: string,
   wants?: Wanted,
 ): Mutant {
-  const patches = [{ file: `shared/src/core/${file}`, find, replace }]
+  const patches = [{ file: posix.join('shared/src/core', file), find, replace }]
   return wants === undefined ? { name, what, patches } : { name, what, patches, wants }
 }
 
@@ -52,7 +53,7 @@ export function mutant(
  * it hides most defects that need a shorter log.
  */
 export const LENGTH_UNKNOWN: Patch = {
-  file: 'shared/src/core/registry/eligibility/electable.ts',
+  file: 'shared/src/core/mastership/registry/eligibility/electable.ts',
   find: 'if (claim.durableIndex >= seen.durableIndex) return null',
   replace: 'if (claim.restarted === true || claim.durableIndex >= seen.durableIndex) return null',
 }

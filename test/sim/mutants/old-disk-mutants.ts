@@ -11,7 +11,7 @@ const FOLLOWER = 'node/restart/follower.ts'
 const MASTER = 'node/restart/master.ts'
 const KNOWN = 'node/restart/known-nodes.ts'
 const KNOWN_FILE = `shared/src/core/${KNOWN}`
-const GUARD = 'guard/returning.ts'
+const GUARD = 'mastership/guard/returning.ts'
 const ENDING = 'node/recovery/ending.ts'
 
 const START: readonly Mutant[] = [
@@ -36,7 +36,7 @@ const START: readonly Mutant[] = [
     what: 'a node neither stores which nodes its cluster has, nor tells its peers',
     patches: [
       { file: KNOWN_FILE, find: "step.write.push({ kind: 'nodes', nodes })", replace: '' },
-      { file: 'shared/src/core/election/reporting.ts', find: 'state.log.nodes ?? []', replace: '[]' },
+      { file: 'shared/src/core/mastership/election/reporting.ts', find: 'state.log.nodes ?? []', replace: '[]' },
     ],
     wants: under('forgottenPromise', 3),
   },
@@ -85,12 +85,12 @@ const RESUME: readonly Mutant[] = [
     what: 'a restarted master takes its sync set from a view and keeps its epoch, although an earlier request may still arrive',
     patches: [
       {
-        file: 'shared/src/core/election/renewal.ts',
+        file: 'shared/src/core/mastership/election/renewal.ts',
         find: 'log.resumed === true || isRestored',
         replace: 'isRestored',
       },
       {
-        file: 'shared/src/core/guard/leading.ts',
+        file: 'shared/src/core/mastership/guard/leading.ts',
         find: 'if (!isNewer || required.everyNode)',
         replace: 'if (!isNewer && !(required.everyNode && sameToken(shown.token, state.token)))',
       },
@@ -187,7 +187,7 @@ const RECOVER: readonly Mutant[] = [
   mutant(
     'restarted-standby-claims-clean',
     'a standby that is not current asks for a clean grant',
-    'election/claim.ts',
+    'mastership/election/claim.ts',
     'makeClaim(state, known, why, now, dropsMaster)',
     'makeClaim(state, known, why, now, false)',
     under('putBackUnseen', 2),
@@ -195,7 +195,7 @@ const RECOVER: readonly Mutant[] = [
   mutant(
     'recover-granted-as-clean',
     'the registry answers a claim with `recover` with a clean grant',
-    'registry/grants/claim.ts',
+    'mastership/registry/grants/claim.ts',
     'return { recovering, why: recovering ?',
     'return { recovering: false, why: recovering ?',
     under('putBackUnseen', 2),
@@ -203,7 +203,7 @@ const RECOVER: readonly Mutant[] = [
   mutant(
     'signer-recovers-unasked',
     'a cluster that signs for an engine recovers without the word of an operator',
-    'registry/eligibility/restarted.ts',
+    'mastership/registry/eligibility/restarted.ts',
     ' && claim.signs !== true',
     '',
     under('putBackUnseen', 2, { engines: true }),

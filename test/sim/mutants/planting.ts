@@ -7,7 +7,7 @@ import type { Patch } from '../jobs/bundle.ts'
 import type { Mutant } from './mutant.ts'
 
 const QUIET: Patch = {
-  file: 'shared/src/assert.ts',
+  file: 'shared/src/base/assert.ts',
   find: 'if (!condition) throw new AssertionFailure(message)',
   replace: `if (condition) return
   const left = globalThis as { batonAssertion?: string }

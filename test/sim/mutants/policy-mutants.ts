@@ -7,7 +7,7 @@ export const POLICY_MUTANTS: readonly Mutant[] = [
   mutant(
     'earlier-policy-returns',
     'the registry takes a policy that arrives after a later one',
-    'registry/policy.ts',
+    'mastership/registry/policy.ts',
     'if (!isNewerPolicy(input, recordedPolicy(before))) return stepOf(state)',
     'if (input.sequence === recordedPolicy(before).sequence) return stepOf(state)',
     WANTS,
@@ -15,7 +15,7 @@ export const POLICY_MUTANTS: readonly Mutant[] = [
   mutant(
     'granted-without-the-policy',
     'a node that has missed a change to required durability is granted the mastership',
-    'registry/policy.ts',
+    'mastership/registry/policy.ts',
     "if (policyChange === undefined || policy.durability !== 'required') return null",
     'if (policyChange === undefined || policy.syncReplicas >= 0) return null',
     WANTS,

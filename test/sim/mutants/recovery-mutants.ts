@@ -13,7 +13,7 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
   mutant(
     'recovering-mark-lost',
     'the next claim during recovery is granted without the recovering mark',
-    'registry/grants/granting.ts',
+    'mastership/registry/grants/granting.ts',
     'const recovery = verdict.recovering ? recoveryAfter(registry, state.hearing, input.claim) : registry.recovery',
     'const recovery = verdict.recovering ? recoveryAfter(registry, state.hearing, input.claim) : null',
     { ...RECOVERIES, focus: [...RECOVERIES.focus, 'killNewMaster'] },
@@ -46,7 +46,7 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
   mutant(
     'recovery-without-silence',
     'recovery does not wait until the sync set is silent',
-    'registry/eligibility/recovery.ts',
+    'mastership/registry/eligibility/recovery.ts',
     'return lifeRefusal(registry, hearing, context, claimant) ?? foreignRefusal(registry, hearing, context.now)',
     'return foreignRefusal(registry, hearing, context.now)',
     { focus: ['leaveOneDisk'], network: [4, 3], safetyMs: 15_000, loadEveryMs: 1_000 },
@@ -54,7 +54,7 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
   mutant(
     'lost-log-granted-as-clean',
     'a node of the sync set that has lost its log gets a clean grant',
-    'registry/grants/claim.ts',
+    'mastership/registry/grants/claim.ts',
     'recoveryRefusal(registry, hearing, context, claimant) ?? { recovering: true, why }',
     'recoveryRefusal(registry, hearing, context, claimant) ?? { recovering: !registry.syncSet.includes(claim.node), why }',
     { focus: ['loseEveryDisk'], network: [4, 2], safetyMs: 15_000 },
@@ -64,12 +64,12 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
     what: 'a node that has lost its log gets a grant while an electable node of the sync set still reports',
     patches: [
       {
-        file: 'shared/src/core/registry/eligibility/recovery.ts',
+        file: 'shared/src/core/mastership/registry/eligibility/recovery.ts',
         find: 'return lifeRefusal(registry, hearing, context, claimant) ??',
         replace: 'return (claimant?.whole === false ? null : lifeRefusal(registry, hearing, context, claimant)) ??',
       },
       {
-        file: 'shared/src/core/election/detection.ts',
+        file: 'shared/src/core/mastership/election/detection.ts',
         find: 'const better = heardElectableAt(state, whole ? known.syncSet : state.peers.keys())',
         replace: 'const better = heardElectableAt(state, whole ? known.syncSet : [])',
       },
@@ -79,14 +79,14 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
   mutant(
     'restored-sync-set-trusted',
     'a restored registry makes grants by its old sync set',
-    'registry/operators/restore.ts',
+    'mastership/registry/operators/restore.ts',
     'restore: { shown: new Map(), elsewhere: null },',
     'restore: null,',
   ),
   mutant(
     'restore-does-not-wait',
     'a restore ends when the first node has shown what it holds',
-    'registry/eligibility/restore-best.ts',
+    'mastership/registry/eligibility/restore-best.ts',
     'if (silent.length === 0) return null',
     'if (silent.length < syncSet.length) return null',
     { focus: ['restoreBehind'], network: [1, 3] },
@@ -96,12 +96,12 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
     what: 'a barred node claims and is elected',
     patches: [
       {
-        file: 'shared/src/core/registry/eligibility/electable.ts',
+        file: 'shared/src/core/mastership/registry/eligibility/electable.ts',
         find: 'if (bars.includes(node)) return',
         replace: 'if (bars.length < 0) return',
       },
       {
-        file: 'shared/src/core/election/candidates.ts',
+        file: 'shared/src/core/mastership/election/candidates.ts',
         find: 'if (known.bars.includes(config.node) && !goesOn) return',
         replace: 'if (known.bars.length < 0) return',
       },
@@ -111,14 +111,14 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
   mutant(
     'pause-ignored',
     'switches are not blocked by a pause',
-    'registry/eligibility/pause.ts',
+    'mastership/registry/eligibility/pause.ts',
     'if (pause === null || claimant === registry.master) return null',
     'if (pause === null || claimant !== null) return null',
   ),
   mutant(
     'to-and-fro',
     'a running master can be switched back at once',
-    'registry/eligibility/switches.ts',
+    'mastership/registry/eligibility/switches.ts',
     'if (last !== null && (last.from === claim.node || last.from === null)) {',
     'if (last !== null && last.from === null) {',
   ),
@@ -158,7 +158,7 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
   mutant(
     'restore-forgets-reshapes',
     'a restore uses the sync set of the last grant and ignores later changes',
-    'registry/eligibility/restore-best.ts',
+    'mastership/registry/eligibility/restore-best.ts',
     'if (!sameToken(reshape, grant) || reshape.node !== grant.node || reshape.version < version) continue',
     'if (!sameToken(reshape, grant) || reshape.node !== grant.node || reshape.version > 0) continue',
   ),

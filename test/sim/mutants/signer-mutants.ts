@@ -7,14 +7,14 @@ export const SIGNER_MUTANTS: readonly Mutant[] = [
   mutant(
     'signs-a-place-twice',
     'another vote for the same height, round and step is signed',
-    'signer/sign-rules.ts',
+    'mastership/signer/sign-rules.ts',
     'if (last !== null && order <= 0)',
     'if (last !== null && order < 0)',
   ),
   mutant(
     'lock-of-engine-forgotten',
     'a new master signs for another block than its predecessor has precommitted',
-    'signer/sign-rules.ts',
+    'mastership/signer/sign-rules.ts',
     'const binding = lock?.height === height && compareTokens(lock.token, token) < 0 ? lock : null',
     'const binding = lock?.height === height && compareTokens(lock.token, token) > 0 ? lock : null',
   ),

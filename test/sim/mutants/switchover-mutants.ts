@@ -1,9 +1,9 @@
 /** Defects of planned switchovers. */
 import { type Mutant, mutant, type Wanted } from './mutant.ts'
 
-const CLAIM = 'shared/src/core/registry/grants/claim.ts'
-const SWITCHOVER = 'shared/src/core/registry/grants/switchover.ts'
-const CANDIDATES = 'shared/src/core/election/candidates.ts'
+const CLAIM = 'shared/src/core/mastership/registry/grants/claim.ts'
+const SWITCHOVER = 'shared/src/core/mastership/registry/grants/switchover.ts'
+const CANDIDATES = 'shared/src/core/mastership/election/candidates.ts'
 
 /** Needs several patches: the claiming node, the check whether the switch is due, and the grant would each refuse it. */
 const outside: Mutant = {
@@ -11,7 +11,7 @@ const outside: Mutant = {
   what: 'a planned switch to a node outside the sync set becomes due and is granted',
   patches: [
     {
-      file: 'shared/src/core/election/detection.ts',
+      file: 'shared/src/core/mastership/election/detection.ts',
       find: 'registry(state)?.syncSet.includes(state.config.node) !== true',
       replace: 'registry(state) === null',
     },
@@ -62,14 +62,14 @@ const ALL: readonly Mutant[] = [
   mutant(
     'planned-in-a-pause',
     'a planned switch is granted during a pause',
-    'registry/grants/claim.ts',
+    'mastership/registry/grants/claim.ts',
     'const paused = pauseRefusal(',
     "const paused = claim.evidence.kind === 'planned' ? null : pauseRefusal(",
   ),
   mutant(
     'planned-before-its-time',
     'a planned switch is due before its time',
-    'registry/grants/switchover.ts',
+    'mastership/registry/grants/switchover.ts',
     'const dueIn = (switchover.due ? switchover.until : switchover.at) - wallClock',
     'const dueIn = switchover.due ? switchover.until - wallClock : 0',
   ),
@@ -78,7 +78,7 @@ const ALL: readonly Mutant[] = [
     what: 'a planned switch back does not wait for the settle time',
     patches: [
       {
-        file: 'shared/src/core/registry/eligibility/switches.ts',
+        file: 'shared/src/core/mastership/registry/eligibility/switches.ts',
         find: "return (evidence.kind === 'resigned' || evidence.kind === 'planned') && !isForced",
         replace: "return evidence.kind === 'resigned' && !isForced",
       },

@@ -1,10 +1,10 @@
 /** What is broken when the faults end. Each kind of damage has its own time limit for the network to make progress again. */
-import { unreachable } from '@baton/shared/assert'
-import { LAN_TIMEOUTS, timeoutOf } from '@baton/shared/core/consensus/timeouts'
+import { unreachable } from '@baton/shared/base/assert'
+import type { ClusterId, Round } from '@baton/shared/base/ids'
+import { LAN_TIMEOUTS, timeoutOf } from '@baton/shared/core/chain/consensus/timeouts'
+import type { FoundedRegistry } from '@baton/shared/core/mastership/registry/types'
 import { isCurrent, isLeading } from '@baton/shared/core/node/state'
-import type { FoundedRegistry } from '@baton/shared/core/registry/types'
-import type { ClusterPolicy } from '@baton/shared/genesis'
-import type { ClusterId, Round } from '@baton/shared/ids'
+import type { ClusterPolicy } from '@baton/shared/formats/genesis/genesis'
 import type { World } from '../../support/world/world.ts'
 import type { RunSpec } from './spec.ts'
 

@@ -1,6 +1,7 @@
 /** Why a repaired network makes no progress: the first cause that applies, starting with the masters. */
+
+import type { ClusterId } from '@baton/shared/base/ids'
 import { isLeading } from '@baton/shared/core/node/state'
-import type { ClusterId } from '@baton/shared/ids'
 import type { Host } from '../../support/world/host.ts'
 import type { World } from '../../support/world/world.ts'
 

@@ -1,10 +1,10 @@
 /** Liveness mode: part of the network is repaired, the rest stays broken, and the network must make progress within a time limit. */
 
-import { rulesAt } from '@baton/shared/core/ledger/execution/rules-votes'
-import { faultsTolerated } from '@baton/shared/core/ledger/types'
+import type { ClusterId } from '@baton/shared/base/ids'
+import { faultsTolerated } from '@baton/shared/base/quorum'
+import { rulesAt } from '@baton/shared/core/chain/execution/rules-votes'
 import { awaitsFallback } from '@baton/shared/core/node/recovery/ending'
 import { isLeading } from '@baton/shared/core/node/state'
-import type { ClusterId } from '@baton/shared/ids'
 import { describeWorld, lost, unsettled } from '../../support/world/checks.ts'
 import type { Clients } from '../../support/world/clients.ts'
 import type { Host } from '../../support/world/host.ts'

@@ -1,5 +1,5 @@
 /** Command line changes to a drawn spec. They are used to shrink and replay a failing seed. */
-import { faultsTolerated } from '@baton/shared/core/ledger/types'
+import { faultsTolerated } from '@baton/shared/base/quorum'
 import type { PlannedChange } from '../../support/world/plan.ts'
 import { FAULT_KINDS, type FaultKind } from '../faults/kinds.ts'
 import { SIGNS_EVERY_MS } from './aim.ts'

@@ -2,7 +2,7 @@
  * Runs one seed: a network with clients that submit all the time, first with faults (safety mode), then repaired
  * (liveness mode). The same spec gives the same events.
  */
-import { TIMING_PRESETS } from '@baton/shared/genesis'
+import { TIMING_PRESETS } from '@baton/shared/formats/genesis/genesis'
 import { describeWorld } from '../../support/world/checks.ts'
 import { Clients } from '../../support/world/clients.ts'
 import { Engines } from '../../support/world/engines.ts'

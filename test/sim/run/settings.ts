@@ -1,5 +1,5 @@
 /** Limits of the core that a run lowers, so that what is rare in production becomes common. */
-import { LIMITS } from '@baton/shared/limits'
+import { LIMITS } from '@baton/shared/base/limits'
 
 interface Bounds {
   logHeightsKept: number

@@ -1,5 +1,5 @@
 /** What one seed runs. All draws are made here, in an order in which later additions do not change older draws. */
-import { LIMITS } from '@baton/shared/limits'
+import { LIMITS } from '@baton/shared/base/limits'
 import type { PlannedChange } from '../../support/world/plan.ts'
 import { Random } from '../../support/world/random.ts'
 import { DRAWN_APART, FAULT_KINDS, type FaultKind, NEVER_DRAWN } from '../faults/kinds.ts'

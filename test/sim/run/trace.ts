@@ -2,12 +2,12 @@
  * Mixes every event into a hash, so that two runs are identical exactly when their hashes are. An event is a step of a
  * machine that changed its state or produced output. Also counts rare states by name.
  */
-import type { AuditInput, AuditState, AuditStep } from '@baton/shared/core/audit/types'
+import type { AuditInput, AuditState, AuditStep } from '@baton/shared/core/mastership/audit/types'
+import type { RegistryInput, RegistryStep } from '@baton/shared/core/mastership/registry/messages'
+import type { RegistryState } from '@baton/shared/core/mastership/registry/types'
 import type { NodeStep } from '@baton/shared/core/node/current-step'
 import type { NodeEvent, NodeInput } from '@baton/shared/core/node/io'
 import type { NodeState } from '@baton/shared/core/node/state'
-import type { RegistryInput, RegistryStep } from '@baton/shared/core/registry/messages'
-import type { RegistryState } from '@baton/shared/core/registry/types'
 import type { WorldAuthority } from '../../support/world/authority.ts'
 import type { Host } from '../../support/world/host.ts'
 import type { WorldObserver } from '../../support/world/observer.ts'

@@ -1,8 +1,8 @@
 /** Opens a control plane session for the founder of a cluster of the fixed network, from Node over a real WebSocket. */
 import { once } from 'node:events'
-import { signStatement } from '@baton/shared/crypto/statements'
-import type { ClusterId, NodeId, UnixMs } from '@baton/shared/ids'
-import { CONTROL_PROTOCOL, type FromAuthority } from '@baton/shared/protocol/control'
+import type { ClusterId, NodeId, UnixMs } from '@baton/shared/base/ids'
+import { signStatement } from '@baton/shared/trust/statements'
+import { CONTROL_PROTOCOL, type FromAuthority } from '@baton/shared/wire/control'
 import { WebSocket } from 'ws'
 import { GENESIS, NETWORK, NODE, OWNER_C1, SITE_X } from '../samples/fixed-network.ts'
 

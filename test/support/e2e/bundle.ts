@@ -1,13 +1,13 @@
 /** Signs transactions of format 2. */
 import { randomBytes } from 'node:crypto'
-import { encodeTransaction, joinSignature } from '@baton/shared/codec/transaction'
-import type { Bundle, OwnedAction } from '@baton/shared/core/ledger/owned/types'
-import { signEd25519 } from '@baton/shared/crypto/ed25519'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { KeyPair } from '@baton/shared/crypto/keys'
-import type { Genesis } from '@baton/shared/genesis'
-import { genesisHash } from '@baton/shared/genesis-schema'
-import type { Height } from '@baton/shared/ids'
+import { signEd25519 } from '@baton/shared/base/crypto/ed25519'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { KeyPair } from '@baton/shared/base/crypto/keys'
+import type { Height } from '@baton/shared/base/ids'
+import { encodeTransaction, joinSignature } from '@baton/shared/core/chain/codec/transaction'
+import type { Bundle, OwnedAction } from '@baton/shared/core/chain/transactions/actions'
+import type { Genesis } from '@baton/shared/formats/genesis/genesis'
+import { genesisHash } from '@baton/shared/formats/genesis/schema'
 import type { ReadyTransaction } from '../../../node-runtime/src/client/sign.ts'
 
 /** @param until the last height at which it can be executed */

@@ -6,14 +6,33 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { ClusterPolicy, Genesis, TimingPreset } from '@baton/shared/genesis'
+import type { ClusterPolicy, Genesis, TimingPreset } from '@baton/shared/formats/genesis/genesis'
 import type { NodeStatus } from '../../../node-runtime/src/api/node-service.ts'
 import { BatonClient } from '../../../node-runtime/src/client/baton-client.ts'
-import { type LocalAuthority, startLocalAuthority } from '../../../node-runtime/src/control-plane/local-authority.ts'
-import { compileCacheEnvironment, fillCompileCache } from '../../../node-runtime/src/local-network/compile-cache.ts'
-import { freePorts } from '../../../node-runtime/src/local-network/free-ports.ts'
-import { type NewcomerOptions, prepareNewcomer, withOwnerOf } from '../../../node-runtime/src/local-network/members.ts'
-import { type LoggedEvent, NodeProcess } from '../../../node-runtime/src/local-network/node-process.ts'
+import {
+  type LocalAuthority,
+  startLocalAuthority,
+} from '../../../node-runtime/src/operator/control-plane/local-authority.ts'
+import { addressesOfPorts } from '../../../node-runtime/src/operator/network/addresses.ts'
+import {
+  createNetwork,
+  type NetworkFiles,
+  type NewcomerFiles,
+  type NodeFiles,
+} from '../../../node-runtime/src/operator/network/init.ts'
+import { planLayout } from '../../../node-runtime/src/operator/network/layouts.ts'
+import { type ClusterPlan, withMajorities } from '../../../node-runtime/src/operator/network/plan.ts'
+import {
+  compileCacheEnvironment,
+  fillCompileCache,
+} from '../../../node-runtime/src/trial/local-network/compile-cache.ts'
+import { freePorts } from '../../../node-runtime/src/trial/local-network/free-ports.ts'
+import {
+  type NewcomerOptions,
+  prepareNewcomer,
+  withOwnerOf,
+} from '../../../node-runtime/src/trial/local-network/members.ts'
+import { type LoggedEvent, NodeProcess } from '../../../node-runtime/src/trial/local-network/node-process.ts'
 import {
   agreedHeight,
   type ClusterView,
@@ -21,19 +40,10 @@ import {
   hasLog,
   readStatus,
   readStatuses,
-} from '../../../node-runtime/src/local-network/node-status.ts'
-import { Timeline } from '../../../node-runtime/src/local-network/timeline.ts'
-import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
-import { Watchdog } from '../../../node-runtime/src/local-network/watchdog.ts'
-import { addressesOfPorts } from '../../../node-runtime/src/network/addresses.ts'
-import {
-  createNetwork,
-  type NetworkFiles,
-  type NewcomerFiles,
-  type NodeFiles,
-} from '../../../node-runtime/src/network/init.ts'
-import { planLayout } from '../../../node-runtime/src/network/layouts.ts'
-import { type ClusterPlan, withMajorities } from '../../../node-runtime/src/network/plan.ts'
+} from '../../../node-runtime/src/trial/local-network/node-status.ts'
+import { Timeline } from '../../../node-runtime/src/trial/local-network/timeline.ts'
+import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
+import { Watchdog } from '../../../node-runtime/src/trial/local-network/watchdog.ts'
 
 /** Generous: the machine may be busy, and no test measures these times. */
 const START_MS_MAX = 90_000

@@ -1,11 +1,11 @@
 /** An operator of a cluster: the token, commands, and what the control plane has recorded. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { RegistryEvent } from '@baton/shared/core/registry/messages'
-import type { OperatorRole } from '@baton/shared/crypto/statement-types'
+import type { RegistryEvent } from '@baton/shared/core/mastership/registry/messages'
+import type { OperatorRole } from '@baton/shared/formats/statements/types'
 import { AuthorityClient, type ToldEvent } from '../../../node-runtime/src/client/authority-client.ts'
-import { signOperatorToken } from '../../../node-runtime/src/identity/operator-token.ts'
-import { ownerSigner } from '../../../node-runtime/src/identity/owner-signer.ts'
+import { signOperatorToken } from '../../../node-runtime/src/setup/identity/operator-token.ts'
+import { ownerSigner } from '../../../node-runtime/src/setup/identity/owner-signer.ts'
 import { batonWithin, type EndedCommand } from './command.ts'
 import type { E2eNetwork } from './network.ts'
 

@@ -1,5 +1,5 @@
 /** Who does what in a cluster, once it has settled. */
-import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
+import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
 import { acknowledgedHeight } from './load.ts'
 import type { E2eNetwork } from './network.ts'
 import { askArbiter } from './operator.ts'

@@ -6,9 +6,9 @@ import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
-import { probeAddress } from '../../../node-runtime/src/adapters/peer-links/probe.ts'
-import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
-import { resolveInOwnProcess } from '../../../node-runtime/src/program/resolver-process.ts'
+import { probeAddress } from '../../../node-runtime/src/daemon/links/transport/probe.ts'
+import { resolveInOwnProcess } from '../../../node-runtime/src/platform/program/resolver-process.ts'
+import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
 
 const LOST_NAMES = 32
 const WAIT_MS = 20_000

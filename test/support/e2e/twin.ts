@@ -1,12 +1,12 @@
 /** A copy of a running node, as a cloned machine or a restored backup makes one: same key and data, other ports of this machine. */
 import { cpSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { compileCacheEnvironment } from '../../../node-runtime/src/local-network/compile-cache.ts'
-import { freePorts } from '../../../node-runtime/src/local-network/free-ports.ts'
-import { type LoggedEvent, NodeProcess } from '../../../node-runtime/src/local-network/node-process.ts'
-import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
-import { Watchdog } from '../../../node-runtime/src/local-network/watchdog.ts'
-import type { NodeFiles } from '../../../node-runtime/src/network/init.ts'
+import type { NodeFiles } from '../../../node-runtime/src/operator/network/init.ts'
+import { compileCacheEnvironment } from '../../../node-runtime/src/trial/local-network/compile-cache.ts'
+import { freePorts } from '../../../node-runtime/src/trial/local-network/free-ports.ts'
+import { type LoggedEvent, NodeProcess } from '../../../node-runtime/src/trial/local-network/node-process.ts'
+import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
+import { Watchdog } from '../../../node-runtime/src/trial/local-network/watchdog.ts'
 import type { E2eNetwork } from './network.ts'
 
 const END_MS_MAX = 30_000

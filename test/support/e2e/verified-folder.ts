@@ -1,4 +1,4 @@
-import { verifyFolder } from '../../../node-runtime/src/backup/verify-folder.ts'
+import { verifyFolder } from '../../../node-runtime/src/operator/backup/verify-folder.ts'
 import type { E2eNetwork } from './network.ts'
 
 /** What `baton verify` finds in the folder of a node, which may run. */

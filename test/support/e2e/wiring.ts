@@ -1,6 +1,6 @@
 /** A wire between each two hosts of a network, so that a test can cut single links. A dead node behind a wire refuses no connection, like a dead host. */
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs'
-import type { NetworkFiles, NodeFiles } from '../../../node-runtime/src/network/init.ts'
+import type { NetworkFiles, NodeFiles } from '../../../node-runtime/src/operator/network/init.ts'
 import { layWire, type Wire } from '../connections/wire.ts'
 
 export const CONTROL_PLANE = 'control plane'

@@ -11,9 +11,9 @@ import {
   messageOf,
   textField,
   varintField,
-} from '../../../node-runtime/src/engines/cometbft/fields.ts'
-import type { CometbftChain } from '../../../node-runtime/src/local-network/cometbft/chain.ts'
-import { freePorts } from '../../../node-runtime/src/local-network/free-ports.ts'
+} from '../../../node-runtime/src/daemon/engines/cometbft/fields.ts'
+import type { CometbftChain } from '../../../node-runtime/src/trial/local-network/cometbft/chain.ts'
+import { freePorts } from '../../../node-runtime/src/trial/local-network/free-ports.ts'
 
 /** Numbers in the oneof of `Request`. That of the answer is the next one. */
 const REQUEST = {

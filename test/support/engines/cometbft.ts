@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { expect } from 'vitest'
-import { CometbftChain, killEngine } from '../../../node-runtime/src/local-network/cometbft/chain.ts'
-import { SignedPlaces } from '../../../node-runtime/src/local-network/cometbft/signatures.ts'
+import { CometbftChain, killEngine } from '../../../node-runtime/src/trial/local-network/cometbft/chain.ts'
+import { SignedPlaces } from '../../../node-runtime/src/trial/local-network/cometbft/signatures.ts'
 import type { Member } from './member.ts'
 
 const PLAIN = ['v2', 'v3', 'v4'] as const

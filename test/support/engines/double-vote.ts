@@ -6,11 +6,11 @@ import {
   Message,
   messageOf,
   varintField,
-} from '../../../node-runtime/src/engines/cometbft/fields.ts'
-import { readValidatorKey } from '../../../node-runtime/src/engines/cometbft/key.ts'
-import { KeyFile } from '../../../node-runtime/src/engines/cometbft/key-file.ts'
-import { canonicalVote, VOTE } from '../../../node-runtime/src/engines/cometbft/sign-bytes.ts'
-import type { ChainHome } from '../../../node-runtime/src/local-network/cometbft/chain.ts'
+} from '../../../node-runtime/src/daemon/engines/cometbft/fields.ts'
+import { readValidatorKey } from '../../../node-runtime/src/daemon/engines/cometbft/key.ts'
+import { KeyFile } from '../../../node-runtime/src/daemon/engines/cometbft/key-file.ts'
+import { canonicalVote, VOTE } from '../../../node-runtime/src/daemon/engines/cometbft/sign-bytes.ts'
+import type { ChainHome } from '../../../node-runtime/src/trial/local-network/cometbft/chain.ts'
 
 export async function proveDoubleVote({ folder }: ChainHome, rpc: string, height: number): Promise<void> {
   const call = async <Result>(method: string, params: object) => {

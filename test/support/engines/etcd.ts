@@ -2,9 +2,9 @@ import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { appendFileSync, copyFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'vitest'
-import { freePorts } from '../../../node-runtime/src/local-network/free-ports.ts'
-import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
-import type { NetworkFiles, NodeFiles } from '../../../node-runtime/src/network/init.ts'
+import type { NetworkFiles, NodeFiles } from '../../../node-runtime/src/operator/network/init.ts'
+import { freePorts } from '../../../node-runtime/src/trial/local-network/free-ports.ts'
+import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
 import type { Member } from './member.ts'
 
 const SCRIPT = join(import.meta.dirname, '../../../docs/engines/etcd.sh')

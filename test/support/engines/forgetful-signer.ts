@@ -1,12 +1,12 @@
 /** A remote signer for a plain CometBFT node that remembers nothing: it signs whatever `allows` lets through, also twice. */
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
-import type { SignRequest } from '@baton/shared/core/signer/sign-rules'
-import { readValidatorKey } from '../../../node-runtime/src/engines/cometbft/key.ts'
-import { KeyFile } from '../../../node-runtime/src/engines/cometbft/key-file.ts'
-import { SignerLink } from '../../../node-runtime/src/engines/cometbft/link/signer-link.ts'
-import { cometbftSigner } from '../../../node-runtime/src/engines/cometbft/signer.ts'
-import type { ChainHome } from '../../../node-runtime/src/local-network/cometbft/chain.ts'
+import type { SignRequest } from '@baton/shared/formats/log/sign-state'
+import { readValidatorKey } from '../../../node-runtime/src/daemon/engines/cometbft/key.ts'
+import { KeyFile } from '../../../node-runtime/src/daemon/engines/cometbft/key-file.ts'
+import { SignerLink } from '../../../node-runtime/src/daemon/engines/cometbft/link/signer-link.ts'
+import { cometbftSigner } from '../../../node-runtime/src/daemon/engines/cometbft/signer.ts'
+import type { ChainHome } from '../../../node-runtime/src/trial/local-network/cometbft/chain.ts'
 
 export class ForgetfulSigner {
   /** For `CometbftChain.start`. */

@@ -1,5 +1,5 @@
 /** A member of some chain that a Baton cluster stands for. `test/e2e/long/engines.test.ts` runs the same cases over all kinds. */
-import type { NetworkFiles, NodeFiles } from '../../../node-runtime/src/network/init.ts'
+import type { NetworkFiles, NodeFiles } from '../../../node-runtime/src/operator/network/init.ts'
 import type { E2eNetwork } from '../e2e/network.ts'
 
 export interface Member {

@@ -1,4 +1,4 @@
-import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
+import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
 import type { E2eNetwork } from '../e2e/network.ts'
 
 const READY_MS_MAX = 120_000

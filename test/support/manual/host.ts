@@ -7,7 +7,7 @@ import { once } from 'node:events'
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
-import { EXIT_WITH_PARENT } from '../../../node-runtime/src/program/exit-with-parent.ts'
+import { EXIT_WITH_PARENT } from '../../../node-runtime/src/platform/program/exit-with-parent.ts'
 import { type CompanyProxy, companyProxy } from '../connections/company-proxy.ts'
 
 const CONTROL_PLANE = { host: 'baton.example.org:443', port: 8787 }

@@ -1,6 +1,6 @@
 /** What a released version has read from its own data, or answered about it. The tests expect the same of the present code. */
-import type { ChainedEvent } from '@baton/shared/core/registry/event-chain'
-import type { OwnToken } from '@baton/shared/ports/node-store'
+import type { ChainedEvent } from '@baton/shared/core/mastership/registry/event-chain'
+import type { OwnToken } from '@baton/shared/core/mastership/store'
 import type { Place, Search } from '../../../node-runtime/src/api/node-service.ts'
 
 /** An entry of `held.json`. */

@@ -1,9 +1,9 @@
 /** Runs `baton control-plane run` of this checkout. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
-import { ENTRY } from '../../../node-runtime/src/program/entry.ts'
-import { EXIT_WITH_PARENT } from '../../../node-runtime/src/program/exit-with-parent.ts'
+import { ENTRY } from '../../../node-runtime/src/platform/program/entry.ts'
+import { EXIT_WITH_PARENT } from '../../../node-runtime/src/platform/program/exit-with-parent.ts'
+import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
 
 const START_MS_MAX = 90_000
 

@@ -1,8 +1,8 @@
 /** Unpacks what released versions have written (`test/released`). */
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { loadConfig } from '../../../node-runtime/src/config/load.ts'
-import type { NodeConfig } from '../../../node-runtime/src/config/types.ts'
+import { loadConfig } from '../../../node-runtime/src/setup/config/load.ts'
+import type { NodeConfig } from '../../../node-runtime/src/setup/config/types.ts'
 import type { Answers, Held } from './answers.ts'
 import { unpackFolder } from './packed.ts'
 import { RELEASES, type Release, releasedPath } from './releases.ts'

@@ -5,8 +5,7 @@
 import { generateKeyPairSync } from 'node:crypto'
 import { copyFileSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import type { ClusterId, Height } from '@baton/shared/ids'
-import { openSqliteStore } from '../../../node-runtime/src/adapters/sqlite-store.ts'
+import type { ClusterId, Height } from '@baton/shared/base/ids'
 import {
   type KeyPair,
   loadKey,
@@ -14,9 +13,10 @@ import {
   type PlainAction,
   type Search,
 } from '../../../node-runtime/src/client/index.ts'
-import { KeyFile } from '../../../node-runtime/src/engines/cometbft/key-file.ts'
-import { freePorts } from '../../../node-runtime/src/local-network/free-ports.ts'
-import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
+import { KeyFile } from '../../../node-runtime/src/daemon/engines/cometbft/key-file.ts'
+import { openSqliteStore } from '../../../node-runtime/src/daemon/store/sqlite-store.ts'
+import { freePorts } from '../../../node-runtime/src/trial/local-network/free-ports.ts'
+import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
 import { batonWithin } from '../e2e/command.ts'
 import { E2eNetwork } from '../e2e/network.ts'
 import { type Answers, askMasters, askRegistry, type Held } from './answers.ts'

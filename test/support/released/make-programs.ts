@@ -5,13 +5,13 @@
 import { mkdirSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { build, type Plugin } from 'esbuild'
-import { bundledWorker } from '../../../node-runtime/src/control-plane/bundled-worker.ts'
+import { bundledWorker } from '../../../node-runtime/src/operator/control-plane/bundled-worker.ts'
 import { writePacked } from './packed.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')
 const RUN = `import { isMainThread } from 'node:worker_threads'
 import { run } from './node-runtime/src/cli/run/run.ts'
-import './node-runtime/src/daemon/api-thread/main.ts'
+import './node-runtime/src/daemon/chain/api-thread/main.ts'
 if (isMainThread) await run({ config: process.argv.at(-1) })`
 
 /** The library. Run as a program, it is the command `baton`. */
@@ -22,7 +22,7 @@ if (import.meta.main) await import('./node-runtime/src/cli/main.ts')`
 const apiThreadInside: Plugin = {
   name: 'api-thread-inside',
   setup({ onLoad }) {
-    onLoad({ filter: /daemon\/api-thread\/file\.ts$/ }, () => ({
+    onLoad({ filter: /daemon\/chain\/api-thread\/file\.ts$/ }, () => ({
       contents: 'export const API_THREAD_FILE = import.meta.filename',
     }))
   },

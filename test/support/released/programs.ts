@@ -2,7 +2,7 @@
 import { mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'vitest'
-import type { NetworkFiles } from '../../../node-runtime/src/network/init.ts'
+import type { NetworkFiles } from '../../../node-runtime/src/operator/network/init.ts'
 import { E2eNetwork, type E2eOptions } from '../e2e/network.ts'
 import { readPacked } from './packed.ts'
 import { RELEASES, type Release, releasedPath } from './releases.ts'

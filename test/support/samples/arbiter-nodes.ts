@@ -1,11 +1,11 @@
 /** The fixed network, with a cluster whose five nodes are its arbiter (MJ1). */
 
-import type { KeyPair } from '@baton/shared/crypto/keys'
-import { assembleGrant } from '@baton/shared/crypto/majority-grant'
-import type { GrantVote } from '@baton/shared/crypto/statement-types'
-import { signStatement } from '@baton/shared/crypto/statements'
-import type { Genesis } from '@baton/shared/genesis'
-import type { Jws, NodeId } from '@baton/shared/ids'
+import type { KeyPair } from '@baton/shared/base/crypto/keys'
+import type { Jws, NodeId } from '@baton/shared/base/ids'
+import type { Genesis } from '@baton/shared/formats/genesis/genesis'
+import type { GrantVote } from '@baton/shared/formats/statements/types'
+import { assembleGrant } from '@baton/shared/trust/majority-grant'
+import { signStatement } from '@baton/shared/trust/statements'
 import { C1, C1A, C1B, fixedKeyPair, GENESIS, NODE, PAYLOADS } from './fixed-network.ts'
 
 export const [C1C, C1D, C1E] = ['c1-c', 'c1-d', 'c1-e'] as unknown as [NodeId, NodeId, NodeId]

@@ -1,10 +1,11 @@
 /** Valid and invalid certificate chains. They run in Node and in workerd, which must agree on every one (ID1–ID3, ID8). */
-import { peekCertificate, verifyChain } from '@baton/shared/crypto/certificate-chain'
-import type { KeyPair } from '@baton/shared/crypto/keys'
-import type { JoinToken, NodeCertificate, Renewal, RenewedCertificate } from '@baton/shared/crypto/statement-types'
-import { signStatement } from '@baton/shared/crypto/statements'
-import type { ClusterId, Jws, NetworkId, NodeId, SiteId, UnixMs } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+
+import type { KeyPair } from '@baton/shared/base/crypto/keys'
+import type { ClusterId, Jws, NetworkId, NodeId, SiteId, UnixMs } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { JoinToken, NodeCertificate, Renewal, RenewedCertificate } from '@baton/shared/formats/statements/types'
+import { peekCertificate, verifyChain } from '@baton/shared/trust/certificate-chain'
+import { signStatement } from '@baton/shared/trust/statements'
 import { expect, test } from 'vitest'
 import { AUTHORITY, C1A, C2, DELEGATE, GENESIS, NODE, OUTSIDER, OWNER_C1, OWNER_C2, PAYLOADS } from './fixed-network.ts'
 

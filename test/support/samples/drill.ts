@@ -1,8 +1,8 @@
 /** The report of a real drill of one cluster, which every later version must verify. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { type KeyPair, keyPairFromSeed } from '@baton/shared/crypto/keys'
-import type { Genesis } from '@baton/shared/genesis'
+import { type KeyPair, keyPairFromSeed } from '@baton/shared/base/crypto/keys'
+import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 
 const FILE = join(import.meta.dirname, '../../golden/drill-report.json')
 

@@ -1,9 +1,6 @@
 /** A small network with fixed keys, identical in every run and in both runtimes. */
 
-import { type KeyPair, keyPairFromSeed } from '@baton/shared/crypto/keys'
-import type { StatementPayloads } from '@baton/shared/crypto/statement-types'
-import type { ClusterPolicy, Genesis } from '@baton/shared/genesis'
-import { POLICY_DEFAULTS } from '@baton/shared/genesis'
+import { type KeyPair, keyPairFromSeed } from '@baton/shared/base/crypto/keys'
 import type {
   ClusterId,
   Epoch,
@@ -16,7 +13,10 @@ import type {
   SiteId,
   UnixMs,
   Version,
-} from '@baton/shared/ids'
+} from '@baton/shared/base/ids'
+import type { ClusterPolicy, Genesis } from '@baton/shared/formats/genesis/genesis'
+import { POLICY_DEFAULTS } from '@baton/shared/formats/genesis/genesis'
+import type { StatementPayloads } from '@baton/shared/formats/statements/types'
 
 export function fixedKeyPair(number: number): Promise<KeyPair> {
   return keyPairFromSeed(new Uint8Array(32).fill(number))

@@ -1,8 +1,9 @@
 /** A network of four members whose keys have names (`keyOf`), a fifth that can join, and what their owners sign. */
-import type { StatementKind, StatementPayloads } from '@baton/shared/crypto/statement-types'
-import { signStatement } from '@baton/shared/crypto/statements'
-import type { Genesis } from '@baton/shared/genesis'
-import type { ClusterId, Jws } from '@baton/shared/ids'
+
+import type { ClusterId, Jws } from '@baton/shared/base/ids'
+import type { Genesis } from '@baton/shared/formats/genesis/genesis'
+import type { StatementKind, StatementPayloads } from '@baton/shared/formats/statements/types'
+import { signStatement } from '@baton/shared/trust/statements'
 import { GENESIS, LAN, PAYLOADS } from './fixed-network.ts'
 import { clusterNamed, keyOf } from './proven-changes.ts'
 

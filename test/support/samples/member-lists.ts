@@ -1,9 +1,10 @@
 /** Lists of members for tests of the machines that only read them. */
-import type { Change } from '@baton/shared/core/members/change'
-import { foundingMembers, type MemberList, nextChange } from '@baton/shared/core/members/member-list'
-import { withChange } from '@baton/shared/core/members/next-set'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { ClusterId, Height } from '@baton/shared/ids'
+
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { ClusterId, Height } from '@baton/shared/base/ids'
+import type { Change } from '@baton/shared/formats/members/change'
+import { foundingMembers, type MemberList, nextChange } from '@baton/shared/formats/members/member-list'
+import { withChange } from '@baton/shared/formats/members/next-set'
 import { GENESIS_HASH, genesisOf } from '../world/network.ts'
 
 /** The founders c1, c2 and so on. */

@@ -1,7 +1,8 @@
 /** One message of every type on the peer link, with fixed content. */
-import type { LogEntry, LogPosition } from '@baton/shared/core/guard/types'
-import type { Epoch, Generation, Hash, Height, Jws, LogIndex, Round } from '@baton/shared/ids'
-import type { PeerMessage } from '@baton/shared/protocol/peer'
+
+import type { Epoch, Generation, Hash, Height, Jws, LogIndex, Round } from '@baton/shared/base/ids'
+import type { LogEntry, LogPosition } from '@baton/shared/formats/log/types'
+import type { PeerMessage } from '@baton/shared/formats/peer-messages'
 import { C1, C1B, HASH_A, HASH_B, OPAQUE_JWS } from './fixed-network.ts'
 
 const token = { generation: 0 as Generation, epoch: 3 as Epoch }

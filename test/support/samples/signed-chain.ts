@@ -1,15 +1,15 @@
 /** Real keys, credentials and certificates for the chain of a network of four clusters, without its nodes. */
 
-import { voteSignBytes } from '@baton/shared/codec/vote'
-import type { Block, CommitCertificate } from '@baton/shared/core/ledger/types'
-import type { Trust } from '@baton/shared/crypto/authority-keys'
-import { verifyCredential } from '@baton/shared/crypto/credential'
-import { signEd25519 } from '@baton/shared/crypto/ed25519'
-import type { KeyPair } from '@baton/shared/crypto/keys'
-import type { Mastership } from '@baton/shared/crypto/statement-types'
-import { signStatement } from '@baton/shared/crypto/statements'
-import type { Genesis } from '@baton/shared/genesis'
-import type { ClusterId, Epoch, Generation, NodeId, Round, UnixMs, Version } from '@baton/shared/ids'
+import { signEd25519 } from '@baton/shared/base/crypto/ed25519'
+import type { KeyPair } from '@baton/shared/base/crypto/keys'
+import type { ClusterId, Epoch, Generation, NodeId, Round, UnixMs, Version } from '@baton/shared/base/ids'
+import type { Block, CommitCertificate } from '@baton/shared/core/chain/types'
+import type { Genesis } from '@baton/shared/formats/genesis/genesis'
+import type { Mastership } from '@baton/shared/formats/statements/types'
+import { voteSignBytes } from '@baton/shared/formats/votes/codec'
+import type { Trust } from '@baton/shared/trust/authority-keys'
+import { verifyCredential } from '@baton/shared/trust/credential'
+import { signStatement } from '@baton/shared/trust/statements'
 import { AUTHORITY, fixedKeyPair, LAN, NETWORK } from './fixed-network.ts'
 
 export const CLUSTERS = ['c1', 'c2', 'c3', 'c4'] as ClusterId[]

@@ -1,6 +1,6 @@
-import type { StatementKind } from '@baton/shared/crypto/statement-types'
-import { signStatement } from '@baton/shared/crypto/statements'
-import type { Jws } from '@baton/shared/ids'
+import type { Jws } from '@baton/shared/base/ids'
+import type { StatementKind } from '@baton/shared/formats/statements/types'
+import { signStatement } from '@baton/shared/trust/statements'
 import { AUTHORITY, NODE, OWNER_C1, PAYLOADS } from './fixed-network.ts'
 
 /** The signer of each kind of statement. */

@@ -4,7 +4,7 @@
  */
 import { ok } from 'node:assert'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
+import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
 import type { SitesNetwork } from './network.ts'
 import type { Way } from './places.ts'
 

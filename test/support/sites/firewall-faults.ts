@@ -1,7 +1,7 @@
 /** Faults of networks with members behind a firewall, or with a relay. They begin and end like those of `faults.ts`. */
 import { deepStrictEqual, ok } from 'node:assert'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
+import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
 import type { Layout, SitesNetwork } from './network.ts'
 import type { Way } from './places.ts'
 

@@ -4,24 +4,27 @@ import { once } from 'node:events'
 import { appendFileSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { BatonClient } from '../../../node-runtime/src/client/baton-client.ts'
-import { bundledWorker } from '../../../node-runtime/src/control-plane/bundled-worker.ts'
-import { check } from '../../../node-runtime/src/local-network/checker/check.ts'
-import type { Judgement } from '../../../node-runtime/src/local-network/checker/evidence.ts'
-import { compileCacheEnvironment, fillCompileCache } from '../../../node-runtime/src/local-network/compile-cache.ts'
-import type { Submit } from '../../../node-runtime/src/local-network/load/load.ts'
-import { participants } from '../../../node-runtime/src/local-network/load/participants.ts'
+import { bundledWorker } from '../../../node-runtime/src/operator/control-plane/bundled-worker.ts'
+import { addressesFrom } from '../../../node-runtime/src/operator/network/addresses.ts'
+import { createNetwork, type NetworkFiles, type NodeFiles } from '../../../node-runtime/src/operator/network/init.ts'
+import { planLayout } from '../../../node-runtime/src/operator/network/layouts.ts'
+import { ENTRY } from '../../../node-runtime/src/platform/program/entry.ts'
+import { HEAP_OPTIONS } from '../../../node-runtime/src/platform/program/heap-options.ts'
+import { check } from '../../../node-runtime/src/trial/local-network/checker/check.ts'
+import type { Judgement } from '../../../node-runtime/src/trial/local-network/checker/evidence.ts'
+import {
+  compileCacheEnvironment,
+  fillCompileCache,
+} from '../../../node-runtime/src/trial/local-network/compile-cache.ts'
+import type { Submit } from '../../../node-runtime/src/trial/local-network/load/load.ts'
+import { participants } from '../../../node-runtime/src/trial/local-network/load/participants.ts'
 import {
   agreedHeight,
   clusterViews,
   hasLog,
   readStatuses,
-} from '../../../node-runtime/src/local-network/node-status.ts'
-import { waitFor } from '../../../node-runtime/src/local-network/wait.ts'
-import { addressesFrom } from '../../../node-runtime/src/network/addresses.ts'
-import { createNetwork, type NetworkFiles, type NodeFiles } from '../../../node-runtime/src/network/init.ts'
-import { planLayout } from '../../../node-runtime/src/network/layouts.ts'
-import { ENTRY } from '../../../node-runtime/src/program/entry.ts'
-import { HEAP_OPTIONS } from '../../../node-runtime/src/program/heap-options.ts'
+} from '../../../node-runtime/src/trial/local-network/node-status.ts'
+import { waitFor } from '../../../node-runtime/src/trial/local-network/wait.ts'
 import type { Namespaces } from './namespaces.ts'
 import { addressOf } from './places.ts'
 

@@ -1,10 +1,10 @@
 /** Signs as an attacker would: any payload, whether or not it fits its schema, under any header. */
-import { fromBase64Url, fromUtf8, toBase64Url, toUtf8 } from '@baton/shared/crypto/bytes'
-import { signEd25519 } from '@baton/shared/crypto/ed25519'
-import type { KeyPair } from '@baton/shared/crypto/keys'
-import { STATEMENT_TYPES, type StatementKind } from '@baton/shared/crypto/statement-types'
-import { STATEMENT_ALGORITHM } from '@baton/shared/crypto/statements'
-import type { Jws, PublicKey } from '@baton/shared/ids'
+import { fromBase64Url, fromUtf8, toBase64Url, toUtf8 } from '@baton/shared/base/crypto/bytes'
+import { signEd25519 } from '@baton/shared/base/crypto/ed25519'
+import type { KeyPair } from '@baton/shared/base/crypto/keys'
+import type { Jws, PublicKey } from '@baton/shared/base/ids'
+import { STATEMENT_TYPES, type StatementKind } from '@baton/shared/formats/statements/types'
+import { STATEMENT_ALGORITHM } from '@baton/shared/trust/statements'
 
 /** The neutral element. Without a check for small-order keys, every signature with a multiple of it verifies (ID6). */
 export const SMALL_ORDER_KEY = toBase64Url(Uint8Array.of(1, ...new Uint8Array(31))) as PublicKey

@@ -1,6 +1,6 @@
 /** Arbitraries for every message that a correct node can send. */
-import { ENTRY_KINDS } from '@baton/shared/codec/log-entry'
-import { type PeerMessage, STATE_PAGES } from '@baton/shared/protocol/peer'
+import { ENTRY_KINDS } from '@baton/shared/formats/log/entry-codec'
+import { type PeerMessage, STATE_PAGES } from '@baton/shared/formats/peer-messages'
 import fc, { type Arbitrary } from 'fast-check'
 
 const branded = <T>(arbitrary: Arbitrary<unknown>) => arbitrary as Arbitrary<T>

@@ -1,8 +1,8 @@
 /** A real peer frame with one or more of its fields or bytes changed. */
-import { encodeCanonical } from '@baton/shared/codec/cbor'
-import type { PeerMessage } from '@baton/shared/protocol/peer'
-import { encodePeer } from '@baton/shared/protocol/peer-codec'
-import { PEER_MESSAGES } from '@baton/shared/protocol/peer-messages-codec'
+import { encodeCanonical } from '@baton/shared/base/codec/cbor'
+import type { PeerMessage } from '@baton/shared/formats/peer-messages'
+import { encodePeer } from '@baton/shared/wire/peer-codec'
+import { PEER_MESSAGES } from '@baton/shared/wire/peer-messages-codec'
 import { exchangeLeaves, type Mutation, mutateBytes, mutateTree } from './mutations.ts'
 
 /** Changes bytes of the encoded frame where a changed field cannot be encoded. */

@@ -3,9 +3,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll } from 'vitest'
-import { readLine } from '../../../node-runtime/src/cli/chain/submit/prepare-line.ts'
-import { type InputOptions, readLines } from '../../../node-runtime/src/input/lines.ts'
-import { type Mapping, readMapping, recordMapping } from '../../../node-runtime/src/input/table/mapping.ts'
+import { type InputOptions, readLines } from '../../../node-runtime/src/ledger-tools/input/lines.ts'
+import { type Mapping, readMapping, recordMapping } from '../../../node-runtime/src/ledger-tools/input/table/mapping.ts'
+import { readLine } from '../../../node-runtime/src/ledger-tools/submit/prepare-line.ts'
 
 export function tableReader(name: string) {
   const folder = mkdtempSync(join(tmpdir(), 'baton-table-'))

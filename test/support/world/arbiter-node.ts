@@ -2,11 +2,12 @@
  * The arbiter process of one arbiter node (MJ1): the real machine, its seat on the host's disk, and the order of the
  * driver's work in virtual time.
  */
-import { majorityOf } from '@baton/shared/core/arbiter/ballot'
-import { arbiterStep, NO_SEAT, startArbiter } from '@baton/shared/core/arbiter/machine'
-import type { ArbiterInput, ArbiterSend, ArbiterStep } from '@baton/shared/core/arbiter/messages'
-import type { ArbiterConfig, ArbiterState, Seat } from '@baton/shared/core/arbiter/types'
-import type { UnixMs } from '@baton/shared/ids'
+
+import type { UnixMs } from '@baton/shared/base/ids'
+import { majorityOf } from '@baton/shared/core/mastership/arbiter/ballot'
+import { arbiterStep, NO_SEAT, startArbiter } from '@baton/shared/core/mastership/arbiter/machine'
+import type { ArbiterInput, ArbiterSend, ArbiterStep } from '@baton/shared/core/mastership/arbiter/messages'
+import type { ArbiterConfig, ArbiterState, Seat } from '@baton/shared/core/mastership/arbiter/types'
 import type { Host } from './host.ts'
 import type { Schedule } from './schedule.ts'
 import { proveGrant } from './statements.ts'

@@ -1,9 +1,10 @@
 /** Creates the arbiter of each cluster of a world: an authority at the control plane, or the cluster's own nodes (MJ1). */
-import type { RegistryInput, RegistryStep } from '@baton/shared/core/registry/messages'
-import type { RegistryState } from '@baton/shared/core/registry/types'
-import type { Genesis } from '@baton/shared/genesis'
-import type { ClusterId, NodeId } from '@baton/shared/ids'
-import type { RegistryView } from '@baton/shared/protocol/registry-view'
+
+import type { ClusterId, NodeId } from '@baton/shared/base/ids'
+import type { RegistryInput, RegistryStep } from '@baton/shared/core/mastership/registry/messages'
+import type { RegistryState } from '@baton/shared/core/mastership/registry/types'
+import type { Genesis } from '@baton/shared/formats/genesis/genesis'
+import type { RegistryView } from '@baton/shared/formats/registry-view'
 import { EdgeAuthority, type WorldAuthority } from './authority.ts'
 import type { WorldDirectory } from './directory.ts'
 import type { Edge } from './edge.ts'

@@ -2,9 +2,10 @@
  * What Baton assumes about disks that are put back, emptied or damaged (docs/architecture.md): the recorded sync set, each requested one, and
  * during a recovery its mark, keep one disk with all held entries. This is the only limit that the simulator puts on the loss of a disk.
  */
+
+import { type ClusterId, compareTokens, type NodeId, type Version } from '@baton/shared/base/ids'
+import type { FoundedRegistry, Registry } from '@baton/shared/core/mastership/registry/types'
 import type { NodeSend } from '@baton/shared/core/node/io'
-import type { FoundedRegistry, Registry } from '@baton/shared/core/registry/types'
-import { type ClusterId, compareTokens, type NodeId, type Version } from '@baton/shared/ids'
 import type { Host } from './host.ts'
 import type { Held } from './invariants/held.ts'
 import { isFrozen, type Scene } from './invariants/scene.ts'

@@ -1,14 +1,19 @@
 /** The authority of one cluster in the world: the real registry machine, with sessions that the world opens and closes. */
 
-import { registryStep } from '@baton/shared/core/registry/machine'
-import type { OperatorAction, RegistryInput, RegistrySend, RegistryStep } from '@baton/shared/core/registry/messages'
-import { type Registry, type RegistryState, startAuthority } from '@baton/shared/core/registry/types'
-import { grantOf, recordedSyncSet, viewOf } from '@baton/shared/core/registry/view'
-import type { RecordedReshape } from '@baton/shared/crypto/recorded-sync-set'
-import type { Grant } from '@baton/shared/crypto/statement-types'
-import type { ClusterPolicy } from '@baton/shared/genesis'
-import type { ClusterId, Generation, Instant, NetworkId, NodeId, Token, UnixMs } from '@baton/shared/ids'
-import type { RegistryView } from '@baton/shared/protocol/registry-view'
+import type { ClusterId, Generation, Instant, NetworkId, NodeId, Token, UnixMs } from '@baton/shared/base/ids'
+import { registryStep } from '@baton/shared/core/mastership/registry/machine'
+import type {
+  OperatorAction,
+  RegistryInput,
+  RegistrySend,
+  RegistryStep,
+} from '@baton/shared/core/mastership/registry/messages'
+import { type Registry, type RegistryState, startAuthority } from '@baton/shared/core/mastership/registry/types'
+import { grantOf, recordedSyncSet, viewOf } from '@baton/shared/core/mastership/registry/view'
+import type { ClusterPolicy } from '@baton/shared/formats/genesis/genesis'
+import type { RegistryView } from '@baton/shared/formats/registry-view'
+import type { RecordedReshape } from '@baton/shared/formats/statements/recorded-sync-set'
+import type { Grant } from '@baton/shared/formats/statements/types'
 import { Clock } from './clock.ts'
 import { credentialOf, signSyncSet } from './statements.ts'
 

@@ -1,5 +1,5 @@
 /** Worlds whose members change, one step at a time. */
-import { newestSet } from '@baton/shared/core/members/member-list'
+import { newestSet } from '@baton/shared/formats/members/member-list'
 import { expect } from 'vitest'
 import { describeWorld } from './checks.ts'
 import { smallWorld } from './lost-disks.ts'

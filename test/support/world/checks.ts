@@ -1,7 +1,8 @@
 /** What must hold in a world at any time, and what must hold after all faults are repaired. Each function returns the problems it finds. */
+
+import { restoreWaits } from '@baton/shared/core/mastership/registry/eligibility/restore-best'
+import type { Registry } from '@baton/shared/core/mastership/registry/types'
 import { isLeading } from '@baton/shared/core/node/state'
-import { restoreWaits } from '@baton/shared/core/registry/eligibility/restore-best'
-import type { Registry } from '@baton/shared/core/registry/types'
 import type { World } from './world.ts'
 
 /** All breaches so far, including those that a recount finds now, and a contradiction that a fallback excuses. */

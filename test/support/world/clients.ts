@@ -1,6 +1,7 @@
 /** Clients that submit transactions all the time, and ask again for those without an answer. */
-import type { SignedTransaction } from '@baton/shared/core/ledger/types'
-import type { Hash } from '@baton/shared/ids'
+
+import type { Hash } from '@baton/shared/base/ids'
+import type { SignedTransaction } from '@baton/shared/core/chain/types'
 import type { Random } from './random.ts'
 import type { World } from './world.ts'
 

@@ -1,5 +1,5 @@
 /** The clocks of one machine: a monotonic clock that runs slightly fast or slow, and a wall clock that may also jump. */
-import type { Instant } from '@baton/shared/ids'
+import type { Instant } from '@baton/shared/base/ids'
 
 export class Clock {
   /** Seconds of this clock per true second: 1 ± 500 ppm. */

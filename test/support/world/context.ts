@@ -1,6 +1,7 @@
 /** For tests that take a step of a host by hand. */
+
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type { NodeContext } from '@baton/shared/core/node/io'
-import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { Host } from './host.ts'
 import type { World } from './world.ts'
 

@@ -1,12 +1,13 @@
 /** Decodes immutable bytes once, because every host of a world reads the same bytes. */
-import { decodeBlock } from '@baton/shared/codec/block'
-import { decodeCertificate } from '@baton/shared/codec/certificate'
-import { decodeContent } from '@baton/shared/codec/entry-content'
-import type { EntryContent } from '@baton/shared/core/guard/entry-content'
-import type { LogEntry } from '@baton/shared/core/guard/types'
-import type { Block, CommitCertificate } from '@baton/shared/core/ledger/types'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { Result } from '@baton/shared/result'
+
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { Result } from '@baton/shared/base/result'
+import { decodeBlock } from '@baton/shared/core/chain/codec/block'
+import { decodeCertificate } from '@baton/shared/core/chain/codec/certificate'
+import type { Block, CommitCertificate } from '@baton/shared/core/chain/types'
+import { decodeContent } from '@baton/shared/formats/log/content-codec'
+import type { EntryContent } from '@baton/shared/formats/log/entry-content'
+import type { LogEntry } from '@baton/shared/formats/log/types'
 
 const blocks = new WeakMap<Uint8Array, Result<Block>>()
 const certificates = new WeakMap<Uint8Array, CommitCertificate>()

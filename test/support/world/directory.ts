@@ -4,9 +4,17 @@
  * standing order are on its disk.
  */
 
-import { createAudit, step } from '@baton/shared/core/audit/machine'
-import { decidedHeight } from '@baton/shared/core/audit/members'
-import type { AuditPolicy } from '@baton/shared/core/audit/policy'
+import {
+  type ClusterId,
+  compareTokens,
+  type NodeId,
+  type SiteId,
+  sameToken,
+  type Token,
+  type UnixMs,
+} from '@baton/shared/base/ids'
+import { createAudit, step } from '@baton/shared/core/mastership/audit/machine'
+import { decidedHeight } from '@baton/shared/core/mastership/audit/members'
 import type {
   ActiveOrder,
   AuditInput,
@@ -16,25 +24,17 @@ import type {
   MissedRun,
   Reporter,
   ResultEntry,
-} from '@baton/shared/core/audit/types'
-import type { MemberList } from '@baton/shared/core/members/member-list'
+} from '@baton/shared/core/mastership/audit/types'
+import { cutOf } from '@baton/shared/core/mastership/registry/nodes/cut'
+import { type Cut, hearCut, NEW_WITNESS } from '@baton/shared/core/mastership/split/witness'
 import type { NodeEvent, NodeSend } from '@baton/shared/core/node/io'
 import { findingOf } from '@baton/shared/core/node/results/findings'
 import { dueReport, type Gathered, gather, reportEveryMs } from '@baton/shared/core/node/results/reporting'
 import { isLeading } from '@baton/shared/core/node/state'
-import { cutOf } from '@baton/shared/core/registry/nodes/cut'
-import { type Cut, hearCut, NEW_WITNESS } from '@baton/shared/core/split/witness'
-import type { ResultReport } from '@baton/shared/crypto/statement-types'
-import {
-  type ClusterId,
-  compareTokens,
-  type NodeId,
-  type SiteId,
-  sameToken,
-  type Token,
-  type UnixMs,
-} from '@baton/shared/ids'
-import type { RegistryView } from '@baton/shared/protocol/registry-view'
+import type { AuditPolicy } from '@baton/shared/formats/genesis/audit-policy'
+import type { MemberList } from '@baton/shared/formats/members/member-list'
+import type { RegistryView } from '@baton/shared/formats/registry-view'
+import type { ResultReport } from '@baton/shared/formats/statements/types'
 import type { WorldAuthority } from './authority.ts'
 import type { EdgeAdversity } from './edge.ts'
 import type { Host } from './host.ts'

@@ -1,5 +1,5 @@
 /** The two directions between each host and the control plane. */
-import type { NodeId } from '@baton/shared/ids'
+import type { NodeId } from '@baton/shared/base/ids'
 
 export type EdgeWay = 'requests' | 'answers'
 

@@ -1,11 +1,11 @@
 /** Sessions between hosts and the authorities of their clusters. Messages arrive in order, or are lost with the session. */
 
-import { relaysReshapes } from '@baton/shared/core/election/reporting'
+import { type ClusterId, type NetworkId, type NodeId, sameToken, type Token } from '@baton/shared/base/ids'
+import { relaysReshapes } from '@baton/shared/core/mastership/election/reporting'
+import type { RecoveredBy, RegistrySend } from '@baton/shared/core/mastership/registry/messages'
 import { shownBy } from '@baton/shared/core/node/log/recorded-reshape'
-import type { RecoveredBy, RegistrySend } from '@baton/shared/core/registry/messages'
-import type { Claim, Grant, Reshape } from '@baton/shared/crypto/statement-types'
-import { type ClusterId, type NetworkId, type NodeId, sameToken, type Token } from '@baton/shared/ids'
-import type { RegistryView } from '@baton/shared/protocol/registry-view'
+import type { RegistryView } from '@baton/shared/formats/registry-view'
+import type { Claim, Grant, Reshape } from '@baton/shared/formats/statements/types'
 import type { WorldAuthority } from './authority.ts'
 import { type EdgeWay, EdgeWays } from './edge-ways.ts'
 import { Handshakes, type Mishaps } from './handshakes.ts'

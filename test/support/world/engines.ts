@@ -1,9 +1,10 @@
 /** A foreign engine beside each node: it asks its node for signatures, whether that node is master or not. */
+
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { ClusterId, Hash } from '@baton/shared/base/ids'
 import { signStateOf } from '@baton/shared/core/node/log/signatures'
 import { isLeading } from '@baton/shared/core/node/state'
-import { SIGN_STEPS, type SignPlace, type SignRequest } from '@baton/shared/core/signer/sign-rules'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { ClusterId, Hash } from '@baton/shared/ids'
+import { SIGN_STEPS, type SignPlace, type SignRequest } from '@baton/shared/formats/log/sign-state'
 import type { Host } from './host.ts'
 import type { Random } from './random.ts'
 import type { World } from './world.ts'

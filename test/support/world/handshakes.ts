@@ -2,7 +2,7 @@
  * Opens a session step by step. Each step is a message that may be lost, delayed or duplicated, and either end may be
  * gone when it arrives. As in the driver, the host abandons an attempt after a timeout and starts another one.
  */
-import type { ClusterId } from '@baton/shared/ids'
+import type { ClusterId } from '@baton/shared/base/ids'
 import type { WorldAuthority } from './authority.ts'
 import type { Host } from './host.ts'
 import type { Schedule } from './schedule.ts'

@@ -1,9 +1,10 @@
 /** What a world provides to a host, and what the host reports to it. */
-import type { Application } from '@baton/shared/core/ledger/application'
+
+import type { Token } from '@baton/shared/base/ids'
+import type { Application } from '@baton/shared/core/chain/application'
 import type { NodeStep } from '@baton/shared/core/node/current-step'
 import type { NodeInput, NodeSend } from '@baton/shared/core/node/io'
 import type { NodeState } from '@baton/shared/core/node/state'
-import type { Token } from '@baton/shared/ids'
 import type { HeldClaim, Host } from './host.ts'
 import type { Schedule } from './schedule.ts'
 

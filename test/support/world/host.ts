@@ -3,15 +3,8 @@
  * What they stream leaves at once. Their writes are committed together, and only then does the rest leave. A crash
  * before the commit loses the writes, but not the streams.
  */
-import type { NumberedPolicy } from '@baton/shared/core/cluster-policy'
-import { NO_TOKEN } from '@baton/shared/core/election/known'
-import type { Application } from '@baton/shared/core/ledger/application'
-import type { SignedTransaction } from '@baton/shared/core/ledger/types'
-import type { NodeStep } from '@baton/shared/core/node/current-step'
-import type { NodeEvent, NodeInput } from '@baton/shared/core/node/io'
-import { nodeStep } from '@baton/shared/core/node/machine'
-import type { NodeState } from '@baton/shared/core/node/state'
-import { sha256 } from '@baton/shared/crypto/hash-node'
+
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import {
   type ClusterId,
   compareTokens,
@@ -22,8 +15,16 @@ import {
   type SiteId,
   sameToken,
   type Token,
-} from '@baton/shared/ids'
-import type { NodeWrite } from '@baton/shared/ports/node-store'
+} from '@baton/shared/base/ids'
+import type { Application } from '@baton/shared/core/chain/application'
+import type { SignedTransaction } from '@baton/shared/core/chain/types'
+import { NO_TOKEN } from '@baton/shared/core/mastership/election/known'
+import type { NodeStep } from '@baton/shared/core/node/current-step'
+import type { NodeEvent, NodeInput } from '@baton/shared/core/node/io'
+import { nodeStep } from '@baton/shared/core/node/machine'
+import type { NodeState } from '@baton/shared/core/node/state'
+import type { NodeWrite } from '@baton/shared/core/node/store'
+import type { NumberedPolicy } from '@baton/shared/formats/genesis/cluster-policy'
 import { MemoryDisk, MemoryStore } from '../memory-store.ts'
 import { Clock } from './clock.ts'
 import { certificateIn, damaged } from './decoded.ts'

@@ -1,10 +1,10 @@
 /** Verifies what arrives on peer links and passes it to the node. */
 
-import type { Proposal, Vote } from '@baton/shared/core/consensus/messages'
+import { compareTokens, type Height, type NodeId, type PublicKey, sameToken } from '@baton/shared/base/ids'
 import { mastershipOfVote } from '@baton/shared/core/node/peers/screen'
 import { signerOf } from '@baton/shared/core/node/peers/seen-acts'
-import { compareTokens, type Height, type NodeId, type PublicKey, sameToken } from '@baton/shared/ids'
-import type { PeerMessage, ProposalMessage } from '@baton/shared/protocol/peer'
+import type { PeerMessage, ProposalMessage } from '@baton/shared/formats/peer-messages'
+import type { Proposal, Vote } from '@baton/shared/formats/votes/messages'
 import { readBlock } from './decoded.ts'
 import type { Host } from './host.ts'
 import type { Signer } from './signatures.ts'

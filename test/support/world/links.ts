@@ -1,14 +1,15 @@
 /**
- * Links between hosts: reliable and in order, as `ports/peer-links.ts` promises. A cut link closes at both ends at
+ * Links between hosts: reliable and in order, as `wire/peer-links.ts` promises. A cut link closes at both ends at
  * once. A clogged link stays open, and its messages arrive when it flows again. Closing a link loses the messages in
  * transit, unless they are taken late (`cut`). If a node has two copies, each peer is linked with one of them. Cuts and clogs go by node name, so they
  * affect both copies. A link that crosses a `SiteWire` runs the real flow control, so its order holds within each lane.
  */
+
+import type { NodeId } from '@baton/shared/base/ids'
 import { trafficOf } from '@baton/shared/core/node/peers/traffic'
-import type { NodeId } from '@baton/shared/ids'
-import { Flow } from '@baton/shared/protocol/flow'
-import type { PeerMessage } from '@baton/shared/protocol/peer'
-import { decodePeer, encodePeer } from '@baton/shared/protocol/peer-codec'
+import type { PeerMessage } from '@baton/shared/formats/peer-messages'
+import { Flow } from '@baton/shared/wire/flow'
+import { decodePeer, encodePeer } from '@baton/shared/wire/peer-codec'
 import type { Host } from './host.ts'
 import type { Schedule } from './schedule.ts'
 import type { SiteWire } from './site-wire.ts'
@@ -28,7 +29,7 @@ interface Link {
 
 /**
  * Unreliable links: messages are lost, duplicated or reordered while the link stays open. The core is promised better
- * links (`ports/peer-links.ts`), so only safety is checked under these faults.
+ * links (`wire/peer-links.ts`), so only safety is checked under these faults.
  */
 export interface Adversity {
   readonly loss: number

@@ -4,18 +4,6 @@
  * clusters.
  */
 
-import { whatToSign } from '@baton/shared/core/arbiter/acceptor'
-import { hearTogether } from '@baton/shared/core/arbiter/hearing'
-import { valueToShow } from '@baton/shared/core/arbiter/learner'
-import { NO_SEAT } from '@baton/shared/core/arbiter/machine'
-import type { ArbiterInput, ArbiterMessage, ArbiterSend, ArbiterStep } from '@baton/shared/core/arbiter/messages'
-import { basisOf } from '@baton/shared/core/arbiter/quorum'
-import type { Accepted, ArbiterState, Promised, Seat } from '@baton/shared/core/arbiter/types'
-import type { OperatorAction, RegistryInput, RegistrySend, RegistryStep } from '@baton/shared/core/registry/messages'
-import { type Registry, type RegistryState, startAuthority } from '@baton/shared/core/registry/types'
-import { viewOf } from '@baton/shared/core/registry/view'
-import type { RecordedReshape } from '@baton/shared/crypto/recorded-sync-set'
-import type { ClusterPolicy } from '@baton/shared/genesis'
 import {
   type ClusterId,
   compareTokens,
@@ -25,8 +13,30 @@ import {
   type NodeId,
   sameToken,
   type UnixMs,
-} from '@baton/shared/ids'
-import type { RegistryView } from '@baton/shared/protocol/registry-view'
+} from '@baton/shared/base/ids'
+import { whatToSign } from '@baton/shared/core/mastership/arbiter/acceptor'
+import { hearTogether } from '@baton/shared/core/mastership/arbiter/hearing'
+import { valueToShow } from '@baton/shared/core/mastership/arbiter/learner'
+import { NO_SEAT } from '@baton/shared/core/mastership/arbiter/machine'
+import type {
+  ArbiterInput,
+  ArbiterMessage,
+  ArbiterSend,
+  ArbiterStep,
+} from '@baton/shared/core/mastership/arbiter/messages'
+import { basisOf } from '@baton/shared/core/mastership/arbiter/quorum'
+import type { Accepted, ArbiterState, Promised, Seat } from '@baton/shared/core/mastership/arbiter/types'
+import type {
+  OperatorAction,
+  RegistryInput,
+  RegistrySend,
+  RegistryStep,
+} from '@baton/shared/core/mastership/registry/messages'
+import { type Registry, type RegistryState, startAuthority } from '@baton/shared/core/mastership/registry/types'
+import { viewOf } from '@baton/shared/core/mastership/registry/view'
+import type { ClusterPolicy } from '@baton/shared/formats/genesis/genesis'
+import type { RegistryView } from '@baton/shared/formats/registry-view'
+import type { RecordedReshape } from '@baton/shared/formats/statements/recorded-sync-set'
 import { ArbiterNode, type ArbiterNodePorts } from './arbiter-node.ts'
 import type { AuthorityPorts, WorldAuthority } from './authority.ts'
 import { Clock } from './clock.ts'

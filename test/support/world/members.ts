@@ -2,12 +2,13 @@
  * The changes of members in a world: what the owners send, and what drivers do about it. The hosts of a newcomer run from the start, but have links
  * with other clusters only when the proof of its admission has spread.
  */
-import { rulesAt } from '@baton/shared/core/ledger/execution/rules-votes'
-import type { MemberAction, Motion } from '@baton/shared/core/members/change'
-import { listUpTo, type MemberList, memberIn, newestSet, nextChange } from '@baton/shared/core/members/member-list'
+
+import type { ClusterId, Height, NodeId } from '@baton/shared/base/ids'
+import { rulesAt } from '@baton/shared/core/chain/execution/rules-votes'
 import { isLeading, type NodeState, tipHeight } from '@baton/shared/core/node/state'
 import { hasLeft } from '@baton/shared/core/node/voters'
-import type { ClusterId, Height, NodeId } from '@baton/shared/ids'
+import type { MemberAction, Motion } from '@baton/shared/formats/members/change'
+import { listUpTo, type MemberList, memberIn, newestSet, nextChange } from '@baton/shared/formats/members/member-list'
 import type { Host } from './host.ts'
 import type { Links } from './links.ts'
 import { ownerOf } from './network.ts'

@@ -1,10 +1,10 @@
 /** Sees every step of a world and influences nothing. */
-import type { AuditInput, AuditState, AuditStep } from '@baton/shared/core/audit/types'
+import type { AuditInput, AuditState, AuditStep } from '@baton/shared/core/mastership/audit/types'
+import type { RegistryInput, RegistryStep } from '@baton/shared/core/mastership/registry/messages'
+import type { RegistryState } from '@baton/shared/core/mastership/registry/types'
 import type { NodeStep } from '@baton/shared/core/node/current-step'
 import type { NodeInput } from '@baton/shared/core/node/io'
 import type { NodeState } from '@baton/shared/core/node/state'
-import type { RegistryInput, RegistryStep } from '@baton/shared/core/registry/messages'
-import type { RegistryState } from '@baton/shared/core/registry/types'
 import type { WorldAuthority } from './authority.ts'
 import type { Host } from './host.ts'
 

@@ -1,11 +1,11 @@
 /** The state of a node when its process starts, read from its disk. */
 
-import { genesisChain } from '@baton/shared/core/ledger/chain'
-import { loadChain } from '@baton/shared/core/ledger/state/stored-chain'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import { genesisChain } from '@baton/shared/core/chain/chain'
+import { loadChain } from '@baton/shared/core/chain/state/stored-chain'
 import { openNode } from '@baton/shared/core/node/open'
 import { withPolicies } from '@baton/shared/core/node/policies'
 import type { NodeState } from '@baton/shared/core/node/state'
-import { sha256 } from '@baton/shared/crypto/hash-node'
 import type { MemoryStore } from '../memory-store.ts'
 import type { Host } from './host.ts'
 import { coreConfigOf, originOf } from './network.ts'

@@ -1,11 +1,11 @@
 /** Carries out what a node's machine sends, in the order in which the host releases it. */
 
+import type { Instant, NodeId } from '@baton/shared/base/ids'
 import { NO_FACTS } from '@baton/shared/core/node/facts'
 import type { NodeSend } from '@baton/shared/core/node/io'
 import { proposedBytes } from '@baton/shared/core/node/peers/traffic'
-import type { SignRequest } from '@baton/shared/core/signer/sign-rules'
-import type { Instant, NodeId } from '@baton/shared/ids'
-import type { PeerMessage } from '@baton/shared/protocol/peer'
+import type { SignRequest } from '@baton/shared/formats/log/sign-state'
+import type { PeerMessage } from '@baton/shared/formats/peer-messages'
 import { waitOf } from '../../../node-runtime/src/daemon/status/wait.ts'
 import type { WorldDirectory } from './directory.ts'
 import type { Edge } from './edge.ts'

@@ -1,5 +1,5 @@
 /** The changes of members that the owners of a world will make, and how many faulty clusters the world bears through all of them. */
-import { faultsTolerated } from '@baton/shared/core/ledger/types'
+import { faultsTolerated } from '@baton/shared/base/quorum'
 
 export type PlannedChange =
   /** A promoted observer becomes a voter by its own request. */

@@ -1,8 +1,9 @@
 /** The policies that owners sign in a world (PO1). Whoever changes one decides when each node and arbiter learns of it. */
-import { firstPolicy, type NumberedPolicy } from '@baton/shared/core/cluster-policy'
-import { LAN_TIMEOUTS } from '@baton/shared/core/consensus/timeouts'
-import type { ClusterPolicy } from '@baton/shared/genesis'
-import type { ClusterId, UnixMs } from '@baton/shared/ids'
+
+import type { ClusterId, UnixMs } from '@baton/shared/base/ids'
+import { LAN_TIMEOUTS } from '@baton/shared/core/chain/consensus/timeouts'
+import { firstPolicy, type NumberedPolicy } from '@baton/shared/formats/genesis/cluster-policy'
+import type { ClusterPolicy } from '@baton/shared/formats/genesis/genesis'
 import type { Host } from './host.ts'
 import type { World } from './world.ts'
 

@@ -1,9 +1,10 @@
 /** Worlds in which a cluster has lost its whole sync set, and what recovery tests ask of them. */
-import { decodeContent } from '@baton/shared/codec/entry-content'
+
+import type { Height } from '@baton/shared/base/ids'
+import type { OperatorAction } from '@baton/shared/core/mastership/registry/messages'
 import type { NodeEvent } from '@baton/shared/core/node/io'
 import { isLeading } from '@baton/shared/core/node/state'
-import type { OperatorAction } from '@baton/shared/core/registry/messages'
-import type { Height } from '@baton/shared/ids'
+import { decodeContent } from '@baton/shared/formats/log/content-codec'
 import { expect } from 'vitest'
 import { describeWorld, lost, unsettled, violations } from './checks.ts'
 import type { Host } from './host.ts'

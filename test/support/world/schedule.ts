@@ -1,5 +1,5 @@
 /** Virtual time. Runs what is due by time, then in the order in which it was scheduled. */
-import type { Instant } from '@baton/shared/ids'
+import type { Instant } from '@baton/shared/base/ids'
 
 interface Due {
   readonly at: number

@@ -3,11 +3,11 @@
  * Real Ed25519 is used when the cryptography itself should be part of the run.
  */
 import { createPrivateKey, createPublicKey, type KeyObject, sign, verify } from 'node:crypto'
-import { proposalSignBytes, voteSignBytes } from '@baton/shared/codec/vote'
-import type { Proposal, Vote } from '@baton/shared/core/consensus/messages'
-import { toUtf8 } from '@baton/shared/crypto/bytes'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { NetworkId, PublicKey } from '@baton/shared/ids'
+import { toUtf8 } from '@baton/shared/base/crypto/bytes'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { NetworkId, PublicKey } from '@baton/shared/base/ids'
+import { proposalSignBytes, voteSignBytes } from '@baton/shared/formats/votes/codec'
+import type { Proposal, Vote } from '@baton/shared/formats/votes/messages'
 
 export type UnsignedVote = Omit<Vote, 'signature'>
 export type UnsignedProposal = Omit<Proposal, 'signature'>

@@ -1,5 +1,5 @@
 /** The wire between the sites. All links between two sites share one queue in each direction, which empties at the wire's rate. */
-import type { NodeId } from '@baton/shared/ids'
+import type { NodeId } from '@baton/shared/base/ids'
 import type { Host } from './host.ts'
 
 export interface WireOptions {

@@ -1,21 +1,14 @@
 /** Statements and signatures of the world are keyed hashes. Only the world holds the keys, so nothing can be forged by accident. */
 
-import type { GrantAtBallot } from '@baton/shared/core/arbiter/types'
+import { toBase64Url, toUtf8 } from '@baton/shared/base/crypto/bytes'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { ClusterId, Credential, Jws, NodeId, PublicKey } from '@baton/shared/base/ids'
+import type { GrantAtBallot } from '@baton/shared/core/mastership/arbiter/types'
+import type { RegisteredNode } from '@baton/shared/core/mastership/registry/types'
 import type { VerifiedGrant } from '@baton/shared/core/node/io'
-import type { RegisteredNode } from '@baton/shared/core/registry/types'
-import { toBase64Url, toUtf8 } from '@baton/shared/crypto/bytes'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import { signersProblem } from '@baton/shared/crypto/majority-grant'
-import type { KnownSyncSet } from '@baton/shared/crypto/recorded-sync-set'
-import type {
-  Credential,
-  Grant,
-  Mastership,
-  RecordedSyncSet,
-  Reshape,
-  Resignation,
-} from '@baton/shared/crypto/statement-types'
-import type { ClusterId, Jws, NodeId, PublicKey } from '@baton/shared/ids'
+import type { KnownSyncSet } from '@baton/shared/formats/statements/recorded-sync-set'
+import type { Grant, Mastership, RecordedSyncSet, Reshape, Resignation } from '@baton/shared/formats/statements/types'
+import { signersProblem } from '@baton/shared/trust/majority-grant'
 import type { Host } from './host.ts'
 
 const keys = new Map<NodeId, PublicKey>()

@@ -1,9 +1,10 @@
 /** The transactions that the clients of a world submit. They are not signed, because the world's driver accepts them as verified. */
-import { decodeSigned, encodeSigned } from '@baton/shared/codec/transaction'
-import type { SignedTransaction } from '@baton/shared/core/ledger/types'
-import type { MemberAction } from '@baton/shared/core/members/change'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { Height, NetworkId, NodeId } from '@baton/shared/ids'
+
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { Height, NetworkId, NodeId } from '@baton/shared/base/ids'
+import { decodeSigned, encodeSigned } from '@baton/shared/core/chain/codec/transaction'
+import type { SignedTransaction } from '@baton/shared/core/chain/types'
+import type { MemberAction } from '@baton/shared/formats/members/change'
 import { GENESIS_HASH } from './network.ts'
 import { keyOf } from './statements.ts'
 

@@ -2,7 +2,7 @@
  * Two copies of one node: same name, same key, and the same history up to the moment of cloning. After that they are
  * two independent processes. They sign contradictory acts, so their cluster counts as lying.
  */
-import type { ClusterId, NodeId } from '@baton/shared/ids'
+import type { ClusterId, NodeId } from '@baton/shared/base/ids'
 import type { Host } from './host.ts'
 import type { Links } from './links.ts'
 

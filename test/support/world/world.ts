@@ -3,16 +3,16 @@
  * and faults on command. All decisions are made by production code.
  */
 
-import type { Application } from '@baton/shared/core/ledger/application'
+import { BatonError, type ErrorCode } from '@baton/shared/base/errors'
+import type { ClusterId, Hash, Height, Instant, NodeId } from '@baton/shared/base/ids'
+import type { Application } from '@baton/shared/core/chain/application'
+import type { SignedTransaction } from '@baton/shared/core/chain/types'
 import { RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-and-transfers'
-import type { SignedTransaction } from '@baton/shared/core/ledger/types'
-import { newestSet } from '@baton/shared/core/members/member-list'
 import { knownCredentials } from '@baton/shared/core/node/mastership/mastership'
 import { isLeading } from '@baton/shared/core/node/state'
-import { linkSilenceMs } from '@baton/shared/core/waits'
-import { BatonError, type ErrorCode } from '@baton/shared/errors'
-import type { Genesis } from '@baton/shared/genesis'
-import type { ClusterId, Hash, Height, Instant, NodeId } from '@baton/shared/ids'
+import type { Genesis } from '@baton/shared/formats/genesis/genesis'
+import { linkSilenceMs } from '@baton/shared/formats/genesis/waits'
+import { newestSet } from '@baton/shared/formats/members/member-list'
 import type { MemoryStore } from '../memory-store.ts'
 import { type Majorities, makeArbiters } from './arbiters.ts'
 import type { WorldAuthority } from './authority.ts'

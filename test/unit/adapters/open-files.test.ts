@@ -1,6 +1,6 @@
-import { LIMITS } from '@baton/shared/limits'
+import { LIMITS } from '@baton/shared/base/limits'
 import { expect, test } from 'vitest'
-import { entranceFiles, nodeFiles } from '../../../node-runtime/src/adapters/open-files.ts'
+import { entranceFiles, nodeFiles } from '../../../node-runtime/src/platform/sockets/open-files.ts'
 
 const withPeers = (count: number) => ({ peers: Array.from({ length: count }, () => ({}) as never) })
 

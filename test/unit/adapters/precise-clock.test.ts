@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { preciseClock } from '../../../node-runtime/src/adapters/precise-clock.ts'
+import { preciseClock } from '../../../node-runtime/src/platform/precise-clock.ts'
 
 test('the time of a log line has fractions, and follows a clock that is changed while the process runs', () => {
   let [passed, set] = [0, 0]

@@ -12,7 +12,7 @@ import { type ApiAccess, openAccess } from '../../../node-runtime/src/api/access
 import { SecretsWatch } from '../../../node-runtime/src/api/access/secrets-watch.ts'
 import type { RefusedRequest } from '../../../node-runtime/src/api/answer.ts'
 import type { ApiServer } from '../../../node-runtime/src/api/server.ts'
-import type { ApiConfig } from '../../../node-runtime/src/config/types.ts'
+import type { ApiConfig } from '../../../node-runtime/src/setup/config/types.ts'
 import { type Issued, makeAuthority, type TestAuthority } from '../../support/connections/x509.ts'
 import { createMemoryService } from './memory-service.ts'
 import { startApi } from './start-api.ts'

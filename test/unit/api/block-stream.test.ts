@@ -3,7 +3,7 @@ import { get, type IncomingMessage, type RequestOptions } from 'node:http'
 import { connect } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
 import { knownNames } from '../../../node-runtime/src/api/access/names.ts'
-import { digestOf } from '../../../node-runtime/src/config/api-secrets.ts'
+import { digestOf } from '../../../node-runtime/src/setup/config/api-secrets.ts'
 import { untilTrue } from '../../support/until-true.ts'
 import { type StreamingNode, streamingNode } from './streaming-node.ts'
 

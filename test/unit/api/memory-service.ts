@@ -1,12 +1,12 @@
 /** A node in memory for tests of the HTTP API. Every transaction gets a block of its own. */
 
 import { createHash } from 'node:crypto'
-import { encodeCertificate } from '@baton/shared/codec/certificate'
-import type { AnswerProof } from '@baton/shared/core/ledger/proofs/queries'
-import type { Block, Receipt } from '@baton/shared/core/ledger/types'
-import { newestSet } from '@baton/shared/core/members/member-list'
-import { BatonError } from '@baton/shared/errors'
-import type { Hash, Height, NetworkId, Round } from '@baton/shared/ids'
+import { BatonError } from '@baton/shared/base/errors'
+import type { Hash, Height, NetworkId, Round } from '@baton/shared/base/ids'
+import { encodeCertificate } from '@baton/shared/core/chain/codec/certificate'
+import type { AnswerProof } from '@baton/shared/core/chain/proofs/queries'
+import type { Block, Receipt } from '@baton/shared/core/chain/types'
+import { newestSet } from '@baton/shared/formats/members/member-list'
 import type {
   ChainService,
   DecidedBlock,

@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import { type AddressInfo, connect } from 'node:net'
-import { LIMITS } from '@baton/shared/limits'
+import { LIMITS } from '@baton/shared/base/limits'
 import { expect, onTestFinished, test } from 'vitest'
 import { OpenRequests } from '../../../node-runtime/src/api/open-requests.ts'
 import { limitPipelining } from '../../../node-runtime/src/api/pipelining.ts'

@@ -1,5 +1,5 @@
 /** The OpenAPI document of a node, held against the answers of that node. */
-import { OPERATIONS } from '@baton/shared/protocol/operations'
+import { OPERATIONS } from '@baton/shared/wire/operations'
 import { Validator } from '@seriousme/openapi-schema-validator'
 import { Ajv2020 } from 'ajv/dist/2020.js'
 import { beforeAll, expect, test } from 'vitest'

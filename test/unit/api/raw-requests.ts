@@ -1,6 +1,6 @@
 /** Sends requests as raw bytes, including ones that no client would send, and checks that each is answered correctly. */
 import { connect } from 'node:net'
-import { isErrorCode } from '@baton/shared/errors'
+import { isErrorCode } from '@baton/shared/base/errors'
 import { expect } from 'vitest'
 
 export interface RawRequest {

@@ -1,7 +1,7 @@
 /** The API of a node whose chain a test can lengthen, for the tests of subscriptions. */
 
-import { finish } from '@baton/shared/core/long-work'
-import type { Hash, Height } from '@baton/shared/ids'
+import type { Hash, Height } from '@baton/shared/base/ids'
+import { finish } from '@baton/shared/base/long-work'
 import { expect, onTestFinished } from 'vitest'
 import type { ApiOptions } from '../../../node-runtime/src/api/server.ts'
 import { createMemoryService } from './memory-service.ts'

@@ -1,6 +1,6 @@
-import type { LongWork } from '@baton/shared/core/long-work'
-import { withoutYield } from '@baton/shared/core/long-work'
-import { LIMITS } from '@baton/shared/limits'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { LongWork } from '@baton/shared/base/long-work'
+import { withoutYield } from '@baton/shared/base/long-work'
 import { expect, test } from 'vitest'
 import { TimeSlices } from '../../../node-runtime/src/api/time-slices.ts'
 

@@ -1,12 +1,12 @@
 import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { Application } from '@baton/shared/core/ledger/application'
+import type { Application } from '@baton/shared/core/chain/application'
+import type { Transaction } from '@baton/shared/core/chain/types'
 import { RECORDS_AND_TRANSFERS } from '@baton/shared/core/ledger/built-in/records-and-transfers'
-import type { Transaction } from '@baton/shared/core/ledger/types'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { loadApplication } from '../../../node-runtime/src/application/load.ts'
-import type { NodeConfig } from '../../../node-runtime/src/config/types.ts'
+import { loadApplication } from '../../../node-runtime/src/daemon/chain/application/load.ts'
+import type { NodeConfig } from '../../../node-runtime/src/setup/config/types.ts'
 import { GENESIS, NETWORK, NODE } from '../../support/samples/fixed-network.ts'
 
 let folder: string
@@ -85,7 +85,7 @@ describe('the application of a node', () => {
 
 test('[GU4, CF3] the faulty application of the demo behaves like the built-in one until its trigger file exists', async () => {
   const file = join(folder, 'faulty-application.mjs')
-  cpSync(join(import.meta.dirname, '../../../node-runtime/src/local-network/faulty-application.mjs'), file)
+  cpSync(join(import.meta.dirname, '../../../node-runtime/src/trial/local-network/faulty-application.mjs'), file)
   const [right, faulty] = [await load(null), await load(file)]
   const action = { kind: 'put', key: 'a', value: 'b' } as const
   const transaction: Transaction = { network: NETWORK, sender: NODE.publicKey, nonce: 'n', action }

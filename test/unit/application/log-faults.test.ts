@@ -1,10 +1,10 @@
-import type { Application, ExecutionContext } from '@baton/shared/core/ledger/application'
-import { finish } from '@baton/shared/core/long-work'
-import { BatonError } from '@baton/shared/errors'
-import type { Instant } from '@baton/shared/ids'
-import type { LogFields } from '@baton/shared/ports/log'
+import { BatonError } from '@baton/shared/base/errors'
+import type { Instant } from '@baton/shared/base/ids'
+import type { LogFields } from '@baton/shared/base/log'
+import { finish } from '@baton/shared/base/long-work'
+import type { Application, ExecutionContext } from '@baton/shared/core/chain/application'
 import { describe, expect, test } from 'vitest'
-import { withFaultLog } from '../../../node-runtime/src/application/log-faults.ts'
+import { withFaultLog } from '../../../node-runtime/src/daemon/chain/application/log-faults.ts'
 import { HASH_A } from '../../support/samples/fixed-network.ts'
 
 const CONTEXT = { id: HASH_A, height: 7, index: 0, time: 0, rules: 2 } as ExecutionContext

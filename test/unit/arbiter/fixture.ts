@@ -1,19 +1,20 @@
 /** Arbiter nodes under test: real machines, their disks, and a network that can lose, repeat and reorder messages. */
-import { whatToSign } from '@baton/shared/core/arbiter/acceptor'
-import { brokenInStep } from '@baton/shared/core/arbiter/invariants'
-import { arbiterStep, NO_SEAT, startArbiter } from '@baton/shared/core/arbiter/machine'
+
+import type { Epoch, Instant, Jws, LogIndex, NodeId, Token, UnixMs } from '@baton/shared/base/ids'
+import { whatToSign } from '@baton/shared/core/mastership/arbiter/acceptor'
+import { brokenInStep } from '@baton/shared/core/mastership/arbiter/invariants'
+import { arbiterStep, NO_SEAT, startArbiter } from '@baton/shared/core/mastership/arbiter/machine'
 import type {
   ArbiterContext,
   ArbiterInput,
   ArbiterMessage,
   ArbiterSend,
   ArbiterTimer,
-} from '@baton/shared/core/arbiter/messages'
-import type { Accepted, ArbiterState, GrantAtBallot, Seat } from '@baton/shared/core/arbiter/types'
-import type { Outcome, RegistryEvent, RegistryInput, Report } from '@baton/shared/core/registry/messages'
-import type { FoundedRegistry } from '@baton/shared/core/registry/types'
-import type { Claim, ClaimEvidence, Reshape } from '@baton/shared/crypto/statement-types'
-import type { Epoch, Instant, Jws, LogIndex, NodeId, Token, UnixMs } from '@baton/shared/ids'
+} from '@baton/shared/core/mastership/arbiter/messages'
+import type { Accepted, ArbiterState, GrantAtBallot, Seat } from '@baton/shared/core/mastership/arbiter/types'
+import type { Outcome, RegistryEvent, RegistryInput, Report } from '@baton/shared/core/mastership/registry/messages'
+import type { FoundedRegistry } from '@baton/shared/core/mastership/registry/types'
+import type { Claim, ClaimEvidence, Reshape } from '@baton/shared/formats/statements/types'
 import { expect } from 'vitest'
 import { A, B, C, CLUSTER, NETWORK, POLICY, registeredNode } from '../registry/fixture.ts'
 

@@ -1,6 +1,7 @@
 /** Random histories of arbiter nodes with everything that can happen between them. All nodes must decide the same value for each version. */
-import type { Accepted, Seat } from '@baton/shared/core/arbiter/types'
-import { formatToken, type NodeId } from '@baton/shared/ids'
+
+import { formatToken, type NodeId } from '@baton/shared/base/ids'
+import type { Accepted, Seat } from '@baton/shared/core/mastership/arbiter/types'
 import fc from 'fast-check'
 import { expect } from 'vitest'
 import { D } from '../registry/fixture.ts'

@@ -2,10 +2,11 @@
  * An arbiter node that lies in well-formed messages of every kind. It may corrupt the decisions of its own cluster, but
  * it must not end another process, or leave anything unreadable on another disk.
  */
-import type { ArbiterMessage } from '@baton/shared/core/arbiter/messages'
-import type { Accepted } from '@baton/shared/core/arbiter/types'
-import { LIMITS } from '@baton/shared/limits'
-import { readArbiterMessage, readSeat, writeArbiterMessage, writeSeat } from '@baton/shared/protocol/arbiter/messages'
+
+import { LIMITS } from '@baton/shared/base/limits'
+import type { ArbiterMessage } from '@baton/shared/core/mastership/arbiter/messages'
+import type { Accepted } from '@baton/shared/core/mastership/arbiter/types'
+import { readArbiterMessage, readSeat, writeArbiterMessage, writeSeat } from '@baton/shared/wire/arbiter/messages'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { times } from '../../checks/long.ts'

@@ -1,5 +1,5 @@
-import { NO_SEAT, startArbiter } from '@baton/shared/core/arbiter/machine'
-import type { Instant, NodeId } from '@baton/shared/ids'
+import type { Instant, NodeId } from '@baton/shared/base/ids'
+import { NO_SEAT, startArbiter } from '@baton/shared/core/mastership/arbiter/machine'
 import { describe, expect, test } from 'vitest'
 import { CLUSTER, NETWORK, registeredNode } from '../registry/fixture.ts'
 import { A, ArbiterNodes, B, C, foundedNodes, POLICY } from './fixture.ts'

@@ -1,8 +1,8 @@
 /** A register whose disks were put back to a state before a grant, while others can prove that grant. */
 
-import type { ProvenGrant, Seat } from '@baton/shared/core/arbiter/types'
-import { grantOf } from '@baton/shared/core/registry/view'
-import type { NodeId } from '@baton/shared/ids'
+import type { NodeId } from '@baton/shared/base/ids'
+import type { ProvenGrant, Seat } from '@baton/shared/core/mastership/arbiter/types'
+import { grantOf } from '@baton/shared/core/mastership/registry/view'
 import { describe, expect, test } from 'vitest'
 import { A, ArbiterNodes, B, C, foundedNodes } from './fixture.ts'
 

@@ -1,7 +1,8 @@
 /** What an arbiter node does after a start before it votes. Its disk may be an older copy, and it cannot tell from the disk itself. */
-import { valueToShow } from '@baton/shared/core/arbiter/learner'
-import type { Seat } from '@baton/shared/core/arbiter/types'
-import type { NodeId } from '@baton/shared/ids'
+
+import type { NodeId } from '@baton/shared/base/ids'
+import { valueToShow } from '@baton/shared/core/mastership/arbiter/learner'
+import type { Seat } from '@baton/shared/core/mastership/arbiter/types'
 import { describe, expect, test } from 'vitest'
 import { D } from '../registry/fixture.ts'
 import { A, type ArbiterNodes, B, C, foundedNodes, is, pass } from './fixture.ts'

@@ -1,4 +1,4 @@
-import { readArbiterMessage, writeArbiterMessage } from '@baton/shared/protocol/arbiter/messages'
+import { readArbiterMessage, writeArbiterMessage } from '@baton/shared/wire/arbiter/messages'
 import { expect, test } from 'vitest'
 import { A, type ArbiterNodes, B, C, foundedNodes, is, pass } from './fixture.ts'
 

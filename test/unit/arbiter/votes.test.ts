@@ -1,5 +1,5 @@
-import { arbiterStep, startArbiter } from '@baton/shared/core/arbiter/machine'
-import type { Instant, Jws, NodeId, UnixMs } from '@baton/shared/ids'
+import type { Instant, Jws, NodeId, UnixMs } from '@baton/shared/base/ids'
+import { arbiterStep, startArbiter } from '@baton/shared/core/mastership/arbiter/machine'
 import { describe, expect, test } from 'vitest'
 import { CLUSTER, D, NETWORK, registeredNode } from '../registry/fixture.ts'
 import { A, ArbiterNodes, B, C, foundedNodes, is, type Letter, POLICY, pass } from './fixture.ts'

@@ -1,8 +1,8 @@
 /** Negative controls: the simulator's invariants, which count errors independently, detect an audit that misbehaves. */
 
-import { createAudit, step } from '@baton/shared/core/audit/machine'
-import type { AuditInput, AuditSend, AuditStep } from '@baton/shared/core/audit/types'
-import type { Hash, Height, Instant, Round } from '@baton/shared/ids'
+import type { Hash, Height, Instant, Round } from '@baton/shared/base/ids'
+import { createAudit, step } from '@baton/shared/core/mastership/audit/machine'
+import type { AuditInput, AuditSend, AuditStep } from '@baton/shared/core/mastership/audit/types'
 import { expect, test } from 'vitest'
 import { founders } from '../../support/samples/member-lists.ts'
 import { Audits } from '../../support/world/invariants/audits.ts'

@@ -1,5 +1,5 @@
-import type { Hash, Height, Round } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+import type { Hash, Height, Round } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
 import { expect, test } from 'vitest'
 import { AuditUnderTest, by, SEVEN } from './fixture.ts'
 

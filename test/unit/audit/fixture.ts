@@ -1,8 +1,8 @@
 /** An audit under test. Every step is checked against the invariants. */
 
-import { brokenInvariants } from '@baton/shared/core/audit/invariants'
-import { createAudit, step } from '@baton/shared/core/audit/machine'
-import type { AuditPolicy } from '@baton/shared/core/audit/policy'
+import type { ClusterId, Epoch, Generation, Hash, Height, Instant, NodeId, Round } from '@baton/shared/base/ids'
+import { brokenInvariants } from '@baton/shared/core/mastership/audit/invariants'
+import { createAudit, step } from '@baton/shared/core/mastership/audit/machine'
 import type {
   AuditEvent,
   AuditInput,
@@ -11,8 +11,8 @@ import type {
   HeardEntry,
   Reporter,
   ResultEntry,
-} from '@baton/shared/core/audit/types'
-import type { ClusterId, Epoch, Generation, Hash, Height, Instant, NodeId, Round } from '@baton/shared/ids'
+} from '@baton/shared/core/mastership/audit/types'
+import type { AuditPolicy } from '@baton/shared/formats/genesis/audit-policy'
 import { expect } from 'vitest'
 import { founders } from '../../support/samples/member-lists.ts'
 

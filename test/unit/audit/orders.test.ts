@@ -1,5 +1,5 @@
-import { createAudit } from '@baton/shared/core/audit/machine'
-import { LIMITS } from '@baton/shared/limits'
+import { LIMITS } from '@baton/shared/base/limits'
+import { createAudit } from '@baton/shared/core/mastership/audit/machine'
 import { describe, expect, test } from 'vitest'
 import { founders } from '../../support/samples/member-lists.ts'
 import { AuditUnderTest, by, CLUSTERS, entry, SEVEN } from './fixture.ts'

@@ -1,5 +1,5 @@
-import { foreignSilence } from '@baton/shared/core/audit/silence'
-import type { ClusterId, Instant } from '@baton/shared/ids'
+import type { ClusterId, Instant } from '@baton/shared/base/ids'
+import { foreignSilence } from '@baton/shared/core/mastership/audit/silence'
 import { expect, test } from 'vitest'
 import { AuditUnderTest, by, heard } from './fixture.ts'
 

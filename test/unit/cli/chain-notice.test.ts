@@ -1,7 +1,7 @@
-import { BatonError } from '@baton/shared/errors'
+import { BatonError } from '@baton/shared/base/errors'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import type { NodeStatus } from '../../../node-runtime/src/api/node-service.ts'
-import { watchChain, withChain } from '../../../node-runtime/src/cli/chain/submit/chain-notice.ts'
+import { watchChain, withChain } from '../../../node-runtime/src/ledger-tools/submit/chain-notice.ts'
 
 const WHY = '3 of 4 votes are needed, c2 and c3 do not vote'
 let stands = true

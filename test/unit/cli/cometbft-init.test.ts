@@ -2,15 +2,15 @@
 import { existsSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { BatonError } from '@baton/shared/errors'
+import { BatonError } from '@baton/shared/base/errors'
 import { parse } from 'smol-toml'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { type CometbftInitOptions, cometbftInit } from '../../../node-runtime/src/cli/run/cometbft-init.ts'
 import { configCheck } from '../../../node-runtime/src/cli/run/config-check.ts'
-import { standInKey } from '../../../node-runtime/src/engines/cometbft/key.ts'
-import { explainError } from '../../../node-runtime/src/program/explain-error.ts'
-import { systemdUnit } from '../../../node-runtime/src/program/systemd-unit.ts'
-import { outOfReach } from '../../../node-runtime/src/program/unit-reach.ts'
+import { standInKey } from '../../../node-runtime/src/daemon/engines/cometbft/key.ts'
+import { explainError } from '../../../node-runtime/src/platform/program/explain-error.ts'
+import { systemdUnit } from '../../../node-runtime/src/platform/program/systemd-unit.ts'
+import { outOfReach } from '../../../node-runtime/src/platform/program/unit-reach.ts'
 
 const KEY = standInKey()
 let path: string

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { csvLine } from '../../../node-runtime/src/cli/chain/export/csv.ts'
+import { csvLine } from '../../../node-runtime/src/ledger-tools/export/csv.ts'
 
 /** Splits CSV as RFC 4180 says, with any separator: a spreadsheet takes the one of its country. */
 function cellsOf(text: string, separator: string): string[] {

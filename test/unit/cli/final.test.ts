@@ -1,11 +1,11 @@
 import { PassThrough } from 'node:stream'
-import { generateKeyPair } from '@baton/shared/crypto/keys'
-import type { Notice } from '@baton/shared/crypto/notices'
+import { generateKeyPair } from '@baton/shared/base/crypto/keys'
+import type { Notice } from '@baton/shared/trust/notices'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { mayEnd } from '../../../node-runtime/src/cli/owner/notices/final.ts'
 import { whatEnds } from '../../../node-runtime/src/cli/owner/notices/what-ends.ts'
 import { plainHttpWarning } from '../../../node-runtime/src/cli/plain-http.ts'
-import type { ListedNode, ListedNodes } from '../../../node-runtime/src/identity/identity-client.ts'
+import type { ListedNode, ListedNodes } from '../../../node-runtime/src/setup/identity/identity-client.ts'
 
 const KEY = (await generateKeyPair()).publicKey
 

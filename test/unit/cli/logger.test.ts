@@ -1,4 +1,4 @@
-import type { Log, LogFields } from '@baton/shared/ports/log'
+import type { Log, LogFields } from '@baton/shared/base/log'
 import { expect, test } from 'vitest'
 import { createLogger } from '../../../node-runtime/src/cli/logger.ts'
 

@@ -1,10 +1,10 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { importPrivateJwk } from '@baton/shared/crypto/keys'
-import { parseGenesis } from '@baton/shared/genesis-schema'
+import { importPrivateJwk } from '@baton/shared/base/crypto/keys'
+import { parseGenesis } from '@baton/shared/formats/genesis/schema'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { readKeyFile } from '../../../node-runtime/src/identity/key-file.ts'
+import { readKeyFile } from '../../../node-runtime/src/setup/identity/key-file.ts'
 import { runBaton as runCommand } from './run-baton.ts'
 
 /** The tests start processes, which takes half a second each on a busy machine. */

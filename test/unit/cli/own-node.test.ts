@@ -3,10 +3,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { UnixMs } from '@baton/shared/ids'
+import type { UnixMs } from '@baton/shared/base/ids'
 import { expect, onTestFinished, test } from 'vitest'
-import { ownNodes, whySilent } from '../../../node-runtime/src/cli/inspect/status/own-node.ts'
-import { writeStopReason } from '../../../node-runtime/src/daemon/twins/stop-reason.ts'
+import { writeStopReason } from '../../../node-runtime/src/daemon/membership/twins/stop-reason.ts'
+import { ownNodes, whySilent } from '../../../node-runtime/src/operator/status/own-node.ts'
 import { certificateOf } from '../daemon/membership-fixture.ts'
 
 test('a host says why its own node is silent: a taken port, an expired certificate, or the reason with which it stopped itself', async () => {

@@ -1,4 +1,4 @@
-import { BatonError } from '@baton/shared/errors'
+import { BatonError } from '@baton/shared/base/errors'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { type Operation, perform } from '../../../node-runtime/src/cli/operate/perform.ts'
 import type { AuthorityClient, OperationRequest } from '../../../node-runtime/src/client/authority-client.ts'

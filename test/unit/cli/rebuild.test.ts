@@ -1,8 +1,8 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { openSeatStore } from '../../../node-runtime/src/adapters/seat-store.ts'
-import { openSqliteStore } from '../../../node-runtime/src/adapters/sqlite-store.ts'
+import { openSeatStore } from '../../../node-runtime/src/daemon/store/seat-store.ts'
+import { openSqliteStore } from '../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { madeNetwork, TIMEOUT_MS } from './made-network.ts'
 import { runBaton } from './run-baton.ts'
 

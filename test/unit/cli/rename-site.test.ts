@@ -1,5 +1,5 @@
 import { readFileSync, writeFileSync } from 'node:fs'
-import { peekCertificate } from '@baton/shared/crypto/certificate-chain'
+import { peekCertificate } from '@baton/shared/trust/certificate-chain'
 import { expect, test } from 'vitest'
 import { madeNetwork, TIMEOUT_MS } from './made-network.ts'
 import { runBaton } from './run-baton.ts'

@@ -1,5 +1,5 @@
-import { decodeSigned } from '@baton/shared/codec/transaction'
-import { sha256 } from '@baton/shared/crypto/hash-node'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import { decodeSigned } from '@baton/shared/core/chain/codec/transaction'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { KnownNode, NodeStatus, RulesStatus } from '../../../node-runtime/src/api/node-service.ts'
 import type { ApiServer } from '../../../node-runtime/src/api/server.ts'

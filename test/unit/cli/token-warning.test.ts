@@ -1,4 +1,4 @@
-import type { OperatorToken } from '@baton/shared/crypto/statement-types'
+import type { OperatorToken } from '@baton/shared/formats/statements/types'
 import { expect, test } from 'vitest'
 import { tokenWarning } from '../../../node-runtime/src/cli/token-warning.ts'
 

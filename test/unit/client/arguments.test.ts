@@ -1,6 +1,7 @@
 /** The library refuses wrong arguments before it signs or sends anything. */
-import { decodeSigned } from '@baton/shared/codec/transaction'
-import { sha256 } from '@baton/shared/crypto/hash-node'
+
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import { decodeSigned } from '@baton/shared/core/chain/codec/transaction'
 import fc from 'fast-check'
 import { afterAll, describe, expect, test } from 'vitest'
 import { readActions } from '../../../node-runtime/src/client/action.ts'

@@ -1,4 +1,4 @@
-import { BatonError } from '@baton/shared/errors'
+import { BatonError } from '@baton/shared/base/errors'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { BatonClient, type BatonClientOptions } from '../../../node-runtime/src/client/baton-client.ts'
 import { CallTime } from '../../../node-runtime/src/client/call-time.ts'

@@ -1,7 +1,8 @@
 /** `did:baton` on a chain with real proofs, read by `did-resolver`, `jose` and `did-jwt`, and through a node that lies. */
-import type { OwnedAction } from '@baton/shared/core/ledger/owned/types'
-import { generateKeyPair, type KeyPair } from '@baton/shared/crypto/keys'
-import { BatonError } from '@baton/shared/errors'
+
+import { generateKeyPair, type KeyPair } from '@baton/shared/base/crypto/keys'
+import { BatonError } from '@baton/shared/base/errors'
+import type { OwnedAction } from '@baton/shared/core/chain/transactions/actions'
 import { verifyJWT } from 'did-jwt'
 import { Resolver } from 'did-resolver'
 import { CompactSign, decodeJwt, decodeProtectedHeader, jwtVerify } from 'jose'

@@ -1,9 +1,10 @@
 /** Signing for a network whose rules the client learns from a node. */
-import { decodeSigned } from '@baton/shared/codec/transaction'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import { BatonError } from '@baton/shared/errors'
-import { genesisHash } from '@baton/shared/genesis-schema'
-import type { Hash } from '@baton/shared/ids'
+
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import { BatonError } from '@baton/shared/base/errors'
+import type { Hash } from '@baton/shared/base/ids'
+import { decodeSigned } from '@baton/shared/core/chain/codec/transaction'
+import { genesisHash } from '@baton/shared/formats/genesis/schema'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import type { NodeStatus } from '../../../node-runtime/src/api/node-service.ts'
 import type { ApiServer } from '../../../node-runtime/src/api/server.ts'

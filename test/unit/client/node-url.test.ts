@@ -1,10 +1,10 @@
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
-import { nodeUrls } from '../../../node-runtime/src/cli/node-urls.ts'
 import { BatonClient } from '../../../node-runtime/src/client/baton-client.ts'
 import { normalizeUrl } from '../../../node-runtime/src/client/node-url.ts'
-import { authorityUrlOf } from '../../../node-runtime/src/http/authority-url.ts'
+import { nodeUrls } from '../../../node-runtime/src/client/node-urls.ts'
+import { authorityUrlOf } from '../../../node-runtime/src/platform/http/authority-url.ts'
 
 test.each([
   ['127.0.0.1:7101', 'http://127.0.0.1:7101'],

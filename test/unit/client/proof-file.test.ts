@@ -1,7 +1,7 @@
 /** A saved proof, verified without a node. */
-import { toUtf8 } from '@baton/shared/crypto/bytes'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import { genesisHash } from '@baton/shared/genesis-schema'
+import { toUtf8 } from '@baton/shared/base/crypto/bytes'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import { genesisHash } from '@baton/shared/formats/genesis/schema'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { type Subject, verifyProofFile } from '../../../node-runtime/src/client/index.ts'

@@ -1,12 +1,13 @@
 /** What the proven calls return, and the lies that need more than one changed field. */
-import type { Application } from '@baton/shared/core/ledger/application'
+
+import { fromUtf8, toUtf8 } from '@baton/shared/base/crypto/bytes'
+import { BatonError } from '@baton/shared/base/errors'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { Application } from '@baton/shared/core/chain/application'
 import { RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-and-transfers'
-import { fromUtf8, toUtf8 } from '@baton/shared/crypto/bytes'
-import { BatonError } from '@baton/shared/errors'
-import { LIMITS } from '@baton/shared/limits'
 import { afterAll, afterEach, describe, expect, onTestFinished, test } from 'vitest'
-import type { ApplicationModule } from '../../../node-runtime/src/application/module.ts'
 import { verifyAnswer } from '../../../node-runtime/src/client/index.ts'
+import type { ApplicationModule } from '../../../node-runtime/src/setup/application-module.ts'
 import { BUYER, HEIR, type Json, MINTER, provingNode, SELLER, sellInvoice } from './proving-node.ts'
 
 const node = await provingNode()

@@ -1,4 +1,4 @@
-import { TIMING_PRESETS } from '@baton/shared/genesis'
+import { TIMING_PRESETS } from '@baton/shared/formats/genesis/genesis'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { SilenceWatch } from '../../../node-runtime/src/client/silence-watch.ts'
 

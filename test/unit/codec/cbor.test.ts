@@ -1,5 +1,5 @@
-import { decodeCanonical, encodeCanonical } from '@baton/shared/codec/cbor'
-import { fromHex, toHex } from '@baton/shared/crypto/bytes'
+import { decodeCanonical, encodeCanonical } from '@baton/shared/base/codec/cbor'
+import { fromHex, toHex } from '@baton/shared/base/crypto/bytes'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { seedOr } from '../../checks/seed.ts'

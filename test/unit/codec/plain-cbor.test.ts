@@ -1,7 +1,7 @@
 /** Nodes of earlier versions use `cborg` alone. If the fast path differed from it in one byte or one refusal, the chain would fork. */
-import { decodeAny, decodeCanonical, encodeAny, encodeCanonical } from '@baton/shared/codec/cbor'
-import { decodePlain, encodePlain } from '@baton/shared/codec/plain-cbor'
-import { fromHex, toHex } from '@baton/shared/crypto/bytes'
+import { decodeAny, decodeCanonical, encodeAny, encodeCanonical } from '@baton/shared/base/codec/cbor'
+import { decodePlain, encodePlain } from '@baton/shared/base/codec/plain-cbor'
+import { fromHex, toHex } from '@baton/shared/base/crypto/bytes'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { times } from '../../checks/long.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { readSecrets } from '../../../node-runtime/src/config/api-secrets.ts'
+import { readSecrets } from '../../../node-runtime/src/setup/config/api-secrets.ts'
 import { makeAuthority } from '../../support/connections/x509.ts'
 
 const authority = await makeAuthority('ours')

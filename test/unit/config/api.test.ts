@@ -1,7 +1,7 @@
 import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { configText } from '../../../node-runtime/src/network/config-text.ts'
+import { configText } from '../../../node-runtime/src/operator/network/config-text.ts'
 import { makeAuthority } from '../../support/connections/x509.ts'
 import { folder, GOOD, problemsIn } from './fixture.ts'
 

@@ -2,9 +2,9 @@ import { generateKeyPairSync } from 'node:crypto'
 import { mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { POLICY_DEFAULTS } from '@baton/shared/genesis'
-import { parseConfig } from '../../../node-runtime/src/config/load.ts'
-import type { LocatedProblem } from '../../../node-runtime/src/config/problems.ts'
+import { POLICY_DEFAULTS } from '@baton/shared/formats/genesis/genesis'
+import { parseConfig } from '../../../node-runtime/src/setup/config/load.ts'
+import type { LocatedProblem } from '../../../node-runtime/src/setup/config/problems.ts'
 
 /** Arbitrary public keys: valid points, all different. */
 const key = () => generateKeyPairSync('ed25519').publicKey.export({ format: 'jwk' }).x

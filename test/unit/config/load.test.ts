@@ -2,7 +2,7 @@ import { execSync } from 'node:child_process'
 import { chmodSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { loadConfig, parseConfig } from '../../../node-runtime/src/config/load.ts'
+import { loadConfig, parseConfig } from '../../../node-runtime/src/setup/config/load.ts'
 import { folder, GENESIS, GOOD, problemsIn } from './fixture.ts'
 
 let path: string

@@ -1,8 +1,8 @@
 import { statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { makeFolder } from '../../../node-runtime/src/config/make-folder.ts'
-import { writeNewFile, writeNewFolder } from '../../../node-runtime/src/config/write-files.ts'
+import { makeFolder } from '../../../node-runtime/src/platform/files/make-folder.ts'
+import { writeNewFile, writeNewFolder } from '../../../node-runtime/src/platform/files/write-files.ts'
 import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
 
 test('makes a folder with its parents, and says whether it was missing', () => {

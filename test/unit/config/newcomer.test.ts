@@ -1,7 +1,7 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { parseConfig } from '../../../node-runtime/src/config/load.ts'
+import { parseConfig } from '../../../node-runtime/src/setup/config/load.ts'
 import { C4, C5, ejection, FIFTH, FOUR, signedBy } from '../../support/samples/four-members.ts'
 import { ProvenChanges } from '../../support/samples/proven-changes.ts'
 import { folder, GOOD, problemsIn } from './fixture.ts'

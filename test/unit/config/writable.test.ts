@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { placeOf, whyNotWritable } from '../../../node-runtime/src/config/writable.ts'
+import { placeOf, whyNotWritable } from '../../../node-runtime/src/platform/files/writable.ts'
 import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
 
 /** Not even root can write there. */

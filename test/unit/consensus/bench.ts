@@ -1,18 +1,19 @@
 /** One real machine at height 4. c1 proposes in round 0, c2 in round 1 and so on. Every step is checked against the invariants. */
 
-import { checkConsensus } from '@baton/shared/core/consensus/invariants'
-import { type ConsensusOutput, consensusStep, IDLE } from '@baton/shared/core/consensus/machine'
-import type { Proposal, Vote, VoteType } from '@baton/shared/core/consensus/messages'
-import { type ActContent, type PolkaContent, resumeFrom } from '@baton/shared/core/consensus/resume'
+import type { ClusterId, Epoch, Generation, Hash, Height, Instant, Round } from '@baton/shared/base/ids'
+import { checkConsensus } from '@baton/shared/core/chain/consensus/invariants'
+import { type ConsensusOutput, consensusStep, IDLE } from '@baton/shared/core/chain/consensus/machine'
+import { type ActContent, resumeFrom } from '@baton/shared/core/chain/consensus/resume'
 import type {
   ConsensusEvent,
   ConsensusInput,
   ConsensusRequest,
   ConsensusState,
   RunningState,
-} from '@baton/shared/core/consensus/types'
-import type { TokenEntry } from '@baton/shared/core/ledger/types'
-import type { ClusterId, Epoch, Generation, Hash, Height, Instant, Round } from '@baton/shared/ids'
+} from '@baton/shared/core/chain/consensus/types'
+import type { TokenEntry } from '@baton/shared/core/chain/types'
+import type { PolkaContent } from '@baton/shared/formats/log/entry-content'
+import type { Proposal, Vote, VoteType } from '@baton/shared/formats/votes/messages'
 
 export const HEIGHT = 4 as Height
 export const CLUSTERS = clusterNames(4)

@@ -1,4 +1,4 @@
-import { commitVotes, votesBelow } from '@baton/shared/core/consensus/certificate'
+import { commitVotes, votesBelow } from '@baton/shared/core/chain/consensus/certificate'
 import { expect, test } from 'vitest'
 import { A, B, Bench, C1, C2, C3, C4, clusterNames, epoch, tokenTable } from './bench.ts'
 

@@ -1,4 +1,4 @@
-import type { ClusterId, Hash } from '@baton/shared/ids'
+import type { ClusterId, Hash } from '@baton/shared/base/ids'
 import { expect, test } from 'vitest'
 import { A, B, Bench, C1, C2, C3, C4, proposal, vote } from './bench.ts'
 

@@ -1,8 +1,8 @@
-import { consensusStep, IDLE } from '@baton/shared/core/consensus/machine'
-import { proposer } from '@baton/shared/core/consensus/proposer'
-import { TRANSITIONS } from '@baton/shared/core/consensus/transitions'
-import type { ConsensusInput, StateName } from '@baton/shared/core/consensus/types'
-import type { Height, Instant } from '@baton/shared/ids'
+import type { Height, Instant } from '@baton/shared/base/ids'
+import { consensusStep, IDLE } from '@baton/shared/core/chain/consensus/machine'
+import { proposer } from '@baton/shared/core/chain/consensus/proposer'
+import { TRANSITIONS } from '@baton/shared/core/chain/consensus/transitions'
+import type { ConsensusInput, StateName } from '@baton/shared/core/chain/consensus/types'
 import { expect, test } from 'vitest'
 import { A, Bench, C1, C2, C3, C4, CLUSTERS, epoch, HEIGHT, proposal, round, vote } from './bench.ts'
 

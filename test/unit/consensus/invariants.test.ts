@@ -1,5 +1,5 @@
-import { checkConsensus, stateViolations } from '@baton/shared/core/consensus/invariants'
-import type { ConsensusRequest, ConsensusState, RunningState } from '@baton/shared/core/consensus/types'
+import { checkConsensus, stateViolations } from '@baton/shared/core/chain/consensus/invariants'
+import type { ConsensusRequest, ConsensusState, RunningState } from '@baton/shared/core/chain/consensus/types'
 import { expect, test } from 'vitest'
 import { A, B, Bench, C1, C2, C3, C4, HEIGHT, round } from './bench.ts'
 

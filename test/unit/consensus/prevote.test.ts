@@ -1,4 +1,4 @@
-import { LIMITS } from '@baton/shared/limits'
+import { LIMITS } from '@baton/shared/base/limits'
 import { expect, test } from 'vitest'
 import { A, B, Bench, C1, C2, C3, C4, ownVote } from './bench.ts'
 

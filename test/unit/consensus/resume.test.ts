@@ -1,4 +1,4 @@
-import { resumeFrom } from '@baton/shared/core/consensus/resume'
+import { resumeFrom } from '@baton/shared/core/chain/consensus/resume'
 import { expect, test } from 'vitest'
 import { A, B, Bench, C1, C2, C3, C4, CLUSTERS, HEIGHT, ownProposal, ownVote, polka } from './bench.ts'
 

@@ -1,5 +1,5 @@
-import { proposer } from '@baton/shared/core/consensus/proposer'
-import { LIMITS } from '@baton/shared/limits'
+import { LIMITS } from '@baton/shared/base/limits'
+import { proposer } from '@baton/shared/core/chain/consensus/proposer'
 import { expect, test } from 'vitest'
 import { A, B, Bench, C1, C2, C3, C4, CLUSTERS, HEIGHT, round } from './bench.ts'
 

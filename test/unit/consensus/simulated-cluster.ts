@@ -1,12 +1,19 @@
 /** One honest cluster: real machines, one master after another, and a log in which acts are held before they are released. */
-import { checkConsensus } from '@baton/shared/core/consensus/invariants'
-import { consensusStep, IDLE } from '@baton/shared/core/consensus/machine'
-import type { Proposal, Vote } from '@baton/shared/core/consensus/messages'
-import { allProposals } from '@baton/shared/core/consensus/proposal-book'
-import { type ActContent, type PolkaContent, resumeFrom } from '@baton/shared/core/consensus/resume'
-import type { ConsensusInput, ConsensusRequest, ConsensusState, InputOf } from '@baton/shared/core/consensus/types'
-import { allVotes, prevotesFor } from '@baton/shared/core/consensus/vote-keeper'
-import type { ClusterId, Hash, Instant, Round } from '@baton/shared/ids'
+
+import type { ClusterId, Hash, Instant, Round } from '@baton/shared/base/ids'
+import { checkConsensus } from '@baton/shared/core/chain/consensus/invariants'
+import { consensusStep, IDLE } from '@baton/shared/core/chain/consensus/machine'
+import { allProposals } from '@baton/shared/core/chain/consensus/proposal-book'
+import { type ActContent, resumeFrom } from '@baton/shared/core/chain/consensus/resume'
+import type {
+  ConsensusInput,
+  ConsensusRequest,
+  ConsensusState,
+  InputOf,
+} from '@baton/shared/core/chain/consensus/types'
+import { allVotes, prevotesFor } from '@baton/shared/core/chain/consensus/vote-keeper'
+import type { PolkaContent } from '@baton/shared/formats/log/entry-content'
+import type { Proposal, Vote } from '@baton/shared/formats/votes/messages'
 import { epoch, HEIGHT } from './bench.ts'
 
 export type Message = InputOf<'proposal'> | InputOf<'vote'>

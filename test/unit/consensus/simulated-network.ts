@@ -1,7 +1,8 @@
 /** Several honest and some Byzantine clusters, with a network that delays, duplicates, reorders and loses messages until it is repaired. */
-import type { VoteType } from '@baton/shared/core/consensus/messages'
-import { proposer } from '@baton/shared/core/consensus/proposer'
-import type { ClusterId, Hash } from '@baton/shared/ids'
+
+import type { ClusterId, Hash } from '@baton/shared/base/ids'
+import { proposer } from '@baton/shared/core/chain/consensus/proposer'
+import type { VoteType } from '@baton/shared/formats/votes/messages'
 import { clusterNames, epoch, HEIGHT, round } from './bench.ts'
 import type { Random } from './random.ts'
 import { isGood, type Message, SimulatedCluster } from './simulated-cluster.ts'

@@ -3,7 +3,7 @@ import { explainLoss } from '@baton/shared/insight/loss'
 import { problemsOf } from '@baton/shared/insight/problems'
 import { switchesIn } from '@baton/shared/insight/switches'
 import { describe, expect, test } from 'vitest'
-import { mergeOverviews } from '../../../node-runtime/src/console/local/merge.ts'
+import { mergeOverviews } from '../../../node-runtime/src/operator/console/local/merge.ts'
 import { overviewOf, POLICY } from './overviews.ts'
 
 const PAUSED = { pause: { by: 'ann', why: 'firewall', until: 9 } }

@@ -1,5 +1,5 @@
 /** Overviews of four healthy clusters: master and an ordinary node at one site, the standby at the other. c1 and c2 are led from x. */
-import { POLICY_DEFAULTS, TIMING_PRESETS } from '@baton/shared/genesis'
+import { POLICY_DEFAULTS, TIMING_PRESETS } from '@baton/shared/formats/genesis/genesis'
 import { type ClusterFacts, type NodeFacts, type Overview, unknownCluster } from '@baton/shared/insight/overview'
 
 export const POLICY = {

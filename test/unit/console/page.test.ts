@@ -1,14 +1,14 @@
 /** What can be tested of the page without a browser. */
 import { gzipSync } from 'node:zlib'
-import { CHAIN_START, chainEvent } from '@baton/shared/core/registry/event-chain'
-import { toBase64Url } from '@baton/shared/crypto/bytes'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { UnixMs } from '@baton/shared/ids'
+import { toBase64Url } from '@baton/shared/base/crypto/bytes'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { UnixMs } from '@baton/shared/base/ids'
+import { CHAIN_START, chainEvent } from '@baton/shared/core/mastership/registry/event-chain'
 import { expect, test } from 'vitest'
 import { consoleFiles } from '../../../node-runtime/src/api/console-files.ts'
-import { verifyEd25519 } from '../../../node-runtime/src/console/page/proof/signatures.ts'
-import { checkChain } from '../../../node-runtime/src/console/page/state/event-chain.ts'
-import { pollAfterMs } from '../../../node-runtime/src/console/page/state/pace.ts'
+import { verifyEd25519 } from '../../../node-runtime/src/operator/console/page/proof/signatures.ts'
+import { checkChain } from '../../../node-runtime/src/operator/console/page/state/event-chain.ts'
+import { pollAfterMs } from '../../../node-runtime/src/operator/console/page/state/pace.ts'
 import { bytesOf, SIGNATURE_VECTORS } from '../../support/samples/ed25519-cases.ts'
 
 test('the first load has at most 60 kB with gzip in each language, the proof check 45 kB more, and each page on demand 5 kB', async () => {

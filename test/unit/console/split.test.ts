@@ -6,7 +6,7 @@ import { problemsOf } from '@baton/shared/insight/problems'
 import { splitOf } from '@baton/shared/insight/split'
 import { switchesIn } from '@baton/shared/insight/switches'
 import { describe, expect, test } from 'vitest'
-import { mergeOverviews } from '../../../node-runtime/src/console/local/merge.ts'
+import { mergeOverviews } from '../../../node-runtime/src/operator/console/local/merge.ts'
 import { overviewOf, POLICY } from './overviews.ts'
 
 const CLUSTERS = ['c1', 'c2', 'c3', 'c4']

@@ -3,7 +3,7 @@ import { createServer, type IncomingHttpHeaders, request, type Server, type Serv
 import { type AddressInfo, connect, type Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest'
-import { openEntrance } from '../../../node-runtime/src/control-plane/entrance.ts'
+import { openEntrance } from '../../../node-runtime/src/operator/control-plane/entrance.ts'
 
 /** Stands for workerd: answers with the path and the headers that reach it, and accepts every upgrade. */
 let inner: Server

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { endLeftOver, noteWorkerd } from '../../../node-runtime/src/control-plane/left-over.ts'
+import { endLeftOver, noteWorkerd } from '../../../node-runtime/src/operator/control-plane/left-over.ts'
 
 let folder: string
 let child: ChildProcess

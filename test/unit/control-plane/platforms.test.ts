@@ -6,9 +6,9 @@ import { Ajv } from 'ajv'
 import { parse } from 'smol-toml'
 import { expect, test } from 'vitest'
 import manifest from '../../../node-runtime/package.json' with { type: 'json' }
-import { hostFindings } from '../../../node-runtime/src/control-plane/check-deployed.ts'
-import { GLIBC_MIN, whyNoWorkerd } from '../../../node-runtime/src/control-plane/host-libc.ts'
-import { logsInvocations, wranglerConfig } from '../../../node-runtime/src/control-plane/wrangler-config.ts'
+import { hostFindings } from '../../../node-runtime/src/operator/control-plane/check-deployed.ts'
+import { GLIBC_MIN, whyNoWorkerd } from '../../../node-runtime/src/operator/control-plane/host-libc.ts'
+import { logsInvocations, wranglerConfig } from '../../../node-runtime/src/operator/control-plane/wrangler-config.ts'
 import { page } from '../../tidy/markdown.ts'
 import { ROOT } from '../../tidy/source-files.ts'
 

@@ -1,4 +1,12 @@
-import { fromBase64Url, fromHex, fromUtf8, sameBytes, toBase64Url, toHex, toUtf8 } from '@baton/shared/crypto/bytes'
+import {
+  fromBase64Url,
+  fromHex,
+  fromUtf8,
+  sameBytes,
+  toBase64Url,
+  toHex,
+  toUtf8,
+} from '@baton/shared/base/crypto/bytes'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { seedOr } from '../../checks/seed.ts'

@@ -1,9 +1,9 @@
-import { certificateExpired, verifyCertificate } from '@baton/shared/crypto/certificate-chain'
-import { verifyCredential, verifyGrant } from '@baton/shared/crypto/credential'
-import type { KeyPair } from '@baton/shared/crypto/keys'
-import type { Grant, NodeCertificate } from '@baton/shared/crypto/statement-types'
-import { signStatement } from '@baton/shared/crypto/statements'
-import type { ClusterId, NetworkId, UnixMs } from '@baton/shared/ids'
+import type { KeyPair } from '@baton/shared/base/crypto/keys'
+import type { ClusterId, NetworkId, UnixMs } from '@baton/shared/base/ids'
+import type { Grant, NodeCertificate } from '@baton/shared/formats/statements/types'
+import { certificateExpired, verifyCertificate } from '@baton/shared/trust/certificate-chain'
+import { verifyCredential, verifyGrant } from '@baton/shared/trust/credential'
+import { signStatement } from '@baton/shared/trust/statements'
 import { expect, test } from 'vitest'
 import {
   AUTHORITY,

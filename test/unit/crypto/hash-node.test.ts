@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { sha256 } from '@baton/shared/crypto/hash-node'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { seedOr } from '../../checks/seed.ts'

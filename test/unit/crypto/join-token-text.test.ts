@@ -1,6 +1,6 @@
-import { toBase64Url, toUtf8 } from '@baton/shared/crypto/bytes'
-import { readJoinToken, writeJoinToken } from '@baton/shared/crypto/join-token-text'
-import { signStatement } from '@baton/shared/crypto/statements'
+import { toBase64Url, toUtf8 } from '@baton/shared/base/crypto/bytes'
+import { readJoinToken, writeJoinToken } from '@baton/shared/trust/join-token-text'
+import { signStatement } from '@baton/shared/trust/statements'
 import { expect, test } from 'vitest'
 import { DELEGATE, HASH_A, OWNER_C1, PAYLOADS } from '../../support/samples/fixed-network.ts'
 

@@ -1,5 +1,5 @@
 import { createPrivateKey } from 'node:crypto'
-import { signEd25519, verifyEd25519 } from '@baton/shared/crypto/ed25519'
+import { signEd25519, verifyEd25519 } from '@baton/shared/base/crypto/ed25519'
 import {
   exportPrivateJwk,
   exportPrivatePem,
@@ -7,7 +7,7 @@ import {
   importPrivateJwk,
   importPrivatePem,
   keyPairFromSeed,
-} from '@baton/shared/crypto/keys'
+} from '@baton/shared/base/crypto/keys'
 import { expect, test } from 'vitest'
 import { NODE, OUTSIDER } from '../../support/samples/fixed-network.ts'
 

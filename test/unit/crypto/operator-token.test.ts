@@ -1,7 +1,7 @@
-import { roleSuffices, verifyOperatorToken } from '@baton/shared/crypto/operator-token'
-import { OPERATOR_ROLES, type OperatorToken } from '@baton/shared/crypto/statement-types'
-import { signStatement } from '@baton/shared/crypto/statements'
-import type { ClusterId, UnixMs } from '@baton/shared/ids'
+import type { ClusterId, UnixMs } from '@baton/shared/base/ids'
+import { OPERATOR_ROLES, type OperatorToken } from '@baton/shared/formats/statements/types'
+import { roleSuffices, verifyOperatorToken } from '@baton/shared/trust/operator-token'
+import { signStatement } from '@baton/shared/trust/statements'
 import { describe, expect, test } from 'vitest'
 import {
   AUTHORITY,

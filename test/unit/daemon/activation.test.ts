@@ -1,7 +1,7 @@
-import type { MemberList } from '@baton/shared/core/members/member-list'
 import type { NodeState } from '@baton/shared/core/node/state'
+import type { MemberList } from '@baton/shared/formats/members/member-list'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { Activation, type ActivationPorts } from '../../../node-runtime/src/daemon/transactions/activation.ts'
+import { Activation, type ActivationPorts } from '../../../node-runtime/src/daemon/chain/transactions/activation.ts'
 import { ADMIT, after, NEWCOMER, PROMOTE } from '../members/lists.ts'
 
 test('[MB5] a node looks at its activation only while its cluster is promoted and has no vote', () => {

@@ -1,5 +1,5 @@
-import type { ClusterId, NodeId } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+import type { ClusterId, NodeId } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
 import { expect, test } from 'vitest'
 import { AddressBook } from '../../../node-runtime/src/daemon/membership/address-book.ts'
 

@@ -1,11 +1,11 @@
+import type { Instant, UnixMs } from '@baton/shared/base/ids'
+import type { Log } from '@baton/shared/base/log'
 import type { NodeEvent } from '@baton/shared/core/node/io'
-import type { Instant, UnixMs } from '@baton/shared/ids'
-import type { Log } from '@baton/shared/ports/log'
-import type { AlertMessage } from '@baton/shared/protocol/alert'
+import type { AlertMessage } from '@baton/shared/formats/alert'
 import { describe, expect, test } from 'vitest'
-import { createMetrics } from '../../../node-runtime/src/adapters/metrics.ts'
 import { Alerts } from '../../../node-runtime/src/daemon/status/alerts.ts'
 import { healthOf, type Reason } from '../../../node-runtime/src/daemon/status/health.ts'
+import { createMetrics } from '../../../node-runtime/src/platform/metrics/metrics.ts'
 import { settledWorld } from '../../support/world/settled.ts'
 
 const QUARANTINED: Reason = { code: 'quarantined', why: 'barred from election by order o-1' }

@@ -1,15 +1,15 @@
+import type { Epoch, Generation, Jws, NodeId, Token, Version } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import { failure, success } from '@baton/shared/base/result'
 import type { NodeInput } from '@baton/shared/core/node/io'
-import type { Mastership, Reshape } from '@baton/shared/crypto/statement-types'
-import { signStatement } from '@baton/shared/crypto/statements'
-import type { Epoch, Generation, Jws, NodeId, Token, Version } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
-import type { ControlLink, ControlNotice, ControlReply, ControlRequest } from '@baton/shared/ports/control-link'
-import { failure, success } from '@baton/shared/result'
+import type { Mastership, Reshape } from '@baton/shared/formats/statements/types'
+import { signStatement } from '@baton/shared/trust/statements'
+import type { ControlLink, ControlNotice, ControlReply, ControlRequest } from '@baton/shared/wire/control-link'
 import { expect, test } from 'vitest'
 import {
   AuthorityBridge,
   type AuthorityBridgePorts,
-} from '../../../node-runtime/src/daemon/authority/authority-bridge.ts'
+} from '../../../node-runtime/src/daemon/mastership/authority/authority-bridge.ts'
 import {
   AUTHORITY,
   C1,

@@ -2,25 +2,25 @@
  * Randomly corrupted frames from a thief of the authority's key, sent through the real bridge to the real machine of a
  * node. Nothing may throw, unreadable frames must be refused with a code, and the node must keep working.
  */
+
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import { isErrorCode } from '@baton/shared/base/errors'
+import type { Credential, Jws } from '@baton/shared/base/ids'
+import { failure, success } from '@baton/shared/base/result'
 import type { NodeInput } from '@baton/shared/core/node/io'
 import { nodeStep } from '@baton/shared/core/node/machine'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { Credential } from '@baton/shared/crypto/statement-types'
-import { isErrorCode } from '@baton/shared/errors'
-import type { Jws } from '@baton/shared/ids'
-import type { ControlLink, ControlReply } from '@baton/shared/ports/control-link'
-import { CONTROL_PROTOCOL, type FromAuthority } from '@baton/shared/protocol/control'
-import { fromAuthoritySchema, parseFromAuthority } from '@baton/shared/protocol/control-schemas'
-import type { RegistryView } from '@baton/shared/protocol/registry-view'
-import { failure, success } from '@baton/shared/result'
+import type { RegistryView } from '@baton/shared/formats/registry-view'
+import { CONTROL_PROTOCOL, type FromAuthority } from '@baton/shared/wire/control'
+import type { ControlLink, ControlReply } from '@baton/shared/wire/control-link'
+import { fromAuthoritySchema, parseFromAuthority } from '@baton/shared/wire/control-schemas'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { refusal } from '../../../node-runtime/src/adapters/control-link/http-answer.ts'
+import type { Credentials } from '../../../node-runtime/src/daemon/chain/verification/credentials.ts'
 import {
   AuthorityBridge,
   type AuthorityBridgePorts,
-} from '../../../node-runtime/src/daemon/authority/authority-bridge.ts'
-import type { Credentials } from '../../../node-runtime/src/daemon/verification/credentials.ts'
+} from '../../../node-runtime/src/daemon/mastership/authority/authority-bridge.ts'
+import { refusal } from '../../../node-runtime/src/daemon/mastership/control-link/http-answer.ts'
 import { times } from '../../checks/long.ts'
 import { seedOr } from '../../checks/seed.ts'
 import { NODE, OPAQUE_JWS, PAYLOADS } from '../../support/samples/fixed-network.ts'

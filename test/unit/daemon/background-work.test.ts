@@ -1,12 +1,12 @@
 import { truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import type { Instant } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
 import type { NodeState } from '@baton/shared/core/node/state'
-import type { Instant } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
 import { expect, test } from 'vitest'
-import { JOURNAL_BYTES_MAX } from '../../../node-runtime/src/adapters/sqlite/checkpoints.ts'
 import { BackgroundWork } from '../../../node-runtime/src/daemon/status/background-work.ts'
 import { catchUpObstacle, checkpointObstacle } from '../../../node-runtime/src/daemon/status/obstacles.ts'
+import { JOURNAL_BYTES_MAX } from '../../../node-runtime/src/daemon/store/checkpoints.ts'
 import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
 
 test('[HI1] work is stuck when it has failed for a while without going on, whatever the reasons, and no longer once it goes on', () => {

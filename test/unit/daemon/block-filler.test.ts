@@ -1,9 +1,9 @@
-import type { SignedTransaction } from '@baton/shared/core/ledger/types'
-import type { Hash, Height, Ms, Round } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+import type { Hash, Height, Ms, Round } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { SignedTransaction } from '@baton/shared/core/chain/types'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { BlockFiller } from '../../../node-runtime/src/daemon/transactions/block-filler.ts'
-import { Mempool } from '../../../node-runtime/src/daemon/transactions/mempool.ts'
+import { BlockFiller } from '../../../node-runtime/src/daemon/chain/transactions/block-filler.ts'
+import { Mempool } from '../../../node-runtime/src/daemon/chain/transactions/mempool.ts'
 
 const PROPOSE_MS = 300 as Ms
 const FIRST = 0 as Round

@@ -1,4 +1,4 @@
-import type { Instant, UnixMs } from '@baton/shared/ids'
+import type { Instant, UnixMs } from '@baton/shared/base/ids'
 import { expect, test } from 'vitest'
 import { ChainWatch } from '../../../node-runtime/src/daemon/status/chain-watch.ts'
 import type { Host } from '../../support/world/host.ts'

@@ -1,14 +1,15 @@
 /** A claimant and its carriers, connected by the real codec. */
-import type { Answer, NodeCertificate } from '@baton/shared/crypto/statement-types'
-import { signStatement } from '@baton/shared/crypto/statements'
-import type { ClusterId, Instant, Jws, NodeId } from '@baton/shared/ids'
-import type { CarriedReply, ControlReply, SignedRequest } from '@baton/shared/ports/control-link'
-import type { LinkedPeer } from '@baton/shared/ports/peer-links'
-import type { PeerMessage } from '@baton/shared/protocol/peer'
-import { decodePeer, encodePeer } from '@baton/shared/protocol/peer-codec'
+
+import type { ClusterId, Instant, Jws, NodeId } from '@baton/shared/base/ids'
+import type { PeerMessage } from '@baton/shared/formats/peer-messages'
+import type { Answer, NodeCertificate } from '@baton/shared/formats/statements/types'
+import { signStatement } from '@baton/shared/trust/statements'
+import type { CarriedReply, ControlReply, SignedRequest } from '@baton/shared/wire/control-link'
+import { decodePeer, encodePeer } from '@baton/shared/wire/peer-codec'
+import type { LinkedPeer } from '@baton/shared/wire/peer-links'
 import { expect, test } from 'vitest'
-import { CARRIED_PER_SECOND, Carrier } from '../../../node-runtime/src/daemon/authority/carrier.ts'
-import { ClaimRelay } from '../../../node-runtime/src/daemon/authority/claim-relay.ts'
+import { CARRIED_PER_SECOND, Carrier } from '../../../node-runtime/src/daemon/mastership/authority/carrier.ts'
+import { ClaimRelay } from '../../../node-runtime/src/daemon/mastership/authority/claim-relay.ts'
 import {
   AUTHORITY,
   C1,

@@ -1,4 +1,4 @@
-import type { Instant, UnixMs } from '@baton/shared/ids'
+import type { Instant, UnixMs } from '@baton/shared/base/ids'
 import { expect, test } from 'vitest'
 import { ClockWatch } from '../../../node-runtime/src/daemon/host/clock-watch.ts'
 

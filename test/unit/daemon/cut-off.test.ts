@@ -1,5 +1,5 @@
-import type { Instant, NodeId, UnixMs } from '@baton/shared/ids'
-import type { Split } from '@baton/shared/protocol/split'
+import type { Instant, NodeId, UnixMs } from '@baton/shared/base/ids'
+import type { Split } from '@baton/shared/wire/split'
 import { expect, test } from 'vitest'
 import { isCutOff } from '../../../node-runtime/src/daemon/status/cut-off.ts'
 import { reasonsOf } from '../../../node-runtime/src/daemon/status/health.ts'

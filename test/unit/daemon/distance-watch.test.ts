@@ -1,6 +1,6 @@
-import { TIMING_PRESETS, type TimingPreset } from '@baton/shared/genesis'
-import type { Instant } from '@baton/shared/ids'
-import type { LinkedPeer } from '@baton/shared/ports/peer-links'
+import type { Instant } from '@baton/shared/base/ids'
+import { TIMING_PRESETS, type TimingPreset } from '@baton/shared/formats/genesis/genesis'
+import type { LinkedPeer } from '@baton/shared/wire/peer-links'
 import { expect, test } from 'vitest'
 import { DistanceWatch } from '../../../node-runtime/src/daemon/status/distance-watch.ts'
 

@@ -1,5 +1,5 @@
-import type { Instant, LogIndex, NodeId } from '@baton/shared/ids'
-import type { Log } from '@baton/shared/ports/log'
+import type { Instant, LogIndex, NodeId } from '@baton/shared/base/ids'
+import type { Log } from '@baton/shared/base/log'
 import { expect, test } from 'vitest'
 import { eventLog } from '../../../node-runtime/src/daemon/status/event-log.ts'
 

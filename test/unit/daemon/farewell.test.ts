@@ -1,6 +1,6 @@
-import type { NodeId } from '@baton/shared/ids'
+import type { NodeId } from '@baton/shared/base/ids'
 import { expect, test } from 'vitest'
-import { Greetings } from '../../../node-runtime/src/daemon/peers/greetings.ts'
+import { Greetings } from '../../../node-runtime/src/daemon/links/greetings.ts'
 import { HASH_A } from '../../support/samples/fixed-network.ts'
 import { untilTrue } from '../../support/until-true.ts'
 import { introduce, startNode } from '../adapters/peer-links/mesh.ts'

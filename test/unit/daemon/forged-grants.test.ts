@@ -1,14 +1,14 @@
 /** Grants sent by peers, through the real inbox: a high token alone proves nothing (NW1, ID1, ID6). */
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { KeyPair } from '@baton/shared/crypto/keys'
-import type { Credential, Grant, NodeCertificate } from '@baton/shared/crypto/statement-types'
-import { signStatement } from '@baton/shared/crypto/statements'
-import type { ClusterId, Epoch, Generation, NetworkId } from '@baton/shared/ids'
-import { PEER_PROTOCOL } from '@baton/shared/protocol/peer'
-import { encodePeer } from '@baton/shared/protocol/peer-codec'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { KeyPair } from '@baton/shared/base/crypto/keys'
+import type { ClusterId, Credential, Epoch, Generation, NetworkId } from '@baton/shared/base/ids'
+import { PEER_PROTOCOL } from '@baton/shared/formats/peer-messages'
+import type { Grant, NodeCertificate } from '@baton/shared/formats/statements/types'
+import { signStatement } from '@baton/shared/trust/statements'
+import { encodePeer } from '@baton/shared/wire/peer-codec'
 import { expect, test } from 'vitest'
-import { PeerInbox, type PeerInboxPorts } from '../../../node-runtime/src/daemon/peers/peer-inbox.ts'
-import { Credentials } from '../../../node-runtime/src/daemon/verification/credentials.ts'
+import { Credentials } from '../../../node-runtime/src/daemon/chain/verification/credentials.ts'
+import { PeerInbox, type PeerInboxPorts } from '../../../node-runtime/src/daemon/links/peer-inbox.ts'
 import {
   AUTHORITY,
   C1A,

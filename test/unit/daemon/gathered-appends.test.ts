@@ -1,10 +1,10 @@
-import { ZERO_HASH } from '@baton/shared/codec/hash-bytes'
-import type { Append } from '@baton/shared/core/guard/types'
-import type { NodeId } from '@baton/shared/ids'
-import { PEER_PROTOCOL, type PeerMessage } from '@baton/shared/protocol/peer'
-import { decodePeer } from '@baton/shared/protocol/peer-codec'
+import { ZERO_HASH } from '@baton/shared/base/codec/hash-bytes'
+import type { NodeId } from '@baton/shared/base/ids'
+import type { Append } from '@baton/shared/formats/log/types'
+import { PEER_PROTOCOL, type PeerMessage } from '@baton/shared/formats/peer-messages'
+import { decodePeer } from '@baton/shared/wire/peer-codec'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { PeerWire } from '../../../node-runtime/src/daemon/peers/peer-wire.ts'
+import { PeerWire } from '../../../node-runtime/src/daemon/links/peer-wire.ts'
 import { A, B, C, GuardBench, led } from '../guard/bench.ts'
 
 beforeEach(() => void vi.useFakeTimers())

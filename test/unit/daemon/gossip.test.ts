@@ -1,9 +1,9 @@
-import type { SignedTransaction } from '@baton/shared/core/ledger/types'
-import type { NodeId } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+import type { NodeId } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { SignedTransaction } from '@baton/shared/core/chain/types'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { Gossip, nextProposer } from '../../../node-runtime/src/daemon/transactions/gossip.ts'
-import { Mempool } from '../../../node-runtime/src/daemon/transactions/mempool.ts'
+import { Gossip, nextProposer } from '../../../node-runtime/src/daemon/chain/transactions/gossip.ts'
+import { Mempool } from '../../../node-runtime/src/daemon/chain/transactions/mempool.ts'
 import { settledWorld } from '../../support/world/settled.ts'
 
 beforeEach(() => void vi.useFakeTimers())

@@ -1,4 +1,4 @@
-import type { Instant, UnixMs } from '@baton/shared/ids'
+import type { Instant, UnixMs } from '@baton/shared/base/ids'
 import { expect, test } from 'vitest'
 import { type HealthPorts, healthOf, reasonsOf } from '../../../node-runtime/src/daemon/status/health.ts'
 import { NO_ALERTS } from '../../support/samples/no-alerts.ts'

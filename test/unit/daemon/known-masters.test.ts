@@ -1,9 +1,9 @@
+import type { NodeId } from '@baton/shared/base/ids'
 import type { NodeState } from '@baton/shared/core/node/state'
-import type { Mastership } from '@baton/shared/crypto/statement-types'
-import type { NodeId } from '@baton/shared/ids'
+import type { Mastership } from '@baton/shared/formats/statements/types'
 import { expect, test } from 'vitest'
-import type { NodeConfig } from '../../../node-runtime/src/config/types.ts'
 import { knownMasters } from '../../../node-runtime/src/daemon/status/known-masters.ts'
+import type { NodeConfig } from '../../../node-runtime/src/setup/config/types.ts'
 import { C1, C1A, C1B, C2, C2A, GENESIS, OPAQUE_JWS } from '../../support/samples/fixed-network.ts'
 import { founders } from '../../support/samples/member-lists.ts'
 

@@ -1,9 +1,9 @@
-import type { Instant, NodeId } from '@baton/shared/ids'
-import type { Log } from '@baton/shared/ports/log'
-import type { RefusedLink } from '@baton/shared/ports/peer-links'
+import type { Instant, NodeId } from '@baton/shared/base/ids'
+import type { Log } from '@baton/shared/base/log'
+import type { RefusedLink } from '@baton/shared/wire/peer-links'
 import { expect, test } from 'vitest'
 import { type LinkHandlerPorts, linkHandler } from '../../../node-runtime/src/daemon/link-handler.ts'
-import { RefusalLog } from '../../../node-runtime/src/daemon/peers/refusal-log.ts'
+import { RefusalLog } from '../../../node-runtime/src/daemon/links/refusal-log.ts'
 
 const INBOUND: RefusedLink = {
   reason: 'no-certificate',

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { masterPoll } from '../../../node-runtime/src/daemon/authority/master-poll.ts'
+import { masterPoll } from '../../../node-runtime/src/daemon/mastership/authority/master-poll.ts'
 
 beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())

@@ -1,6 +1,6 @@
-import type { Mastership } from '@baton/shared/crypto/statement-types'
-import { signStatement } from '@baton/shared/crypto/statements'
-import type { ClusterId, NodeId, UnixMs } from '@baton/shared/ids'
+import type { ClusterId, NodeId, UnixMs } from '@baton/shared/base/ids'
+import type { Mastership } from '@baton/shared/formats/statements/types'
+import { signStatement } from '@baton/shared/trust/statements'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import {
   C1,

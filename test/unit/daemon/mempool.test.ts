@@ -1,8 +1,8 @@
-import type { SignedTransaction } from '@baton/shared/core/ledger/types'
-import type { Hash, Height } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+import type { Hash, Height } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { SignedTransaction } from '@baton/shared/core/chain/types'
 import { expect, test } from 'vitest'
-import { Mempool } from '../../../node-runtime/src/daemon/transactions/mempool.ts'
+import { Mempool } from '../../../node-runtime/src/daemon/chain/transactions/mempool.ts'
 
 function filled(count: number, bytes: number): Mempool {
   const mempool = new Mempool()

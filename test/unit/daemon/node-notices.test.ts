@@ -1,13 +1,13 @@
 import { appendFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { KeyPair } from '@baton/shared/crypto/keys'
-import type { Revocation } from '@baton/shared/crypto/statement-types'
-import { signStatement } from '@baton/shared/crypto/statements'
-import type { UnixMs } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+import type { KeyPair } from '@baton/shared/base/crypto/keys'
+import type { UnixMs } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { Revocation } from '@baton/shared/formats/statements/types'
+import { signStatement } from '@baton/shared/trust/statements'
 import { expect, onTestFinished, test } from 'vitest'
-import { NodeNotices } from '../../../node-runtime/src/identity/node-notices.ts'
+import { NodeNotices } from '../../../node-runtime/src/setup/identity/node-notices.ts'
 import {
   AUTHORITY,
   C1,

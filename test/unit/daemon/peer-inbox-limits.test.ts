@@ -1,11 +1,11 @@
 /** What waits in the inbox of a node when one peer sends too much. */
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { NodeId } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
-import { PEER_PROTOCOL, type PeerMessage } from '@baton/shared/protocol/peer'
-import { encodePeer } from '@baton/shared/protocol/peer-codec'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { NodeId } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import { PEER_PROTOCOL, type PeerMessage } from '@baton/shared/formats/peer-messages'
+import { encodePeer } from '@baton/shared/wire/peer-codec'
 import { expect, test } from 'vitest'
-import { PeerInbox, type PeerInboxPorts } from '../../../node-runtime/src/daemon/peers/peer-inbox.ts'
+import { PeerInbox, type PeerInboxPorts } from '../../../node-runtime/src/daemon/links/peer-inbox.ts'
 import { PEER_SAMPLES } from '../../support/samples/peer-samples.ts'
 
 const [LOUD, QUIET] = ['c2-n1', 'c3-n1'] as [NodeId, NodeId]

@@ -1,4 +1,4 @@
-import { signStatement } from '@baton/shared/crypto/statements'
+import { signStatement } from '@baton/shared/trust/statements'
 import { expect, onTestFinished, test } from 'vitest'
 import { C1, OWNER_C1, OWNER_C2, PAYLOADS } from '../../support/samples/fixed-network.ts'
 import { opened } from './membership-fixture.ts'

@@ -1,8 +1,8 @@
-import type { Instant } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
-import type { Log } from '@baton/shared/ports/log'
+import type { Instant } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { Log } from '@baton/shared/base/log'
 import { expect, test } from 'vitest'
-import { type LoggedRefusal, RefusalLog } from '../../../node-runtime/src/daemon/peers/refusal-log.ts'
+import { type LoggedRefusal, RefusalLog } from '../../../node-runtime/src/daemon/links/refusal-log.ts'
 
 const OVERSIZED = { event: 'request-refused', kind: 'oversized', code: 'BODY_TOO_LARGE', why: 'it is large' } as const
 

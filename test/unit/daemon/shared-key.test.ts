@@ -2,13 +2,13 @@
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { ClusterId, NodeId } from '@baton/shared/ids'
-import type { Log } from '@baton/shared/ports/log'
-import type { LinkedPeer } from '@baton/shared/ports/peer-links'
-import type { PeerMessage } from '@baton/shared/protocol/peer'
+import type { ClusterId, NodeId } from '@baton/shared/base/ids'
+import type { Log } from '@baton/shared/base/log'
+import type { PeerMessage } from '@baton/shared/formats/peer-messages'
+import type { LinkedPeer } from '@baton/shared/wire/peer-links'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { SharedKey } from '../../../node-runtime/src/daemon/engine/shared-key.ts'
-import { KeyFile } from '../../../node-runtime/src/engines/cometbft/key-file.ts'
+import { KeyFile } from '../../../node-runtime/src/daemon/engines/cometbft/key-file.ts'
+import { SharedKey } from '../../../node-runtime/src/daemon/engines/shared-key.ts'
 
 const [OWN, OTHER] = ['c1', 'c2'] as unknown as [ClusterId, ClusterId]
 const [A, B, FOREIGN, OLD] = ['c1-a', 'c1-b', 'c2-a', 'c1-old'] as unknown as [NodeId, NodeId, NodeId, NodeId]

@@ -2,12 +2,13 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import type { Hash, LogIndex } from '@baton/shared/base/ids'
+import { NOTHING_SIGNED, SIGNATURES_LOST } from '@baton/shared/core/mastership/signer/sign-rules'
 import type { NodeState } from '@baton/shared/core/node/state'
-import { NOTHING_SIGNED, SIGNATURES_LOST, type SignPlace, type SignState } from '@baton/shared/core/signer/sign-rules'
-import type { Hash, LogIndex } from '@baton/shared/ids'
+import type { SignPlace, SignState } from '@baton/shared/formats/log/sign-state'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { SignerPast } from '../../../node-runtime/src/daemon/engine/signer-past.ts'
-import { FENCED_FOR_MS, readOrder, writeOrder } from '../../../node-runtime/src/engines/cometbft/order-file.ts'
+import { FENCED_FOR_MS, readOrder, writeOrder } from '../../../node-runtime/src/daemon/engines/cometbft/order-file.ts'
+import { SignerPast } from '../../../node-runtime/src/daemon/engines/signer-past.ts'
 
 let folder: string
 beforeEach(() => {

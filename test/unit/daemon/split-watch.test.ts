@@ -1,5 +1,5 @@
-import type { Instant } from '@baton/shared/ids'
-import type { Split } from '@baton/shared/protocol/split'
+import type { Instant } from '@baton/shared/base/ids'
+import type { Split } from '@baton/shared/wire/split'
 import { expect, test } from 'vitest'
 import { SplitWatch } from '../../../node-runtime/src/daemon/status/split-watch.ts'
 

@@ -1,10 +1,10 @@
 import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
-import { BatonError } from '@baton/shared/errors'
-import type { Log } from '@baton/shared/ports/log'
+import { BatonError } from '@baton/shared/base/errors'
+import type { Log } from '@baton/shared/base/log'
 import { describe, expect, test } from 'vitest'
-import { checkPeerAddress } from '../../../node-runtime/src/adapters/peer-links/listen-for-peers.ts'
 import { listen } from '../../../node-runtime/src/api/listen.ts'
+import { checkPeerAddress } from '../../../node-runtime/src/daemon/links/transport/listen-for-peers.ts'
 import type { RunningNode } from '../../../node-runtime/src/daemon/run-node.ts'
 import { startWhenFree } from '../../../node-runtime/src/daemon/start-when-free.ts'
 

@@ -1,9 +1,10 @@
 /** The readers of the API thread over a store of a test. */
-import type { MemberList } from '@baton/shared/core/members/member-list'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { ChainReader } from '@baton/shared/ports/node-store'
-import { StoredBlocks } from '../../../node-runtime/src/daemon/api-thread/stored-blocks.ts'
-import { storedSignatures } from '../../../node-runtime/src/daemon/verification/stored-signatures.ts'
+
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { ChainReader } from '@baton/shared/core/chain/store'
+import type { MemberList } from '@baton/shared/formats/members/member-list'
+import { StoredBlocks } from '../../../node-runtime/src/daemon/chain/api-thread/stored-blocks.ts'
+import { storedSignatures } from '../../../node-runtime/src/daemon/chain/verification/stored-signatures.ts'
 
 const ignore = () => {}
 

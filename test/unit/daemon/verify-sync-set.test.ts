@@ -1,14 +1,15 @@
 /** RG4, ID4: how a node verifies the authority's statement about the sync set. */
+
+import type { Epoch, Generation, Jws, NetworkId, NodeId, Version } from '@baton/shared/base/ids'
 import type { NodeInput } from '@baton/shared/core/node/io'
-import type { KnownSyncSet } from '@baton/shared/crypto/recorded-sync-set'
-import type { Mastership, RecordedSyncSet, Reshape } from '@baton/shared/crypto/statement-types'
-import { signStatement } from '@baton/shared/crypto/statements'
-import type { Epoch, Generation, Jws, NetworkId, NodeId, Version } from '@baton/shared/ids'
-import { PEER_PROTOCOL } from '@baton/shared/protocol/peer'
-import { encodePeer } from '@baton/shared/protocol/peer-codec'
+import { PEER_PROTOCOL } from '@baton/shared/formats/peer-messages'
+import type { KnownSyncSet } from '@baton/shared/formats/statements/recorded-sync-set'
+import type { Mastership, RecordedSyncSet, Reshape } from '@baton/shared/formats/statements/types'
+import { signStatement } from '@baton/shared/trust/statements'
+import { encodePeer } from '@baton/shared/wire/peer-codec'
 import { expect, test } from 'vitest'
-import { PeerInbox, type PeerInboxPorts } from '../../../node-runtime/src/daemon/peers/peer-inbox.ts'
-import { verifySyncSet } from '../../../node-runtime/src/daemon/verification/verify-recorded.ts'
+import { verifySyncSet } from '../../../node-runtime/src/daemon/chain/verification/verify-recorded.ts'
+import { PeerInbox, type PeerInboxPorts } from '../../../node-runtime/src/daemon/links/peer-inbox.ts'
 import { OF_FIVE } from '../../support/samples/arbiter-nodes.ts'
 import { AUTHORITY, C1, C1A, C1B, C2, GENESIS, NETWORK, NODE, OUTSIDER } from '../../support/samples/fixed-network.ts'
 

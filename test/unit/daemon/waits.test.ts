@@ -1,10 +1,11 @@
 /** RG2, RC3: what an operator reads about each wait after a restart, in the health of the node and from the arbiter. */
-import { activeAlerts, alertOf } from '@baton/shared/core/registry/alerts'
-import type { RegistryEvent } from '@baton/shared/core/registry/messages'
-import { explain } from '@baton/shared/core/registry/operators/explain'
-import type { ClusterId, Instant, UnixMs } from '@baton/shared/ids'
+
+import type { ClusterId, Instant, UnixMs } from '@baton/shared/base/ids'
+import { activeAlerts, alertOf } from '@baton/shared/core/mastership/registry/alerts'
+import type { RegistryEvent } from '@baton/shared/core/mastership/registry/messages'
+import { explain } from '@baton/shared/core/mastership/registry/operators/explain'
 import { switchesIn } from '@baton/shared/insight/switches'
-import { reportSchema } from '@baton/shared/protocol/control-schemas'
+import { reportSchema } from '@baton/shared/wire/control-schemas'
 import { expect, test } from 'vitest'
 import { reasonsOf, syncSetOf } from '../../../node-runtime/src/daemon/status/health.ts'
 import { waitOf } from '../../../node-runtime/src/daemon/status/wait.ts'

@@ -3,7 +3,7 @@ import { createServer, type RequestListener, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { afterEach, describe, expect, test } from 'vitest'
 import { BatonClient } from '../../../node-runtime/src/client/baton-client.ts'
-import { ClientRequests } from '../../../node-runtime/src/demo/client-requests.ts'
+import { ClientRequests } from '../../../node-runtime/src/trial/demo/client-requests.ts'
 
 const BYTES = new Uint8Array([1, 2, 3])
 const ANSWER = JSON.stringify({ id: 'a', height: 1, index: 0 })

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { voteGaps } from '../../../node-runtime/src/demo/cometbft-beside.ts'
+import { voteGaps } from '../../../node-runtime/src/trial/demo/cometbft-beside.ts'
 
 const ALL = ['c1', 'c2', 'c3', 'c4']
 const fault = {

@@ -1,12 +1,12 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { Action } from '@baton/shared/core/ledger/types'
+import type { Action } from '@baton/shared/core/chain/types'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { CASES, selectCases } from '../../../node-runtime/src/demo/cases/index.ts'
-import { checkEnough, paceDuring, roundsFor } from '../../../node-runtime/src/demo/input-shares.ts'
-import { inRounds, openInput } from '../../../node-runtime/src/local-network/load/input.ts'
-import { Load } from '../../../node-runtime/src/local-network/load/load.ts'
+import { CASES, selectCases } from '../../../node-runtime/src/trial/demo/cases/index.ts'
+import { checkEnough, paceDuring, roundsFor } from '../../../node-runtime/src/trial/demo/input-shares.ts'
+import { inRounds, openInput } from '../../../node-runtime/src/trial/local-network/load/input.ts'
+import { Load } from '../../../node-runtime/src/trial/local-network/load/load.ts'
 import { untilTrue } from '../../support/until-true.ts'
 
 let folder: string

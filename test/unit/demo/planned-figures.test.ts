@@ -1,7 +1,11 @@
 import { describe, expect, test } from 'vitest'
-import type { Fault, SwitchFigures } from '../../../node-runtime/src/demo/figures.ts'
-import { plannedFigures, plannedProblems, requestsDuring } from '../../../node-runtime/src/demo/planned-figures.ts'
-import type { LoggedVote } from '../../../node-runtime/src/local-network/checker/evidence.ts'
+import type { Fault, SwitchFigures } from '../../../node-runtime/src/trial/demo/figures.ts'
+import {
+  plannedFigures,
+  plannedProblems,
+  requestsDuring,
+} from '../../../node-runtime/src/trial/demo/planned-figures.ts'
+import type { LoggedVote } from '../../../node-runtime/src/trial/local-network/checker/evidence.ts'
 
 const PLANNED: Fault = {
   case: 'planned',

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import type { LiveModel } from '../../../node-runtime/src/demo/live/model.ts'
-import { timed } from '../../../node-runtime/src/demo/live/observer.ts'
-import { renderLive } from '../../../node-runtime/src/demo/live/render.ts'
+import type { LiveModel } from '../../../node-runtime/src/trial/demo/live/model.ts'
+import { timed } from '../../../node-runtime/src/trial/demo/live/observer.ts'
+import { renderLive } from '../../../node-runtime/src/trial/demo/live/render.ts'
 
 const MODEL: LiveModel = {
   beside: null,

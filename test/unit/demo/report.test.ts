@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest'
-import type { Fault } from '../../../node-runtime/src/demo/figures.ts'
-import { exitStatus, describe as lines, type RunFacts, runReport } from '../../../node-runtime/src/demo/report.ts'
-import type { Judgement } from '../../../node-runtime/src/local-network/checker/evidence.ts'
-import type { Load } from '../../../node-runtime/src/local-network/load/load.ts'
-import { gapIn, type MachineFigures } from '../../../node-runtime/src/local-network/machine-watch.ts'
-import { Timeline } from '../../../node-runtime/src/local-network/timeline.ts'
-import type { NodeFiles } from '../../../node-runtime/src/network/init.ts'
+import type { NodeFiles } from '../../../node-runtime/src/operator/network/init.ts'
+import type { Fault } from '../../../node-runtime/src/trial/demo/figures.ts'
+import { exitStatus, describe as lines, type RunFacts, runReport } from '../../../node-runtime/src/trial/demo/report.ts'
+import type { Judgement } from '../../../node-runtime/src/trial/local-network/checker/evidence.ts'
+import type { Load } from '../../../node-runtime/src/trial/local-network/load/load.ts'
+import { gapIn, type MachineFigures } from '../../../node-runtime/src/trial/local-network/machine-watch.ts'
+import { Timeline } from '../../../node-runtime/src/trial/local-network/timeline.ts'
 
 const C1 = { node: 'c1-n2', cluster: 'c1', site: 'y' } as NodeFiles
 const CLEAN: Judgement = {

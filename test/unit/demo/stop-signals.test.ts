@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 
-const MODULE = join(import.meta.dirname, '../../../node-runtime/src/demo/stop-signals.ts')
+const MODULE = join(import.meta.dirname, '../../../node-runtime/src/trial/demo/stop-signals.ts')
 const SOURCE = `
   import { whenAskedToEnd } from '${MODULE}'
   const ending = whenAskedToEnd()

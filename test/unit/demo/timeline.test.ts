@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { switchFigures } from '../../../node-runtime/src/demo/figures.ts'
-import { HEIGHTS_KEPT, Timeline } from '../../../node-runtime/src/local-network/timeline.ts'
-import type { NodeFiles } from '../../../node-runtime/src/network/init.ts'
+import type { NodeFiles } from '../../../node-runtime/src/operator/network/init.ts'
+import { switchFigures } from '../../../node-runtime/src/trial/demo/figures.ts'
+import { HEIGHTS_KEPT, Timeline } from '../../../node-runtime/src/trial/local-network/timeline.ts'
 
 const NODE = { node: 'c1-y1', cluster: 'c1', site: 'y' } as NodeFiles
 const PEER = { node: 'c2-x1', cluster: 'c2', site: 'x' } as NodeFiles

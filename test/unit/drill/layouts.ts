@@ -1,5 +1,5 @@
 /** Layouts in short: the sites of each cluster's nodes, its master first. */
-import { type ClusterPolicy, POLICY_DEFAULTS, TIMING_PRESETS } from '@baton/shared/genesis'
+import { type ClusterPolicy, POLICY_DEFAULTS, TIMING_PRESETS } from '@baton/shared/formats/genesis/genesis'
 import { type Layout, overviewOfLayout } from '@baton/shared/insight/layout'
 import type { NodeFacts, Overview } from '@baton/shared/insight/overview'
 

@@ -1,9 +1,9 @@
 import type { Overview } from '@baton/shared/insight/overview'
 import { expect, test } from 'vitest'
 import { type DrillOptions, wishOf } from '../../../node-runtime/src/cli/operate/drill-wish.ts'
-import { planDrill, type Wish } from '../../../node-runtime/src/drill/plan.ts'
-import { faultsOf } from '../../../node-runtime/src/drill/redundancy.ts'
-import { Arrival } from '../../../node-runtime/src/drill/watch.ts'
+import { planDrill, type Wish } from '../../../node-runtime/src/operator/drill/plan.ts'
+import { faultsOf } from '../../../node-runtime/src/operator/drill/redundancy.ts'
+import { Arrival } from '../../../node-runtime/src/operator/drill/watch.ts'
 import { laidOut, TWO_SITES, withCluster, withNodes } from './layouts.ts'
 
 const WHOLE = laidOut(TWO_SITES)

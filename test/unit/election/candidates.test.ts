@@ -1,5 +1,5 @@
-import { type Candidate, compareCandidates } from '@baton/shared/core/election/candidates'
-import type { LogIndex, NodeId, Version } from '@baton/shared/ids'
+import type { LogIndex, NodeId, Version } from '@baton/shared/base/ids'
+import { type Candidate, compareCandidates } from '@baton/shared/core/mastership/election/candidates'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { seedOr } from '../../checks/seed.ts'

@@ -1,6 +1,6 @@
-import type { ErrorCode } from '@baton/shared/errors'
-import type { LogIndex, Version } from '@baton/shared/ids'
-import type { RegistryView } from '@baton/shared/protocol/registry-view'
+import type { ErrorCode } from '@baton/shared/base/errors'
+import type { LogIndex, Version } from '@baton/shared/base/ids'
+import type { RegistryView } from '@baton/shared/formats/registry-view'
 import { describe, expect, it } from 'vitest'
 import { A, B, C, grantOf, HEARTBEAT, LoneNode, MASTER_TTL, SUSPECT_AFTER, token, viewOf } from './lone-node.ts'
 

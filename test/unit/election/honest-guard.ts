@@ -2,10 +2,10 @@
  * A correct but much simplified guard. An entry is held when the whole required set has it. A follower that promised a
  * higher token acknowledges nothing. The sync set changes only through the registry. It also checks the invariants.
  */
-import { assert } from '@baton/shared/assert'
-import { TIMING_PRESETS } from '@baton/shared/genesis'
-import { compareTokens, formatToken, type NodeId } from '@baton/shared/ids'
-import type { RegistryView } from '@baton/shared/protocol/registry-view'
+import { assert } from '@baton/shared/base/assert'
+import { compareTokens, formatToken, type NodeId } from '@baton/shared/base/ids'
+import { TIMING_PRESETS } from '@baton/shared/formats/genesis/genesis'
+import type { RegistryView } from '@baton/shared/formats/registry-view'
 import { type Entry, entryAt, type Host, type Leading, type Process, type Required } from './host.ts'
 import type { VirtualTime } from './virtual-time.ts'
 

@@ -1,10 +1,20 @@
 /** One host of the test world: its disk, and its process while it runs. */
 
-import type { ElectionTimer } from '@baton/shared/core/election/outputs'
-import type { ElectionConfig, ElectionState, LogStatus } from '@baton/shared/core/election/types'
-import { POLICY_DEFAULTS, TIMING_PRESETS } from '@baton/shared/genesis'
-import type { ClusterId, Instant, LogIndex, Ms, NetworkId, NodeId, SiteId, Token, Version } from '@baton/shared/ids'
-import type { OwnToken } from '@baton/shared/ports/node-store'
+import type {
+  ClusterId,
+  Instant,
+  LogIndex,
+  Ms,
+  NetworkId,
+  NodeId,
+  SiteId,
+  Token,
+  Version,
+} from '@baton/shared/base/ids'
+import type { ElectionTimer } from '@baton/shared/core/mastership/election/outputs'
+import type { ElectionConfig, ElectionState, LogStatus } from '@baton/shared/core/mastership/election/types'
+import type { OwnToken } from '@baton/shared/core/mastership/store'
+import { POLICY_DEFAULTS, TIMING_PRESETS } from '@baton/shared/formats/genesis/genesis'
 
 /** The log as a linked list from its end: equal ends mean equal logs. */
 export interface Entry {

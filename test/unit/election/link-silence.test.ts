@@ -1,5 +1,5 @@
-import { linkSilenceMs } from '@baton/shared/core/waits'
-import { TIMING_PRESETS, type TimingPreset } from '@baton/shared/genesis'
+import { TIMING_PRESETS, type TimingPreset } from '@baton/shared/formats/genesis/genesis'
+import { linkSilenceMs } from '@baton/shared/formats/genesis/waits'
 import { expect, test } from 'vitest'
 import { GENESIS } from '../../support/samples/fixed-network.ts'
 

@@ -1,9 +1,5 @@
 /** One election machine, fed by hand: node `b`, standby of master `a`, with ordinary node `c`. */
 
-import type { ElectionInput } from '@baton/shared/core/election/inputs'
-import { electionStep, initialElection } from '@baton/shared/core/election/machine'
-import type { ElectionSend, ElectionStep } from '@baton/shared/core/election/outputs'
-import type { ElectionConfig, ElectionState, KnownGrant } from '@baton/shared/core/election/types'
 import type {
   ClusterId,
   Epoch,
@@ -18,9 +14,13 @@ import type {
   SiteId,
   Token,
   Version,
-} from '@baton/shared/ids'
-import type { Heartbeat } from '@baton/shared/protocol/peer'
-import type { RegistryView } from '@baton/shared/protocol/registry-view'
+} from '@baton/shared/base/ids'
+import type { ElectionInput } from '@baton/shared/core/mastership/election/inputs'
+import { electionStep, initialElection } from '@baton/shared/core/mastership/election/machine'
+import type { ElectionSend, ElectionStep } from '@baton/shared/core/mastership/election/outputs'
+import type { ElectionConfig, ElectionState, KnownGrant } from '@baton/shared/core/mastership/election/types'
+import type { Heartbeat } from '@baton/shared/formats/peer-messages'
+import type { RegistryView } from '@baton/shared/formats/registry-view'
 
 export const A = 'a' as NodeId
 export const B = 'b' as NodeId

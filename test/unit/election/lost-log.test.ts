@@ -1,5 +1,5 @@
 /** RG6 from the view of a node whose own log has lost entries that the sync set held. */
-import type { LogIndex } from '@baton/shared/ids'
+import type { LogIndex } from '@baton/shared/base/ids'
 import { describe, expect, test } from 'vitest'
 import { A, B, C, grantOf, HEARTBEAT, LoneNode, viewOf } from './lone-node.ts'
 

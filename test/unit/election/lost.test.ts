@@ -1,5 +1,5 @@
-import type { Claim } from '@baton/shared/crypto/statement-types'
-import type { LogIndex, NodeId } from '@baton/shared/ids'
+import type { LogIndex, NodeId } from '@baton/shared/base/ids'
+import type { Claim } from '@baton/shared/formats/statements/types'
 import { describe, expect, test } from 'vitest'
 import { A, B, C, grantOf, HEARTBEAT, LoneNode, token, viewOf } from './lone-node.ts'
 

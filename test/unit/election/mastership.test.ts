@@ -1,5 +1,5 @@
-import type { KnownGrant } from '@baton/shared/core/election/types'
-import type { ClusterId } from '@baton/shared/ids'
+import type { ClusterId } from '@baton/shared/base/ids'
+import type { KnownGrant } from '@baton/shared/core/mastership/election/types'
 import { describe, expect, it } from 'vitest'
 import { A, B, C, grantOf, LoneNode, token, viewOf } from './lone-node.ts'
 

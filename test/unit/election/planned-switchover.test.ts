@@ -1,5 +1,5 @@
-import type { NodeId, UnixMs } from '@baton/shared/ids'
-import type { RegistryView, SwitchoverView } from '@baton/shared/protocol/registry-view'
+import type { NodeId, UnixMs } from '@baton/shared/base/ids'
+import type { RegistryView, SwitchoverView } from '@baton/shared/formats/registry-view'
 import { describe, expect, it } from 'vitest'
 import { A, B, C, grantOf, HEARTBEAT, LoneNode, token, viewOf } from './lone-node.ts'
 

@@ -1,4 +1,4 @@
-import type { LogIndex } from '@baton/shared/ids'
+import type { LogIndex } from '@baton/shared/base/ids'
 import { describe, expect, it } from 'vitest'
 import { A, B, C, grantOf, HEARTBEAT, LoneNode, SUSPECT_AFTER, token } from './lone-node.ts'
 

@@ -1,4 +1,4 @@
-import type { Jws } from '@baton/shared/ids'
+import type { Jws } from '@baton/shared/base/ids'
 import { describe, expect, it } from 'vitest'
 import { A, B, C, grantOf, HEARTBEAT, LoneNode, MASTER_TTL, token } from './lone-node.ts'
 

@@ -1,7 +1,8 @@
 /** RG2: what the election does for a process that has only its disk. */
-import type { LogStatus } from '@baton/shared/core/election/types'
-import type { Instant, Jws, LogIndex, NodeId, Version } from '@baton/shared/ids'
-import type { RegistryView } from '@baton/shared/protocol/registry-view'
+
+import type { Instant, Jws, LogIndex, NodeId, Version } from '@baton/shared/base/ids'
+import type { LogStatus } from '@baton/shared/core/mastership/election/types'
+import type { RegistryView } from '@baton/shared/formats/registry-view'
 import { describe, expect, test } from 'vitest'
 import { A, B, C, grantOf, HEARTBEAT, LoneNode, MASTER_TTL, SUSPECT_AFTER, token, viewOf } from './lone-node.ts'
 

@@ -1,4 +1,4 @@
-import type { LogIndex, NodeId, Token } from '@baton/shared/ids'
+import type { LogIndex, NodeId, Token } from '@baton/shared/base/ids'
 import { describe, expect, test } from 'vitest'
 import { A, B, C, grantOf, HEARTBEAT, LoneNode, SUSPECT_AFTER, token, viewOf } from './lone-node.ts'
 

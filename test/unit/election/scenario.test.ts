@@ -1,5 +1,5 @@
-import { TIMING_PRESETS } from '@baton/shared/genesis'
-import type { NodeId } from '@baton/shared/ids'
+import type { NodeId } from '@baton/shared/base/ids'
+import { TIMING_PRESETS } from '@baton/shared/formats/genesis/genesis'
 import { describe, expect, it } from 'vitest'
 import { times } from '../../checks/long.ts'
 import { A, B, C, World } from './world.ts'

@@ -1,5 +1,5 @@
 /** A deterministic scheduler. Actions run by time, and those with the same time in the order in which they were scheduled. */
-import type { Instant } from '@baton/shared/ids'
+import type { Instant } from '@baton/shared/base/ids'
 
 interface Action {
   readonly at: number

@@ -3,14 +3,14 @@
  * during every run: the invariants of every step (by the machine), one master per token, and that no held entry is
  * lost (by the guard).
  */
-import { assert } from '@baton/shared/assert'
-import type { ElectionInput } from '@baton/shared/core/election/inputs'
-import { electionStep, initialElection } from '@baton/shared/core/election/machine'
-import type { ElectionEvent, ElectionSend } from '@baton/shared/core/election/outputs'
-import type { FoundedRegistry } from '@baton/shared/core/registry/types'
-import type { Claim, Resignation } from '@baton/shared/crypto/statement-types'
-import { TIMING_PRESETS } from '@baton/shared/genesis'
-import { formatToken, type Jws, type NodeId, sameToken } from '@baton/shared/ids'
+import { assert } from '@baton/shared/base/assert'
+import { formatToken, type Jws, type NodeId, sameToken } from '@baton/shared/base/ids'
+import type { ElectionInput } from '@baton/shared/core/mastership/election/inputs'
+import { electionStep, initialElection } from '@baton/shared/core/mastership/election/machine'
+import type { ElectionEvent, ElectionSend } from '@baton/shared/core/mastership/election/outputs'
+import type { FoundedRegistry } from '@baton/shared/core/mastership/registry/types'
+import { TIMING_PRESETS } from '@baton/shared/formats/genesis/genesis'
+import type { Claim, Resignation } from '@baton/shared/formats/statements/types'
 import { EDGE_MS, Edge } from './edge.ts'
 import { HonestGuard } from './honest-guard.ts'
 import { configOf, type Host, logStatus, newHost, type Process } from './host.ts'

@@ -4,12 +4,17 @@ import { chmodSync, rmSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { PassThrough } from 'node:stream'
 import { afterAll, expect, test } from 'vitest'
-import { bytesField, messageOf, textField, varintField } from '../../../node-runtime/src/engines/cometbft/fields.ts'
-import { Channel } from '../../../node-runtime/src/engines/cometbft/link/channel.ts'
-import { screen } from '../../../node-runtime/src/engines/cometbft/link/screen.ts'
-import { secretConnection } from '../../../node-runtime/src/engines/cometbft/link/secret-connection.ts'
-import { preparedSocketPath } from '../../../node-runtime/src/engines/cometbft/link/socket-path.ts'
-import { cometbftSigner } from '../../../node-runtime/src/engines/cometbft/signer.ts'
+import {
+  bytesField,
+  messageOf,
+  textField,
+  varintField,
+} from '../../../node-runtime/src/daemon/engines/cometbft/fields.ts'
+import { Channel } from '../../../node-runtime/src/daemon/engines/cometbft/link/channel.ts'
+import { screen } from '../../../node-runtime/src/daemon/engines/cometbft/link/screen.ts'
+import { secretConnection } from '../../../node-runtime/src/daemon/engines/cometbft/link/secret-connection.ts'
+import { preparedSocketPath } from '../../../node-runtime/src/daemon/engines/cometbft/link/socket-path.ts'
+import { cometbftSigner } from '../../../node-runtime/src/daemon/engines/cometbft/signer.ts'
 import { folder, GOOD, problemsIn } from '../config/fixture.ts'
 
 const path = folder()

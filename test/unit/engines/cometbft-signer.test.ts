@@ -3,8 +3,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { NOTHING_SIGNED } from '@baton/shared/core/signer/sign-rules'
-import { fromHex, toHex } from '@baton/shared/crypto/bytes'
+import { fromHex, toHex } from '@baton/shared/base/crypto/bytes'
+import { NOTHING_SIGNED } from '@baton/shared/core/mastership/signer/sign-rules'
 import { afterAll, expect, test } from 'vitest'
 import {
   bytesField,
@@ -12,13 +12,13 @@ import {
   Message,
   messageOf,
   varintField,
-} from '../../../node-runtime/src/engines/cometbft/fields.ts'
-import { readValidatorKey } from '../../../node-runtime/src/engines/cometbft/key.ts'
-import { KeyFile } from '../../../node-runtime/src/engines/cometbft/key-file.ts'
-import { SignerLink } from '../../../node-runtime/src/engines/cometbft/link/signer-link.ts'
-import { readAsk } from '../../../node-runtime/src/engines/cometbft/privval.ts'
-import { extensionSignBytes } from '../../../node-runtime/src/engines/cometbft/sign-bytes.ts'
-import { cometbftSigner } from '../../../node-runtime/src/engines/cometbft/signer.ts'
+} from '../../../node-runtime/src/daemon/engines/cometbft/fields.ts'
+import { readValidatorKey } from '../../../node-runtime/src/daemon/engines/cometbft/key.ts'
+import { KeyFile } from '../../../node-runtime/src/daemon/engines/cometbft/key-file.ts'
+import { SignerLink } from '../../../node-runtime/src/daemon/engines/cometbft/link/signer-link.ts'
+import { readAsk } from '../../../node-runtime/src/daemon/engines/cometbft/privval.ts'
+import { extensionSignBytes } from '../../../node-runtime/src/daemon/engines/cometbft/sign-bytes.ts'
+import { cometbftSigner } from '../../../node-runtime/src/daemon/engines/cometbft/signer.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'baton-signer-'))
 afterAll(() => rmSync(folder, { recursive: true }))

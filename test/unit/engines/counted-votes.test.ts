@@ -1,7 +1,7 @@
-import type { SignRequest, SignStep } from '@baton/shared/core/signer/sign-rules'
-import type { Hash } from '@baton/shared/ids'
+import type { Hash } from '@baton/shared/base/ids'
+import type { SignRequest, SignStep } from '@baton/shared/formats/log/sign-state'
 import { expect, test } from 'vitest'
-import { CountedVotes } from '../../../node-runtime/src/engines/cometbft/counted-votes.ts'
+import { CountedVotes } from '../../../node-runtime/src/daemon/engines/cometbft/counted-votes.ts'
 
 const MINUTE = 60_000
 const BLOCK = 'b'.repeat(64) as Hash

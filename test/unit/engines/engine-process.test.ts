@@ -5,10 +5,10 @@ import { closeSync, mkdirSync, mkdtempSync, openSync, rmSync, symlinkSync, write
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { beforeEach, expect, onTestFinished, test } from 'vitest'
-import type { CometbftConfig } from '../../../node-runtime/src/config/types.ts'
-import { engineProcessOf, programOf } from '../../../node-runtime/src/engines/cometbft/engine.ts'
-import { EngineProcess, endProcessesWith } from '../../../node-runtime/src/engines/cometbft/process.ts'
-import { killEngine } from '../../../node-runtime/src/local-network/cometbft/chain.ts'
+import { engineProcessOf, programOf } from '../../../node-runtime/src/daemon/engines/cometbft/engine.ts'
+import { EngineProcess, endProcessesWith } from '../../../node-runtime/src/daemon/engines/cometbft/process.ts'
+import type { CometbftConfig } from '../../../node-runtime/src/setup/config/types.ts'
+import { killEngine } from '../../../node-runtime/src/trial/local-network/cometbft/chain.ts'
 
 let folder: string
 beforeEach(() => {

@@ -4,12 +4,12 @@ import { once } from 'node:events'
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { Instant, Ms } from '@baton/shared/ids'
-import type { Log } from '@baton/shared/ports/log'
+import type { Instant, Ms } from '@baton/shared/base/ids'
+import type { Log } from '@baton/shared/base/log'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import type { ExecConfig } from '../../../node-runtime/src/config/types.ts'
-import { ExecEngine } from '../../../node-runtime/src/engines/exec/engine.ts'
-import { commandLine } from '../../../node-runtime/src/program/process-of.ts'
+import { ExecEngine } from '../../../node-runtime/src/daemon/engines/exec/engine.ts'
+import { commandLine } from '../../../node-runtime/src/platform/program/process-of.ts'
+import type { ExecConfig } from '../../../node-runtime/src/setup/config/types.ts'
 
 let folder: string
 let config: ExecConfig
@@ -188,7 +188,7 @@ test('[SG5] a follower that `demote` leaves running stays', async () => {
 
 async function killNodeDuring(act: string): Promise<void> {
   says(act, `${starting(CHILDREN.deaf, CHILDREN['without its parent, in another session'])}; wait`)
-  const module = new URL('../../../node-runtime/src/engines/exec/command.ts', import.meta.url)
+  const module = new URL('../../../node-runtime/src/daemon/engines/exec/command.ts', import.meta.url)
   const made = JSON.stringify([{ ...config, commandMs: 60_000 }, 'c1-n1', folder])
   const code = `import { Commands } from '${module}'
     await new Commands(...${made}).run('${act}', {}, new AbortController().signal)`

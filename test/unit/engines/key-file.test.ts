@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { KeyFile } from '../../../node-runtime/src/engines/cometbft/key-file.ts'
+import { KeyFile } from '../../../node-runtime/src/daemon/engines/cometbft/key-file.ts'
 
 const SECRET = '{"priv_key":{"value":"the private key"}}'
 const PASSPHRASE = 'correct horse battery staple'

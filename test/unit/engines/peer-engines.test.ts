@@ -1,13 +1,13 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import type { ClusterId, Instant, NodeId } from '@baton/shared/base/ids'
 import type { NodeState } from '@baton/shared/core/node/state'
-import type { ClusterId, Instant, NodeId } from '@baton/shared/ids'
-import type { LinkedPeer } from '@baton/shared/ports/peer-links'
+import type { LinkedPeer } from '@baton/shared/wire/peer-links'
 import { expect, onTestFinished, test } from 'vitest'
-import { EngineNodes } from '../../../node-runtime/src/daemon/engine/engine-nodes.ts'
-import { missingEngine } from '../../../node-runtime/src/daemon/engine/missing-engine.ts'
-import { PeerEngines } from '../../../node-runtime/src/daemon/engine/peer-engines.ts'
+import { EngineNodes } from '../../../node-runtime/src/daemon/engines/engine-nodes.ts'
+import { missingEngine } from '../../../node-runtime/src/daemon/engines/missing-engine.ts'
+import { PeerEngines } from '../../../node-runtime/src/daemon/engines/peer-engines.ts'
 
 const [A, B, OLD, FOREIGN] = ['a', 'b', 'old', 'foreign'] as [NodeId, NodeId, NodeId, NodeId]
 const READY = { kind: 'exec', problem: null, chain: null }

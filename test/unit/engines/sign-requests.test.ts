@@ -1,8 +1,8 @@
-import { NO_TOKEN } from '@baton/shared/core/election/known'
+import { NO_TOKEN } from '@baton/shared/core/mastership/election/known'
 import type { NodeInput } from '@baton/shared/core/node/io'
-import type { SignRequest } from '@baton/shared/core/signer/sign-rules'
+import type { SignRequest } from '@baton/shared/formats/log/sign-state'
 import { expect, test } from 'vitest'
-import { SignRequests } from '../../../node-runtime/src/daemon/engine/sign-requests.ts'
+import { SignRequests } from '../../../node-runtime/src/daemon/engines/sign-requests.ts'
 
 /** A master with one request that waits for its log entry. */
 function waiting(waitMsMax: number | null = null) {

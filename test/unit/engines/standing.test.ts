@@ -2,8 +2,8 @@
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
-import { messageOf, textField, varintField } from '../../../node-runtime/src/engines/cometbft/fields.ts'
-import { StandingWatch } from '../../../node-runtime/src/engines/cometbft/standing.ts'
+import { messageOf, textField, varintField } from '../../../node-runtime/src/daemon/engines/cometbft/fields.ts'
+import { StandingWatch } from '../../../node-runtime/src/daemon/engines/cometbft/standing.ts'
 
 const ADDRESS = 'AB'.repeat(20)
 const OPERATOR = 'cd'.repeat(20)

@@ -2,8 +2,12 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { roundTimeIn } from '../../../node-runtime/src/engines/cometbft/round-time.ts'
-import { believedHeight, Standstill, type Symptom } from '../../../node-runtime/src/engines/cometbft/standstill.ts'
+import { roundTimeIn } from '../../../node-runtime/src/daemon/engines/cometbft/round-time.ts'
+import {
+  believedHeight,
+  Standstill,
+  type Symptom,
+} from '../../../node-runtime/src/daemon/engines/cometbft/standstill.ts'
 
 const SDK = { firstMs: 10_000, growthMs: 1_500 }
 const STEP_MS = 500

@@ -1,13 +1,13 @@
-import type { NodeId } from '@baton/shared/ids'
+import type { NodeId } from '@baton/shared/base/ids'
+import type { NodeEngine, Standing } from '@baton/shared/formats/engine-report'
 import { problemsOf } from '@baton/shared/insight/problems'
 import { votingOf } from '@baton/shared/insight/voting'
 import { votingLine } from '@baton/shared/insight/voting-lines'
-import type { NodeEngine, Standing } from '@baton/shared/protocol/engine-report'
 import { expect, test } from 'vitest'
 import type { NodeStatus } from '../../../node-runtime/src/api/node-service.ts'
-import { absentOf, votingsIn } from '../../../node-runtime/src/cli/inspect/status/voting-lines.ts'
 import { engineReasons } from '../../../node-runtime/src/daemon/status/engine-reasons.ts'
 import { healthOf } from '../../../node-runtime/src/daemon/status/health.ts'
+import { absentOf, votingsIn } from '../../../node-runtime/src/operator/status/voting-lines.ts'
 import { overviewOf } from '../console/overviews.ts'
 
 const [MASTER, STANDBY] = ['n1', 'n2'] as [NodeId, NodeId]

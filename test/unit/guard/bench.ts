@@ -1,12 +1,13 @@
 /** Several guards with disks in memory. The test delivers, delays or loses the messages between them. */
-import { encodeContent } from '@baton/shared/codec/entry-content'
-import { extend } from '@baton/shared/core/guard/log'
-import { guardStep } from '@baton/shared/core/guard/machine'
-import type { GuardInput, GuardSend, GuardStep } from '@baton/shared/core/guard/machine-types'
-import type { GuardPolicy, GuardState, LeadingRole } from '@baton/shared/core/guard/state'
-import type { LogEntry, RequiredSet } from '@baton/shared/core/guard/types'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { Hash, Height, Instant, LogIndex, Ms, NodeId, Round, Token, Version } from '@baton/shared/ids'
+
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { Hash, Height, Instant, LogIndex, Ms, NodeId, Round, Token, Version } from '@baton/shared/base/ids'
+import { extend } from '@baton/shared/core/mastership/guard/log'
+import { guardStep } from '@baton/shared/core/mastership/guard/machine'
+import type { GuardInput, GuardSend, GuardStep } from '@baton/shared/core/mastership/guard/machine-types'
+import type { GuardPolicy, GuardState, LeadingRole } from '@baton/shared/core/mastership/guard/state'
+import { encodeContent } from '@baton/shared/formats/log/content-codec'
+import type { LogEntry, RequiredSet } from '@baton/shared/formats/log/types'
 import { MemoryDisk, MemoryStore } from '../../support/memory-store.ts'
 
 export const A = 'a' as NodeId

@@ -1,5 +1,5 @@
-import type { LogIndex } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+import type { LogIndex } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
 import { expect, test } from 'vitest'
 import { A, B, C, type GuardBench, led, token } from './bench.ts'
 

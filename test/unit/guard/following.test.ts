@@ -1,4 +1,4 @@
-import type { Hash, LogIndex } from '@baton/shared/ids'
+import type { Hash, LogIndex } from '@baton/shared/base/ids'
 import { expect, test } from 'vitest'
 import { A, B, C, GuardBench, led, token } from './bench.ts'
 

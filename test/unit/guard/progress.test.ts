@@ -1,5 +1,5 @@
-import { unheldFor } from '@baton/shared/core/guard/held'
-import type { LogIndex } from '@baton/shared/ids'
+import type { LogIndex } from '@baton/shared/base/ids'
+import { unheldFor } from '@baton/shared/core/mastership/guard/held'
 import { expect, test } from 'vitest'
 import { A, B, type GuardBench, led } from './bench.ts'
 

@@ -1,7 +1,8 @@
 /** RG2: a returning master reads the logs of its required set before it leads. GU3: a follower never lets held entries be cut. */
-import { awaited } from '@baton/shared/core/guard/returning'
-import type { LogIndex, NodeId } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+
+import type { LogIndex, NodeId } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import { awaited } from '@baton/shared/core/mastership/guard/returning'
 import { describe, expect, test } from 'vitest'
 import { type MemoryDisk, MemoryStore } from '../../support/memory-store.ts'
 import { A, B, C, GuardBench, led, required, token } from './bench.ts'

@@ -1,4 +1,4 @@
-import type { NodeId } from '@baton/shared/ids'
+import type { NodeId } from '@baton/shared/base/ids'
 import { expect, test } from 'vitest'
 import { A, B, C, GuardBench, led } from './bench.ts'
 

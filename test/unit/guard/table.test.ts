@@ -1,7 +1,7 @@
-import { guardStep, TRANSITIONS } from '@baton/shared/core/guard/machine'
-import type { GuardInput } from '@baton/shared/core/guard/machine-types'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { Height, LogIndex, Ms } from '@baton/shared/ids'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { Height, LogIndex, Ms } from '@baton/shared/base/ids'
+import { guardStep, TRANSITIONS } from '@baton/shared/core/mastership/guard/machine'
+import type { GuardInput } from '@baton/shared/core/mastership/guard/machine-types'
 import { expect, test } from 'vitest'
 import { A, B, C, GuardBench, led, required, token } from './bench.ts'
 

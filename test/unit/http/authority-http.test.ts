@@ -1,12 +1,12 @@
 import { createServer, type RequestListener, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import type { NetworkId } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+import type { NetworkId } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
 import { afterEach, expect, test } from 'vitest'
 import { z } from 'zod'
 import { AuthorityClient } from '../../../node-runtime/src/client/authority-client.ts'
-import { AuthorityHttp } from '../../../node-runtime/src/http/authority-http.ts'
-import { IdentityClient } from '../../../node-runtime/src/identity/identity-client.ts'
+import { AuthorityHttp } from '../../../node-runtime/src/platform/http/authority-http.ts'
+import { IdentityClient } from '../../../node-runtime/src/setup/identity/identity-client.ts'
 
 const servers: Server[] = []
 afterEach(async () => {

@@ -1,11 +1,11 @@
-import { decodeSigned } from '@baton/shared/codec/transaction'
-import { fromBase64Url } from '@baton/shared/crypto/bytes'
-import { signEd25519 } from '@baton/shared/crypto/ed25519'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { OwnerRotation } from '@baton/shared/crypto/statement-types'
-import type { Height } from '@baton/shared/ids'
+import { fromBase64Url } from '@baton/shared/base/crypto/bytes'
+import { signEd25519 } from '@baton/shared/base/crypto/ed25519'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { Height } from '@baton/shared/base/ids'
+import { decodeSigned } from '@baton/shared/core/chain/codec/transaction'
+import type { OwnerRotation } from '@baton/shared/formats/statements/types'
 import { expect, test } from 'vitest'
-import { minterLine } from '../../../node-runtime/src/identity/minter-transaction.ts'
+import { minterLine } from '../../../node-runtime/src/setup/identity/minter-transaction.ts'
 import { C1, HASH_A, NETWORK, OUTSIDER, OWNER_C1, OWNER_C2 } from '../../support/samples/fixed-network.ts'
 
 const [from, to] = [OWNER_C1.publicKey, OUTSIDER.publicKey]

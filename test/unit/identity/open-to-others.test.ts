@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { isOpenToOthers } from '../../../node-runtime/src/config/open-to-others.ts'
+import { isOpenToOthers } from '../../../node-runtime/src/platform/files/open-to-others.ts'
 
 const [ROOT, SERVICE] = [0, 1_000]
 

@@ -1,11 +1,11 @@
 import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { exportPrivatePem } from '@baton/shared/crypto/keys'
+import { exportPrivatePem } from '@baton/shared/base/crypto/keys'
 import { afterAll, expect, test } from 'vitest'
-import { openOwnerKey, sealOwnerKey } from '../../../node-runtime/src/identity/owner-key-file.ts'
-import { ownerSigner, signAsOwner } from '../../../node-runtime/src/identity/owner-signer.ts'
-import { readNewPassphrase, readPassphrase } from '../../../node-runtime/src/identity/passphrase.ts'
+import { openOwnerKey, sealOwnerKey } from '../../../node-runtime/src/setup/identity/owner-key-file.ts'
+import { ownerSigner, signAsOwner } from '../../../node-runtime/src/setup/identity/owner-signer.ts'
+import { readNewPassphrase, readPassphrase } from '../../../node-runtime/src/setup/identity/passphrase.ts'
 import { GENESIS, OUTSIDER, OWNER_C1, OWNER_C2, PAYLOADS } from '../../support/samples/fixed-network.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'baton-owner-'))

@@ -1,12 +1,12 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { signEd25519 } from '@baton/shared/crypto/ed25519'
+import { signEd25519 } from '@baton/shared/base/crypto/ed25519'
 import { afterAll, expect, test } from 'vitest'
-import { signingKeyOf } from '../../../node-runtime/src/cli/key-options.ts'
-import { signerCommand } from '../../../node-runtime/src/identity/signer-command.ts'
-import { signWith } from '../../../node-runtime/src/identity/signing-key.ts'
-import { processOf } from '../../../node-runtime/src/program/process-of.ts'
+import { processOf } from '../../../node-runtime/src/platform/program/process-of.ts'
+import { signingKeyOf } from '../../../node-runtime/src/setup/identity/key-options.ts'
+import { signerCommand } from '../../../node-runtime/src/setup/identity/signer-command.ts'
+import { signWith } from '../../../node-runtime/src/setup/identity/signing-key.ts'
 import { OWNER_C1, OWNER_C2 } from '../../support/samples/fixed-network.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'baton-signer-'))

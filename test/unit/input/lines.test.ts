@@ -1,10 +1,10 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { LIMITS } from '@baton/shared/limits'
+import { LIMITS } from '@baton/shared/base/limits'
 import { afterAll, expect, test } from 'vitest'
-import { readLine } from '../../../node-runtime/src/cli/chain/submit/prepare-line.ts'
-import { readLines } from '../../../node-runtime/src/input/lines.ts'
+import { readLines } from '../../../node-runtime/src/ledger-tools/input/lines.ts'
+import { readLine } from '../../../node-runtime/src/ledger-tools/submit/prepare-line.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'baton-lines-'))
 afterAll(() => rmSync(folder, { recursive: true }))

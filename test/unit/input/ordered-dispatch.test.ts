@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { OrderedDispatch } from '../../../node-runtime/src/input/ordered-dispatch.ts'
+import { OrderedDispatch } from '../../../node-runtime/src/ledger-tools/input/ordered-dispatch.ts'
 import { seedOr } from '../../checks/seed.ts'
 
 test('tasks with the same key run in order and never at the same time, the limit holds, and every task runs', async () => {

@@ -1,5 +1,5 @@
 import { gzipSync } from 'node:zlib'
-import { LIMITS } from '@baton/shared/limits'
+import { LIMITS } from '@baton/shared/base/limits'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { seedOr } from '../../checks/seed.ts'

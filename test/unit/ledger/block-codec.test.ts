@@ -1,12 +1,18 @@
-import { blockTransaction, buildBlock, decodeBlock, decodeStoredBlock, encodeBlock } from '@baton/shared/codec/block'
-import { decodeCanonical, encodeCanonical } from '@baton/shared/codec/cbor'
-import { certificateHash, decodeCertificate, encodeCertificate } from '@baton/shared/codec/certificate'
-import { decodeReceipt, encodeReceipt } from '@baton/shared/codec/receipt'
-import type { Receipt } from '@baton/shared/core/ledger/types'
-import { toHex } from '@baton/shared/crypto/bytes'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { Hash, Height, Round } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+import { decodeCanonical, encodeCanonical } from '@baton/shared/base/codec/cbor'
+import { toHex } from '@baton/shared/base/crypto/bytes'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { Hash, Height, Round } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import {
+  blockTransaction,
+  buildBlock,
+  decodeBlock,
+  decodeStoredBlock,
+  encodeBlock,
+} from '@baton/shared/core/chain/codec/block'
+import { certificateHash, decodeCertificate, encodeCertificate } from '@baton/shared/core/chain/codec/certificate'
+import { decodeReceipt, encodeReceipt } from '@baton/shared/core/chain/codec/receipt'
+import type { Receipt } from '@baton/shared/core/chain/types'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { seedOr } from '../../checks/seed.ts'

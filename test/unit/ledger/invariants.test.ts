@@ -1,6 +1,6 @@
-import type { ChainState } from '@baton/shared/core/ledger/chain'
-import { chainInvariants } from '@baton/shared/core/ledger/invariants'
-import type { Epoch, Height } from '@baton/shared/ids'
+import type { Epoch, Height } from '@baton/shared/base/ids'
+import type { ChainState } from '@baton/shared/core/chain/chain'
+import { chainInvariants } from '@baton/shared/core/chain/invariants'
 import { expect, test } from 'vitest'
 import { Ledger } from './ledger-network.ts'
 

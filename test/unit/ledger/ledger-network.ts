@@ -1,23 +1,7 @@
 /** A network of four clusters as the ledger sees it. The ledger gets only verified facts, so signatures and credentials are arbitrary bytes. */
 
-import { encodeCertificate } from '@baton/shared/codec/certificate'
-import { decodeSigned, encodeSigned } from '@baton/shared/codec/transaction'
-import type { Application } from '@baton/shared/core/ledger/application'
-import { buildProposal } from '@baton/shared/core/ledger/blocks/build-proposal'
-import { lookupIn } from '@baton/shared/core/ledger/blocks/check-certificate'
-import type { VerifiedBlock } from '@baton/shared/core/ledger/blocks/validate-block'
-import { RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-and-transfers'
-import { type ChainState, genesisChain } from '@baton/shared/core/ledger/chain'
-import { type ExecutedBlock, executeBlock } from '@baton/shared/core/ledger/execution/execute-block'
-import type { RulesVersion } from '@baton/shared/core/ledger/execution/rules-votes'
-import type { BundleAction } from '@baton/shared/core/ledger/owned/types'
-import { loadChain } from '@baton/shared/core/ledger/state/stored-chain'
-import type { Action, CommitCertificate, SignedTransaction } from '@baton/shared/core/ledger/types'
-import { foundingMembers } from '@baton/shared/core/members/member-list'
-import { toBase64Url } from '@baton/shared/crypto/bytes'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { Mastership } from '@baton/shared/crypto/statement-types'
-import { type GenesisCluster, POLICY_DEFAULTS } from '@baton/shared/genesis'
+import { toBase64Url } from '@baton/shared/base/crypto/bytes'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
 import type {
   ClusterId,
   Epoch,
@@ -29,7 +13,23 @@ import type {
   NodeId,
   PublicKey,
   Round,
-} from '@baton/shared/ids'
+} from '@baton/shared/base/ids'
+import type { Application } from '@baton/shared/core/chain/application'
+import { buildProposal } from '@baton/shared/core/chain/blocks/build-proposal'
+import { lookupIn } from '@baton/shared/core/chain/blocks/check-certificate'
+import type { VerifiedBlock } from '@baton/shared/core/chain/blocks/validate-block'
+import { type ChainState, genesisChain } from '@baton/shared/core/chain/chain'
+import { encodeCertificate } from '@baton/shared/core/chain/codec/certificate'
+import { decodeSigned, encodeSigned } from '@baton/shared/core/chain/codec/transaction'
+import { type ExecutedBlock, executeBlock } from '@baton/shared/core/chain/execution/execute-block'
+import type { RulesVersion } from '@baton/shared/core/chain/execution/rules-votes'
+import { loadChain } from '@baton/shared/core/chain/state/stored-chain'
+import type { BundleAction } from '@baton/shared/core/chain/transactions/actions'
+import type { Action, CommitCertificate, SignedTransaction } from '@baton/shared/core/chain/types'
+import { RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-and-transfers'
+import { type GenesisCluster, POLICY_DEFAULTS } from '@baton/shared/formats/genesis/genesis'
+import { foundingMembers } from '@baton/shared/formats/members/member-list'
+import type { Mastership } from '@baton/shared/formats/statements/types'
 import { MemoryDisk, MemoryStore } from '../../support/memory-store.ts'
 
 export const NETWORK = 'receivables' as NetworkId

@@ -1,9 +1,9 @@
-import { admitTransaction } from '@baton/shared/core/ledger/blocks/admit-transaction'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { PublicKey } from '@baton/shared/base/ids'
+import { admitTransaction } from '@baton/shared/core/chain/blocks/admit-transaction'
+import { answerQuery, verifyAnswer } from '@baton/shared/core/chain/proofs/queries'
+import type { Action } from '@baton/shared/core/chain/types'
 import { RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-and-transfers'
-import { answerQuery, verifyAnswer } from '@baton/shared/core/ledger/proofs/queries'
-import type { Action } from '@baton/shared/core/ledger/types'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { PublicKey } from '@baton/shared/ids'
 import { expect, test } from 'vitest'
 import {
   ALICE,

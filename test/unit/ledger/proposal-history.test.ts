@@ -1,6 +1,6 @@
-import { answerQuery } from '@baton/shared/core/ledger/proofs/queries'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { Height } from '@baton/shared/ids'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { Height } from '@baton/shared/base/ids'
+import { answerQuery } from '@baton/shared/core/chain/proofs/queries'
 import { expect, test } from 'vitest'
 import { ALICE, APPLICATION, BOB, bundle, Ledger } from './ledger-network.ts'
 

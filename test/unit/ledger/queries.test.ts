@@ -1,11 +1,11 @@
-import { answerQuery, type QueryAnswer, verifyAnswer } from '@baton/shared/core/ledger/proofs/queries'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { Hash, Height } from '@baton/shared/base/ids'
+import { answerQuery, type QueryAnswer, verifyAnswer } from '@baton/shared/core/chain/proofs/queries'
 import {
   type ProvenTransaction,
   proveTransaction,
   verifyTransactionProof,
-} from '@baton/shared/core/ledger/proofs/transaction-proof'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { Hash, Height } from '@baton/shared/ids'
+} from '@baton/shared/core/chain/proofs/transaction-proof'
 import { beforeEach, expect, test } from 'vitest'
 import { ALICE, BOB, BUCKETS, Ledger, mint, OWNER, put, signed, transfer } from './ledger-network.ts'
 

@@ -1,15 +1,15 @@
-import { proveState, verifyStateProof } from '@baton/shared/core/ledger/proofs/state-proof'
+import { fromHex, toHex, toUtf8 } from '@baton/shared/base/crypto/bytes'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { Hash } from '@baton/shared/base/ids'
+import type { HashFunction } from '@baton/shared/base/step'
+import { proveState, verifyStateProof } from '@baton/shared/core/chain/proofs/state-proof'
 import {
   changeState,
   createStateTree,
   DEFAULT_BUCKETS,
   hashKey,
   stateRoot,
-} from '@baton/shared/core/ledger/state/state-tree'
-import type { HashFunction } from '@baton/shared/core/step'
-import { fromHex, toHex, toUtf8 } from '@baton/shared/crypto/bytes'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { Hash } from '@baton/shared/ids'
+} from '@baton/shared/core/chain/state/state-tree'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { seedOr } from '../../checks/seed.ts'

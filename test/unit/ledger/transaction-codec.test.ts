@@ -1,4 +1,9 @@
-import { decodeCanonical, encodeCanonical } from '@baton/shared/codec/cbor'
+import { decodeCanonical, encodeCanonical } from '@baton/shared/base/codec/cbor'
+import { fromBase64Url, toBase64Url, toHex } from '@baton/shared/base/crypto/bytes'
+import { signEd25519, verifyEd25519 } from '@baton/shared/base/crypto/ed25519'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { NetworkId, PublicKey } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
 import {
   decodeSigned,
   encodeSigned,
@@ -6,13 +11,8 @@ import {
   joinSignature,
   transactionId,
   transactionSignBytes,
-} from '@baton/shared/codec/transaction'
-import type { Action, Transaction } from '@baton/shared/core/ledger/types'
-import { fromBase64Url, toBase64Url, toHex } from '@baton/shared/crypto/bytes'
-import { signEd25519, verifyEd25519 } from '@baton/shared/crypto/ed25519'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { NetworkId, PublicKey } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+} from '@baton/shared/core/chain/codec/transaction'
+import type { Action, Transaction } from '@baton/shared/core/chain/types'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { seedOr } from '../../checks/seed.ts'

@@ -1,13 +1,14 @@
 /** Version 3 of the ledger rules on a chain: from genesis on, and from a height on. */
-import { admitTransaction } from '@baton/shared/core/ledger/blocks/admit-transaction'
-import { validateBlock } from '@baton/shared/core/ledger/blocks/validate-block'
+
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { Height } from '@baton/shared/base/ids'
+import { admitTransaction } from '@baton/shared/core/chain/blocks/admit-transaction'
+import { validateBlock } from '@baton/shared/core/chain/blocks/validate-block'
+import { isSelfContained } from '@baton/shared/core/chain/execution/earlier-records'
+import { type RulesVersion, rulesAt, VOTES_KEY } from '@baton/shared/core/chain/execution/rules-votes'
+import { queryView } from '@baton/shared/core/chain/proofs/queries'
+import type { OwnedAction, PlainAction } from '@baton/shared/core/chain/transactions/actions'
 import { RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-and-transfers'
-import { isSelfContained } from '@baton/shared/core/ledger/execution/earlier-records'
-import { type RulesVersion, rulesAt, VOTES_KEY } from '@baton/shared/core/ledger/execution/rules-votes'
-import type { OwnedAction, PlainAction } from '@baton/shared/core/ledger/owned/types'
-import { queryView } from '@baton/shared/core/ledger/proofs/queries'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { Height } from '@baton/shared/ids'
 import { expect, test } from 'vitest'
 import { ALICE, BOB, bundle, CLUSTERS, Ledger, OWNERS, put, signed } from './ledger-network.ts'
 

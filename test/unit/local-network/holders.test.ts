@@ -1,11 +1,11 @@
-import { voteSignBytes } from '@baton/shared/codec/vote'
-import type { GrantVote } from '@baton/shared/crypto/statement-types'
-import { signStatement } from '@baton/shared/crypto/statements'
-import type { Genesis } from '@baton/shared/genesis'
-import type { Height, Jws, NodeId, Round } from '@baton/shared/ids'
+import type { Height, Jws, NodeId, Round } from '@baton/shared/base/ids'
+import type { Genesis } from '@baton/shared/formats/genesis/genesis'
+import type { GrantVote } from '@baton/shared/formats/statements/types'
+import { voteSignBytes } from '@baton/shared/formats/votes/codec'
+import { signStatement } from '@baton/shared/trust/statements'
 import { expect, test } from 'vitest'
-import { nodeSigner } from '../../../node-runtime/src/adapters/signer.ts'
-import { voteVerifier } from '../../../node-runtime/src/local-network/checker/holders.ts'
+import { nodeSigner } from '../../../node-runtime/src/daemon/chain/verifier/signer.ts'
+import { voteVerifier } from '../../../node-runtime/src/trial/local-network/checker/holders.ts'
 import { C1C, C1D, C1E, OF_FIVE, signedBy } from '../../support/samples/arbiter-nodes.ts'
 import {
   AUTHORITY,

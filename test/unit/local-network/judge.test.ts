@@ -4,8 +4,8 @@ import type {
   CopiedBlock,
   Evidence,
   LoggedVote,
-} from '../../../node-runtime/src/local-network/checker/evidence.ts'
-import { judge } from '../../../node-runtime/src/local-network/checker/judge.ts'
+} from '../../../node-runtime/src/trial/local-network/checker/evidence.ts'
+import { judge } from '../../../node-runtime/src/trial/local-network/checker/judge.ts'
 
 const BLOCKS: Record<number, CopiedBlock> = {
   1: { hash: 'b1', previous: 'b0', result: 'r1', transactions: ['t1', 't2'] },

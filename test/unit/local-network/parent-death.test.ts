@@ -6,8 +6,8 @@ import { createInterface } from 'node:readline'
 import { afterEach, expect, test } from 'vitest'
 import { untilTrue } from '../../support/until-true.ts'
 
-const LOCAL_NETWORK = join(import.meta.dirname, '../../../node-runtime/src/local-network')
-const PROGRAM = join(import.meta.dirname, '../../../node-runtime/src/program')
+const LOCAL_NETWORK = join(import.meta.dirname, '../../../node-runtime/src/trial/local-network')
+const PROGRAM = join(import.meta.dirname, '../../../node-runtime/src/platform/program')
 const children: ChildProcess[] = []
 const strays: number[] = []
 afterEach(() => {

@@ -1,14 +1,15 @@
 /** A ledger of four members under version 3 of the ledger rules, whose owners change the members. Signatures are arbitrary bytes. */
-import { admitTransaction } from '@baton/shared/core/ledger/blocks/admit-transaction'
-import { validateBlock } from '@baton/shared/core/ledger/blocks/validate-block'
+
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { ClusterId, PublicKey } from '@baton/shared/base/ids'
+import { admitTransaction } from '@baton/shared/core/chain/blocks/admit-transaction'
+import { validateBlock } from '@baton/shared/core/chain/blocks/validate-block'
+import { queryView } from '@baton/shared/core/chain/proofs/queries'
+import type { BundleAction } from '@baton/shared/core/chain/transactions/actions'
+import type { Receipt, SignedTransaction } from '@baton/shared/core/chain/types'
 import { RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-and-transfers'
-import type { BundleAction } from '@baton/shared/core/ledger/owned/types'
-import { queryView } from '@baton/shared/core/ledger/proofs/queries'
-import type { Receipt, SignedTransaction } from '@baton/shared/core/ledger/types'
-import type { Change, MemberAction, Motion } from '@baton/shared/core/members/change'
-import { newestSet, nextChange, votersAt } from '@baton/shared/core/members/member-list'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { ClusterId, PublicKey } from '@baton/shared/ids'
+import type { Change, MemberAction, Motion } from '@baton/shared/formats/members/change'
+import { newestSet, nextChange, votersAt } from '@baton/shared/formats/members/member-list'
 import { expect } from 'vitest'
 import {
   bundle,

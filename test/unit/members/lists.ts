@@ -1,9 +1,10 @@
 /** Lists of members after a few changes. */
-import type { Change } from '@baton/shared/core/members/change'
-import { type MemberList, nextChange } from '@baton/shared/core/members/member-list'
-import { withChange } from '@baton/shared/core/members/next-set'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { ClusterId, Height } from '@baton/shared/ids'
+
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { ClusterId, Height } from '@baton/shared/base/ids'
+import type { Change } from '@baton/shared/formats/members/change'
+import { type MemberList, nextChange } from '@baton/shared/formats/members/member-list'
+import { withChange } from '@baton/shared/formats/members/next-set'
 import { clusterNamed, ORIGIN, publicKey } from '../ledger/ledger-network.ts'
 
 export const NEWCOMER = clusterNamed('c0', publicKey(40))

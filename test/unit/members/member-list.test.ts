@@ -1,5 +1,9 @@
-import { changeHash, encodeChange } from '@baton/shared/codec/member-change'
-import type { Change } from '@baton/shared/core/members/change'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { ClusterId, NodeId, UnixMs } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { GenesisCluster } from '@baton/shared/formats/genesis/genesis'
+import type { Change } from '@baton/shared/formats/members/change'
+import { changeHash, encodeChange } from '@baton/shared/formats/members/change-codec'
 import {
   keysOf,
   listUpTo,
@@ -12,13 +16,9 @@ import {
   standingAt,
   votersAt,
   votersIn,
-} from '@baton/shared/core/members/member-list'
-import { changeProblem } from '@baton/shared/core/members/next-set'
-import { areEnough, isAsked, neededFor, signingKeys } from '@baton/shared/core/members/signers'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { GenesisCluster } from '@baton/shared/genesis'
-import type { ClusterId, NodeId, UnixMs } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+} from '@baton/shared/formats/members/member-list'
+import { changeProblem } from '@baton/shared/formats/members/next-set'
+import { areEnough, isAsked, neededFor, signingKeys } from '@baton/shared/formats/members/signers'
 import { expect, test } from 'vitest'
 import { CLUSTERS, clusterNamed, FOUNDING, ORIGIN, OWNERS, publicKey } from '../ledger/ledger-network.ts'
 import { ADMIT, after, attempt, C0, eject, NEWCOMER, PROMOTE } from './lists.ts'

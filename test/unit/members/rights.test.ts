@@ -1,8 +1,9 @@
 /** What newcomers, former members and replaced owner keys can do on the ledger. */
-import { rulesAt } from '@baton/shared/core/ledger/execution/rules-votes'
-import type { Motion } from '@baton/shared/core/members/change'
-import { memberIn } from '@baton/shared/core/members/member-list'
-import type { Height, PublicKey } from '@baton/shared/ids'
+
+import type { Height, PublicKey } from '@baton/shared/base/ids'
+import { rulesAt } from '@baton/shared/core/chain/execution/rules-votes'
+import type { Motion } from '@baton/shared/formats/members/change'
+import { memberIn } from '@baton/shared/formats/members/member-list'
 import { expect, test } from 'vitest'
 import { ALICE, BOB, CAROL, mint, signed } from '../ledger/ledger-network.ts'
 import { ADMIT, C1, C2, C4, C5, Consortium, codeOf, ejection, O1, O2, O3, O4, O5 } from './consortium.ts'

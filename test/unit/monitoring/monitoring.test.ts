@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { ClusterId } from '@baton/shared/ids'
+import type { ClusterId } from '@baton/shared/base/ids'
 import { describe, expect, test } from 'vitest'
-import { METRICS } from '../../../node-runtime/src/adapters/metrics/table.ts'
 import { startMetrics } from '../../../node-runtime/src/daemon/status/node-metrics.ts'
+import { METRICS } from '../../../node-runtime/src/platform/metrics/table.ts'
 import { CLUSTER_METRICS } from '../../../worker/src/metrics/cluster-metrics.ts'
 import { sourceFiles } from '../../tidy/source-files.ts'
 

@@ -1,12 +1,11 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { Motion } from '@baton/shared/core/members/change'
-import { newestSet, nextChange } from '@baton/shared/core/members/member-list'
-import { signEd25519 } from '@baton/shared/crypto/ed25519'
-import type { ClusterId, SiteId, UnixMs } from '@baton/shared/ids'
+import { signEd25519 } from '@baton/shared/base/crypto/ed25519'
+import type { ClusterId, SiteId, UnixMs } from '@baton/shared/base/ids'
+import type { Motion } from '@baton/shared/formats/members/change'
+import { newestSet, nextChange } from '@baton/shared/formats/members/member-list'
 import { afterAll, expect, test } from 'vitest'
-import { believed } from '../../../node-runtime/src/identity/known-notices.ts'
 import {
   admission,
   changeText,
@@ -18,13 +17,14 @@ import {
   readCopies,
   signersOf,
   signProposal,
-} from '../../../node-runtime/src/network/changes/change-file.ts'
-import { undisputed } from '../../../node-runtime/src/network/changes/configure-newcomer.ts'
-import { describeDryRun, describeProposal } from '../../../node-runtime/src/network/changes/describe.ts'
-import { dryRun } from '../../../node-runtime/src/network/changes/dry-run.ts'
-import { warningsOf } from '../../../node-runtime/src/network/founding/risks.ts'
-import type { MemberFile } from '../../../node-runtime/src/network/member-file.ts'
-import { newGenesis } from '../../../node-runtime/src/network/new-genesis.ts'
+} from '../../../node-runtime/src/operator/network/changes/change-file.ts'
+import { undisputed } from '../../../node-runtime/src/operator/network/changes/configure-newcomer.ts'
+import { describeDryRun, describeProposal } from '../../../node-runtime/src/operator/network/changes/describe.ts'
+import { dryRun } from '../../../node-runtime/src/operator/network/changes/dry-run.ts'
+import { warningsOf } from '../../../node-runtime/src/operator/network/founding/risks.ts'
+import type { MemberFile } from '../../../node-runtime/src/operator/network/member-file.ts'
+import { newGenesis } from '../../../node-runtime/src/operator/network/new-genesis.ts'
+import { believed } from '../../../node-runtime/src/setup/identity/known-notices.ts'
 import { overviewOf } from '../console/overviews.ts'
 import { keyOf, member } from './member-files.ts'
 

@@ -1,7 +1,7 @@
-import type { ClusterId, Ms } from '@baton/shared/ids'
+import type { ClusterId, Ms } from '@baton/shared/base/ids'
 import { expect, test } from 'vitest'
-import type { CometbftConfig, EngineConfig } from '../../../node-runtime/src/config/types.ts'
-import { engineSettingsAnswer, engineSteps } from '../../../node-runtime/src/network/engine-settings.ts'
+import { engineSettingsAnswer, engineSteps } from '../../../node-runtime/src/daemon/engines/engine-settings.ts'
+import type { CometbftConfig, EngineConfig } from '../../../node-runtime/src/setup/config/types.ts'
 
 const COMETBFT: CometbftConfig = {
   kind: 'cometbft',

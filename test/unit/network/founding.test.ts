@@ -1,26 +1,26 @@
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { exportPrivateJwk, exportPrivatePem } from '@baton/shared/crypto/keys'
-import { signStatement } from '@baton/shared/crypto/statements'
-import type { UnixMs } from '@baton/shared/ids'
+import { exportPrivateJwk, exportPrivatePem } from '@baton/shared/base/crypto/keys'
+import type { UnixMs } from '@baton/shared/base/ids'
+import { signStatement } from '@baton/shared/trust/statements'
 import { afterAll, expect, test } from 'vitest'
-import { loadConfig } from '../../../node-runtime/src/config/load.ts'
-import { writeNewFiles } from '../../../node-runtime/src/config/write-files.ts'
-import { loadIdentity } from '../../../node-runtime/src/identity/load-identity.ts'
-import { publicKeyOption } from '../../../node-runtime/src/identity/public-file.ts'
-import { configureHost } from '../../../node-runtime/src/network/founding/configure-host.ts'
-import { describeFounding } from '../../../node-runtime/src/network/founding/describe.ts'
-import { fingerprintOf, requireFingerprint } from '../../../node-runtime/src/network/founding/fingerprint.ts'
+import { configureHost } from '../../../node-runtime/src/operator/network/founding/configure-host.ts'
+import { describeFounding } from '../../../node-runtime/src/operator/network/founding/describe.ts'
+import { fingerprintOf, requireFingerprint } from '../../../node-runtime/src/operator/network/founding/fingerprint.ts'
 import {
   assemble,
   type FoundingTerms,
   foundingFiles,
   readFounding,
   requireMember,
-} from '../../../node-runtime/src/network/founding/founding.ts'
-import { siteLosses, warningsOf } from '../../../node-runtime/src/network/founding/risks.ts'
-import { type MemberFile, memberHash, readMemberFile } from '../../../node-runtime/src/network/member-file.ts'
+} from '../../../node-runtime/src/operator/network/founding/founding.ts'
+import { siteLosses, warningsOf } from '../../../node-runtime/src/operator/network/founding/risks.ts'
+import { type MemberFile, memberHash, readMemberFile } from '../../../node-runtime/src/operator/network/member-file.ts'
+import { writeNewFiles } from '../../../node-runtime/src/platform/files/write-files.ts'
+import { loadConfig } from '../../../node-runtime/src/setup/config/load.ts'
+import { loadIdentity } from '../../../node-runtime/src/setup/identity/load-identity.ts'
+import { publicKeyOption } from '../../../node-runtime/src/setup/identity/public-file.ts'
 import { type Changes, keyOf, member } from './member-files.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'baton-founding-'))

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { addressesFrom } from '../../../node-runtime/src/network/addresses.ts'
-import { hostOption } from '../../../node-runtime/src/network/host-option.ts'
+import { addressesFrom } from '../../../node-runtime/src/operator/network/addresses.ts'
+import { hostOption } from '../../../node-runtime/src/operator/network/host-option.ts'
 
 const PLACES = ['{node}', '{site}']
 

@@ -1,6 +1,6 @@
 /** Signed member files of the network `trade`, with one key for each name. */
-import { generateKeyPair, type KeyPair } from '@baton/shared/crypto/keys'
-import { type MemberPlan, signMemberFile } from '../../../node-runtime/src/network/member-file.ts'
+import { generateKeyPair, type KeyPair } from '@baton/shared/base/crypto/keys'
+import { type MemberPlan, signMemberFile } from '../../../node-runtime/src/operator/network/member-file.ts'
 
 const pairs = new Map<string, KeyPair>()
 export async function keyOf(name: string): Promise<KeyPair> {

@@ -1,6 +1,7 @@
 /** Whole clusters whose arbiter asks a master instead of waiting for `masterTtl`. */
-import { TIMING_PRESETS } from '@baton/shared/genesis'
-import type { ClusterId } from '@baton/shared/ids'
+
+import type { ClusterId } from '@baton/shared/base/ids'
+import { TIMING_PRESETS } from '@baton/shared/formats/genesis/genesis'
 import { describe, expect, test } from 'vitest'
 import { violations } from '../../support/world/checks.ts'
 import { epochOf, settledWorld, submitsUntilAcknowledged, syncSetOf } from '../../support/world/settled.ts'

@@ -1,4 +1,4 @@
-import type { AuditEvent, AuditSend } from '@baton/shared/core/audit/types'
+import type { AuditEvent, AuditSend } from '@baton/shared/core/mastership/audit/types'
 import { isLeading } from '@baton/shared/core/node/state'
 import { expect, test } from 'vitest'
 import { miscounting } from '../../sim/faults/miscounting.ts'

@@ -1,9 +1,10 @@
 /** The dates of blocks, in a network whose clocks differ. */
-import { decodeCertificate } from '@baton/shared/codec/certificate'
+
+import type { Height } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import { decodeCertificate } from '@baton/shared/core/chain/codec/certificate'
 import { UNDATED } from '@baton/shared/core/node/heights/types'
 import type { NodeInput } from '@baton/shared/core/node/io'
-import type { Height } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
 import { expect, test } from 'vitest'
 import { blockOf } from '../../support/world/decoded.ts'
 import { settledWorld, submitsUntilAcknowledged } from '../../support/world/settled.ts'

@@ -1,8 +1,9 @@
 /** A node that claims gets the running height before it has the grant. */
+
+import type { NodeId } from '@baton/shared/base/ids'
 import type { NodeInput } from '@baton/shared/core/node/io'
 import { isClaiming } from '@baton/shared/core/node/peers/claimants'
 import { isLeading } from '@baton/shared/core/node/state'
-import type { NodeId } from '@baton/shared/ids'
 import { expect, test } from 'vitest'
 import { violations } from '../../support/world/checks.ts'
 import { settledWorld, submitsUntilAcknowledged } from '../../support/world/settled.ts'

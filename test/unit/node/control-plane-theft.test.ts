@@ -1,7 +1,8 @@
 /** ID4: a thief has the authority's key. Tests what a cluster accepts from the thief, and what it does not. */
+
+import type { ClusterId, Epoch, NodeId, Version } from '@baton/shared/base/ids'
 import { isLeading } from '@baton/shared/core/node/state'
-import type { Grant } from '@baton/shared/crypto/statement-types'
-import type { ClusterId, Epoch, NodeId, Version } from '@baton/shared/ids'
+import type { Grant } from '@baton/shared/formats/statements/types'
 import { expect, test } from 'vitest'
 import { describeWorld, violations } from '../../support/world/checks.ts'
 import type { Host } from '../../support/world/host.ts'

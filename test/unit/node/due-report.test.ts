@@ -1,9 +1,9 @@
-import type { MissedRun, ResultEntry } from '@baton/shared/core/audit/types'
+import type { ClusterId, Epoch, Generation, Hash, Height, Instant } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { MissedRun, ResultEntry } from '@baton/shared/core/mastership/audit/types'
 import { heardOf } from '@baton/shared/core/node/results/heard'
 import { dueReport, type Gathered, gather, gatherForMs, reportEveryMs } from '@baton/shared/core/node/results/reporting'
-import { POLICY_DEFAULTS } from '@baton/shared/genesis'
-import type { ClusterId, Epoch, Generation, Hash, Height, Instant } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+import { POLICY_DEFAULTS } from '@baton/shared/formats/genesis/genesis'
 import { expect, test } from 'vitest'
 import { settledWorld } from '../../support/world/settled.ts'
 

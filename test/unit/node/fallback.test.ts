@@ -1,6 +1,7 @@
 /** RC3: a recovery that lacks a log ends only when the chain has stood still for `recoverAfter`. */
+
+import type { LogIndex, NodeId } from '@baton/shared/base/ids'
 import { awaitsFallback, heldLog, missingLogs } from '@baton/shared/core/node/recovery/ending'
-import type { LogIndex, NodeId } from '@baton/shared/ids'
 import { expect, test } from 'vitest'
 import type { Host } from '../../support/world/host.ts'
 import type { WorldOptions } from '../../support/world/network.ts'

@@ -1,5 +1,5 @@
 /** A new network starts up, wherever its first messages are lost. What the registry has granted once is never granted again (RG2). */
-import type { ArbiterMessage } from '@baton/shared/core/arbiter/messages'
+import type { ArbiterMessage } from '@baton/shared/core/mastership/arbiter/messages'
 import { describe, expect, test } from 'vitest'
 import { times } from '../../checks/long.ts'
 import { describeWorld, violations } from '../../support/world/checks.ts'

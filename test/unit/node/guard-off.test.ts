@@ -1,5 +1,5 @@
 /** Negative control: when the guard counts disks that have nothing, the violations happen that the invariants exclude. */
-import type { NodeId } from '@baton/shared/ids'
+import type { NodeId } from '@baton/shared/base/ids'
 import { expect, test } from 'vitest'
 import { describeWorld, violations } from '../../support/world/checks.ts'
 import type { Host } from '../../support/world/host.ts'

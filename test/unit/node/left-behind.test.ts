@@ -1,4 +1,4 @@
-import type { ClusterId, Height, NodeId } from '@baton/shared/ids'
+import type { ClusterId, Height, NodeId } from '@baton/shared/base/ids'
 import { expect, test } from 'vitest'
 import { describeWorld, lost, violations } from '../../support/world/checks.ts'
 import type { Host } from '../../support/world/host.ts'

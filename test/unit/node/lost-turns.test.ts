@@ -1,5 +1,5 @@
 /** A cluster that does not propose costs the others one timeout. */
-import { LAN_TIMEOUTS } from '@baton/shared/core/consensus/timeouts'
+import { LAN_TIMEOUTS } from '@baton/shared/core/chain/consensus/timeouts'
 import { expect, test } from 'vitest'
 import { violations } from '../../support/world/checks.ts'
 import { settledWorld, submitsUntilAcknowledged } from '../../support/world/settled.ts'

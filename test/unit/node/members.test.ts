@@ -1,9 +1,10 @@
 /** Observers, and clusters that begin or end to vote. The invariants of the world check every act against the voters of its height. */
-import { buildProposal } from '@baton/shared/core/ledger/blocks/build-proposal'
+
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { ClusterId, Height, Round } from '@baton/shared/base/ids'
+import { buildProposal } from '@baton/shared/core/chain/blocks/build-proposal'
 import { isLeading, tipHeight } from '@baton/shared/core/node/state'
 import { hasLeft } from '@baton/shared/core/node/voters'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { ClusterId, Height, Round } from '@baton/shared/ids'
 import { expect, test } from 'vitest'
 import { changingWorld, executes, makes, reaches } from '../../support/world/changing.ts'
 import { describeWorld, violations } from '../../support/world/checks.ts'

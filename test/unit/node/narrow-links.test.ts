@@ -1,6 +1,6 @@
 /** Whole networks whose two sites share a narrow wire: the chain goes on, nobody loses a place, and little is sent twice. */
-import type { NodeId } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+import type { NodeId } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { times } from '../../checks/long.ts'
 import { seedOr } from '../../checks/seed.ts'

@@ -1,4 +1,4 @@
-import type { UnixMs } from '@baton/shared/ids'
+import type { UnixMs } from '@baton/shared/base/ids'
 import { expect, test } from 'vitest'
 import { describeWorld, violations } from '../../support/world/checks.ts'
 import { allIsWell, eventsOf, operate } from '../../support/world/recovering.ts'

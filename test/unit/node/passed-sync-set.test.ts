@@ -1,7 +1,8 @@
 /** RG4, RG8: a master that does not hear the authority learns from peers what the authority has recorded. */
-import type { KnownSyncSet } from '@baton/shared/crypto/recorded-sync-set'
-import type { RecordedSyncSet } from '@baton/shared/crypto/statement-types'
-import type { NodeId, Version } from '@baton/shared/ids'
+
+import type { NodeId, Version } from '@baton/shared/base/ids'
+import type { KnownSyncSet } from '@baton/shared/formats/statements/recorded-sync-set'
+import type { RecordedSyncSet } from '@baton/shared/formats/statements/types'
 import { expect, test } from 'vitest'
 import { describeWorld, violations } from '../../support/world/checks.ts'
 import { settledWorld, submitsUntilAcknowledged, syncSetOf } from '../../support/world/settled.ts'

@@ -1,4 +1,4 @@
-import { formatToken } from '@baton/shared/ids'
+import { formatToken } from '@baton/shared/base/ids'
 import { expect, test } from 'vitest'
 import { violations } from '../../support/world/checks.ts'
 import { allIsWell, operate } from '../../support/world/recovering.ts'

@@ -1,4 +1,4 @@
-import { type ClusterPolicy, TIMING_PRESETS } from '@baton/shared/genesis'
+import { type ClusterPolicy, TIMING_PRESETS } from '@baton/shared/formats/genesis/genesis'
 import { expect, test } from 'vitest'
 import { changingWorld, makes } from '../../support/world/changing.ts'
 import { describeWorld } from '../../support/world/checks.ts'

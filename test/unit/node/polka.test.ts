@@ -1,5 +1,5 @@
 /** GU7: the polka of a lock is replicated with the lock. */
-import { hasPolka } from '@baton/shared/core/consensus/vote-keeper'
+import { hasPolka } from '@baton/shared/core/chain/consensus/vote-keeper'
 import { isLeading } from '@baton/shared/core/node/state'
 import { expect, test } from 'vitest'
 import { describeWorld } from '../../support/world/checks.ts'

@@ -1,5 +1,5 @@
+import type { ClusterId, NodeId, Version } from '@baton/shared/base/ids'
 import { shownBy } from '@baton/shared/core/node/log/recorded-reshape'
-import type { ClusterId, NodeId, Version } from '@baton/shared/ids'
 import { expect, test } from 'vitest'
 import { describeWorld } from '../../support/world/checks.ts'
 import { epochOf, settledWorld, syncSetOf } from '../../support/world/settled.ts'

@@ -1,6 +1,7 @@
 /** A master that lacks messages asks for them, whatever other nodes say about themselves. */
+
+import type { Height } from '@baton/shared/base/ids'
 import type { NodeInput } from '@baton/shared/core/node/io'
-import type { Height } from '@baton/shared/ids'
 import { expect, test } from 'vitest'
 import { settledWorld } from '../../support/world/settled.ts'
 

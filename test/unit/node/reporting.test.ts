@@ -1,8 +1,8 @@
-import type { MissedRun } from '@baton/shared/core/audit/types'
+import type { ClusterId, Epoch, Generation, Hash, Height, Instant, NodeId } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { MissedRun } from '@baton/shared/core/mastership/audit/types'
 import { type Gathered, gather } from '@baton/shared/core/node/results/reporting'
-import { signStatement } from '@baton/shared/crypto/statements'
-import type { ClusterId, Epoch, Generation, Hash, Height, Instant, NodeId } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+import { signStatement } from '@baton/shared/trust/statements'
 import { expect, test } from 'vitest'
 import { C1A, NETWORK, NODE } from '../../support/samples/fixed-network.ts'
 

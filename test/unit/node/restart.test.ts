@@ -1,4 +1,6 @@
 /** RG2: the way of a process from its disk to being current, and the nodes that it must ask on that way. */
+
+import type { Height, NodeId, UnixMs, Version } from '@baton/shared/base/ids'
 import { beginStep } from '@baton/shared/core/node/current-step'
 import type { NodeInput } from '@baton/shared/core/node/io'
 import { nodeStep } from '@baton/shared/core/node/machine'
@@ -6,8 +8,7 @@ import { noWitnesses } from '@baton/shared/core/node/peers/act-questions'
 import { runRestart } from '@baton/shared/core/node/restart/machine'
 import type { Restart, RestartInput } from '@baton/shared/core/node/restart/types'
 import { isCurrent, isLeading } from '@baton/shared/core/node/state'
-import { patienceMs } from '@baton/shared/core/waits'
-import type { Height, NodeId, UnixMs, Version } from '@baton/shared/ids'
+import { patienceMs } from '@baton/shared/formats/genesis/waits'
 import { describe, expect, test } from 'vitest'
 import { describeWorld } from '../../support/world/checks.ts'
 import { contextOf } from '../../support/world/context.ts'

@@ -1,6 +1,6 @@
+import type { ClusterId, Height, LogIndex } from '@baton/shared/base/ids'
 import { nodeStep } from '@baton/shared/core/node/machine'
 import type { NodeState } from '@baton/shared/core/node/state'
-import type { ClusterId, Height, LogIndex } from '@baton/shared/ids'
 import { expect, test } from 'vitest'
 import { describeWorld, lost, unsettled, violations } from '../../support/world/checks.ts'
 import { contextOf } from '../../support/world/context.ts'

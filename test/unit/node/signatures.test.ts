@@ -1,8 +1,9 @@
 /** SG1 to SG3: what a cluster signs for a foreign engine, whichever node leads. */
-import type { SignPlace, SignRequest } from '@baton/shared/core/signer/sign-rules'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { Hash } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { Hash } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { SignPlace, SignRequest } from '@baton/shared/formats/log/sign-state'
 import { expect, test } from 'vitest'
 import { violations } from '../../support/world/checks.ts'
 import type { Host } from '../../support/world/host.ts'

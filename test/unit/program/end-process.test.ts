@@ -2,10 +2,10 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { createLogger } from '../../../node-runtime/src/cli/logger.ts'
-import { stopStep } from '../../../node-runtime/src/program/end-process.ts'
+import { stopStep } from '../../../node-runtime/src/platform/program/end-process.ts'
 import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
 
-const PROGRAM = join(import.meta.dirname, '../../../node-runtime/src/program')
+const PROGRAM = join(import.meta.dirname, '../../../node-runtime/src/platform/program')
 
 function runScript(script: string) {
   const options = { encoding: 'utf8', timeout: 20_000, killSignal: 'SIGKILL' } as const

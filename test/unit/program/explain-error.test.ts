@@ -1,6 +1,6 @@
-import { BatonError, ERROR_CODES, type ErrorCode } from '@baton/shared/errors'
+import { BatonError, ERROR_CODES, type ErrorCode } from '@baton/shared/base/errors'
 import { describe, expect, it } from 'vitest'
-import { EXPLANATIONS, explainError, formatError } from '../../../node-runtime/src/program/explain-error.ts'
+import { EXPLANATIONS, explainError, formatError } from '../../../node-runtime/src/platform/program/explain-error.ts'
 
 describe('explaining errors', () => {
   it('[CLI1] gives a reason and a remedy for every code, and an exit status by who must act', () => {

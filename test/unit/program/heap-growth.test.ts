@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { expect, test } from 'vitest'
 
-const MODULE = new URL('../../../node-runtime/src/program/heap-growth.ts', import.meta.url).href
+const MODULE = new URL('../../../node-runtime/src/platform/program/heap-growth.ts', import.meta.url).href
 
 /** V8 derives this tag from the values of its options. */
 const PROGRAM = `

@@ -3,7 +3,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { HEAP_OPTIONS } from '../../../node-runtime/src/program/heap-options.ts'
+import { HEAP_OPTIONS } from '../../../node-runtime/src/platform/program/heap-options.ts'
 
 const SOURCES = join(import.meta.dirname, '../../../node-runtime/src')
 

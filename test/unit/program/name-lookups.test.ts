@@ -1,7 +1,7 @@
 /** The order of lookups, with a resolver whose answers the test gives. `e2e/long/silent-names.test.ts` has the host's resolver. */
 import type { LookupAddress } from 'node:dns'
 import { expect, test } from 'vitest'
-import { NameLookups } from '../../../node-runtime/src/program/name-lookups.ts'
+import { NameLookups } from '../../../node-runtime/src/platform/program/name-lookups.ts'
 
 function lookupsWithTwoThreads() {
   const asked: string[] = []

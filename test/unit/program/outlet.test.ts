@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process'
 import { closeSync, constants, openSync, readFileSync, readSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { Outlet } from '../../../node-runtime/src/program/outlet.ts'
+import { Outlet } from '../../../node-runtime/src/platform/program/outlet.ts'
 import { untilTrue } from '../../support/until-true.ts'
 import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
 

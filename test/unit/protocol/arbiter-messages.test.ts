@@ -1,8 +1,8 @@
-import type { ArbiterMessage } from '@baton/shared/core/arbiter/messages'
-import type { Accepted, Seat } from '@baton/shared/core/arbiter/types'
-import type { Created } from '@baton/shared/core/registry/types'
-import type { Epoch, Generation, LogIndex, UnixMs } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+import type { Epoch, Generation, LogIndex, UnixMs } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { ArbiterMessage } from '@baton/shared/core/mastership/arbiter/messages'
+import type { Accepted, Seat } from '@baton/shared/core/mastership/arbiter/types'
+import type { Created } from '@baton/shared/core/mastership/registry/types'
 import {
   readArbiterMessage,
   readSeat,
@@ -10,7 +10,7 @@ import {
   writeArbiterMessage,
   writeSeat,
   writeValue,
-} from '@baton/shared/protocol/arbiter/messages'
+} from '@baton/shared/wire/arbiter/messages'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { seedOr } from '../../checks/seed.ts'

@@ -1,19 +1,20 @@
-import type { RegistryEvent } from '@baton/shared/core/registry/messages'
-import type * as statements from '@baton/shared/crypto/statement-schemas'
-import type { StatementKind, StatementPayloads } from '@baton/shared/crypto/statement-types'
-import type { Genesis } from '@baton/shared/genesis'
-import type { genesisSchema } from '@baton/shared/genesis-schema'
-import type { Epoch, Generation, LogIndex, Version } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
-import type { FromAuthority, ToAuthority } from '@baton/shared/protocol/control'
+import type { Epoch, Generation, LogIndex, Version } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { RegistryEvent } from '@baton/shared/core/mastership/registry/messages'
+import type { ToAuthority } from '@baton/shared/core/mastership/registry/node-requests'
+import type { Genesis } from '@baton/shared/formats/genesis/genesis'
+import type { genesisSchema } from '@baton/shared/formats/genesis/schema'
+import type { RegistryView } from '@baton/shared/formats/registry-view'
+import type * as statements from '@baton/shared/formats/statements/schemas'
+import type { StatementKind, StatementPayloads } from '@baton/shared/formats/statements/types'
+import type { FromAuthority } from '@baton/shared/wire/control'
 import {
   type fromAuthoritySchema,
   parseFromAuthority,
   parseToAuthority,
   type registryViewSchema,
   type toAuthoritySchema,
-} from '@baton/shared/protocol/control-schemas'
-import type { RegistryView } from '@baton/shared/protocol/registry-view'
+} from '@baton/shared/wire/control-schemas'
 import fc from 'fast-check'
 import { describe, expect, expectTypeOf, test } from 'vitest'
 import type { z } from 'zod'

@@ -1,5 +1,6 @@
-import { LIMITS } from '@baton/shared/limits'
-import { Flow, type Lane, type Traffic } from '@baton/shared/protocol/flow'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { Lane, Traffic } from '@baton/shared/formats/peer-messages'
+import { Flow } from '@baton/shared/wire/flow'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { seedOr } from '../../checks/seed.ts'

@@ -1,7 +1,7 @@
-import { AUDIT_DEFAULTS } from '@baton/shared/core/audit/policy'
-import { auditPolicyOf } from '@baton/shared/genesis-audit'
-import { parseGenesis } from '@baton/shared/genesis-schema'
-import { LIMITS } from '@baton/shared/limits'
+import { LIMITS } from '@baton/shared/base/limits'
+import { auditPolicyOf } from '@baton/shared/formats/genesis/audit'
+import { AUDIT_DEFAULTS } from '@baton/shared/formats/genesis/audit-policy'
+import { parseGenesis } from '@baton/shared/formats/genesis/schema'
 import { expect, test } from 'vitest'
 import { GENESIS } from '../../support/samples/fixed-network.ts'
 

@@ -1,17 +1,17 @@
 /** HI5: each limit of a page or message, held against the largest item that the other limits allow. */
 
-import { encodeReceipt } from '@baton/shared/codec/receipt'
-import type { LogEntry } from '@baton/shared/core/guard/types'
-import type { Credential, StatementPayloads } from '@baton/shared/crypto/statement-types'
-import { signStatement } from '@baton/shared/crypto/statements'
-import type { Height, Jws, NodeId } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
-import { noticeFrames } from '@baton/shared/protocol/control'
-import { fitsWelcome, fittingMasters } from '@baton/shared/protocol/master-table'
-import type { PeerMessage } from '@baton/shared/protocol/peer'
-import { decodePeer, encodePeer } from '@baton/shared/protocol/peer-codec'
+import type { Credential, Height, Jws, NodeId } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import { encodeReceipt } from '@baton/shared/core/chain/codec/receipt'
+import type { LogEntry } from '@baton/shared/formats/log/types'
+import type { PeerMessage } from '@baton/shared/formats/peer-messages'
+import type { StatementPayloads } from '@baton/shared/formats/statements/types'
+import { signStatement } from '@baton/shared/trust/statements'
+import { noticeFrames } from '@baton/shared/wire/control'
+import { fitsWelcome, fittingMasters } from '@baton/shared/wire/master-table'
+import { decodePeer, encodePeer } from '@baton/shared/wire/peer-codec'
 import { expect, test } from 'vitest'
-import { LARGE_PAGE_BYTES, LargePages } from '../../../node-runtime/src/daemon/snapshots/large-pages.ts'
+import { LARGE_PAGE_BYTES, LargePages } from '../../../node-runtime/src/daemon/chain/snapshots/large-pages.ts'
 import { AUTHORITY, HASH_A, PAYLOADS } from '../../support/samples/fixed-network.ts'
 
 const NAME = 'n'.repeat(63)

@@ -1,4 +1,4 @@
-import { agreedVersion, disagreement } from '@baton/shared/protocol/versions'
+import { agreedVersion, disagreement } from '@baton/shared/wire/versions'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { seedOr } from '../../checks/seed.ts'

@@ -1,6 +1,6 @@
-import type { RegistryWrite } from '@baton/shared/core/registry/messages'
-import type { LogIndex } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+import type { LogIndex } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { RegistryWrite } from '@baton/shared/core/mastership/registry/messages'
 import { expect, test } from 'vitest'
 import { A, B, foundedCluster, POLICY, token } from './fixture.ts'
 

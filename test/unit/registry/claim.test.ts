@@ -1,5 +1,5 @@
-import type { Resignation } from '@baton/shared/crypto/statement-types'
-import type { ClusterId, Epoch, Jws, LogIndex, UnixMs, Version } from '@baton/shared/ids'
+import type { ClusterId, Epoch, Jws, LogIndex, UnixMs, Version } from '@baton/shared/base/ids'
+import type { Resignation } from '@baton/shared/formats/statements/types'
 import { describe, expect, test } from 'vitest'
 import { A, B, C, CLUSTER, D, foundedCluster, NETWORK, outcomeOf, POLICY, REQUEST, token } from './fixture.ts'
 

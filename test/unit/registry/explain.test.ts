@@ -1,6 +1,6 @@
-import { activeAlerts } from '@baton/shared/core/registry/alerts'
-import { explain } from '@baton/shared/core/registry/operators/explain'
-import type { Generation, Instant, LogIndex, UnixMs } from '@baton/shared/ids'
+import type { Generation, Instant, LogIndex, UnixMs } from '@baton/shared/base/ids'
+import { activeAlerts } from '@baton/shared/core/mastership/registry/alerts'
+import { explain } from '@baton/shared/core/mastership/registry/operators/explain'
 import { describe, expect, test } from 'vitest'
 import { A, B, C, foundedCluster, lostCluster, POLICY, RegistryUnderTest } from './fixture.ts'
 

@@ -1,27 +1,5 @@
 /** A registry under test. Every step is checked against the invariants. */
 
-import { brokenInvariants } from '@baton/shared/core/registry/invariants/invariants'
-import { registryStep } from '@baton/shared/core/registry/machine'
-import type {
-  OperatorAction,
-  Outcome,
-  RecoveredBy,
-  RegistryInput,
-  RegistryStep,
-  Report,
-  RequestRef,
-} from '@baton/shared/core/registry/messages'
-import {
-  type FoundedRegistry,
-  type RegisteredNode,
-  type Registry,
-  type RegistryState,
-  type StoredGrant,
-  startAuthority,
-} from '@baton/shared/core/registry/types'
-import type { Claim, ClaimEvidence, Grant, Reshape, Resignation } from '@baton/shared/crypto/statement-types'
-import type { ClusterPolicy } from '@baton/shared/genesis'
-import { POLICY_DEFAULTS } from '@baton/shared/genesis'
 import type {
   ClusterId,
   Epoch,
@@ -36,8 +14,30 @@ import type {
   Token,
   UnixMs,
   Version,
-} from '@baton/shared/ids'
-import type { OrderView } from '@baton/shared/protocol/registry-view'
+} from '@baton/shared/base/ids'
+import { brokenInvariants } from '@baton/shared/core/mastership/registry/invariants/invariants'
+import { registryStep } from '@baton/shared/core/mastership/registry/machine'
+import type {
+  OperatorAction,
+  Outcome,
+  RecoveredBy,
+  RegistryInput,
+  RegistryStep,
+  Report,
+  RequestRef,
+} from '@baton/shared/core/mastership/registry/messages'
+import {
+  type FoundedRegistry,
+  type RegisteredNode,
+  type Registry,
+  type RegistryState,
+  type StoredGrant,
+  startAuthority,
+} from '@baton/shared/core/mastership/registry/types'
+import type { ClusterPolicy } from '@baton/shared/formats/genesis/genesis'
+import { POLICY_DEFAULTS } from '@baton/shared/formats/genesis/genesis'
+import type { OrderView } from '@baton/shared/formats/registry-view'
+import type { Claim, ClaimEvidence, Grant, Reshape, Resignation } from '@baton/shared/formats/statements/types'
 import { expect } from 'vitest'
 import { ARBITER_KEYS } from '../../support/samples/arbiter-nodes.ts'
 

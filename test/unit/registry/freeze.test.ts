@@ -1,4 +1,4 @@
-import type { ClusterId, Epoch, LogIndex, UnixMs, Version } from '@baton/shared/ids'
+import type { ClusterId, Epoch, LogIndex, UnixMs, Version } from '@baton/shared/base/ids'
 import { describe, expect, test } from 'vitest'
 import {
   A,

@@ -1,4 +1,4 @@
-import type { LogIndex } from '@baton/shared/ids'
+import type { LogIndex } from '@baton/shared/base/ids'
 import { expect, test } from 'vitest'
 import { A, B, C, foundedCluster, POLICY, token } from './fixture.ts'
 

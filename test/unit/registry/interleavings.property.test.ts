@@ -1,6 +1,3 @@
-import type { OperatorAction } from '@baton/shared/core/registry/messages'
-import type { FoundedRegistry } from '@baton/shared/core/registry/types'
-import type { Claim, ClaimEvidence } from '@baton/shared/crypto/statement-types'
 import {
   compareTokens,
   formatToken,
@@ -9,7 +6,10 @@ import {
   type Token,
   type UnixMs,
   type Version,
-} from '@baton/shared/ids'
+} from '@baton/shared/base/ids'
+import type { OperatorAction } from '@baton/shared/core/mastership/registry/messages'
+import type { FoundedRegistry } from '@baton/shared/core/mastership/registry/types'
+import type { Claim, ClaimEvidence } from '@baton/shared/formats/statements/types'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { times } from '../../checks/long.ts'

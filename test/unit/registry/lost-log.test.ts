@@ -1,6 +1,6 @@
 /** RG6 when the claiming node itself has lost what the sync set held. */
-import type { LogIndex } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+import type { LogIndex } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
 import { describe, expect, test } from 'vitest'
 import { A, B, C, foundedCluster, POLICY, type RegistryUnderTest, token } from './fixture.ts'
 

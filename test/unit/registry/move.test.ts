@@ -1,6 +1,7 @@
 /** A is the master and B its standby. */
-import { cutOf } from '@baton/shared/core/registry/nodes/cut'
-import type { Instant, Ms, NodeId, UnixMs } from '@baton/shared/ids'
+
+import type { Instant, Ms, NodeId, UnixMs } from '@baton/shared/base/ids'
+import { cutOf } from '@baton/shared/core/mastership/registry/nodes/cut'
 import { expect, test } from 'vitest'
 import { A, B, C, foundedCluster, type RegistryUnderTest, token } from './fixture.ts'
 

@@ -1,4 +1,4 @@
-import type { LogIndex } from '@baton/shared/ids'
+import type { LogIndex } from '@baton/shared/base/ids'
 import { describe, expect, test } from 'vitest'
 import { A, B, C, D, foundedCluster, lostCluster, outcomeOf, POLICY, REQUEST } from './fixture.ts'
 

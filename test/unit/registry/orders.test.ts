@@ -1,4 +1,4 @@
-import { LIMITS } from '@baton/shared/limits'
+import { LIMITS } from '@baton/shared/base/limits'
 import { describe, expect, test } from 'vitest'
 import { A, B, C, D, foundedCluster, token } from './fixture.ts'
 

@@ -1,6 +1,6 @@
-import { explain } from '@baton/shared/core/registry/operators/explain'
-import type { ClusterPolicy } from '@baton/shared/genesis'
-import type { Instant, UnixMs } from '@baton/shared/ids'
+import type { Instant, UnixMs } from '@baton/shared/base/ids'
+import { explain } from '@baton/shared/core/mastership/registry/operators/explain'
+import type { ClusterPolicy } from '@baton/shared/formats/genesis/genesis'
 import { expect, test } from 'vitest'
 import { A, B, C, foundedCluster, lostCluster, POLICY, type RegistryUnderTest } from './fixture.ts'
 

@@ -1,4 +1,4 @@
-import type { UnixMs, Version } from '@baton/shared/ids'
+import type { UnixMs, Version } from '@baton/shared/base/ids'
 import { describe, expect, test } from 'vitest'
 import { A, B, C, foundedCluster, outcomeOf, REQUEST } from './fixture.ts'
 

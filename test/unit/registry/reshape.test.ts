@@ -1,4 +1,4 @@
-import type { ClusterId, Epoch, Version } from '@baton/shared/ids'
+import type { ClusterId, Epoch, Version } from '@baton/shared/base/ids'
 import { expect, test } from 'vitest'
 import { A, B, C, D, foundedCluster, outcomeOf, POLICY, REQUEST, token } from './fixture.ts'
 

@@ -1,7 +1,8 @@
 /** RG2: a process that has only its disk drops no node from the sync set, except by a recovery. */
-import { alertOf } from '@baton/shared/core/registry/alerts'
-import type { ClusterPolicy } from '@baton/shared/genesis'
-import type { LogIndex, UnixMs } from '@baton/shared/ids'
+
+import type { LogIndex, UnixMs } from '@baton/shared/base/ids'
+import { alertOf } from '@baton/shared/core/mastership/registry/alerts'
+import type { ClusterPolicy } from '@baton/shared/formats/genesis/genesis'
 import { describe, expect, test } from 'vitest'
 import { A, B, C, foundedCluster, POLICY, type RegistryUnderTest, token } from './fixture.ts'
 

@@ -1,4 +1,4 @@
-import type { NodeId } from '@baton/shared/ids'
+import type { NodeId } from '@baton/shared/base/ids'
 import { describe, expect, test } from 'vitest'
 import { A, B, C, foundedCluster, token } from './fixture.ts'
 import { restored } from './restored.ts'

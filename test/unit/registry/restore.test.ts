@@ -1,5 +1,5 @@
-import type { LogIndex, NodeId } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+import type { LogIndex, NodeId } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
 import { describe, expect, test } from 'vitest'
 import { A, B, C, foundedCluster, grantOf, RegistryUnderTest, token } from './fixture.ts'
 import { restored } from './restored.ts'

@@ -1,6 +1,7 @@
 /** A cluster whose registry was restored from an old copy. */
-import type { StoredGrant } from '@baton/shared/core/registry/types'
-import type { NodeId, Version } from '@baton/shared/ids'
+
+import type { NodeId, Version } from '@baton/shared/base/ids'
+import type { StoredGrant } from '@baton/shared/core/mastership/registry/types'
 import { expect } from 'vitest'
 import { A, B, C, foundedCluster, type RegistryUnderTest, token } from './fixture.ts'
 

@@ -1,4 +1,4 @@
-import type { NodeId, PublicKey } from '@baton/shared/ids'
+import type { NodeId, PublicKey } from '@baton/shared/base/ids'
 import { expect, test } from 'vitest'
 import { A, B, C, foundedCluster, POLICY, type RegistryUnderTest, registeredNode } from './fixture.ts'
 

@@ -1,6 +1,6 @@
-import type { OperatorAction } from '@baton/shared/core/registry/messages'
-import type { Generation, NodeId, UnixMs } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+import type { Generation, NodeId, UnixMs } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { OperatorAction } from '@baton/shared/core/mastership/registry/messages'
 import { describe, expect, test } from 'vitest'
 import {
   A,

@@ -1,6 +1,6 @@
-import { TRANSITIONS } from '@baton/shared/core/registry/machine'
-import type { RegistryInput } from '@baton/shared/core/registry/messages'
-import type { Jws, LogIndex, Ms, UnixMs } from '@baton/shared/ids'
+import type { Jws, LogIndex, Ms, UnixMs } from '@baton/shared/base/ids'
+import { TRANSITIONS } from '@baton/shared/core/mastership/registry/machine'
+import type { RegistryInput } from '@baton/shared/core/mastership/registry/messages'
 import { expect, test } from 'vitest'
 import {
   A,

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { linksProxy } from '../../../node-runtime/src/relay/node/links-proxy.ts'
+import { linksProxy } from '../../../node-runtime/src/daemon/links/relay/node/links-proxy.ts'
 import { companyProxy } from '../../support/connections/company-proxy.ts'
 import { certifyNode, knows, NOWHERE, openNode, openRelay, wayOf } from './relayed.ts'
 

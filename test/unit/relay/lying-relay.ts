@@ -6,7 +6,7 @@ import type { Duplex } from 'node:stream'
 import type { TLSSocket } from 'node:tls'
 import { onTestFinished } from 'vitest'
 import { type WebSocket, WebSocketServer } from 'ws'
-import { RELAY_PATHS, STREAM_UPGRADE } from '../../../node-runtime/src/relay/protocol.ts'
+import { RELAY_PATHS, STREAM_UPGRADE } from '../../../node-runtime/src/daemon/links/relay/protocol.ts'
 import { certify } from '../adapters/peer-links/mesh.ts'
 
 export interface LyingRelay {

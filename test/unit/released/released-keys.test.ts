@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { readValidatorKey } from '../../../node-runtime/src/engines/cometbft/key.ts'
-import { KeyFile } from '../../../node-runtime/src/engines/cometbft/key-file.ts'
-import { openOwnerKey } from '../../../node-runtime/src/identity/owner-key-file.ts'
+import { readValidatorKey } from '../../../node-runtime/src/daemon/engines/cometbft/key.ts'
+import { KeyFile } from '../../../node-runtime/src/daemon/engines/cometbft/key-file.ts'
+import { openOwnerKey } from '../../../node-runtime/src/setup/identity/owner-key-file.ts'
 import { ANSWERED, unpackPart } from '../../support/released/folders.ts'
 import { temporaryFolder } from '../adapters/sqlite/temporary-folder.ts'
 

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { Height } from '@baton/shared/ids'
+import type { Height } from '@baton/shared/base/ids'
 import { afterAll, expect, test } from 'vitest'
 import * as present from '../../../node-runtime/src/client/index.ts'
 import { releasedClient } from '../../support/released/programs.ts'

@@ -1,12 +1,6 @@
-import {
-  NOTHING_SIGNED,
-  type SignDecision,
-  type SignRequest,
-  type SignState,
-  type SignStep,
-  signRules,
-} from '@baton/shared/core/signer/sign-rules'
-import type { Epoch, Generation, Hash } from '@baton/shared/ids'
+import type { Epoch, Generation, Hash } from '@baton/shared/base/ids'
+import { NOTHING_SIGNED, type SignDecision, signRules } from '@baton/shared/core/mastership/signer/sign-rules'
+import type { SignRequest, SignState, SignStep } from '@baton/shared/formats/log/sign-state'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { seedOr } from '../../checks/seed.ts'

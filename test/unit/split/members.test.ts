@@ -1,7 +1,7 @@
-import type { MemberList } from '@baton/shared/core/members/member-list'
-import { type Cut, hearCut, NEW_WITNESS, type Witness } from '@baton/shared/core/split/witness'
-import type { ClusterId, Height, Instant, NodeId, SiteId, Token } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+import type { ClusterId, Height, Instant, NodeId, SiteId, Token } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import { type Cut, hearCut, NEW_WITNESS, type Witness } from '@baton/shared/core/mastership/split/witness'
+import type { MemberList } from '@baton/shared/formats/members/member-list'
 import { expect, test } from 'vitest'
 import { founders, withObserver, without, withVoter } from '../../support/samples/member-lists.ts'
 

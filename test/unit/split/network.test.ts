@@ -1,6 +1,7 @@
 /** Splits of a whole network. Unless a test says otherwise, the masters of c1 and c2 are at x, those of c3 and c4 at y, and each standby at the other site. */
-import { quorum } from '@baton/shared/core/ledger/types'
-import type { ClusterId, NodeId, SiteId, UnixMs } from '@baton/shared/ids'
+
+import type { ClusterId, NodeId, SiteId, UnixMs } from '@baton/shared/base/ids'
+import { quorum } from '@baton/shared/base/quorum'
 import { expect, test } from 'vitest'
 import { describeWorld, lost, unsettled } from '../../support/world/checks.ts'
 import type { WorldOptions } from '../../support/world/network.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { Decoder, encodingNamed } from '../../../node-runtime/src/text/decoder.ts'
+import { Decoder, encodingNamed } from '../../../node-runtime/src/platform/text/decoder.ts'
 
 const TEXT = 'Zürich 中文 👩‍👧 \uFFFD "x"'
 

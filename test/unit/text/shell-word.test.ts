@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process'
 import { expect, test } from 'vitest'
-import { shellWord } from '../../../node-runtime/src/text/shell-word.ts'
+import { shellWord } from '../../../node-runtime/src/platform/text/shell-word.ts'
 
 test('[CLI4] a path in a printed command reaches the program unchanged when the command is pasted', () => {
   const paths = [

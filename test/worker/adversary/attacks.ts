@@ -1,7 +1,7 @@
 /** Every kind of attack on the authentication node, once. Variants are in the tests of each area (session, join, revocation, operators, orders). */
-import type { ErrorCode } from '@baton/shared/errors'
-import type { ClusterId, UnixMs, Version } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+import type { ErrorCode } from '@baton/shared/base/errors'
+import type { ClusterId, UnixMs, Version } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
 import { forge, payloadIn } from '../../support/spoiling/forge.ts'
 import { bring, directory, findingsOf, reportOf, twoVotes } from '../audited.ts'
 import { join, makeToken, nodeSubject, revocationOf, sendNotice, tokenNode } from '../identity-fixture.ts'

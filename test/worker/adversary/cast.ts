@@ -1,6 +1,7 @@
 /** The nodes that take part in the attacks of `attacks.ts`, and what an attacker can make of their messages. */
-import type { Credential, Grant } from '@baton/shared/crypto/statement-types'
-import type { ClusterId, Jws } from '@baton/shared/ids'
+
+import type { ClusterId, Credential, Jws } from '@baton/shared/base/ids'
+import type { Grant } from '@baton/shared/formats/statements/types'
 import { expect } from 'vitest'
 import { CLOSE } from '../../../worker/src/objects/authority/sessions/sockets.ts'
 import { forge, payloadIn, SMALL_ORDER_KEY } from '../../support/spoiling/forge.ts'

@@ -3,11 +3,11 @@
  * an owner's notices. Each handler accepts the valid message first, so the corrupted ones get equally far.
  */
 
-import { verifyNotice } from '@baton/shared/crypto/notices'
-import { verifyStatement } from '@baton/shared/crypto/statements'
-import type { ClusterId, Jws, UnixMs } from '@baton/shared/ids'
-import { parseToAuthority } from '@baton/shared/protocol/control-schemas'
-import type { Result } from '@baton/shared/result'
+import type { ClusterId, Jws, UnixMs } from '@baton/shared/base/ids'
+import type { Result } from '@baton/shared/base/result'
+import { verifyNotice } from '@baton/shared/trust/notices'
+import { verifyStatement } from '@baton/shared/trust/statements'
+import { parseToAuthority } from '@baton/shared/wire/control-schemas'
 import fc from 'fast-check'
 import { beforeAll, expect, test, vi } from 'vitest'
 import { CLOSE } from '../../../worker/src/objects/authority/sessions/sockets.ts'

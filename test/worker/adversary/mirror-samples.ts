@@ -1,7 +1,8 @@
 /** Valid and corrupted messages of an arbiter node to the control plane (MJ1): the registry with its proof, events, and answers. */
-import type { RegistryEvent } from '@baton/shared/core/registry/messages'
-import { assembleGrant } from '@baton/shared/crypto/majority-grant'
-import type { Jws, NodeId, Token } from '@baton/shared/ids'
+
+import type { Jws, NodeId, Token } from '@baton/shared/base/ids'
+import type { RegistryEvent } from '@baton/shared/core/mastership/registry/messages'
+import { assembleGrant } from '@baton/shared/trust/majority-grant'
 import { forge } from '../../support/spoiling/forge.ts'
 import { exchangeLeaves, type Mutation, mutateText, mutateTree } from '../../support/spoiling/mutations.ts'
 import { type ArbiterNodes, TWO } from '../majority-fixture.ts'

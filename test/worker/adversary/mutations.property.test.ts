@@ -2,13 +2,14 @@
  * Sends randomly corrupted messages to every route and with every frame. The answer must always have an error code,
  * never status 500 or an unexpected error, and a refused message must not change anything on disk.
  */
-import type { StatementKind } from '@baton/shared/crypto/statement-types'
-import { peekStatement } from '@baton/shared/crypto/statements'
-import { isErrorCode } from '@baton/shared/errors'
-import { compareTokens, type Token } from '@baton/shared/ids'
-import type { ToAuthority } from '@baton/shared/protocol/control'
-import { parseToAuthority, toAuthoritySchema } from '@baton/shared/protocol/control-schemas'
-import type { RegistryView } from '@baton/shared/protocol/registry-view'
+
+import { isErrorCode } from '@baton/shared/base/errors'
+import { compareTokens, type Token } from '@baton/shared/base/ids'
+import type { ToAuthority } from '@baton/shared/core/mastership/registry/node-requests'
+import type { RegistryView } from '@baton/shared/formats/registry-view'
+import type { StatementKind } from '@baton/shared/formats/statements/types'
+import { peekStatement } from '@baton/shared/trust/statements'
+import { parseToAuthority, toAuthoritySchema } from '@baton/shared/wire/control-schemas'
 import fc from 'fast-check'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { createApp } from '../../../worker/src/app.ts'

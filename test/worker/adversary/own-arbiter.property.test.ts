@@ -3,12 +3,13 @@
  * answers, and what people request. The control plane shows only what a majority has signed, and corrupted unsigned
  * parts must not break anything.
  */
-import type { OperatorAction, RegistryEvent } from '@baton/shared/core/registry/messages'
-import { verifyCredential } from '@baton/shared/crypto/credential'
-import { compareTokens, type Jws, type NodeId } from '@baton/shared/ids'
-import { parseToAuthority } from '@baton/shared/protocol/control-schemas'
-import { operationStatus, restoreRefusal } from '@baton/shared/protocol/operations'
-import type { RegistryView } from '@baton/shared/protocol/registry-view'
+
+import { compareTokens, type Jws, type NodeId } from '@baton/shared/base/ids'
+import type { OperatorAction, RegistryEvent } from '@baton/shared/core/mastership/registry/messages'
+import type { RegistryView } from '@baton/shared/formats/registry-view'
+import { verifyCredential } from '@baton/shared/trust/credential'
+import { parseToAuthority } from '@baton/shared/wire/control-schemas'
+import { operationStatus, restoreRefusal } from '@baton/shared/wire/operations'
 import fc from 'fast-check'
 import { afterEach, beforeAll, beforeEach, expect, test } from 'vitest'
 import { seedOr } from '../../checks/seed.ts'

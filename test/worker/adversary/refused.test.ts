@@ -1,8 +1,8 @@
 /** Every attack of `attacks.ts` is refused with a code, logs an event, and changes nothing. */
 
 import { env } from 'cloudflare:workers'
-import type { ClusterId } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+import type { ClusterId } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
 import { beforeAll, expect, test } from 'vitest'
 import { createApp } from '../../../worker/src/app.ts'
 import { directory } from '../audited.ts'

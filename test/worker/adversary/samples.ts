@@ -1,10 +1,11 @@
 /** One valid message for every route and every frame of the authentication node. `mutations.property.test.ts` corrupts them. */
-import type { OperatorAction } from '@baton/shared/core/registry/messages'
-import type { StatementKind } from '@baton/shared/crypto/statement-types'
-import { signStatement } from '@baton/shared/crypto/statements'
-import type { ClusterId, LogIndex } from '@baton/shared/ids'
-import type { ToAuthority } from '@baton/shared/protocol/control'
-import type { RegistryView } from '@baton/shared/protocol/registry-view'
+
+import type { ClusterId, LogIndex } from '@baton/shared/base/ids'
+import type { OperatorAction } from '@baton/shared/core/mastership/registry/messages'
+import type { ToAuthority } from '@baton/shared/core/mastership/registry/node-requests'
+import type { RegistryView } from '@baton/shared/formats/registry-view'
+import type { StatementKind } from '@baton/shared/formats/statements/types'
+import { signStatement } from '@baton/shared/trust/statements'
 import { clusterNamed, ProvenChanges } from '../../support/samples/proven-changes.ts'
 import { findingsOf, reportOf } from '../audited.ts'
 import { join, makeToken, nodeSubject, revocationOf, tokenNode } from '../identity-fixture.ts'

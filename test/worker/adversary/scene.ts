@@ -1,8 +1,8 @@
 /** What an attack leaves behind: the rows and events of the two objects, read directly from their storage. */
 import { runInDurableObject } from 'cloudflare:test'
-import type { ChainedEvent } from '@baton/shared/core/registry/event-chain'
-import type { ClusterId } from '@baton/shared/ids'
-import type { Result } from '@baton/shared/result'
+import type { ClusterId } from '@baton/shared/base/ids'
+import type { Result } from '@baton/shared/base/result'
+import type { ChainedEvent } from '@baton/shared/core/mastership/registry/event-chain'
 import { authority, directory } from '../audited.ts'
 import { eventually } from '../eventually.ts'
 

@@ -1,8 +1,8 @@
 /** Ways to corrupt a frame that contains a statement, for handlers that only certain senders reach. */
-import type { KeyPair } from '@baton/shared/crypto/keys'
-import type { StatementKind } from '@baton/shared/crypto/statement-types'
-import { isErrorCode } from '@baton/shared/errors'
-import type { Jws } from '@baton/shared/ids'
+import type { KeyPair } from '@baton/shared/base/crypto/keys'
+import { isErrorCode } from '@baton/shared/base/errors'
+import type { Jws } from '@baton/shared/base/ids'
+import type { StatementKind } from '@baton/shared/formats/statements/types'
 import fc, { type Arbitrary } from 'fast-check'
 import { afterEach, expect, vi } from 'vitest'
 import { forge, payloadIn } from '../../support/spoiling/forge.ts'

@@ -1,6 +1,7 @@
 /** Time in a Durable Object. The platform has only a wall clock, which advances between events, not while code runs. */
-import type { Instant, UnixMs } from '@baton/shared/ids'
-import type { Clock } from '@baton/shared/ports/clock'
+
+import type { Clock } from '@baton/shared/base/clock'
+import type { Instant, UnixMs } from '@baton/shared/base/ids'
 
 /** `now` never goes back while the object lives. Its readings have no meaning after a restart of the object. */
 export function authorityClock(read: () => number = Date.now): Clock {

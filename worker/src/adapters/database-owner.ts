@@ -1,6 +1,6 @@
 /** Binds a database to its genesis. Names are never reused (RG8), so a database of another genesis must not be opened. */
-import type { ClusterId, Hash } from '@baton/shared/ids'
-import { failure, type Result, success } from '@baton/shared/result'
+import type { ClusterId, Hash } from '@baton/shared/base/ids'
+import { failure, type Result, success } from '@baton/shared/base/result'
 import { readMeta, writeMeta } from './meta.ts'
 import type { Sql } from './sql.ts'
 

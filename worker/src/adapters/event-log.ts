@@ -1,9 +1,9 @@
 /** The hash-chained event log in SQLite (RG11). */
 
-import { CHAIN_START, type ChainedEvent, chainEvent } from '@baton/shared/core/registry/event-chain'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { Hash, UnixMs } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { Hash, UnixMs } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import { CHAIN_START, type ChainedEvent, chainEvent } from '@baton/shared/core/mastership/registry/event-chain'
 import type { EventSearch, FoundEvents } from './event-search.ts'
 import type { Sql } from './sql.ts'
 

@@ -1,5 +1,5 @@
 /** A search in an event log, and its answer. */
-import type { ChainedEvent } from '@baton/shared/core/registry/event-chain'
+import type { ChainedEvent } from '@baton/shared/core/mastership/registry/event-chain'
 
 /** Numbers are exclusive bounds, times inclusive ones. */
 export interface EventSearch {

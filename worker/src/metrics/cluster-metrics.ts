@@ -1,8 +1,8 @@
 /** Metrics of one cluster as its authority sees it. */
 
+import type { EngineReport } from '@baton/shared/formats/engine-report'
 import type { ClusterExplanation } from '@baton/shared/insight/explain-cluster'
 import { votes } from '@baton/shared/insight/voting'
-import type { EngineReport } from '@baton/shared/protocol/engine-report'
 import type { ClusterStatus } from '../objects/authority-api.ts'
 import type { MetricSamples, Sample } from './prometheus-text.ts'
 

@@ -1,12 +1,11 @@
 /** The methods of the network's directory for authorities and the Worker. They return results and never throw. */
 
-import type { MemberSet } from '@baton/shared/core/members/member-list'
-import type { ChainedEvent } from '@baton/shared/core/registry/event-chain'
-import type { Cut, Move } from '@baton/shared/core/split/witness'
-import type { Credential } from '@baton/shared/crypto/statement-types'
-import type { ClusterId, Epoch, Generation, Jws, NodeId } from '@baton/shared/ids'
-import type { Split } from '@baton/shared/protocol/split'
-import type { Result } from '@baton/shared/result'
+import type { ClusterId, Credential, Epoch, Generation, Jws, NodeId } from '@baton/shared/base/ids'
+import type { Result } from '@baton/shared/base/result'
+import type { ChainedEvent } from '@baton/shared/core/mastership/registry/event-chain'
+import type { Cut, Move } from '@baton/shared/core/mastership/split/witness'
+import type { MemberSet } from '@baton/shared/formats/members/member-list'
+import type { Split } from '@baton/shared/wire/split'
 import type { EventSearch, FoundEvents } from '../adapters/event-search.ts'
 import type { UsageCounts } from '../metrics/usage.ts'
 import type { UnreadRequest } from './authority-api.ts'

@@ -1,6 +1,7 @@
 /** The overview of a network, from the authorities of its voters and observers. */
-import { type MemberSet, presentIn } from '@baton/shared/core/members/member-list'
-import type { NetworkId, UnixMs } from '@baton/shared/ids'
+
+import type { NetworkId, UnixMs } from '@baton/shared/base/ids'
+import { type MemberSet, presentIn } from '@baton/shared/formats/members/member-list'
 import { type Overview, unknownCluster } from '@baton/shared/insight/overview'
 import { splitOf } from '@baton/shared/insight/split'
 import type { Env } from '../env.ts'

@@ -1,7 +1,7 @@
-import { unreachable } from '@baton/shared/assert'
-import type { AnyNotice } from '@baton/shared/crypto/notice-book'
-import type { Notice } from '@baton/shared/crypto/notices'
+import { unreachable } from '@baton/shared/base/assert'
 import { describeChange } from '@baton/shared/insight/describe-change'
+import type { AnyNotice } from '@baton/shared/trust/notice-book'
+import type { Notice } from '@baton/shared/trust/notices'
 import type { IdentityEvent } from './authority/sessions/identity-events.ts'
 
 /** RG11: the event for a new notice of an owner, or a change of the members. */

@@ -3,9 +3,9 @@
  * changed or deleted (ID8, MB42).
  */
 
-import { type AnyNotice, NoticeBook, peekAnyNotice, type VerifiedNotice } from '@baton/shared/crypto/notice-book'
-import { hasRoomForNotice } from '@baton/shared/crypto/notice-room'
-import type { ClusterId, Jws, UnixMs } from '@baton/shared/ids'
+import type { ClusterId, Jws, UnixMs } from '@baton/shared/base/ids'
+import { type AnyNotice, NoticeBook, peekAnyNotice, type VerifiedNotice } from '@baton/shared/trust/notice-book'
+import { hasRoomForNotice } from '@baton/shared/trust/notice-room'
 import type { EventLog } from '../adapters/event-log.ts'
 import type { Sql } from '../adapters/sql.ts'
 import type { Config } from '../env.ts'

@@ -1,7 +1,8 @@
 /** Common to all routes but /healthz: a valid configuration, and access to the objects of the network's clusters. */
-import { memberIn } from '@baton/shared/core/members/member-list'
-import type { ClusterId } from '@baton/shared/ids'
-import type { Result } from '@baton/shared/result'
+
+import type { ClusterId } from '@baton/shared/base/ids'
+import type { Result } from '@baton/shared/base/result'
+import { memberIn } from '@baton/shared/formats/members/member-list'
 import { createMiddleware } from 'hono/factory'
 import { type Config, type Env, readConfig } from '../env.ts'
 import { answerOf, codedError } from '../error-answer.ts'

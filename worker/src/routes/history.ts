@@ -1,6 +1,7 @@
 /** The event logs from their end, and the switches in them. */
+
+import { LIMITS } from '@baton/shared/base/limits'
 import { SWITCH_EVENTS, switchesIn } from '@baton/shared/insight/switches'
-import { LIMITS } from '@baton/shared/limits'
 import { createRoute, type OpenAPIHono } from '@hono/zod-openapi'
 import { type AppContext, answered, authorityOf, directoryOf } from './context.ts'
 import { type OperatorContext, operatorAccess } from './operator-access.ts'

@@ -1,6 +1,7 @@
 /** Joining, renewals and owners' notices. All requests are signed, so these routes need no authentication (ID3, ID8). */
-import { changeNoticeSchema, isChangeNotice, pageOfChanges } from '@baton/shared/crypto/change-notice'
-import * as id from '@baton/shared/id-schemas'
+
+import * as id from '@baton/shared/base/id-schemas'
+import { changeNoticeSchema, isChangeNotice, pageOfChanges } from '@baton/shared/trust/change-notice'
 import { createRoute, type OpenAPIHono, z } from '@hono/zod-openapi'
 import { sourceOf } from '../source.ts'
 import { type AppContext, answered, authorityOf, directoryOf } from './context.ts'

@@ -3,10 +3,10 @@
  * is recorded by the object that the request was meant for, within the limits on events.
  */
 
-import { memberIn } from '@baton/shared/core/members/member-list'
-import type { ErrorCode } from '@baton/shared/errors'
-import type { ClusterId } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+import type { ErrorCode } from '@baton/shared/base/errors'
+import type { ClusterId } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import { memberIn } from '@baton/shared/formats/members/member-list'
 import type { Context } from 'hono'
 import { createMiddleware } from 'hono/factory'
 import { answerOf, codedError } from '../error-answer.ts'

@@ -2,9 +2,10 @@
  * MB42: which clusters there are. A call to a Durable Object creates it, so no request may reach an authority for another name. The directory
  * knows the newcomers; each isolate remembers its last answer.
  */
-import { type MemberSet, memberIn, newestSet } from '@baton/shared/core/members/member-list'
-import { type ClusterId, type Hash, isName } from '@baton/shared/ids'
-import { success } from '@baton/shared/result'
+
+import { type ClusterId, type Hash, isName } from '@baton/shared/base/ids'
+import { success } from '@baton/shared/base/result'
+import { type MemberSet, memberIn, newestSet } from '@baton/shared/formats/members/member-list'
 import type { Config, Env } from '../env.ts'
 import { codedError } from '../error-answer.ts'
 import { clusterAuthority, networkDirectory } from '../place.ts'

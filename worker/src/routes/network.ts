@@ -1,9 +1,9 @@
 /** The network: its genesis, its masters and its events. */
 
-import { toUtf8 } from '@baton/shared/crypto/bytes'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import { genesisSchema } from '@baton/shared/genesis-schema'
-import { splitAnswerSchema } from '@baton/shared/protocol/split-schema'
+import { toUtf8 } from '@baton/shared/base/crypto/bytes'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import { genesisSchema } from '@baton/shared/formats/genesis/schema'
+import { splitAnswerSchema } from '@baton/shared/wire/split-schema'
 import { createRoute, type OpenAPIHono, z } from '@hono/zod-openapi'
 import { type AppContext, answered, checkNetwork, directoryOf } from './context.ts'
 import { type OperatorContext, operatorAccess } from './operator-access.ts'

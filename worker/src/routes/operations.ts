@@ -1,7 +1,8 @@
 /** Operations: `POST …/acts/{act}`, each with its required role (ID7). */
-import type { OperatorAction } from '@baton/shared/core/registry/messages'
-import type { UnixMs } from '@baton/shared/ids'
-import { OPERATIONS, operationStatus } from '@baton/shared/protocol/operations'
+
+import type { UnixMs } from '@baton/shared/base/ids'
+import type { OperatorAction } from '@baton/shared/core/mastership/registry/messages'
+import { OPERATIONS, operationStatus } from '@baton/shared/wire/operations'
 import { createRoute, type OpenAPIHono } from '@hono/zod-openapi'
 import { codedError } from '../error-answer.ts'
 import { type AppContext, authorityOf } from './context.ts'

@@ -1,9 +1,10 @@
 /** ID7: the only check of operator tokens and roles. Refused calls become events of the cluster. */
-import { bearerToken, verifyOperatorToken, withRole } from '@baton/shared/crypto/operator-token'
-import type { OperatorRole, OperatorToken } from '@baton/shared/crypto/statement-types'
-import { peekStatement } from '@baton/shared/crypto/statements'
-import type { ClusterId, Jws, UnixMs } from '@baton/shared/ids'
-import type { Result } from '@baton/shared/result'
+
+import type { ClusterId, Jws, UnixMs } from '@baton/shared/base/ids'
+import type { Result } from '@baton/shared/base/result'
+import type { OperatorRole, OperatorToken } from '@baton/shared/formats/statements/types'
+import { bearerToken, verifyOperatorToken, withRole } from '@baton/shared/trust/operator-token'
+import { peekStatement } from '@baton/shared/trust/statements'
 import type { Context } from 'hono'
 import { createMiddleware } from 'hono/factory'
 import type { OperatorCall } from '../objects/authority-api.ts'

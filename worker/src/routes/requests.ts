@@ -2,8 +2,9 @@
  * Claims and reshapes over HTTP, for a node without a session or a peer that carries them (RG12). They are signed and bound to a
  * version, so repeats are harmless.
  */
-import { signStatement } from '@baton/shared/crypto/statements'
-import { ERROR_CODES } from '@baton/shared/errors'
+
+import { ERROR_CODES } from '@baton/shared/base/errors'
+import { signStatement } from '@baton/shared/trust/statements'
 import { createRoute, type OpenAPIHono, z } from '@hono/zod-openapi'
 import { codedError } from '../error-answer.ts'
 import type { StatementKindOverHttp } from '../objects/authority-api.ts'

@@ -1,6 +1,6 @@
 /** Parts of answers that several routes share. */
 
-import type { ChainedEvent } from '@baton/shared/core/registry/event-chain'
+import type { ChainedEvent } from '@baton/shared/core/mastership/registry/event-chain'
 import type { z } from '@hono/zod-openapi'
 import { isFullPage } from '../adapters/event-log.ts'
 import type { eventsSchema } from './schemas.ts'

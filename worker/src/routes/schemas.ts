@@ -1,11 +1,11 @@
 /** HTTP schemas of the control plane. The OpenAPI document is generated from them. */
 
-import * as id from '@baton/shared/id-schemas'
-import { NAME_PATTERN } from '@baton/shared/ids'
+import * as id from '@baton/shared/base/id-schemas'
+import { NAME_PATTERN } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
 import { votingSchema } from '@baton/shared/insight/voting-schema'
-import { LIMITS } from '@baton/shared/limits'
-import { engineReportSchema, registryViewSchema } from '@baton/shared/protocol/control-schemas'
-import { splitSchema } from '@baton/shared/protocol/split-schema'
+import { engineReportSchema, registryViewSchema } from '@baton/shared/wire/control-schemas'
+import { splitSchema } from '@baton/shared/wire/split-schema'
 import { z } from '@hono/zod-openapi'
 
 export const networkPath = z.object({ network: z.string().openapi({ example: 'receivables' }) })

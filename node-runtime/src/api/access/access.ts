@@ -1,9 +1,9 @@
 /** Who may use the API of a node: first the names that it answers to (API11), then tokens and client certificates (API12). */
 import type { IncomingMessage } from 'node:http'
-import type { BatonError } from '@baton/shared/errors'
-import type { Log } from '@baton/shared/ports/log'
-import type { ApiSecrets, ApiTexts } from '../../config/api-secrets.ts'
-import type { NodeConfig } from '../../config/types.ts'
+import type { BatonError } from '@baton/shared/base/errors'
+import type { Log } from '@baton/shared/base/log'
+import type { ApiSecrets, ApiTexts } from '../../setup/config/api-secrets.ts'
+import type { NodeConfig } from '../../setup/config/types.ts'
 import type { ReportRefusal } from '../answer.ts'
 import { refuseStranger } from './credentials.ts'
 import { type KnownNames, knownNames, refuseNames } from './names.ts'

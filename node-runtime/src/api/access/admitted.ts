@@ -1,7 +1,7 @@
 /** API13: the connections on which a request was let in, so that they can be ended when its token or certificate no longer counts. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
-import { LIMITS } from '@baton/shared/limits'
+import { LIMITS } from '@baton/shared/base/limits'
 
 /** A stream checks its access before each write, and tells its client why it ends. */
 const LAST_WORD_MS = 2 * LIMITS.subscriberAliveMs

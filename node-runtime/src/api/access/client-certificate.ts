@@ -2,8 +2,8 @@
 import type { X509Certificate } from 'node:crypto'
 import type { Server, Socket } from 'node:net'
 import { TLSSocket } from 'node:tls'
-import { endsOf } from '../../adapters/connection-places.ts'
-import { whyOutOfDate } from '../../config/pem.ts'
+import { endsOf } from '../../platform/sockets/connection-places.ts'
+import { whyOutOfDate } from '../../setup/config/pem.ts'
 
 type Authorities = readonly X509Certificate[]
 

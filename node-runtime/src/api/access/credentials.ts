@@ -2,9 +2,9 @@
 
 import { timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
-import { BatonError } from '@baton/shared/errors'
+import { BatonError } from '@baton/shared/base/errors'
 import { isForConsole } from '@baton/shared/insight/console-files'
-import { type ApiSecrets, digestOf } from '../../config/api-secrets.ts'
+import { type ApiSecrets, digestOf } from '../../setup/config/api-secrets.ts'
 import { hasValidCertificate } from './client-certificate.ts'
 
 /** Load balancers have no credentials, and these answers only say whether the node works and as what. */

@@ -5,10 +5,10 @@
 import type { IncomingMessage } from 'node:http'
 import { isIP } from 'node:net'
 import { hostname } from 'node:os'
-import { BatonError } from '@baton/shared/errors'
-import { LIMITS } from '@baton/shared/limits'
-import { parseAddress } from '../../config/address.ts'
-import type { NodeConfig } from '../../config/types.ts'
+import { BatonError } from '@baton/shared/base/errors'
+import { LIMITS } from '@baton/shared/base/limits'
+import { parseAddress } from '../../platform/sockets/address.ts'
+import type { NodeConfig } from '../../setup/config/types.ts'
 import { OPEN } from './credentials.ts'
 
 export interface KnownNames {

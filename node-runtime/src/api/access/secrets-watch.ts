@@ -1,14 +1,20 @@
 /** API13: reads certificates and tokens again while a server runs: certificates are renewed by other programs, and tokens are added and revoked. */
 import { readFile, stat } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { BatonError } from '@baton/shared/errors'
-import type { Log } from '@baton/shared/ports/log'
-import { type ApiFileKey, type ApiSecrets, type ApiTexts, type Refusal, readSecrets } from '../../config/api-secrets.ts'
-import { whyTooOpen } from '../../config/check-api.ts'
-import { reasonOf } from '../../config/file-error.ts'
-import { whyOutOfDate } from '../../config/pem.ts'
-import type { ApiConfig } from '../../config/types.ts'
-import { textOf } from '../../text/read-text.ts'
+import { BatonError } from '@baton/shared/base/errors'
+import type { Log } from '@baton/shared/base/log'
+import { reasonOf } from '../../platform/files/file-error.ts'
+import { textOf } from '../../platform/text/read-text.ts'
+import {
+  type ApiFileKey,
+  type ApiSecrets,
+  type ApiTexts,
+  type Refusal,
+  readSecrets,
+} from '../../setup/config/api-secrets.ts'
+import { whyTooOpen } from '../../setup/config/check-api.ts'
+import { whyOutOfDate } from '../../setup/config/pem.ts'
+import type { ApiConfig } from '../../setup/config/types.ts'
 
 type Files = ApiConfig['files']
 type WatchLog = Pick<Log, 'info' | 'warn' | 'error'>

@@ -3,8 +3,8 @@ import type { RequestListener } from 'node:http'
 import { createServer, type Server, type ServerOptions } from 'node:https'
 import type { Socket } from 'node:net'
 import type { SecureContextOptions } from 'node:tls'
-import { BatonError } from '@baton/shared/errors'
-import { Arrivals } from '../../adapters/peer-links/arrivals.ts'
+import { BatonError } from '@baton/shared/base/errors'
+import { Arrivals } from '../../platform/sockets/arrivals.ts'
 import { rawAnswer } from '../refuse-broken.ts'
 
 /** The first byte of every TLS connection. No HTTP method begins with it. */

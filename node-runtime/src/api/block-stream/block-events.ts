@@ -1,9 +1,9 @@
 /** Makes the event of each block once for all subscribers that read it, and bounds the memory of these events (API19). */
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { LongWork } from '@baton/shared/core/long-work'
-import { BatonError } from '@baton/shared/errors'
-import type { Height } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+import { BatonError } from '@baton/shared/base/errors'
+import type { Height } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { LongWork } from '@baton/shared/base/long-work'
 import { stringify } from '../answer.ts'
 import type { ApiPorts } from '../api-ports.ts'
 import type { ChainService } from '../node-service.ts'

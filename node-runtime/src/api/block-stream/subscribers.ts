@@ -1,8 +1,8 @@
 /** API19: sends the blocks from a height on as server-sent events. Each subscriber reads from the database at its own pace, so nothing is queued for it. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { BatonError } from '@baton/shared/errors'
-import type { Height } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+import { BatonError } from '@baton/shared/base/errors'
+import type { Height } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
 import { stringify, toBatonError } from '../answer.ts'
 import type { ApiPorts } from '../api-ports.ts'
 import { sourceOf } from '../time-slices.ts'

@@ -1,7 +1,7 @@
 /** Tells subscribers the tip. They share one question to the main thread, which is asked only while one of them waits. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Height } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+import type { Height } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
 
 export class TipWatch {
   readonly #readableTip: () => Promise<Height>

@@ -1,12 +1,12 @@
 /** What each route answers. Answers may gain fields, so no object is closed. A test holds real answers against these schemas. */
 
-import { ERROR_CODES, type ErrorCode } from '@baton/shared/errors'
-import { clusterPolicySchema } from '@baton/shared/genesis-cluster'
-import { genesisSchema } from '@baton/shared/genesis-schema'
-import { HASH_PATTERN } from '@baton/shared/ids'
+import { ERROR_CODES, type ErrorCode } from '@baton/shared/base/errors'
+import { HASH_PATTERN } from '@baton/shared/base/ids'
+import { clusterPolicySchema } from '@baton/shared/formats/genesis/cluster'
+import { genesisSchema } from '@baton/shared/formats/genesis/schema'
 import { votingSchema } from '@baton/shared/insight/voting-schema'
-import { engineReportSchema, registryViewSchema } from '@baton/shared/protocol/control-schemas'
-import { splitSchema } from '@baton/shared/protocol/split-schema'
+import { engineReportSchema, registryViewSchema } from '@baton/shared/wire/control-schemas'
+import { splitSchema } from '@baton/shared/wire/split-schema'
 import { z } from 'zod'
 import type { RouteName } from '../route-table.ts'
 

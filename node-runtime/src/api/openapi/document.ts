@@ -1,9 +1,10 @@
 /** API18: the OpenAPI document of a node. Loaded when it is first asked for. */
-import type { OperatorAction } from '@baton/shared/core/registry/messages'
-import type { ClusterId } from '@baton/shared/ids'
-import { OPERATIONS, restoreRefusal } from '@baton/shared/protocol/operations'
+
+import type { ClusterId } from '@baton/shared/base/ids'
+import type { OperatorAction } from '@baton/shared/core/mastership/registry/messages'
+import { OPERATIONS, restoreRefusal } from '@baton/shared/wire/operations'
 import { z } from 'zod'
-import { VERSION } from '../../program/version.ts'
+import { VERSION } from '../../platform/program/version.ts'
 import { credentialFor } from '../access/credentials.ts'
 import { ROUTES, type Route, type RouteName } from '../route-table.ts'
 import { ANSWERS, COMPONENTS, errorAnswer, type RouteAnswer, refusalAnswer } from './answers.ts'

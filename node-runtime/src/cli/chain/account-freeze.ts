@@ -1,12 +1,18 @@
-import { formatAccount } from '@baton/shared/codec/account'
-import type { PlainAction } from '@baton/shared/core/ledger/owned/types'
-import { BatonError } from '@baton/shared/errors'
-import type { PublicKey } from '@baton/shared/ids'
+import { formatAccount } from '@baton/shared/base/codec/account'
+import { BatonError } from '@baton/shared/base/errors'
+import type { PublicKey } from '@baton/shared/base/ids'
+import type { PlainAction } from '@baton/shared/core/chain/transactions/actions'
 import { readAccount } from '../../client/account.ts'
 import type { BatonClient } from '../../client/baton-client.ts'
-import { print, printJson } from '../../program/command-io.ts'
-import { signingKeyOf } from '../key-options.ts'
-import { admissionsAt, carryOut, guardedAt, type SigningOptions, withClient } from './account/session.ts'
+import {
+  admissionsAt,
+  carryOut,
+  guardedAt,
+  type SigningOptions,
+  withClient,
+} from '../../ledger-tools/account/session.ts'
+import { print, printJson } from '../../platform/program/command-io.ts'
+import { signingKeyOf } from '../../setup/identity/key-options.ts'
 
 /** @throws BatonError BAD_REQUEST, IDENTITY_INVALID, TRANSACTION_REJECTED, UNREACHABLE */
 export async function accountFreeze(

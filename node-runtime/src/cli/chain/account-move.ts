@@ -1,15 +1,21 @@
 /** `baton account move` (CLI28): everybody whom an asset or a record names runs the same command. The first proposes, and the others approve. */
-import { formatAccount } from '@baton/shared/codec/account'
-import { BatonError } from '@baton/shared/errors'
-import type { PublicKey } from '@baton/shared/ids'
+import { formatAccount } from '@baton/shared/base/codec/account'
+import { BatonError } from '@baton/shared/base/errors'
+import type { PublicKey } from '@baton/shared/base/ids'
 import { readAccount } from '../../client/account.ts'
 import type { BatonClient } from '../../client/baton-client.ts'
-import { print, printJson } from '../../program/command-io.ts'
-import { signingKeyOf } from '../key-options.ts'
-import { describeApprovers, describeHolding } from './account/describe.ts'
-import { type Holding, holdingsAmong, requireWholeChain, type Traces, tracesOf } from './account/holdings.ts'
-import { Mover, type Outcome } from './account/mover.ts'
-import { guardedAt, type SigningOptions, withClient } from './account/session.ts'
+import { describeApprovers, describeHolding } from '../../ledger-tools/account/describe.ts'
+import {
+  type Holding,
+  holdingsAmong,
+  requireWholeChain,
+  type Traces,
+  tracesOf,
+} from '../../ledger-tools/account/holdings.ts'
+import { Mover, type Outcome } from '../../ledger-tools/account/mover.ts'
+import { guardedAt, type SigningOptions, withClient } from '../../ledger-tools/account/session.ts'
+import { print, printJson } from '../../platform/program/command-io.ts'
+import { signingKeyOf } from '../../setup/identity/key-options.ts'
 
 interface MoveOptions extends SigningOptions {
   readonly to: string

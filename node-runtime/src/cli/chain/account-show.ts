@@ -1,9 +1,9 @@
-import { formatAccount } from '@baton/shared/codec/account'
+import { formatAccount } from '@baton/shared/base/codec/account'
 import { readAccount } from '../../client/account.ts'
-import { print, printJson } from '../../program/command-io.ts'
-import { describeApprovers, describeHolding } from './account/describe.ts'
-import { holdingsAmong, requireWholeChain, tracesOf } from './account/holdings.ts'
-import { type AccountOptions, admissionsAt, guardedAt, withClient } from './account/session.ts'
+import { describeApprovers, describeHolding } from '../../ledger-tools/account/describe.ts'
+import { holdingsAmong, requireWholeChain, tracesOf } from '../../ledger-tools/account/holdings.ts'
+import { type AccountOptions, admissionsAt, guardedAt, withClient } from '../../ledger-tools/account/session.ts'
+import { print, printJson } from '../../platform/program/command-io.ts'
 
 /** @throws BatonError BAD_REQUEST, UNREACHABLE; NOT_HERE or BUSY when the node cannot find all holdings */
 export async function accountShow(text: string, options: AccountOptions): Promise<void> {

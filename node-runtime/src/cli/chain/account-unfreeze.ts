@@ -1,8 +1,8 @@
-import { formatAccount } from '@baton/shared/codec/account'
+import { formatAccount } from '@baton/shared/base/codec/account'
 import { readAccount } from '../../client/account.ts'
-import { print, printJson } from '../../program/command-io.ts'
-import { signingKeyOf } from '../key-options.ts'
-import { carryOut, type SigningOptions, withClient } from './account/session.ts'
+import { carryOut, type SigningOptions, withClient } from '../../ledger-tools/account/session.ts'
+import { print, printJson } from '../../platform/program/command-io.ts'
+import { signingKeyOf } from '../../setup/identity/key-options.ts'
 
 /** @throws BatonError BAD_REQUEST, IDENTITY_INVALID, TRANSACTION_REJECTED, UNREACHABLE */
 export async function accountUnfreeze(text: string, options: SigningOptions): Promise<void> {

@@ -1,11 +1,11 @@
-import type { BundleAction } from '@baton/shared/core/ledger/owned/types'
-import type { Action } from '@baton/shared/core/ledger/types'
-import { actionsOf } from '@baton/shared/core/ledger/types'
-import { BatonError } from '@baton/shared/errors'
+import { BatonError } from '@baton/shared/base/errors'
+import type { BundleAction } from '@baton/shared/core/chain/transactions/actions'
+import type { Action } from '@baton/shared/core/chain/types'
+import { actionsOf } from '@baton/shared/core/chain/types'
 import { stateOfVote, type VoteState } from '../../api/availability.ts'
 import type { ShownBlock } from '../../client/block-range.ts'
 import type { ProvenBlock } from '../../client/proven-block.ts'
-import { print, printJson } from '../../program/command-io.ts'
+import { print, printJson } from '../../platform/program/command-io.ts'
 import { prove, type ReadOptions, readingClient } from './proving.ts'
 
 /** @throws BatonError BAD_REQUEST, UNREACHABLE, NOT_FOUND, PROOF_INVALID */

@@ -1,11 +1,11 @@
 /** Commands that write to the chain and read it. */
 import type { Command } from 'commander'
-import { DOUBT_KINDS } from '../../input/doubt.ts'
-import { guarded } from '../../program/command-io.ts'
+import { collect, URL_HELP } from '../../client/node-urls.ts'
+import { DOUBT_KINDS } from '../../ledger-tools/input/doubt.ts'
+import { acceptOption, skipOption } from '../../ledger-tools/submit/reading-options.ts'
+import { guarded } from '../../platform/program/command-io.ts'
 import { ENCODING_OPTION, encodingOption } from '../encoding-option.ts'
-import { collect, URL_HELP } from '../node-urls.ts'
 import { externalKeyOptions, wholeNumber, wholeNumberFromZero } from '../options.ts'
-import { acceptOption, skipOption } from './submit/reading-options.ts'
 
 export const HEADING = 'Use the chain:'
 

@@ -1,21 +1,21 @@
 /** What `query`, `block`, `export` and `verify` share to prove from genesis. */
 
 import { resolve } from 'node:path'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import { BatonError } from '@baton/shared/errors'
-import type { Genesis } from '@baton/shared/genesis'
-import { genesisHash } from '@baton/shared/genesis-schema'
-import { loadApplication } from '../../application/load.ts'
-import { APPLICATION_INTERFACE, type ApplicationModule } from '../../application/module.ts'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import { BatonError } from '@baton/shared/base/errors'
+import type { Genesis } from '@baton/shared/formats/genesis/genesis'
+import { genesisHash } from '@baton/shared/formats/genesis/schema'
+import { apiCredentials } from '../../client/api-credentials.ts'
 import { BatonClient } from '../../client/baton-client.ts'
+import { nodeUrls } from '../../client/node-urls.ts'
 import type { Statement, Subject } from '../../client/proof-file.ts'
-import { readGenesis } from '../../config/genesis-file.ts'
-import { refuseExisting } from '../../config/whole-output.ts'
-import { writeNewFile } from '../../config/write-files.ts'
-import type { OutputOptions } from '../../program/command-io.ts'
-import { apiCredentials } from '../api-credentials.ts'
+import { loadApplication } from '../../daemon/chain/application/load.ts'
+import { refuseExisting } from '../../platform/files/whole-output.ts'
+import { writeNewFile } from '../../platform/files/write-files.ts'
+import type { OutputOptions } from '../../platform/program/command-io.ts'
+import { APPLICATION_INTERFACE, type ApplicationModule } from '../../setup/application-module.ts'
+import { readGenesis } from '../../setup/config/genesis-file.ts'
 import { parseDuration, printTime } from '../duration.ts'
-import { nodeUrls } from '../node-urls.ts'
 
 export interface ReadOptions extends OutputOptions {
   readonly url?: readonly string[]

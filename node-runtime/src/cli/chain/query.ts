@@ -1,10 +1,10 @@
+import { BatonError } from '@baton/shared/base/errors'
+import { HASH_PATTERN, type Hash } from '@baton/shared/base/ids'
 import { OWNED_QUERIES } from '@baton/shared/core/ledger/owned/owned-queries'
-import { BatonError } from '@baton/shared/errors'
-import { HASH_PATTERN, type Hash } from '@baton/shared/ids'
 import type { BatonClient } from '../../client/baton-client.ts'
-import { print, printJson } from '../../program/command-io.ts'
+import { saidEffects, saidOwnerChanges } from '../../ledger-tools/said-effects.ts'
+import { print, printJson } from '../../platform/program/command-io.ts'
 import { prove, type ReadOptions, readingClient } from './proving.ts'
-import { saidEffects, saidOwnerChanges } from './said-effects.ts'
 
 const KINDS = ['record', 'history', 'account', 'minter', 'transaction', ...Object.keys(OWNED_QUERIES)]
 

@@ -1,8 +1,8 @@
 /** `baton verify PATH` checks what it is given with genesis alone, and asks no node. It tells the kind of its argument by the content. */
 
 import { open, stat } from 'node:fs/promises'
-import { BatonError } from '@baton/shared/errors'
-import { reasonOf } from '../../config/file-error.ts'
+import { BatonError } from '@baton/shared/base/errors'
+import { reasonOf } from '../../platform/files/file-error.ts'
 import { DRILL_REPORT } from './verify/drill-report.ts'
 import { FOLDER } from './verify/folder.ts'
 import { PROOF } from './verify/proof.ts'

@@ -1,7 +1,7 @@
 /** Commands that create a network and its control plane. */
 import { type Command, Option } from 'commander'
-import { ENGINES } from '../../demo/options.ts'
-import { guarded, list } from '../../program/command-io.ts'
+import { guarded, list } from '../../platform/program/command-io.ts'
+import { ENGINES } from '../../trial/demo/options.ts'
 import { ENCODING_OPTION, encodingOption } from '../encoding-option.ts'
 import { wholeNumber, withSources } from '../options.ts'
 

@@ -1,5 +1,5 @@
-import { backUpControlPlane } from '../../control-plane/backup.ts'
-import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
+import { backUpControlPlane } from '../../operator/control-plane/backup.ts'
+import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
 import { exitOnSignal } from '../stop-signal.ts'
 
 /** @throws BatonError CONFIG_UNREADABLE, CONFIG_INVALID, STORAGE_FAILED */

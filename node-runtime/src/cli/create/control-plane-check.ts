@@ -1,9 +1,9 @@
-import { checkDeployed, hostFindings } from '../../control-plane/check-deployed.ts'
-import { authorityUrlOf } from '../../http/authority-url.ts'
-import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
-import { EXIT_STATUS } from '../../program/exit-status.ts'
-import { VERSION } from '../../program/version.ts'
-import { formatTable } from '../../text/table.ts'
+import { checkDeployed, hostFindings } from '../../operator/control-plane/check-deployed.ts'
+import { authorityUrlOf } from '../../platform/http/authority-url.ts'
+import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
+import { EXIT_STATUS } from '../../platform/program/exit-status.ts'
+import { VERSION } from '../../platform/program/version.ts'
+import { formatTable } from '../../platform/text/table.ts'
 import { genesisOf } from '../owner/genesis-option.ts'
 
 /** Prints all findings. Ends with the status of the control plane when one is wrong. @throws BatonError GENESIS_INVALID, BAD_REQUEST */

@@ -1,12 +1,16 @@
 import { join } from 'node:path'
-import { BatonError } from '@baton/shared/errors'
-import type { Log } from '@baton/shared/ports/log'
-import { parseAddress } from '../../config/address.ts'
-import type { Address } from '../../config/types.ts'
-import { readControlPlane } from '../../control-plane/folder.ts'
-import type { AlertTarget } from '../../control-plane/miniflare-options.ts'
-import { type ControlPlane, type ControlPlaneOptions, runControlPlane } from '../../control-plane/run-control-plane.ts'
-import { readSecret } from '../../identity/key-file.ts'
+import { BatonError } from '@baton/shared/base/errors'
+import type { Log } from '@baton/shared/base/log'
+import { readControlPlane } from '../../operator/control-plane/folder.ts'
+import type { AlertTarget } from '../../operator/control-plane/miniflare-options.ts'
+import {
+  type ControlPlane,
+  type ControlPlaneOptions,
+  runControlPlane,
+} from '../../operator/control-plane/run-control-plane.ts'
+import type { Address } from '../../platform/sockets/address.ts'
+import { parseAddress } from '../../platform/sockets/address.ts'
+import { readSecret } from '../../setup/identity/key-file.ts'
 import { runService } from '../service.ts'
 import { aborted } from '../stop-signal.ts'
 

@@ -1,10 +1,10 @@
 /** `baton demo`: what `npm start` runs. */
-import { CASES } from '../../demo/cases/index.ts'
-import type { DemoOptions } from '../../demo/options.ts'
+import { CASES } from '../../trial/demo/cases/index.ts'
+import type { DemoOptions } from '../../trial/demo/options.ts'
 
 export async function demo(options: DemoOptions): Promise<void> {
   // Its help needs only the cases.
-  const { runDemo } = await import('../../demo/run-demo.ts')
+  const { runDemo } = await import('../../trial/demo/run-demo.ts')
   await runDemo(options)
 }
 

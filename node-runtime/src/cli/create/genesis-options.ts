@@ -1,9 +1,10 @@
 /** Reads the options that become policies in genesis. */
-import type { RulesVersion } from '@baton/shared/core/ledger/execution/rules-votes'
-import { BatonError } from '@baton/shared/errors'
-import { type ClusterPolicy, TIMING_PRESETS, type TimingPreset } from '@baton/shared/genesis'
-import type { ClusterTerms, NetworkTerms } from '../../network/new-genesis.ts'
-import { readText } from '../../text/read-text.ts'
+
+import { BatonError } from '@baton/shared/base/errors'
+import type { RulesVersion } from '@baton/shared/core/chain/execution/rules-votes'
+import { type ClusterPolicy, TIMING_PRESETS, type TimingPreset } from '@baton/shared/formats/genesis/genesis'
+import type { ClusterTerms, NetworkTerms } from '../../operator/network/new-genesis.ts'
+import { readText } from '../../platform/text/read-text.ts'
 
 export interface NetworkTermOptions {
   readonly preferredSite?: string

@@ -1,14 +1,14 @@
 /** `baton network check`: what the chain does after each loss, for a folder or for a running network (DR7). */
-import { BatonError } from '@baton/shared/errors'
+import { BatonError } from '@baton/shared/base/errors'
 import { overviewOfLayout } from '@baton/shared/insight/layout'
 import { type Overview, sitesOf } from '@baton/shared/insight/overview'
-import { Sources } from '../../console/local/sources.ts'
-import { countOf, describeLosses } from '../../drill/check/describe.ts'
-import { checkLosses, isSurvived, type Surroundings } from '../../drill/check/every-loss.ts'
-import { readLayout } from '../../drill/check/read-layout.ts'
-import { problemLines } from '../../drill/redundancy.ts'
-import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
-import { quoted } from '../../text/invisible.ts'
+import { Sources } from '../../operator/console/local/sources.ts'
+import { countOf, describeLosses } from '../../operator/drill/check/describe.ts'
+import { checkLosses, isSurvived, type Surroundings } from '../../operator/drill/check/every-loss.ts'
+import { readLayout } from '../../operator/drill/check/read-layout.ts'
+import { problemLines } from '../../operator/drill/redundancy.ts'
+import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
+import { quoted } from '../../platform/text/invisible.ts'
 import { type SourceOptions, sourcesOptionsOf } from '../source-options.ts'
 
 export interface NetworkCheckOptions extends OutputOptions, SourceOptions, Surroundings {}

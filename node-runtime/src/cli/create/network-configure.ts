@@ -1,8 +1,8 @@
-import { type Configured, configureHost } from '../../network/founding/configure-host.ts'
-import { requireFingerprint } from '../../network/founding/fingerprint.ts'
-import { readFounding } from '../../network/founding/founding.ts'
-import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
-import { shellWord } from '../../text/shell-word.ts'
+import { type Configured, configureHost } from '../../operator/network/founding/configure-host.ts'
+import { requireFingerprint } from '../../operator/network/founding/fingerprint.ts'
+import { readFounding } from '../../operator/network/founding/founding.ts'
+import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
+import { shellWord } from '../../platform/text/shell-word.ts'
 
 export interface ConfigureOptions extends OutputOptions {
   readonly fingerprint: string

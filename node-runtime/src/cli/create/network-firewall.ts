@@ -1,14 +1,14 @@
-import { peekCertificate } from '@baton/shared/crypto/certificate-chain'
-import { peekStatement } from '@baton/shared/crypto/statements'
-import type { NodeId } from '@baton/shared/ids'
-import type { PeerAddress } from '@baton/shared/ports/peer-links'
-import { loadConfig } from '../../config/load.ts'
-import type { NodeConfig } from '../../config/types.ts'
+import type { NodeId } from '@baton/shared/base/ids'
+import { peekCertificate } from '@baton/shared/trust/certificate-chain'
+import { peekStatement } from '@baton/shared/trust/statements'
+import type { PeerAddress } from '@baton/shared/wire/peer-links'
+import { type Firewall, firewallOf } from '../../daemon/links/relay/firewall.ts'
 import { AddressBook } from '../../daemon/membership/address-book.ts'
 import { readAddresses } from '../../daemon/membership/address-file.ts'
-import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
-import { type Firewall, firewallOf } from '../../relay/firewall.ts'
-import { formatTable } from '../../text/table.ts'
+import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
+import { formatTable } from '../../platform/text/table.ts'
+import { loadConfig } from '../../setup/config/load.ts'
+import type { NodeConfig } from '../../setup/config/types.ts'
 
 /** Reads no key, and changes nothing. @throws BatonError CONFIG_UNREADABLE, CONFIG_INVALID */
 export function networkFirewall(file: string, { json }: OutputOptions): void {

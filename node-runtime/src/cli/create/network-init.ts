@@ -1,13 +1,13 @@
 import { relative } from 'node:path'
-import { bundledWorker } from '../../control-plane/bundled-worker.ts'
-import { authorityUrlOf } from '../../http/authority-url.ts'
-import { addressesFrom } from '../../network/addresses.ts'
-import { createNetwork } from '../../network/init.ts'
-import { LAYOUTS, planLayout } from '../../network/layouts.ts'
-import type { LinksPlan } from '../../network/links-plan.ts'
-import { nextSteps } from '../../network/next-steps.ts'
-import { withMajorities } from '../../network/plan.ts'
-import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
+import { bundledWorker } from '../../operator/control-plane/bundled-worker.ts'
+import { addressesFrom } from '../../operator/network/addresses.ts'
+import { createNetwork } from '../../operator/network/init.ts'
+import { LAYOUTS, planLayout } from '../../operator/network/layouts.ts'
+import type { LinksPlan } from '../../operator/network/links-plan.ts'
+import { nextSteps } from '../../operator/network/next-steps.ts'
+import { withMajorities } from '../../operator/network/plan.ts'
+import { authorityUrlOf } from '../../platform/http/authority-url.ts'
+import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
 import {
   type ClusterTermOptions,
   clusterTermsOf,

@@ -1,7 +1,7 @@
-import { readFounding, requireMember } from '../../network/founding/founding.ts'
-import { readMemberFile } from '../../network/member-file.ts'
-import type { OutputOptions } from '../../program/command-io.ts'
-import { shellWord } from '../../text/shell-word.ts'
+import { readFounding, requireMember } from '../../operator/network/founding/founding.ts'
+import { readMemberFile } from '../../operator/network/member-file.ts'
+import type { OutputOptions } from '../../platform/program/command-io.ts'
+import { shellWord } from '../../platform/text/shell-word.ts'
 import { showFounding } from './show-founding.ts'
 
 /** @throws BatonError CONFIG_UNREADABLE, STATEMENT_INVALID, GENESIS_INVALID, BAD_REQUEST */

@@ -1,10 +1,10 @@
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import { genesisHash } from '@baton/shared/genesis-schema'
-import { describeFounding } from '../../network/founding/describe.ts'
-import { fingerprintOf } from '../../network/founding/fingerprint.ts'
-import type { Founding } from '../../network/founding/founding.ts'
-import { siteLosses, warningsOf } from '../../network/founding/risks.ts'
-import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import { genesisHash } from '@baton/shared/formats/genesis/schema'
+import { describeFounding } from '../../operator/network/founding/describe.ts'
+import { fingerprintOf } from '../../operator/network/founding/fingerprint.ts'
+import type { Founding } from '../../operator/network/founding/founding.ts'
+import { siteLosses, warningsOf } from '../../operator/network/founding/risks.ts'
+import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
 
 /** @param next what the reader does now */
 export function showFounding(founding: Founding, next: string, { json }: OutputOptions): void {

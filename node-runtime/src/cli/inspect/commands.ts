@@ -1,7 +1,7 @@
 /** Commands that show how a network is doing, and change nothing. */
 import type { Command } from 'commander'
-import { guarded, list } from '../../program/command-io.ts'
-import { collect, DEFAULT_URL } from '../node-urls.ts'
+import { collect, DEFAULT_URL } from '../../client/node-urls.ts'
+import { guarded, list } from '../../platform/program/command-io.ts'
 import { asOperator, wholeNumber, wholeNumberFromZero, withSources } from '../options.ts'
 
 const STATUS_URL_HELP = `API address of any node, host:port; several show only these nodes (default: $BATON_URL, the node of this host, or ${DEFAULT_URL})`

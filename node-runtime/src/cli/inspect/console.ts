@@ -1,8 +1,8 @@
 /** `baton console`: serves the console on loopback until Ctrl-C. */
-import { BatonError } from '@baton/shared/errors'
-import { startLocalConsole } from '../../console/local/server.ts'
-import { Sources, type SourcesOptions } from '../../console/local/sources.ts'
-import { print } from '../../program/command-io.ts'
+import { BatonError } from '@baton/shared/base/errors'
+import { startLocalConsole } from '../../operator/console/local/server.ts'
+import { Sources, type SourcesOptions } from '../../operator/console/local/sources.ts'
+import { print } from '../../platform/program/command-io.ts'
 import { genesisOf } from '../owner/genesis-option.ts'
 import { type SourceOptions, sourcesOptionsOf, warn } from '../source-options.ts'
 import { aborted, stopSignal } from '../stop-signal.ts'

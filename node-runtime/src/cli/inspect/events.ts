@@ -1,9 +1,9 @@
 /** `baton events`: prints the event log of a cluster, or the part of it that an operator looks for. */
-import { BatonError } from '@baton/shared/errors'
-import { EVENT_KINDS } from '@baton/shared/protocol/event-kinds'
+import { BatonError } from '@baton/shared/base/errors'
+import { EVENT_KINDS } from '@baton/shared/wire/event-kinds'
 import type { AuthorityClient, ToldEvent } from '../../client/authority-client.ts'
-import { nearest } from '../../config/nearest.ts'
-import { endWithOutput, print, printJson } from '../../program/command-io.ts'
+import { endWithOutput, print, printJson } from '../../platform/program/command-io.ts'
+import { nearest } from '../../setup/config/nearest.ts'
 import { connected, type OperatorOptions } from '../operator-connection.ts'
 
 export interface EventsOptions extends OperatorOptions {

@@ -1,5 +1,5 @@
 /** `baton explain`. */
-import { print, printJson } from '../../program/command-io.ts'
+import { print, printJson } from '../../platform/program/command-io.ts'
 import { connected, type OperatorOptions } from '../operator-connection.ts'
 
 /** Shows whether the cluster could fail over now, to which node, and what is missing. */

@@ -1,8 +1,8 @@
-import { BatonError } from '@baton/shared/errors'
-import { endWithOutput, type OutputOptions, print } from '../../program/command-io.ts'
-import { startOf } from './status/start.ts'
-import { Surveyor } from './status/survey.ts'
-import { type View, viewNetwork, viewNodes } from './status/view.ts'
+import { BatonError } from '@baton/shared/base/errors'
+import { startOf } from '../../operator/status/start.ts'
+import { Surveyor } from '../../operator/status/survey.ts'
+import { type View, viewNetwork, viewNodes } from '../../operator/status/view.ts'
+import { endWithOutput, type OutputOptions, print } from '../../platform/program/command-io.ts'
 
 export interface StatusOptions extends OutputOptions {
   readonly url?: readonly string[]

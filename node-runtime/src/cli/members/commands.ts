@@ -1,8 +1,8 @@
 /** Commands with which companies become members, and cease to be. */
 import type { Command } from 'commander'
-import { guarded } from '../../program/command-io.ts'
+import { collect, URL_HELP } from '../../client/node-urls.ts'
+import { guarded } from '../../platform/program/command-io.ts'
 import { clusterTerms } from '../create/commands.ts'
-import { collect, URL_HELP } from '../node-urls.ts'
 import { externalKeyOptions, OWNER_KEY_OPTION, period, signerHelp } from '../options.ts'
 
 export const HEADING = 'Join and leave a network:'

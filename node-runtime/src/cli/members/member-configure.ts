@@ -1,7 +1,7 @@
-import { authorityUrlOf } from '../../http/authority-url.ts'
-import { hashOf, readChangeFile } from '../../network/changes/change-file.ts'
-import { configureNewcomer } from '../../network/changes/configure-newcomer.ts'
-import { requireFingerprintOf } from '../../network/founding/fingerprint.ts'
+import { hashOf, readChangeFile } from '../../operator/network/changes/change-file.ts'
+import { configureNewcomer } from '../../operator/network/changes/configure-newcomer.ts'
+import { requireFingerprintOf } from '../../operator/network/founding/fingerprint.ts'
+import { authorityUrlOf } from '../../platform/http/authority-url.ts'
 import { type ConfigureOptions, showConfigured } from '../create/network-configure.ts'
 
 /** @throws BatonError as `readChangeFile`, `requireFingerprintOf` and `configureNewcomer` do */

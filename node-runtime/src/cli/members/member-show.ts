@@ -1,6 +1,6 @@
-import { proposalIn, readCopies } from '../../network/changes/change-file.ts'
-import type { OutputOptions } from '../../program/command-io.ts'
-import { shellWord } from '../../text/shell-word.ts'
+import { proposalIn, readCopies } from '../../operator/network/changes/change-file.ts'
+import type { OutputOptions } from '../../platform/program/command-io.ts'
+import { shellWord } from '../../platform/text/shell-word.ts'
 import { genesisOf } from '../owner/genesis-option.ts'
 import { showChange } from './show-change.ts'
 

@@ -1,13 +1,19 @@
 import { resolve } from 'node:path'
 import { describeEffect } from '@baton/shared/insight/describe-change'
-import { refuseExisting } from '../../config/whole-output.ts'
-import { writeNewFile } from '../../config/write-files.ts'
-import { type OwnerKeyOptions, ownerSigner } from '../../identity/owner-signer.ts'
-import { changeText, hashOf, proposalIn, readChangeFile, signProposal } from '../../network/changes/change-file.ts'
-import { signaturesLine } from '../../network/changes/describe.ts'
-import { requireFingerprintOf } from '../../network/founding/fingerprint.ts'
-import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
-import { shellWord } from '../../text/shell-word.ts'
+import {
+  changeText,
+  hashOf,
+  proposalIn,
+  readChangeFile,
+  signProposal,
+} from '../../operator/network/changes/change-file.ts'
+import { signaturesLine } from '../../operator/network/changes/describe.ts'
+import { requireFingerprintOf } from '../../operator/network/founding/fingerprint.ts'
+import { refuseExisting } from '../../platform/files/whole-output.ts'
+import { writeNewFile } from '../../platform/files/write-files.ts'
+import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
+import { shellWord } from '../../platform/text/shell-word.ts'
+import { type OwnerKeyOptions, ownerSigner } from '../../setup/identity/owner-signer.ts'
 import { genesisOf } from '../owner/genesis-option.ts'
 import { changeJson } from './show-change.ts'
 

@@ -1,16 +1,22 @@
 /** `baton member submit`: brings signatures to the chain, which collects them. */
 
-import { neededFor } from '@baton/shared/core/members/signers'
-import { generateKeyPair } from '@baton/shared/crypto/keys'
-import { BatonError } from '@baton/shared/errors'
-import type { Genesis } from '@baton/shared/genesis'
-import type { ClusterId } from '@baton/shared/ids'
+import { generateKeyPair } from '@baton/shared/base/crypto/keys'
+import { BatonError } from '@baton/shared/base/errors'
+import type { ClusterId } from '@baton/shared/base/ids'
+import type { Genesis } from '@baton/shared/formats/genesis/genesis'
+import { neededFor } from '@baton/shared/formats/members/signers'
 import { describeEffect } from '@baton/shared/insight/describe-change'
 import type { BatonClient } from '../../client/baton-client.ts'
 import { sendMemberAction } from '../../client/member-action.ts'
-import { type ChangeFile, hashOf, type Proposal, proposalAfter, readCopies } from '../../network/changes/change-file.ts'
-import { sequelLines, signaturesLine } from '../../network/changes/describe.ts'
-import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
+import {
+  type ChangeFile,
+  hashOf,
+  type Proposal,
+  proposalAfter,
+  readCopies,
+} from '../../operator/network/changes/change-file.ts'
+import { sequelLines, signaturesLine } from '../../operator/network/changes/describe.ts'
+import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
 import { genesisOf } from '../owner/genesis-option.ts'
 import { type Asked, askMembers, type NodeOptions, withNodes } from './nodes.ts'
 import { requireHarmless, showChange } from './show-change.ts'

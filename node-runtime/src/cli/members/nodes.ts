@@ -1,15 +1,15 @@
 /** What the commands about members ask of nodes. */
 import { setTimeout as pause } from 'node:timers/promises'
-import { newestSet } from '@baton/shared/core/members/member-list'
-import { BatonError } from '@baton/shared/errors'
-import type { Genesis } from '@baton/shared/genesis'
+import { BatonError } from '@baton/shared/base/errors'
+import type { Genesis } from '@baton/shared/formats/genesis/genesis'
+import { newestSet } from '@baton/shared/formats/members/member-list'
 import type { MembersAnswer } from '../../api/node-service.ts'
+import { apiCredentials } from '../../client/api-credentials.ts'
 import { BatonClient } from '../../client/baton-client.ts'
 import { factsOf } from '../../client/chain-facts.ts'
-import { believed, type KnownNotices } from '../../identity/known-notices.ts'
-import type { OutputOptions } from '../../program/command-io.ts'
-import { apiCredentials } from '../api-credentials.ts'
-import { nodeUrls } from '../node-urls.ts'
+import { nodeUrls } from '../../client/node-urls.ts'
+import type { OutputOptions } from '../../platform/program/command-io.ts'
+import { believed, type KnownNotices } from '../../setup/identity/known-notices.ts'
 
 export interface NodeOptions extends OutputOptions {
   readonly url?: readonly string[]

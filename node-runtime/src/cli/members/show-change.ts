@@ -1,12 +1,13 @@
 /** How the commands print a change and its dry run. */
-import { newestSet } from '@baton/shared/core/members/member-list'
-import { areEnough, neededFor } from '@baton/shared/core/members/signers'
-import { BatonError } from '@baton/shared/errors'
-import { hashOf, type Proposal, signersOf } from '../../network/changes/change-file.ts'
-import { describeDryRun, describeProposal } from '../../network/changes/describe.ts'
-import type { DryRun } from '../../network/changes/dry-run.ts'
-import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
-import { fingerprintText } from '../../text/fingerprint.ts'
+
+import { BatonError } from '@baton/shared/base/errors'
+import { newestSet } from '@baton/shared/formats/members/member-list'
+import { areEnough, neededFor } from '@baton/shared/formats/members/signers'
+import { hashOf, type Proposal, signersOf } from '../../operator/network/changes/change-file.ts'
+import { describeDryRun, describeProposal } from '../../operator/network/changes/describe.ts'
+import type { DryRun } from '../../operator/network/changes/dry-run.ts'
+import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
+import { fingerprintText } from '../../platform/text/fingerprint.ts'
 
 interface Shown {
   readonly dryRun?: DryRun

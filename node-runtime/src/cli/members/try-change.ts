@@ -1,13 +1,13 @@
 /** MB62: the dry run by what the given nodes see. No other node is asked, because the member that is to be ejected could answer with lies. */
 import { setTimeout as pause } from 'node:timers/promises'
-import * as id from '@baton/shared/id-schemas'
-import type { ClusterId } from '@baton/shared/ids'
+import * as id from '@baton/shared/base/id-schemas'
+import type { ClusterId } from '@baton/shared/base/ids'
 import { z } from 'zod'
-import { Sources } from '../../console/local/sources.ts'
-import type { Proposal } from '../../network/changes/change-file.ts'
-import { type DryRun, dryRun } from '../../network/changes/dry-run.ts'
-import { apiCredentials } from '../api-credentials.ts'
-import { nodeUrls } from '../node-urls.ts'
+import { apiCredentials } from '../../client/api-credentials.ts'
+import { nodeUrls } from '../../client/node-urls.ts'
+import { Sources } from '../../operator/console/local/sources.ts'
+import type { Proposal } from '../../operator/network/changes/change-file.ts'
+import { type DryRun, dryRun } from '../../operator/network/changes/dry-run.ts'
 import type { NodeOptions } from './nodes.ts'
 
 /** A node knows of the late votes for a block after at most five seconds (AV1, AV2). */

@@ -1,10 +1,10 @@
 /** Waits until the cluster has a new master, or until the switch is dropped. */
-import { BatonError } from '@baton/shared/errors'
-import { formatToken } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
-import type { RegistryView } from '@baton/shared/protocol/registry-view'
+import { BatonError } from '@baton/shared/base/errors'
+import { formatToken } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { RegistryView } from '@baton/shared/formats/registry-view'
 import type { AuthorityClient } from '../../client/authority-client.ts'
-import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
+import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
 import { lookUntil } from './look-until.ts'
 
 /**

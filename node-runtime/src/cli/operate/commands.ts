@@ -1,7 +1,7 @@
 /** Commands of operators, which change a running cluster through its arbiter (ID7). */
 import type { Command } from 'commander'
-import { guarded, list } from '../../program/command-io.ts'
-import { collect } from '../node-urls.ts'
+import { collect } from '../../client/node-urls.ts'
+import { guarded, list } from '../../platform/program/command-io.ts'
 import { asOperator, externalKeyOptions, wholeNumberFromZero, withSources } from '../options.ts'
 
 const YES = ['--yes', 'do not ask for confirmation'] as const

@@ -1,6 +1,6 @@
 /** The master on which the decision of an operator depends. */
-import { BatonError } from '@baton/shared/errors'
-import type { RegistryView } from '@baton/shared/protocol/registry-view'
+import { BatonError } from '@baton/shared/base/errors'
+import type { RegistryView } from '@baton/shared/formats/registry-view'
 import type { AuthorityClient, ToldStatus } from '../../client/authority-client.ts'
 
 export const masterOf = ({ generation, epoch, master }: RegistryView): string => `${generation}.${epoch} ${master}`

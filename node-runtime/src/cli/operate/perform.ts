@@ -1,10 +1,11 @@
 /** One operation of an operator (CLI9): a dry run, a confirmation if the operation is dangerous, then the operation itself. */
-import type { OperatorAction } from '@baton/shared/core/registry/messages'
-import { BatonError } from '@baton/shared/errors'
-import type { RegistryView } from '@baton/shared/protocol/registry-view'
+
+import { BatonError } from '@baton/shared/base/errors'
+import type { OperatorAction } from '@baton/shared/core/mastership/registry/messages'
+import type { RegistryView } from '@baton/shared/formats/registry-view'
 import type { AuthorityClient, OperationAnswer } from '../../client/authority-client.ts'
-import { print, printJson } from '../../program/command-io.ts'
-import { confirm } from '../confirm.ts'
+import { print, printJson } from '../../platform/program/command-io.ts'
+import { confirm } from '../../platform/program/confirm.ts'
 import { connected, type OperatorOptions } from '../operator-connection.ts'
 
 export interface OperationOptions extends OperatorOptions {

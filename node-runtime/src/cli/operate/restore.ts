@@ -1,6 +1,6 @@
 /** `baton restore`: for a cluster whose registry is an old copy. */
 import { randomUUID } from 'node:crypto'
-import { BatonError } from '@baton/shared/errors'
+import { BatonError } from '@baton/shared/base/errors'
 import { connected } from '../operator-connection.ts'
 import { connectAndPerform, type OperationOptions, perform } from './perform.ts'
 

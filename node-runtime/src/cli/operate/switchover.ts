@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
-import { BatonError } from '@baton/shared/errors'
-import { LIMITS } from '@baton/shared/limits'
+import { BatonError } from '@baton/shared/base/errors'
+import { LIMITS } from '@baton/shared/base/limits'
 import type { AuthorityClient } from '../../client/authority-client.ts'
 import { parseTime, printTime } from '../duration.ts'
 import { connected } from '../operator-connection.ts'

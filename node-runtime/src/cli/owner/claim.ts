@@ -1,10 +1,10 @@
 /** The two ends of a claim that an owner key is lost. Each is a transaction of the one key that may ask for it. */
 
-import { type Member, memberIn } from '@baton/shared/core/members/member-list'
-import { BatonError } from '@baton/shared/errors'
-import type { ClusterId, PublicKey } from '@baton/shared/ids'
+import { BatonError } from '@baton/shared/base/errors'
+import type { ClusterId, PublicKey } from '@baton/shared/base/ids'
+import { type Member, memberIn } from '@baton/shared/formats/members/member-list'
 import { sendMemberAction } from '../../client/member-action.ts'
-import { KEY_OPTIONS, type KeyOptions, signingKeyOf } from '../key-options.ts'
+import { KEY_OPTIONS, type KeyOptions, signingKeyOf } from '../../setup/identity/key-options.ts'
 import { type Asked, askMembers, type NodeOptions, withNodes } from '../members/nodes.ts'
 import { genesisOf } from './genesis-option.ts'
 

@@ -1,9 +1,9 @@
 /** Commands that sign with the key of an owner, most of them on an offline machine (ID1–ID3, ID8). */
 
 import { type Command, Option } from 'commander'
-import { guarded } from '../../program/command-io.ts'
+import { collect, URL_HELP } from '../../client/node-urls.ts'
+import { guarded } from '../../platform/program/command-io.ts'
 import { proposing } from '../members/commands.ts'
-import { collect, URL_HELP } from '../node-urls.ts'
 import { addEvictAndClear } from '../operate/commands.ts'
 import {
   duration,

@@ -1,5 +1,5 @@
-import type { Genesis } from '@baton/shared/genesis'
-import { readGenesis } from '../../config/genesis-file.ts'
+import type { Genesis } from '@baton/shared/formats/genesis/genesis'
+import { readGenesis } from '../../setup/config/genesis-file.ts'
 
 /** `--genesis FILE`. @throws BatonError GENESIS_INVALID */
 export function genesisOf(file: string): Genesis {

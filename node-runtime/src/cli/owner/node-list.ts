@@ -1,9 +1,9 @@
-import { newestSet, presentIn } from '@baton/shared/core/members/member-list'
-import { LIMITS } from '@baton/shared/limits'
-import { type AdmittedNode, IdentityClient, type ListedNode } from '../../identity/identity-client.ts'
-import { askNotices } from '../../identity/known-notices.ts'
-import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
-import { formatTable } from '../../text/table.ts'
+import { LIMITS } from '@baton/shared/base/limits'
+import { newestSet, presentIn } from '@baton/shared/formats/members/member-list'
+import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
+import { formatTable } from '../../platform/text/table.ts'
+import { type AdmittedNode, IdentityClient, type ListedNode } from '../../setup/identity/identity-client.ts'
+import { askNotices } from '../../setup/identity/known-notices.ts'
 import { genesisOf } from './genesis-option.ts'
 
 export interface NodeListOptions extends OutputOptions {

@@ -1,7 +1,7 @@
 /** `baton operator revoke`: revokes an operator token by its id (ID7, ID8). */
 
-import { BatonError } from '@baton/shared/errors'
-import * as id from '@baton/shared/id-schemas'
+import { BatonError } from '@baton/shared/base/errors'
+import * as id from '@baton/shared/base/id-schemas'
 import type { OwnerNoticeOptions } from './notices/owner-notice.ts'
 import { revoke } from './notices/revoke.ts'
 

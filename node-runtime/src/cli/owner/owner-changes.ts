@@ -1,9 +1,9 @@
 /** `baton owner changes` (ID1): writes the notices of owners since genesis to a file, for commands on an offline machine. */
 import { resolve } from 'node:path'
-import { writeNewFile } from '../../config/write-files.ts'
-import { IdentityClient } from '../../identity/identity-client.ts'
-import { askNotices } from '../../identity/known-notices.ts'
-import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
+import { writeNewFile } from '../../platform/files/write-files.ts'
+import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
+import { IdentityClient } from '../../setup/identity/identity-client.ts'
+import { askNotices } from '../../setup/identity/known-notices.ts'
 import { genesisOf } from './genesis-option.ts'
 
 export interface ChangesOptions extends OutputOptions {

@@ -1,6 +1,6 @@
 /** `baton owner object` (MB8): the owner key is not lost. */
-import { BatonError } from '@baton/shared/errors'
-import { print, printJson } from '../../program/command-io.ts'
+import { BatonError } from '@baton/shared/base/errors'
+import { print, printJson } from '../../platform/program/command-io.ts'
 import { type ClaimOptions, endClaim } from './claim.ts'
 
 /** @throws BatonError as `endClaim`; IDENTITY_INVALID for a key that the ledger does not count */

@@ -1,7 +1,7 @@
 /** `baton owner take-over` (MB8): the new key replaces the lost one. */
-import { BatonError } from '@baton/shared/errors'
-import { print, printJson } from '../../program/command-io.ts'
-import { formatDuration } from '../../text/duration.ts'
+import { BatonError } from '@baton/shared/base/errors'
+import { print, printJson } from '../../platform/program/command-io.ts'
+import { formatDuration } from '../../platform/text/duration.ts'
 import { type ClaimOptions, endClaim } from './claim.ts'
 
 /** @throws BatonError as `endClaim`; IDENTITY_INVALID for another key; BAD_REQUEST while the waiting time runs */

@@ -1,18 +1,23 @@
 /** `baton policy change`: the owner signs the next policy of its cluster (PO1). */
 import { resolve } from 'node:path'
-import { changedFields } from '@baton/shared/core/cluster-policy'
-import { policyOf, policyProblem } from '@baton/shared/crypto/policy-changes'
-import { BatonError } from '@baton/shared/errors'
-import { type ClusterPolicy, type Genesis, TIMING_PRESETS, type TimingPreset } from '@baton/shared/genesis'
-import { clusterPolicySchema } from '@baton/shared/genesis-cluster'
-import type { UnixMs } from '@baton/shared/ids'
-import { explainIssues } from '@baton/shared/json-text'
-import { LIMITS } from '@baton/shared/limits'
-import { writeNewFile } from '../../config/write-files.ts'
-import { askNotices, noticesIn } from '../../identity/known-notices.ts'
-import { type OwnerKeyOptions, ownerSigner, signAsOwner } from '../../identity/owner-signer.ts'
-import { print, printJson } from '../../program/command-io.ts'
-import { shellWord } from '../../text/shell-word.ts'
+import { BatonError } from '@baton/shared/base/errors'
+import type { UnixMs } from '@baton/shared/base/ids'
+import { explainIssues } from '@baton/shared/base/json-text'
+import { LIMITS } from '@baton/shared/base/limits'
+import { clusterPolicySchema } from '@baton/shared/formats/genesis/cluster'
+import { changedFields } from '@baton/shared/formats/genesis/cluster-policy'
+import {
+  type ClusterPolicy,
+  type Genesis,
+  TIMING_PRESETS,
+  type TimingPreset,
+} from '@baton/shared/formats/genesis/genesis'
+import { policyOf, policyProblem } from '@baton/shared/trust/policy-changes'
+import { writeNewFile } from '../../platform/files/write-files.ts'
+import { print, printJson } from '../../platform/program/command-io.ts'
+import { shellWord } from '../../platform/text/shell-word.ts'
+import { askNotices, noticesIn } from '../../setup/identity/known-notices.ts'
+import { type OwnerKeyOptions, ownerSigner, signAsOwner } from '../../setup/identity/owner-signer.ts'
 import { genesisOf } from './genesis-option.ts'
 import { clusterIn, type DeliveryOptions, deliver, mayChange } from './policy/deliver.ts'
 import { type PolicySource, type SourceOptions, withSource } from './policy/source.ts'

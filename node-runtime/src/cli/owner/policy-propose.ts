@@ -1,9 +1,10 @@
 /** `baton policy propose`: writes a change of the network's policy for the owners to sign (PO7). */
-import type { NetworkPolicy } from '@baton/shared/core/members/change'
-import { newestSet } from '@baton/shared/core/members/member-list'
-import { BatonError } from '@baton/shared/errors'
-import type { SiteId } from '@baton/shared/ids'
-import { networkChangeLines } from '../../network/changes/network-policy.ts'
+
+import { BatonError } from '@baton/shared/base/errors'
+import type { SiteId } from '@baton/shared/base/ids'
+import type { NetworkPolicy } from '@baton/shared/formats/members/change'
+import { newestSet } from '@baton/shared/formats/members/member-list'
+import { networkChangeLines } from '../../operator/network/changes/network-policy.ts'
 import { readPart } from '../create/genesis-options.ts'
 import { type ProposeOptions, proposeChange } from '../members/member-propose.ts'
 

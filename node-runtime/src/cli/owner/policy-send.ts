@@ -1,10 +1,11 @@
 /** `baton policy send`: checks and sends a policy that its owner has signed on an offline machine (PO1, PO5). */
-import { verifyNotice } from '@baton/shared/crypto/notices'
-import { policyOf } from '@baton/shared/crypto/policy-changes'
-import { BatonError } from '@baton/shared/errors'
-import type { UnixMs } from '@baton/shared/ids'
-import { askNotices } from '../../identity/known-notices.ts'
-import { readStatements } from '../../identity/statements-file.ts'
+
+import { BatonError } from '@baton/shared/base/errors'
+import type { UnixMs } from '@baton/shared/base/ids'
+import { verifyNotice } from '@baton/shared/trust/notices'
+import { policyOf } from '@baton/shared/trust/policy-changes'
+import { askNotices } from '../../setup/identity/known-notices.ts'
+import { readStatements } from '../../setup/identity/statements-file.ts'
 import { genesisOf } from './genesis-option.ts'
 import { clusterIn, type DeliveryOptions, deliver, mayChange } from './policy/deliver.ts'
 import { type SourceOptions, withSource } from './policy/source.ts'

@@ -1,10 +1,10 @@
 /** `baton rules` (LE19): which version of the ledger rules is in force, and for which height the members have voted. */
 import type { RulesStatus } from '../../api/node-service.ts'
+import { apiCredentials } from '../../client/api-credentials.ts'
 import { BatonClient } from '../../client/baton-client.ts'
-import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
-import { formatTable } from '../../text/table.ts'
-import { apiCredentials } from '../api-credentials.ts'
-import { nodeUrls } from '../node-urls.ts'
+import { nodeUrls } from '../../client/node-urls.ts'
+import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
+import { formatTable } from '../../platform/text/table.ts'
 import { OLD_PROGRAM } from './rules/check-vote.ts'
 
 export interface RulesOptions extends OutputOptions {

@@ -1,6 +1,6 @@
-import { readJoinToken } from '@baton/shared/crypto/join-token-text'
-import { BatonError } from '@baton/shared/errors'
-import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
+import { BatonError } from '@baton/shared/base/errors'
+import { readJoinToken } from '@baton/shared/trust/join-token-text'
+import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
 import { type JoinTokenOptions, joinTokenFrom } from '../join-token-input.ts'
 
 /** Does not verify the token, because that needs genesis. @throws BatonError TOKEN_INVALID, and as `joinTokenFrom` does */

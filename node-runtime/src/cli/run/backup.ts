@@ -1,10 +1,10 @@
 /** `baton backup` (BK1): copies the data of a node, whether it runs or not. */
-import { BatonError } from '@baton/shared/errors'
-import { takeBackup } from '../../backup/take-backup.ts'
-import { loadConfig } from '../../config/load.ts'
-import type { NodeConfig } from '../../config/types.ts'
-import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
-import { shellWord } from '../../text/shell-word.ts'
+import { BatonError } from '@baton/shared/base/errors'
+import { takeBackup } from '../../operator/backup/take-backup.ts'
+import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
+import { shellWord } from '../../platform/text/shell-word.ts'
+import { loadConfig } from '../../setup/config/load.ts'
+import type { NodeConfig } from '../../setup/config/types.ts'
 import { stageProgress } from '../stage-progress.ts'
 import { exitOnSignal } from '../stop-signal.ts'
 

@@ -2,20 +2,22 @@
 import { resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
-import type { SignPlace } from '@baton/shared/core/signer/sign-rules'
-import { BatonError } from '@baton/shared/errors'
-import { loadConfig } from '../../config/load.ts'
-import { makeFolder } from '../../config/make-folder.ts'
-import type { CometbftConfig, NodeConfig } from '../../config/types.ts'
-import { engineProcessOf, NO_DOUBLE_SIGN_CHECK, programOf, startArguments } from '../../engines/cometbft/engine.ts'
-import { giveToOwnerOfFolder } from '../../engines/cometbft/file-owner.ts'
-import { type Home, homeAt, rpcOf, signedInFile } from '../../engines/cometbft/home.ts'
-import { KeyFile } from '../../engines/cometbft/key-file.ts'
-import { lastSigned } from '../../engines/cometbft/last-signed.ts'
-import { FENCED_FOR_MS, LAST_ROUND, writeOrder } from '../../engines/cometbft/order-file.ts'
-import { checkOthersStopped } from '../../engines/cometbft/others-stopped.ts'
-import { giveKey, takeKey } from '../../engines/cometbft/own-signer.ts'
-import { endProcessesWith } from '../../engines/cometbft/process.ts'
+import { BatonError } from '@baton/shared/base/errors'
+import type { SignPlace } from '@baton/shared/formats/log/sign-state'
+import {
+  engineProcessOf,
+  NO_DOUBLE_SIGN_CHECK,
+  programOf,
+  startArguments,
+} from '../../daemon/engines/cometbft/engine.ts'
+import { giveToOwnerOfFolder } from '../../daemon/engines/cometbft/file-owner.ts'
+import { type Home, homeAt, rpcOf, signedInFile } from '../../daemon/engines/cometbft/home.ts'
+import { KeyFile } from '../../daemon/engines/cometbft/key-file.ts'
+import { lastSigned } from '../../daemon/engines/cometbft/last-signed.ts'
+import { FENCED_FOR_MS, LAST_ROUND, writeOrder } from '../../daemon/engines/cometbft/order-file.ts'
+import { checkOthersStopped } from '../../daemon/engines/cometbft/others-stopped.ts'
+import { giveKey, takeKey } from '../../daemon/engines/cometbft/own-signer.ts'
+import { endProcessesWith } from '../../daemon/engines/cometbft/process.ts'
 import {
   checkStopped,
   checkSuccessor,
@@ -25,11 +27,14 @@ import {
   orderTaken,
   runningIn,
   stopBetweenBlocks,
-} from '../../engines/cometbft/running-validator.ts'
-import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
-import { pidIn } from '../../program/pid-file.ts'
-import { shellWord } from '../../text/shell-word.ts'
-import { confirm } from '../confirm.ts'
+} from '../../daemon/engines/cometbft/running-validator.ts'
+import { makeFolder } from '../../platform/files/make-folder.ts'
+import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
+import { confirm } from '../../platform/program/confirm.ts'
+import { pidIn } from '../../platform/program/pid-file.ts'
+import { shellWord } from '../../platform/text/shell-word.ts'
+import { loadConfig } from '../../setup/config/load.ts'
+import type { CometbftConfig, NodeConfig } from '../../setup/config/types.ts'
 
 /** The longest pause between two starts, and the end of a daemon that has outlived its supervisor. */
 const RESTARTED = { lookMs: 100, msMax: 30_000 } as const

@@ -1,6 +1,6 @@
 /** Commands that are typed on the host of a node. */
 import { type Command, Option } from 'commander'
-import { guarded } from '../../program/command-io.ts'
+import { guarded } from '../../platform/program/command-io.ts'
 import { takingJoinToken, wholeNumber } from '../options.ts'
 
 export const HEADING = 'Run a node:'

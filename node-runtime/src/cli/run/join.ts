@@ -1,8 +1,8 @@
 import { relative } from 'node:path'
-import { engineSteps } from '../../network/engine-settings.ts'
-import { joinAddresses, joinNetwork } from '../../network/join.ts'
-import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
-import { shellWord } from '../../text/shell-word.ts'
+import { engineSteps } from '../../daemon/engines/engine-settings.ts'
+import { joinAddresses, joinNetwork } from '../../operator/network/join.ts'
+import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
+import { shellWord } from '../../platform/text/shell-word.ts'
 import { type JoinTokenOptions, joinTokenFrom } from '../join-token-input.ts'
 
 export interface JoinCommandOptions extends OutputOptions, JoinTokenOptions {

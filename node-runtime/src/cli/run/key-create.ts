@@ -1,10 +1,10 @@
 import { resolve } from 'node:path'
-import { formatAccount } from '@baton/shared/codec/account'
-import { exportPrivateJwk, generateKeyPair } from '@baton/shared/crypto/keys'
-import { writeNewFile } from '../../config/write-files.ts'
-import { sealOwnerKey } from '../../identity/owner-key-file.ts'
-import { readNewPassphrase } from '../../identity/passphrase.ts'
-import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
+import { formatAccount } from '@baton/shared/base/codec/account'
+import { exportPrivateJwk, generateKeyPair } from '@baton/shared/base/crypto/keys'
+import { writeNewFile } from '../../platform/files/write-files.ts'
+import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
+import { sealOwnerKey } from '../../setup/identity/owner-key-file.ts'
+import { readNewPassphrase } from '../../setup/identity/passphrase.ts'
 
 /** @throws BatonError CONFIG_INVALID when the file exists, PASSPHRASE_WRONG, STORAGE_FAILED */
 export async function keyCreate({

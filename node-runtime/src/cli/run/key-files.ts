@@ -1,8 +1,9 @@
 /** What `baton key rotate` and `baton key install` both need. */
-import { loadConfig } from '../../config/load.ts'
-import type { NodeConfig } from '../../config/types.ts'
-import { placeOf } from '../../config/writable.ts'
-import { filesInData } from '../../identity/identity-files.ts'
+
+import { placeOf } from '../../platform/files/writable.ts'
+import { loadConfig } from '../../setup/config/load.ts'
+import type { NodeConfig } from '../../setup/config/types.ts'
+import { filesInData } from '../../setup/identity/identity-files.ts'
 
 export function nextKeyFile({ keyFile, dataFolder }: NodeConfig): string {
   return placeOf(`${keyFile}.next`, `${filesInData(dataFolder).keyFile}.next`)

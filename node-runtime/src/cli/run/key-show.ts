@@ -1,10 +1,10 @@
 import { existsSync } from 'node:fs'
-import { formatAccount, parseAccount } from '@baton/shared/codec/account'
-import { BatonError } from '@baton/shared/errors'
-import type { PublicKey } from '@baton/shared/ids'
-import { openKeyFile } from '../../identity/owner-signer.ts'
-import { isPublicKeyFile, publicKeyOption } from '../../identity/public-file.ts'
-import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
+import { formatAccount, parseAccount } from '@baton/shared/base/codec/account'
+import { BatonError } from '@baton/shared/base/errors'
+import type { PublicKey } from '@baton/shared/base/ids'
+import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
+import { openKeyFile } from '../../setup/identity/owner-signer.ts'
+import { isPublicKeyFile, publicKeyOption } from '../../setup/identity/public-file.ts'
 
 /** @throws BatonError BAD_REQUEST, IDENTITY_INVALID, PASSPHRASE_WRONG */
 export async function keyShow(key: string, { json }: OutputOptions): Promise<void> {

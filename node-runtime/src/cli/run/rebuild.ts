@@ -1,9 +1,9 @@
 /** `baton rebuild` (RG9): a node whose results differ from the network gets the chain again. */
-import { setDatabaseAside } from '../../adapters/sqlite/set-aside.ts'
-import { loadConfig } from '../../config/load.ts'
-import { type OutputOptions, print, printJson } from '../../program/command-io.ts'
-import { shellWord } from '../../text/shell-word.ts'
-import { confirm } from '../confirm.ts'
+import { setDatabaseAside } from '../../daemon/store/set-aside.ts'
+import { type OutputOptions, print, printJson } from '../../platform/program/command-io.ts'
+import { confirm } from '../../platform/program/confirm.ts'
+import { shellWord } from '../../platform/text/shell-word.ts'
+import { loadConfig } from '../../setup/config/load.ts'
 
 export interface RebuildOptions extends OutputOptions {
   readonly config: string

@@ -1,8 +1,8 @@
-import type { Log } from '@baton/shared/ports/log'
-import { loadConfig } from '../../config/load.ts'
-import type { NodeConfig } from '../../config/types.ts'
+import type { Log } from '@baton/shared/base/log'
 import type { RunningNode } from '../../daemon/run-node.ts'
-import { limitHeapGrowth } from '../../program/heap-growth.ts'
+import { limitHeapGrowth } from '../../platform/program/heap-growth.ts'
+import { loadConfig } from '../../setup/config/load.ts'
+import type { NodeConfig } from '../../setup/config/types.ts'
 import { runService } from '../service.ts'
 import { aborted } from '../stop-signal.ts'
 

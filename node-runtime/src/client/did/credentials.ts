@@ -1,11 +1,12 @@
 /** DI5: issues, verifies and revokes verifiable credentials. The ledger has the issuer's keys and one bit for each credential, and none of its content. */
+
+import { verifyEd25519 } from '@baton/shared/base/crypto/ed25519'
+import { BatonError } from '@baton/shared/base/errors'
+import type { Height } from '@baton/shared/base/ids'
 import type { RecordEntry } from '@baton/shared/core/ledger/built-in/records'
-import { verifyEd25519 } from '@baton/shared/crypto/ed25519'
-import { BatonError } from '@baton/shared/errors'
-import type { Height } from '@baton/shared/ids'
 import { z } from 'zod'
-import type { SigningKey } from '../../identity/signing-key.ts'
-import { checked } from '../../text/check-input.ts'
+import { checked } from '../../platform/text/check-input.ts'
+import type { SigningKey } from '../../setup/identity/signing-key.ts'
 import type { BatonClient } from '../baton-client.ts'
 import * as takes from '../call-arguments.ts'
 import {

@@ -1,5 +1,5 @@
 /** What the resolver itself has found. It is a class, so that no error in the answer of a node can pass for it. */
-import { BatonError } from '@baton/shared/errors'
+import { BatonError } from '@baton/shared/base/errors'
 
 const KINDS = {
   invalidDid: {

@@ -1,11 +1,11 @@
 /** What the record of a DID holds, and the DID document that follows from it. */
-import { fromBase64Url, toBase64Url } from '@baton/shared/crypto/bytes'
-import { publicKey } from '@baton/shared/id-schemas'
-import type { PublicKey } from '@baton/shared/ids'
+import { fromBase64Url, toBase64Url } from '@baton/shared/base/crypto/bytes'
+import { publicKey } from '@baton/shared/base/id-schemas'
+import type { PublicKey } from '@baton/shared/base/ids'
 import { base58 } from '@scure/base'
 import { z } from 'zod'
-import { wrongField } from '../../text/check-input.ts'
-import { jsonIn } from '../../text/json-in.ts'
+import { wrongField } from '../../platform/text/check-input.ts'
+import { jsonIn } from '../../platform/text/json-in.ts'
 
 export const KEYS_MAX = 16
 const CONTEXT = ['https://www.w3.org/ns/did/v1', 'https://w3id.org/security/multikey/v1']

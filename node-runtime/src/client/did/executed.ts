@@ -1,10 +1,11 @@
 /** DI2: sends a change, and reports it only when it is proven. A node could acknowledge a revocation, and drop it. */
-import type { PlainAction } from '@baton/shared/core/ledger/owned/types'
-import { BatonError } from '@baton/shared/errors'
-import type { Hash, Height } from '@baton/shared/ids'
-import type { SigningKey } from '../../identity/signing-key.ts'
+
+import { BatonError } from '@baton/shared/base/errors'
+import type { Hash, Height } from '@baton/shared/base/ids'
+import type { PlainAction } from '@baton/shared/core/chain/transactions/actions'
+import { lacks, notProven } from '../../api/open-header.ts'
+import type { SigningKey } from '../../setup/identity/signing-key.ts'
 import type { BatonClient } from '../baton-client.ts'
-import { lacks, notProven } from '../open-header.ts'
 import type { Identifier } from './identifier.ts'
 
 export function remedyForControllers({ record }: Identifier): string {

@@ -1,6 +1,6 @@
 /** `did:baton:NETWORK:MEMBER:NAME`, and the records that it stands for. */
-import { type ClusterId, NAME_PATTERN } from '@baton/shared/ids'
-import { quoted } from '../../text/invisible.ts'
+import { type ClusterId, NAME_PATTERN } from '@baton/shared/base/ids'
+import { quoted } from '../../platform/text/invisible.ts'
 import { DidError } from './did-error.ts'
 
 const IDENTITY_NAME = /^[a-z0-9](?:[a-z0-9._-]{0,126}[a-z0-9])?$/

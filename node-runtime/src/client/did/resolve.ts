@@ -1,6 +1,6 @@
 /** DI2, DI3: resolves a DID as W3C DID Core describes it, at present or at an earlier version or time. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { messageOf } from '@baton/shared/errors'
+import { messageOf } from '@baton/shared/base/errors'
 import type { BatonClient } from '../baton-client.ts'
 import * as takes from '../call-arguments.ts'
 import { DidError } from './did-error.ts'

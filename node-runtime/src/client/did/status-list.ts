@@ -1,7 +1,7 @@
 /** DI5: one bit for each verifiable credential of a DID, written like the `encodedList` of a W3C Bitstring Status List. */
 import { gunzipSync, gzipSync } from 'node:zlib'
 import { z } from 'zod'
-import { jsonIn } from '../../text/json-in.ts'
+import { jsonIn } from '../../platform/text/json-in.ts'
 
 export const STATUS_BITS = 131_072
 const BYTES = STATUS_BITS / 8

@@ -1,6 +1,7 @@
 /** DI1, DI2: all versions of a DID, proven from genesis. */
-import { actionsOf } from '@baton/shared/core/ledger/types'
-import type { Height } from '@baton/shared/ids'
+
+import type { Height } from '@baton/shared/base/ids'
+import { actionsOf } from '@baton/shared/core/chain/types'
 import type { BatonClient } from '../baton-client.ts'
 import { callOptionsIn } from '../call-arguments.ts'
 import type { CallOptions } from '../call-time.ts'

@@ -2,9 +2,10 @@
  * Compares this host's clock with that of the control plane, which sends its time when it answers a request for a session. No mastership depends on a
  * clock. But the dates of blocks do, and the other members refuse a block that is dated far ahead (NW6).
  */
-import type { Instant, UnixMs } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
-import type { Clock } from '@baton/shared/ports/clock'
+
+import type { Clock } from '@baton/shared/base/clock'
+import type { Instant, UnixMs } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
 
 const MINUTE_MS = 60_000
 

@@ -1,6 +1,6 @@
 /** Watches the free space on the disk of the data folder, to raise an alert long before a commit fails. */
 import { statfs } from 'node:fs/promises'
-import { LIMITS } from '@baton/shared/limits'
+import { LIMITS } from '@baton/shared/base/limits'
 
 /** In bytes. */
 export interface DiskRoom {

@@ -5,16 +5,16 @@
  * elsewhere.
  */
 import { join } from 'node:path'
-import { decodeStoredBlock } from '@baton/shared/codec/block'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { Mastership } from '@baton/shared/crypto/statement-types'
-import { BatonError } from '@baton/shared/errors'
-import { genesisHash } from '@baton/shared/genesis-schema'
-import { type ClusterId, type Height, sameToken } from '@baton/shared/ids'
-import type { NodeStore } from '@baton/shared/ports/node-store'
-import { SEAT_FILE, type SeatStore } from '../../adapters/seat-store.ts'
-import type { FolderOwner, OwnedDatabase } from '../../adapters/sqlite/owner-table.ts'
-import type { NodeConfig } from '../../config/types.ts'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import { BatonError } from '@baton/shared/base/errors'
+import { type ClusterId, type Height, sameToken } from '@baton/shared/base/ids'
+import { decodeStoredBlock } from '@baton/shared/core/chain/codec/block'
+import type { NodeStore } from '@baton/shared/core/node/store'
+import { genesisHash } from '@baton/shared/formats/genesis/schema'
+import type { Mastership } from '@baton/shared/formats/statements/types'
+import type { NodeConfig } from '../../setup/config/types.ts'
+import type { FolderOwner, OwnedDatabase } from '../store/owner-table.ts'
+import { SEAT_FILE, type SeatStore } from '../store/seat-store.ts'
 
 type Names = Pick<NodeConfig, 'genesis' | 'cluster' | 'node' | 'dataFolder' | 'genesisFile'>
 

@@ -1,7 +1,8 @@
 /** LE19: a node stops before the first height whose ledger rules its program does not know, and says so from the moment when the members have agreed on it. */
-import type { ChainState } from '@baton/shared/core/ledger/chain'
-import { isBeyondRules, unknownRules } from '@baton/shared/core/ledger/execution/rules-votes'
-import { BatonError } from '@baton/shared/errors'
+
+import { BatonError } from '@baton/shared/base/errors'
+import type { ChainState } from '@baton/shared/core/chain/chain'
+import { isBeyondRules, unknownRules } from '@baton/shared/core/chain/execution/rules-votes'
 
 /** The error with which the node ends at this tip; null: it can continue. */
 export function rulesEnd(chain: ChainState): BatonError | null {

@@ -1,12 +1,12 @@
 /** The chain that this node has stored or, without one, the state that genesis describes. */
 
-import type { Application } from '@baton/shared/core/ledger/application'
-import { genesisChain } from '@baton/shared/core/ledger/chain'
-import { loadChain } from '@baton/shared/core/ledger/state/stored-chain'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import { membersOfGenesis } from '@baton/shared/genesis-schema'
-import type { SqliteStore } from '../../adapters/sqlite-store.ts'
-import type { NodeConfig } from '../../config/types.ts'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { Application } from '@baton/shared/core/chain/application'
+import { genesisChain } from '@baton/shared/core/chain/chain'
+import { loadChain } from '@baton/shared/core/chain/state/stored-chain'
+import { membersOfGenesis } from '@baton/shared/formats/genesis/schema'
+import type { NodeConfig } from '../../setup/config/types.ts'
+import type { SqliteStore } from '../store/sqlite-store.ts'
 import { bindNode } from './folder-owner.ts'
 import { rulesEnd } from './known-rules.ts'
 

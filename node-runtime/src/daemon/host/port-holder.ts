@@ -1,7 +1,7 @@
 /** Says which process listens on a port, as far as this user may see it. Linux only: elsewhere, and when nothing is found, null. */
 import { readFileSync, readlinkSync } from 'node:fs'
 import { basename } from 'node:path'
-import { commandLine, openFilesOf, processIds } from '../../program/process-of.ts'
+import { commandLine, openFilesOf, processIds } from '../../platform/program/process-of.ts'
 
 /** Of /proc/net/tcp: the state of a socket that listens. */
 const LISTENS = '0A'

@@ -1,5 +1,5 @@
-import type { StoredNode } from '@baton/shared/ports/node-store'
-import type { NodeIdentity } from '../../identity/load-identity.ts'
+import type { StoredNode } from '@baton/shared/core/node/store'
+import type { NodeIdentity } from '../../setup/identity/load-identity.ts'
 
 /** ID2: a mastership belongs to the key that its credential names. A node with a new key must claim again, like any other node (RG2). */
 export function underThisKey(stored: StoredNode, { keys, certificate }: NodeIdentity): StoredNode {

@@ -3,13 +3,14 @@
  * they run an older program, the registry (own cluster) and the nodes of their cluster (other clusters) tell. An address proves nothing; TLS does (ID5).
  * Several clusters may claim one name: an admission or the certificate that was seen on a link decides, and until then their addresses are tried in turn.
  */
-import type { Reach } from '@baton/shared/crypto/reach'
-import type { ClusterId, NodeId } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
-import type { PeerAddress } from '@baton/shared/ports/peer-links'
-import type { Roster } from '@baton/shared/protocol/peer'
-import type { NodeView } from '@baton/shared/protocol/registry-view'
-import type { PeerConfig } from '../../config/types.ts'
+
+import type { ClusterId, NodeId } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { Roster } from '@baton/shared/formats/peer-messages'
+import type { NodeView } from '@baton/shared/formats/registry-view'
+import type { Reach } from '@baton/shared/formats/statements/reach'
+import type { PeerAddress } from '@baton/shared/wire/peer-links'
+import type { PeerConfig } from '../../setup/config/types.ts'
 import { peerAddressOf } from './reach.ts'
 
 export interface AddressBookPorts {

@@ -1,10 +1,10 @@
 /** The address statements that a node knows, kept for its next start. Peers send them again, so a file that is lost or damaged costs only time. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import * as id from '@baton/shared/id-schemas'
-import type { Jws } from '@baton/shared/ids'
+import * as id from '@baton/shared/base/id-schemas'
+import type { Jws } from '@baton/shared/base/ids'
 import { z } from 'zod'
-import { replaceFile } from '../../identity/durable-file.ts'
+import { replaceFile } from '../../setup/identity/durable-file.ts'
 import type { Route } from './address-book.ts'
 
 const ADDRESS_FILE = 'addresses.json'

@@ -4,15 +4,15 @@
  * sessions and grants, never votes.
  */
 
-import type { Trust } from '@baton/shared/crypto/authority-keys'
-import { type CertificateChain, verifyChain } from '@baton/shared/crypto/certificate-chain'
-import type { KeyPair } from '@baton/shared/crypto/keys'
-import type { NodeCertificate } from '@baton/shared/crypto/statement-types'
-import { signStatement } from '@baton/shared/crypto/statements'
-import { BatonError } from '@baton/shared/errors'
-import type { ClusterId, Jws, UnixMs } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
-import type { Log } from '@baton/shared/ports/log'
+import type { KeyPair } from '@baton/shared/base/crypto/keys'
+import { BatonError } from '@baton/shared/base/errors'
+import type { ClusterId, Jws, UnixMs } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { Log } from '@baton/shared/base/log'
+import type { NodeCertificate } from '@baton/shared/formats/statements/types'
+import type { Trust } from '@baton/shared/trust/authority-keys'
+import { type CertificateChain, verifyChain } from '@baton/shared/trust/certificate-chain'
+import { signStatement } from '@baton/shared/trust/statements'
 import type { NoteObstacle } from '../status/background-work.ts'
 
 export interface CertificateWatchPorts {

@@ -1,8 +1,9 @@
 /** MB43: when the links with a former member end. */
-import { CHANGE_DELAY, newestSet } from '@baton/shared/core/members/member-list'
-import type { BookTrust } from '@baton/shared/crypto/notice-book'
-import { formerMember, whyFormer } from '@baton/shared/crypto/standing'
-import type { ClusterId } from '@baton/shared/ids'
+
+import type { ClusterId } from '@baton/shared/base/ids'
+import { CHANGE_DELAY, newestSet } from '@baton/shared/formats/members/member-list'
+import type { BookTrust } from '@baton/shared/trust/notice-book'
+import { formerMember, whyFormer } from '@baton/shared/trust/standing'
 
 export interface DeparturesPorts {
   /** The cluster of this node. */

@@ -1,9 +1,10 @@
 /** MB42: gives the control plane the proofs of changes that it lacks, and fetches those that this node lacks. */
-import { isChangeNotice } from '@baton/shared/crypto/change-notice'
-import { messageOf } from '@baton/shared/errors'
-import type { Jws } from '@baton/shared/ids'
-import type { IdentityClient } from '../../identity/identity-client.ts'
-import type { NodeNotices } from '../../identity/node-notices.ts'
+
+import { messageOf } from '@baton/shared/base/errors'
+import type { Jws } from '@baton/shared/base/ids'
+import { isChangeNotice } from '@baton/shared/trust/change-notice'
+import type { IdentityClient } from '../../setup/identity/identity-client.ts'
+import type { NodeNotices } from '../../setup/identity/node-notices.ts'
 import type { NoteObstacle } from '../status/background-work.ts'
 
 export interface DirectoryChangesPorts {

@@ -1,7 +1,7 @@
-import { unreachable } from '@baton/shared/assert'
-import type { AnyNotice } from '@baton/shared/crypto/notice-book'
+import { unreachable } from '@baton/shared/base/assert'
+import type { Log } from '@baton/shared/base/log'
 import { describeChange } from '@baton/shared/insight/describe-change'
-import type { Log } from '@baton/shared/ports/log'
+import type { AnyNotice } from '@baton/shared/trust/notice-book'
 
 /** Logs a notice of an owner or a change of the members, for the operator of this host. */
 export function logNotice(log: Log, notice: AnyNotice): void {

@@ -1,14 +1,15 @@
 /** The identity with which a node starts, and where its renewed certificate is kept (HO5). */
-import type { Trust } from '@baton/shared/crypto/authority-keys'
-import { certificateExpired } from '@baton/shared/crypto/certificate-chain'
-import type { Jws, UnixMs } from '@baton/shared/ids'
-import type { Log } from '@baton/shared/ports/log'
-import { makeFolder } from '../../config/make-folder.ts'
-import type { NodeConfig } from '../../config/types.ts'
-import { replaceFile } from '../../identity/durable-file.ts'
-import { IdentityClient } from '../../identity/identity-client.ts'
-import { filesInData } from '../../identity/identity-files.ts'
-import { loadIdentity, type NodeIdentity, readIdentity } from '../../identity/load-identity.ts'
+
+import type { Jws, UnixMs } from '@baton/shared/base/ids'
+import type { Log } from '@baton/shared/base/log'
+import type { Trust } from '@baton/shared/trust/authority-keys'
+import { certificateExpired } from '@baton/shared/trust/certificate-chain'
+import { makeFolder } from '../../platform/files/make-folder.ts'
+import type { NodeConfig } from '../../setup/config/types.ts'
+import { replaceFile } from '../../setup/identity/durable-file.ts'
+import { IdentityClient } from '../../setup/identity/identity-client.ts'
+import { filesInData } from '../../setup/identity/identity-files.ts'
+import { loadIdentity, type NodeIdentity, readIdentity } from '../../setup/identity/load-identity.ts'
 import { CertificateWatch, type CertificateWatchPorts } from './certificate-watch.ts'
 
 /**

@@ -1,11 +1,11 @@
 /** MB42: brings a peer that lacks changes of the members up to date, and asks a peer that has more. */
-import { isChangeNotice } from '@baton/shared/crypto/change-notice'
-import type { Credential } from '@baton/shared/crypto/statement-types'
-import type { Jws, NodeId } from '@baton/shared/ids'
-import type { LinkedPeer, PeerLinks } from '@baton/shared/ports/peer-links'
-import type { Members } from '@baton/shared/protocol/peer'
-import type { NodeNotices } from '../../identity/node-notices.ts'
-import type { PeerWire } from '../peers/peer-wire.ts'
+
+import type { Credential, Jws, NodeId } from '@baton/shared/base/ids'
+import type { Members } from '@baton/shared/formats/peer-messages'
+import { isChangeNotice } from '@baton/shared/trust/change-notice'
+import type { LinkedPeer, PeerLinks } from '@baton/shared/wire/peer-links'
+import type { NodeNotices } from '../../setup/identity/node-notices.ts'
+import type { PeerWire } from '../links/peer-wire.ts'
 
 export interface PeerChangesPorts {
   readonly notices: Pick<NodeNotices, 'changes' | 'after'>

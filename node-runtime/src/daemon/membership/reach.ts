@@ -1,7 +1,7 @@
 /** What a node says about how to reach it, and what a peer makes of that (MB40). */
-import type { Reach } from '@baton/shared/crypto/reach'
-import type { PeerAddress } from '@baton/shared/ports/peer-links'
-import type { NodeConfig } from '../../config/types.ts'
+import type { Reach } from '@baton/shared/formats/statements/reach'
+import type { PeerAddress } from '@baton/shared/wire/peer-links'
+import type { NodeConfig } from '../../setup/config/types.ts'
 
 export function reachOf({ advertise, links }: Pick<NodeConfig, 'advertise' | 'links'>): Reach {
   const { dialOnly, relays } = links

@@ -1,15 +1,15 @@
 /** The HTTP API of a node: the API thread, and what the main thread answers to it (API16). */
 
-import { LIMITS } from '@baton/shared/limits'
+import { LIMITS } from '@baton/shared/base/limits'
 import { reportTo } from '../../api/answer.ts'
 import { mainThreadOf } from '../../api/main-thread.ts'
 import type { NodeService, TransactionService } from '../../api/node-service.ts'
 import type { TimeSlices } from '../../api/time-slices.ts'
-import type { Address } from '../../config/types.ts'
-import type { MainThreadCalls } from '../api-thread/calls.ts'
-import { type ApiThread, startApiThread } from '../api-thread/start.ts'
+import type { Address } from '../../platform/sockets/address.ts'
+import type { MainThreadCalls } from '../chain/api-thread/calls.ts'
+import { type ApiThread, startApiThread } from '../chain/api-thread/start.ts'
+import type { BlockRepair } from '../chain/snapshots/block-repair.ts'
 import type { DiskRoomWatch } from '../host/disk-room.ts'
-import type { BlockRepair } from '../snapshots/block-repair.ts'
 import type { Base } from './base.ts'
 
 export interface ApiPart {

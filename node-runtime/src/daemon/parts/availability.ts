@@ -1,5 +1,5 @@
 /** The record of votes, outages and latency of the last day. */
-import { AvailabilityRecorder, type RecorderPorts } from '../availability/recorder.ts'
+import { AvailabilityRecorder, type RecorderPorts } from '../status/availability/recorder.ts'
 import type { Base } from './base.ts'
 
 export function availabilityPart(base: Base, needs: Pick<RecorderPorts, 'state' | 'chain' | 'send'>) {

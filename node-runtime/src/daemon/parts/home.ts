@@ -1,5 +1,5 @@
 /** Brings the mastership of this cluster back to its home site. */
-import { GoingHome, type GoingHomePorts } from '../home/going-home.ts'
+import { GoingHome, type GoingHomePorts } from '../mastership/home/going-home.ts'
 import type { Base } from './base.ts'
 
 export type HomeNeeds = Pick<GoingHomePorts, 'state' | 'links' | 'alerts' | 'arbiter'>

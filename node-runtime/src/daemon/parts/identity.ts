@@ -1,6 +1,6 @@
 /** Who belongs to the network, and whether this process is the only one with its key. */
 import { Membership, type MembershipPorts } from '../membership/membership.ts'
-import { TwinWatch, type TwinWatchPorts } from '../twins/twin-watch.ts'
+import { TwinWatch, type TwinWatchPorts } from '../membership/twins/twin-watch.ts'
 import type { Base } from './base.ts'
 
 export interface IdentityPart {

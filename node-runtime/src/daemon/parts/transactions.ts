@@ -1,25 +1,24 @@
 /** Transactions of clients, from their arrival until they are answered. */
 
-import { RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-and-transfers'
-import { storedState } from '@baton/shared/core/ledger/execution/block-state'
-import { type Demands, ownedDemands, PLAIN_DEMANDS } from '@baton/shared/core/ledger/owned/demands'
-import { certifiedParts } from '@baton/shared/core/ledger/proofs/queries'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import { storedState } from '@baton/shared/core/chain/execution/block-state'
+import { certifiedParts } from '@baton/shared/core/chain/proofs/queries'
 import type { NodeInput } from '@baton/shared/core/node/io'
 import { votingMasters } from '@baton/shared/core/node/peers/masters'
 import type { NodeState } from '@baton/shared/core/node/state'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import { nodeSigner } from '../../adapters/signer.ts'
-import { ed25519Verifier } from '../../adapters/verifier/verifier.ts'
 import type { TransactionService } from '../../api/node-service.ts'
 import { TimeSlices } from '../../api/time-slices.ts'
-import type { PeerWire } from '../peers/peer-wire.ts'
-import { Activation } from '../transactions/activation.ts'
-import { BlockFiller } from '../transactions/block-filler.ts'
-import { CertifyingBlock } from '../transactions/certifying-block.ts'
-import { Gossip, type GossipPorts, nextProposer } from '../transactions/gossip.ts'
-import { Mempool } from '../transactions/mempool.ts'
-import { Submissions } from '../transactions/submissions.ts'
-import { transactionService } from '../transactions/transaction-service.ts'
+import { mempoolDemands } from '../chain/application/load.ts'
+import { Activation } from '../chain/transactions/activation.ts'
+import { BlockFiller } from '../chain/transactions/block-filler.ts'
+import { CertifyingBlock } from '../chain/transactions/certifying-block.ts'
+import { Gossip, type GossipPorts, nextProposer } from '../chain/transactions/gossip.ts'
+import { Mempool } from '../chain/transactions/mempool.ts'
+import { Submissions } from '../chain/transactions/submissions.ts'
+import { transactionService } from '../chain/transactions/transaction-service.ts'
+import { nodeSigner } from '../chain/verifier/signer.ts'
+import { ed25519Verifier } from '../chain/verifier/verifier.ts'
+import type { PeerWire } from '../links/peer-wire.ts'
 import type { Base } from './base.ts'
 
 export interface TransactionPart {
@@ -50,7 +49,7 @@ export interface TransactionNeeds {
 export function transactionPart(base: Base, needs: TransactionNeeds): TransactionPart {
   const { store, application, config, clock, metrics } = base
   const { state, enqueue, send, hasRoom, whyStalled } = needs
-  const mempool = new Mempool(demandsOf(base, state))
+  const mempool = new Mempool(mempoolDemands(application, config.genesis, () => storedState(store, state().chain)))
   const filler = new BlockFiller(mempool, () => state().config.timeouts.proposeMs, config.gatherMs)
   const certifying = new CertifyingBlock(
     () => state().chain.tip.height > 0 && certifiedParts(sha256, store, state().chain) === null,
@@ -107,10 +106,4 @@ export function transactionPart(base: Base, needs: TransactionNeeds): Transactio
       submissions.stop()
     },
   }
-}
-
-/** A module that wraps the built-in ledger has its layout of the state, and so its members and proposals. */
-function demandsOf({ application, config: { genesis }, store }: Base, state: () => NodeState): Demands {
-  if (application.snapshot !== new RecordsAndTransfers(genesis).snapshot) return PLAIN_DEMANDS
-  return ownedDemands(genesis, () => storedState(store, state().chain))
 }

@@ -2,12 +2,13 @@
  * Alerts of a node. A problem that lasts for longer than a moment is logged, sets a gauge, is a reason in `/health`, and is posted to the webhook if
  * one is configured. Nothing waits for any of this.
  */
+
+import { type Instant, sameToken, type UnixMs } from '@baton/shared/base/ids'
+import type { Log } from '@baton/shared/base/log'
 import type { NodeEvent } from '@baton/shared/core/node/io'
 import { isLeading, type NodeState, tipHeight } from '@baton/shared/core/node/state'
-import { type Instant, sameToken, type UnixMs } from '@baton/shared/ids'
-import type { Log } from '@baton/shared/ports/log'
-import type { AlertMessage } from '@baton/shared/protocol/alert'
-import type { Metrics } from '../../adapters/metrics.ts'
+import type { AlertMessage } from '@baton/shared/formats/alert'
+import type { Metrics } from '../../platform/metrics/metrics.ts'
 import { explainFallback } from './event-log.ts'
 import { INTENDED, type Reason, type ReasonCode } from './health.ts'
 

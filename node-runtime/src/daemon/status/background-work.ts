@@ -1,6 +1,6 @@
 /** HI1: work that nothing waits for says here why it cannot go on. When that lasts, it is in the status, and is a warning in `/health` and an alert. */
-import type { Instant } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+import type { Instant } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
 
 /** What an operator must know when each is stuck. */
 const WORKS = {

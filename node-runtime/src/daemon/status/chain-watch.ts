@@ -1,9 +1,9 @@
 /** Notices when the chain has stalled: a block is due and does not come. An idle chain makes a block every `heartbeatBlockMs`. */
 
+import type { Epoch, Height, Instant, UnixMs } from '@baton/shared/base/ids'
 import type { NodeEvent } from '@baton/shared/core/node/io'
 import { type NodeState, tipHeight } from '@baton/shared/core/node/state'
 import { hasLeft, membersNow, setNow, votersNow } from '@baton/shared/core/node/voters'
-import type { Epoch, Height, Instant, UnixMs } from '@baton/shared/ids'
 import type { ChainProgress } from '../../api/node-service.ts'
 import { explainMissing, missingVotes } from './missing-votes.ts'
 

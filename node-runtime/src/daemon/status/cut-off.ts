@@ -1,14 +1,14 @@
 /** Whether a node is cut off from its master or from the chain. Heartbeats and links show that long before a block is missed. */
 
-import { heardAsMasterAt } from '@baton/shared/core/election/detection'
-import { latest } from '@baton/shared/core/election/known'
-import { isStalled } from '@baton/shared/core/election/reporting'
-import { quorum } from '@baton/shared/core/ledger/types'
+import type { Instant, NodeId, SiteId } from '@baton/shared/base/ids'
+import { quorum } from '@baton/shared/base/quorum'
+import { heardAsMasterAt } from '@baton/shared/core/mastership/election/detection'
+import { latest } from '@baton/shared/core/mastership/election/known'
+import { isStalled } from '@baton/shared/core/mastership/election/reporting'
 import { isLeading, type NodeState, tipHeight } from '@baton/shared/core/node/state'
 import { hasLeft, votersNow } from '@baton/shared/core/node/voters'
-import { patienceMs } from '@baton/shared/core/waits'
-import type { Instant, NodeId, SiteId } from '@baton/shared/ids'
-import type { PeerLinks } from '@baton/shared/ports/peer-links'
+import { patienceMs } from '@baton/shared/formats/genesis/waits'
+import type { PeerLinks } from '@baton/shared/wire/peer-links'
 
 export type HeardLinks = Pick<PeerLinks, 'isHeard'>
 

@@ -1,11 +1,11 @@
 /** The round trips from this node to the sites and to the control plane, and whether its timings allow for them. */
 
-import { patienceMs } from '@baton/shared/core/waits'
-import { TIMING_PRESETS } from '@baton/shared/genesis'
-import type { Instant, SiteId } from '@baton/shared/ids'
+import type { Instant, SiteId } from '@baton/shared/base/ids'
+import { TIMING_PRESETS } from '@baton/shared/formats/genesis/genesis'
+import { patienceMs } from '@baton/shared/formats/genesis/waits'
 import type { RoundTrips } from '@baton/shared/insight/overview'
-import type { ControlLink } from '@baton/shared/ports/control-link'
-import type { PeerLinks } from '@baton/shared/ports/peer-links'
+import type { ControlLink } from '@baton/shared/wire/control-link'
+import type { PeerLinks } from '@baton/shared/wire/peer-links'
 import type { Timing } from '../policy-in-force.ts'
 
 export interface DistanceWatchPorts {

@@ -2,10 +2,11 @@
  * Measures how regularly this node hears the master of its cluster. Long before the master is suspected, this shows operators an overloaded thread,
  * host or link.
  */
+
+import type { Instant, NodeId } from '@baton/shared/base/ids'
 import type { NodeState } from '@baton/shared/core/node/state'
-import type { Instant, NodeId } from '@baton/shared/ids'
-import type { Heartbeat } from '@baton/shared/protocol/peer'
-import type { Metrics } from '../../adapters/metrics.ts'
+import type { Heartbeat } from '@baton/shared/formats/peer-messages'
+import type { Metrics } from '../../platform/metrics/metrics.ts'
 
 export interface HeartbeatGapsPorts {
   readonly state: () => Pick<NodeState, 'peers' | 'config'>

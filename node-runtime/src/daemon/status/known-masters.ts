@@ -1,10 +1,11 @@
 /** The masters that this node knows and can prove, for clients that cannot or need not ask the control plane (NW1, NW2). */
+
+import type { ClusterId, Jws, NodeId } from '@baton/shared/base/ids'
 import { type NodeState, tipHeight } from '@baton/shared/core/node/state'
 import { hasLeft } from '@baton/shared/core/node/voters'
-import type { ClusterId, Jws, NodeId } from '@baton/shared/ids'
 import type { KnownNode, MastersAnswer } from '../../api/node-service.ts'
-import type { NodeConfig } from '../../config/types.ts'
-import type { Greetings } from '../peers/greetings.ts'
+import type { NodeConfig } from '../../setup/config/types.ts'
+import type { Greetings } from '../links/greetings.ts'
 import type { HeardLinks } from './cut-off.ts'
 
 /**

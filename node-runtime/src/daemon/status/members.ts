@@ -1,7 +1,8 @@
 /** What a node says about the members of its network. */
-import type { ChainState } from '@baton/shared/core/ledger/chain'
-import { memberIn, newestSet, setAt } from '@baton/shared/core/members/member-list'
-import type { ClusterId } from '@baton/shared/ids'
+
+import type { ClusterId } from '@baton/shared/base/ids'
+import type { ChainState } from '@baton/shared/core/chain/chain'
+import { memberIn, newestSet, setAt } from '@baton/shared/formats/members/member-list'
 import type { MembersStatus } from '../../api/node-service.ts'
 
 type Chain = Pick<ChainState, 'members' | 'tip'>

@@ -1,11 +1,11 @@
 /** Which members do not vote, and why, as far as one node can see it. */
 
-import type { RunningState } from '@baton/shared/core/consensus/types'
-import { awaited } from '@baton/shared/core/guard/returning'
-import { faultsTolerated, quorum } from '@baton/shared/core/ledger/types'
+import type { ClusterId } from '@baton/shared/base/ids'
+import { faultsTolerated, quorum } from '@baton/shared/base/quorum'
+import type { RunningState } from '@baton/shared/core/chain/consensus/types'
+import { awaited } from '@baton/shared/core/mastership/guard/returning'
 import { isLeading, type NodeState } from '@baton/shared/core/node/state'
 import { votersNow } from '@baton/shared/core/node/voters'
-import type { ClusterId } from '@baton/shared/ids'
 import type { MissingVote } from '../../api/node-service.ts'
 import { needsEveryNode } from './wait.ts'
 

@@ -1,13 +1,11 @@
 /** The network as one node sees it: its own cluster from the registry and from heartbeats, the others from their grants and its links. */
 
-import { electable } from '@baton/shared/core/election/candidates'
-import { newestSet, presentIn } from '@baton/shared/core/members/member-list'
+import type { ClusterId, Credential, NodeId, SiteId, UnixMs } from '@baton/shared/base/ids'
+import { electable } from '@baton/shared/core/mastership/election/candidates'
 import { type NodeState, tipHeight } from '@baton/shared/core/node/state'
 import { setNow } from '@baton/shared/core/node/voters'
-import { peekGrant } from '@baton/shared/crypto/credential'
-import { policyOf } from '@baton/shared/crypto/policy-changes'
-import type { Credential } from '@baton/shared/crypto/statement-types'
-import type { ClusterId, NodeId, SiteId, UnixMs } from '@baton/shared/ids'
+import { newestSet, presentIn } from '@baton/shared/formats/members/member-list'
+import { POLICY_SINCE } from '@baton/shared/formats/peer-messages'
 import {
   type ClusterFacts,
   type Dialer,
@@ -19,7 +17,8 @@ import {
   type SeenNode,
   unknownCluster,
 } from '@baton/shared/insight/overview'
-import { POLICY_SINCE } from '@baton/shared/protocol/peer'
+import { peekGrant } from '@baton/shared/trust/credential'
+import { policyOf } from '@baton/shared/trust/policy-changes'
 import type { NodeServicePorts } from './node-service.ts'
 import { waitOf } from './wait.ts'
 

@@ -2,8 +2,8 @@
 import { statSync } from 'node:fs'
 import { join } from 'node:path'
 import { type NodeState, tipHeight } from '@baton/shared/core/node/state'
-import { JOURNAL_BYTES_MAX } from '../../adapters/sqlite/checkpoints.ts'
-import { DATABASE_FILE } from '../../adapters/sqlite/schema.ts'
+import { JOURNAL_BYTES_MAX } from '../store/checkpoints.ts'
+import { DATABASE_FILE } from '../store/schema.ts'
 
 /** The node asks for blocks, and its height is that of the look before. */
 export function catchUpObstacle(state: () => NodeState, isTakingState: () => boolean): () => string | null {

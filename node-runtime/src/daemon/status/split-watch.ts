@@ -1,6 +1,6 @@
 /** Asks the control plane about a split. From its own links, a node cannot tell whether the nodes that it misses run beyond a cut, or are gone. */
-import type { Instant } from '@baton/shared/ids'
-import type { Split } from '@baton/shared/protocol/split'
+import type { Instant } from '@baton/shared/base/ids'
+import type { Split } from '@baton/shared/wire/split'
 
 export interface SplitWatchPorts {
   /** `quorum`: this node reaches too few masters. `site`: it reaches enough, but no node of some site. */

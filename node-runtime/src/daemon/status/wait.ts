@@ -1,16 +1,16 @@
 /** What a restarted node or a recovering master waits for, for its health and for its reports to the arbiter. */
 
-import { requiredOthers, unheldFor } from '@baton/shared/core/guard/held'
-import { awaited } from '@baton/shared/core/guard/returning'
-import { faultsTolerated } from '@baton/shared/core/ledger/types'
+import type { Instant, NodeId } from '@baton/shared/base/ids'
+import { faultsTolerated } from '@baton/shared/base/quorum'
+import { requiredOthers, unheldFor } from '@baton/shared/core/mastership/guard/held'
+import { awaited } from '@baton/shared/core/mastership/guard/returning'
 import { awaitsFallback, mayFallBack, missingLogs } from '@baton/shared/core/node/recovery/ending'
 import { unheardNodes } from '@baton/shared/core/node/restart/known-nodes'
 import { silentClusters } from '@baton/shared/core/node/restart/master'
 import type { NodeState } from '@baton/shared/core/node/state'
 import { isVoter, votersNow } from '@baton/shared/core/node/voters'
-import { patienceMs } from '@baton/shared/core/waits'
-import type { Instant, NodeId } from '@baton/shared/ids'
-import type { Wait } from '@baton/shared/protocol/wait'
+import { patienceMs } from '@baton/shared/formats/genesis/waits'
+import type { Wait } from '@baton/shared/formats/wait'
 
 type Found = Omit<Wait, 'arbiter' | 'recovery'>
 

@@ -3,12 +3,12 @@
  * may call the guard. Each machine works on the state that the previous one left, and the outputs keep that order.
  */
 
-import type { NodeId } from '../../ids.ts'
-import type { NodeWrite } from '../../ports/node-store.ts'
-import type { PeerMessage } from '../../protocol/peer.ts'
-import { type MutableStep, type Step, stepOf } from '../step.ts'
+import type { NodeId } from '../../base/ids.ts'
+import { type MutableStep, type Step, stepOf } from '../../base/step.ts'
+import type { PeerMessage } from '../../formats/peer-messages.ts'
 import type { NodeContext, NodeEvent, NodeInput, NodeSend, NodeTimer } from './io.ts'
 import type { NodeState } from './state.ts'
+import type { NodeWrite } from './store.ts'
 
 export interface CurrentStep extends MutableStep<NodeState, NodeWrite, NodeSend, NodeTimer, NodeEvent> {
   readonly context: NodeContext

@@ -1,7 +1,7 @@
 /** What the driver has verified about a block before the core sees it. */
-import type { Mastership } from '../../crypto/statement-types.ts'
-import type { MastershipLookup } from '../ledger/blocks/check-certificate.ts'
-import type { Block, SignedTransaction } from '../ledger/types.ts'
+import type { Mastership } from '../../formats/statements/types.ts'
+import type { MastershipLookup } from '../chain/blocks/check-certificate.ts'
+import type { Block, SignedTransaction } from '../chain/types.ts'
 
 export interface BlockFacts {
   /**

@@ -1,6 +1,6 @@
 /** Invariants across the machines of a node. They are asserted after every step, in production and in tests. */
 
-import { compareTokens, sameToken } from '../../ids.ts'
+import { compareTokens, sameToken } from '../../base/ids.ts'
 import type { NodeStep } from './current-step.ts'
 import type { NodeState } from './state.ts'
 import { votersOf } from './voters.ts'

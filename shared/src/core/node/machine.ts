@@ -1,13 +1,13 @@
 /**
  * Runs the machines of one node: election, guard, consensus and ledger. The daemon and the simulator call this same function, and carry out
- * what it returns in the order of core/step.ts.
+ * what it returns in the order of base/step.ts.
  */
 
-import { assert, unreachable } from '../../assert.ts'
-import { type ClusterId, compareTokens } from '../../ids.ts'
-import type { RegistryView } from '../../protocol/registry-view.ts'
-import type { TimeoutKind } from '../consensus/timeouts.ts'
-import { reject, stepOf } from '../step.ts'
+import { assert, unreachable } from '../../base/assert.ts'
+import { type ClusterId, compareTokens } from '../../base/ids.ts'
+import { reject, stepOf } from '../../base/step.ts'
+import type { RegistryView } from '../../formats/registry-view.ts'
+import type { TimeoutKind } from '../chain/consensus/timeouts.ts'
 import { afterStep } from './after-step.ts'
 import { beginStep, type CurrentStep, type NodeStep } from './current-step.ts'
 import { executeNext, receiveCertified } from './heights/execute.ts'

@@ -1,8 +1,8 @@
 /** Passes what happens on the links with peers to the machines that it concerns. */
-import { unreachable } from '../../assert.ts'
-import type { NodeId } from '../../ids.ts'
-import { reject, setTimer } from '../step.ts'
-import { patienceMs } from '../waits.ts'
+import { unreachable } from '../../base/assert.ts'
+import type { NodeId } from '../../base/ids.ts'
+import { reject, setTimer } from '../../base/step.ts'
+import { patienceMs } from '../../formats/genesis/waits.ts'
 import type { CurrentStep } from './current-step.ts'
 import { receiveWantBlock } from './heights/height.ts'
 import { awaitTurnsOf } from './heights/lost-turns.ts'

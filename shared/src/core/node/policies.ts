@@ -1,8 +1,8 @@
 /** The policies of the clusters in the configuration of a node (PO1). */
 
-import type { ClusterPolicy } from '../../genesis.ts'
-import type { ClusterId, Ms } from '../../ids.ts'
-import { linkSilenceMs, patienceMs } from '../waits.ts'
+import type { ClusterId, Ms } from '../../base/ids.ts'
+import type { ClusterPolicy } from '../../formats/genesis/genesis.ts'
+import { linkSilenceMs, patienceMs } from '../../formats/genesis/waits.ts'
 import type { KnownPolicies } from './io.ts'
 import type { CoreNodeConfig } from './state.ts'
 

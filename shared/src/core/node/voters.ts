@@ -3,10 +3,17 @@
  * serve to fetch blocks, and never count.
  */
 
-import { assert } from '../../assert.ts'
-import type { ClusterId, Height } from '../../ids.ts'
-import { quorum } from '../ledger/types.ts'
-import { CHANGE_DELAY, type MemberSet, type Standing, setAt, standingAt, votersAt } from '../members/member-list.ts'
+import { assert } from '../../base/assert.ts'
+import type { ClusterId, Height } from '../../base/ids.ts'
+import { quorum } from '../../base/quorum.ts'
+import {
+  CHANGE_DELAY,
+  type MemberSet,
+  type Standing,
+  setAt,
+  standingAt,
+  votersAt,
+} from '../../formats/members/member-list.ts'
 import { type NodeState, tipHeight } from './state.ts'
 
 type Clusters = Pick<ReadonlySet<ClusterId>, 'has'>

@@ -2,10 +2,11 @@
  * GU2, GU7, NW3: a cluster signs an act only when the act is held and its block body is known, and it never signs two
  * different acts for the same height, round and type.
  */
-import type { EntryContent } from '@baton/shared/core/guard/entry-content'
-import type { LogEntry } from '@baton/shared/core/guard/types'
+
+import { compareTokens, type Height, type Token } from '@baton/shared/base/ids'
 import type { UnsignedAct } from '@baton/shared/core/node/io'
-import { compareTokens, type Height, type Token } from '@baton/shared/ids'
+import type { EntryContent } from '@baton/shared/formats/log/entry-content'
+import type { LogEntry } from '@baton/shared/formats/log/types'
 import { blockOf, contentOf } from '../decoded.ts'
 import type { Host } from '../host.ts'
 import { type Contradicts, electableWith, isVoid, type Scene, type SignedAct } from './scene.ts'

@@ -1,9 +1,16 @@
 /** NW4, NW5: checks who is charged with errors and ordered out, against what was reported to the directory and what the nodes really did. */
-import { AUDIT_DEFAULTS } from '@baton/shared/core/audit/policy'
-import type { ActiveOrder, AuditEvent, AuditInput, AuditStep, Reporter } from '@baton/shared/core/audit/types'
-import { faultsTolerated } from '@baton/shared/core/ledger/types'
-import type { ResultReport } from '@baton/shared/crypto/statement-types'
-import { type ClusterId, compareTokens, formatToken, type Token } from '@baton/shared/ids'
+
+import { type ClusterId, compareTokens, formatToken, type Token } from '@baton/shared/base/ids'
+import { faultsTolerated } from '@baton/shared/base/quorum'
+import type {
+  ActiveOrder,
+  AuditEvent,
+  AuditInput,
+  AuditStep,
+  Reporter,
+} from '@baton/shared/core/mastership/audit/types'
+import { AUDIT_DEFAULTS } from '@baton/shared/formats/genesis/audit-policy'
+import type { ResultReport } from '@baton/shared/formats/statements/types'
 import type { Host } from '../host.ts'
 import { ErrorCount } from './error-count.ts'
 import type { Scene } from './scene.ts'

@@ -1,10 +1,12 @@
 /** Every height has one block and one result. An acknowledged transaction is in the chain exactly once, on every node that has reached its height. */
-import { openTransactions } from '@baton/shared/core/ledger/blocks/open-transactions'
-import { type Block, type CommitCertificate, faultsTolerated } from '@baton/shared/core/ledger/types'
+
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import { type ClusterId, compareTokens, type Hash, type Height, type NodeId } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import { faultsTolerated } from '@baton/shared/base/quorum'
+import { openTransactions } from '@baton/shared/core/chain/blocks/open-transactions'
+import type { Block, CommitCertificate } from '@baton/shared/core/chain/types'
 import type { NodeSend } from '@baton/shared/core/node/io'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import { type ClusterId, compareTokens, type Hash, type Height, type NodeId } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
 import { blockOf, certificateIn } from '../decoded.ts'
 import type { Host } from '../host.ts'
 import { Owners } from './owners.ts'

@@ -1,10 +1,11 @@
 /** NW3, RC1: votes from before a recovery do not count. Judged by the grants made and by the logs. */
-import { allProposals } from '@baton/shared/core/consensus/proposal-book'
+
+import { compareTokens, formatToken } from '@baton/shared/base/ids'
+import { allProposals } from '@baton/shared/core/chain/consensus/proposal-book'
 import type { NodeStep } from '@baton/shared/core/node/current-step'
 import type { NodeInput } from '@baton/shared/core/node/io'
 import type { NodeState } from '@baton/shared/core/node/state'
-import type { Mastership } from '@baton/shared/crypto/statement-types'
-import { compareTokens, formatToken } from '@baton/shared/ids'
+import type { Mastership } from '@baton/shared/formats/statements/types'
 import { contentOf } from '../decoded.ts'
 import type { Host } from '../host.ts'
 import type { Scene } from './scene.ts'

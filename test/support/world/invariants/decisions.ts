@@ -1,11 +1,11 @@
 /** MJ1: every value that a majority of a cluster's disks has accepted under one ballot builds on what was decided before. */
 
-import type { Ballot } from '@baton/shared/core/arbiter/ballot'
-import { highestBallot, isAbove, majorityOf } from '@baton/shared/core/arbiter/ballot'
-import type { Ask, RegisterValue } from '@baton/shared/core/arbiter/types'
-import type { RegistryEvent } from '@baton/shared/core/registry/messages'
-import type { Hearing } from '@baton/shared/core/registry/types'
-import type { Instant, NodeId } from '@baton/shared/ids'
+import type { Instant, NodeId } from '@baton/shared/base/ids'
+import type { Ballot } from '@baton/shared/core/mastership/arbiter/ballot'
+import { highestBallot, isAbove, majorityOf } from '@baton/shared/core/mastership/arbiter/ballot'
+import type { Ask, RegisterValue } from '@baton/shared/core/mastership/arbiter/types'
+import type { RegistryEvent } from '@baton/shared/core/mastership/registry/messages'
+import type { Hearing } from '@baton/shared/core/mastership/registry/types'
 import type { Clock } from '../clock.ts'
 
 /** What an arbiter node has proposed, and what the proposal is based on. */

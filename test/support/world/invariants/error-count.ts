@@ -1,8 +1,9 @@
 /** NW4, NW5: counts the errors of every master again from what was reported to the directory, independently of the audit's own state. */
-import type { AuditPolicy, ErrorKind } from '@baton/shared/core/audit/policy'
-import type { AuditInput, MissedRun, Reporter } from '@baton/shared/core/audit/types'
-import { faultsTolerated, quorum } from '@baton/shared/core/ledger/types'
-import { type ClusterId, compareTokens, sameToken } from '@baton/shared/ids'
+
+import { type ClusterId, compareTokens, sameToken } from '@baton/shared/base/ids'
+import { faultsTolerated, quorum } from '@baton/shared/base/quorum'
+import type { AuditInput, MissedRun, Reporter } from '@baton/shared/core/mastership/audit/types'
+import type { AuditPolicy, ErrorKind } from '@baton/shared/formats/genesis/audit-policy'
 import { type Seats, seatsAt } from './voters.ts'
 
 interface Told {

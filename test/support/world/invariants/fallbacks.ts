@@ -1,10 +1,11 @@
 /** RG2, RC3: a fallback excuses a contradiction, so it must be the last resort. A cluster that signs for an engine has none, and recovers only on an operator's word. */
+
+import type { ClusterId, NodeId } from '@baton/shared/base/ids'
+import type { RegistryInput, RegistryStep } from '@baton/shared/core/mastership/registry/messages'
+import type { Registry } from '@baton/shared/core/mastership/registry/types'
 import type { NodeStep } from '@baton/shared/core/node/current-step'
 import type { NodeInput } from '@baton/shared/core/node/io'
 import type { NodeState } from '@baton/shared/core/node/state'
-import type { RegistryInput, RegistryStep } from '@baton/shared/core/registry/messages'
-import type { Registry } from '@baton/shared/core/registry/types'
-import type { ClusterId, NodeId } from '@baton/shared/ids'
 import type { Host } from '../host.ts'
 import type { Scene } from './scene.ts'
 

@@ -2,8 +2,9 @@
  * NW1: what a cluster knows about other clusters' tokens survives its own switches. Later masters know every token that
  * the cluster has acted under.
  */
+
+import { type ClusterId, compareTokens, formatToken, type LogIndex, type Token } from '@baton/shared/base/ids'
 import type { NodeState } from '@baton/shared/core/node/state'
-import { type ClusterId, compareTokens, formatToken, type LogIndex, type Token } from '@baton/shared/ids'
 import type { HeldClaim, Host } from '../host.ts'
 import { isVoid, type Scene } from './scene.ts'
 

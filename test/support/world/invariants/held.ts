@@ -1,5 +1,5 @@
 /** GU1, RG4: a held entry is on the disk of every node that could get the next epoch, and stays there. */
-import { type ClusterId, sameToken } from '@baton/shared/ids'
+import { type ClusterId, sameToken } from '@baton/shared/base/ids'
 import type { HeldClaim, Host } from '../host.ts'
 import { electableWith, isFrozen, isVoid, type Scene } from './scene.ts'
 

@@ -1,7 +1,8 @@
 /** RG3: an authority replaces a master that was heard within `masterTtl` only after a question that has stayed unanswered. */
-import type { RegistryInput, RegistryStep, Report } from '@baton/shared/core/registry/messages'
-import type { FoundedRegistry, RegistryState } from '@baton/shared/core/registry/types'
-import { type ClusterId, type NodeId, sameToken, type Token } from '@baton/shared/ids'
+
+import { type ClusterId, type NodeId, sameToken, type Token } from '@baton/shared/base/ids'
+import type { RegistryInput, RegistryStep, Report } from '@baton/shared/core/mastership/registry/messages'
+import type { FoundedRegistry, RegistryState } from '@baton/shared/core/mastership/registry/types'
 import type { Scene } from './scene.ts'
 
 /** Clocks of machines differ by at most 500 ppm. */

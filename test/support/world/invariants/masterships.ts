@@ -1,9 +1,9 @@
 /** RG2, RG5, EL2: which node may become master, when, and what ends a mastership. */
 
+import { compareTokens, formatToken, type NodeId, sameToken, type Token } from '@baton/shared/base/ids'
 import type { NodeStep } from '@baton/shared/core/node/current-step'
 import type { NodeState } from '@baton/shared/core/node/state'
-import type { Resignation } from '@baton/shared/crypto/statement-types'
-import { compareTokens, formatToken, type NodeId, sameToken, type Token } from '@baton/shared/ids'
+import type { Resignation } from '@baton/shared/formats/statements/types'
 import type { Host } from '../host.ts'
 import type { Held } from './held.ts'
 import type { Scene } from './scene.ts'

@@ -1,10 +1,11 @@
 /** LE14: from version 2 of the rules on, only the creator of a record changes it. The clients of a world give no record away. */
-import { openTransactions } from '@baton/shared/core/ledger/blocks/open-transactions'
-import { writtenBy } from '@baton/shared/core/ledger/built-in/records'
-import { rulesAt } from '@baton/shared/core/ledger/execution/rules-votes'
+
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { PublicKey } from '@baton/shared/base/ids'
+import { openTransactions } from '@baton/shared/core/chain/blocks/open-transactions'
+import { rulesAt } from '@baton/shared/core/chain/execution/rules-votes'
+import { writtenBy } from '@baton/shared/core/chain/transactions/effects'
 import type { NodeSend } from '@baton/shared/core/node/io'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { PublicKey } from '@baton/shared/ids'
 import type { Host } from '../host.ts'
 import type { Scene } from './scene.ts'
 

@@ -1,9 +1,10 @@
 /** PO4: what the arbiter has recorded of a stricter policy holds for every later master, whatever that master knows. */
+
+import { type ClusterId, formatToken } from '@baton/shared/base/ids'
+import type { RegistryStep } from '@baton/shared/core/mastership/registry/messages'
+import type { Registry } from '@baton/shared/core/mastership/registry/types'
 import type { NodeStep } from '@baton/shared/core/node/current-step'
 import type { NodeState } from '@baton/shared/core/node/state'
-import type { RegistryStep } from '@baton/shared/core/registry/messages'
-import type { Registry } from '@baton/shared/core/registry/types'
-import { type ClusterId, formatToken } from '@baton/shared/ids'
 import type { Host } from '../host.ts'
 import type { Scene } from './scene.ts'
 

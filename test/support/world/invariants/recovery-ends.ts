@@ -2,11 +2,12 @@
  * RC3: what the log of a master has when its recovery ends. After the logs of all nodes of the mark, it has every signed act above its tip. After a
  * fallback it may lack some, and that is the only excuse for a contradiction.
  */
+
+import { type ClusterId, compareTokens, formatToken, sameToken, type Token } from '@baton/shared/base/ids'
+import type { RecoveredBy, RegistryInput } from '@baton/shared/core/mastership/registry/messages'
+import type { Registry } from '@baton/shared/core/mastership/registry/types'
 import type { NodeStep } from '@baton/shared/core/node/current-step'
 import type { UnsignedAct } from '@baton/shared/core/node/io'
-import type { RecoveredBy, RegistryInput } from '@baton/shared/core/registry/messages'
-import type { Registry } from '@baton/shared/core/registry/types'
-import { type ClusterId, compareTokens, formatToken, sameToken, type Token } from '@baton/shared/ids'
 import { contentOf } from '../decoded.ts'
 import type { Host } from '../host.ts'
 import type { Scene, SignedAct } from './scene.ts'

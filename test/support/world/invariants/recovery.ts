@@ -1,10 +1,10 @@
 /** RC1, RC2: how clusters acknowledge the recovering epoch of another cluster, and that a recovering master signs nothing. */
 
+import { type ClusterId, compareTokens, formatToken, sameToken, type Token } from '@baton/shared/base/ids'
+import type { RegistryInput } from '@baton/shared/core/mastership/registry/messages'
+import type { Registry } from '@baton/shared/core/mastership/registry/types'
 import type { NodeStep } from '@baton/shared/core/node/current-step'
-import type { RegistryInput } from '@baton/shared/core/registry/messages'
-import type { Registry } from '@baton/shared/core/registry/types'
-import { type ClusterId, compareTokens, formatToken, sameToken, type Token } from '@baton/shared/ids'
-import type { EpochAck } from '@baton/shared/protocol/peer'
+import type { EpochAck } from '@baton/shared/formats/peer-messages'
 import { contentOf } from '../decoded.ts'
 import type { Host } from '../host.ts'
 import { openCredential } from '../statements.ts'

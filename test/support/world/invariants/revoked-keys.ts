@@ -1,12 +1,12 @@
 /** ID8: a node with a revoked key gets no grant and sends no claim, and nodes that know of the revocation do not support it. */
 
+import { type ClusterId, formatToken, type NodeId } from '@baton/shared/base/ids'
+import type { RegistryInput, RegistryStep } from '@baton/shared/core/mastership/registry/messages'
+import type { RegistryState } from '@baton/shared/core/mastership/registry/types'
 import type { NodeStep } from '@baton/shared/core/node/current-step'
 import type { NodeInput } from '@baton/shared/core/node/io'
 import type { NodeState } from '@baton/shared/core/node/state'
-import type { RegistryInput, RegistryStep } from '@baton/shared/core/registry/messages'
-import type { RegistryState } from '@baton/shared/core/registry/types'
-import { type ClusterId, formatToken, type NodeId } from '@baton/shared/ids'
-import type { PeerMessage } from '@baton/shared/protocol/peer'
+import type { PeerMessage } from '@baton/shared/formats/peer-messages'
 import type { Host } from '../host.ts'
 import type { Scene } from './scene.ts'
 

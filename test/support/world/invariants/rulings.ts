@@ -1,10 +1,10 @@
 /** RG6, RG8, RG9, RG10, EL8: checks whether the registry was allowed to make a grant, from what it had recorded and heard before. */
 
-import { masterLastHeard } from '@baton/shared/core/registry/eligibility/hearing'
-import type { RegistryInput, RegistryStep } from '@baton/shared/core/registry/messages'
-import type { FoundedRegistry, RegistryState } from '@baton/shared/core/registry/types'
-import type { Grant } from '@baton/shared/crypto/statement-types'
-import type { ClusterId, NodeId } from '@baton/shared/ids'
+import type { ClusterId, NodeId } from '@baton/shared/base/ids'
+import { masterLastHeard } from '@baton/shared/core/mastership/registry/eligibility/hearing'
+import type { RegistryInput, RegistryStep } from '@baton/shared/core/mastership/registry/messages'
+import type { FoundedRegistry, RegistryState } from '@baton/shared/core/mastership/registry/types'
+import type { Grant } from '@baton/shared/formats/statements/types'
 import { isFrozen, type Scene } from './scene.ts'
 
 type Claiming = Extract<RegistryInput, { kind: 'claim' }>

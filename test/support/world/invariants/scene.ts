@@ -1,6 +1,7 @@
 /** What the invariants of a world read, and how they report a breach. They do not rely on what nodes say about themselves. */
-import type { Registry } from '@baton/shared/core/registry/types'
-import { type ClusterId, compareTokens, type NodeId, type Token } from '@baton/shared/ids'
+
+import { type ClusterId, compareTokens, type NodeId, type Token } from '@baton/shared/base/ids'
+import type { Registry } from '@baton/shared/core/mastership/registry/types'
 import type { WorldAuthority } from '../authority.ts'
 import type { Host } from '../host.ts'
 import type { Voters } from './voters.ts'

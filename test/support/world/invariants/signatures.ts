@@ -1,8 +1,9 @@
 /** What the clusters sign for their foreign engines (SG1, SG2). */
+
+import { toHex } from '@baton/shared/base/crypto/bytes'
+import { type ClusterId, compareTokens, formatToken, type Hash, sameToken, type Token } from '@baton/shared/base/ids'
 import type { NodeStep } from '@baton/shared/core/node/current-step'
-import type { SignLock, SignRequest } from '@baton/shared/core/signer/sign-rules'
-import { toHex } from '@baton/shared/crypto/bytes'
-import { type ClusterId, compareTokens, formatToken, type Hash, sameToken, type Token } from '@baton/shared/ids'
+import type { SignLock, SignRequest } from '@baton/shared/formats/log/sign-state'
 import { contentOf } from '../decoded.ts'
 import type { Host } from '../host.ts'
 import type { Scene } from './scene.ts'

@@ -3,12 +3,12 @@
  * that sync set. The node reports it.
  */
 
+import { compareTokens, formatToken, sameToken } from '@baton/shared/base/ids'
 import type { NodeStep } from '@baton/shared/core/node/current-step'
 import type { NodeInput } from '@baton/shared/core/node/io'
 import type { NodeState } from '@baton/shared/core/node/state'
-import type { RecordedReshape } from '@baton/shared/crypto/recorded-sync-set'
-import type { Mastership, Reshape } from '@baton/shared/crypto/statement-types'
-import { compareTokens, formatToken, sameToken } from '@baton/shared/ids'
+import type { RecordedReshape } from '@baton/shared/formats/statements/recorded-sync-set'
+import type { Mastership, Reshape } from '@baton/shared/formats/statements/types'
 import type { Host } from '../host.ts'
 import type { Scene } from './scene.ts'
 

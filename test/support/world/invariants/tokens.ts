@@ -1,10 +1,10 @@
 /** RG1, EL5, NW1: a token has one holder, and known tokens never decrease. */
 
+import { compareTokens, formatToken, type NodeId, type Token } from '@baton/shared/base/ids'
 import type { NodeStep } from '@baton/shared/core/node/current-step'
 import type { NodeInput } from '@baton/shared/core/node/io'
 import type { NodeState } from '@baton/shared/core/node/state'
-import { compareTokens, formatToken, type NodeId, type Token } from '@baton/shared/ids'
-import type { PeerMessage } from '@baton/shared/protocol/peer'
+import type { PeerMessage } from '@baton/shared/formats/peer-messages'
 import type { Host } from '../host.ts'
 import type { Scene } from './scene.ts'
 

@@ -2,13 +2,14 @@
  * MB1, MB20: who votes at each height. It is counted here from the transactions and receipts of executed blocks, without the list of the ledger or of
  * any node.
  */
-import { openTransactions } from '@baton/shared/core/ledger/blocks/open-transactions'
-import { actionsOf } from '@baton/shared/core/ledger/types'
-import type { Change, SignedChange } from '@baton/shared/core/members/change'
+
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { ClusterId } from '@baton/shared/base/ids'
+import { openTransactions } from '@baton/shared/core/chain/blocks/open-transactions'
+import { actionsOf } from '@baton/shared/core/chain/types'
 import type { NodeStep } from '@baton/shared/core/node/current-step'
 import type { NodeSend } from '@baton/shared/core/node/io'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { ClusterId } from '@baton/shared/ids'
+import type { Change, SignedChange } from '@baton/shared/formats/members/change'
 import type { Host } from '../host.ts'
 import { ownerOf } from '../network.ts'
 import { keyOf } from '../statements.ts'

@@ -4,8 +4,8 @@
  * prevotes count for any block.
  */
 
+import type { ClusterId, Hash } from '@baton/shared/base/ids'
 import type { UnsignedAct } from '@baton/shared/core/node/io'
-import type { ClusterId, Hash } from '@baton/shared/ids'
 import type { Host } from '../host.ts'
 import type { Contradicts, Scene, SignedAct } from './scene.ts'
 

@@ -1,6 +1,6 @@
 /** EL6: a node whose disk was emptied is not electable until it has everything that its cluster held at the time of the loss. */
-import { type ClusterId, compareTokens } from '@baton/shared/ids'
-import type { PeerMessage } from '@baton/shared/protocol/peer'
+import { type ClusterId, compareTokens } from '@baton/shared/base/ids'
+import type { PeerMessage } from '@baton/shared/formats/peer-messages'
 import type { HeldClaim, Host } from '../host.ts'
 import type { Held } from './held.ts'
 import { isVoid, type Scene } from './scene.ts'

@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import type { AddressInfo } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
 import { WebSocketServer } from 'ws'
-import { Session, type SessionHandler } from '../../../../node-runtime/src/adapters/control-link/session.ts'
+import { Session, type SessionHandler } from '../../../../node-runtime/src/daemon/mastership/control-link/session.ts'
 import { C1, C1A, NETWORK, NODE, OPAQUE_JWS } from '../../../support/samples/fixed-network.ts'
 
 /** The times that a session reports before it is closed, when the authority's answer to the upgrade has this `date` header. */

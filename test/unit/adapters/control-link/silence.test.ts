@@ -1,8 +1,8 @@
-import type { Instant, UnixMs } from '@baton/shared/ids'
-import type { Clock } from '@baton/shared/ports/clock'
+import type { Clock } from '@baton/shared/base/clock'
+import type { Instant, UnixMs } from '@baton/shared/base/ids'
 import { expect, test } from 'vitest'
-import { ASK_AGAIN_MS } from '../../../../node-runtime/src/adapters/control-link/constants.ts'
-import { Silence } from '../../../../node-runtime/src/adapters/control-link/silence.ts'
+import { ASK_AGAIN_MS } from '../../../../node-runtime/src/daemon/mastership/control-link/constants.ts'
+import { Silence } from '../../../../node-runtime/src/daemon/mastership/control-link/silence.ts'
 
 /** When a node that tries to ask every half second really asks, in the first `forMs` of a silence. */
 function questions(forMs: number, random: () => number): { readonly at: readonly number[]; readonly silence: Silence } {

@@ -1,13 +1,17 @@
 import { X509Certificate } from 'node:crypto'
 import { chmodSync, existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { exportPrivateJwk, exportPrivatePem } from '@baton/shared/crypto/keys'
-import type { ClusterId, NodeId, SiteId, UnixMs } from '@baton/shared/ids'
+import { exportPrivateJwk, exportPrivatePem } from '@baton/shared/base/crypto/keys'
+import type { ClusterId, NodeId, SiteId, UnixMs } from '@baton/shared/base/ids'
 import { describe, expect, test } from 'vitest'
-import { checkPeerCertificate } from '../../../../node-runtime/src/identity/check-peer.ts'
-import { filesInData } from '../../../../node-runtime/src/identity/identity-files.ts'
-import { type IdentitySource, loadIdentity, readIdentity } from '../../../../node-runtime/src/identity/load-identity.ts'
-import { x509FileOf } from '../../../../node-runtime/src/identity/x509-file.ts'
+import { checkPeerCertificate } from '../../../../node-runtime/src/setup/identity/check-peer.ts'
+import { filesInData } from '../../../../node-runtime/src/setup/identity/identity-files.ts'
+import {
+  type IdentitySource,
+  loadIdentity,
+  readIdentity,
+} from '../../../../node-runtime/src/setup/identity/load-identity.ts'
+import { x509FileOf } from '../../../../node-runtime/src/setup/identity/x509-file.ts'
 import { C1, C1A, GENESIS, OUTSIDER, SITE_X } from '../../../support/samples/fixed-network.ts'
 import { type Certified, certify, DAY_MS, NOW } from '../peer-links/mesh.ts'
 import { temporaryFolder } from '../sqlite/temporary-folder.ts'

@@ -1,7 +1,6 @@
 import { Socket } from 'node:net'
 import { expect, test } from 'vitest'
-import { Arrivals } from '../../../../node-runtime/src/adapters/peer-links/arrivals.ts'
-import { HANDSHAKES_PER_ITERATION } from '../../../../node-runtime/src/adapters/peer-links/constants.ts'
+import { Arrivals, HANDSHAKES_PER_ITERATION } from '../../../../node-runtime/src/platform/sockets/arrivals.ts'
 
 const iteration = () => new Promise((resolve) => setImmediate(resolve))
 const from = (remoteAddress: string) => Object.defineProperty(new Socket(), 'remoteAddress', { value: remoteAddress })

@@ -1,8 +1,8 @@
-import { exportPrivatePem } from '@baton/shared/crypto/keys'
-import { signStatement } from '@baton/shared/crypto/statements'
-import type { Jws, NodeId, UnixMs } from '@baton/shared/ids'
+import { exportPrivatePem } from '@baton/shared/base/crypto/keys'
+import type { Jws, NodeId, UnixMs } from '@baton/shared/base/ids'
+import { signStatement } from '@baton/shared/trust/statements'
 import { expect, test } from 'vitest'
-import { createX509 } from '../../../../node-runtime/src/identity/x509-create.ts'
+import { createX509 } from '../../../../node-runtime/src/setup/identity/x509-create.ts'
 import {
   AUTHORITY,
   C1,

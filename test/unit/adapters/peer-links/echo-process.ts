@@ -2,11 +2,11 @@
  * A process with one node, c1-b, that answers every frame with its wall-clock time. Prints its port and runs until it
  * is killed. Its owner's key is that of the fixed network, so that tests in other processes accept it.
  */
-import { exportPrivatePem, generateKeyPair } from '@baton/shared/crypto/keys'
-import { signStatement } from '@baton/shared/crypto/statements'
-import type { Instant, NodeId, UnixMs } from '@baton/shared/ids'
-import { peerLinks } from '../../../../node-runtime/src/adapters/peer-links.ts'
-import { createX509 } from '../../../../node-runtime/src/identity/x509-create.ts'
+import { exportPrivatePem, generateKeyPair } from '@baton/shared/base/crypto/keys'
+import type { Instant, NodeId, UnixMs } from '@baton/shared/base/ids'
+import { signStatement } from '@baton/shared/trust/statements'
+import { peerLinks } from '../../../../node-runtime/src/daemon/links/peer-links.ts'
+import { createX509 } from '../../../../node-runtime/src/setup/identity/x509-create.ts'
 import { C1, C1B, GENESIS, NETWORK, OWNER_C1, SITE_X } from '../../../support/samples/fixed-network.ts'
 
 const NOW = 1_770_000_000_000

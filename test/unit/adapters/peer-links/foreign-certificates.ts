@@ -1,10 +1,10 @@
 /** Certificates that a link must not accept: other algorithms, other keys, or no node certificate inside. */
 import 'reflect-metadata'
 import type { webcrypto } from 'node:crypto'
-import { toUtf8 } from '@baton/shared/crypto/bytes'
+import { toUtf8 } from '@baton/shared/base/crypto/bytes'
 import { Extension, X509CertificateGenerator } from '@peculiar/x509'
-import type { TlsIdentity } from '../../../../node-runtime/src/identity/load-identity.ts'
-import { CERTIFICATE_OID } from '../../../../node-runtime/src/identity/x509-oid.ts'
+import type { TlsIdentity } from '../../../../node-runtime/src/platform/sockets/tls-options.ts'
+import { CERTIFICATE_OID } from '../../../../node-runtime/src/setup/identity/x509-oid.ts'
 
 const ALGORITHMS = {
   ed25519: { name: 'Ed25519' },

@@ -1,17 +1,17 @@
 /** Nodes with real identities and real TLS links. Each records its events. */
 
-import type { Trust } from '@baton/shared/crypto/authority-keys'
-import { exportPrivatePem, generateKeyPair, type KeyPair } from '@baton/shared/crypto/keys'
-import type { NodeCertificate } from '@baton/shared/crypto/statement-types'
-import { signStatement } from '@baton/shared/crypto/statements'
-import type { ClusterId, Instant, Jws, NodeId, UnixMs } from '@baton/shared/ids'
-import type { LinkCloseReason, PeerAddress, RefusedLink } from '@baton/shared/ports/peer-links'
-import type { ProtocolRange } from '@baton/shared/protocol/versions'
+import { exportPrivatePem, generateKeyPair, type KeyPair } from '@baton/shared/base/crypto/keys'
+import type { ClusterId, Instant, Jws, NodeId, UnixMs } from '@baton/shared/base/ids'
+import type { NodeCertificate } from '@baton/shared/formats/statements/types'
+import type { Trust } from '@baton/shared/trust/authority-keys'
+import { signStatement } from '@baton/shared/trust/statements'
+import type { LinkCloseReason, PeerAddress, RefusedLink } from '@baton/shared/wire/peer-links'
+import type { ProtocolRange } from '@baton/shared/wire/versions'
 import { onTestFinished } from 'vitest'
-import type { Outside } from '../../../../node-runtime/src/adapters/peer-links/dialing.ts'
-import { peerLinks, type TlsLinks } from '../../../../node-runtime/src/adapters/peer-links.ts'
-import type { TlsIdentity } from '../../../../node-runtime/src/identity/load-identity.ts'
-import { createX509 } from '../../../../node-runtime/src/identity/x509-create.ts'
+import { peerLinks, type TlsLinks } from '../../../../node-runtime/src/daemon/links/peer-links.ts'
+import type { Outside } from '../../../../node-runtime/src/daemon/links/transport/dialing.ts'
+import type { TlsIdentity } from '../../../../node-runtime/src/platform/sockets/tls-options.ts'
+import { createX509 } from '../../../../node-runtime/src/setup/identity/x509-create.ts'
 import { C1, GENESIS, NETWORK, OWNER_C1, SITE_X } from '../../../support/samples/fixed-network.ts'
 
 export const NOW = 1_770_000_000_000 as UnixMs

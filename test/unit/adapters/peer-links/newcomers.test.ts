@@ -1,5 +1,5 @@
-import { NoticeBook } from '@baton/shared/crypto/notice-book'
-import type { ClusterId, Jws } from '@baton/shared/ids'
+import type { ClusterId, Jws } from '@baton/shared/base/ids'
+import { NoticeBook } from '@baton/shared/trust/notice-book'
 import { expect, test } from 'vitest'
 import { C1, C5, FIFTH, FOUR } from '../../../support/samples/four-members.ts'
 import { keyOf, ProvenChanges } from '../../../support/samples/proven-changes.ts'

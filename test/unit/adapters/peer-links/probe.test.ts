@@ -1,6 +1,6 @@
 import { type AddressInfo, createServer, type Server } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
-import { probeAddress } from '../../../../node-runtime/src/adapters/peer-links/probe.ts'
+import { probeAddress } from '../../../../node-runtime/src/daemon/links/transport/probe.ts'
 
 const TIMEOUT_MS = 50
 

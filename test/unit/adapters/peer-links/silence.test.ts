@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, onTestFinished, test } from 'vitest'
-import { RoundTrip } from '../../../../node-runtime/src/adapters/round-trip.ts'
+import { RoundTrip } from '../../../../node-runtime/src/platform/round-trip.ts'
 import { openWire } from '../../../support/connections/wire.ts'
 import { peerAt, peersOf, startNode, type TestNodeOptions } from './mesh.ts'
 

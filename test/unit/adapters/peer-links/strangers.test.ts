@@ -1,9 +1,9 @@
 /** Connections to the peer port that never prove their identity. */
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
-import { LIMITS } from '@baton/shared/limits'
+import { LIMITS } from '@baton/shared/base/limits'
 import { expect, onTestFinished, test } from 'vitest'
-import { STRANGERS_MAX } from '../../../../node-runtime/src/adapters/peer-links/constants.ts'
+import { STRANGERS_MAX } from '../../../../node-runtime/src/platform/sockets/open-files.ts'
 import { untilTrue } from '../../../support/until-true.ts'
 import { introduce, peersOf, startNode, type TestNode } from './mesh.ts'
 

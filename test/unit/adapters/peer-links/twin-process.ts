@@ -1,7 +1,7 @@
 /** One process of a node. Its identity, peers and instance come from its first argument. Prints its port, then every event as a line. */
-import type { ClusterId, Instant, NodeId, UnixMs } from '@baton/shared/ids'
-import { peerLinks } from '../../../../node-runtime/src/adapters/peer-links.ts'
-import type { TlsIdentity } from '../../../../node-runtime/src/identity/load-identity.ts'
+import type { ClusterId, Instant, NodeId, UnixMs } from '@baton/shared/base/ids'
+import { peerLinks } from '../../../../node-runtime/src/daemon/links/peer-links.ts'
+import type { TlsIdentity } from '../../../../node-runtime/src/platform/sockets/tls-options.ts'
 import { C1, GENESIS } from '../../../support/samples/fixed-network.ts'
 
 export interface TwinArguments {

@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import type { AddressInfo } from 'node:net'
 import { type ConnectionOptions, connect, createServer, type TLSSocket, type TlsOptions } from 'node:tls'
-import { PEER_PROTOCOL } from '@baton/shared/protocol/peer'
+import { PEER_PROTOCOL } from '@baton/shared/formats/peer-messages'
 import { onTestFinished } from 'vitest'
 
 /** Connects and requests an upgrade at once. Returns everything the server answered until the connection closed. */

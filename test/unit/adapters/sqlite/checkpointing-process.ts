@@ -5,7 +5,7 @@
 import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { join } from 'node:path'
-import type { LogEntry } from '@baton/shared/core/guard/types'
+import type { LogEntry } from '@baton/shared/formats/log/types'
 
 const [folder, fault] = process.argv.slice(2) as [string, string]
 const seen: string[] = []
@@ -16,7 +16,7 @@ fs.fdatasync = ((file: number, done: fs.NoParamCallback) => {
 }) as typeof fs.fdatasync
 syncBuiltinESMExports()
 
-const { openSqliteStore } = await import('../../../../node-runtime/src/adapters/sqlite-store.ts')
+const { openSqliteStore } = await import('../../../../node-runtime/src/daemon/store/sqlite-store.ts')
 const { chainOf } = await import('./sample-writes.ts')
 const store = openSqliteStore({ folder })
 let last: LogEntry | null = null

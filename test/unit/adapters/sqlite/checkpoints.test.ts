@@ -2,10 +2,10 @@
 import { execFileSync } from 'node:child_process'
 import { cpSync, existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { LogEntry } from '@baton/shared/core/guard/types'
+import type { LogEntry } from '@baton/shared/formats/log/types'
 import { expect, onTestFinished, test } from 'vitest'
-import { JOURNAL_BYTES, JOURNAL_BYTES_MAX } from '../../../../node-runtime/src/adapters/sqlite/checkpoints.ts'
-import { openSqliteStore } from '../../../../node-runtime/src/adapters/sqlite-store.ts'
+import { JOURNAL_BYTES, JOURNAL_BYTES_MAX } from '../../../../node-runtime/src/daemon/store/checkpoints.ts'
+import { openSqliteStore } from '../../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { chainOf, entryWrites } from './sample-writes.ts'
 import { temporaryFolder } from './temporary-folder.ts'
 

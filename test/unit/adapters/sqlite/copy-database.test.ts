@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { copyOpenDatabase } from '../../../../node-runtime/src/adapters/sqlite/copy-database.ts'
-import { FollowedDatabase } from '../../../../node-runtime/src/adapters/sqlite/followed-database.ts'
+import { copyOpenDatabase } from '../../../../node-runtime/src/daemon/store/copy-database.ts'
+import { FollowedDatabase } from '../../../../node-runtime/src/daemon/store/followed-database.ts'
 
 /** One page each, so several batches. */
 const ROWS = 3_000

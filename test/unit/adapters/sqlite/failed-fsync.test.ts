@@ -3,7 +3,7 @@ import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { expect, test } from 'vitest'
-import { openSqliteStore } from '../../../../node-runtime/src/adapters/sqlite-store.ts'
+import { openSqliteStore } from '../../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { chainOf, entryWrites } from './sample-writes.ts'
 import { temporaryFolder } from './temporary-folder.ts'
 

@@ -1,9 +1,9 @@
 import { cpSync, mkdirSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { NO_SEAT } from '@baton/shared/core/arbiter/machine'
+import { NO_SEAT } from '@baton/shared/core/mastership/arbiter/machine'
 import { expect, test } from 'vitest'
-import { openSeatStore } from '../../../../node-runtime/src/adapters/seat-store.ts'
-import { openSqliteStore } from '../../../../node-runtime/src/adapters/sqlite-store.ts'
+import { openSeatStore } from '../../../../node-runtime/src/daemon/store/seat-store.ts'
+import { openSqliteStore } from '../../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { chainOf, entryWrites } from './sample-writes.ts'
 import { temporaryFolder } from './temporary-folder.ts'
 

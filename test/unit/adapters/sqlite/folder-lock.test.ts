@@ -5,8 +5,8 @@ import { readFileSync, readlinkSync, statSync, truncateSync, writeFileSync } fro
 import { hostname } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { inWords } from '../../../../node-runtime/src/adapters/sqlite/lock-holder.ts'
-import { openSqliteStore } from '../../../../node-runtime/src/adapters/sqlite-store.ts'
+import { openSqliteStore } from '../../../../node-runtime/src/daemon/store/sqlite-store.ts'
+import { inWords } from '../../../../node-runtime/src/platform/files/lock-holder.ts'
 import { chainOf, entryWrites } from './sample-writes.ts'
 import { temporaryFolder } from './temporary-folder.ts'
 

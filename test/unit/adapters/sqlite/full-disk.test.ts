@@ -1,9 +1,9 @@
 import { spawnSync } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
-import type { NodeStore } from '@baton/shared/ports/node-store'
+import type { NodeStore } from '@baton/shared/core/node/store'
 import { expect, onTestFinished, test } from 'vitest'
-import { openSqliteStore } from '../../../../node-runtime/src/adapters/sqlite-store.ts'
+import { openSqliteStore } from '../../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { blockWrites, chainOf, entryWrites } from './sample-writes.ts'
 import { temporaryFolder } from './temporary-folder.ts'
 

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Worker } from 'node:worker_threads'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { openDatabase } from '../../../../node-runtime/src/adapters/sqlite/open-database.ts'
+import { openDatabase } from '../../../../node-runtime/src/daemon/store/open-database.ts'
 
 const HOLD = `
 const { parentPort, workerData: { file, forMs } } = require('node:worker_threads')

@@ -1,11 +1,11 @@
 /** Writes for tests of the store: a hash-chained log, a required set, a mastership, and a block with one transaction. */
-import { ZERO_HASH } from '@baton/shared/codec/hash-bytes'
-import { logEntryHash } from '@baton/shared/codec/log-entry'
-import type { LogEntry, RequiredSet } from '@baton/shared/core/guard/types'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { Mastership } from '@baton/shared/crypto/statement-types'
-import type { Hash, Height, LogIndex, Token } from '@baton/shared/ids'
-import type { NodeWrite } from '@baton/shared/ports/node-store'
+import { ZERO_HASH } from '@baton/shared/base/codec/hash-bytes'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { Hash, Height, LogIndex, Token } from '@baton/shared/base/ids'
+import type { NodeWrite } from '@baton/shared/core/node/store'
+import { logEntryHash } from '@baton/shared/formats/log/entry-codec'
+import type { LogEntry, RequiredSet } from '@baton/shared/formats/log/types'
+import type { Mastership } from '@baton/shared/formats/statements/types'
 
 export function token(epoch: number, generation = 0): Token {
   return { generation, epoch } as Token

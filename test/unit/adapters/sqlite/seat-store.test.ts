@@ -1,11 +1,11 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
-import { NO_SEAT } from '@baton/shared/core/arbiter/machine'
-import type { Seat } from '@baton/shared/core/arbiter/types'
-import type { NodeId } from '@baton/shared/ids'
+import type { NodeId } from '@baton/shared/base/ids'
+import { NO_SEAT } from '@baton/shared/core/mastership/arbiter/machine'
+import type { Seat } from '@baton/shared/core/mastership/arbiter/types'
 import { expect, test } from 'vitest'
-import { openSeatStore, SEAT_FILE } from '../../../../node-runtime/src/adapters/seat-store.ts'
+import { openSeatStore, SEAT_FILE } from '../../../../node-runtime/src/daemon/store/seat-store.ts'
 import { temporaryFolder } from './temporary-folder.ts'
 
 const PROMISED: Seat = { promised: { counter: 3, node: 'c1-b' as NodeId }, accepted: null }

@@ -29,7 +29,7 @@ fs.fsyncSync = (file) => {
 }
 syncBuiltinESMExports()
 
-const { openSqliteStore } = await import('../../../../node-runtime/src/adapters/sqlite-store.ts')
+const { openSqliteStore } = await import('../../../../node-runtime/src/daemon/store/sqlite-store.ts')
 const { chainOf, entryWrites } = await import('./sample-writes.ts')
 const store = openSqliteStore({ folder })
 store.apply(entryWrites(chainOf(1, 40, store.load().entries.at(-1)!)))

@@ -40,7 +40,7 @@ fs.fdatasync = ((file: number, done: fs.NoParamCallback) => {
 }) as typeof fs.fdatasync
 syncBuiltinESMExports()
 
-const { openSqliteStore } = await import('../../../../node-runtime/src/adapters/sqlite-store.ts')
+const { openSqliteStore } = await import('../../../../node-runtime/src/daemon/store/sqlite-store.ts')
 const { chainOf } = await import('./sample-writes.ts')
 const store = openSqliteStore({ folder })
 for (const entry of chainOf(3)) {

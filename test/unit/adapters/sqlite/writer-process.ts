@@ -3,8 +3,8 @@
  * folder. It writes until it is killed.
  */
 import { writeSync } from 'node:fs'
-import type { LogEntry } from '@baton/shared/core/guard/types'
-import { openSqliteStore } from '../../../../node-runtime/src/adapters/sqlite-store.ts'
+import type { LogEntry } from '@baton/shared/formats/log/types'
+import { openSqliteStore } from '../../../../node-runtime/src/daemon/store/sqlite-store.ts'
 import { blockWrites, chainOf, entryWrites } from './sample-writes.ts'
 
 const [folder] = process.argv.slice(2)

@@ -1,11 +1,11 @@
 /** Progress files of versions 0.1.0 and 0.2.0. `test/unit/released` continues one that the released program has written. */
 import { createHash } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
-import type { RulesVersion } from '@baton/shared/core/ledger/execution/rules-votes'
+import type { RulesVersion } from '@baton/shared/core/chain/execution/rules-votes'
 import { expect, onTestFinished, test } from 'vitest'
-import { readLine } from '../../../../node-runtime/src/cli/chain/submit/prepare-line.ts'
 import { transactionFor } from '../../../../node-runtime/src/client/chain-facts.ts'
 import { signTransaction } from '../../../../node-runtime/src/client/sign.ts'
+import { readLine } from '../../../../node-runtime/src/ledger-tools/submit/prepare-line.ts'
 import { OUTSIDER } from '../../../support/samples/fixed-network.ts'
 import { NETWORK, OWNER, replaceMinter, signed } from '../../ledger/ledger-network.ts'
 import { hireClerk, PAYER, pay, payee } from './clerk.ts'

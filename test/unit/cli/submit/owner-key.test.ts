@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
-import { exportPrivatePem } from '@baton/shared/crypto/keys'
+import { exportPrivatePem } from '@baton/shared/base/crypto/keys'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { sealOwnerKey } from '../../../../node-runtime/src/identity/owner-key-file.ts'
+import { sealOwnerKey } from '../../../../node-runtime/src/setup/identity/owner-key-file.ts'
 import { OUTSIDER, OWNER_C2 } from '../../../support/samples/fixed-network.ts'
 import { type Clerk, hireClerk, PAYER, pay } from './clerk.ts'
 

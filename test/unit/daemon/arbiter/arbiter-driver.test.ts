@@ -1,11 +1,11 @@
-import { NO_SEAT } from '@baton/shared/core/arbiter/machine'
-import type { ArbiterInput, ArbiterSend } from '@baton/shared/core/arbiter/messages'
-import type { Seat } from '@baton/shared/core/arbiter/types'
-import { BatonError } from '@baton/shared/errors'
-import type { Jws, NodeId } from '@baton/shared/ids'
+import { BatonError } from '@baton/shared/base/errors'
+import type { Jws, NodeId } from '@baton/shared/base/ids'
+import { NO_SEAT } from '@baton/shared/core/mastership/arbiter/machine'
+import type { ArbiterInput, ArbiterSend } from '@baton/shared/core/mastership/arbiter/messages'
+import type { Seat } from '@baton/shared/core/mastership/arbiter/types'
 import { expect, test } from 'vitest'
-import { systemClock } from '../../../../node-runtime/src/adapters/clock.ts'
-import { ArbiterDriver } from '../../../../node-runtime/src/daemon/arbiter/arbiter-driver.ts'
+import { ArbiterDriver } from '../../../../node-runtime/src/daemon/mastership/arbiter/arbiter-driver.ts'
+import { systemClock } from '../../../../node-runtime/src/platform/clock.ts'
 import { A, B, C, CLUSTER, NETWORK, POLICY, registeredNode } from '../../registry/fixture.ts'
 
 /** An arbiter machine with its driver. Records what it writes, sends and schedules, in order. */

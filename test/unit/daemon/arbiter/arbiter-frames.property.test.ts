@@ -3,12 +3,13 @@
  * with real keys and disks. They may corrupt what the nodes decide, but must not end another process, now or at its
  * next start.
  */
-import { TRANSITIONS } from '@baton/shared/core/arbiter/machine'
-import type { ArbiterMessage } from '@baton/shared/core/arbiter/messages'
-import { isErrorCode } from '@baton/shared/errors'
-import type { Epoch, NodeId } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
-import { writeArbiterMessage } from '@baton/shared/protocol/arbiter/messages'
+
+import { isErrorCode } from '@baton/shared/base/errors'
+import type { Epoch, NodeId } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import { TRANSITIONS } from '@baton/shared/core/mastership/arbiter/machine'
+import type { ArbiterMessage } from '@baton/shared/core/mastership/arbiter/messages'
+import { writeArbiterMessage } from '@baton/shared/wire/arbiter/messages'
 import fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { times } from '../../../checks/long.ts'

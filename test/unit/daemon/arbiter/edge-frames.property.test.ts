@@ -3,12 +3,14 @@
  * each request once, must send nothing that its peers or the control plane would refuse, and must keep its process, its
  * peers and all disks intact.
  */
-import type { OperatorAction } from '@baton/shared/core/registry/messages'
-import { isErrorCode } from '@baton/shared/errors'
-import type { Jws, NodeId, UnixMs } from '@baton/shared/ids'
-import { readArbiterMessage } from '@baton/shared/protocol/arbiter/messages'
-import type { EdgeAsk, FromAuthority } from '@baton/shared/protocol/control'
-import { parseFromAuthority, parseToAuthority } from '@baton/shared/protocol/control-schemas'
+
+import { isErrorCode } from '@baton/shared/base/errors'
+import type { Jws, NodeId, UnixMs } from '@baton/shared/base/ids'
+import type { OperatorAction } from '@baton/shared/core/mastership/registry/messages'
+import type { EdgeAsk } from '@baton/shared/core/mastership/registry/node-requests'
+import { readArbiterMessage } from '@baton/shared/wire/arbiter/messages'
+import type { FromAuthority } from '@baton/shared/wire/control'
+import { parseFromAuthority, parseToAuthority } from '@baton/shared/wire/control-schemas'
 import fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { times } from '../../../checks/long.ts'

@@ -3,11 +3,11 @@
  * form, nothing may be shown or changed. A corrupted body or path must be answered with a code, and must leave a state
  * that every node can read from its disk.
  */
-import type { OperatorAction } from '@baton/shared/core/registry/messages'
-import { roleSuffices } from '@baton/shared/crypto/operator-token'
-import { STATEMENT_SCHEMAS } from '@baton/shared/crypto/statement-schemas'
-import { OPERATOR_ROLES, type OperatorRole } from '@baton/shared/crypto/statement-types'
-import { OPERATIONS } from '@baton/shared/protocol/operations'
+import type { OperatorAction } from '@baton/shared/core/mastership/registry/messages'
+import { STATEMENT_SCHEMAS } from '@baton/shared/formats/statements/schemas'
+import { OPERATOR_ROLES, type OperatorRole } from '@baton/shared/formats/statements/types'
+import { roleSuffices } from '@baton/shared/trust/operator-token'
+import { OPERATIONS } from '@baton/shared/wire/operations'
 import fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { ApiServer } from '../../../../node-runtime/src/api/server.ts'

@@ -2,22 +2,8 @@
 import { cpSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { ArbiterEvent } from '@baton/shared/core/arbiter/messages'
-import type { NodeInput } from '@baton/shared/core/node/io'
-import type { RegisteredNode } from '@baton/shared/core/registry/types'
-import type { KeyPair } from '@baton/shared/crypto/keys'
-import { NoticeBook } from '@baton/shared/crypto/notice-book'
-import { Revocations } from '@baton/shared/crypto/notices'
-import type {
-  ArbiterKey,
-  Claim,
-  Mastership,
-  NodeCertificate,
-  OperatorRole,
-  Reshape,
-} from '@baton/shared/crypto/statement-types'
-import { signStatement } from '@baton/shared/crypto/statements'
-import type { ErrorCode } from '@baton/shared/errors'
+import type { KeyPair } from '@baton/shared/base/crypto/keys'
+import type { ErrorCode } from '@baton/shared/base/errors'
 import {
   compareTokens,
   type Epoch,
@@ -27,18 +13,32 @@ import {
   type SiteId,
   type Token,
   type UnixMs,
-} from '@baton/shared/ids'
-import type { ControlNotice } from '@baton/shared/ports/control-link'
-import type { Log } from '@baton/shared/ports/log'
-import { PEER_PROTOCOL, type PeerMessage } from '@baton/shared/protocol/peer'
-import type { RegistryView } from '@baton/shared/protocol/registry-view'
-import { systemClock } from '../../../../node-runtime/src/adapters/clock.ts'
-import { openSeatStore } from '../../../../node-runtime/src/adapters/seat-store.ts'
-import { ArbiterNode } from '../../../../node-runtime/src/daemon/arbiter/arbiter-node.ts'
-import { EdgeMirror } from '../../../../node-runtime/src/daemon/arbiter/edge-mirror.ts'
-import { RegistryViews } from '../../../../node-runtime/src/daemon/authority/registry-views.ts'
-import { Credentials } from '../../../../node-runtime/src/daemon/verification/credentials.ts'
-import { waitFor } from '../../../../node-runtime/src/local-network/wait.ts'
+} from '@baton/shared/base/ids'
+import type { Log } from '@baton/shared/base/log'
+import type { ArbiterEvent } from '@baton/shared/core/mastership/arbiter/messages'
+import type { RegisteredNode } from '@baton/shared/core/mastership/registry/types'
+import type { NodeInput } from '@baton/shared/core/node/io'
+import { PEER_PROTOCOL, type PeerMessage } from '@baton/shared/formats/peer-messages'
+import type { RegistryView } from '@baton/shared/formats/registry-view'
+import type {
+  ArbiterKey,
+  Claim,
+  Mastership,
+  NodeCertificate,
+  OperatorRole,
+  Reshape,
+} from '@baton/shared/formats/statements/types'
+import { NoticeBook } from '@baton/shared/trust/notice-book'
+import { Revocations } from '@baton/shared/trust/notices'
+import { signStatement } from '@baton/shared/trust/statements'
+import type { ControlNotice } from '@baton/shared/wire/control-link'
+import { Credentials } from '../../../../node-runtime/src/daemon/chain/verification/credentials.ts'
+import { ArbiterNode } from '../../../../node-runtime/src/daemon/mastership/arbiter/arbiter-node.ts'
+import { EdgeMirror } from '../../../../node-runtime/src/daemon/mastership/arbiter/edge-mirror.ts'
+import { RegistryViews } from '../../../../node-runtime/src/daemon/mastership/authority/registry-views.ts'
+import { openSeatStore } from '../../../../node-runtime/src/daemon/store/seat-store.ts'
+import { systemClock } from '../../../../node-runtime/src/platform/clock.ts'
+import { waitFor } from '../../../../node-runtime/src/trial/local-network/wait.ts'
 import { ARBITER_KEYS, C1C, trustWith } from '../../../support/samples/arbiter-nodes.ts'
 import { C1, C1A, C1B, LAN, NETWORK, OWNER_C1 } from '../../../support/samples/fixed-network.ts'
 

@@ -1,14 +1,18 @@
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { ClusterId, NodeId } from '@baton/shared/ids'
-import type { Attendance } from '@baton/shared/protocol/peer'
+import type { ClusterId, NodeId } from '@baton/shared/base/ids'
+import type { Attendance } from '@baton/shared/formats/peer-messages'
 import { expect, onTestFinished, test } from 'vitest'
 import { shareOfVotes } from '../../../../node-runtime/src/api/availability.ts'
-import { voteShareLines } from '../../../../node-runtime/src/cli/inspect/status/vote-shares.ts'
-import { chainCell, joinCells, memberCell } from '../../../../node-runtime/src/console/page/availability/states.ts'
-import { History, noHistory, RUNS_KEPT } from '../../../../node-runtime/src/daemon/availability/history.ts'
-import { readHistory, writeHistory } from '../../../../node-runtime/src/daemon/availability/history-file.ts'
+import { History, noHistory, RUNS_KEPT } from '../../../../node-runtime/src/daemon/status/availability/history.ts'
+import { readHistory, writeHistory } from '../../../../node-runtime/src/daemon/status/availability/history-file.ts'
+import {
+  chainCell,
+  joinCells,
+  memberCell,
+} from '../../../../node-runtime/src/operator/console/page/availability/states.ts'
+import { voteShareLines } from '../../../../node-runtime/src/operator/status/vote-shares.ts'
 
 const NOON = Date.UTC(2026, 5, 1, 12)
 const names = (text: string) => text.split(' ').filter((name) => name !== '') as ClusterId[]

@@ -1,8 +1,8 @@
-import type { ClusterId, Hash, Height, Round } from '@baton/shared/ids'
-import type { VoteRun } from '@baton/shared/protocol/peer'
+import type { ClusterId, Hash, Height, Round } from '@baton/shared/base/ids'
+import type { VoteRun } from '@baton/shared/formats/peer-messages'
 import { expect, test } from 'vitest'
-import { extendRuns, runAt } from '../../../../node-runtime/src/daemon/availability/vote-runs.ts'
-import { LATE_TICKS, VoteWatch } from '../../../../node-runtime/src/daemon/availability/vote-watch.ts'
+import { extendRuns, runAt } from '../../../../node-runtime/src/daemon/status/availability/vote-runs.ts'
+import { LATE_TICKS, VoteWatch } from '../../../../node-runtime/src/daemon/status/availability/vote-watch.ts'
 
 const names = (text: string) => text.split(' ').filter((name) => name !== '') as ClusterId[]
 const hashOf = (height: number) => `block ${height}` as Hash

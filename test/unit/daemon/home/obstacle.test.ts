@@ -1,8 +1,8 @@
+import type { Instant, NodeId, SiteId, UnixMs } from '@baton/shared/base/ids'
 import type { NodeState } from '@baton/shared/core/node/state'
-import type { Instant, NodeId, SiteId, UnixMs } from '@baton/shared/ids'
-import type { RegistryView } from '@baton/shared/protocol/registry-view'
+import type { RegistryView } from '@baton/shared/formats/registry-view'
 import { expect, test } from 'vitest'
-import { heirAt, obstacleOf } from '../../../../node-runtime/src/daemon/home/obstacle.ts'
+import { heirAt, obstacleOf } from '../../../../node-runtime/src/daemon/mastership/home/obstacle.ts'
 import { settledWorld } from '../../../support/world/settled.ts'
 
 const world = settledWorld()

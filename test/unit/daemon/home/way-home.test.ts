@@ -1,7 +1,12 @@
-import type { ClusterId, Instant, NodeId, UnixMs } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+import type { ClusterId, Instant, NodeId, UnixMs } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
 import { describe, expect, test } from 'vitest'
-import { firstSight, type Memory, type Sight, wayHome } from '../../../../node-runtime/src/daemon/home/way-home.ts'
+import {
+  firstSight,
+  type Memory,
+  type Sight,
+  wayHome,
+} from '../../../../node-runtime/src/daemon/mastership/home/way-home.ts'
 
 const CLUSTERS = ['c1', 'c2', 'c3', 'c4', 'c5', 'c6', 'c7', 'c8'] as ClusterId[]
 const MINUTE = 60_000

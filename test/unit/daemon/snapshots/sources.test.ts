@@ -1,7 +1,7 @@
-import type { NodeId } from '@baton/shared/ids'
-import type { LinkedPeer } from '@baton/shared/ports/peer-links'
+import type { NodeId } from '@baton/shared/base/ids'
+import type { LinkedPeer } from '@baton/shared/wire/peer-links'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { Sources } from '../../../../node-runtime/src/daemon/snapshots/sources.ts'
+import { Sources } from '../../../../node-runtime/src/daemon/chain/snapshots/sources.ts'
 
 const [NEAR, FAR] = ['near', 'far'] as [NodeId, NodeId]
 const sourcesOf = (...nodes: NodeId[]) =>

@@ -1,7 +1,7 @@
-import type { Height, NodeId } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+import type { Height, NodeId } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { StateQuestions } from '../../../../node-runtime/src/daemon/snapshots/state-questions.ts'
+import { StateQuestions } from '../../../../node-runtime/src/daemon/chain/snapshots/state-questions.ts'
 
 beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())

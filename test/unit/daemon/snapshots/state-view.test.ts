@@ -2,14 +2,14 @@
 import { existsSync, mkdtempSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { Hash, Height, NodeId } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+import type { Hash, Height, NodeId } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { JOURNAL_BYTES } from '../../../../node-runtime/src/adapters/sqlite/checkpoints.ts'
-import { openSqliteStore } from '../../../../node-runtime/src/adapters/sqlite-store.ts'
-import { readEntries } from '../../../../node-runtime/src/daemon/snapshots/page-rows.ts'
-import { StateView } from '../../../../node-runtime/src/daemon/snapshots/state-view.ts'
-import { waitFor } from '../../../../node-runtime/src/local-network/wait.ts'
+import { readEntries } from '../../../../node-runtime/src/daemon/chain/snapshots/page-rows.ts'
+import { StateView } from '../../../../node-runtime/src/daemon/chain/snapshots/state-view.ts'
+import { JOURNAL_BYTES } from '../../../../node-runtime/src/daemon/store/checkpoints.ts'
+import { openSqliteStore } from '../../../../node-runtime/src/daemon/store/sqlite-store.ts'
+import { waitFor } from '../../../../node-runtime/src/trial/local-network/wait.ts'
 
 /** On both sides of the keys that are not part of the state, and more than one step of the copy. */
 const KEYS = ['r/', 'z/'].flatMap((prefix) => Array.from({ length: 1_500 }, (_, at) => `${prefix}${1_000 + at}`))

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { proxyFor } from '../../../../node-runtime/src/http/forward-proxy/proxy-for.ts'
+import { proxyFor } from '../../../../node-runtime/src/platform/http/forward-proxy/proxy-for.ts'
 
 const CONTROL = 'https://control.example.org'
 const HTTPS_PROXY = 'http://proxy:3128'

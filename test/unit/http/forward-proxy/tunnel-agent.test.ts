@@ -10,9 +10,9 @@ import { getCACertificates, setDefaultCACertificates } from 'node:tls'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { WebSocketServer } from 'ws'
 import { z } from 'zod'
-import { Session, type SessionHandler } from '../../../../node-runtime/src/adapters/control-link/session.ts'
 import { BatonClient } from '../../../../node-runtime/src/client/baton-client.ts'
-import { AuthorityHttp } from '../../../../node-runtime/src/http/authority-http.ts'
+import { Session, type SessionHandler } from '../../../../node-runtime/src/daemon/mastership/control-link/session.ts'
+import { AuthorityHttp } from '../../../../node-runtime/src/platform/http/authority-http.ts'
 import { C1, C1A, NETWORK, NODE, OPAQUE_JWS } from '../../../support/samples/fixed-network.ts'
 
 /** Only the proxy knows where this is. */

@@ -1,4 +1,4 @@
-import type { SettingName } from '@baton/shared/core/ledger/owned/setting-names'
+import type { SettingName } from '@baton/shared/formats/genesis/setting-names'
 import { expect, test } from 'vitest'
 import { ALICE, BOB, C1, C2, CAROL, OWNER1, OWNER2, OWNERS, Scene } from './scene.ts'
 

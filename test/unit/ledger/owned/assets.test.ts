@@ -1,5 +1,5 @@
+import type { PlainAction } from '@baton/shared/core/chain/transactions/actions'
 import { readAsset, readBalance } from '@baton/shared/core/ledger/owned/assets'
-import type { PlainAction } from '@baton/shared/core/ledger/owned/types'
 import { expect, test } from 'vitest'
 import { ALICE, BOB, C1, CAROL, keyNumber, OWNER1, OWNER2, OWNER3, Scene } from './scene.ts'
 

@@ -1,13 +1,14 @@
 /** Thieves, rivals and dishonest guardians act at random: what must hold whatever they do. */
-import { stateInvariants } from '@baton/shared/core/ledger/invariants'
+
+import type { Height, PublicKey } from '@baton/shared/base/ids'
+import type { Party, PlainAction } from '@baton/shared/core/chain/transactions/actions'
 import { balanceKey, readBalance } from '@baton/shared/core/ledger/owned/assets'
 import { readGuarded } from '@baton/shared/core/ledger/owned/guardians'
 import { readOwnedRecord } from '@baton/shared/core/ledger/owned/owned-records'
-import type { Party, PlainAction } from '@baton/shared/core/ledger/owned/types'
-import type { Height, PublicKey } from '@baton/shared/ids'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { seedOr } from '../../../checks/seed.ts'
+import { stateInvariants } from '../../../support/ledger-invariants.ts'
 import { ALICE, BOB, C1, C2, CAROL, MEMBERS, OWNER1, OWNER2, OWNER3, OWNERS, Scene } from './scene.ts'
 
 const CLIENTS = [ALICE, BOB, CAROL]

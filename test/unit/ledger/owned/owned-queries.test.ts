@@ -1,4 +1,4 @@
-import type { QueryView } from '@baton/shared/core/ledger/application'
+import type { QueryView } from '@baton/shared/core/chain/application'
 import { RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-and-transfers'
 import { expect, test } from 'vitest'
 import { ALICE, BOB, C1, MEMBERS, OWNER1, OWNERS, Scene } from './scene.ts'

@@ -1,8 +1,9 @@
 /** Random actions by random keys: what must hold whatever they are. */
+
+import type { Hash, Height } from '@baton/shared/base/ids'
+import type { OwnedAction, Party, PlainAction, ProposalAction } from '@baton/shared/core/chain/transactions/actions'
 import { readAsset, readBalance } from '@baton/shared/core/ledger/owned/assets'
 import { readOwnedRecord } from '@baton/shared/core/ledger/owned/owned-records'
-import type { OwnedAction, Party, PlainAction, ProposalAction } from '@baton/shared/core/ledger/owned/types'
-import type { Hash, Height } from '@baton/shared/ids'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { seedOr } from '../../../checks/seed.ts'

@@ -1,17 +1,17 @@
 /** A ledger of three members under version 2 or 3 of the ledger rules, without a chain. */
 
-import { encodeTransaction } from '@baton/shared/codec/transaction'
-import type { StateView } from '@baton/shared/core/ledger/application'
+import { toBase64Url } from '@baton/shared/base/crypto/bytes'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { ClusterId, Hash, Height, NetworkId, PublicKey } from '@baton/shared/base/ids'
+import type { StateView } from '@baton/shared/core/chain/application'
+import { encodeTransaction } from '@baton/shared/core/chain/codec/transaction'
+import { BlockState } from '@baton/shared/core/chain/execution/block-state'
+import { executeTransaction } from '@baton/shared/core/chain/execution/execute-transaction'
+import { genesisVotes } from '@baton/shared/core/chain/execution/rules-votes'
+import type { OwnedAction } from '@baton/shared/core/chain/transactions/actions'
+import type { Action, AnyTransaction, Receipt } from '@baton/shared/core/chain/types'
 import { RecordsAndTransfers } from '@baton/shared/core/ledger/built-in/records-and-transfers'
-import { BlockState } from '@baton/shared/core/ledger/execution/block-state'
-import { executeTransaction } from '@baton/shared/core/ledger/execution/execute-transaction'
-import { genesisVotes } from '@baton/shared/core/ledger/execution/rules-votes'
-import type { OwnedAction } from '@baton/shared/core/ledger/owned/types'
-import type { Action, AnyTransaction, Receipt } from '@baton/shared/core/ledger/types'
-import { toBase64Url } from '@baton/shared/crypto/bytes'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import type { Genesis } from '@baton/shared/genesis'
-import type { ClusterId, Hash, Height, NetworkId, PublicKey } from '@baton/shared/ids'
+import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { ORIGIN } from '../ledger-network.ts'
 
 export const MEMBERS = ['c1', 'c2', 'c3'] as ClusterId[]

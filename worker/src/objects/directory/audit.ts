@@ -3,11 +3,14 @@
  * largest cost of the platform. The active order is written, and every finding becomes an event (RG11).
  */
 
-import { assert } from '@baton/shared/assert'
-import { brokenInvariants } from '@baton/shared/core/audit/invariants'
-import { createAudit, step } from '@baton/shared/core/audit/machine'
-import { decidedHeight } from '@baton/shared/core/audit/members'
-import type { AuditPolicy } from '@baton/shared/core/audit/policy'
+import { assert } from '@baton/shared/base/assert'
+import type { Clock } from '@baton/shared/base/clock'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { EventBudget } from '@baton/shared/base/event-budget'
+import type { ClusterId, Jws } from '@baton/shared/base/ids'
+import { brokenInvariants } from '@baton/shared/core/mastership/audit/invariants'
+import { createAudit, step } from '@baton/shared/core/mastership/audit/machine'
+import { decidedHeight } from '@baton/shared/core/mastership/audit/members'
 import type {
   ActiveOrder,
   AuditEvent,
@@ -15,19 +18,16 @@ import type {
   AuditState,
   AuditStep,
   AuditWrite,
-} from '@baton/shared/core/audit/types'
-import { newestSet } from '@baton/shared/core/members/member-list'
-import type { WitnessContext } from '@baton/shared/core/split/witness'
-import type { Trust } from '@baton/shared/crypto/authority-keys'
-import { sha256 } from '@baton/shared/crypto/hash-node'
-import { policiesOf } from '@baton/shared/crypto/policy-changes'
-import { formerMember } from '@baton/shared/crypto/standing'
-import type { EventBudget } from '@baton/shared/event-budget'
-import type { Genesis } from '@baton/shared/genesis'
-import { auditPolicyOf } from '@baton/shared/genesis-audit'
-import { membersOfGenesis } from '@baton/shared/genesis-schema'
-import type { ClusterId, Jws } from '@baton/shared/ids'
-import type { Clock } from '@baton/shared/ports/clock'
+} from '@baton/shared/core/mastership/audit/types'
+import type { WitnessContext } from '@baton/shared/core/mastership/split/witness'
+import { auditPolicyOf } from '@baton/shared/formats/genesis/audit'
+import type { AuditPolicy } from '@baton/shared/formats/genesis/audit-policy'
+import type { Genesis } from '@baton/shared/formats/genesis/genesis'
+import { membersOfGenesis } from '@baton/shared/formats/genesis/schema'
+import { newestSet } from '@baton/shared/formats/members/member-list'
+import type { Trust } from '@baton/shared/trust/authority-keys'
+import { policiesOf } from '@baton/shared/trust/policy-changes'
+import { formerMember } from '@baton/shared/trust/standing'
 import { appendEvent } from '../../adapters/event-log.ts'
 import { deleteMeta, readMeta, writeMeta } from '../../adapters/meta.ts'
 import type { Sql } from '../../adapters/sql.ts'

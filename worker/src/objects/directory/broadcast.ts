@@ -1,5 +1,5 @@
 /** Sends the signed master table to every cluster's authority until each has confirmed it (NW2). */
-import type { ClusterId, Jws } from '@baton/shared/ids'
+import type { ClusterId, Jws } from '@baton/shared/base/ids'
 import type { Sql } from '../../adapters/sql.ts'
 import type { AuthorityApi } from '../authority-api.ts'
 

@@ -1,11 +1,12 @@
 /** NW4: verifies two conflicting messages, which need no other proof. */
-import type { AuditInput, Reporter } from '@baton/shared/core/audit/types'
-import { verifyEd25519 } from '@baton/shared/crypto/ed25519'
-import type { Mastership, SaidValue, StatedEquivocation } from '@baton/shared/crypto/statement-types'
-import type { NetworkId } from '@baton/shared/ids'
-import { sameToken } from '@baton/shared/ids'
-import { readEquivocation, signBytesOf } from '@baton/shared/protocol/findings'
-import { failure, type Result, success } from '@baton/shared/result'
+
+import { verifyEd25519 } from '@baton/shared/base/crypto/ed25519'
+import type { NetworkId } from '@baton/shared/base/ids'
+import { sameToken } from '@baton/shared/base/ids'
+import { failure, type Result, success } from '@baton/shared/base/result'
+import type { AuditInput, Reporter } from '@baton/shared/core/mastership/audit/types'
+import type { Mastership, SaidValue, StatedEquivocation } from '@baton/shared/formats/statements/types'
+import { readEquivocation, signBytesOf } from '@baton/shared/wire/findings'
 
 type Evidence = Extract<AuditInput, { readonly kind: 'evidence' }>
 

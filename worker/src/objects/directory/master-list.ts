@@ -1,6 +1,7 @@
 /** The highest known mastership of each cluster. The version rises with each change (NW1, NW2). */
-import type { Mastership } from '@baton/shared/crypto/statement-types'
-import { type ClusterId, compareTokens, formatToken, type UnixMs } from '@baton/shared/ids'
+
+import { type ClusterId, compareTokens, formatToken, type UnixMs } from '@baton/shared/base/ids'
+import type { Mastership } from '@baton/shared/formats/statements/types'
 import { appendEvent } from '../../adapters/event-log.ts'
 import { readMeta, writeMeta } from '../../adapters/meta.ts'
 import type { Sql } from '../../adapters/sql.ts'

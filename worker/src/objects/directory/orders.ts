@@ -2,10 +2,11 @@
  * Sends the active order to its cluster's authority until it is recorded, because calls can be lost. Then checks from
  * time to time whether the order is still active, because an operator may have settled it.
  */
-import type { ActiveOrder, AuditInput, AuditSend } from '@baton/shared/core/audit/types'
-import type { ClusterId } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
-import type { Clock } from '@baton/shared/ports/clock'
+
+import type { Clock } from '@baton/shared/base/clock'
+import type { ClusterId } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { ActiveOrder, AuditInput, AuditSend } from '@baton/shared/core/mastership/audit/types'
 import type { AuthorityApi } from '../authority-api.ts'
 import type { Audit } from './audit.ts'
 

@@ -1,11 +1,12 @@
 /** Verifies masters' reports to the directory. Only the master in the table, under its token, can report for its cluster (NW4). */
-import type { AuditInput, MissedRun, Reporter, ResultEntry } from '@baton/shared/core/audit/types'
-import type { Trust } from '@baton/shared/crypto/authority-keys'
-import { verifyCredential } from '@baton/shared/crypto/credential'
-import type { Mastership, StatementKind } from '@baton/shared/crypto/statement-types'
-import { peekStatement, type VerifiedStatement, verifyStatement } from '@baton/shared/crypto/statements'
-import { type Height, type Jws, type Round, sameToken } from '@baton/shared/ids'
-import { failure, type Result, success } from '@baton/shared/result'
+
+import { type Height, type Jws, type Round, sameToken } from '@baton/shared/base/ids'
+import { failure, type Result, success } from '@baton/shared/base/result'
+import type { AuditInput, MissedRun, Reporter, ResultEntry } from '@baton/shared/core/mastership/audit/types'
+import type { Mastership, StatementKind } from '@baton/shared/formats/statements/types'
+import type { Trust } from '@baton/shared/trust/authority-keys'
+import { verifyCredential } from '@baton/shared/trust/credential'
+import { peekStatement, type VerifiedStatement, verifyStatement } from '@baton/shared/trust/statements'
 import { reporterOf, verifyEquivocation } from './evidence.ts'
 import type { MasterList } from './master-list.ts'
 

@@ -3,11 +3,11 @@
  * can verify that the directory has not invented it. In memory only, like the audit's reports.
  */
 
-import { reportsAt } from '@baton/shared/core/audit/missed-votes'
-import type { AuditEvent, AuditInput, AuditState } from '@baton/shared/core/audit/types'
-import { votersAt } from '@baton/shared/core/members/member-list'
-import { type ClusterId, type Height, type Jws, sameToken, type Token } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
+import { type ClusterId, type Height, type Jws, sameToken, type Token } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import { reportsAt } from '@baton/shared/core/mastership/audit/missed-votes'
+import type { AuditEvent, AuditInput, AuditState } from '@baton/shared/core/mastership/audit/types'
+import { votersAt } from '@baton/shared/formats/members/member-list'
 
 type ReportInput = Extract<AuditInput, { readonly kind: 'report' }>
 type Compared = Extract<AuditEvent, { readonly event: 'result-mismatch' | 'missed-votes' }>

@@ -1,11 +1,11 @@
 import { readFile } from 'node:fs/promises'
-import { en } from '../../../drill/report/en.ts'
-import { invalid } from '../../../drill/report/proven.ts'
-import { verifyReport } from '../../../drill/report/report.ts'
-import { scenarioLine, untestedLines } from '../../../drill/report/sentences.ts'
-import { REPORT_START } from '../../../drill/report/signed-file.ts'
-import { describeReport } from '../../../drill/report/terminal.ts'
-import { print, printJson } from '../../../program/command-io.ts'
+import { en } from '../../../operator/drill/report/en.ts'
+import { invalid } from '../../../operator/drill/report/proven.ts'
+import { verifyReport } from '../../../operator/drill/report/report.ts'
+import { scenarioLine, untestedLines } from '../../../operator/drill/report/sentences.ts'
+import { REPORT_START } from '../../../operator/drill/report/signed-file.ts'
+import { describeReport } from '../../../operator/drill/report/terminal.ts'
+import { print, printJson } from '../../../platform/program/command-io.ts'
 import { trustedBy, type Verifiable } from './verifiable.ts'
 
 /** Above a drill of the largest network, with all its bounds used up. */

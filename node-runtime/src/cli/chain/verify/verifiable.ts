@@ -1,5 +1,5 @@
-import { noticesIn } from '../../../identity/known-notices.ts'
-import type { OutputOptions } from '../../../program/command-io.ts'
+import type { OutputOptions } from '../../../platform/program/command-io.ts'
+import { noticesIn } from '../../../setup/identity/known-notices.ts'
 import { trusted } from '../proving.ts'
 
 export interface VerifyOptions extends OutputOptions {

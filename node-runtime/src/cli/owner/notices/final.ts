@@ -1,6 +1,6 @@
 /** Dry run and confirmation of what can never be undone (CLI9). */
-import { type OutputOptions, print, printJson } from '../../../program/command-io.ts'
-import { confirm } from '../../confirm.ts'
+import { type OutputOptions, print, printJson } from '../../../platform/program/command-io.ts'
+import { confirm } from '../../../platform/program/confirm.ts'
 
 export interface FinalOptions extends OutputOptions {
   readonly dryRun?: boolean

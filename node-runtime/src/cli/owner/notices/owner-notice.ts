@@ -1,14 +1,14 @@
 /** Permanent notices of an owner to all nodes (ID1, ID8, MJ1): signed, then sent, written to a file, or both. */
 import { resolve } from 'node:path'
-import type { Notice } from '@baton/shared/crypto/notices'
-import { BatonError } from '@baton/shared/errors'
-import type { Genesis } from '@baton/shared/genesis'
-import type { ClusterId } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
-import { writeNewFile } from '../../../config/write-files.ts'
-import { IdentityClient, type ListedNodes } from '../../../identity/identity-client.ts'
-import { type OwnerKeyOptions, ownerSigner, signAsOwner } from '../../../identity/owner-signer.ts'
-import { print, printJson } from '../../../program/command-io.ts'
+import { BatonError } from '@baton/shared/base/errors'
+import type { ClusterId } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { Genesis } from '@baton/shared/formats/genesis/genesis'
+import type { Notice } from '@baton/shared/trust/notices'
+import { writeNewFile } from '../../../platform/files/write-files.ts'
+import { print, printJson } from '../../../platform/program/command-io.ts'
+import { IdentityClient, type ListedNodes } from '../../../setup/identity/identity-client.ts'
+import { type OwnerKeyOptions, ownerSigner, signAsOwner } from '../../../setup/identity/owner-signer.ts'
 import type { FinalOptions } from './final.ts'
 
 export interface OwnerNoticeOptions extends FinalOptions, OwnerKeyOptions {

@@ -1,9 +1,9 @@
 /** Revocations by an owner (ID8). */
 import { randomBytes } from 'node:crypto'
-import { toBase64Url } from '@baton/shared/crypto/bytes'
-import type { Revocation } from '@baton/shared/crypto/statement-types'
-import type { Genesis } from '@baton/shared/genesis'
-import type { ClusterId, UnixMs } from '@baton/shared/ids'
+import { toBase64Url } from '@baton/shared/base/crypto/bytes'
+import type { ClusterId, UnixMs } from '@baton/shared/base/ids'
+import type { Genesis } from '@baton/shared/formats/genesis/genesis'
+import type { Revocation } from '@baton/shared/formats/statements/types'
 import { genesisOf } from '../genesis-option.ts'
 import { mayEnd } from './final.ts'
 import { checkNoticeOptions, nodesAt, type OwnerNoticeOptions, sayAsOwner } from './owner-notice.ts'

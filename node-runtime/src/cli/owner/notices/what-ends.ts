@@ -1,9 +1,9 @@
 /** What a permanent statement of an owner ends, as sentences for whoever is about to send it. */
-import { unreachable } from '@baton/shared/assert'
-import type { Notice } from '@baton/shared/crypto/notices'
-import type { Revocation } from '@baton/shared/crypto/statement-types'
-import type { NodeId } from '@baton/shared/ids'
-import type { ListedNode, ListedNodes } from '../../../identity/identity-client.ts'
+import { unreachable } from '@baton/shared/base/assert'
+import type { NodeId } from '@baton/shared/base/ids'
+import type { Revocation } from '@baton/shared/formats/statements/types'
+import type { Notice } from '@baton/shared/trust/notices'
+import type { ListedNode, ListedNodes } from '../../../setup/identity/identity-client.ts'
 
 /** @param listed the nodes of the cluster; null when the control plane was not asked */
 export function whatEnds({ kind, payload }: Notice, listed: ListedNodes | null): readonly string[] {

@@ -1,7 +1,12 @@
 /** PO5: what a change of a cluster's policy does, and why it must not be made now. */
-import { changedFields, type NumberedPolicy, type PolicyField, policyValue } from '@baton/shared/core/cluster-policy'
-import { answerMs } from '@baton/shared/core/waits'
-import { type ClusterPolicy, type GenesisCluster, TIMING_PRESETS } from '@baton/shared/genesis'
+import {
+  changedFields,
+  type NumberedPolicy,
+  type PolicyField,
+  policyValue,
+} from '@baton/shared/formats/genesis/cluster-policy'
+import { type ClusterPolicy, type GenesisCluster, TIMING_PRESETS } from '@baton/shared/formats/genesis/genesis'
+import { answerMs } from '@baton/shared/formats/genesis/waits'
 import { tooFar } from '../../../daemon/status/distance-watch.ts'
 import type { ClusterNow, PolicyNode } from './source.ts'
 

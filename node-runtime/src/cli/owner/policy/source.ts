@@ -1,18 +1,18 @@
 /** Where the commands of `baton policy` read the notices and the state of a cluster, and hand a change over: the control plane, or a node. */
 
-import { BatonError } from '@baton/shared/errors'
-import type { Genesis } from '@baton/shared/genesis'
-import * as id from '@baton/shared/id-schemas'
-import type { ClusterId, Jws } from '@baton/shared/ids'
+import { BatonError } from '@baton/shared/base/errors'
+import * as id from '@baton/shared/base/id-schemas'
+import type { ClusterId, Jws } from '@baton/shared/base/ids'
+import type { Genesis } from '@baton/shared/formats/genesis/genesis'
 import { knowsRegistry, type NodeFacts, type RoundTrips } from '@baton/shared/insight/overview'
 import { z } from 'zod'
+import { apiCredentials } from '../../../client/api-credentials.ts'
 import { askChanges } from '../../../client/ask-changes.ts'
 import { Endpoint, type EndpointRequest } from '../../../client/endpoint.ts'
 import { normalizeUrl } from '../../../client/node-url.ts'
-import { overviewSchema } from '../../../console/local/sources.ts'
-import { IdentityClient } from '../../../identity/identity-client.ts'
-import { apiCredentials } from '../../api-credentials.ts'
-import { nodeUrls } from '../../node-urls.ts'
+import { nodeUrls } from '../../../client/node-urls.ts'
+import { overviewSchema } from '../../../operator/console/local/sources.ts'
+import { IdentityClient } from '../../../setup/identity/identity-client.ts'
 
 export interface SourceOptions {
   readonly authorityUrl?: string

@@ -1,7 +1,7 @@
 /** Refuses a vote for new ledger rules that would not count, or after which a node would stop. */
-import { BatonError } from '@baton/shared/errors'
+import { BatonError } from '@baton/shared/base/errors'
 import type { NodeStatus, RulesStatus } from '../../../api/node-service.ts'
-import type { Surveyed } from '../../inspect/status/survey.ts'
+import type { Surveyed } from '../../../operator/status/survey.ts'
 
 /** What a program says that is older than the status of the ledger rules. */
 export const OLD_PROGRAM: RulesStatus = { version: 1, known: 1, named: {}, from: {} }

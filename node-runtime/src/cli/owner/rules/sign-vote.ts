@@ -1,10 +1,11 @@
 /** Signs the vote of a member with an owner key, which may be in a key service that does not say which key it is. */
-import { encodeTransaction } from '@baton/shared/codec/transaction'
-import type { Trust } from '@baton/shared/crypto/authority-keys'
-import { verifyEd25519 } from '@baton/shared/crypto/ed25519'
-import type { SignBytes } from '@baton/shared/crypto/statements'
-import { BatonError } from '@baton/shared/errors'
-import type { ClusterId, PublicKey } from '@baton/shared/ids'
+
+import { verifyEd25519 } from '@baton/shared/base/crypto/ed25519'
+import { BatonError } from '@baton/shared/base/errors'
+import type { ClusterId, PublicKey } from '@baton/shared/base/ids'
+import { encodeTransaction } from '@baton/shared/core/chain/codec/transaction'
+import type { Trust } from '@baton/shared/trust/authority-keys'
+import type { SignBytes } from '@baton/shared/trust/statements'
 import { type ChainFacts, transactionFor } from '../../../client/chain-facts.ts'
 import { type ReadyTransaction, readyTransaction } from '../../../client/sign.ts'
 

@@ -2,11 +2,12 @@
  * Minters: the owner keys of the voters, and the keys that minters have named to replace them. Only transactions change the minters, so that all nodes
  * know the same ones at every height. Notices of new owner keys (ID1) have no effect here, because they reach each node at a different time.
  */
-import { parseAccount } from '../../../codec/account.ts'
-import { encodeCanonical } from '../../../codec/cbor.ts'
-import { publicKeyBytes } from '../../../codec/public-key.ts'
-import type { Genesis } from '../../../genesis.ts'
-import type { PublicKey } from '../../../ids.ts'
+
+import { parseAccount } from '../../../base/codec/account.ts'
+import { encodeCanonical } from '../../../base/codec/cbor.ts'
+import { publicKeyBytes } from '../../../base/codec/public-key.ts'
+import type { PublicKey } from '../../../base/ids.ts'
+import type { Genesis } from '../../../formats/genesis/genesis.ts'
 import {
   applicationFailure,
   type CheckResult,
@@ -14,9 +15,10 @@ import {
   type QueryOutcome,
   type QueryView,
   type StateView,
-} from '../application.ts'
-import { storedField } from '../state/stored-field.ts'
-import type { Action } from '../types.ts'
+} from '../../chain/application.ts'
+import { minterKey } from '../../chain/state/ledger-keys.ts'
+import { storedField } from '../../chain/state/stored-field.ts'
+import type { Action } from '../../chain/types.ts'
 
 export type ReplaceMinter = Extract<Action, { kind: 'replace-minter' }>
 
@@ -80,10 +82,6 @@ function cameLater(key: PublicKey, view: StateView): boolean {
 
 export function notMinter() {
   return applicationFailure('NOT_A_MINTER', 'only owner keys of the genesis mint, or the keys that took their place')
-}
-
-export function minterKey(key: PublicKey): string {
-  return `m/${key}`
 }
 
 function known(to: PublicKey) {

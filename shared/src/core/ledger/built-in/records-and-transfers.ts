@@ -1,7 +1,7 @@
 /** The built-in application: a ledger of records and transfers. */
-import { unreachable } from '../../../assert.ts'
-import type { Genesis } from '../../../genesis.ts'
-import { HASH_PATTERN, type Hash } from '../../../ids.ts'
+import { unreachable } from '../../../base/assert.ts'
+import { HASH_PATTERN, type Hash } from '../../../base/ids.ts'
+import type { Genesis } from '../../../formats/genesis/genesis.ts'
 import {
   type Application,
   applicationFailure,
@@ -11,10 +11,10 @@ import {
   type QueryOutcome,
   type QueryView,
   type StateView,
-} from '../application.ts'
+} from '../../chain/application.ts'
+import type { Transaction, TransactionPart } from '../../chain/types.ts'
 import { OwnedLedger } from '../owned/owned-ledger.ts'
 import { OWNED_QUERIES } from '../owned/owned-queries.ts'
-import type { Transaction, TransactionPart } from '../types.ts'
 import { Minters, notMinter } from './minters.ts'
 import { checkPut, executePut, queryHistory, queryRecord, versionWrittenBy } from './records.ts'
 import { checkTransfer, executeMint, executeTransfer, queryAccount } from './transfers.ts'

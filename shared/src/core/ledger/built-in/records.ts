@@ -1,11 +1,10 @@
 /** Records: texts with keys. Writes can be conditional on the version, and each version can be found again by its transaction. */
 
-import { encodeCanonical } from '../../../codec/cbor.ts'
-import { hashToBytes } from '../../../codec/hash-bytes.ts'
-import { readWriters } from '../../../codec/owned-action.ts'
-import type { Hash, Height, PublicKey } from '../../../ids.ts'
-import { LIMITS } from '../../../limits.ts'
-import { finish, type LongWork } from '../../long-work.ts'
+import { encodeCanonical } from '../../../base/codec/cbor.ts'
+import { hashToBytes } from '../../../base/codec/hash-bytes.ts'
+import type { Hash, Height, PublicKey } from '../../../base/ids.ts'
+import { LIMITS } from '../../../base/limits.ts'
+import { finish, type LongWork } from '../../../base/long-work.ts'
 import {
   applicationFailure,
   type CheckResult,
@@ -14,11 +13,13 @@ import {
   type QueryOutcome,
   type QueryView,
   type StateView,
-} from '../application.ts'
-import type { Writers } from '../owned/types.ts'
-import { damagedBlock, storedField } from '../state/stored-field.ts'
-import type { Action, AnyTransaction, Receipt } from '../types.ts'
-import { effectsOf, type Proposals } from './effects.ts'
+} from '../../chain/application.ts'
+import { readWriters } from '../../chain/codec/owned-action.ts'
+import { recordKey } from '../../chain/state/ledger-keys.ts'
+import { damagedBlock, storedField } from '../../chain/state/stored-field.ts'
+import type { Writers } from '../../chain/transactions/actions.ts'
+import { writtenBy } from '../../chain/transactions/effects.ts'
+import type { Action } from '../../chain/types.ts'
 
 export type Put = Extract<Action, { kind: 'put' }>
 
@@ -38,10 +39,6 @@ export interface RecordEntry {
 /** A version as its transaction wrote it, with the key that signed that. */
 export interface RecordVersion extends RecordEntry {
   readonly sender: PublicKey
-}
-
-export function recordKey(key: string): string {
-  return `r/${key}`
 }
 
 export function readRecord(view: StateView, key: string): RecordEntry | null {
@@ -134,28 +131,6 @@ export function versionWrittenBy(id: Hash, key: string, view: Pick<QueryView, 'e
   if (written === undefined) return null
   const { version, previous, value } = written
   return { version, previous, value, transaction: id, height: receipt.height, sender: transaction.sender }
-}
-
-export interface WrittenVersion extends Pick<RecordEntry, 'version' | 'previous' | 'value'> {
-  readonly key: string
-}
-
-/** The versions of records that a transaction wrote. */
-export function writtenBy(
-  transaction: AnyTransaction,
-  receipt: Receipt,
-  proposals: Proposals = () => null,
-): readonly WrittenVersion[] {
-  return effectsOf(transaction, receipt, proposals).flatMap(({ action, data }) => {
-    const written = putData(data)
-    return action.kind === 'put' && written !== null ? [{ key: action.key, value: action.value, ...written }] : []
-  })
-}
-
-function putData(of: unknown): Pick<RecordEntry, 'version' | 'previous'> | null {
-  const data = of as { version?: unknown; previous?: unknown } | null | undefined
-  if (typeof data?.version !== 'number') return null
-  return { version: data.version, previous: typeof data.previous === 'string' ? (data.previous as Hash) : null }
 }
 
 function conflict(action: Put, version: number) {

@@ -1,8 +1,8 @@
 /** Transfers between accounts. An account belongs to a public key, and has a balance and the sequence number of its next transfer. */
-import { parseAccount } from '../../../codec/account.ts'
-import { encodeCanonical } from '../../../codec/cbor.ts'
-import { decodePair, encodePair } from '../../../codec/number-pair.ts'
-import type { PublicKey } from '../../../ids.ts'
+import { parseAccount } from '../../../base/codec/account.ts'
+import { encodeCanonical } from '../../../base/codec/cbor.ts'
+import { decodePair, encodePair } from '../../../base/codec/number-pair.ts'
+import type { PublicKey } from '../../../base/ids.ts'
 import {
   applicationFailure,
   type CheckResult,
@@ -11,9 +11,9 @@ import {
   type QueryView,
   type StateView,
   type StateWrite,
-} from '../application.ts'
-import { damaged, storedField } from '../state/stored-field.ts'
-import type { Action } from '../types.ts'
+} from '../../chain/application.ts'
+import { damaged, storedField } from '../../chain/state/stored-field.ts'
+import type { Action } from '../../chain/types.ts'
 
 export type Transfer = Extract<Action, { kind: 'transfer' }>
 export type Mint = Extract<Action, { kind: 'mint' }>

@@ -2,17 +2,17 @@
  * Signatures below the current version of a record. From version 3 of the ledger rules on, any number of keys can sign (LE28): the first ones are in one
  * entry, and each later one has an entry of its own. Further pages list those, so that a reader sees them without asking for each.
  */
-import { encodeCanonical } from '../../../codec/cbor.ts'
-import { publicKeyBytes } from '../../../codec/public-key.ts'
-import type { PublicKey } from '../../../ids.ts'
-import { LIMITS } from '../../../limits.ts'
-import type { StateView } from '../application.ts'
-import type { ActionResult } from '../execution/all-or-none.ts'
-import type { Draft } from '../execution/draft.ts'
-import { storedField } from '../state/stored-field.ts'
+import { encodeCanonical } from '../../../base/codec/cbor.ts'
+import { publicKeyBytes } from '../../../base/codec/public-key.ts'
+import type { PublicKey } from '../../../base/ids.ts'
+import { LIMITS } from '../../../base/limits.ts'
+import type { StateView } from '../../chain/application.ts'
+import type { ActionResult } from '../../chain/execution/all-or-none.ts'
+import type { Draft } from '../../chain/execution/draft.ts'
+import { storedField } from '../../chain/state/stored-field.ts'
+import type { OwnedAction } from '../../chain/transactions/actions.ts'
 import { type Acting, DONE, refuse } from './acting.ts'
 import { requireVersion } from './owned-records.ts'
-import type { OwnedAction } from './types.ts'
 
 export interface Countersigned {
   readonly version: number

@@ -1,28 +1,16 @@
-/** LE32: what a mempool must know about a transaction to share its places and its blocks fairly. No result depends on it. */
-import type { Genesis } from '../../../genesis.ts'
-import type { PublicKey } from '../../../ids.ts'
-import { LIMITS } from '../../../limits.ts'
-import type { StateView } from '../application.ts'
+/** LE32: the shares of the mempool and the work of a transaction, by the members and proposals of the built-in ledger. */
+
+import { LIMITS } from '../../../base/limits.ts'
+import type { Genesis } from '../../../formats/genesis/genesis.ts'
+import type { StateView } from '../../chain/application.ts'
+import { type Demands, PLAIN_DEMANDS } from '../../chain/transactions/demands.ts'
+import { senderOf } from '../../chain/types.ts'
 import { Minters } from '../built-in/minters.ts'
-import { actionsOf, type SignedTransaction, senderOf } from '../types.ts'
 import { Members } from './members.ts'
 import { approvedBytes } from './proposals.ts'
 
 /** A proposal that is not there yet may come in the same block as its approval. */
 const MISSING_PROPOSAL_BYTES = 100 * LIMITS.actionBytes
-
-export interface Demands {
-  /** The shares that the transactions of a key may wait in. At least one. */
-  sharesOf(key: PublicKey): readonly string[]
-  /** How many actions its execution is worth. */
-  workOf(signed: SignedTransaction): number
-}
-
-/** For an application that knows neither members nor proposals. */
-export const PLAIN_DEMANDS: Demands = {
-  sharesOf: () => [''],
-  workOf: ({ transaction }) => actionsOf(transaction).length,
-}
 
 /** Each member has a share for its owner keys, one for its other agents, and one for its clients. All unknown keys have one together. */
 export function ownedDemands(genesis: Pick<Genesis, 'clusters'>, tip: () => StateView): Demands {

@@ -1,10 +1,10 @@
 /** Actions that only transactions of format 1 have. Under version 2 of the rules they go on working, with the rights of their key. */
 
-import { encodeCanonical } from '../../../codec/cbor.ts'
+import { encodeCanonical } from '../../../base/codec/cbor.ts'
+import type { ActionResult } from '../../chain/execution/all-or-none.ts'
+import { storedField } from '../../chain/state/stored-field.ts'
+import type { Action } from '../../chain/types.ts'
 import { executeMint, executeTransfer, readMinted } from '../built-in/transfers.ts'
-import type { ActionResult } from '../execution/all-or-none.ts'
-import { storedField } from '../state/stored-field.ts'
-import type { Action } from '../types.ts'
 import { type Acting, DONE, refuse, unauthorized } from './acting.ts'
 import { meetKeys } from './freezes.ts'
 

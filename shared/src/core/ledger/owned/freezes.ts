@@ -1,11 +1,12 @@
 /** LE26: a guardian freezes a key and names its successor. What that means for the key's transactions, and for those of others. */
-import { formatAccount } from '../../../codec/account.ts'
-import { isMember } from '../../../codec/owned-action.ts'
-import type { ClusterId, PublicKey } from '../../../ids.ts'
-import { LIMITS } from '../../../limits.ts'
-import type { ExecutionOutcome, StateView } from '../application.ts'
-import type { ActionResult } from '../execution/all-or-none.ts'
-import type { Action } from '../types.ts'
+import { formatAccount } from '../../../base/codec/account.ts'
+import type { ClusterId, PublicKey } from '../../../base/ids.ts'
+import { LIMITS } from '../../../base/limits.ts'
+import type { ExecutionOutcome, StateView } from '../../chain/application.ts'
+import { isMember } from '../../chain/codec/owned-action.ts'
+import type { ActionResult } from '../../chain/execution/all-or-none.ts'
+import type { OwnedAction, PlainAction } from '../../chain/transactions/actions.ts'
+import type { Action } from '../../chain/types.ts'
 import { type Acting, DONE, refuse, unauthorized } from './acting.ts'
 import { issuerOf } from './assets.ts'
 import {
@@ -18,7 +19,6 @@ import {
   readGuarded,
 } from './guardians.ts'
 import type { Admission } from './members.ts'
-import type { OwnedAction, PlainAction } from './types.ts'
 
 type Of<Kind extends OwnedAction['kind']> = Extract<OwnedAction, { kind: Kind }>
 

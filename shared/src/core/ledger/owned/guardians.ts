@@ -2,18 +2,18 @@
  * LE25: the guardian of a key is the one member that can freeze it. An admission needs no consent, so it alone must not give this power: the guardian
  * is fixed when the ledger first meets the key.
  */
-import { formatAccount } from '../../../codec/account.ts'
-import { encodeCanonical } from '../../../codec/cbor.ts'
-import { publicKeyBytes } from '../../../codec/public-key.ts'
-import type { ClusterId, PublicKey } from '../../../ids.ts'
-import { LIMITS } from '../../../limits.ts'
-import type { StateView, StateWrite } from '../application.ts'
+import { formatAccount } from '../../../base/codec/account.ts'
+import { encodeCanonical } from '../../../base/codec/cbor.ts'
+import { publicKeyBytes } from '../../../base/codec/public-key.ts'
+import type { ClusterId, PublicKey } from '../../../base/ids.ts'
+import { LIMITS } from '../../../base/limits.ts'
+import type { StateView, StateWrite } from '../../chain/application.ts'
+import type { ActionResult } from '../../chain/execution/all-or-none.ts'
+import { storedField } from '../../chain/state/stored-field.ts'
+import type { OwnedAction } from '../../chain/transactions/actions.ts'
 import { ACCOUNT_PREFIX } from '../built-in/transfers.ts'
-import type { ActionResult } from '../execution/all-or-none.ts'
-import { storedField } from '../state/stored-field.ts'
 import { type Acting, DONE, refuse, unauthorized } from './acting.ts'
 import type { Admission, Members } from './members.ts'
-import type { OwnedAction } from './types.ts'
 
 export interface Guarded {
   /** Null: no member can freeze the key. */

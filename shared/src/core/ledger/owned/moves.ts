@@ -2,14 +2,14 @@
  * LE27: balances and records of a frozen key move to its successor. The guardian says which key that is; whether anything moves is up to those whom
  * the asset or the record names.
  */
-import { formatAccount } from '../../../codec/account.ts'
-import type { ActionResult } from '../execution/all-or-none.ts'
+import { formatAccount } from '../../../base/codec/account.ts'
+import type { ActionResult } from '../../chain/execution/all-or-none.ts'
+import type { OwnedAction } from '../../chain/transactions/actions.ts'
 import { type Acting, DONE, refuse, unauthorized } from './acting.ts'
 import { add, noAsset, readAsset, readBalance } from './assets.ts'
 import { isFrozen, keyFrozen, notFrozen } from './freezes.ts'
 import { readGuarded } from './guardians.ts'
 import { noRecord, readOwnedRecord, readRecovery, writeRecord } from './owned-records.ts'
-import type { OwnedAction } from './types.ts'
 
 type Of<Kind extends OwnedAction['kind']> = Extract<OwnedAction, { kind: Kind }>
 

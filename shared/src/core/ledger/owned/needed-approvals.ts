@@ -1,10 +1,10 @@
 /** LE29: which approvals a proposal needs, so that those of other keys can make room for them. */
-import type { ClusterId, PublicKey } from '../../../ids.ts'
-import { Draft } from '../execution/draft.ts'
+import type { ClusterId, PublicKey } from '../../../base/ids.ts'
+import { Draft } from '../../chain/execution/draft.ts'
+import type { PlainAction, Writers } from '../../chain/transactions/actions.ts'
 import type { Acting } from './acting.ts'
 import { performPlain } from './perform.ts'
 import { Signers } from './signers.ts'
-import type { PlainAction, Writers } from './types.ts'
 
 /** Gives one answer to every question, and notes whose signatures the actions ask for. */
 class Asked extends Signers {

@@ -1,9 +1,11 @@
 /** Queries about what version 2 of the rules adds. */
 
-import { parseAccount } from '../../../codec/account.ts'
-import { isMember } from '../../../codec/owned-action.ts'
-import { HASH_PATTERN, type Hash, type PublicKey } from '../../../ids.ts'
-import { applicationFailure, type QueryOutcome, type StateView } from '../application.ts'
+import { parseAccount } from '../../../base/codec/account.ts'
+import { HASH_PATTERN, type Hash, type PublicKey } from '../../../base/ids.ts'
+import { SETTINGS } from '../../../formats/genesis/setting-names.ts'
+import { applicationFailure, type QueryOutcome, type StateView } from '../../chain/application.ts'
+import { isMember } from '../../chain/codec/owned-action.ts'
+import type { Party } from '../../chain/transactions/actions.ts'
 import { assetKey, balanceKey, readAsset, readBalance } from './assets.ts'
 import { countersignedKey, readCountersigned, readSignature } from './countersignatures.ts'
 import { guardedKey, guardedOf } from './guardians.ts'
@@ -11,9 +13,7 @@ import { admissionsKey, type Members } from './members.ts'
 import { namespaceKey, readNamespace, readRecovery, recoveryKey } from './owned-records.ts'
 import { proposalKey, readProposal } from './proposals.ts'
 import { readReference, referenceKey } from './references.ts'
-import { SETTINGS } from './setting-names.ts'
 import { type Settings, settingKey } from './settings.ts'
-import type { Party } from './types.ts'
 
 interface OwnParts {
   readonly members: Members

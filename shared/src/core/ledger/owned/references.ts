@@ -2,19 +2,19 @@
  * A payer's reference executes once (LE22). The stored references form one queue, oldest first. Each new one removes expired ones from its front, so
  * that the queue needs no timer, and nobody can push another payer's reference out early (LE23).
  */
-import { encodeCanonical } from '../../../codec/cbor.ts'
-import { hashToBytes } from '../../../codec/hash-bytes.ts'
-import { encodeOwnedAction, isMember, readPlainAction } from '../../../codec/owned-action.ts'
-import { sameBytes } from '../../../codec/same-bytes.ts'
-import type { ClusterId, Hash, Height, PublicKey } from '../../../ids.ts'
-import { LIMITS } from '../../../limits.ts'
-import type { StateView } from '../application.ts'
-import type { ActionResult } from '../execution/all-or-none.ts'
-import { storedField } from '../state/stored-field.ts'
-import type { Action } from '../types.ts'
+import { encodeCanonical } from '../../../base/codec/cbor.ts'
+import { hashToBytes } from '../../../base/codec/hash-bytes.ts'
+import { sameBytes } from '../../../base/codec/same-bytes.ts'
+import type { ClusterId, Hash, Height, PublicKey } from '../../../base/ids.ts'
+import { LIMITS } from '../../../base/limits.ts'
+import type { StateView } from '../../chain/application.ts'
+import { encodeOwnedAction, isMember, readPlainAction } from '../../chain/codec/owned-action.ts'
+import type { ActionResult } from '../../chain/execution/all-or-none.ts'
+import { storedField } from '../../chain/state/stored-field.ts'
+import type { OwnedAction, Party, PlainAction } from '../../chain/transactions/actions.ts'
+import type { Action } from '../../chain/types.ts'
 import { type Acting, refuse } from './acting.ts'
 import { readGuarded } from './guardians.ts'
-import type { OwnedAction, Party, PlainAction } from './types.ts'
 
 export type Referenced = Extract<PlainAction, { kind: 'pay' | 'issue' | 'redeem' | 'once' }> & {
   readonly reference: string

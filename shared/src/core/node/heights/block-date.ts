@@ -3,10 +3,10 @@
  * takes the date of the last block, which nobody refuses.
  */
 
-import { LIMITS } from '../../../limits.ts'
-import type { Proposal } from '../../consensus/messages.ts'
-import { type BlockRefusal, refuse } from '../../ledger/blocks/judgement.ts'
-import type { Block } from '../../ledger/types.ts'
+import { LIMITS } from '../../../base/limits.ts'
+import type { Proposal } from '../../../formats/votes/messages.ts'
+import { type BlockRefusal, refuse } from '../../chain/blocks/judgement.ts'
+import type { Block } from '../../chain/types.ts'
 import { type CurrentStep, setHeights } from '../current-step.ts'
 import { type NodeState, tipHeight } from '../state.ts'
 import { votersNow } from '../voters.ts'

@@ -3,7 +3,7 @@
  * master has seen itself counts, so no member can take the turn of another one.
  */
 
-import type { ClusterId, NodeId } from '../../../ids.ts'
+import type { ClusterId, NodeId } from '../../../base/ids.ts'
 import { type CurrentStep, setHeights } from '../current-step.ts'
 
 export function noteLeaderless(step: CurrentStep, cluster: ClusterId): void {

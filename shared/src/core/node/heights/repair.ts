@@ -1,8 +1,8 @@
 /** How a master recovers from lost messages. Links drop, and peers repeat a message only on request. */
 
-import type { Ms } from '../../../ids.ts'
-import { LIMITS } from '../../../limits.ts'
-import { setTimer } from '../../step.ts'
+import type { Ms } from '../../../base/ids.ts'
+import { LIMITS } from '../../../base/limits.ts'
+import { setTimer } from '../../../base/step.ts'
 import type { CurrentStep } from '../current-step.ts'
 import { startCatchUp } from '../log/fetch-blocks.ts'
 import { extensionMs } from '../peers/extension.ts'

@@ -1,6 +1,6 @@
 /** The types of the state that a node keeps about the running height. */
-import type { ClusterId, Hash, Height, Instant, Round } from '../../../ids.ts'
-import type { TimeoutKind } from '../../consensus/timeouts.ts'
+import type { ClusterId, Hash, Height, Instant, Round } from '../../../base/ids.ts'
+import type { TimeoutKind } from '../../chain/consensus/timeouts.ts'
 import type { NodeInput } from '../io.ts'
 
 /** How the others have received the dates that this master took from its own clock. */

@@ -3,9 +3,9 @@
  * each time.
  */
 
-import type { Instant, NodeId } from '../../../ids.ts'
-import { LIMITS } from '../../../limits.ts'
-import type { GuardState } from '../../guard/state.ts'
+import type { Instant, NodeId } from '../../../base/ids.ts'
+import { LIMITS } from '../../../base/limits.ts'
+import type { GuardState } from '../../mastership/guard/state.ts'
 import { type CurrentStep, setLog } from '../current-step.ts'
 import type { BackOff } from './types.ts'
 

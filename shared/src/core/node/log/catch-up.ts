@@ -1,9 +1,9 @@
 /** GU5: sends decided blocks to peers that lag, and takes in those that this node has requested. */
 
-import type { Height, NodeId } from '../../../ids.ts'
-import { LIMITS } from '../../../limits.ts'
-import type { Blocks, GetBlocks, WantHeight } from '../../../protocol/peer.ts'
-import { setTimer } from '../../step.ts'
+import type { Height, NodeId } from '../../../base/ids.ts'
+import { LIMITS } from '../../../base/limits.ts'
+import { setTimer } from '../../../base/step.ts'
+import type { Blocks, GetBlocks, WantHeight } from '../../../formats/peer-messages.ts'
 import { type CurrentStep, later, sendTo, setLog } from '../current-step.ts'
 import type { NodeInput } from '../io.ts'
 import { noteClaimant } from '../peers/claimants.ts'

@@ -1,7 +1,7 @@
 /** GU6: removes the entries of old heights from the log. */
 
-import type { Height } from '../../../ids.ts'
-import { LIMITS } from '../../../limits.ts'
+import type { Height } from '../../../base/ids.ts'
+import { LIMITS } from '../../../base/limits.ts'
 import { type CurrentStep, setLog } from '../current-step.ts'
 import type { NodeState } from '../state.ts'
 import { logTokens } from './log-entries.ts'

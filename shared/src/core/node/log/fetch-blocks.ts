@@ -1,9 +1,9 @@
 /** GU5: requests decided blocks and their certificates from the nearest peer that has them. */
 
-import type { Height, Ms, NodeId } from '../../../ids.ts'
-import { LIMITS } from '../../../limits.ts'
-import type { LogBase } from '../../../ports/node-store.ts'
-import { setTimer } from '../../step.ts'
+import type { Height, Ms, NodeId } from '../../../base/ids.ts'
+import { LIMITS } from '../../../base/limits.ts'
+import { setTimer } from '../../../base/step.ts'
+import type { LogBase } from '../../../formats/log/types.ts'
 import { type CurrentStep, sendTo, setLog } from '../current-step.ts'
 import type { NodeInput } from '../io.ts'
 import { isLeading, tipHeight } from '../state.ts'

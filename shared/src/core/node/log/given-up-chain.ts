@@ -3,9 +3,9 @@
  * up. It cannot undo them, so it is not electable until it is rebuilt.
  */
 
-import { decodeCertificate } from '../../../codec/certificate.ts'
-import { decodeContent } from '../../../codec/entry-content.ts'
-import type { CommitCertificate } from '../../ledger/types.ts'
+import { decodeContent } from '../../../formats/log/content-codec.ts'
+import { decodeCertificate } from '../../chain/codec/certificate.ts'
+import type { CommitCertificate } from '../../chain/types.ts'
 import type { CurrentStep } from '../current-step.ts'
 import { noteGivenUp } from '../results/results.ts'
 import { markResync } from './resync.ts'

@@ -3,9 +3,9 @@
  * and the standby may be the one that can continue.
  */
 
-import type { Instant, NodeId } from '../../../ids.ts'
-import { LIMITS } from '../../../limits.ts'
-import { patienceMs } from '../../waits.ts'
+import type { Instant, NodeId } from '../../../base/ids.ts'
+import { LIMITS } from '../../../base/limits.ts'
+import { patienceMs } from '../../../formats/genesis/waits.ts'
 import { type CurrentStep, setLog } from '../current-step.ts'
 import { askForActs } from '../peers/act-questions.ts'
 import { clusterLedBy } from '../peers/masters.ts'

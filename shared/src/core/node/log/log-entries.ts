@@ -1,11 +1,11 @@
 /** Entries that a master writes besides its acts: block bodies, polkas, decisions, and tokens of other clusters. */
 
-import { assert } from '../../../assert.ts'
-import { encodeCertificate } from '../../../codec/certificate.ts'
-import type { Mastership } from '../../../crypto/statement-types.ts'
-import type { Hash, Height, Round } from '../../../ids.ts'
-import type { Vote } from '../../consensus/messages.ts'
-import type { CommitCertificate } from '../../ledger/types.ts'
+import { assert } from '../../../base/assert.ts'
+import type { Hash, Height, Round } from '../../../base/ids.ts'
+import type { Mastership } from '../../../formats/statements/types.ts'
+import type { Vote } from '../../../formats/votes/messages.ts'
+import { encodeCertificate } from '../../chain/codec/certificate.ts'
+import type { CommitCertificate } from '../../chain/types.ts'
 import { type CurrentStep, later } from '../current-step.ts'
 import { isNamed } from '../peers/superseded.ts'
 import { workingHeight } from '../recovery/epoch-ack.ts'

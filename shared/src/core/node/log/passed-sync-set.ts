@@ -3,10 +3,10 @@
  * and gets no answer, learns from any peer that the removal was recorded.
  */
 
-import type { KnownSyncSet } from '../../../crypto/recorded-sync-set.ts'
-import type { RecordedSyncSet } from '../../../crypto/statement-types.ts'
-import { compareTokens, type NodeId, sameToken } from '../../../ids.ts'
-import type { RegistryView } from '../../../protocol/registry-view.ts'
+import { compareTokens, type NodeId, sameToken } from '../../../base/ids.ts'
+import type { RegistryView } from '../../../formats/registry-view.ts'
+import type { KnownSyncSet } from '../../../formats/statements/recorded-sync-set.ts'
+import type { RecordedSyncSet } from '../../../formats/statements/types.ts'
 import { type CurrentStep, sendTo, setLog } from '../current-step.ts'
 import { keepReshape } from './recorded-reshape.ts'
 import { runGuard } from './run-guard.ts'

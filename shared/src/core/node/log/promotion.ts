@@ -1,8 +1,8 @@
 /** What the log needs when this node becomes master, ends its recovery, or steps down. */
 
-import { assert } from '../../../assert.ts'
-import type { Height, LogIndex, Token } from '../../../ids.ts'
-import { LIMITS } from '../../../limits.ts'
+import { assert } from '../../../base/assert.ts'
+import type { Height, LogIndex, Token } from '../../../base/ids.ts'
+import { LIMITS } from '../../../base/limits.ts'
 import { type CurrentStep, setLog } from '../current-step.ts'
 import { type NodeState, tipHeight } from '../state.ts'
 import { logDecided } from './log-entries.ts'

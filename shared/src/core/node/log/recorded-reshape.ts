@@ -3,11 +3,12 @@
  * and checks grants and views against it.
  */
 
-import type { RecordedReshape } from '../../../crypto/recorded-sync-set.ts'
-import type { Credential, Mastership, Reshape } from '../../../crypto/statement-types.ts'
-import { compareTokens, formatToken, type Jws, type NodeId, sameToken } from '../../../ids.ts'
-import type { RegistryView } from '../../../protocol/registry-view.ts'
-import { reject } from '../../step.ts'
+import type { Credential } from '../../../base/ids.ts'
+import { compareTokens, formatToken, type Jws, type NodeId, sameToken } from '../../../base/ids.ts'
+import { reject } from '../../../base/step.ts'
+import type { RegistryView } from '../../../formats/registry-view.ts'
+import type { RecordedReshape } from '../../../formats/statements/recorded-sync-set.ts'
+import type { Mastership, Reshape } from '../../../formats/statements/types.ts'
 import { type CurrentStep, setLog } from '../current-step.ts'
 import type { NodeState } from '../state.ts'
 import { runGuard } from './run-guard.ts'

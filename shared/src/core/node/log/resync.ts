@@ -1,6 +1,6 @@
 /** EL6: a node whose log is missing, damaged or wrong is not electable until it has re-synced. */
 
-import { sameToken } from '../../../ids.ts'
+import { sameToken } from '../../../base/ids.ts'
 import { type CurrentStep, setLog } from '../current-step.ts'
 import { isCurrent, type NodeState } from '../state.ts'
 

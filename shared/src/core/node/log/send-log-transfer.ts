@@ -3,13 +3,13 @@
  * log be cut. The node has promised the new token by then, so it no longer helps to hold anything under the old one.
  */
 
-import { compareTokens, type LogIndex, type NodeId, sameToken, type Token } from '../../../ids.ts'
-import { LIMITS } from '../../../limits.ts'
-import type { OwnToken } from '../../../ports/node-store.ts'
-import type { LogTransferAck } from '../../../protocol/peer.ts'
-import { positionAt } from '../../guard/log.ts'
-import { reject, setTimer } from '../../step.ts'
-import { patienceMs } from '../../waits.ts'
+import { compareTokens, type LogIndex, type NodeId, sameToken, type Token } from '../../../base/ids.ts'
+import { LIMITS } from '../../../base/limits.ts'
+import { reject, setTimer } from '../../../base/step.ts'
+import { patienceMs } from '../../../formats/genesis/waits.ts'
+import type { LogTransferAck } from '../../../formats/peer-messages.ts'
+import { positionAt } from '../../mastership/guard/log.ts'
+import type { OwnToken } from '../../mastership/store.ts'
 import { type CurrentStep, sendTo, setLog } from '../current-step.ts'
 import { type NodeState, tipHeight } from '../state.ts'
 import { runGuard } from './run-guard.ts'

@@ -1,6 +1,6 @@
 /** SG1: what this cluster signs for a foreign engine. The entry of a signature is held before the signature leaves (GU2). */
-import type { LogIndex } from '../../../ids.ts'
-import { comparePlaces, SIGNATURES_LOST, signRules } from '../../signer/sign-rules.ts'
+import type { LogIndex } from '../../../base/ids.ts'
+import { comparePlaces, SIGNATURES_LOST, signRules } from '../../mastership/signer/sign-rules.ts'
 import type { CurrentStep } from '../current-step.ts'
 import type { NodeInput } from '../io.ts'
 import { isLeading } from '../state.ts'

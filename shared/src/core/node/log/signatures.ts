@@ -1,7 +1,8 @@
 /** SG1: the `signature` entries of the log. Each holds everything that binds the next signature, so only the newest one counts. */
 
-import type { LogIndex } from '../../../ids.ts'
-import { NOTHING_SIGNED, type SignState } from '../../signer/sign-rules.ts'
+import type { LogIndex } from '../../../base/ids.ts'
+import type { SignState } from '../../../formats/log/sign-state.ts'
+import { NOTHING_SIGNED } from '../../mastership/signer/sign-rules.ts'
 import { type CurrentStep, setLog } from '../current-step.ts'
 import type { NodeState } from '../state.ts'
 import type { LoggedSignature, LogState } from './types.ts'

@@ -1,7 +1,7 @@
 /** Which nodes of the cluster the master may add to its sync set, best first (EL4, EL7). */
-import type { Instant, NodeId } from '../../../ids.ts'
+import type { Instant, NodeId } from '../../../base/ids.ts'
+import { homeSite } from '../../mastership/home.ts'
 import type { CurrentStep } from '../current-step.ts'
-import { homeSite } from '../home.ts'
 import type { NodeState } from '../state.ts'
 import { waits } from './back-off.ts'
 import { runGuard } from './run-guard.ts'

@@ -1,11 +1,11 @@
 /** Starts and ends this node's leadership of its cluster. */
 
-import { assert } from '../../../assert.ts'
-import { sameToken, type Token } from '../../../ids.ts'
-import { RECOVER_MARK } from '../../election/known.ts'
-import type { KnownGrant } from '../../election/types.ts'
-import type { RequiredSet } from '../../guard/types.ts'
-import { setTimer } from '../../step.ts'
+import { assert } from '../../../base/assert.ts'
+import { sameToken, type Token } from '../../../base/ids.ts'
+import { setTimer } from '../../../base/step.ts'
+import type { RequiredSet } from '../../../formats/log/types.ts'
+import { RECOVER_MARK } from '../../mastership/election/known.ts'
+import type { KnownGrant } from '../../mastership/election/types.ts'
 import { type CurrentStep, later } from '../current-step.ts'
 import { dropEarly, REPAIR_MS, restOfConsensus, startHeight } from '../heights/height.ts'
 import { logTokens } from '../log/log-entries.ts'

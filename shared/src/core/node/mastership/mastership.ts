@@ -1,7 +1,8 @@
 /** The masters of all clusters, as far as this node knows them (NW1, NW2). */
 
-import type { Credential, Grant, Mastership } from '../../../crypto/statement-types.ts'
-import { type ClusterId, compareTokens, type NodeId, type Token } from '../../../ids.ts'
+import type { Credential } from '../../../base/ids.ts'
+import { type ClusterId, compareTokens, type NodeId, type Token } from '../../../base/ids.ts'
+import type { Grant, Mastership } from '../../../formats/statements/types.ts'
 import { type CurrentStep, sendTo } from '../current-step.ts'
 import { learnTables } from '../heights/height.ts'
 import { awaitTurnsOf } from '../heights/lost-turns.ts'

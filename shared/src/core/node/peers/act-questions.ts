@@ -3,8 +3,8 @@
  * answer in `seen-acts.ts`.
  */
 
-import type { Instant } from '../../../ids.ts'
-import { patienceMs } from '../../waits.ts'
+import type { Instant } from '../../../base/ids.ts'
+import { patienceMs } from '../../../formats/genesis/waits.ts'
 import { type CurrentStep, sendTo } from '../current-step.ts'
 import type { NodeInput } from '../io.ts'
 import { type NodeState, tipHeight } from '../state.ts'

@@ -1,7 +1,7 @@
 /** GU5, RG6: a node that has lost its log and has no master to re-sync from fetches the chain from the other clusters. */
 
-import type { Height, NodeId } from '../../../ids.ts'
-import { LIMITS } from '../../../limits.ts'
+import type { Height, NodeId } from '../../../base/ids.ts'
+import { LIMITS } from '../../../base/limits.ts'
 import { type CurrentStep, sendTo, setPeers } from '../current-step.ts'
 import { decidedElsewhere } from '../results/results.ts'
 import { isLeading, type NodeState, tipHeight } from '../state.ts'

@@ -3,8 +3,8 @@
  * it keeps them. If it has the proposal and is not behind, it votes in the step in which it becomes master.
  */
 
-import type { Instant, NodeId } from '../../../ids.ts'
-import { patienceMs } from '../../waits.ts'
+import type { Instant, NodeId } from '../../../base/ids.ts'
+import { patienceMs } from '../../../formats/genesis/waits.ts'
 import { type CurrentStep, setPeers } from '../current-step.ts'
 import { isLeading, type NodeState } from '../state.ts'
 import { foreignMasters } from './masters.ts'

@@ -1,6 +1,6 @@
 /** FL3: which clusters are late with their next act because a block is still crossing a link, to their master or from there to their standby. */
 
-import type { ClusterId, NodeId } from '../../../ids.ts'
+import type { ClusterId, NodeId } from '../../../base/ids.ts'
 import { type CurrentStep, sendTo, setPeers } from '../current-step.ts'
 import { isLeading, tipHeight } from '../state.ts'
 import { votersNow } from '../voters.ts'

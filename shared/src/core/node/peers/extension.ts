@@ -1,7 +1,7 @@
 /** FL3: how long a master goes on waiting for a block that is on its way. `delays.ts` notes the progress. */
-import type { ClusterId, Instant } from '../../../ids.ts'
-import { LIMITS } from '../../../limits.ts'
-import { patienceMs } from '../../waits.ts'
+import type { ClusterId, Instant } from '../../../base/ids.ts'
+import { LIMITS } from '../../../base/limits.ts'
+import { patienceMs } from '../../../formats/genesis/waits.ts'
 import type { CurrentStep } from '../current-step.ts'
 import type { NodeState } from '../state.ts'
 import { NEVER } from './types.ts'

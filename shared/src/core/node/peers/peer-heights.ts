@@ -1,7 +1,7 @@
 /** The heights that peers are known to have decided. */
 
-import type { Height, Ms, NodeId } from '../../../ids.ts'
-import { setTimer } from '../../step.ts'
+import type { Height, Ms, NodeId } from '../../../base/ids.ts'
+import { setTimer } from '../../../base/step.ts'
 import { type CurrentStep, setPeers } from '../current-step.ts'
 import { isLeading, type NodeState, tipHeight } from '../state.ts'
 

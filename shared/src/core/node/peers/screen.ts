@@ -1,11 +1,11 @@
 /** NW1, NW3: under which tokens the votes and proposals of a cluster count. */
 
-import type { Mastership } from '../../../crypto/statement-types.ts'
-import { type ClusterId, compareTokens, type Height, type NodeId, sameToken, type Token } from '../../../ids.ts'
-import type { Proposal, Vote } from '../../consensus/messages.ts'
-import { allProposals } from '../../consensus/proposal-book.ts'
-import { entryOf } from '../../ledger/blocks/tokens.ts'
-import { reject } from '../../step.ts'
+import { type ClusterId, compareTokens, type Height, type NodeId, sameToken, type Token } from '../../../base/ids.ts'
+import { reject } from '../../../base/step.ts'
+import type { Mastership } from '../../../formats/statements/types.ts'
+import type { Proposal, Vote } from '../../../formats/votes/messages.ts'
+import { entryOf } from '../../chain/blocks/tokens.ts'
+import { allProposals } from '../../chain/consensus/proposal-book.ts'
 import { type CurrentStep, sendTo } from '../current-step.ts'
 import { isLeading, type NodeState } from '../state.ts'
 import { mayVoteAt } from '../voters.ts'

@@ -3,11 +3,11 @@
  * (`screen.ts`), and a certificate may need its credential (ID8). Followers keep them too, since one of them becomes the next master.
  */
 
-import type { Mastership } from '../../../crypto/statement-types.ts'
-import { type ClusterId, compareTokens, type NodeId, sameToken, type Token } from '../../../ids.ts'
-import { LIMITS } from '../../../limits.ts'
-import type { Vote } from '../../consensus/messages.ts'
-import { entryOf } from '../../ledger/blocks/tokens.ts'
+import { type ClusterId, compareTokens, type NodeId, sameToken, type Token } from '../../../base/ids.ts'
+import { LIMITS } from '../../../base/limits.ts'
+import type { Mastership } from '../../../formats/statements/types.ts'
+import type { Vote } from '../../../formats/votes/messages.ts'
+import { entryOf } from '../../chain/blocks/tokens.ts'
 import { type CurrentStep, sendTo, setPeers } from '../current-step.ts'
 import type { NodeState } from '../state.ts'
 

@@ -1,7 +1,8 @@
 /** The types of the state that a node keeps about its peers. */
-import type { Mastership } from '../../../crypto/statement-types.ts'
-import type { ClusterId, Height, Instant, NodeId } from '../../../ids.ts'
-import type { Proposal, Vote } from '../../consensus/messages.ts'
+
+import type { ClusterId, Height, Instant, NodeId } from '../../../base/ids.ts'
+import type { Mastership } from '../../../formats/statements/types.ts'
+import type { Proposal, Vote } from '../../../formats/votes/messages.ts'
 
 /** The last request for blocks, and how many there have been. */
 export interface AskedElsewhere {

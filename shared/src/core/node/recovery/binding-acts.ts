@@ -1,10 +1,10 @@
 /** Which acts in the log bind this cluster, and whether a log is complete enough to end a recovery (RC3). */
 
-import { compareTokens } from '../../../ids.ts'
-import type { LastClean } from '../../../protocol/registry-view.ts'
-import type { Proposal, Vote } from '../../consensus/messages.ts'
-import type { ActContent } from '../../consensus/resume.ts'
-import type { EntryContent } from '../../guard/entry-content.ts'
+import { compareTokens } from '../../../base/ids.ts'
+import type { EntryContent } from '../../../formats/log/entry-content.ts'
+import type { LastClean } from '../../../formats/registry-view.ts'
+import type { Proposal, Vote } from '../../../formats/votes/messages.ts'
+import type { ActContent } from '../../chain/consensus/resume.ts'
 import type { LoggedAct, TransferMark } from '../log/types.ts'
 import { type NodeState, tipHeight } from '../state.ts'
 import type { LogOrigin } from './types.ts'

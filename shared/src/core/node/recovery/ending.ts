@@ -1,8 +1,8 @@
 /** RC3: what ends a recovery. The proof is held, so it is valid for a successor as well. */
 
-import { type Instant, type NodeId, sameToken } from '../../../ids.ts'
-import type { LastClean } from '../../../protocol/registry-view.ts'
-import type { RecoveredBy } from '../../registry/messages.ts'
+import { type Instant, type NodeId, sameToken } from '../../../base/ids.ts'
+import type { LastClean } from '../../../formats/registry-view.ts'
+import type { RecoveredBy } from '../../mastership/registry/messages.ts'
 import type { TransferMark } from '../log/types.ts'
 import { hasAnswers } from '../peers/act-questions.ts'
 import { reachesQuorum } from '../peers/masters.ts'

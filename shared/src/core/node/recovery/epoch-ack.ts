@@ -1,5 +1,5 @@
 /** RC1, RC2: acknowledges the token of another cluster's recovering master, with the height up to which this cluster may have voted. */
-import { type ClusterId, type Height, sameToken } from '../../../ids.ts'
+import { type ClusterId, type Height, sameToken } from '../../../base/ids.ts'
 import { type CurrentStep, sendTo } from '../current-step.ts'
 import { isLeading, type NodeState, tipHeight } from '../state.ts'
 

@@ -11,10 +11,10 @@ import {
   type NodeId,
   sameToken,
   type Token,
-} from '../../../ids.ts'
-import type { EpochAck } from '../../../protocol/peer.ts'
-import { NO_TOKEN } from '../../election/known.ts'
-import { reject, setTimer } from '../../step.ts'
+} from '../../../base/ids.ts'
+import { reject, setTimer } from '../../../base/step.ts'
+import type { EpochAck } from '../../../formats/peer-messages.ts'
+import { NO_TOKEN } from '../../mastership/election/known.ts'
 import { type CurrentStep, sendTo, setRecovery } from '../current-step.ts'
 import type { NodeInput } from '../io.ts'
 import type { IncomingTransfer } from '../log/types.ts'

@@ -1,6 +1,6 @@
 /** The types of the state that a node keeps about a recovery. */
 
-import type { ClusterId, Height, Instant, NodeId, Token } from '../../../ids.ts'
+import type { ClusterId, Height, Instant, NodeId, Token } from '../../../base/ids.ts'
 import type { IncomingTransfer } from '../log/types.ts'
 import type { Witnesses } from '../peers/types.ts'
 

@@ -1,6 +1,6 @@
 /** RG2: the phases of a restarted follower. */
 
-import { compareTokens, type NodeId, sameToken } from '../../../ids.ts'
+import { compareTokens, type NodeId, sameToken } from '../../../base/ids.ts'
 import { type CurrentStep, setRestart } from '../current-step.ts'
 import { hasLogOfMaster } from '../log/resync.ts'
 import { runGuard } from '../log/run-guard.ts'

@@ -1,11 +1,11 @@
 /** RG2: the nodes that a restarted process must ask if it reaches no arbiter. */
 
-import { compareTokens, type NodeId } from '../../../ids.ts'
-import type { StoredNode } from '../../../ports/node-store.ts'
-import { heardOf } from '../../election/known.ts'
-import type { RequiredSet } from '../../guard/types.ts'
+import { compareTokens, type NodeId } from '../../../base/ids.ts'
+import type { RequiredSet } from '../../../formats/log/types.ts'
+import { heardOf } from '../../mastership/election/known.ts'
 import { type CurrentStep, setRestart } from '../current-step.ts'
 import type { CoreNodeConfig, NodeState } from '../state.ts'
+import type { StoredNode } from '../store.ts'
 
 /**
  * A new data folder has no list, nor has one from before 0.3.0. It names its master, and the sync set if the node has led. The arbiter nodes are

@@ -3,7 +3,7 @@
  * cluster recovers. This machine takes a process from its start until it is current. SPEC.md has the argument.
  */
 
-import { assert } from '../../../assert.ts'
+import { assert } from '../../../base/assert.ts'
 import { type CurrentStep, setRestart } from '../current-step.ts'
 import { awaitStream, awaitToken, copyLog } from './follower.ts'
 import { beginReading, checkActs, executeBlocks, hearWitness, readLogs } from './master.ts'

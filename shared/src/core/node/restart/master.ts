@@ -1,9 +1,9 @@
 /** RG2: the phases of a returning master. While it lacks a log, the election asks for a recovery (`election/renewal.ts`). */
 
-import { type ClusterId, compareTokens, type NodeId, type Token } from '../../../ids.ts'
-import type { Proposal, Vote } from '../../consensus/messages.ts'
-import { awaited } from '../../guard/returning.ts'
-import { patienceMs } from '../../waits.ts'
+import { type ClusterId, compareTokens, type NodeId, type Token } from '../../../base/ids.ts'
+import { patienceMs } from '../../../formats/genesis/waits.ts'
+import type { Proposal, Vote } from '../../../formats/votes/messages.ts'
+import { awaited } from '../../mastership/guard/returning.ts'
 import type { CurrentStep } from '../current-step.ts'
 import { startCatchUp } from '../log/fetch-blocks.ts'
 import { runGuard } from '../log/run-guard.ts'

@@ -1,6 +1,6 @@
 /** The phases and inputs of a process that has only its disk (RG2). */
-import type { Height, Instant, NodeId, Token } from '../../../ids.ts'
-import type { RequiredSet } from '../../guard/types.ts'
+import type { Height, Instant, NodeId, Token } from '../../../base/ids.ts'
+import type { RequiredSet } from '../../../formats/log/types.ts'
 import type { NodeInput } from '../io.ts'
 import type { Witnesses } from '../peers/types.ts'
 

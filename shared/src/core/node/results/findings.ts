@@ -1,8 +1,8 @@
 /** Turns events into findings against masters of other clusters, in the form that the audit takes (NW4, NW5). */
-import type { ClusterId, NodeId, Token } from '../../../ids.ts'
-import type { AuditInput, ConsensusAct, Reporter } from '../../audit/types.ts'
-import type { Proposal, Vote } from '../../consensus/messages.ts'
-import { isProposersFault } from '../../ledger/blocks/judgement.ts'
+import type { ClusterId, NodeId, Token } from '../../../base/ids.ts'
+import type { Proposal, Vote } from '../../../formats/votes/messages.ts'
+import { isProposersFault } from '../../chain/blocks/judgement.ts'
+import type { AuditInput, ConsensusAct, Reporter } from '../../mastership/audit/types.ts'
 import type { NodeEvent } from '../io.ts'
 
 type Finding = Extract<AuditInput, { readonly kind: 'evidence' | 'accusation' }>

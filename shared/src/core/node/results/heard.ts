@@ -1,7 +1,7 @@
 /** RG6: how long ago this master heard a vote or proposal of each other cluster. Its reports to the directory contain these times. */
 
-import type { ClusterId, NodeId } from '../../../ids.ts'
-import type { HeardEntry } from '../../audit/types.ts'
+import type { ClusterId, NodeId } from '../../../base/ids.ts'
+import type { HeardEntry } from '../../mastership/audit/types.ts'
 import { type CurrentStep, setResults } from '../current-step.ts'
 import { policyIn } from '../policies.ts'
 import type { NodeState } from '../state.ts'

@@ -3,7 +3,7 @@
  * stays electable, since only certificates show which result is the network's.
  */
 
-import type { Hash, Height, NodeId } from '../../../ids.ts'
+import type { Hash, Height, NodeId } from '../../../base/ids.ts'
 import { type CurrentStep, sendTo, setResults } from '../current-step.ts'
 import { isLeading, tipHeight } from '../state.ts'
 

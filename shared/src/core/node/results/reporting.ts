@@ -1,9 +1,9 @@
 /** A master's report to the directory: its results, collected over some seconds (NW4), and when it last heard the other clusters (RG6). */
 
-import type { ResultReport } from '../../../crypto/statement-types.ts'
-import { type Height, type Instant, sameToken } from '../../../ids.ts'
-import { LIMITS } from '../../../limits.ts'
-import type { MissedRun, ResultEntry } from '../../audit/types.ts'
+import { type Height, type Instant, sameToken } from '../../../base/ids.ts'
+import { LIMITS } from '../../../base/limits.ts'
+import type { ResultReport } from '../../../formats/statements/types.ts'
+import type { MissedRun, ResultEntry } from '../../mastership/audit/types.ts'
 import { shortestRecoverAfterMs } from '../policies.ts'
 import { isLeading, type NodeState } from '../state.ts'
 import { hasLeft } from '../voters.ts'

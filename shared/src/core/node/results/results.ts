@@ -1,10 +1,10 @@
 /** A master reports its result of each height (NW4, NW5), or that it has none because its chain differs from the network's (GU4). */
 
-import type { Hash, Height } from '../../../ids.ts'
-import { LIMITS } from '../../../limits.ts'
-import type { MissedRun } from '../../audit/types.ts'
-import { silentClusters } from '../../consensus/vote-keeper.ts'
-import { faultsTolerated } from '../../ledger/types.ts'
+import type { Hash, Height } from '../../../base/ids.ts'
+import { LIMITS } from '../../../base/limits.ts'
+import { faultsTolerated } from '../../../base/quorum.ts'
+import { silentClusters } from '../../chain/consensus/vote-keeper.ts'
+import type { MissedRun } from '../../mastership/audit/types.ts'
 import { type CurrentStep, setResults } from '../current-step.ts'
 import { isLeading, type NodeState } from '../state.ts'
 import { votersNow } from '../voters.ts'

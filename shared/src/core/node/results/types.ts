@@ -1,5 +1,5 @@
 /** The types of the state that a node keeps about the results of its blocks. */
-import type { ClusterId, Hash, Height, Instant } from '../../../ids.ts'
+import type { ClusterId, Hash, Height, Instant } from '../../../base/ids.ts'
 
 export interface Verifying {
   /** The tip when the bar became known. */

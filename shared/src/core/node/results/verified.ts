@@ -1,7 +1,7 @@
 /** RG9: a barred node reports that its results match the network's; then its bar may end. */
 
-import { sameToken } from '../../../ids.ts'
-import type { RegistryView } from '../../../protocol/registry-view.ts'
+import { sameToken } from '../../../base/ids.ts'
+import type { RegistryView } from '../../../formats/registry-view.ts'
 import { type CurrentStep, setResults } from '../current-step.ts'
 import { isLeading, type NodeState, tipHeight } from '../state.ts'
 

@@ -2,12 +2,13 @@
  * MJ1: submits orders and operations to the arbiter nodes of a cluster: to the master first, then to another one if it
  * does not answer. Repeats are idempotent, because each request has an id or names the version it is based on.
  */
-import { askMs } from '@baton/shared/core/arbiter/pace'
-import type { Outcome, RegistryEvent } from '@baton/shared/core/registry/messages'
-import type { Registry } from '@baton/shared/core/registry/types'
-import type { ClusterPolicy, MajorityArbiter } from '@baton/shared/genesis'
-import type { Clock } from '@baton/shared/ports/clock'
-import type { EdgeAsk, SilenceElsewhere } from '@baton/shared/protocol/control'
+
+import type { Clock } from '@baton/shared/base/clock'
+import { askMs } from '@baton/shared/core/mastership/arbiter/pace'
+import type { Outcome, RegistryEvent } from '@baton/shared/core/mastership/registry/messages'
+import type { EdgeAsk, SilenceElsewhere } from '@baton/shared/core/mastership/registry/node-requests'
+import type { Registry } from '@baton/shared/core/mastership/registry/types'
+import type { ClusterPolicy, MajorityArbiter } from '@baton/shared/formats/genesis/genesis'
 import type { Attachment, Sockets } from '../sessions/sockets.ts'
 
 type Open = Extract<Attachment, { phase: 'open' }>

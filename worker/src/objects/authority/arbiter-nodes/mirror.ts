@@ -3,8 +3,10 @@
  * replaces it, and nothing is granted here. Sessions and reports of the nodes are tracked as usual, for people.
  */
 
-import { isNewer } from '@baton/shared/core/arbiter/newer'
-import { registryStep } from '@baton/shared/core/registry/machine'
+import type { Clock } from '@baton/shared/base/clock'
+import type { ClusterId, Credential, Jws, NodeId } from '@baton/shared/base/ids'
+import { isNewer } from '@baton/shared/core/mastership/arbiter/newer'
+import { registryStep } from '@baton/shared/core/mastership/registry/machine'
 import type {
   Outcome,
   RegistryContext,
@@ -12,18 +14,15 @@ import type {
   RegistryInput,
   RegistrySend,
   RegistryStep,
-} from '@baton/shared/core/registry/messages'
+} from '@baton/shared/core/mastership/registry/messages'
 import {
   type FoundedRegistry,
   type RegisteredNode,
   type RegistryState,
   startAuthority,
-} from '@baton/shared/core/registry/types'
-import type { ProvenValue } from '@baton/shared/crypto/register-value'
-import type { Credential } from '@baton/shared/crypto/statement-types'
-import type { ClusterId, Jws, NodeId } from '@baton/shared/ids'
-import type { Clock } from '@baton/shared/ports/clock'
-import { readValue, writeValue } from '@baton/shared/protocol/arbiter/messages'
+} from '@baton/shared/core/mastership/registry/types'
+import type { ProvenValue } from '@baton/shared/trust/register-value'
+import { readValue, writeValue } from '@baton/shared/wire/arbiter/messages'
 import type { Sql } from '../../../adapters/sql.ts'
 import type { Taken } from '../registry/decider.ts'
 import type { Registrar } from '../registry/registrar.ts'

@@ -3,11 +3,11 @@
  * But recorded events are permanent, so one that could not be read back is refused.
  */
 
-import { encodeCanonical } from '@baton/shared/codec/cbor'
-import type { RegistryEvent } from '@baton/shared/core/registry/messages'
-import { messageOf } from '@baton/shared/errors'
-import { isDeeper } from '@baton/shared/json-text'
-import { failure, type Result, success } from '@baton/shared/result'
+import { encodeCanonical } from '@baton/shared/base/codec/cbor'
+import { messageOf } from '@baton/shared/base/errors'
+import { isDeeper } from '@baton/shared/base/json-text'
+import { failure, type Result, success } from '@baton/shared/base/result'
+import type { RegistryEvent } from '@baton/shared/core/mastership/registry/messages'
 
 /** Nesting levels of evidence. This version uses at most four. Thousands of levels would make the log permanently unreadable. */
 const LEVELS_MAX = 16

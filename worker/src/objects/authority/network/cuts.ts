@@ -1,7 +1,8 @@
 /** SP2: tells the directory of a cut that has stranded the master of this cluster, and passes the move that it answers with to the registry. */
-import type { RegistryInput } from '@baton/shared/core/registry/messages'
-import { cutOf } from '@baton/shared/core/registry/nodes/cut'
-import type { Ms } from '@baton/shared/ids'
+
+import type { Ms } from '@baton/shared/base/ids'
+import type { RegistryInput } from '@baton/shared/core/mastership/registry/messages'
+import { cutOf } from '@baton/shared/core/mastership/registry/nodes/cut'
 import type { Registrar } from '../registry/registrar.ts'
 import type { DirectoryLink } from './directory-link.ts'
 

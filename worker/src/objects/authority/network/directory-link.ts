@@ -1,14 +1,7 @@
 /** Connects a cluster's authority to the network's directory: sends its grants and receives the signed master table (NW2). */
 
-import { assert } from '@baton/shared/assert'
-import type { ActiveAlert } from '@baton/shared/core/registry/alerts'
-import type { FoundedRegistry, Registry } from '@baton/shared/core/registry/types'
-import type { Cut, Move } from '@baton/shared/core/split/witness'
-import type { Trust } from '@baton/shared/crypto/authority-keys'
-import { peekGrant, verifyCredential } from '@baton/shared/crypto/credential'
-import type { KeyPair } from '@baton/shared/crypto/keys'
-import type { Grant } from '@baton/shared/crypto/statement-types'
-import { peekStatement, signStatement, verifyStatement } from '@baton/shared/crypto/statements'
+import { assert } from '@baton/shared/base/assert'
+import type { KeyPair } from '@baton/shared/base/crypto/keys'
 import {
   type ClusterId,
   compareTokens,
@@ -17,9 +10,16 @@ import {
   type NodeId,
   type Token,
   type UnixMs,
-} from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
-import type { Result } from '@baton/shared/result'
+} from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { Result } from '@baton/shared/base/result'
+import type { ActiveAlert } from '@baton/shared/core/mastership/registry/alerts'
+import type { FoundedRegistry, Registry } from '@baton/shared/core/mastership/registry/types'
+import type { Cut, Move } from '@baton/shared/core/mastership/split/witness'
+import type { Grant } from '@baton/shared/formats/statements/types'
+import type { Trust } from '@baton/shared/trust/authority-keys'
+import { peekGrant, verifyCredential } from '@baton/shared/trust/credential'
+import { peekStatement, signStatement, verifyStatement } from '@baton/shared/trust/statements'
 import { deleteMeta, readMeta, writeMeta } from '../../../adapters/meta.ts'
 import type { Sql } from '../../../adapters/sql.ts'
 import type { DirectoryApi, DirectoryTable } from '../../directory-api.ts'

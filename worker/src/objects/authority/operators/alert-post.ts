@@ -2,9 +2,10 @@
  * Delivers alerts to the webhook. An alert is stored in the transaction of its event, so a crash cannot lose it. No other
  * work waits for its delivery. After a limited number of attempts it gives way to newer alerts; the newest is never given up.
  */
-import type { ActiveAlert, AuthorityAlert } from '@baton/shared/core/registry/alerts'
-import { LIMITS } from '@baton/shared/limits'
-import { ALERT_SIGNATURE_HEADER, type AlertMessage, alertRetryMs, signAlert } from '@baton/shared/protocol/alert'
+
+import { LIMITS } from '@baton/shared/base/limits'
+import type { ActiveAlert, AuthorityAlert } from '@baton/shared/core/mastership/registry/alerts'
+import { ALERT_SIGNATURE_HEADER, type AlertMessage, alertRetryMs, signAlert } from '@baton/shared/formats/alert'
 import type { Backstop } from '../../../adapters/backstop.ts'
 import type { Sql } from '../../../adapters/sql.ts'
 import type { AlertWebhook } from '../../../env.ts'

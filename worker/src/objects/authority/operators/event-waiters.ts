@@ -1,7 +1,8 @@
 /** Pages of the event log, and long polls for the next event, limited in number and time. */
-import type { ChainedEvent } from '@baton/shared/core/registry/event-chain'
-import { LIMITS } from '@baton/shared/limits'
-import { type Result, success } from '@baton/shared/result'
+
+import { LIMITS } from '@baton/shared/base/limits'
+import { type Result, success } from '@baton/shared/base/result'
+import type { ChainedEvent } from '@baton/shared/core/mastership/registry/event-chain'
 import { readEvents, readEventsBefore } from '../../../adapters/event-log.ts'
 import type { Sql } from '../../../adapters/sql.ts'
 import type { EventsQuery, OperatorCall } from '../../authority-api.ts'

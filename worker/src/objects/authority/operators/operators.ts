@@ -1,10 +1,11 @@
 /** Admits operators to their cluster's authority and turns their operations into registry inputs (ID7, RG11). */
-import type { RegistryInput } from '@baton/shared/core/registry/messages'
-import { eventOf } from '@baton/shared/core/registry/outcome'
-import type { Revocations } from '@baton/shared/crypto/notices'
-import { LIMITS } from '@baton/shared/limits'
-import type { Clock } from '@baton/shared/ports/clock'
-import { failure, type Result, success } from '@baton/shared/result'
+
+import type { Clock } from '@baton/shared/base/clock'
+import { LIMITS } from '@baton/shared/base/limits'
+import { failure, type Result, success } from '@baton/shared/base/result'
+import type { RegistryInput } from '@baton/shared/core/mastership/registry/messages'
+import { eventOf } from '@baton/shared/core/mastership/registry/outcome'
+import type { Revocations } from '@baton/shared/trust/notices'
 import type { OperatorCall, OperatorRequest } from '../../authority-api.ts'
 import type { Registrar } from '../registry/registrar.ts'
 

@@ -1,21 +1,22 @@
 /** What people want to know from the reports of nodes, and the registry does not keep: heights, lag, and how long a master was missing. In memory only. */
-import { hasRestarted, logIsShort } from '@baton/shared/core/registry/eligibility/electable'
-import { masterLastHeard } from '@baton/shared/core/registry/eligibility/hearing'
-import type { RegistryEvent } from '@baton/shared/core/registry/messages'
-import { freshReport } from '@baton/shared/core/registry/nodes/cut'
+
+import type { Clock } from '@baton/shared/base/clock'
+import type { Instant, NodeId } from '@baton/shared/base/ids'
+import { hasRestarted, logIsShort } from '@baton/shared/core/mastership/registry/eligibility/electable'
+import { masterLastHeard } from '@baton/shared/core/mastership/registry/eligibility/hearing'
+import type { RegistryEvent } from '@baton/shared/core/mastership/registry/messages'
+import { freshReport } from '@baton/shared/core/mastership/registry/nodes/cut'
 import {
   heardInSessionAt,
   reportedWait,
   silentAfterMs,
   standbyLastHeard,
-} from '@baton/shared/core/registry/operators/presence'
-import type { FoundedRegistry, Hearing, RegistryState } from '@baton/shared/core/registry/types'
-import { patienceMs } from '@baton/shared/core/waits'
-import type { Instant, NodeId } from '@baton/shared/ids'
+} from '@baton/shared/core/mastership/registry/operators/presence'
+import type { FoundedRegistry, Hearing, RegistryState } from '@baton/shared/core/mastership/registry/types'
+import type { EngineReport, NodeEngine } from '@baton/shared/formats/engine-report'
+import { patienceMs } from '@baton/shared/formats/genesis/waits'
 import { namesOf, type SeenNode } from '@baton/shared/insight/overview'
 import type { MeasuredEvent } from '@baton/shared/insight/switches'
-import type { Clock } from '@baton/shared/ports/clock'
-import type { EngineReport, NodeEngine } from '@baton/shared/protocol/engine-report'
 import type { SeenCluster } from '../../authority-api.ts'
 
 export class Sightings {

@@ -1,7 +1,8 @@
 /** The status of a cluster for operators: the registry, and the connections of its nodes. */
-import type { RegisteredNode, RegistryState } from '@baton/shared/core/registry/types'
-import type { ClusterId, Instant } from '@baton/shared/ids'
-import type { RegistryView } from '@baton/shared/protocol/registry-view'
+
+import type { ClusterId, Instant } from '@baton/shared/base/ids'
+import type { RegisteredNode, RegistryState } from '@baton/shared/core/mastership/registry/types'
+import type { RegistryView } from '@baton/shared/formats/registry-view'
 import type { ClusterStatus, HeardNode } from '../../authority-api.ts'
 
 export function statusOf(

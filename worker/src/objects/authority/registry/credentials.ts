@@ -1,11 +1,11 @@
 /** Signs the recorded grant and sync set, after they were written. Ed25519 is deterministic, so repeats give the same bytes. */
-import type { FoundedRegistry } from '@baton/shared/core/registry/types'
-import { grantOf, recordedSyncSet, viewOf } from '@baton/shared/core/registry/view'
-import type { KeyPair } from '@baton/shared/crypto/keys'
-import type { Credential } from '@baton/shared/crypto/statement-types'
-import { signStatement } from '@baton/shared/crypto/statements'
-import type { Jws } from '@baton/shared/ids'
-import type { RegistryView } from '@baton/shared/protocol/registry-view'
+
+import type { KeyPair } from '@baton/shared/base/crypto/keys'
+import type { Credential, Jws } from '@baton/shared/base/ids'
+import type { FoundedRegistry } from '@baton/shared/core/mastership/registry/types'
+import { grantOf, recordedSyncSet, viewOf } from '@baton/shared/core/mastership/registry/view'
+import type { RegistryView } from '@baton/shared/formats/registry-view'
+import { signStatement } from '@baton/shared/trust/statements'
 import type { Mirror } from '../arbiter-nodes/mirror.ts'
 
 export class Credentials {

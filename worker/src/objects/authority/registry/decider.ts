@@ -2,19 +2,19 @@
  * Runs the registry machine over SQLite. Each change is decided in one synchronous transaction on the stored registry,
  * not on memory. So an object that was replaced but still runs fails here (RG7).
  */
-import { assert } from '@baton/shared/assert'
-import { brokenInvariants } from '@baton/shared/core/registry/invariants/invariants'
-import { registryStep } from '@baton/shared/core/registry/machine'
+import { assert } from '@baton/shared/base/assert'
+import type { Clock } from '@baton/shared/base/clock'
+import type { Rejection } from '@baton/shared/base/step'
+import { brokenInvariants } from '@baton/shared/core/mastership/registry/invariants/invariants'
+import { registryStep } from '@baton/shared/core/mastership/registry/machine'
 import type {
   RegistryContext,
   RegistryEvent,
   RegistryInput,
   RegistrySend,
   RegistryStep,
-} from '@baton/shared/core/registry/messages'
-import { type Registry, type RegistryState, startAuthority } from '@baton/shared/core/registry/types'
-import type { Rejection } from '@baton/shared/core/step'
-import type { Clock } from '@baton/shared/ports/clock'
+} from '@baton/shared/core/mastership/registry/messages'
+import { type Registry, type RegistryState, startAuthority } from '@baton/shared/core/mastership/registry/types'
 import type { Sql } from '../../../adapters/sql.ts'
 import type { Registrar } from './registrar.ts'
 import type { RegistryLog } from './registry-log.ts'

@@ -1,5 +1,5 @@
 /** The authority's answer to an order of the directory (RG9). */
-import type { Registry } from '@baton/shared/core/registry/types'
+import type { Registry } from '@baton/shared/core/mastership/registry/types'
 import type { OrderAnswer } from '../../authority-api.ts'
 import type { Taken } from './decider.ts'
 

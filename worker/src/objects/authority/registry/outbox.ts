@@ -2,11 +2,11 @@
  * Sends messages in the order of the decisions. Signing a new grant is asynchronous, so later messages wait for it. The
  * platform holds back each message until the writes before it are durable (RG7).
  */
-import { unreachable } from '@baton/shared/assert'
-import type { Outcome, RegistrySend, RequestRef } from '@baton/shared/core/registry/messages'
-import type { Registry } from '@baton/shared/core/registry/types'
-import type { FromAuthority } from '@baton/shared/protocol/control'
-import type { RegistryView } from '@baton/shared/protocol/registry-view'
+import { unreachable } from '@baton/shared/base/assert'
+import type { Outcome, RegistrySend, RequestRef } from '@baton/shared/core/mastership/registry/messages'
+import type { Registry } from '@baton/shared/core/mastership/registry/types'
+import type { RegistryView } from '@baton/shared/formats/registry-view'
+import type { FromAuthority } from '@baton/shared/wire/control'
 import type { RequestAnswer } from '../../authority-api.ts'
 import { CLOSE, type Sockets } from '../sessions/sockets.ts'
 import type { Credentials } from './credentials.ts'

@@ -1,6 +1,11 @@
 /** A cluster's registry as the other parts of its authority use it: stored here (`Decider`), or mirrored from its arbiter nodes (`Mirror`, MJ1). */
-import type { RegistryContext, RegistryEvent, RegistryInput, RegistryStep } from '@baton/shared/core/registry/messages'
-import type { RegistryState } from '@baton/shared/core/registry/types'
+import type {
+  RegistryContext,
+  RegistryEvent,
+  RegistryInput,
+  RegistryStep,
+} from '@baton/shared/core/mastership/registry/messages'
+import type { RegistryState } from '@baton/shared/core/mastership/registry/types'
 import type { Taken } from './decider.ts'
 
 export interface Registrar {

@@ -3,11 +3,12 @@
  * the registry. These events, and those that arbiter nodes report, are also limited for each node, so that a faulty node or a replayed request cannot
  * fill the log. Further refusals are counted, and the count is recorded when the window ends.
  */
-import type { RegistryEvent, RegistryEventKind } from '@baton/shared/core/registry/messages'
-import { EventBudget } from '@baton/shared/event-budget'
-import type { Instant } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
-import type { Clock } from '@baton/shared/ports/clock'
+
+import type { Clock } from '@baton/shared/base/clock'
+import { EventBudget } from '@baton/shared/base/event-budget'
+import type { Instant } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { RegistryEvent, RegistryEventKind } from '@baton/shared/core/mastership/registry/messages'
 import type { IdentityEvent } from '../sessions/identity-events.ts'
 import { Repeats } from './repeats.ts'
 

@@ -1,6 +1,7 @@
 /** Stores the registry in SQLite and reads it back. */
 
-import type { RegistryWrite } from '@baton/shared/core/registry/messages'
+import type { Epoch, Generation, LogIndex, NodeId, Version } from '@baton/shared/base/ids'
+import type { RegistryWrite } from '@baton/shared/core/mastership/registry/messages'
 import type {
   Acknowledged,
   FoundedRegistry,
@@ -8,9 +9,8 @@ import type {
   Registry,
   Shown,
   UnfoundedRegistry,
-} from '@baton/shared/core/registry/types'
-import type { Grant } from '@baton/shared/crypto/statement-types'
-import type { Epoch, Generation, LogIndex, NodeId, Version } from '@baton/shared/ids'
+} from '@baton/shared/core/mastership/registry/types'
+import type { Grant } from '@baton/shared/formats/statements/types'
 import type { Sql } from '../../../adapters/sql.ts'
 
 type Registered = Pick<

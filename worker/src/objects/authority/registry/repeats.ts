@@ -2,7 +2,7 @@
  * RG11: nodes repeat a request until they have heard its answer, and a refused one until something changes. Only the first of these events is news;
  * the others would bury what an operator looks for.
  */
-import type { RegistryEvent, RegistryEventKind } from '@baton/shared/core/registry/messages'
+import type { RegistryEvent, RegistryEventKind } from '@baton/shared/core/mastership/registry/messages'
 
 /** The event that has already told what a repeat says. */
 const TOLD_BY: { readonly [Kind in RegistryEventKind]?: RegistryEventKind } = {

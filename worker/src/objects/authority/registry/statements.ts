@@ -1,13 +1,14 @@
 /** Verifies the signatures of a request before it is decided: verification is asynchronous, and decisions must not be (RG7). */
-import type { RegistryInput, RequestRef } from '@baton/shared/core/registry/messages'
-import type { Registry } from '@baton/shared/core/registry/types'
-import type { Trust } from '@baton/shared/crypto/authority-keys'
-import { peekGrant, verifyCredential } from '@baton/shared/crypto/credential'
-import type { Claim, Grant, Reshape, Resignation, StatementPayloads } from '@baton/shared/crypto/statement-types'
-import { peekStatement, verifyStatement } from '@baton/shared/crypto/statements'
-import { type ClusterId, type Jws, type NodeId, type PublicKey, sameToken } from '@baton/shared/ids'
-import type { ToAuthority } from '@baton/shared/protocol/control'
-import { failure, type Result, success } from '@baton/shared/result'
+
+import { type ClusterId, type Jws, type NodeId, type PublicKey, sameToken } from '@baton/shared/base/ids'
+import { failure, type Result, success } from '@baton/shared/base/result'
+import type { RegistryInput, RequestRef } from '@baton/shared/core/mastership/registry/messages'
+import type { ToAuthority } from '@baton/shared/core/mastership/registry/node-requests'
+import type { Registry } from '@baton/shared/core/mastership/registry/types'
+import type { Claim, Grant, Reshape, Resignation, StatementPayloads } from '@baton/shared/formats/statements/types'
+import type { Trust } from '@baton/shared/trust/authority-keys'
+import { peekGrant, verifyCredential } from '@baton/shared/trust/credential'
+import { peekStatement, verifyStatement } from '@baton/shared/trust/statements'
 
 /** The key of a node: from the certificate in the request, or from the registry for a relayed statement. */
 export type KeyOf = (node: NodeId) => PublicKey | undefined

@@ -1,20 +1,21 @@
 /** Checks that a node must pass before the authority processes its messages (ID2, ID3, ID5, ID8). */
-import type { Registry } from '@baton/shared/core/registry/types'
-import { presentKey } from '@baton/shared/crypto/arbiter-keys'
-import type { Trust } from '@baton/shared/crypto/authority-keys'
+
+import type { ClusterId, UnixMs } from '@baton/shared/base/ids'
+import { type Failure, failure, type Result } from '@baton/shared/base/result'
+import type { Registry } from '@baton/shared/core/mastership/registry/types'
+import { clusterOf } from '@baton/shared/formats/genesis/schema'
+import type { NodeCertificate } from '@baton/shared/formats/statements/types'
+import { presentKey } from '@baton/shared/trust/arbiter-keys'
+import type { Trust } from '@baton/shared/trust/authority-keys'
 import {
   type CertificateChain,
   certificateExpired,
   peekCertificate,
   replacedBy,
   verifyChain,
-} from '@baton/shared/crypto/certificate-chain'
-import type { Revocations } from '@baton/shared/crypto/notices'
-import { whyFormer } from '@baton/shared/crypto/standing'
-import type { NodeCertificate } from '@baton/shared/crypto/statement-types'
-import { clusterOf } from '@baton/shared/genesis-schema'
-import type { ClusterId, UnixMs } from '@baton/shared/ids'
-import { type Failure, failure, type Result } from '@baton/shared/result'
+} from '@baton/shared/trust/certificate-chain'
+import type { Revocations } from '@baton/shared/trust/notices'
+import { whyFormer } from '@baton/shared/trust/standing'
 
 export interface AdmissionParts {
   readonly genesis: Trust

@@ -2,10 +2,11 @@
  * Counts refused attempts by source (ID5). The limit bounds how much a stranger can make the authority write. It never
  * locks out a node with a valid proof, because strangers may share its address.
  */
-import type { ErrorCode } from '@baton/shared/errors'
-import { LIMITS } from '@baton/shared/limits'
-import type { Clock } from '@baton/shared/ports/clock'
-import { type Failure, failure } from '@baton/shared/result'
+
+import type { Clock } from '@baton/shared/base/clock'
+import type { ErrorCode } from '@baton/shared/base/errors'
+import { LIMITS } from '@baton/shared/base/limits'
+import { type Failure, failure } from '@baton/shared/base/result'
 import type { EventLog } from '../../../adapters/event-log.ts'
 import type { Sql } from '../../../adapters/sql.ts'
 import type { AlertPost } from '../operators/alert-post.ts'

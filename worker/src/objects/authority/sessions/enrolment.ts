@@ -1,10 +1,11 @@
 /** ID3: records which node has joined with which token. Check and count happen in one transaction. Repeats by the same key are idempotent. */
-import type { Registry } from '@baton/shared/core/registry/types'
-import type { CertificateChain } from '@baton/shared/crypto/certificate-chain'
-import type { NodeId, PublicKey, UnixMs } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
-import type { Clock } from '@baton/shared/ports/clock'
-import { failure, type Result, success } from '@baton/shared/result'
+
+import type { Clock } from '@baton/shared/base/clock'
+import type { NodeId, PublicKey, UnixMs } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import { failure, type Result, success } from '@baton/shared/base/result'
+import type { Registry } from '@baton/shared/core/mastership/registry/types'
+import type { CertificateChain } from '@baton/shared/trust/certificate-chain'
 import type { EventLog } from '../../../adapters/event-log.ts'
 import type { Sql } from '../../../adapters/sql.ts'
 import type { IdentityEvent } from './identity-events.ts'

@@ -1,12 +1,14 @@
 /** ID5: verifies a node's answer to its challenge. The node signs it with the key in its certificate. */
-import type { RegisteredNode } from '@baton/shared/core/registry/types'
-import type { CertificateChain } from '@baton/shared/crypto/certificate-chain'
-import type { ProcessInstance } from '@baton/shared/crypto/session-proof'
-import { verifyStatement } from '@baton/shared/crypto/statements'
-import type { UnixMs } from '@baton/shared/ids'
-import { CONTROL_PROTOCOL, type ToAuthority } from '@baton/shared/protocol/control'
-import { agreedVersion, disagreement } from '@baton/shared/protocol/versions'
-import { failure, type Result, success } from '@baton/shared/result'
+
+import type { UnixMs } from '@baton/shared/base/ids'
+import { failure, type Result, success } from '@baton/shared/base/result'
+import type { ToAuthority } from '@baton/shared/core/mastership/registry/node-requests'
+import type { RegisteredNode } from '@baton/shared/core/mastership/registry/types'
+import type { ProcessInstance } from '@baton/shared/formats/statements/session-proof'
+import type { CertificateChain } from '@baton/shared/trust/certificate-chain'
+import { verifyStatement } from '@baton/shared/trust/statements'
+import { CONTROL_PROTOCOL } from '@baton/shared/wire/control'
+import { agreedVersion, disagreement } from '@baton/shared/wire/versions'
 import { type AdmissionParts, acceptCertificate } from './admission.ts'
 
 type Hello = Extract<ToAuthority, { t: 'hello' }>

@@ -1,7 +1,7 @@
 /** RG11: events about identities. They have the same fields as the registry's events and are in the same chain. */
-import type { ErrorCode } from '@baton/shared/errors'
-import { LIMITS } from '@baton/shared/limits'
-import type { IdentityEventKind } from '@baton/shared/protocol/event-kinds'
+import type { ErrorCode } from '@baton/shared/base/errors'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { IdentityEventKind } from '@baton/shared/wire/event-kinds'
 import type { UnreadRequest } from '../../authority-api.ts'
 
 export interface IdentityEvent {

@@ -2,7 +2,7 @@
  * RG11: answers and records messages that are refused before they reach the registry, because they are malformed or
  * cannot be verified. `attempts.ts` limits the events of each source, so that a flooding node cannot fill the log.
  */
-import { type Failure, failure } from '@baton/shared/result'
+import { type Failure, failure } from '@baton/shared/base/result'
 import type { RequestAnswer, UnreadRequest } from '../../authority-api.ts'
 import type { TakenNotices } from '../network/notices.ts'
 import type { Attempts } from './attempts.ts'

@@ -3,11 +3,11 @@
  * attachment. The maps here are rebuilt from the attachments.
  */
 
-import { Crowd } from '@baton/shared/crowd'
-import type { ProcessInstance } from '@baton/shared/crypto/session-proof'
-import type { NodeId, UnixMs } from '@baton/shared/ids'
-import { LIMITS } from '@baton/shared/limits'
-import type { FromAuthority } from '@baton/shared/protocol/control'
+import { Crowd } from '@baton/shared/base/crowd'
+import type { NodeId, UnixMs } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { ProcessInstance } from '@baton/shared/formats/statements/session-proof'
+import type { FromAuthority } from '@baton/shared/wire/control'
 
 /** The platform allows at most 2 KB. */
 export type Attachment =

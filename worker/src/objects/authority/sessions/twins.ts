@@ -3,9 +3,10 @@
  * the session, because a socket can look open long after its process has died. Older versions cannot answer; there the
  * newest session wins.
  */
-import type { ProcessInstance } from '@baton/shared/crypto/session-proof'
-import type { NodeId } from '@baton/shared/ids'
-import { placeOf, twinRefusal } from '@baton/shared/protocol/twins'
+
+import type { NodeId } from '@baton/shared/base/ids'
+import type { ProcessInstance } from '@baton/shared/formats/statements/session-proof'
+import { placeOf, twinRefusal } from '@baton/shared/wire/twins'
 import type { Sockets } from './sockets.ts'
 
 export interface Newcomer {

@@ -1,0 +1,45 @@
+/** What the two threads of a node call on each other (API16). */
+
+import type { Height } from '@baton/shared/base/ids'
+import type { LogFields } from '@baton/shared/base/log'
+import type { MemberList } from '@baton/shared/formats/members/member-list'
+import type { FilesInUse } from '../../../api/access/access.ts'
+import type { RefusedRequest } from '../../../api/answer.ts'
+import type { MainThread } from '../../../api/main-thread.ts'
+import type { SharedLimit } from '../../../platform/metrics/table.ts'
+import type { Address } from '../../../platform/sockets/address.ts'
+import type { ApiTexts } from '../../../setup/config/api-secrets.ts'
+import type { NodeConfig } from '../../../setup/config/types.ts'
+import type { Work } from '../../status/background-work.ts'
+import type { NodeLoad } from './transaction-index.ts'
+
+export interface ApiThreadSettings
+  extends Pick<NodeConfig, 'api' | 'listen' | 'advertise' | 'dataFolder' | 'indexTransactions'> {
+  /** The members before any change. */
+  readonly founding: MemberList
+  /** LM2. */
+  readonly connections: number
+  /** What the files under `[api]` contained for the API thread before this one. */
+  readonly apiTexts?: ApiTexts | undefined
+}
+
+export interface ApiThreadCalls {
+  /** @throws BatonError PORT_TAKEN, CONFIG_INVALID */
+  open(settings: ApiThreadSettings): Promise<Address>
+  /** Reads certificates and tokens now. */
+  readAgain(): Promise<void>
+  /** Also after `open` has failed. */
+  close(): Promise<void>
+}
+
+export interface MainThreadCalls extends MainThread {
+  log(level: 'info' | 'warn' | 'error', fields: LogFields, sentence: string): Promise<void>
+  refused(request: RefusedRequest): Promise<void>
+  reached(limit: SharedLimit, times: number): Promise<void>
+  filesInUse(files: FilesInUse): Promise<void>
+  /** As `BackgroundWork.note`. */
+  noteWork(work: Work, why: string | null): Promise<void>
+  blockDamaged(height: Height, why: string): Promise<void>
+  /** Since the last call. */
+  load(): Promise<NodeLoad>
+}

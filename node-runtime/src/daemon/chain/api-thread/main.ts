@@ -1,0 +1,126 @@
+/** The API thread: it speaks HTTP with clients, and reads the chain for them (API16). */
+
+import { constants, getPriority, setPriority } from 'node:os'
+import { parentPort } from 'node:worker_threads'
+import { sha256 } from '@baton/shared/base/crypto/hash-node'
+import type { LogMethod } from '@baton/shared/base/log'
+import { damagedHeightIn } from '@baton/shared/core/chain/state/stored-block'
+import { followStored } from '@baton/shared/core/chain/state/stored-members'
+import type { ChainReader } from '@baton/shared/core/chain/store'
+import type { MemberList } from '@baton/shared/formats/members/member-list'
+import { type ApiAccess, type FilesInUse, openAccess } from '../../../api/access/access.ts'
+import { reportTo } from '../../../api/answer.ts'
+import type { ChainService } from '../../../api/node-service.ts'
+import { type ApiServer, serveApi } from '../../../api/server.ts'
+import type { ReportLimit, SharedLimit } from '../../../platform/metrics/table.ts'
+import { connectThreads } from '../../../platform/thread-calls.ts'
+import type { NoteObstacle, Work } from '../../status/background-work.ts'
+import { openReadOnlyChain } from '../../store/read-only-chain.ts'
+import { storedSignatures } from '../verification/stored-signatures.ts'
+import { scanBlocks } from './block-scan.ts'
+import type { ApiThreadCalls, MainThreadCalls } from './calls.ts'
+import { openIndex } from './open-index.ts'
+import { StoredBlocks } from './stored-blocks.ts'
+import type { TransactionIndex } from './transaction-index.ts'
+
+/** Steps of `nice` below the main thread: about a third of its share of a busy core. */
+const NICE = 5
+const GATHER_MS = 100
+
+if (parentPort !== null) runApiThread(parentPort)
+
+function runApiThread(port: NonNullable<typeof parentPort>): void {
+  let reader: ReturnType<typeof openReadOnlyChain> | undefined
+  let access: ApiAccess | undefined
+  let api: ApiServer | undefined
+  let index: TransactionIndex | null = null
+  const closed = new AbortController()
+  yieldToMainThread()
+  const calls: ApiThreadCalls = {
+    async open(settings) {
+      const log = { info: logAs('info'), warn: logAs('warn'), error: logAs('error') }
+      reader = openReadOnlyChain(settings.dataFolder)
+      const inUse = (files: FilesInUse) => void mainThread.filesInUse(files)
+      const changed = () => api?.accessChanged()
+      access = await openAccess(settings, { log, inUse, changed, note: noteOf('reload') }, settings.apiTexts)
+      index = openIndex(settings, reader, { load: mainThread.load, log, note: noteOf('index'), failed })
+      const members = followStored(sha256, settings.founding, reader)
+      const checkSignatures = storedSignatures(reader, members)
+      const blocks = new StoredBlocks({ hash: sha256, reader, checkSignatures, failed })
+      api = await serveApi(mainThread, onDemand(reader, blocks, members, index), {
+        listen: settings.listen.api,
+        access,
+        connections: settings.connections,
+        reached: gathered(mainThread),
+        report: reportTo(log),
+        refused: (request) => void mainThread.refused(request),
+      })
+      index?.start()
+      void scanBlocks({ reader, blocks, note: noteOf('scan') }, closed.signal)
+      return api.address
+    },
+    readAgain: async () => await access?.look(),
+    async close() {
+      closed.abort()
+      access?.stop()
+      await api?.stop()
+      index?.stop()
+      reader?.close()
+    },
+  }
+  const mainThread = connectThreads<MainThreadCalls>(port, calls)
+
+  function failed(error: unknown): void {
+    const height = damagedHeightIn(error)
+    if (height !== null) void mainThread.blockDamaged(height, (error as Error).message)
+  }
+
+  /** Tells the main thread only what has changed. */
+  function noteOf(work: Work): NoteObstacle {
+    let last: string | null = null
+    return (why) => {
+      if (why !== last) void mainThread.noteWork(work, why)
+      last = why
+    }
+  }
+
+  function logAs(level: Parameters<MainThreadCalls['log']>[0]): LogMethod {
+    return (fields, sentence) => void mainThread.log(level, fields, sentence)
+  }
+}
+
+/** A flood of refusals must not become a flood of calls to the main thread. */
+function gathered(mainThread: MainThreadCalls): ReportLimit {
+  const counts = new Map<SharedLimit, number>()
+  const tell = () => {
+    for (const [limit, times] of counts) void mainThread.reached(limit, times)
+    counts.clear()
+  }
+  return (limit) => {
+    if (counts.size === 0) setTimeout(tell, GATHER_MS)
+    counts.set(limit, (counts.get(limit) ?? 0) + 1)
+  }
+}
+
+/** Only Linux has a priority for each thread. Elsewhere this would lower the whole process. */
+function yieldToMainThread(): void {
+  if (process.platform !== 'linux') return
+  try {
+    setPriority(Math.min(constants.priority.PRIORITY_LOW, getPriority() + NICE))
+  } catch {
+    // A filter of system calls may forbid it. The API thread then has the priority of the main thread.
+  }
+}
+
+function onDemand(
+  reader: ChainReader,
+  blocks: StoredBlocks,
+  members: () => MemberList,
+  index: TransactionIndex | null,
+): () => Promise<ChainService> {
+  let made: Promise<ChainService> | undefined
+  return () => {
+    made ??= import('./chain-service.ts').then(({ chainService }) => chainService(reader, blocks, members, index))
+    return made
+  }
+}

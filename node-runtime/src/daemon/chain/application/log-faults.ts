@@ -1,0 +1,120 @@
+/**
+ * Logs what an application throws, and each outcome that the ledger cannot use. The receipt `APPLICATION_FAULT` cannot say it, because a receipt must be the
+ * same on all nodes.
+ */
+import { inspect } from 'node:util'
+import { AssertionFailure } from '@baton/shared/base/assert'
+import type { Clock } from '@baton/shared/base/clock'
+import { BatonError } from '@baton/shared/base/errors'
+import { EventBudget } from '@baton/shared/base/event-budget'
+import type { Ms } from '@baton/shared/base/ids'
+import type { Log } from '@baton/shared/base/log'
+import type { LongWork } from '@baton/shared/base/long-work'
+import type {
+  Application,
+  ExecutionContext,
+  ExecutionOutcome,
+  QueryOutcome,
+} from '@baton/shared/core/chain/application'
+import { checkedExecution, isStoreError } from '@baton/shared/core/chain/execution/execute-transaction'
+
+type Method = 'check' | 'accept' | 'execute' | 'query'
+
+/** For each method. A client that makes the application throw can neither fill the log, nor hide the faults of another method. */
+const FAULTS = { told: 10, windowMs: 60_000 as Ms, sources: 4 }
+const ERROR_CHARACTERS = 2_000
+
+export interface FaultPorts {
+  readonly log: Pick<Log, 'error'>
+  readonly now: Clock['now']
+  /** Costs the encoding of each receipt a second time, which the built-in application does not need. */
+  readonly checksOutcomes: boolean
+}
+
+/** The same application, with the same receipts. */
+export function withFaultLog(application: Application, { log, now, checksOutcomes }: FaultPorts): Application {
+  const budget = new EventBudget<Method>(FAULTS)
+
+  function report(method: Method, error: unknown, context?: ExecutionContext): void {
+    for (const { source, events } of budget.settle(now())) {
+      log.error({ event: 'application-faults-left-out', method: source, events }, `${events} more faults in ${source}`)
+    }
+    if (!budget.spend(method, now())) return
+    const place = context && { transaction: context.id, height: context.height }
+    const fields = { event: 'application-fault', method, ...place, error: described(error) }
+    log.error(fields, `the application has failed in ${method}`)
+  }
+
+  /** The ledger makes a receipt of the error. */
+  function inBlock(method: Method, context: ExecutionContext, run: () => ExecutionOutcome): ExecutionOutcome {
+    let outcome: ExecutionOutcome
+    try {
+      outcome = run()
+    } catch (error) {
+      if (!isStoreError(error)) report(method, error, context)
+      throw error
+    }
+    try {
+      if (checksOutcomes) checkedExecution(outcome, context)
+    } catch (error) {
+      report(method, error, context)
+    }
+    return outcome
+  }
+
+  /** A client waits for the answer. It learns nothing of the module. */
+  function forClient(method: Method, error: unknown): unknown {
+    if (error instanceof AssertionFailure || isStoreError(error)) return error
+    if (error instanceof BatonError && error.code === 'NOT_HERE') return error
+    report(method, error)
+    if (error instanceof BatonError) return error
+    return new BatonError('INTERNAL', `the application has failed in ${method}; the log of the node has the reason`)
+  }
+
+  function* restOf(rest: LongWork<unknown>): LongWork<unknown> {
+    try {
+      return yield* rest
+    } catch (error) {
+      throw forClient('query', error)
+    }
+  }
+
+  const logged: Partial<Application> = {
+    execute: (part, context, view) => inBlock('execute', context, () => application.execute(part, context, view)),
+    ...(application.accept && {
+      accept: (sender, context, view) => inBlock('accept', context, () => application.accept!(sender, context, view)),
+    }),
+    check(...given) {
+      try {
+        return application.check(...given)
+      } catch (error) {
+        throw forClient('check', error)
+      }
+    },
+    query(...given): QueryOutcome {
+      try {
+        const outcome = application.query(...given)
+        const rest = outcome.ok ? outcome.rest : undefined
+        // A copy would read `value`, which may be a getter that does all steps at once.
+        return rest === undefined ? outcome : Object.create(outcome, { rest: { value: restOf(rest) } })
+      } catch (error) {
+        throw forClient('query', error)
+      }
+    },
+  }
+  return new Proxy(logged as Application, {
+    get(_, name: keyof Application) {
+      const own: unknown = logged[name] ?? application[name]
+      return typeof own === 'function' && !(name in logged) ? own.bind(application) : own
+    },
+  })
+}
+
+/** With the stack, if there is one. Anything can be thrown, also a value that throws when it is read. */
+function described(error: unknown): string {
+  try {
+    return inspect(error, { depth: 2, maxStringLength: ERROR_CHARACTERS }).slice(0, ERROR_CHARACTERS)
+  } catch {
+    return 'a value that cannot be shown'
+  }
+}

@@ -1,0 +1,30 @@
+/** The token table that belongs to what a peer has sent (LE20). */
+
+import type { Credential } from '@baton/shared/base/ids'
+import type { HashFunction } from '@baton/shared/base/step'
+import { applyMasterships, emptyTokens, type TokenTable, tokensBefore } from '@baton/shared/core/chain/blocks/tokens'
+import type { BookTrust } from '@baton/shared/trust/notice-book'
+import type { Credentials } from '../verification/credentials.ts'
+import { accepted } from './accepted.ts'
+
+export interface TokenPorts {
+  readonly genesis: BookTrust
+  readonly hash: HashFunction
+  readonly credentials: Pick<Credentials, 'verifyAll'>
+}
+
+/**
+ * The table after the block of a height.
+ * @param before the table after the block before it. Null: `given` has the credentials of the whole table
+ * @throws Error when a credential is not valid, or does not raise the token of its cluster
+ */
+export async function tokensAfter(
+  { genesis: { members }, hash, credentials }: TokenPorts,
+  before: TokenTable | null,
+  height: number,
+  given: readonly Credential[],
+): Promise<TokenTable> {
+  const table = before === null ? emptyTokens(hash, members, height) : tokensBefore(hash, before, members, height)
+  const masterships = accepted(await credentials.verifyAll(given)).map(({ mastership }) => mastership)
+  return accepted(applyMasterships(hash, table, masterships))
+}

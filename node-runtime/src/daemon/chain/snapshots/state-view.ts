@@ -1,0 +1,101 @@
+/** The state of one height, as it was committed, while the node goes on executing blocks. A thread copies it, and reads the pages (LM4). */
+import { statSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { Worker } from 'node:worker_threads'
+import { encodeCanonical } from '@baton/shared/base/codec/cbor'
+import type { Height, NodeId } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import { STATE_RANGES } from '@baton/shared/core/chain/state/state-pages'
+import { connectThreads } from '../../../platform/thread-calls.ts'
+import type { CopySettings, KeyRange } from '../../store/state-copy.ts'
+import type { CopyCalls } from './copy-thread.ts'
+import { compareKeys } from './page-rows.ts'
+
+/** Its source in a checkout, and a bundle of its own in the package. */
+const THREAD_FILE = join(
+  import.meta.dirname,
+  import.meta.filename.endsWith('.ts') ? 'copy-thread.ts' : 'copy-thread.js',
+)
+
+export class StateView {
+  /** 0 until `opened` has resolved. */
+  height = 0 as Height
+  /** Never rejects. */
+  readonly opened: Promise<void>
+  /** Resolves when the thread has ended and the copy is deleted, with the error that has ended the view, if any. */
+  readonly closed: Promise<Error | null>
+  readonly openedFor: NodeId
+  readonly #worker: Worker
+  readonly #calls: CopyCalls
+  readonly #idle = setTimeout(() => this.close(), LIMITS.stateIdleMs).unref()
+  readonly #began = performance.now()
+  readonly #file: string
+  /** Of the calls that the thread has not answered. */
+  readonly #waiting = new Set<(result: null) => void>()
+  #isOpen = true
+  #failure: Error | null = null
+
+  constructor(openedFor: NodeId, settings: Omit<CopySettings, 'ranges'>) {
+    this.openedFor = openedFor
+    this.#file = settings.file
+    const workerData: CopySettings = { ...settings, ranges: STATE_RANGES }
+    this.#worker = new Worker(THREAD_FILE, { name: 'state-copy', workerData })
+    this.#calls = connectThreads<CopyCalls>(this.#worker, {})
+    this.#worker.on('error', (error: Error) => this.close(error))
+    this.closed = new Promise((resolve) => this.#worker.once('exit', resolve)).then(async () => {
+      this.close()
+      // The next start deletes what is left.
+      await rm(settings.file, { force: true }).catch(() => undefined)
+      return this.#failure
+    })
+    this.opened = this.#answer(this.#calls.height()).then((height) => {
+      this.height = height ?? this.height
+    })
+    void this.#answer(this.#calls.fill())
+  }
+
+  get isOpen(): boolean {
+    return this.#isOpen
+  }
+
+  /** Keeps the view open for another while, until a slow link could have carried all of it: no peer keeps a copy for good. */
+  use(): void {
+    const megabytes = (statSync(this.#file, { throwIfNoEntry: false })?.size ?? 0) / 1e6
+    const lifeMs = LIMITS.stateViewMs + megabytes * LIMITS.stateMegabyteMs
+    if (this.#isOpen && performance.now() - this.#began < lifeMs) this.#idle.refresh()
+  }
+
+  /** Null when the view has closed. */
+  async page(page: 'hashes' | 'leaves' | 'entries', after: string): Promise<Uint8Array | null> {
+    const rows = await this.#answer<unknown>(
+      page === 'entries'
+        ? this.#calls.entries(rangesAfter(after))
+        : this.#calls.buckets(page === 'hashes' ? 'hash' : 'leaves', Number(after)),
+    )
+    return rows === null ? null : encodeCanonical([rows])
+  }
+
+  close(failure: Error | null = null): void {
+    if (!this.#isOpen) return
+    this.#isOpen = false
+    this.#failure = failure
+    clearTimeout(this.#idle)
+    for (const answer of this.#waiting) answer(null)
+    void this.#worker.terminate()
+  }
+
+  /** A call to a thread that has ended never returns. A call that fails ends the view. */
+  #answer<Result>(call: Promise<Result>): Promise<Result | null> {
+    const { promise, resolve } = Promise.withResolvers<Result | null>()
+    if (!this.#isOpen) resolve(null)
+    this.#waiting.add(resolve)
+    call.then(resolve, (error: Error) => this.close(error))
+    return promise.finally(() => this.#waiting.delete(resolve))
+  }
+}
+
+function rangesAfter(after: string): readonly KeyRange[] {
+  const left = STATE_RANGES.filter(([, end]) => compareKeys(after, end) < 0)
+  return left.map(([start, end]) => [compareKeys(after, start) > 0 ? after : start, end])
+}

@@ -1,0 +1,123 @@
+/** Verified transactions that wait for a block, oldest first. Only a master keeps them. */
+
+import type { Hash, Height, Instant } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import { type Demands, PLAIN_DEMANDS } from '@baton/shared/core/chain/transactions/demands'
+import { isBundle, type SignedTransaction } from '@baton/shared/core/chain/types'
+import { type Place, Shares } from './shares.ts'
+
+interface Waiting {
+  readonly place: Place
+  readonly since: Instant
+}
+
+export class Mempool {
+  readonly #waiting = new Map<Hash, Waiting>()
+  readonly #shares: Shares
+  #bytes = 0
+  /** The transactions of the last two proposals. */
+  #proposed: readonly ReadonlySet<Hash>[] = []
+  /** Recent execution time of one transaction on this thread. It is higher on a busy host. */
+  #executionMs = 0
+
+  constructor(demands: Demands = PLAIN_DEMANDS) {
+    this.#shares = new Shares(demands)
+  }
+
+  get size(): number {
+    return this.#waiting.size
+  }
+
+  /** Size of all waiting transactions. */
+  get bytes(): number {
+    return this.#bytes
+  }
+
+  get(id: Hash): SignedTransaction | undefined {
+    return this.#waiting.get(id)?.place.signed
+  }
+
+  /** When the oldest waiting transaction arrived (`performance.now()`); null: none waits. */
+  get oldestSince(): Instant | null {
+    for (const { since } of this.#waiting.values()) return since
+    return null
+  }
+
+  add(signed: SignedTransaction): 'added' | 'known' | 'full' {
+    if (this.#waiting.has(signed.id)) return 'known'
+    if (!this.hasRoomFor(signed)) return 'full'
+    this.#waiting.set(signed.id, { place: this.#shares.add(signed), since: performance.now() as Instant })
+    this.#bytes += signed.bytes.length
+    return 'added'
+  }
+
+  hasRoomFor({ transaction }: SignedTransaction): boolean {
+    const isFull = this.#waiting.size >= LIMITS.mempoolTransactions || this.#bytes >= LIMITS.mempoolBytes
+    return !isFull || this.#shares.hasRoom(transaction.sender)
+  }
+
+  /** In order of arrival. `remove` takes out the transactions of a block. */
+  *transactions(): Iterable<SignedTransaction> {
+    for (const { place } of this.#waiting.values()) yield place.signed
+  }
+
+  /**
+   * The transactions for the next block. A larger block is valid, but every node executes a block in one iteration of its event loop, and its heartbeats
+   * wait for that. An action counts like a transaction, because it takes about as long. Transactions whose last height is over are removed. If not
+   * all fit, the shares take turns. The result is in order of arrival, and counts as `proposed`.
+   */
+  next(height: Height, bytesMost: number = LIMITS.proposedBytes): readonly SignedTransaction[] {
+    const { proposedTransactions, proposedLeast, executionMs } = LIMITS
+    const most = Math.min(proposedTransactions, Math.max(proposedLeast, executionMs / this.#executionMs))
+    const chosen: Place[] = []
+    let [bytes, actions] = [0, 0]
+    for (const place of this.#shares.inTurn()) {
+      const { signed, work } = place
+      if (isBundle(signed.transaction) && signed.transaction.until < height) {
+        this.remove([signed.id])
+        continue
+      }
+      bytes += signed.bytes.length
+      actions += work
+      if (chosen.length > 0 && (actions > most || bytes > bytesMost)) break
+      chosen.push(place)
+    }
+    const next = chosen.sort((a, b) => a.arrival - b.arrival).map(({ signed }) => signed)
+    this.proposed(next)
+    return next
+  }
+
+  /** A block with these transactions is proposed, so they need no gossip for now. This does not say that they are verified. */
+  proposed(transactions: readonly SignedTransaction[]): void {
+    this.#proposed = [new Set(transactions.map(({ id }) => id)), ...this.#proposed.slice(0, 1)]
+  }
+
+  isProposed(id: Hash): boolean {
+    return this.#proposed.some((ids) => ids.has(id))
+  }
+
+  /** Records how long a block with this many transactions took to execute. */
+  executed(transactions: number, ms: number): void {
+    // In a small block, most of the time is not spent on its transactions.
+    if (transactions < LIMITS.proposedLeast) return
+    const each = ms / transactions
+    this.#executionMs = this.#executionMs === 0 ? each : (this.#executionMs + each) / 2
+  }
+
+  remove(ids: Iterable<Hash>): void {
+    for (const id of ids) {
+      const waiting = this.#waiting.get(id)
+      if (waiting === undefined) continue
+      this.#waiting.delete(id)
+      this.#shares.remove(waiting.place)
+      this.#bytes -= waiting.place.signed.bytes.length
+    }
+  }
+
+  clear(): void {
+    this.#waiting.clear()
+    this.#shares.clear()
+    this.#bytes = 0
+    this.#proposed = []
+  }
+}

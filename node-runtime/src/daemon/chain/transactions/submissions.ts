@@ -1,0 +1,445 @@
+/**
+ * Brings clients' transactions to an acknowledgement. They go into the mempool of this master, or to the cluster's master over its link, and again
+ * after every switch. This ends when the block with them is held (GU2) or the time is up.
+ */
+
+import { Allowance } from '@baton/shared/base/allowance'
+import type { Verifier } from '@baton/shared/base/crypto/signing'
+import { BatonError, isErrorCode } from '@baton/shared/base/errors'
+import type { Hash, Height, NodeId } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import { type LongWork, withoutYield } from '@baton/shared/base/long-work'
+import type { HashFunction } from '@baton/shared/base/step'
+import type { Application } from '@baton/shared/core/chain/application'
+import { admitTransaction } from '@baton/shared/core/chain/blocks/admit-transaction'
+import { misfitIn } from '@baton/shared/core/chain/blocks/fits-chain'
+import { decodeReceipt, encodeReceipt } from '@baton/shared/core/chain/codec/receipt'
+import { decodeSigned, transactionId } from '@baton/shared/core/chain/codec/transaction'
+import type { ChainReader } from '@baton/shared/core/chain/store'
+import type { Receipt, SignedTransaction } from '@baton/shared/core/chain/types'
+import { isLeading, type NodeState } from '@baton/shared/core/node/state'
+import { hasLeft, isVoter } from '@baton/shared/core/node/voters'
+import type { PeerMessage, Submit, SubmitResult } from '@baton/shared/formats/peer-messages'
+import type { Submitted } from '../../../api/node-service.ts'
+import { TimeSlices } from '../../../api/time-slices.ts'
+import type { ReportLimit } from '../../../platform/metrics/table.ts'
+import { verifyTransactions } from '../verification/transaction-signatures.ts'
+import type { Mempool } from './mempool.ts'
+import { submissionError, unknownOutcome } from './submission-remedies.ts'
+import { type Outcome, type Waiting, WaitingSubmissions } from './waiting-submissions.ts'
+
+export interface SubmissionPorts {
+  readonly state: () => NodeState
+  readonly reader: Pick<ChainReader, 'transaction' | 'stateValue'>
+  readonly application: Application
+  readonly hash: HashFunction
+  readonly verifier: Verifier
+  readonly mempool: Mempool
+  readonly send: (to: NodeId, message: PeerMessage) => boolean
+  /** Called when a transaction of a client of this cluster has entered the mempool: the other masters need it too. */
+  readonly spread: (signed: SignedTransaction) => void
+  readonly hasWork: () => void
+  /** Why the chain has stalled, or null. */
+  readonly whyStalled?: () => string | null
+  /** Shared with the API. Default: its own slices. */
+  readonly slices?: TimeSlices
+  readonly reached?: ReportLimit
+}
+
+/** A client waits this long; a switch takes about a second. */
+const WAIT_MS = 20_000
+const SWEEP_MS = 250
+/** A message of gossip counts as at least this, so that small ones cannot take all places in the queue of the time slices. */
+const GOSSIP_LEAST_BYTES = (2 * LIMITS.gossipBytes) / LIMITS.clientRequests
+
+export class Submissions {
+  readonly #ports: SubmissionPorts
+  readonly #slices: TimeSlices
+  readonly #waiting = new WaitingSubmissions()
+  /** Submissions that are not answered yet. */
+  readonly #open = new Allowance(LIMITS.submissions)
+  readonly #openBytes = new Allowance(LIMITS.submissionBytes)
+  /** Bytes of transactions from other masters that are not verified yet. */
+  readonly #receivedBytes = new Allowance(LIMITS.gossipBytes)
+  #held = 0
+  /** The master has as many forwarded submissions as it accepts at once. The others wait for its answers. */
+  #isMasterFull = false
+  #isSweeping = false
+  /** Something has changed for submissions that the running sweep has already passed. */
+  #sweepAgain = false
+  /** Runs only while submissions are open. */
+  #sweeper: NodeJS.Timeout | undefined
+
+  constructor(ports: SubmissionPorts) {
+    this.#ports = ports
+    this.#slices = ports.slices ?? new TimeSlices()
+  }
+
+  get open(): number {
+    return this.#open.total
+  }
+
+  /** The last height that the required set has on disk. */
+  get heldHeight(): Height {
+    return this.#held as Height
+  }
+
+  /** Whether a client of this node waits for this transaction. */
+  waits(id: Hash): boolean {
+    return this.#waiting.get(id) !== undefined
+  }
+
+  stop(): void {
+    this.#endSweeps()
+    for (const waiting of this.#waiting.all()) {
+      this.#waiting.settle(waiting, { ok: false, error: unknownOutcome(waiting.id, 'this node is stopping') })
+    }
+  }
+
+  /**
+   * @param source the client's address, or the node that has forwarded it (LM3)
+   * @throws BatonError see `TransactionService.submit`
+   */
+  async submit(bytes: Uint8Array, source = ''): Promise<Submitted> {
+    const { length } = bytes
+    if (length > LIMITS.transactionBytes) {
+      const most = `a transaction can have at most ${LIMITS.transactionBytes} bytes, but this one has ${length}`
+      throw submissionError('BODY_TOO_LARGE', most)
+    }
+    if (!this.#open.has(source, 1) || !this.#openBytes.has(source, length)) {
+      throw submissionError('MEMPOOL_FULL', `${this.open} transactions are already waiting`)
+    }
+    this.#open.take(source, 1)
+    this.#openBytes.take(source, length)
+    this.#sweeper ??= setInterval(() => this.#sweep(), SWEEP_MS).unref()
+    try {
+      return await this.#submit(bytes)
+    } finally {
+      this.#open.giveBack(source, 1)
+      this.#openBytes.giveBack(source, length)
+    }
+  }
+
+  async #submit(bytes: Uint8Array): Promise<Submitted> {
+    const { hash, state } = this.#ports
+    // A copy, because the received bytes are part of a whole batch, which would stay in memory as long as its last transaction.
+    const decoded = decodeSigned(hash, new Uint8Array(bytes))
+    if (!decoded.ok) throw submissionError(decoded.code, decoded.why)
+    const signed = decoded.value
+    if (hasLeft(state())) throw formerMember(state())
+    if (isLeading(state())) {
+      const done = await this.#accept(signed)
+      if (done !== null) return done
+    } else this.#precheckNetwork(signed)
+    const outcome = await new Promise<Outcome>((settle) => {
+      const waiting = this.#waiting.add({ signed, settle })
+      if (!isLeading(state())) this.#forward(waiting)
+      // The transaction may have been executed while its signature was verified.
+      else this.#settleExecuted(waiting)
+    })
+    if (outcome.ok) return outcome.submitted
+    throw outcome.error
+  }
+
+  /**
+   * Takes transactions that other masters have gossiped. This master does not spread them again. Those that it has no room for are proposed by the
+   * others only.
+   */
+  async receive(transactions: readonly Uint8Array[], source = ''): Promise<void> {
+    if (!isLeading(this.#ports.state())) return
+    const bytes = Math.max(
+      GOSSIP_LEAST_BYTES,
+      transactions.reduce((sum, { length }) => sum + length, 0),
+    )
+    if (!this.#receivedBytes.has(source, bytes)) return this.#ports.reached?.('gossip')
+    this.#receivedBytes.take(source, bytes)
+    try {
+      const fresh: SignedTransaction[] = []
+      await this.#slices.run('other masters', this.#decodeFresh(transactions, fresh))
+      if (fresh.length === 0) return
+      // A proposal often overtakes the gossip of its transactions. They are then verified with the block, and not a second time.
+      const isWanted = (at: number) => !this.#ports.mempool.isProposed(fresh[at]!.id)
+      const valid = await verifyTransactions(this.#ports.hash, this.#ports.verifier, fresh, { isWanted })
+      for (const [i, signed] of fresh.entries()) if (valid[i] === true) this.#enter(signed)
+      this.#ports.hasWork()
+    } catch (error) {
+      // The master that sent these transactions proposes them too.
+      if (!(error instanceof BatonError) || error.code !== 'BUSY') throw error
+    } finally {
+      this.#receivedBytes.giveBack(source, bytes)
+    }
+  }
+
+  /** Decodes the transactions that this master has not seen yet. */
+  *#decodeFresh(transactions: readonly Uint8Array[], fresh: SignedTransaction[]): LongWork<void> {
+    const { hash, reader, mempool, state } = this.#ports
+    for (const bytes of transactions) {
+      const { chain } = state()
+      const next = (chain.tip.height + 1) as Height
+      const id = transactionId(hash, bytes)
+      const isKnown = mempool.isProposed(id) || mempool.get(id) !== undefined
+      if (!isKnown && reader.transaction(id) === null) {
+        const decoded = decodeSigned(hash, new Uint8Array(bytes), id)
+        const fits = decoded.ok && misfitIn(chain, next, decoded.value) === null
+        if (fits && mempool.hasRoomFor(decoded.value)) fresh.push(decoded.value)
+      }
+      yield
+    }
+  }
+
+  /** Another node of the cluster forwards a client's transaction, or answers one that this node has forwarded. */
+  onPeer(from: NodeId, message: Submit | SubmitResult): void {
+    if (message.t === 'submit') {
+      void this.#serve(from, message)
+      return
+    }
+    const waiting = this.#waiting.askedIn(message.request)
+    if (waiting?.asked?.to !== from) return
+    const { signed } = waiting.asked
+    this.#waiting.unask(waiting)
+    this.#answered(waiting, signed, message.outcome)
+    if (!this.#isMasterFull || this.#waiting.asked >= LIMITS.submissionsForwarded / 2) return
+    this.#isMasterFull = false
+    this.#sweep()
+  }
+
+  #answered(waiting: Waiting, signed: SignedTransaction, outcome: SubmitResult['outcome']): void {
+    if (outcome.ok) {
+      const receipt = decodeReceipt(outcome.receipt)
+      if (receipt.ok && receipt.value.id === waiting.id) this.#settle(waiting, receipt.value)
+      return
+    }
+    // The node that was asked is not master, or is too busy: the sweep sends the transaction again.
+    if (outcome.code === 'NOT_MASTER' || outcome.code === 'NOT_HELD') return
+    const code = isErrorCode(outcome.code) ? outcome.code : 'INTERNAL'
+    // Another client may have sent the same transaction with a valid signature.
+    this.#waiting.settle(waiting, { ok: false, error: submissionError(code, outcome.why) }, signed)
+  }
+
+  executed(height: Height, receipts: readonly Receipt[]): void {
+    // On other nodes the master answers, because it knows what is held.
+    if (!isLeading(this.#ports.state())) return
+    for (const { id } of receipts) {
+      const waiting = this.#waiting.get(id)
+      if (waiting !== undefined) this.#waiting.executed(waiting, height)
+    }
+    if (height <= this.#held) this.held(height)
+  }
+
+  held(height: Height): void {
+    this.#held = Math.max(this.#held, height)
+    const held = this.#waiting.takeHeld(height)
+    if (held.length > 0) void this.#slices.goOn(this.#settleAll(held))
+  }
+
+  /** This cluster has another master, on this node or on another one. */
+  mastershipChanged(): void {
+    if (!isLeading(this.#ports.state())) {
+      this.#held = 0
+      this.#waiting.takeHeld(Number.POSITIVE_INFINITY as Height)
+    }
+    for (const waiting of this.#waiting.all()) this.#waiting.unask(waiting)
+    this.#sweep()
+  }
+
+  /** What was forwarded over this link will not be answered. The sweep sends it again when it can. */
+  linkClosed(node: NodeId): void {
+    for (const waiting of this.#waiting.all()) if (waiting.asked?.to === node) this.#waiting.unask(waiting)
+  }
+
+  async #serve(from: NodeId, { request, transaction }: Submit): Promise<void> {
+    const { state, send } = this.#ports
+    let outcome: SubmitResult['outcome']
+    if (!isLeading(state())) {
+      const master = masterOf(state())
+      outcome = { ok: false, code: 'NOT_MASTER', why: 'this node is not the master', master }
+    } else {
+      try {
+        const { receipt } = await this.#slices.run(
+          from,
+          withoutYield(() => this.submit(transaction, from)),
+        )
+        outcome = { ok: true, receipt: encodeReceipt(receipt) }
+      } catch (error) {
+        const { code, message: why } = error instanceof BatonError ? error : new BatonError('INTERNAL', String(error))
+        // An older node does not know BUSY. With this code it sends the transaction again.
+        outcome = { ok: false, code: code === 'BUSY' ? 'NOT_HELD' : code, why, master: masterOf(state()) }
+      }
+    }
+    send(from, { t: 'submitResult', request, outcome })
+  }
+
+  /** Puts a transaction into this master's mempool. Returns the answer if it is already executed and held, else null. */
+  async #accept(signed: SignedTransaction): Promise<Submitted | null> {
+    const { hash, state, reader, application, verifier, mempool, spread, hasWork } = this.#ports
+    if (mempool.get(signed.id) !== undefined) return null
+    const admission = admitTransaction(hash, state().chain, signed, reader, application)
+    if (!admission.ok) throw submissionError(admission.code, admission.why)
+    if (admission.kind === 'executed') {
+      return admission.receipt.height <= this.#held ? submitted(admission.receipt) : null
+    }
+    const full = () => submissionError('MEMPOOL_FULL', `${mempool.size} transactions are already waiting`)
+    if (!mempool.hasRoomFor(signed)) throw full()
+    const [valid] = await verifyTransactions(hash, verifier, [signed])
+    if (valid !== true) {
+      throw submissionError('TRANSACTION_SIGNATURE', `a signature of transaction ${signed.id} is not valid`)
+    }
+    const entered = this.#enter(signed)
+    if (entered === 'full') throw full()
+    if (entered === 'added') {
+      spread(signed)
+      hasWork()
+    }
+    return null
+  }
+
+  /**
+   * While the signature was verified, another master's block may have executed the transaction, or this node may have lost the mastership. The
+   * transaction would then wait in the mempool forever.
+   */
+  #enter(signed: SignedTransaction): ReturnType<Mempool['add']> | 'late' {
+    const { state, reader, mempool } = this.#ports
+    return isLeading(state()) && reader.transaction(signed.id) === null ? mempool.add(signed) : 'late'
+  }
+
+  #precheckNetwork(signed: SignedTransaction): void {
+    const { chain } = this.#ports.state()
+    const misfit = misfitIn(chain, chain.tip.height, signed)
+    // This node may lag behind its master, which knows better whether the height fits.
+    if (misfit?.fault === 'network') throw submissionError('TRANSACTION_NETWORK', misfit.why)
+  }
+
+  *#settleAll(all: readonly Waiting[]): LongWork<void> {
+    for (const waiting of all) {
+      this.#settleExecuted(waiting)
+      yield
+    }
+  }
+
+  #settleExecuted(waiting: Waiting): void {
+    const found = this.#ports.reader.transaction(waiting.id)
+    if (found === null) return
+    if (found.height > this.#held) {
+      this.#waiting.executed(waiting, found.height)
+      return
+    }
+    const receipt = decodeReceipt(found.receipt)
+    if (receipt.ok) this.#settle(waiting, receipt.value)
+  }
+
+  #settle(waiting: Waiting, receipt: Receipt): void {
+    this.#waiting.settle(waiting, { ok: true, submitted: submitted(receipt) })
+  }
+
+  #forward(waiting: Waiting): void {
+    const master = masterOf(this.#ports.state())
+    const signed = waiting.clients[0]?.signed
+    if (master === null || signed === undefined || waiting.asked !== null) return
+    if (this.#waiting.asked >= LIMITS.submissionsForwarded) {
+      this.#isMasterFull = true
+      return
+    }
+    const request = this.#waiting.ask(waiting, master, signed)
+    if (!this.#ports.send(master, { t: 'submit', request, transaction: signed.bytes })) this.#waiting.unask(waiting)
+  }
+
+  #sweep(): void {
+    if (this.open === 0) {
+      this.#endSweeps()
+      return
+    }
+    this.#sweepAgain = this.#isSweeping
+    if (this.#isSweeping) return
+    this.#isSweeping = true
+    void this.#slices.goOn(this.#sweepAll()).finally(() => {
+      this.#isSweeping = false
+      if (this.#sweepAgain) this.#sweep()
+    })
+  }
+
+  #endSweeps(): void {
+    clearInterval(this.#sweeper)
+    this.#sweeper = undefined
+  }
+
+  /** Sends the transactions that no master has, and gives up on those that have waited too long. */
+  *#sweepAll(): LongWork<void> {
+    const { state, mempool } = this.#ports
+    const now = performance.now()
+    for (const waiting of this.#waiting.all()) {
+      const isHere = mempool.get(waiting.id) !== undefined || waiting.executedAt !== null
+      if (now - waiting.since > WAIT_MS) this.#giveUp(waiting)
+      else if (isLeading(state()) && isHere && !isVoter(state())) this.#passOn(waiting, now)
+      else if (isLeading(state()) ? isHere || waiting.isTakenIn : waiting.asked !== null) continue
+      else if (isLeading(state())) this.#takeIn(waiting)
+      else this.#forward(waiting)
+      yield
+    }
+  }
+
+  /** MB21: only voters propose, and gossip may be dropped. So any other master repeats it, after pauses that double. */
+  #passOn(waiting: Waiting, now: number): void {
+    const { state, mempool, spread } = this.#ports
+    const signed = mempool.get(waiting.id)
+    if (signed === undefined) return
+    if (hasLeft(state())) {
+      mempool.remove([waiting.id])
+      this.#waiting.settle(waiting, {
+        ok: false,
+        error: unknownOutcome(waiting.id, 'this member has left the network'),
+      })
+    } else if (now - waiting.since >= LIMITS.gossipWaitMs * 2 ** waiting.repeats) {
+      waiting.repeats += 1
+      spread(signed)
+    }
+  }
+
+  #giveUp(waiting: Waiting): void {
+    // A client that asks again must cause new gossip.
+    if (!isVoter(this.#ports.state())) this.#ports.mempool.remove([waiting.id])
+    const stalled = this.#ports.whyStalled?.() ?? null
+    const because = stalled === null ? '' : `, because the chain has stalled: ${stalled}`
+    const error =
+      waiting.asked === null && !isLeading(this.#ports.state())
+        ? new BatonError('NOT_MASTER', 'no master of this cluster could be reached', {
+            remedy: 'Send it to a node of another cluster, or again later: a transaction is executed once.',
+          })
+        : unknownOutcome(waiting.id, `it was not confirmed within ${WAIT_MS / 1_000} s${because}`)
+    this.#waiting.settle(waiting, { ok: false, error })
+  }
+
+  /** This node has become master while transactions of its clients were waiting for another one. */
+  #takeIn(waiting: Waiting): void {
+    const signed = waiting.clients[0]!.signed
+    waiting.isTakenIn = true
+    this.#accept(signed)
+      .then(
+        (done) => {
+          if (done !== null) this.#waiting.settle(waiting, { ok: true, submitted: done })
+          else this.#settleExecuted(waiting)
+        },
+        (error: unknown) => {
+          if (error instanceof BatonError) this.#waiting.settle(waiting, { ok: false, error }, signed)
+        },
+      )
+      .finally(() => {
+        waiting.isTakenIn = false
+      })
+  }
+}
+
+function formerMember({ config }: NodeState): BatonError {
+  return new BatonError('NOT_MASTER', `${config.election.cluster} is a former member, and takes no transactions`, {
+    remedy: 'Send it to a node of a present member: a transaction is executed once.',
+  })
+}
+
+function submitted(receipt: Receipt): Submitted {
+  return { id: receipt.id, height: receipt.height, index: receipt.index, receipt }
+}
+
+/** The master of this node's cluster by the highest token known; null when it is this node or unknown. */
+function masterOf(state: NodeState): NodeId | null {
+  const own = state.election.own
+  return own === null || own.node === state.config.election.node ? null : own.node
+}

@@ -1,0 +1,135 @@
+/** Transactions whose clients wait for an answer. Everything that is kept for a transaction is removed with it. */
+import { sameBytes } from '@baton/shared/base/codec/same-bytes'
+import type { BatonError } from '@baton/shared/base/errors'
+import type { Hash, Height, NodeId } from '@baton/shared/base/ids'
+import type { SignedTransaction } from '@baton/shared/core/chain/types'
+import type { Submitted } from '../../../api/node-service.ts'
+
+export type Outcome =
+  | { readonly ok: true; readonly submitted: Submitted }
+  | { readonly ok: false; readonly error: BatonError }
+
+export interface Client {
+  /** Its own copy: another client may have sent the same transaction with another signature. */
+  readonly signed: SignedTransaction
+  readonly settle: (outcome: Outcome) => void
+}
+
+/** One transaction, with all clients that wait for it. */
+export interface Waiting {
+  readonly id: Hash
+  /** When the first client came (`performance.now()`). */
+  readonly since: number
+  clients: Client[]
+  /** Where a copy was sent. Only that node may answer, because any other could invent receipts. */
+  asked: { readonly request: number; readonly to: NodeId; readonly signed: SignedTransaction } | null
+  /** Executed by this master at that height, which is not held yet. */
+  executedAt: Height | null
+  /** On its way into the mempool of this master. */
+  isTakenIn: boolean
+  /** How often an observer has repeated its gossip. */
+  repeats: number
+}
+
+export class WaitingSubmissions {
+  readonly #all = new Map<Hash, Waiting>()
+  readonly #requests = new Map<number, Waiting>()
+  readonly #unheld = new Map<Height, Set<Waiting>>()
+  #nextRequest = 1
+
+  /** Copies that were sent to a node and are not answered yet. */
+  get asked(): number {
+    return this.#requests.size
+  }
+
+  all(): Iterable<Waiting> {
+    return this.#all.values()
+  }
+
+  get(id: Hash): Waiting | undefined {
+    return this.#all.get(id)
+  }
+
+  add(client: Client): Waiting {
+    const { id } = client.signed
+    const known = this.#all.get(id)
+    if (known !== undefined) {
+      known.clients.push(client)
+      return known
+    }
+    const since = performance.now()
+    const waiting: Waiting = {
+      id,
+      since,
+      clients: [client],
+      asked: null,
+      executedAt: null,
+      isTakenIn: false,
+      repeats: 0,
+    }
+    this.#all.set(id, waiting)
+    return waiting
+  }
+
+  /** Answers all clients that wait for it, or only those whose copy has the same signature as `copy`. */
+  settle(waiting: Waiting, outcome: Outcome, copy?: SignedTransaction): void {
+    const { clients } = waiting
+    const isMeant = ({ signed }: Client) => copy === undefined || sameBytes(signed.signature, copy.signature)
+    waiting.clients = clients.filter((client) => !isMeant(client))
+    if (waiting.clients.length === 0) this.#forget(waiting)
+    for (const client of clients) if (isMeant(client)) client.settle(outcome)
+  }
+
+  /** Registers a request to `to` about this transaction, and returns its number. */
+  ask(waiting: Waiting, to: NodeId, signed: SignedTransaction): number {
+    this.unask(waiting)
+    const request = this.#nextRequest++
+    waiting.asked = { request, to, signed }
+    this.#requests.set(request, waiting)
+    return request
+  }
+
+  /** The request was answered, or will never be. */
+  unask(waiting: Waiting): void {
+    if (waiting.asked === null) return
+    this.#requests.delete(waiting.asked.request)
+    waiting.asked = null
+  }
+
+  askedIn(request: number): Waiting | undefined {
+    return this.#requests.get(request)
+  }
+
+  executed(waiting: Waiting, height: Height): void {
+    if (waiting.executedAt !== null || this.#all.get(waiting.id) !== waiting) return
+    waiting.executedAt = height
+    const others = this.#unheld.get(height)
+    if (others === undefined) this.#unheld.set(height, new Set([waiting]))
+    else others.add(waiting)
+  }
+
+  /** Takes out what was executed up to `height`. */
+  takeHeld(height: Height): readonly Waiting[] {
+    const held: Waiting[] = []
+    for (const [executed, all] of this.#unheld) {
+      if (executed > height) continue
+      this.#unheld.delete(executed)
+      for (const waiting of all) {
+        waiting.executedAt = null
+        held.push(waiting)
+      }
+    }
+    return held
+  }
+
+  #forget(waiting: Waiting): void {
+    // It may have been removed already, and others may wait for the same transaction.
+    if (this.#all.get(waiting.id) === waiting) this.#all.delete(waiting.id)
+    this.unask(waiting)
+    if (waiting.executedAt === null) return
+    const others = this.#unheld.get(waiting.executedAt)
+    others?.delete(waiting)
+    if (others?.size === 0) this.#unheld.delete(waiting.executedAt)
+    waiting.executedAt = null
+  }
+}

@@ -1,0 +1,52 @@
+/** Whether the program and the folder of a CometBFT engine can work on this host. */
+import { spawnSync } from 'node:child_process'
+import { existsSync } from 'node:fs'
+import { BatonError } from '@baton/shared/base/errors'
+import { reasonOf } from '../../../platform/files/file-error.ts'
+import type { CometbftConfig } from '../../../setup/config/types.ts'
+import { lastLineOf } from '../last-line.ts'
+import { programOf, startArguments } from './engine.ts'
+import { homeAt, rpcOf } from './home.ts'
+import { readValidatorKey } from './key.ts'
+import { KeyFile } from './key-file.ts'
+
+const HELP_MS_MAX = 30_000
+
+/** @throws BatonError CONFIG_INVALID */
+export function checkProgram(program: string, args: readonly string[] = ['start']): void {
+  const options = { encoding: 'utf8', timeout: HELP_MS_MAX, killSignal: 'SIGKILL' } as const
+  const { error, status, stdout, stderr } = spawnSync(program, [...args, '--help'], options)
+  if (error === undefined && `${stdout}${stderr}`.includes('--priv_validator_laddr')) return
+  const said = status === 0 ? '' : lastLineOf(`${stdout}${stderr}`)
+  const why =
+    error === undefined
+      ? `\`${[program, ...args].join(' ')} --help\` does not show --priv_validator_laddr${said && `, and fails: ${said}`}`
+      : `${program} cannot be run: ${reasonOf(error)}`
+  throw new BatonError('CONFIG_INVALID', why, {
+    remedy: 'name the daemon of the chain, such as gaiad or cometbft, by its path or by a name in $PATH',
+  })
+}
+
+/** Returns what may be wrong. @throws BatonError CONFIG_INVALID for what is */
+export function checkSetup(engine: CometbftConfig): readonly string[] {
+  const home = homeAt(engine.home)
+  const key = new KeyFile(engine)
+  if (key.canOpen() && key.exists()) readValidatorKey(key)
+  if (engine.remote !== null) {
+    const why = `set double_sign_check_height = 0 in ${home.configFile}: with it, a standby refuses to start`
+    return home.checksDoubleSign ? [why] : []
+  }
+  rpcOf(engine)
+  if (!existsSync(home.genesisFile)) {
+    throw new BatonError('CONFIG_INVALID', `there is no ${home.genesisFile}`, {
+      remedy: 'copy the genesis of the chain there',
+    })
+  }
+  if (existsSync(home.keyFile) && !existsSync(home.stateFile)) {
+    throw new BatonError('CONFIG_INVALID', `${programOf(engine)} does not start without ${home.stateFile}`, {
+      remedy: `put it back. If no validator has ever signed in this folder, write {"height":"0","round":0,"step":0} into it`,
+    })
+  }
+  checkProgram(engine.program, startArguments(engine))
+  return []
+}

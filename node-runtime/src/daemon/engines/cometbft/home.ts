@@ -1,0 +1,184 @@
+/** The folder of a CometBFT node: what Baton reads there. */
+import { existsSync, statSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { BatonError } from '@baton/shared/base/errors'
+import { parseJson } from '@baton/shared/base/json-text'
+import { SIGN_STEPS, type SignPlace } from '@baton/shared/formats/log/sign-state'
+import { parse } from 'smol-toml'
+import { z } from 'zod'
+import { reasonOf } from '../../../platform/files/file-error.ts'
+import { readText } from '../../../platform/text/read-text.ts'
+import type { CometbftConfig } from '../../../setup/config/types.ts'
+import { validatorKeyOf } from './key.ts'
+
+/** What `config.toml` says, with absolute paths. */
+export interface Home {
+  readonly folder: string
+  readonly configFile: string
+  readonly keyFile: string
+  readonly stateFile: string
+  readonly genesisFile: string
+  readonly nodeKeyFile: string
+  readonly databases: string
+  /** An address, or the name of one that is built in. The Cosmos SDK ignores it. */
+  readonly application: string
+  readonly indexer: string
+  readonly p2p: { readonly laddr: string; readonly peers: string; readonly privatePeers: string }
+  /** `http://host:port`; null without `config.toml`, or without an RPC over plain TCP. */
+  readonly rpc: string | null
+  /** Where it listens for a remote signer; empty when it signs by itself. */
+  readonly signer: string
+  /** The node refuses to start while recent blocks have votes of its validator. */
+  readonly checksDoubleSign: boolean
+}
+
+export const DEFAULT_FILES = {
+  priv_validator_key_file: 'config/priv_validator_key.json',
+  priv_validator_state_file: 'data/priv_validator_state.json',
+  node_key_file: 'config/node_key.json',
+  genesis_file: 'config/genesis.json',
+  db_dir: 'data',
+} as const
+
+const count = z.coerce.number().pipe(z.int().min(0))
+/** With the defaults of CometBFT. */
+const configSchema = z.object({
+  priv_validator_key_file: z.string().default(DEFAULT_FILES.priv_validator_key_file),
+  priv_validator_state_file: z.string().default(DEFAULT_FILES.priv_validator_state_file),
+  node_key_file: z.string().default(DEFAULT_FILES.node_key_file),
+  genesis_file: z.string().default(DEFAULT_FILES.genesis_file),
+  db_dir: z.string().default(DEFAULT_FILES.db_dir),
+  priv_validator_laddr: z.string().default(''),
+  proxy_app: z.string().default('tcp://127.0.0.1:26658'),
+  p2p: z
+    .object({
+      laddr: z.string().default('tcp://0.0.0.0:26656'),
+      persistent_peers: z.string().default(''),
+      private_peer_ids: z.string().default(''),
+    })
+    .prefault({}),
+  tx_index: z.object({ indexer: z.string().default('kv') }).prefault({}),
+  rpc: z
+    .object({
+      laddr: z.string().default('tcp://127.0.0.1:26657'),
+      tls_cert_file: z.string().default(''),
+      tls_key_file: z.string().default(''),
+    })
+    .prefault({}),
+  consensus: z.object({ double_sign_check_height: count.default(0) }).prefault({}),
+})
+/** Coercion alone would take `null` and an empty text for 0, which means that nothing was signed. */
+const written = z.union([
+  z.int().min(0),
+  z
+    .string()
+    .regex(/^\d{1,15}$/)
+    .transform(Number),
+])
+const stateSchema = z.object({
+  height: written,
+  round: written.default(0),
+  step: written.default(0),
+  signature: z.string().nullish(),
+  signbytes: z.string().nullish(),
+})
+const genesisSchema = z.object({ chain_id: z.string() })
+/** A genesis with the exported state of a chain can be larger than a text in memory. */
+const GENESIS_BYTES_MAX = 256 * 2 ** 20
+
+/** A folder without `config.toml` has the default files. @throws BatonError CONFIG_INVALID */
+export function homeAt(folder: string): Home {
+  const configFile = join(folder, 'config', 'config.toml')
+  const exists = existsSync(configFile)
+  const read = configSchema.safeParse(exists ? readAs(configFile, parse) : {})
+  if (!read.success) {
+    throw new BatonError('CONFIG_INVALID', `${configFile} has a wrong ${read.error.issues[0]!.path.join('.')}`)
+  }
+  const { rpc, p2p, consensus, tx_index, ...files } = read.data
+  const isPlain = rpc.tls_cert_file === '' || rpc.tls_key_file === ''
+  return {
+    folder,
+    configFile,
+    keyFile: resolve(folder, files.priv_validator_key_file),
+    stateFile: resolve(folder, files.priv_validator_state_file),
+    genesisFile: resolve(folder, files.genesis_file),
+    databases: resolve(folder, files.db_dir),
+    nodeKeyFile: resolve(folder, files.node_key_file),
+    application: files.proxy_app,
+    indexer: tx_index.indexer,
+    p2p: { laddr: p2p.laddr, peers: p2p.persistent_peers, privatePeers: p2p.private_peer_ids },
+    rpc: exists && isPlain ? urlOf(rpc.laddr) : null,
+    signer: files.priv_validator_laddr,
+    checksDoubleSign: consensus.double_sign_check_height > 0,
+  }
+}
+
+/** `http://host:port` of the RPC. @throws BatonError CONFIG_INVALID */
+export function rpcOf({ home, remote, program }: CometbftConfig): string {
+  if (remote !== null) return remote.rpc
+  const { rpc, configFile } = homeAt(home)
+  if (rpc !== null) return rpc
+  if (!existsSync(configFile)) {
+    throw new BatonError('CONFIG_INVALID', `there is no ${configFile}, or this user cannot reach it`, {
+      remedy: `set engine.home to the folder that \`${program} init\` has made`,
+    })
+  }
+  throw new BatonError('CONFIG_INVALID', `${configFile} has no RPC at which Baton can watch the node`, {
+    remedy: 'give rpc.laddr a tcp:// address on 127.0.0.1, without rpc.tls_cert_file',
+  })
+}
+
+/** What this folder's own signer has signed last; null when its file is missing or names nothing. @throws BatonError CONFIG_INVALID */
+export function signedInFile(home: Home): SignPlace | null {
+  const state = stateOf(home)
+  if (state === null || state.height === 0) return null
+  const { height, round, step } = state
+  return { height, round, step: SIGN_STEPS[step - 1] ?? 'precommit' }
+}
+
+/** The last signature of this folder's own signer, if its file has one. @throws BatonError CONFIG_INVALID */
+export function signatureInFile(home: Home): { readonly bytes: Buffer; readonly signature: Buffer } | null {
+  const { signbytes, signature } = stateOf(home) ?? {}
+  if (!signbytes || !signature) return null
+  return { bytes: Buffer.from(signbytes, 'hex'), signature: Buffer.from(signature, 'base64') }
+}
+
+/** How its peers know the node; null without its key. @throws BatonError CONFIG_INVALID */
+export function nodeIdOf({ nodeKeyFile }: Home): string | null {
+  if (!existsSync(nodeKeyFile)) return null
+  const { priv_key } = readAs(nodeKeyFile, JSON.parse)
+  const pub_key = { type: '', value: Buffer.from(String(priv_key?.value), 'base64').subarray(32).toString('base64') }
+  return validatorKeyOf(JSON.stringify({ priv_key, pub_key }), nodeKeyFile).address.toLowerCase()
+}
+
+/** Null when the genesis is missing, or too large. @throws BatonError CONFIG_INVALID */
+export function chainOf({ genesisFile }: Home): string | null {
+  if (!existsSync(genesisFile) || statSync(genesisFile).size > GENESIS_BYTES_MAX) return null
+  return genesisSchema.safeParse(readAs(genesisFile, JSON.parse)).data?.chain_id ?? null
+}
+
+function stateOf({ stateFile }: Home): z.infer<typeof stateSchema> | null {
+  if (!existsSync(stateFile)) return null
+  const read = readAs(stateFile, (text) => parseJson(stateSchema, text, 'CONFIG_INVALID', stateFile))
+  if (read.ok) return read.value
+  throw new BatonError('CONFIG_INVALID', `${stateFile} is damaged, so the last vote of the validator is unknown`)
+}
+
+/** `laddr` is a list. */
+function urlOf(laddr: string): string | null {
+  const [, host, port] = /(?:^|,) *tcp:\/\/([^,]*):(\d+) *(?:,|$)/.exec(laddr) ?? []
+  if (host === undefined) return null
+  return `http://${['', '0.0.0.0', '[::]', 'localhost'].includes(host) ? '127.0.0.1' : host}:${port}`
+}
+
+/** @throws BatonError CONFIG_INVALID */
+export function readAs<Value>(file: string, read: (text: string) => Value): Value {
+  try {
+    return read(readText(file))
+  } catch (error) {
+    if (error instanceof BatonError) throw error
+    // The message of a syntax error quotes the text, which may be a key.
+    const why = error instanceof SyntaxError ? 'it is no JSON' : reasonOf(error).split('\n')[0]
+    throw new BatonError('CONFIG_INVALID', `${file} cannot be read: ${why}`)
+  }
+}

@@ -1,0 +1,70 @@
+/** The key of a CometBFT validator, as `priv_validator_key.json` holds it. */
+import { createHash, createPrivateKey, generateKeyPairSync, sign, verify } from 'node:crypto'
+import { BatonError } from '@baton/shared/base/errors'
+import { parseJson } from '@baton/shared/base/json-text'
+import { z } from 'zod'
+import type { KeyFile } from './key-file.ts'
+
+export interface ValidatorKey {
+  readonly publicKey: Uint8Array
+  /** As it appears in commits. */
+  readonly address: string
+  sign(bytes: Uint8Array): Uint8Array
+  verify(bytes: Uint8Array, signature: Uint8Array): boolean
+}
+
+const SEED_BYTES = 32
+const ADDRESS_BYTES = 20
+
+export const keySchema = z.object({
+  pub_key: z.object({ type: z.string(), value: z.base64() }),
+  priv_key: z.object({ type: z.string(), value: z.base64() }),
+})
+
+/** @throws BatonError CONFIG_INVALID */
+export function readValidatorKey(file: KeyFile): ValidatorKey {
+  if (!file.exists()) {
+    const remedy = 'start another node of the cluster that has it, or run baton cometbft adopt'
+    throw new BatonError('CONFIG_INVALID', `there is no key of the validator at ${file.path}`, { remedy })
+  }
+  return validatorKeyOf(file.read(), file.path)
+}
+
+/** @throws BatonError CONFIG_INVALID */
+export function validatorKeyOf(text: string, file: string): ValidatorKey {
+  const refuse = (why: string) => new BatonError('CONFIG_INVALID', `${file} is no key of a CometBFT validator: ${why}`)
+  const read = parseJson(keySchema, text, 'CONFIG_INVALID', file)
+  if (!read.ok) throw refuse('it needs pub_key and priv_key, each with type and value')
+  const { pub_key, priv_key } = read.value
+  if (priv_key.type !== 'tendermint/PrivKeyEd25519') throw refuse(`keys of type ${priv_key.type} are not supported`)
+  const bytes = Buffer.from(priv_key.value, 'base64')
+  const publicKey = Buffer.from(pub_key.value, 'base64')
+  if (bytes.length !== 2 * SEED_BYTES || !bytes.subarray(SEED_BYTES).equals(publicKey)) {
+    throw refuse('the private key does not fit the public one')
+  }
+  const x = publicKey.toString('base64url')
+  const d = bytes.subarray(0, SEED_BYTES).toString('base64url')
+  const key = createPrivateKey({ key: { kty: 'OKP', crv: 'Ed25519', x, d }, format: 'jwk' })
+  return {
+    publicKey,
+    address: addressOf(publicKey),
+    sign: (message) => sign(null, message, key),
+    verify: (message, signature) => verify(null, message, key, signature),
+  }
+}
+
+/** The file of a new key, which is no validator's. */
+export function standInKey(): string {
+  const { x, d } = generateKeyPairSync('ed25519').privateKey.export({ format: 'jwk' })
+  const [publicKey, seed] = [Buffer.from(x!, 'base64url'), Buffer.from(d!, 'base64url')]
+  const file = {
+    address: addressOf(publicKey),
+    pub_key: { type: 'tendermint/PubKeyEd25519', value: publicKey.toString('base64') },
+    priv_key: { type: 'tendermint/PrivKeyEd25519', value: Buffer.concat([seed, publicKey]).toString('base64') },
+  }
+  return `${JSON.stringify(file, null, 2)}\n`
+}
+
+function addressOf(publicKey: Uint8Array): string {
+  return createHash('sha256').update(publicKey).digest().subarray(0, ADDRESS_BYTES).toString('hex').toUpperCase()
+}

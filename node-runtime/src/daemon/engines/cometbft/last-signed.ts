@@ -1,0 +1,67 @@
+/** What the cluster has signed last, as the data folder of a stopped node says. */
+
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import type { NodeId } from '@baton/shared/base/ids'
+import { comparePlaces } from '@baton/shared/core/mastership/signer/sign-rules'
+import { signStateOf } from '@baton/shared/core/node/log/signatures'
+import { decodeContent } from '@baton/shared/formats/log/content-codec'
+import type { SignPlace } from '@baton/shared/formats/log/sign-state'
+import type { NodeConfig } from '../../../setup/config/types.ts'
+import { DATABASE_FILE } from '../../store/schema.ts'
+import { openSqliteStore } from '../../store/sqlite-store.ts'
+import { readOrder } from './order-file.ts'
+import { refusal } from './refusal.ts'
+
+type Node = Pick<NodeConfig, 'dataFolder' | 'node'>
+
+const SAY_IT = 'name the last height that the validator can have signed, with --signed-up-to'
+
+/**
+ * @param said by an operator, for a node that does not know. A higher place in the log counts all the same.
+ * @throws BatonError DATA_FOLDER_IN_USE, BAD_REQUEST when the node does not know
+ */
+export function lastSigned({ dataFolder, node }: Node, said: SignPlace | null): SignPlace {
+  const { master, last, lost } = logIn(dataFolder)
+  // An adoption that the node has not taken into its log yet.
+  const adopted = readOrder(dataFolder)?.place ?? null
+  const places = [last, adopted, said].filter((place) => place !== null)
+  if (said === null) {
+    const elsewhere = `run this command on the host of ${master ?? 'the last master'}. If that is lost, ${SAY_IT}`
+    if (master === null) throw refusal(`${dataFolder} has no log of what the cluster has signed`, elsewhere)
+    if (master !== node) throw refusal(`${master} was the last master, and knows best what was signed`, elsewhere)
+    if (lost) throw refusal('the cluster has lost the log of what it signed', SAY_IT)
+    if (places.length === 0) throw refusal('the cluster has never signed, so it does not know the last vote', SAY_IT)
+  }
+  const { height, round, step } = places.toSorted(comparePlaces).at(-1)!
+  return { height, round, step }
+}
+
+/** The other nodes of the cluster that this node has stored, also those that have joined later. @throws BatonError DATA_FOLDER_IN_USE */
+export function storedNodes(dataFolder: string): readonly NodeId[] {
+  return logIn(dataFolder).nodes
+}
+
+interface Stored {
+  readonly master: string | null
+  readonly nodes: readonly NodeId[]
+  readonly last: SignPlace | null
+  readonly lost: boolean
+}
+
+function logIn(folder: string): Stored {
+  if (!existsSync(join(folder, DATABASE_FILE))) return { master: null, nodes: [], last: null, lost: false }
+  const store = openSqliteStore({ folder })
+  try {
+    const { own, nodes, entries } = store.load()
+    const signatures = entries
+      .filter(({ kind }) => kind === 'signature')
+      .flatMap(({ index, kind, body }) => {
+        const entry = decodeContent(kind, body)
+        return entry.ok && entry.value.kind === 'signature' ? [{ index, state: entry.value.state }] : []
+      })
+    return { master: own?.node ?? null, nodes: nodes ?? [], ...signStateOf({ log: { signatures } }) }
+  } finally {
+    store.close()
+  }
+}

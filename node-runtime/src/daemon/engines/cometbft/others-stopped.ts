@@ -1,0 +1,41 @@
+/** SG3: a validator gets its key back only when no other node of the cluster can sign with it. */
+
+import type { NodeConfig } from '../../../setup/config/types.ts'
+import { probeAddress } from '../../links/transport/probe.ts'
+import { storedNodes } from './last-signed.ts'
+import { refusal } from './refusal.ts'
+
+const PROBE_MS = 2_000
+
+/**
+ * Only a host that refuses the connection shows that its node is stopped.
+ * @param fenced nodes that the operator has switched off, and whose hosts need not answer
+ * @throws BatonError BAD_REQUEST, DATA_FOLDER_IN_USE
+ */
+export async function checkOthersStopped(config: NodeConfig, fenced: readonly string[]): Promise<void> {
+  const { cluster, peers, dataFolder } = config
+  const addresses = new Map(
+    peers.filter((peer) => peer.cluster === cluster).map(({ node, address }) => [node, address]),
+  )
+  const probed = await Promise.all(
+    [...new Set([...addresses.keys(), ...storedNodes(dataFolder)])].map(async (node) => {
+      const address = addresses.get(node)
+      return { node, address, found: address === undefined ? null : await probeAddress(address, PROBE_MS) }
+    }),
+  )
+  const running = probed.filter(({ found }) => found === 'open').map(({ node, address }) => `${node} at ${address}`)
+  if (running.length > 0) {
+    const remedy = 'stop every node and disable its service, then repeat the command'
+    throw refusal(`the cluster still runs, and could sign (${running.join(', ')})`, remedy)
+  }
+  const unknown = probed.filter(({ node, found }) => found !== 'refused' && !fenced.includes(node))
+  if (unknown.length === 0) return
+  const why = unknown.map(({ node, address }) =>
+    address === undefined
+      ? `${node} has no address in ${config.file}`
+      : `the host of ${node} does not answer at ${address}`,
+  )
+  const names = [...fenced, ...unknown.map(({ node }) => node)].join(',')
+  const remedy = `make sure that each is switched off for good, then add --fenced ${names}`
+  throw refusal(`a node may still run and sign (${why.join(', ')})`, remedy)
+}

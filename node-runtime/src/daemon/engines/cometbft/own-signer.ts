@@ -1,0 +1,125 @@
+/** Moves a validator between CometBFT's own signer and Baton: its key, and the place of its last signature. */
+
+import { existsSync, realpathSync } from 'node:fs'
+import { dirname } from 'node:path'
+import { BatonError } from '@baton/shared/base/errors'
+import { comparePlaces } from '@baton/shared/core/mastership/signer/sign-rules'
+import { SIGN_STEPS, type SignPlace } from '@baton/shared/formats/log/sign-state'
+import { makeFolder } from '../../../platform/files/make-folder.ts'
+import { formatAddress } from '../../../platform/sockets/address.ts'
+import { readText } from '../../../platform/text/read-text.ts'
+import type { CometbftConfig } from '../../../setup/config/types.ts'
+import { replaceFile } from '../../../setup/identity/durable-file.ts'
+import { giveToOwnerOfFolder } from './file-owner.ts'
+import { chainOf, type Home, homeAt, readAs, signatureInFile, signedInFile } from './home.ts'
+import { keySchema, readValidatorKey, standInKey, type ValidatorKey, validatorKeyOf } from './key.ts'
+import { KeyFile } from './key-file.ts'
+import { refusal } from './refusal.ts'
+
+const TAKEN = '.under-baton'
+const REPLACED = '.before-release'
+const OTHER_FOLDER = 'name the folder in which the validator of this cluster has signed so far'
+const WITHOUT_STATE =
+  'stop every other signer of the validator, put its key at engine.key, and run baton cometbft confirm-fenced on the master'
+
+/** The key of the validator in this folder, whose sign state can be trusted. @throws BatonError BAD_REQUEST, CONFIG_INVALID */
+export function validatorIn(home: Home, engine: CometbftConfig): ValidatorKey {
+  const { folder, keyFile, stateFile, signer } = home
+  if (signer !== '' && (engine.remote === null || !signer.endsWith(formatAddress(engine.remote.signer)))) {
+    throw refusal(`${folder} has a remote signer at ${signer}, which alone knows the last vote`, WITHOUT_STATE)
+  }
+  const own = new KeyFile(engine)
+  const wanted = own.exists() ? readValidatorKey(own).address : null
+  const files = [keyFile + TAKEN, keyFile].filter(existsSync)
+  if (files.length === 0) throw refusal(`${folder} has no validator, since there is no ${keyFile}`, OTHER_FOLDER)
+  const key = files.map(keyAt).find(({ address }) => address === (wanted ?? address))
+  if (key === undefined) throw refusal(`${engine.keyFile} is not the key in ${folder}`, OTHER_FOLDER)
+  if (own.exists() && existsSync(keyFile) && realpathSync(own.path) === realpathSync(keyFile)) {
+    throw refusal(`engine.key is ${keyFile}, which must lose the key`, 'set engine.key to a file outside that folder')
+  }
+  const [chain, ownChain] = [chainOf(home), engine.remote?.chain ?? chainOf(homeAt(engine.home))]
+  if (chain !== null && ownChain !== null && chain !== ownChain) {
+    throw refusal(`${folder} is for the chain ${chain}, and this cluster for ${ownChain}`, OTHER_FOLDER)
+  }
+  if (!existsSync(stateFile)) throw refusal(`there is no ${stateFile}, so the last vote is unknown`, WITHOUT_STATE)
+  if (!fitsState(home, key)) {
+    throw refusal(`${stateFile} has the signature of another key, so the last vote is unknown`, WITHOUT_STATE)
+  }
+  if (signedInFile(home) !== null) return key
+  // Every node has a key, also one that is no validator.
+  if (wanted === null) {
+    const remedy = `${OTHER_FOLDER}. For a validator that is new, copy its key to ${engine.keyFile}`
+    throw refusal(`the key in ${folder} has signed nothing`, remedy)
+  }
+  if (!holds(home, key))
+    throw refusal(`${stateFile} names no vote, and may have been reset without the key`, WITHOUT_STATE)
+  return key
+}
+
+/** The text of the key with which this folder signs now. @throws BatonError BAD_REQUEST, CONFIG_INVALID */
+export function ownKeyIn(home: Home): string {
+  const { folder, keyFile, signer } = home
+  const refuse = (why: string) =>
+    new BatonError('BAD_REQUEST', `${why}: nothing was written`, {
+      remedy: 'name the folder of a validator that signs with its own key file',
+    })
+  if (!existsSync(keyFile)) throw refuse(`${folder} has no validator, since there is no ${keyFile}`)
+  if (signer !== '') throw refuse(`${folder} has a remote signer at ${signer}`)
+  const key = keyAt(keyFile)
+  if (!fitsState(home, key)) throw refuse(`${keyFile} is not the key that has signed last in ${folder}`)
+  return readText(keyFile)
+}
+
+/** Takes the key out of the folder, so that no process there can sign. Can be repeated. @throws BatonError BAD_REQUEST, CONFIG_INVALID, STORAGE_FAILED */
+export function takeKey(home: Home, engine: CometbftConfig): void {
+  const key = validatorIn(home, engine)
+  const isThere = holds(home, key)
+  if (isThere) writeSecret(home.keyFile + TAKEN, readText(home.keyFile))
+  const own = new KeyFile(engine)
+  if (!own.exists()) {
+    own.write(readText(home.keyFile + TAKEN))
+    giveToOwnerOfFolder(own.path)
+  }
+  if (isThere) writeSecret(home.keyFile, standInKey())
+  else keepSignState(home)
+}
+
+/** CometBFT resets its sign state when it starts without a key file, also with a remote signer. @throws BatonError STORAGE_FAILED */
+export function keepSignState({ keyFile, stateFile }: Home): void {
+  if (!existsSync(keyFile) && existsSync(stateFile)) writeSecret(keyFile, standInKey())
+}
+
+/** Gives the key and what was signed back to CometBFT's own signer. A higher place in its file stays. @throws BatonError CONFIG_INVALID, STORAGE_FAILED */
+export function giveKey(home: Home, own: KeyFile, last: SignPlace): void {
+  const key = readValidatorKey(own)
+  const inFile = signedInFile(home)
+  if (inFile === null || comparePlaces(last, inFile) > 0) {
+    const state = { height: String(last.height), round: last.round, step: SIGN_STEPS.indexOf(last.step) + 1 }
+    writeSecret(home.stateFile, `${JSON.stringify(state, null, 2)}\n`)
+  }
+  if (holds(home, key)) return
+  if (existsSync(home.keyFile)) writeSecret(home.keyFile + REPLACED, readText(home.keyFile))
+  writeSecret(home.keyFile, own.read())
+}
+
+/** The folder's key may be of a type that Baton cannot use. */
+function holds({ keyFile }: Home, { publicKey }: ValidatorKey): boolean {
+  if (!existsSync(keyFile)) return false
+  const { data } = keySchema.safeParse(readAs(keyFile, JSON.parse))
+  return data !== undefined && Buffer.from(data.pub_key.value, 'base64').equals(publicKey)
+}
+
+function fitsState(home: Home, key: ValidatorKey): boolean {
+  const last = signatureInFile(home)
+  return last === null || key.verify(last.bytes, last.signature)
+}
+
+function keyAt(file: string): ValidatorKey {
+  return readAs(file, (text) => validatorKeyOf(text, file))
+}
+
+function writeSecret(file: string, text: string): void {
+  if (makeFolder(dirname(file), 0o700)) giveToOwnerOfFolder(dirname(file))
+  replaceFile(file, text, true)
+  giveToOwnerOfFolder(file)
+}

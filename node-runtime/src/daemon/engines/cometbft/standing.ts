@@ -1,0 +1,138 @@
+/** SG8: reads from a CometBFT node how its chain moves, and whether the validator is in it. What it could not read just now, it does not tell. */
+import {
+  CHAIN_ID_CHARACTERS,
+  type ChainReport,
+  RESULT_CHARACTERS,
+  type Standing,
+} from '@baton/shared/formats/engine-report'
+import { Message } from './fields.ts'
+import { RecentBlocks } from './recent-blocks.ts'
+import {
+  awaitsTransactions,
+  type ChainStatus,
+  isInSet,
+  type Misconduct,
+  resultOf,
+  statusOf,
+  storedValue,
+} from './rpc.ts'
+
+export interface StandingPorts {
+  readonly url: string
+  /** Of the validator, in hex. */
+  readonly address: string
+  /** The blocks of a node that is behind say nothing about the chain of now. */
+  readonly isInStep: () => boolean
+  /** All timeouts of a first round. */
+  readonly roundMs: () => number
+  readonly evidence: (misconduct: Misconduct, isOwn: boolean) => void
+}
+
+const LOOK_MS = 1_000
+/** Longer than a look that waits in vain for a busy application. */
+const FRESH_MS = 8_000
+/** One round passes whenever a proposer is down. */
+const STALLED = { rounds: 2, msMin: 10_000 } as const
+/** Keys in the store `staking` of the Cosmos SDK, and the field of a validator there. */
+const STAKING = { validator: 0x21, operatorByConsensusAddress: 0x22, jailedField: 3 } as const
+
+export class StandingWatch {
+  readonly #ports: StandingPorts
+  readonly #blocks: RecentBlocks
+  #timer: NodeJS.Timeout | null = null
+  /** When the node last told its height. */
+  #answeredAt = Number.NEGATIVE_INFINITY
+  #executed: Pick<ChainReport, 'height' | 'result'> | null = null
+  #seen:
+    | (Omit<Standing, 'lastBlockMsAgo'> & Pick<ChainReport, 'blocks' | 'missed'> & { readonly movedAt: number })
+    | null = null
+
+  constructor(ports: StandingPorts) {
+    this.#ports = ports
+    this.#blocks = new RecentBlocks(ports.url, ports.address, ports.evidence)
+  }
+
+  start(): void {
+    this.#timer = setTimeout(async () => {
+      await this.look()
+      if (this.#timer !== null) this.start()
+    }, LOOK_MS)
+  }
+
+  stop(): void {
+    if (this.#timer !== null) clearTimeout(this.#timer)
+    this.#timer = null
+  }
+
+  /** Undefined for a block that has not been read. */
+  hasVote(height: number): boolean | undefined {
+    return this.#blocks.hasVote(height)
+  }
+
+  report(): Omit<ChainReport, 'signed'> | null {
+    const now = performance.now()
+    if (this.#executed === null || now - this.#answeredAt >= FRESH_MS) return null
+    const { evidence, accusedAt } = this.#blocks.summary()
+    const known = { ...this.#executed, evidence, accusedAt }
+    if (this.#seen === null || !this.#ports.isInStep()) return { ...known, blocks: 0, missed: 0 }
+    const { blocks, missed, movedAt, ...standing } = this.#seen
+    return { ...known, blocks, missed, standing: { ...standing, lastBlockMsAgo: Math.round(now - movedAt) } }
+  }
+
+  async look(): Promise<void> {
+    const { url, isInStep } = this.#ports
+    const askedAt = performance.now()
+    const status = await statusOf(url).catch(() => null)
+    this.#seen = status !== null && isInStep() ? await this.#read(status).catch(() => null) : null
+    this.#answeredAt = status === null ? Number.NEGATIVE_INFINITY : askedAt
+    if (status === null || this.#executed?.height === status.height) return
+    // The application does not answer while it executes a block. Its last result is then still the last.
+    const executed = await resultOf(url).catch(() => this.#executed)
+    this.#executed = executed && { ...executed, result: executed.result.slice(0, RESULT_CHARACTERS) }
+  }
+
+  async #read({ chain, earliest, height, date }: ChainStatus) {
+    const before = this.#seen
+    const isSame = before?.height === height
+    // The date of a block comes from other clocks, so it counts only for a block that was there before the first look.
+    const ageMs = before === null ? Math.max(0, Date.now() - date) || 0 : 0
+    const movedAt = isSame ? before.movedAt : performance.now() - ageMs
+    // The last block may still get votes.
+    await this.#blocks.read(earliest, height - 1)
+    const { blocks, missed } = this.#blocks.summary()
+    const missedInRow = this.#blocks.missedInRow()
+    const membership = isSame ? before.membership : missedInRow === 0 ? 'in' : await this.#membership()
+    const stalled = await this.#hasStalled(performance.now() - movedAt)
+    return {
+      id: chain.slice(0, CHAIN_ID_CHARACTERS),
+      height,
+      movedAt,
+      stalled,
+      blocks,
+      missed,
+      missedInRow,
+      membership,
+    }
+  }
+
+  async #hasStalled(stillMs: number): Promise<boolean> {
+    const { url, roundMs } = this.#ports
+    if (stillMs < Math.max(STALLED.msMin, STALLED.rounds * roundMs())) return false
+    return !(await awaitsTransactions(url).catch(() => false))
+  }
+
+  async #membership(): Promise<Standing['membership']> {
+    const { url, address } = this.#ports
+    if (await isInSet(url, address)) return 'in'
+    return (await isJailed(url, address).catch(() => false)) ? 'jailed' : 'out'
+  }
+}
+
+/** Reads the store itself: the queries of the modules need the chain's own prefix of addresses. */
+async function isJailed(url: string, address: string): Promise<boolean> {
+  const valueAt = (prefix: number, key: Buffer) =>
+    storedValue(url, 'staking', Buffer.concat([Buffer.of(prefix, key.length), key]))
+  const operator = await valueAt(STAKING.operatorByConsensusAddress, Buffer.from(address, 'hex'))
+  if (operator.length === 0) return false
+  return new Message(await valueAt(STAKING.validator, operator)).integer(STAKING.jailedField) === 1
+}

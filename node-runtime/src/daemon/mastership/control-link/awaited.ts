@@ -1,0 +1,64 @@
+/** What one session has sent and the authority has not answered yet: requests by number, reports with the time of their sending. */
+
+import type { Clock } from '@baton/shared/base/clock'
+import type { Instant } from '@baton/shared/base/ids'
+import type { ControlReply } from '@baton/shared/wire/control-link'
+import { REPORTS_AWAITED, REQUEST_MS } from './constants.ts'
+import { unreachable } from './http-answer.ts'
+
+interface Asked {
+  readonly resolve: (reply: ControlReply) => void
+  readonly timer: NodeJS.Timeout
+}
+
+export class Awaited {
+  readonly #clock: Clock
+  readonly #requests = new Map<number, Asked>()
+  readonly #reports = new Map<number, Instant>()
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  /** Resolves with the reply, or with UNREACHABLE when it does not come in time. */
+  reply(request: number): Promise<ControlReply> {
+    return new Promise((resolve) => {
+      const timer = setTimeout(() => {
+        this.answered(request, unreachable(`no answer within ${REQUEST_MS} ms`))
+      }, REQUEST_MS)
+      this.#requests.set(request, { resolve, timer })
+    })
+  }
+
+  answered(request: number, reply: ControlReply): void {
+    const asked = this.#requests.get(request)
+    if (asked === undefined) return
+    this.#requests.delete(request)
+    clearTimeout(asked.timer)
+    asked.resolve(reply)
+  }
+
+  reported(report: number): void {
+    if (this.#reports.size >= REPORTS_AWAITED) this.#reports.delete(this.#reports.keys().next().value!)
+    this.#reports.set(report, this.#clock.now())
+  }
+
+  /** When the report was sent; null if it is not awaited. The answer counts for all earlier reports too. */
+  heard(report: number): Instant | null {
+    const sentAt = this.#reports.get(report) ?? null
+    for (const older of this.#reports.keys()) if (older <= report) this.#reports.delete(older)
+    return sentAt
+  }
+
+  /** Names the oldest report that waits for an answer; null when none does. */
+  oldestReport(): string | null {
+    const [oldest] = this.#reports.keys()
+    return oldest === undefined ? null : `report ${oldest}`
+  }
+
+  /** The session has ended, so no answer will come. */
+  abandon(why: string): void {
+    this.#reports.clear()
+    for (const request of [...this.#requests.keys()]) this.answered(request, unreachable(why))
+  }
+}

@@ -1,0 +1,19 @@
+/** Limits of the control link. The defaults of HTTP are too slow for high availability. */
+import { LIMITS } from '@baton/shared/base/limits'
+
+/** From the TCP connection to `welcome`. */
+export const HANDSHAKE_MS = 5_000
+/** From sending a request to its answer, in a session or over HTTP. */
+export const REQUEST_MS = 2_000
+/** Default: a session that answers nothing for this long is dropped. */
+export const SESSION_UNANSWERED_MS = 3_000
+/** Pauses between sessions. They double between these limits, each ± half, because a deploy drops the sessions of all nodes at once. */
+export const RECONNECT_MS = { first: 50, max: 2_000 } as const
+/** Pauses between unanswered requests over HTTP. They double between these limits, each ± half. */
+export const ASK_AGAIN_MS = { first: 250, max: 3_000 } as const
+/** Bytes queued on a session before it is dropped. */
+export const QUEUE_BYTES = 4 * LIMITS.controlFrameBytes
+/** Reports whose answer is awaited. */
+export const REPORTS_AWAITED = 64
+/** How long a closing frame may take to leave. */
+export const FAREWELL_MS = 250

@@ -1,0 +1,53 @@
+/** EL9: what speaks against a planned switch now, and which node could take over at home. */
+
+import type { Instant, NodeId, SiteId, UnixMs } from '@baton/shared/base/ids'
+import { byPriority } from '@baton/shared/core/mastership/registry/eligibility/electable'
+import type { NodeState } from '@baton/shared/core/node/state'
+import { setNow } from '@baton/shared/core/node/voters'
+import { STUCK_CODES } from '../../status/background-work.ts'
+import type { Reason, ReasonCode } from '../../status/health.ts'
+
+/** An idle chain decides an empty block every `heartbeatBlockMs`. After this many of them without a block, it has stalled. */
+const BLOCKS_MISSED = 3
+/** Waiting does not shorten a distance, which may also cost blocks, and a switch needs no old blocks, background work or owner. */
+const NO_OBSTACLES: ReadonlySet<ReasonCode> = new Set([
+  'timing-tight',
+  'missed-blocks',
+  'block-damaged',
+  'owner-key-claimed',
+  ...STUCK_CODES,
+])
+
+/** Why this is no time for a planned switch; null when there is no obstacle. */
+export function obstacleOf(
+  state: NodeState,
+  alerts: readonly Reason[],
+  { now, wallClock }: { readonly now: Instant; readonly wallClock: UnixMs },
+): string | null {
+  const { election, heights } = state
+  const { view, peers } = election
+  const alert = alerts.find(({ code }) => !NO_OBSTACLES.has(code))
+  if (alert !== undefined) return `alert ${alert.code}`
+  if (view === null) return 'the registry is not known'
+  if (view.recovering) return 'the cluster is recovering'
+  if (view.pause !== null && wallClock < view.pause.until) return `${view.pause.by} has paused switches`
+  if (view.orders.length > 0 || view.bars.length > 0) return 'a node is barred'
+  if (view.switchover) return 'a switchover is planned'
+  const stalled = [...peers].find(([, { linkUp, heartbeat }]) => linkUp && heartbeat?.stalled)
+  if (stalled !== undefined) return `${stalled[0]} is stalled`
+  return now - heights.heightSince > BLOCKS_MISSED * setNow(state).policy.heartbeatBlockMs
+    ? 'the chain has stalled'
+    : null
+}
+
+/** The best standby at that site. It has everything that the master has promised, because it is in the sync set. */
+export function heirAt({ election }: NodeState, site: SiteId): NodeId | null {
+  const { view, peers, config } = election
+  const able = (view?.members ?? []).filter(({ node, site: its }) => {
+    const peer = peers.get(node)
+    const inSyncSet = node !== config.node && view?.syncSet.includes(node)
+    return its === site && inSyncSet && peer?.linkUp && peer.heartbeat?.electable
+  })
+  const [best] = able.sort(byPriority)
+  return best?.node ?? null
+}

@@ -1,0 +1,41 @@
+/**
+ * A database can keep writing into files that have lost their names: the folder was deleted or moved, or its disk unmounted, and no call fails. What
+ * it then commits is lost when the process ends. So a commit counts only if its files still have their names.
+ */
+import { type Stats, statSync } from 'node:fs'
+import { join } from 'node:path'
+import { BatonError } from '@baton/shared/base/errors'
+
+/**
+ * Call it once the database has its journal.
+ * @returns a check to run after each commit. It looks up each file, which takes some microseconds beside an fsync. It returns the size of
+ *   the journal, or throws BatonError STORAGE_FAILED.
+ */
+export function filesInPlace(folder: string, file: string, others: readonly string[]): () => number {
+  const files = [...others, file, `${file}-wal`].map((name) => {
+    const path = join(folder, name)
+    return { path, opened: statSync(path) }
+  })
+  return () => {
+    let size = 0
+    for (const { path, opened } of files) {
+      const found = statSync(path, { throwIfNoEntry: false })
+      if (found === undefined || !sameFile(found, opened)) throw gone(folder, path, found !== undefined)
+      size = found.size
+    }
+    return size
+  }
+}
+
+function sameFile(a: Stats, b: Stats): boolean {
+  return a.ino === b.ino && a.dev === b.dev
+}
+
+function gone(folder: string, path: string, replaced: boolean): BatonError {
+  const what = replaced ? `${path} was replaced by another file` : `${path} is gone`
+  const why = 'its folder was deleted, moved or unmounted while the node ran, so the node can store nothing and stops'
+  return new BatonError('STORAGE_FAILED', `${what}: ${why}`, {
+    remedy: `mount the disk or move ${folder} back, then start the node again. If the data is lost, start it with an empty folder: it copies everything from its peers`,
+    details: { folder, path },
+  })
+}

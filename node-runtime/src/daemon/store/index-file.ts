@@ -1,0 +1,158 @@
+/**
+ * The index that finds transactions by sender, account and key: a database of its own beside that of the node. It only repeats what the blocks have,
+ * so it may be lost or deleted at any time, and no commit of the node waits for it.
+ *
+ * It is divided into parts of consecutive transactions. A search visits them from the newest to the oldest and sorts within one part only, so it never
+ * has to sort a long chain. New rows all go into the last part, so that few pages change.
+ */
+import { existsSync, renameSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { DatabaseSync } from 'node:sqlite'
+import type { Hash, Height } from '@baton/shared/base/ids'
+import { isDamaged } from '../../platform/files/storage-error.ts'
+
+/** `next` is built beside an index that lacks the earlier blocks, and then takes its place. */
+const FILES = { current: 'index.db', next: 'index-next.db' } as const
+export type IndexName = keyof typeof FILES
+/** Raise it when the rows get another meaning: an index of another format is made anew. */
+const FORMAT = 4
+const CACHE_KIB = 4_096
+
+/** How far the index reaches. */
+export interface Indexed {
+  /** The block with which it begins. */
+  readonly first: Height
+  /** The last block that is in it completely, and its hash. */
+  readonly height: Height
+  readonly hash: Hash | null
+  /** The place at which the last part begins, and the number of transactions in it. */
+  readonly part: number
+  readonly size: number
+  /** It has once had all blocks of the node. */
+  readonly hasReachedTip: boolean
+}
+
+/** `term` names a sender, an account or a key; `at` is the place of the transaction. */
+export interface IndexRow {
+  readonly term: Uint8Array
+  readonly at: number
+}
+
+/** Terms from `first` to before `end`, at places before `before`. */
+export interface IndexRange {
+  readonly first: Uint8Array
+  readonly end: Uint8Array
+  readonly before: number
+}
+
+export interface IndexFile {
+  /** Null: it is new. */
+  readonly indexed: Indexed | null
+  /** Adds rows to a part. They can be found at once, and survive a crash after `commit`. */
+  add(part: number, rows: readonly IndexRow[]): void
+  commit(indexed: Indexed): void
+  /** The newest part that begins before this place; null when there is none. */
+  partBefore(at: number): number | null
+  /** Places in this part, the highest first. */
+  find(part: number, range: IndexRange, limit: number): readonly number[]
+  /** Discards what is not committed. */
+  close(): void
+}
+
+const TABLES = `
+  CREATE TABLE IF NOT EXISTS indexed (
+    only INTEGER PRIMARY KEY CHECK (only = 1), first INTEGER NOT NULL, height INTEGER NOT NULL, hash TEXT,
+    part INTEGER NOT NULL, size INTEGER NOT NULL, has_reached_tip INTEGER NOT NULL
+  ) STRICT;
+  CREATE TABLE IF NOT EXISTS found (
+    part INTEGER NOT NULL, term BLOB NOT NULL, at INTEGER NOT NULL, PRIMARY KEY (part, term, at)
+  ) STRICT, WITHOUT ROWID;
+  PRAGMA user_version = ${FORMAT};
+`
+
+/**
+ * Opens the index, or begins a new one in place of one that is damaged or has another format. Throws errors of SQLite.
+ * @param pagesMax pages of 4 KiB that it may take; more is like a full disk
+ */
+export function openIndexFile(folder: string, name: IndexName, pagesMax?: number): IndexFile {
+  const path = join(folder, FILES[name])
+  try {
+    const file = openAs(path, pagesMax)
+    if (file !== null) return file
+  } catch (error) {
+    if (!isDamaged(error)) throw error
+  }
+  deleteDatabase(path)
+  return openAs(path, pagesMax)!
+}
+
+export function hasIndexFile(folder: string): boolean {
+  return existsSync(join(folder, FILES.current))
+}
+
+export function deleteIndexFiles(folder: string): void {
+  for (const file of Object.values(FILES)) deleteDatabase(join(folder, file))
+}
+
+/** Both must be closed. */
+export function adoptNextIndex(folder: string): void {
+  deleteDatabase(join(folder, FILES.current))
+  renameSync(join(folder, FILES.next), join(folder, FILES.current))
+  deleteDatabase(join(folder, FILES.next))
+}
+
+function deleteDatabase(path: string): void {
+  for (const end of ['', '-wal', '-shm']) rmSync(`${path}${end}`, { force: true })
+}
+
+/** Null: the file has another format. */
+function openAs(path: string, pagesMax?: number): IndexFile | null {
+  const database = new DatabaseSync(path)
+  try {
+    // NORMAL: after a power failure the index is older, but whole. EXCLUSIVE: no memory is shared through a file, which could not grow on a full disk.
+    database.exec('PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;')
+    database.exec(`PRAGMA cache_size = -${CACHE_KIB};`)
+    const format = Number(database.prepare('PRAGMA user_version').get()?.user_version)
+    if (format !== FORMAT && format !== 0) {
+      database.close()
+      return null
+    }
+    if (pagesMax !== undefined) database.exec(`PRAGMA max_page_count = ${pagesMax}`)
+    if (format === 0) database.exec(`BEGIN; ${TABLES} COMMIT;`)
+    return fileOver(database)
+  } catch (error) {
+    database.close()
+    throw error
+  }
+}
+
+function fileOver(database: DatabaseSync): IndexFile {
+  const select = database.prepare(
+    'SELECT first, height, hash, part, size, has_reached_tip AS hasReachedTip FROM indexed',
+  )
+  const replace = database.prepare(
+    'REPLACE INTO indexed (only, first, height, hash, part, size, has_reached_tip) VALUES (1, ?, ?, ?, ?, ?, ?)',
+  )
+  const insert = database.prepare('INSERT OR IGNORE INTO found (part, term, at) VALUES (?, ?, ?)')
+  const newest = database.prepare('SELECT max(part) AS part FROM found WHERE part < ?')
+  const search = database.prepare(
+    'SELECT DISTINCT at FROM found WHERE part = ? AND term >= ? AND term < ? AND at < ? ORDER BY at DESC LIMIT ?',
+  )
+  const stored = select.get() as Indexed | undefined
+  return {
+    indexed: stored === undefined ? null : { ...stored, hasReachedTip: Boolean(stored.hasReachedTip) },
+    add(part, rows) {
+      if (!database.isTransaction) database.exec('BEGIN IMMEDIATE')
+      for (const { term, at } of rows) insert.run(part, term, at)
+    },
+    commit({ first, height, hash, part, size, hasReachedTip }) {
+      if (!database.isTransaction) database.exec('BEGIN IMMEDIATE')
+      replace.run(first, height, hash, part, size, Number(hasReachedTip))
+      database.exec('COMMIT')
+    },
+    partBefore: (at) => (newest.get(at)?.part ?? null) as number | null,
+    find: (part, { first, end, before }, limit) =>
+      search.all(part, first, end, before, limit).map(({ at }) => Number(at)),
+    close: () => database.close(),
+  }
+}

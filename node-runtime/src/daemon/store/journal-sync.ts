@@ -1,0 +1,57 @@
+/**
+ * Puts the journal or the redo file of a database on stable storage. SQLite's own sync would block the thread. SQLite takes no locks on its journal, so a
+ * second descriptor does not disturb it. Linux reports a failed write to every descriptor, so this one also learns of a failure that SQLite has seen first.
+ */
+import { closeSync, fdatasync, fdatasyncSync, openSync } from 'node:fs'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { LIMITS } from '@baton/shared/base/limits'
+
+export class JournalSync {
+  readonly #file: number
+  readonly #injectMs: number
+  #isRunning = false
+  #isClosed = false
+
+  /** @param injectMs added to every sync, to imitate a slower disk (bench only) */
+  constructor(path: string, injectMs: number) {
+    this.#file = openSync(path, 'r+')
+    this.#injectMs = injectMs
+  }
+
+  /** Of two syncs at once, only one is told of a failure. So none may begin while this is true. */
+  get isRunning(): boolean {
+    return this.#isRunning
+  }
+
+  blocking(): void {
+    fdatasyncSync(this.#file)
+    if (this.#injectMs > 0) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, this.#injectMs)
+  }
+
+  /**
+   * If the disk hangs, this thread joins the wait. The node then stalls as a whole: it does not look healthy to clients and peers, its queues do not
+   * grow, and it notices the stall afterwards (EL2).
+   */
+  async inBackground(): Promise<void> {
+    const failures: unknown[] = []
+    const joining = setTimeout(() => {
+      try {
+        fdatasyncSync(this.#file)
+      } catch (error) {
+        failures.push(error)
+      }
+    }, LIMITS.backgroundSyncMs)
+    this.#isRunning = true
+    const failure = await new Promise((resolve) => fdatasync(this.#file, resolve))
+    clearTimeout(joining)
+    this.#isRunning = false
+    if (this.#isClosed) closeSync(this.#file)
+    if (failure !== null || failures.length > 0) throw failure ?? failures[0]
+    if (this.#injectMs > 0) await sleep(this.#injectMs)
+  }
+
+  close(): void {
+    this.#isClosed = true
+    if (!this.#isRunning) closeSync(this.#file)
+  }
+}

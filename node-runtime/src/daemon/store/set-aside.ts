@@ -1,0 +1,34 @@
+/** RG9: puts the database of a node aside, so that its next start executes every block again from genesis. Nothing is deleted. */
+import { existsSync, mkdirSync, renameSync } from 'node:fs'
+import { join } from 'node:path'
+import { BatonError } from '@baton/shared/base/errors'
+import { lockFolder } from '../../platform/files/folder-lock.ts'
+import { storageError } from '../../platform/files/storage-error.ts'
+import { syncFolder } from '../../platform/files/whole-output.ts'
+import { DATABASE_FILE } from './schema.ts'
+
+/**
+ * Moves the database, with log and chain, into a folder beside it. Owner notices and the votes of an arbiter node (MJ1) stay.
+ * @returns that folder @throws BatonError BAD_REQUEST when there is no database, DATA_FOLDER_IN_USE while the node runs, STORAGE_FAILED
+ */
+export function setDatabaseAside(folder: string, now: Date): string {
+  if (!existsSync(join(folder, DATABASE_FILE))) {
+    throw new BatonError('BAD_REQUEST', `${folder} has no ${DATABASE_FILE}: there is nothing to put aside`)
+  }
+  const lock = lockFolder(folder)
+  try {
+    const aside = join(folder, `aside-${now.toISOString().replaceAll(':', '-')}`)
+    mkdirSync(aside, { mode: 0o700 })
+    // The database first: without its journal it would open without its latest log entries, while a journal without a database is ignored.
+    for (const end of ['', '-wal', '-shm', '-redo']) {
+      const file = `${DATABASE_FILE}${end}`
+      if (existsSync(join(folder, file))) renameSync(join(folder, file), join(aside, file))
+      syncFolder(folder)
+    }
+    return aside
+  } catch (error) {
+    throw storageError(error, folder, 'put the database aside')
+  } finally {
+    lock.release()
+  }
+}

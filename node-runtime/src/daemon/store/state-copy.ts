@@ -1,0 +1,118 @@
+/**
+ * LM4: the state of one height, for readers that take their time. SQLite cannot reuse its journal while a read transaction is open. So the transaction
+ * lasts only until the state is in a file of its own. Rows come from the transaction until then, and from that file afterwards.
+ */
+import { statfsSync, statSync } from 'node:fs'
+import { dirname } from 'node:path'
+import { DatabaseSync, type StatementSync } from 'node:sqlite'
+import { setImmediate as nextIteration } from 'node:timers/promises'
+import { pathToFileURL } from 'node:url'
+import type { Height } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+
+/** The keys between two others. */
+export type KeyRange = readonly [after: string, end: string]
+export type Rows<Key> = readonly (readonly [Key, Uint8Array])[]
+
+export interface CopySettings {
+  /** The database of the node. */
+  readonly database: string
+  /** Must not exist. Nothing depends on it after a crash, and the caller deletes it. */
+  readonly file: string
+  /** Of the entries that belong to the state, in rising order. */
+  readonly ranges: readonly KeyRange[]
+  /** The copy is given up when the journal of the node is longer. */
+  readonly journalBytesMax: number
+}
+
+/** Rows that are copied between two looks at the journal, the disk and the questions of readers. */
+const STEP_ROWS = 1_000
+/** Counted for each row, so that a page of very small ones stays within the number of values that a message may have. */
+const ROW_BYTES = 16
+
+const ALL_NUMBERS: readonly [number, number] = [-1, Number.MAX_SAFE_INTEGER]
+const OF_NODE = { buckets: 'node.buckets', state: 'node.state' }
+/** Keys and values are copied apart, each in the order in which the node has stored it: no row costs a search. */
+const OF_COPY = { buckets: 'main.buckets', state: 'keys JOIN contents USING (id)' }
+
+export class StateCopy {
+  readonly height: Height
+  readonly #settings: CopySettings
+  readonly #database: DatabaseSync
+  #tables = OF_NODE
+
+  constructor(settings: CopySettings) {
+    this.#settings = settings
+    this.#database = new DatabaseSync(settings.file)
+    this.#database.exec(`
+      PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF;
+      CREATE TABLE keys (key TEXT PRIMARY KEY, id INTEGER NOT NULL) STRICT, WITHOUT ROWID;
+      CREATE TABLE contents (id INTEGER PRIMARY KEY, value BLOB NOT NULL) STRICT;
+      CREATE TABLE buckets (bucket INTEGER PRIMARY KEY, hash BLOB NOT NULL, leaves BLOB NOT NULL) STRICT;
+    `)
+    this.#database.prepare('ATTACH ? AS node').run(`${pathToFileURL(settings.database)}?mode=ro`)
+    this.#database.exec('BEGIN')
+    this.height = Number(this.#database.prepare('SELECT max(height) AS tip FROM node.blocks').get()?.tip) as Height
+  }
+
+  /** Copies the state, and lets go of the node's database. @throws Error when the journal or the disk has no room for that */
+  async fill(): Promise<void> {
+    await this.#copy('buckets', 'bucket', 'bucket, hash, leaves FROM node.buckets', ALL_NUMBERS)
+    await this.#copy('contents', 'rowid', 'rowid, value FROM node.state', ALL_NUMBERS)
+    for (const range of this.#settings.ranges) await this.#copy('keys', 'key', 'key, rowid FROM node.state', range)
+    this.#database.exec('COMMIT; DETACH node')
+    this.#tables = OF_COPY
+  }
+
+  /** A page of the buckets above `after`. */
+  buckets(column: 'hash' | 'leaves', after: number): Rows<number> {
+    const select = `SELECT bucket, ${column} FROM ${this.#tables.buckets} WHERE bucket > ? ORDER BY bucket`
+    return pageOf(this.#database.prepare(select).iterate(after))
+  }
+
+  /** A page of the entries in these ranges. */
+  entries(ranges: readonly KeyRange[]): Rows<string> {
+    const select = `SELECT key, value FROM ${this.#tables.state} WHERE key > ? AND key < ? ORDER BY key`
+    return pageOf(rowsIn(this.#database.prepare(select), ranges))
+  }
+
+  async #copy(table: string, key: string, rows: string, [first, end]: KeyRange | typeof ALL_NUMBERS): Promise<void> {
+    const insert = this.#database.prepare(`
+      INSERT INTO main.${table} SELECT ${rows} WHERE ${key} > ? AND ${key} < ? ORDER BY ${key} LIMIT ${STEP_ROWS}
+    `)
+    const last = this.#database.prepare(`SELECT max(${key}) AS last FROM main.${table}`)
+    for (let after = first; ; after = last.get()!.last as string | number) {
+      this.#checkRoom()
+      if (insert.run(after, end).changes < STEP_ROWS) return
+      await nextIteration()
+    }
+  }
+
+  #checkRoom(): void {
+    const { database, file, journalBytesMax } = this.#settings
+    if (statSync(`${database}-wal`).size > journalBytesMax) {
+      throw new Error('the journal of the database has grown too long before the state was copied')
+    }
+    const { bavail, blocks, bsize } = statfsSync(dirname(file))
+    if (bavail * bsize < Math.min(blocks * bsize * LIMITS.indexFreePart, LIMITS.indexFreeBytes)) {
+      throw new Error('the disk has no room for a copy of the state')
+    }
+  }
+}
+
+function* rowsIn(select: StatementSync, ranges: readonly KeyRange[]): Iterable<object> {
+  for (const range of ranges) yield* select.iterate(...range)
+}
+
+/** @param rows with two columns */
+function pageOf<Key extends number | string>(rows: Iterable<object>): Rows<Key> {
+  const page: (readonly [Key, Uint8Array])[] = []
+  let bytes = 0
+  for (const row of rows) {
+    const [key, value] = Object.values(row) as [Key, Uint8Array]
+    page.push([key, value])
+    bytes += (typeof key === 'string' ? key.length : 0) + value.length + ROW_BYTES
+    if (bytes >= LIMITS.statePageBytes) break
+  }
+  return page
+}

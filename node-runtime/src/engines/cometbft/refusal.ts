@@ -1,6 +1,0 @@
-import { BatonError } from '@baton/shared/errors'
-
-/** Of `adopt` and `release`, before they have touched anything. */
-export function refusal(why: string, remedy: string): BatonError {
-  return new BatonError('BAD_REQUEST', `${why}: nothing was changed`, { remedy })
-}

@@ -1,0 +1,26 @@
+/** Holdings and those who can move them, for people. */
+import { formatAccount } from '@baton/shared/base/codec/account'
+import { isMember } from '@baton/shared/core/chain/codec/owned-action'
+import type { Party } from '@baton/shared/core/chain/transactions/actions'
+import { inDecimals } from '../../platform/text/in-decimals.ts'
+import { type Approvers, type Holding, MOST_MEMBERS } from './holdings.ts'
+
+export function describeHolding(holding: Holding): string {
+  if (holding.kind === 'record') return `record ${JSON.stringify(holding.key)}`
+  const { amount, decimals = 0, asset = 'units' } = holding
+  return `${inDecimals(amount, decimals)} ${asset}`
+}
+
+export function describeApprovers(approvers: readonly Approvers[]): string {
+  return approvers.length === 0 ? 'nobody' : approvers.map(describeOne).join(', or ')
+}
+
+export function describeParty(party: Party): string {
+  return isMember(party) ? party : formatAccount(party)
+}
+
+function describeOne(approvers: Approvers): string {
+  if (approvers === MOST_MEMBERS) return approvers
+  const names = approvers.parties.map(describeParty)
+  return approvers.threshold === names.length ? names.join(' and ') : `${approvers.threshold} of (${names.join(', ')})`
+}

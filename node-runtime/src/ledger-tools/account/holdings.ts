@@ -1,0 +1,143 @@
+/** Finds what an account holds. The state cannot be listed by account, so the transactions that name it say what to ask for. */
+
+import { setTimeout as pause } from 'node:timers/promises'
+import { BatonError } from '@baton/shared/base/errors'
+import type { Hash, PublicKey } from '@baton/shared/base/ids'
+import type { Party, PlainAction, Writers } from '@baton/shared/core/chain/transactions/actions'
+import { effectsOf } from '@baton/shared/core/chain/transactions/effects'
+import { type AnyTransaction, actionsOf } from '@baton/shared/core/chain/types'
+import type { Asset } from '@baton/shared/core/ledger/owned/assets'
+import type { FoundTransaction, Search } from '../../api/node-service.ts'
+import type { BatonClient } from '../../client/baton-client.ts'
+import { nullFor } from '../../client/proof-source.ts'
+import { inBatches } from '../../platform/at-once.ts'
+import { proposalsOf } from '../said-effects.ts'
+import { ask } from './session.ts'
+
+export const MOST_MEMBERS = 'most members'
+export type Approvers = Writers | typeof MOST_MEMBERS
+
+/** Each of `approvers` can move it by itself; without any, nobody can. `asset` is missing for the units of the network. */
+export type Holding = { readonly approvers: readonly Approvers[] } & (
+  | { readonly kind: 'balance'; readonly asset?: string; readonly amount: number; readonly decimals?: number }
+  | { readonly kind: 'record'; readonly key: string; readonly parties: readonly Party[] }
+)
+
+/** What the transactions of an account name. */
+export interface Traces {
+  /** Undefined stands for the units of the network. */
+  readonly assets: ReadonlySet<string | undefined>
+  readonly records: ReadonlySet<string>
+  /** Transactions that have proposed moves from the account, oldest first. */
+  readonly proposals: readonly Hash[]
+}
+
+const QUERIES_AT_ONCE = 16
+const INDEX_WAIT_MS = 10_000
+const INDEX_PAUSE_MS = 200
+
+/** @throws BatonError BUSY when the index of the node stays behind */
+export async function tracesOf(client: BatonClient, account: PublicKey): Promise<Traces> {
+  const [assets, records] = [new Set<string | undefined>([undefined]), new Set<string>()]
+  const proposals = new Set<Hash>()
+  for (const search of [{ account }, { sender: account }]) {
+    for await (const { id, transaction, receipt } of everyFound(client, search)) {
+      if (transaction === null || !receipt.ok || overwrites(receipt.data)) continue
+      if (proposesMove(transaction, account)) proposals.add(id)
+      const executed = await proposalsOf([{ transaction, receipt }], (id) => client.transaction(id))
+      for (const { action } of effectsOf(transaction, receipt, executed)) {
+        if ('asset' in action) assets.add(action.asset)
+        if (action.kind === 'put' || action.kind === 'give' || action.kind === 'move-record') records.add(action.key)
+      }
+      // A record that a proposal creates belongs to the proposer, and its approval does not name that key.
+      for (const action of proposedIn(transaction)) if (action.kind === 'put') records.add(action.key)
+    }
+  }
+  return { assets, records, proposals: [...proposals].reverse() }
+}
+
+function proposedIn(transaction: AnyTransaction): readonly PlainAction[] {
+  return actionsOf(transaction).flatMap((action) => (action.kind === 'propose' ? action.actions : []))
+}
+
+function proposesMove(transaction: AnyTransaction, account: PublicKey): boolean {
+  return proposedIn(transaction).some(
+    (action) => (action.kind === 'move-balance' || action.kind === 'move-record') && action.from === account,
+  )
+}
+
+/** A single write of a later version makes nobody a writer. */
+function overwrites(data: unknown): boolean {
+  return ((data as { readonly version?: number } | undefined)?.version ?? 1) > 1
+}
+
+async function* everyFound(client: BatonClient, search: Search): AsyncGenerator<FoundTransaction> {
+  const { height } = await client.status()
+  const until = performance.now() + INDEX_WAIT_MS
+  let page = await client.transactions(search)
+  while (page.indexed < height) {
+    if (performance.now() > until) {
+      throw new BatonError('BUSY', `the index of the node has ${page.indexed} of ${height} blocks`, {
+        remedy: 'ask another node, or this one again later',
+      })
+    }
+    await pause(INDEX_PAUSE_MS)
+    page = await client.transactions(search)
+  }
+  yield* page.transactions
+  while (page.next !== null) {
+    page = await client.transactions(search, { before: page.next })
+    yield* page.transactions
+  }
+}
+
+/** A node that started from a snapshot may lack the first blocks; one of 0.2.0 then says NOT_FOUND. @throws BatonError NOT_HERE */
+export async function requireWholeChain(client: BatonClient): Promise<void> {
+  if ((await client.status()).height === 0) return
+  if ((await client.block(1).catch(nullFor('NOT_FOUND', 'NOT_HERE'))) === null) {
+    throw new BatonError('NOT_HERE', 'this node lacks the first blocks, so it cannot find all that an account holds', {
+      remedy: 'give --url of a node that has the whole chain. `baton account move` also takes --asset and --record',
+    })
+  }
+}
+
+/** Those of the assets and records that the account holds now, sorted. */
+export async function holdingsAmong(
+  client: BatonClient,
+  account: PublicKey,
+  { assets, records }: Omit<Traces, 'proposals'>,
+): Promise<readonly Holding[]> {
+  const balances = await inBatches([...assets].sort(), QUERIES_AT_ONCE, (asset) =>
+    asset === undefined ? units(client, account) : balance(client, account, asset),
+  )
+  const written = await inBatches([...records].sort(), QUERIES_AT_ONCE, (key) => record(client, account, key))
+  return [...balances, ...written].filter((holding) => holding !== null)
+}
+
+async function units(client: BatonClient, account: PublicKey): Promise<Holding | null> {
+  const amount = (await ask<{ balance: number } | null>(client, `account/${account}`))?.balance ?? 0
+  return amount === 0 ? null : { kind: 'balance', amount, approvers: [MOST_MEMBERS] }
+}
+
+async function balance(client: BatonClient, account: PublicKey, asset: string): Promise<Holding | null> {
+  const amount = await ask<number>(client, `balance/${account}/${asset}`)
+  if (amount === 0) return null
+  const { decimals, recovery } = await ask<Asset>(client, `asset/${asset}`)
+  const approvers = recovery === undefined ? [] : [recovery]
+  return { kind: 'balance', asset, amount, ...(decimals === undefined ? {} : { decimals }), approvers }
+}
+
+async function record(client: BatonClient, account: PublicKey, key: string): Promise<Holding | null> {
+  const stored = await ask<{ readonly writers?: Writers } | null>(client, `record/${key}`)
+  if (stored === null) return null
+  // A record that was last written under version 1 of the ledger rules names no writers: it belongs to its creator (LE14).
+  const { writers = { parties: [account], threshold: 1 } } = stored
+  if (!writers.parties.includes(account)) return null
+  const recovery = await ask<Writers | null>(client, `recovery/${key}`)
+  const others = { ...writers, parties: writers.parties.filter((party) => party !== account) }
+  const approvers = [
+    ...(recovery === null ? [] : [recovery]),
+    ...(others.parties.length < others.threshold ? [] : [others]),
+  ]
+  return { kind: 'record', key, parties: writers.parties, approvers }
+}

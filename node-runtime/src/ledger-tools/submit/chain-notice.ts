@@ -1,0 +1,58 @@
+/** Tells whoever waits for transactions that the chain has stalled, and which members are missing. */
+import { BatonError } from '@baton/shared/base/errors'
+import type { BatonClient } from '../../client/baton-client.ts'
+import { retryableCode } from '../../client/retry.ts'
+import type { Tally } from './tally.ts'
+
+type StatusClient = Pick<BatonClient, 'status'>
+
+const LOOK_MS = 2_000
+
+/** Writes one line when no transaction gets an answer because the chain has stalled. @returns ends the watch */
+export function watchChain(client: StatusClient, tally: Tally, write: (text: string) => void): () => void {
+  let before = -1
+  let ended = false
+  const end = (): void => {
+    ended = true
+    clearInterval(timer)
+  }
+  const look = async (): Promise<void> => {
+    const answered = tally.executed + tally.refused + tally.failed
+    const isWaiting = answered === before
+    before = answered
+    const why = isWaiting ? await whyStalled(client) : null
+    if (why === null || ended) return
+    end()
+    write(`the transactions wait, because the chain has stalled: ${why}\n`)
+  }
+  const timer = setInterval(() => void look(), LOOK_MS)
+  return end
+}
+
+/**
+ * The error with which a submission ends when outcomes are unknown. If the chain has stalled, that is the reason, and not the node that took too long.
+ * @param goOn how to continue. The advice of the node, to send it again, is about the same bytes: for a file it could mean paying twice
+ */
+export async function withChain(error: unknown, client: StatusClient, goOn: string): Promise<unknown> {
+  if (!(error instanceof BatonError) || !retryableCode(error.code) || error.code.startsWith('STORAGE')) return error
+  const why = await whyStalled(client)
+  const { code, message, details } = error
+  if (why === null) {
+    return details.id === undefined
+      ? error
+      : new BatonError(code, message, { remedy: `when the network answers, ${goOn}`, details, cause: error })
+  }
+  return new BatonError(code, `the transactions were not confirmed, because the chain has stalled: ${why}`, {
+    remedy: `bring the missing members back (baton status shows them), then ${goOn}`,
+    details,
+    cause: error,
+  })
+}
+
+async function whyStalled(client: StatusClient): Promise<string | null> {
+  try {
+    return (await client.status({ retryForMs: 0 })).chain?.stands?.why ?? null
+  } catch {
+    return null
+  }
+}

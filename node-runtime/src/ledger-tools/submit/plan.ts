@@ -1,0 +1,69 @@
+/** What a file asks for, read before anything is sent. */
+import type { PublicKey } from '@baton/shared/base/ids'
+import type { InputLine } from '../input/input-line.ts'
+import { shortDigest } from '../input/table/key-doubts.ts'
+import { Counts } from './counts.ts'
+import { actionsIn, digestOf, isPayment, plainReferences, withoutReferences } from './line-digest.ts'
+import { Listed } from './listed.ts'
+import { readLine } from './prepare-line.ts'
+
+/** A payment with a reference. Numbers take less memory than texts. */
+export interface Spelling {
+  readonly line: number
+  readonly digest: bigint
+  /** The same for equal payments whose references are only spelled differently. */
+  readonly look: number
+}
+
+const DOUBTS_TOLD = 5
+
+export interface Plan {
+  /** The number of lines, also of wrong ones. */
+  readonly total: number
+  readonly doubted: Listed<InputLine>
+  /** The digests of all lines that can be submitted. */
+  readonly lines: Counts
+  /** Those of payments without a reference. */
+  readonly payments: Counts
+  /** Payments with a reference, by the digest that they would have without it. */
+  readonly referenced: Counts
+  readonly spellings: readonly Spelling[]
+  /** The lines whose payment and reference an earlier line has too. */
+  readonly duplicates: readonly number[]
+  /** The highest sequence number of each transfer. */
+  readonly sequences: ReadonlyMap<string, number>
+  /** The first line that needs a key. */
+  readonly unsigned: InputLine | null
+}
+
+export async function planOf(input: AsyncIterable<InputLine>, signer: PublicKey | null): Promise<Plan> {
+  const [lines, payments, referenced] = [new Counts(), new Counts(), new Counts()]
+  const sequences = new Map<string, number>()
+  const spellings: Spelling[] = []
+  const duplicates: number[] = []
+  let unsigned: InputLine | null = null
+  const doubted = new Listed<InputLine>(DOUBTS_TOLD)
+  let total = 0
+  for await (const line of input) {
+    total += 1
+    if (line.doubt !== undefined) doubted.add(line)
+    const content = readLine(line)
+    if (!content.ok) continue
+    const digest = digestOf(content.value, signer)
+    lines.add(digest)
+    const actions = actionsIn(content.value)
+    const [first] = actions
+    if (first !== undefined) unsigned ??= line
+    if (!actions.some(isPayment)) continue
+    const references = plainReferences(actions)
+    if (references.length === 0) payments.add(digest)
+    else {
+      const bare = digestOf({ kind: 'actions', actions: withoutReferences(actions) }, signer)
+      referenced.add(bare)
+      if (lines.of(digest) > 1) duplicates.push(line.number)
+      spellings.push({ line: line.number, digest: BigInt(`0x${digest}`), look: shortDigest(`${bare}${references}`) })
+    }
+    if (first?.kind === 'transfer') sequences.set(digest, Math.max(first.sequence, sequences.get(digest) ?? 0))
+  }
+  return { total, doubted, lines, payments, referenced, spellings, duplicates, sequences, unsigned }
+}

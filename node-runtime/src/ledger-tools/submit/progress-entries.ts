@@ -1,0 +1,60 @@
+/** The lines of a progress file: a header, then entries. */
+import { existsSync } from 'node:fs'
+import { BatonError } from '@baton/shared/base/errors'
+import { z } from 'zod'
+import { jsonIn } from '../../platform/text/json-in.ts'
+import { wholeLines } from './flushed-file.ts'
+import { DIGEST_PATTERN } from './line-digest.ts'
+
+export const FORMAT = 'baton-progress/2'
+/** Of versions 0.1.0 and 0.2.0, which knew a line by its number. */
+export const EARLIER_FORMAT = 'baton-progress/1'
+
+const headerSchema = z.object({
+  format: z.enum([FORMAT, EARLIER_FORMAT]),
+  /** Names the submission: all runs that continue each other. */
+  run: z.string(),
+  /** Null: all lines are signed already. Version 0.1.0 did not name it. */
+  signer: z.string().nullish(),
+  network: z.string().optional(),
+  genesis: z.string().nullish(),
+  /** Earlier format: the version of the ledger rules at the first run. */
+  rules: z.int().optional(),
+})
+export type Header = z.infer<typeof headerSchema>
+
+const digests = z.array(z.string().regex(DIGEST_PATTERN)).readonly()
+const entrySchema = z.union([
+  /** The transaction is about to be sent. `unsigned` is its signed part in base64url: whoever reads the file cannot submit it. */
+  z.object({ sent: z.string(), lines: digests, pays: z.boolean(), unsigned: z.string() }),
+  /** These lines were executed in the transaction. Its id is empty if it is not one of this file. */
+  z.object({ done: z.string(), lines: digests }),
+  /** The transaction has changed nothing, and never will. */
+  z.object({ dropped: z.string() }),
+  /** The payments from here on come from a table that is read with this mapping and these options. */
+  z.object({ reading: z.string() }),
+  /** Whether the last run has ended with every line executed. */
+  z.object({ complete: z.boolean() }),
+])
+export type Entry = z.infer<typeof entrySchema>
+export type Sent = Extract<Entry, { sent: string }>
+
+/** Null: there is no file, or a crash has left it without a whole header. @throws BatonError CONFIG_INVALID */
+export function readHeader(file: string): Header | null {
+  const [text] = existsSync(file) ? wholeLines(file) : []
+  if (text === undefined) return null
+  const header = headerSchema.safeParse(jsonIn(text))
+  if (header.success) return header.data
+  throw new BatonError('CONFIG_INVALID', `${file} is not a progress file of baton submit`, {
+    remedy: 'name another file with --resume',
+  })
+}
+
+/** Null: the text is no entry. */
+export function readEntry(text: string): Entry | null {
+  return entrySchema.safeParse(jsonIn(text)).data ?? null
+}
+
+export function asLine(entry: Header | Entry): string {
+  return `${JSON.stringify(entry)}\n`
+}

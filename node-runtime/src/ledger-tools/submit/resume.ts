@@ -1,0 +1,160 @@
+/** Everything between two runs: takes the progress file, settles what the last run has left open, and checks for repeated payments. */
+import { resolve } from 'node:path'
+import type { Receipt } from '@baton/shared/core/chain/types'
+import type { BatonClient } from '../../client/baton-client.ts'
+import type { SigningKey } from '../../setup/identity/signing-key.ts'
+import type { InputLine } from '../input/input-line.ts'
+import { Counts } from './counts.ts'
+import { convertEarlier } from './earlier-progress.ts'
+import type { PaidFiles } from './paid-files.ts'
+import type { Plan } from './plan.ts'
+import { type Journal, NO_JOURNAL, type Progress } from './progress.ts'
+import { newRun, ownProgress, ProgressFile, type Submitter } from './progress-file.ts'
+import { claimPayments, confirmReading, confirmRestart, executableIn, outdated, signersOf } from './repeats.ts'
+import { settle } from './settle.ts'
+import { formatCount } from './tally.ts'
+import type { Terminal } from './terminal.ts'
+
+export interface ResumeOptions {
+  readonly resume?: string
+  readonly restart?: boolean
+  readonly yes?: boolean
+}
+
+export interface Resuming {
+  readonly file: string
+  /** Of a workbook. Each sheet is a list of its own. */
+  readonly sheet?: string | null
+  /** Of a table: changes with its mapping. */
+  readonly reading?: string | null
+  readonly options: ResumeOptions
+  readonly client: BatonClient
+  readonly pair: SigningKey | null
+  /** Null: the input can be read only once. */
+  readonly plan: Plan | null
+  /** Reads the input from its beginning, and leaves it to be read again. */
+  readonly lines: () => AsyncIterable<InputLine>
+  readonly terminal: Terminal
+}
+
+export interface Resumed {
+  readonly journal: Journal
+  /** Lines that earlier runs know to be executed, and the receipts of those that have only now turned out to be. */
+  readonly doneBefore: Counts
+  readonly settled: Map<string, Receipt[]>
+  /** @param isComplete every line is executed */
+  close(isComplete: boolean): Promise<void>
+}
+
+/** @throws BatonError BAD_REQUEST (locked, not confirmed), CONFIG_INVALID, STORAGE_*, and errors of the network */
+export async function resume(resuming: Resuming): Promise<Resumed> {
+  const { options, client, pair, plan, terminal } = resuming
+  const { network, genesis } = await client.chainFacts()
+  const submitter: Submitter = { network, genesis, signer: pair?.publicKey ?? null }
+  const path = options.resume ?? (plan === null ? null : ownProgress(listName(resuming), submitter))
+  if (path === null)
+    return { journal: NO_JOURNAL, doneBefore: new Counts(), settled: new Map(), close: async () => undefined }
+  const locked = new ProgressFile(path, submitter)
+  let begun: Begun | null = null
+  const close = async (isComplete: boolean) => {
+    try {
+      if (begun !== null) await end(begun, isComplete)
+    } finally {
+      begun?.paid?.close()
+      await locked.close()
+    }
+  }
+  try {
+    begun = await (options.restart ? restart : goOn)(resuming, locked, submitter)
+    const { progress } = begun
+    const doneBefore = progress.executed.copy()
+    const settled =
+      pair === null ? new Map() : await settle({ client, pair, progress, planned: plan?.lines ?? null, terminal })
+    if (plan !== null) tellRemoved(progress.executed.missingIn(plan.lines), terminal)
+    if (plan !== null) tellDuplicates(plan.duplicates, terminal)
+    return { journal: journalOf(begun, resuming), doneBefore, settled, close }
+  } catch (error) {
+    await close(false)
+    throw error
+  }
+}
+
+/** `pay.csv`, or `pay.xlsx.March`. Signs that a path may not have are spelled out. */
+function listName({ file, sheet = null }: Resuming): string {
+  return sheet === null
+    ? file
+    : `${file}.${sheet.replace(/[^\p{L}\p{N}-]/gu, (sign) => `_${sign.codePointAt(0)!.toString(16)}_`)}`
+}
+
+interface Begun {
+  readonly progress: Progress
+  readonly paid: PaidFiles | null
+}
+
+async function goOn(resuming: Resuming, locked: ProgressFile, submitter: Submitter): Promise<Begun> {
+  const { file, client, plan, terminal } = resuming
+  const progress = await open(resuming, locked)
+  if (plan === null) return { progress, paid: null }
+  const canExecute = await executableIn(plan, client, submitter.signer)
+  await confirmReading({ plan, terminal }, progress, resuming.reading ?? null)
+  const signers = await signersOf(plan, client, submitter.signer)
+  const submission = { ...submitter, run: progress.run, file: resolve(file), progress: locked.path }
+  return { progress, paid: await claimPayments({ plan, terminal, canExecute, submission, progress, signers }) }
+}
+
+/** The earlier progress stays until everything is confirmed. */
+async function restart(resuming: Resuming, locked: ProgressFile, submitter: Submitter): Promise<Begun> {
+  const { file, options, client, plan, terminal } = resuming
+  const run = newRun()
+  if (plan === null) return { progress: await locked.begin(run), paid: null }
+  const checking = { plan, terminal, canExecute: await executableIn(plan, client, submitter.signer) }
+  const mayRepeat = plan.payments.total > 0 && locked.isBegun
+  const isConfirmed =
+    options.yes === true || (mayRepeat && (await confirmRestart(checking, await open(resuming, locked))))
+  const signers = isConfirmed ? null : await signersOf(plan, client, submitter.signer)
+  const submission = { ...submitter, run, file: resolve(file), progress: locked.path }
+  const paid = await claimPayments({ ...checking, submission, progress: null, signers })
+  return { progress: await locked.begin(run), paid }
+}
+
+async function open({ client, pair, lines }: Resuming, locked: ProgressFile): Promise<Progress> {
+  const converting = { client, facts: await client.chainFacts(), signer: pair?.publicKey ?? null, lines }
+  return locked.open((file, header) => convertEarlier(file, header, converting))
+}
+
+async function end({ progress, paid }: Begun, isComplete: boolean): Promise<void> {
+  progress.ended(isComplete)
+  await progress.flushed()
+  const taken = progress.taken()
+  // The progress file knows a payment with a reference under another digest.
+  paid?.release((digest, isBare) => (isBare ? taken.total : taken.of(digest)) > 0, isComplete)
+}
+
+function tellRemoved(count: number, terminal: Terminal): void {
+  if (count === 0) return
+  const lines = count === 1 ? '1 line that was executed is' : `${formatCount(count)} lines that were executed are`
+  terminal.tell(
+    `${lines} no longer in the file. That undoes nothing. A changed line counts as a new one, and an unchanged line as done: a new list needs a new name.`,
+  )
+}
+
+function tellDuplicates([first, ...more]: readonly number[], terminal: Terminal): void {
+  if (first === undefined) return
+  const lines =
+    more.length === 0 ? `Line ${first} repeats` : `Line ${first} and ${formatCount(more.length)} more repeat`
+  terminal.tell(`${lines} the payment and the reference of an earlier line. A reference is paid only once.`)
+}
+
+function journalOf({ progress, paid }: Begun, { reading }: Resuming): Journal {
+  return {
+    async sending(sent) {
+      if (sent.pays && reading) progress.reads(reading)
+      await progress.sending(sent)
+      if (!sent.pays || paid === null || paid.sending(sent.sent)) return
+      progress.dropped(sent.sent)
+      throw outdated({ progress: progress.file })
+    },
+    done: (id, lines) => progress.done(id, lines),
+    dropped: (id) => progress.dropped(id),
+  }
+}

@@ -1,0 +1,132 @@
+/** Finds the outcome of the transactions that an earlier run has left open, by sending them again (CLI7). */
+
+import { fromBase64Url } from '@baton/shared/base/crypto/bytes'
+import { BatonError } from '@baton/shared/base/errors'
+import { HASH_PATTERN, type Hash } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import { decodeBundle } from '@baton/shared/core/chain/codec/bundle'
+import { joinSignature } from '@baton/shared/core/chain/codec/transaction'
+import type { Receipt } from '@baton/shared/core/chain/types'
+import type { BatonClient } from '../../client/baton-client.ts'
+import { HEIGHTS_AHEAD } from '../../client/chain-facts.ts'
+import { nullFor } from '../../client/proof-source.ts'
+import { isNotHere } from '../../client/retry.ts'
+import { allEnded } from '../../platform/at-once.ts'
+import { type SigningKey, signWith } from '../../setup/identity/signing-key.ts'
+import type { Counts } from './counts.ts'
+import type { Progress } from './progress.ts'
+import type { Sent } from './progress-entries.ts'
+import { isAboutActions, isFinal, outcomeOf, ownReceipt, stillOpen } from './send-group.ts'
+import type { Terminal } from './terminal.ts'
+
+export interface Settling {
+  readonly client: Pick<BatonClient, 'submit' | 'block' | 'transaction' | 'transactionState'>
+  readonly pair: SigningKey
+  readonly progress: Progress
+  /** The lines of the input; null when it can be read only once. */
+  readonly planned: Counts | null
+  readonly terminal: Terminal
+}
+
+/** Returns the receipts of the lines that turn out to be executed, by digest. @throws BatonError when an outcome stays unknown */
+export async function settle(settling: Settling): Promise<Map<string, Receipt[]>> {
+  const { progress } = settling
+  const wanted = await wantedOf(settling)
+  const receipts = new Map<string, Receipt[]>()
+  const settled = wanted.map(async (sent) => {
+    const receipt = await sendAgain(settling, sent)
+    if (receipt?.ok !== true) return progress.dropped(sent.sent)
+    progress.done(sent.sent, sent.lines)
+    for (const [at, digest] of sent.lines.entries()) {
+      if (!receipts.has(digest)) receipts.set(digest, [])
+      receipts.get(digest)!.push(ownReceipt(receipt, at, sent.lines.length))
+    }
+  })
+  await allEnded(settled)
+  return receipts
+}
+
+/** A transaction may never have left this host. Sending it now would also execute lines that were removed from the input since. */
+async function wantedOf({ client, progress, planned, terminal }: Settling): Promise<readonly Sent[]> {
+  if (planned === null) return progress.open
+  const taken = progress.taken()
+  const wanted = new Set(progress.open)
+  for (const sent of progress.open) {
+    const hasSurplus = sent.lines.some((digest) => taken.of(digest) > planned.of(digest))
+    if (hasSurplus && (await client.transactionState(sent.sent as Hash)) === 'unknown') wanted.delete(sent)
+  }
+  // Equal lines may be in several transactions. Those that the network has count first.
+  const counted = progress.executed.copy()
+  for (const { lines } of wanted) for (const digest of lines) counted.add(digest)
+  for (const sent of progress.open.filter((one) => !wanted.has(one))) {
+    const removed = sent.lines.filter((digest) => {
+      counted.add(digest)
+      return counted.of(digest) > planned.of(digest)
+    })
+    if (await isStillSent(sent, removed.length, terminal)) wanted.add(sent)
+  }
+  return [...wanted]
+}
+
+async function isStillSent(sent: Sent, removed: number, terminal: Terminal): Promise<boolean> {
+  if (removed === 0) return true
+  const what = `an earlier run has signed transaction ${sent.sent}, whose outcome is unknown`
+  if (removed === sent.lines.length) {
+    terminal.tell(`${what}. Its lines are no longer in the file, so it is not sent again.`)
+    return false
+  }
+  const mixed = `${what}. ${removed} of its ${sent.lines.length} lines are no longer in the file`
+  const why = `${mixed}, but only sending it whole is safe for the others. That executes the removed lines too`
+  if (sent.pays)
+    await terminal.confirm(why, 'put these lines back into the file, or add --yes to send the transaction as it is')
+  else terminal.tell(`${why}.`)
+  return true
+}
+
+/** Null: it has not been executed, and never will be. */
+async function sendAgain({ client, pair }: Settling, sent: Sent): Promise<Receipt | null> {
+  const unsigned = fromBase64Url(sent.unsigned)!
+  const outcome = await outcomeOf(client, joinSignature(unsigned, await signWith(pair, unsigned)))
+  if ('receipt' in outcome) return outcome.receipt
+  const { error } = outcome
+  if (error.message.startsWith('EXPIRED:')) return afterExpiry(client, sent, error)
+  if (sent.pays ? isFinal(error) : isAboutActions(error)) return null
+  throw stillOpen(sent.sent, error)
+}
+
+/** A node without earlier blocks knows an executed transaction only for a while. Afterwards it calls it expired, like one that never came. */
+async function afterExpiry(client: Settling['client'], sent: Sent, { message }: BatonError): Promise<Receipt | null> {
+  const bundle = decodeBundle(fromBase64Url(sent.unsigned)!)
+  if (!bundle.ok) return null
+  const { until } = bundle.value
+  const first = Math.max(1, until - HEIGHTS_AHEAD)
+  const next = Number(/the next block has (\d+)/.exec(message)?.[1])
+  if (next <= first + LIMITS.transactionHeights) return null
+  for (const height of [first, until]) {
+    if ((await client.block(height).catch(nullFor('NOT_FOUND'))) !== null) continue
+    const why = `the node lacks block ${height}, so it cannot tell whether transaction ${sent.sent} of an earlier run was executed`
+    throw new BatonError('NOT_FOUND', why, { remedy: 'run the same command with --url of a node that has all blocks' })
+  }
+  return (await decidedAs(client, sent.sent, first))?.receipt ?? null
+}
+
+export interface Decided {
+  readonly bytes: Uint8Array
+  readonly receipt: Receipt
+}
+
+/** Null: no block has it. @param since it cannot be in an earlier block @throws BatonError NOT_HERE when the nodes cannot tell */
+export async function decidedAs(
+  client: Pick<BatonClient, 'transaction'>,
+  id: string,
+  since = 1,
+): Promise<Decided | null> {
+  if (!HASH_PATTERN.test(id)) return null
+  const found = await client.transaction(id as Hash).catch((error: unknown) => {
+    const hasAllSince = isNotHere(error) && error.details.state === 'unknown' && Number(error.details.first) <= since
+    return hasAllSince ? null : nullFor('NOT_FOUND')(error)
+  })
+  if (found === null) return null
+  const { signed, receipt } = found as { signed: string; receipt: Receipt }
+  return { bytes: fromBase64Url(signed)!, receipt }
+}

@@ -1,0 +1,133 @@
+/** What a data folder has, and a copy of it that leaves a running node alone. */
+
+import { accessSync, constants, existsSync, readFileSync, rmSync, statfsSync, statSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { BatonError } from '@baton/shared/base/errors'
+import { ENGINE_NODES_FILE } from '../../daemon/engines/engine-nodes.ts'
+import { type CopyProgress, copyClosedDatabase, copyOpenDatabase } from '../../daemon/store/copy-database.ts'
+import { readRedoFile } from '../../daemon/store/redo-file.ts'
+import { DATABASE_FILE, REDO_FILE } from '../../daemon/store/schema.ts'
+import { SEAT_FILE } from '../../daemon/store/seat-store.ts'
+import { openSqliteStore } from '../../daemon/store/sqlite-store.ts'
+import { STATE_FILE } from '../../daemon/store/state-file.ts'
+import { reasonOf } from '../../platform/files/file-error.ts'
+import { isFolderLocked, LOCK_FILE } from '../../platform/files/folder-lock.ts'
+import { NOTICES_FILE } from '../../setup/config/stored-notices.ts'
+
+const DATABASES = [DATABASE_FILE, SEAT_FILE]
+/** Copied after the databases, so they have all that the blocks need. */
+const SMALL_FILES = [NOTICES_FILE, 'node.certificate.jws', ENGINE_NODES_FILE]
+/**
+ * All else stays out: private keys; the search index, which a node builds again; and what belongs to one process or one moment, such as an operator's
+ * order for an engine, which must not be carried out twice.
+ */
+export const COPIED_FILES: readonly string[] = [...DATABASES, ...SMALL_FILES]
+
+/** A copy on the disk of a running node leaves it this much: a node whose disk is full ends. */
+const ROOM_FOR_NODE = 512e6
+
+/** Beside the databases of a node that runs or has crashed. They have its latest commits. */
+const JOURNALS = [...DATABASES.map((name) => `${name}-wal`), REDO_FILE]
+/** The redo file is read until two reads agree, which they do unless the node appends in that moment. */
+const REDO_READS_MAX = 100
+
+/** @throws BatonError CONFIG_UNREADABLE */
+export function requireReadable(folder: string): void {
+  for (const name of [...COPIED_FILES, ...JOURNALS]) {
+    const file = join(folder, name)
+    try {
+      accessSync(file, constants.R_OK)
+    } catch (cause) {
+      if ((cause as NodeJS.ErrnoException).code === 'ENOENT' && name !== DATABASE_FILE) continue
+      throw new BatonError('CONFIG_UNREADABLE', `${file} cannot be read: ${reasonOf(cause)}`, {
+        remedy: 'name the data folder of a node that has been started, and run the command as the owner of that folder',
+        cause,
+      })
+    }
+  }
+}
+
+export function hasJournal(folder: string): boolean {
+  return JOURNALS.some((name) => existsSync(join(folder, name)))
+}
+
+/**
+ * Copies `COPIED_FILES` into the empty folder `to`, and returns the names. Each database has all that was committed before the call, and no journal.
+ * @throws BatonError STORAGE_FAILED, STORAGE_DAMAGED, DATA_FOLDER_IN_USE; errors of SQLite and of the file system
+ */
+export async function copyDataFolder(from: string, to: string, progress: CopyProgress): Promise<readonly string[]> {
+  const databases = DATABASES.filter((name) => existsSync(join(from, name)))
+  const isRunning = hasJournal(from) && isFolderLocked(from)
+  const reserve = isRunning && statSync(from).dev === statSync(to).dev ? ROOM_FOR_NODE : 0
+  checkRoom(to, reserve + databases.reduce((sum, name) => sum + statSync(join(from, name)).size, 0))
+  const afterBatch: CopyProgress = (copied, all) => {
+    checkRoom(to, reserve)
+    refuseWhileTakingState(from)
+    progress(copied, all)
+  }
+  const copyWith = async (copy: typeof copyOpenDatabase) => {
+    // Before the tables: if these are committed meanwhile, they have all of it.
+    const redo = steadyRedoFile(from)
+    for (const name of databases) await copy(join(from, name), join(to, name), afterBatch)
+    if (redo.length > 0) applyRedo(to, redo)
+  }
+  await (isRunning ? copyWith(copyOpenDatabase) : whileUnchanged(from, () => copyWith(copyClosedDatabase)))
+  const small = SMALL_FILES.filter((name) => existsSync(join(from, name)))
+  for (const name of small) writeFileSync(join(to, name), readFileSync(join(from, name)), { mode: 0o600 })
+  return [...databases, ...small]
+}
+
+/** A read that the node overtakes would seem to have a gap. */
+function steadyRedoFile(folder: string): Buffer {
+  let file = readRedoFile(folder)
+  for (let reads = 1; reads < REDO_READS_MAX; reads++) {
+    const before = file
+    file = readRedoFile(folder)
+    if (file.equals(before)) break
+  }
+  return file
+}
+
+/** As a node does after a crash. */
+function applyRedo(folder: string, redo: Buffer): void {
+  writeFileSync(join(folder, REDO_FILE), redo)
+  openSqliteStore({ folder }).close()
+  if (hasJournal(folder)) throw new Error('the latest commits of the node could not be stored')
+  rmSync(join(folder, LOCK_FILE))
+}
+
+/** For a read without SQLite's locks. If a node has written meanwhile, what `read` has found means nothing. @throws BatonError DATA_FOLDER_IN_USE */
+export async function whileUnchanged<Read>(folder: string, read: () => Promise<Read>): Promise<Read> {
+  const before = marksOf(folder)
+  const reading = read()
+  await reading.catch(() => undefined)
+  if (marksOf(folder) === before) return reading
+  throw new BatonError('DATA_FOLDER_IN_USE', `${folder} has changed while it was read`, {
+    remedy: `repeat the command. While a node runs, it needs the right to write ${folder}: run it as the user of the node`,
+  })
+}
+
+function marksOf(folder: string): string {
+  const found = [...DATABASES, ...JOURNALS].map((name) =>
+    statSync(join(folder, name), { bigint: true, throwIfNoEntry: false }),
+  )
+  return found.map((one) => `${one?.ino} ${one?.size} ${one?.mtimeNs}`).join()
+}
+
+function checkRoom(folder: string, needed: number): void {
+  const { bavail, blocks, bsize } = statfsSync(folder)
+  // Some network file systems report nothing.
+  if (blocks === 0 || bavail * bsize >= needed) return
+  const [free, more] = [bavail * bsize, needed].map((bytes) => Math.ceil(bytes / 1e6))
+  throw new BatonError('STORAGE_FAILED', `the disk of ${folder} has ${free} MB free, and the copy needs ${more} MB`, {
+    remedy: `free space, or choose another disk. On the disk of a running node, ${ROOM_FOR_NODE / 1e6} MB are left to the node`,
+  })
+}
+
+/** The node will replace its database, which no other process may have open then (LE20). */
+function refuseWhileTakingState(folder: string): void {
+  if (!existsSync(join(folder, STATE_FILE))) return
+  throw new BatonError('STORAGE_FAILED', `the node of ${folder} is taking the state of a peer in place of its own`, {
+    remedy: 'repeat the command when the node has caught up',
+  })
+}

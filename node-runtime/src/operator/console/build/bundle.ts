@@ -1,0 +1,92 @@
+/** Bundles the page, and prints it as the JSON of `BuiltConsole`. `../files.ts` runs this. */
+import { readFileSync, statSync } from 'node:fs'
+import { basename, join, relative } from 'node:path'
+import { build, type Plugin } from 'esbuild'
+import type { BuiltConsole } from '../../../api/console-files.ts'
+
+const ROOT = join(import.meta.dirname, '../../../../..')
+const PAGE = join(import.meta.dirname, '../page')
+
+/**
+ * The page checks proofs with the code of the client library. Browsers have no `node:crypto`, and withhold WebCrypto on plain http outside loopback,
+ * so the modules that use them are replaced.
+ */
+const ownCryptography: Plugin = {
+  name: 'own-cryptography',
+  setup({ onResolve }) {
+    onResolve({ filter: /\/hash-node(\.ts)?$/ }, () => ({ path: join(PAGE, 'proof/sha256.ts') }))
+    onResolve({ filter: /^jose$|^\.\/ed25519\.ts$/ }, () => ({
+      path: join(PAGE, 'proof/signatures.ts'),
+    }))
+  },
+}
+
+/** Leaves out what the page does not use of zod: its translations, formats of text such as `email`, its compiler, and the conversion to JSON Schema. */
+const smallZod: Plugin = {
+  name: 'small-zod',
+  setup({ onLoad }) {
+    // esbuild drops unused members of a namespace, but not of the object `z`.
+    onLoad({ filter: /\.ts$/ }, ({ path }) => {
+      return {
+        loader: 'ts',
+        contents: readFileSync(path, 'utf8').replace("import { z } from 'zod'", "import * as z from 'zod'"),
+      }
+    })
+    onLoad({ filter: /zod.v4.classic.schemas\.js$/ }, ({ path }) => ({
+      contents: readFileSync(path, 'utf8')
+        .replace(/(?<=^export const ZodString = [^}]*\}, \{\n).*?(?=^\}\);)/ms, '')
+        // The content security policy forbids compiled parsers, and JSON has no cycles.
+        .replace('core.$ZodObjectJIT.init', 'core.$ZodObject.init')
+        .replace('core.config({ memoizer: core.memoizer() })', ''),
+    }))
+    onLoad({ filter: /zod.v4.core.(to-json-schema|json-schema-processors)\.js$/ }, ({ path }) => {
+      const names = [...readFileSync(path, 'utf8').matchAll(/^export (?:const|function) (\w+)/gm)].map(
+        ([, name]) => `absent as ${name}`,
+      )
+      return {
+        contents: `function absent() { throw new Error('the console has no JSON Schema') }\nexport { ${names} }`,
+      }
+    })
+  },
+}
+
+/** The page hashes little, and leaves all CBOR to `cborg`. */
+const noFastCbor: Plugin = {
+  name: 'no-fast-cbor',
+  setup({ onLoad }) {
+    onLoad({ filter: /plain-cbor\.ts$/ }, () => ({
+      contents: 'export const encodePlain = () => null, decodePlain = () => undefined',
+    }))
+  },
+}
+
+const { outputFiles, metafile } = await build({
+  absWorkingDir: ROOT,
+  entryPoints: ['main.tsx', 'style.css', 'icon.svg'].map((name) => join(PAGE, name)),
+  entryNames: '[name]-[hash]',
+  outdir: 'console',
+  loader: { '.svg': 'copy' },
+  bundle: true,
+  splitting: true,
+  minify: true,
+  format: 'esm',
+  target: 'es2023',
+  charset: 'utf8',
+  write: false,
+  metafile: true,
+  logLevel: 'error',
+  plugins: [ownCryptography, noFastCbor, smallZod],
+})
+
+const files = Object.fromEntries(outputFiles.map(({ path, text }) => [basename(path), text]))
+const html = join(PAGE, 'index.html')
+// Of several chunks, the page loads the largest ones ahead.
+const bySize = Object.keys(files).sort((a, b) => files[b]!.length - files[a]!.length)
+function hashed(_: string, name: string): string {
+  const index = bySize.findIndex((file) => file.startsWith(`${name}-`))
+  return bySize.splice(index, 1)[0]!
+}
+files['index.html'] = readFileSync(html, 'utf8').replace(/\{(main|chunk|style|icon)\}/g, hashed)
+const paths = [...Object.keys(metafile.inputs), relative(ROOT, html), relative(ROOT, import.meta.filename)]
+const sources = Object.fromEntries(paths.map((path) => [path, statSync(join(ROOT, path)).mtimeMs]))
+process.stdout.write(JSON.stringify({ files, sources } satisfies BuiltConsole))

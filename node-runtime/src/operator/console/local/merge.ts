@@ -1,0 +1,73 @@
+/** Makes one overview from those of the control plane and of the nodes. */
+
+import * as id from '@baton/shared/base/id-schemas'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { ClusterFacts, NodeFacts, Overview } from '@baton/shared/insight/overview'
+import { splitOf } from '@baton/shared/insight/split'
+import { z } from 'zod'
+
+const SOURCES: readonly ClusterFacts['source'][] = ['control-plane', 'member', 'outside', 'nobody']
+
+const dialersSchema = z.array(z.object({ node: id.nodeId, relays: z.array(z.string()).max(LIMITS.relays) }))
+
+/** @param seen at least one; that of the control plane first */
+export function mergeOverviews(seen: readonly Overview[]): Overview {
+  const first = seen[0]!
+  const ofNodes = seen.filter(({ node }) => node !== null)
+  const [chain = null] = [...ofNodes, first].flatMap((one) => one.chain ?? []).sort((a, b) => b.height - a.height)
+  // A node that is behind may have an earlier list of members.
+  const listing = first.node === null ? first : (ofNodes.find((one) => one.chain === chain) ?? first)
+  const clusters = listing.clusters.map(({ cluster, observer }) => {
+    const all = seen.flatMap(({ node, clusters }) =>
+      clusters.filter((facts) => facts.cluster === cluster).map((facts) => ({ node, facts })),
+    )
+    const { observer: _, ...best } = all.map(({ facts }) => facts).sort(byKnowledge)[0]!
+    const nodes = best.nodes.map((facts): NodeFacts => {
+      const own = all.find(({ node }) => node === facts.node)?.facts.nodes.find(({ node }) => node === facts.node)
+      if (own === undefined) return facts
+      // Only the node itself knows why its heartbeats call it unelectable.
+      const isUntold = facts.obstacles.every((one) => one === 'unelectable')
+      const itsOwn = own.obstacles.filter((one) => one === 'unelectable' || one === 'restarted')
+      const obstacles = isUntold && itsOwn.length > 0 ? itsOwn : facts.obstacles
+      return {
+        ...facts,
+        up: true,
+        ...(own.links === undefined ? {} : { links: own.links }),
+        height: own.height ?? facts.height,
+        lag: own.lag ?? facts.lag,
+        obstacles,
+        waits: own.waits,
+        engine: own.engine ?? facts.engine,
+        health: own.health,
+      }
+    })
+    return { ...best, ...(observer && { observer }), nodes, lastEvent: all[0]!.facts.lastEvent }
+  })
+  const controlPlaneUp = seen.some((one) => one.controlPlaneUp)
+  const roundTrips = seen.flatMap((one) => one.roundTrips ?? [])
+  const { network, at, preferredSite = null } = first
+  const none = seen.every((one) => one.noControlPlane === true) ? { noControlPlane: true } : {}
+  const merged = { network, at, node: null, controlPlaneUp, ...none, chain, clusters, roundTrips, preferredSite }
+  // Nodes alone may see only their side of a cut.
+  const told = first.node === null ? undefined : seen.find(({ split }) => split)?.split
+  return { ...merged, ...mergeDialers(seen), split: told ?? splitOf(merged) }
+}
+
+/** A relay works if any node has a session with it. */
+function mergeDialers(seen: readonly Overview[]): Pick<Overview, 'dialers'> {
+  const lists = seen.map(({ dialers }) => dialersSchema.safeParse(dialers).data).filter((list) => list !== undefined)
+  if (lists.length === 0) return {}
+  const told = [...Map.groupBy(lists.flat(), ({ node }) => node)]
+  return { dialers: told.map(([node, all]) => ({ node, relays: [...new Set(all.flatMap(({ relays }) => relays))] })) }
+}
+
+/** The arbiter knows best, even with a lower version after a restore (RG8). Of arbiter nodes, the control plane has only a copy (MJ1). */
+function byKnowledge(a: ClusterFacts, b: ClusterFacts): number {
+  const isArbiter = ({ source, arbiters }: ClusterFacts) =>
+    Number(source === (arbiters === null ? 'control-plane' : 'member'))
+  return (
+    isArbiter(b) - isArbiter(a) ||
+    SOURCES.indexOf(a.source) - SOURCES.indexOf(b.source) ||
+    (b.version ?? 0) - (a.version ?? 0)
+  )
+}

@@ -1,0 +1,215 @@
+/** Asks the control plane and the nodes for `baton console`, with the tokens that the browser never gets. */
+import { BatonError } from '@baton/shared/base/errors'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { Overview } from '@baton/shared/insight/overview'
+import { splitSchema } from '@baton/shared/wire/split-schema'
+import { z } from 'zod'
+import { Endpoint, type EndpointOptions } from '../../../client/endpoint.ts'
+import { KnownNetwork } from '../../../client/known-network.ts'
+import { AuthorityHttp } from '../../../platform/http/authority-http.ts'
+import type { LocalOverview, Operator } from '../protocol.ts'
+import { mergeOverviews } from './merge.ts'
+
+export interface SourcesOptions {
+  /** Null: only nodes are asked. */
+  readonly authorityUrl: string | null
+  /** Of one network; at most one for each cluster. */
+  readonly tokens: readonly { readonly text: string; readonly operator: Operator }[]
+  /** More nodes are learned from the answers, unless `onlyGiven` is set. */
+  readonly urls: readonly string[]
+  readonly onlyGiven?: boolean
+  readonly credentials: Pick<EndpointOptions, 'token' | 'tls'>
+}
+
+type Look = Omit<LocalOverview, 'operators' | 'demo'>
+
+/** How long an overview waits for a node, and for the control plane. */
+const NODE_LOOK_MS = 2_000
+const AUTHORITY_LOOK_MS = 4_000
+const READ_MS = 5_000
+/** Records that differ by less count as equal, so that the page does not jump between nodes. */
+const EQUAL_RECORDS_MS = 5_000
+
+const anyObject = z.looseObject({})
+const recordSchema = z.looseObject({ knownMs: z.number() })
+/** Enough that the answer of one wrong node cannot break the merge. */
+const nodeSchema = z.looseObject({
+  node: z.string(),
+  links: z.array(z.string()).nullish(),
+  obstacles: z.array(z.string()),
+  health: z.array(anyObject),
+})
+const roundTripsSchema = z.object({
+  site: z.string(),
+  sites: z.array(z.object({ site: z.string(), ms: z.number() })),
+  controlPlaneMs: z.number().nullable(),
+})
+export const overviewSchema = z.looseObject({
+  network: z.string(),
+  clusters: z.array(z.looseObject({ nodes: z.array(nodeSchema) })).max(LIMITS.clusters),
+  roundTrips: z.array(roundTripsSchema).max(1).default([]),
+  split: splitSchema.nullable().default(null),
+}) as unknown as z.ZodType<Overview>
+
+export class Sources {
+  readonly #options: SourcesOptions
+  readonly #known: KnownNetwork
+  readonly #endpoints = new Map<string, Endpoint>()
+  readonly #silent = new Set<Endpoint>()
+  /** Those that the control plane has not refused. Each refusal is an event in its log, so a refused token is not tried again and again. */
+  #tokens: SourcesOptions['tokens']
+  #refusal: BatonError | null = null
+  /** The nodes that answered last time; those that follow the chain first. */
+  #readers: readonly Endpoint[] = []
+  #network: string | undefined
+
+  constructor(options: SourcesOptions) {
+    this.#options = options
+    this.#tokens = options.tokens
+    this.#network = options.tokens[0]?.operator.network
+    this.#known = new KnownNetwork(null, options.urls, options.credentials.tls !== undefined)
+  }
+
+  get operators(): LocalOverview['operators'] {
+    return this.#tokens.map(({ operator: { network, cluster, name, role } }) => ({ network, cluster, name, role }))
+  }
+
+  /** @throws BatonError when nobody answers */
+  async look(): Promise<Look> {
+    const asked = this.#answering()
+    const known = this.#endpoints.size
+    const [central, ...answers] = await Promise.allSettled([
+      this.#centralOverview(),
+      ...asked.map((node) => this.#overviewOf(node)),
+    ])
+    const seen = [central, ...answers].flatMap((one) => (one.status === 'fulfilled' ? (one.value ?? []) : []))
+    if (seen.length === 0) throw [central, ...answers].find((one) => one.status === 'rejected')?.reason
+    const merged = mergeOverviews(seen)
+    const heights = answers.flatMap((one, index) =>
+      one.status === 'fulfilled' ? { node: asked[index]!, height: one.value.chain?.height ?? 0 } : [],
+    )
+    const isBehind = ({ height }: { height: number }) => Number(height < (merged.chain?.height ?? 0) - LIMITS.lagBlocks)
+    this.#readers = heights.sort((a, b) => isBehind(a) - isBehind(b)).map(({ node }) => node)
+    // Masters first, so that every cluster is among the nodes that are asked.
+    const nodes = merged.clusters
+      .flatMap((facts) => facts.nodes)
+      .sort((a, b) => Number(b.role === 'master') - Number(a.role === 'master'))
+    await this.#known.learn(
+      [],
+      nodes.flatMap(({ apiAddress }) => apiAddress ?? []),
+    )
+    if (this.#nodes().length > known) return this.look()
+    return { ...merged, controlPlaneError: central.status === 'rejected' ? (central.reason as Error).message : null }
+  }
+
+  /** Asks one node after another, because a node may lack old blocks, the newest one, or the index. @throws BatonError of a node */
+  async read(path: string): Promise<unknown> {
+    const errors: BatonError[] = []
+    for (const node of this.#firstReaders()) {
+      try {
+        return await node.request({ method: 'GET', path })
+      } catch (error) {
+        if (!(error instanceof BatonError) || error.code === 'BAD_REQUEST') throw error
+        errors.push(error)
+      }
+    }
+    const told =
+      errors.find(({ details }) => details?.state === 'waiting' || details?.state === 'decided') ??
+      errors.find(({ code }) => code === 'NOT_FOUND')
+    throw told ?? errors[0] ?? new BatonError('UNREACHABLE', 'no node is known', { remedy: 'give --url' })
+  }
+
+  /** The availability as that node tells it which knows most of the period. @throws BatonError of a node */
+  async longestRecord(path: string): Promise<unknown> {
+    const asked = this.#firstReaders().map((node) => node.request({ method: 'GET', path, withinMs: NODE_LOOK_MS }))
+    const records = (await Promise.allSettled(asked)).flatMap((one) =>
+      one.status === 'fulfilled' ? (recordSchema.safeParse(one.value).data ?? []) : [],
+    )
+    const most = Math.max(...records.map(({ knownMs }) => knownMs))
+    return records.find(({ knownMs }) => knownMs >= most - EQUAL_RECORDS_MS) ?? this.read(path)
+  }
+
+  /** @param cluster whose token is sent; null: any @throws BatonError of the control plane */
+  async ask(
+    cluster: string | null,
+    path: string,
+    { body, answerMs }: { body?: object; answerMs?: number } = {},
+  ): Promise<unknown> {
+    const { authorityUrl, credentials } = this.#options
+    const token = this.#tokens.find(({ operator }) => cluster === null || operator.cluster === cluster)
+    if (authorityUrl === null || token === undefined) {
+      throw new BatonError('FORBIDDEN', `baton console has no valid operator token for ${cluster ?? 'this network'}`, {
+        remedy: 'start it with --authority-url and --token FILE',
+      })
+    }
+    const ca = credentials.tls?.ca
+    const http = new AuthorityHttp(authorityUrl, {
+      token: token.text,
+      ...(ca && { ca }),
+      ...(answerMs && { answerMs }),
+    })
+    try {
+      return await http.ask(anyObject, path, body === undefined ? {} : { body })
+    } catch (error) {
+      if (!(error instanceof BatonError) || error.code !== 'UNAUTHENTICATED') throw error
+      this.#tokens = this.#tokens.filter((other) => other !== token)
+      this.#refusal = error
+      throw error
+    }
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([...this.#endpoints.values()].map((node) => node.close()))
+  }
+
+  #firstReaders(): readonly Endpoint[] {
+    return (this.#readers.length > 0 ? this.#readers : this.#nodes()).slice(0, LIMITS.consoleReadAttempts)
+  }
+
+  async #centralOverview(): Promise<Overview | null> {
+    if (this.#options.authorityUrl === null) return null
+    if (this.#tokens.length === 0 && this.#refusal !== null) throw this.#refusal
+    const answer = await this.ask(null, `/v1/networks/${this.#network}/overview`, { answerMs: AUTHORITY_LOOK_MS })
+    return this.#checked(answer, this.#options.authorityUrl)
+  }
+
+  async #overviewOf(node: Endpoint): Promise<Overview> {
+    try {
+      const overview = this.#checked(
+        await node.request({ method: 'GET', path: '/v1/overview', withinMs: NODE_LOOK_MS }),
+        node.url,
+      )
+      this.#silent.delete(node)
+      return overview
+    } catch (error) {
+      this.#silent.add(node)
+      throw error
+    }
+  }
+
+  /** The nodes to wait for. Silent ones, such as those behind the firewall of another member, are asked on the side until they answer. */
+  #answering(): readonly Endpoint[] {
+    const answering = this.#nodes().filter((node) => !this.#silent.has(node))
+    if (answering.length === 0) return this.#nodes()
+    for (const node of this.#silent) this.#overviewOf(node).catch(() => undefined)
+    return answering
+  }
+
+  #checked(answer: unknown, url: string): Overview {
+    const { data } = overviewSchema.safeParse(answer)
+    this.#network ??= data?.network
+    if (data !== undefined && data.network === this.#network) return data
+    throw new BatonError('UNREACHABLE', `${url} does not answer with an overview of ${this.#network ?? 'a network'}`)
+  }
+
+  #nodes(): readonly Endpoint[] {
+    for (const url of this.#known.urls.slice(0, LIMITS.consoleNodes)) {
+      if (this.#endpoints.has(url) || (this.#options.onlyGiven && !this.#known.isGiven(url))) continue
+      // API12: a reported address may be anybody's.
+      const { tls, token } = this.#options.credentials
+      const shown = { tls, token: this.#known.isGiven(url) ? token : undefined }
+      this.#endpoints.set(url, new Endpoint(url, { connections: 4, attemptMs: READ_MS, ...shown }))
+    }
+    return [...this.#endpoints.values()]
+  }
+}

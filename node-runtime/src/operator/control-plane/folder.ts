@@ -1,0 +1,54 @@
+/** The folder `control-plane/` of a network: `wrangler deploy` takes it as it is, and `baton control-plane run` serves it. */
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import type { FileToWrite } from '../../platform/files/write-files.ts'
+import { unitText } from '../../platform/program/systemd-unit.ts'
+import { readText } from '../../platform/text/read-text.ts'
+import { readGenesis } from '../../setup/config/genesis-file.ts'
+import { CHANGES_FILE, type DeployedNetwork, GENESIS_FILE, workerModules } from './worker-modules.ts'
+import { type WranglerOptions, wranglerConfig } from './wrangler-config.ts'
+
+const UNIT = 'baton-control-plane'
+/** Everything in it that can be secret: what `wrangler dev` reads, and the databases of `baton control-plane run`. */
+const IGNORED = '.dev.vars*\n.env*\n.wrangler/\nnode_modules/\n*.key.json\n*.log\ndata/\n'
+
+export interface ControlPlaneFolder extends WranglerOptions {
+  readonly genesisText: string
+  /** Text of the bundled Worker. */
+  readonly worker: string
+}
+
+export function controlPlaneFiles({ genesisText, worker, ...options }: ControlPlaneFolder): FileToWrite[] {
+  const modules = workerModules(worker, { genesis: genesisText, authorityChanges: '' })
+  return [
+    { path: 'wrangler.toml', content: wranglerConfig(options) },
+    { path: '.gitignore', content: IGNORED },
+    { path: `${UNIT}.service`, content: unitOf(options.network) },
+    ...Object.entries(modules).map(([path, { contents }]) => ({ path, content: contents })),
+  ]
+}
+
+/** For `baton control-plane run` on a host of its own. */
+function unitOf(network: string): string {
+  const folder = `/var/lib/${UNIT}`
+  return unitText({
+    name: UNIT,
+    user: UNIT,
+    description: `Baton control plane of network ${network}`,
+    start: `baton control-plane run ${folder} --authority-key ${folder}/authority.key.json --listen 0.0.0.0:8787`,
+    folder,
+    stop: 'Registries are written before they are answered, so a stop loses nothing.',
+  })
+}
+
+/** @throws BatonError GENESIS_INVALID */
+export function readControlPlane(folder: string): DeployedNetwork {
+  const file = join(folder, GENESIS_FILE)
+  const genesis = readGenesis(file)
+  if (!genesis.ok) throw genesis.error
+  const changes = join(folder, CHANGES_FILE)
+  return {
+    genesis: readText(file),
+    authorityChanges: existsSync(changes) ? readText(changes) : '',
+  }
+}

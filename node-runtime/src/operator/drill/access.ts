@@ -1,0 +1,132 @@
+/** How a drill reaches the network: the overview, the arbiter of each cluster that it has a token for, and the API of nodes. */
+import { randomBytes } from 'node:crypto'
+import { BatonError } from '@baton/shared/base/errors'
+import type { NodeId } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { Genesis } from '@baton/shared/formats/genesis/genesis'
+import type { Overview } from '@baton/shared/insight/overview'
+import type { NodeStatus } from '../../api/node-service.ts'
+import { AuthorityClient } from '../../client/authority-client.ts'
+import { BatonClient } from '../../client/baton-client.ts'
+import type { ApplicationModule } from '../../setup/application-module.ts'
+import { Sources, type SourcesOptions } from '../console/local/sources.ts'
+import type { Part, Plan } from './format.ts'
+import { SWITCHOVER_MARK } from './plan.ts'
+
+export interface Trusted {
+  readonly genesis: Genesis
+  readonly application?: ApplicationModule
+}
+
+/** Where the API of a node is. */
+export interface NodeAddress {
+  readonly node: NodeId
+  readonly url: string
+}
+
+const NODE_ANSWER_MS = 5_000
+
+export class Access {
+  readonly trusted: Trusted
+  readonly #options: SourcesOptions
+  readonly #sources: Sources
+  readonly #arbiters: ReadonlyMap<string, AuthorityClient>
+  readonly #clients = new Map<string, BatonClient>()
+
+  constructor(options: SourcesOptions & { readonly authorityUrl: string }, trusted: Trusted) {
+    const { authorityUrl: url, tokens, credentials } = options
+    const ca = credentials.tls?.ca
+    this.trusted = trusted
+    this.#options = options
+    this.#sources = new Sources(options)
+    this.#arbiters = new Map(
+      tokens.map(({ text: token, operator: { network, cluster } }) => [
+        cluster,
+        new AuthorityClient({ url, network, token, ...(ca && { ca }) }),
+      ]),
+    )
+  }
+
+  /** @throws BatonError when nobody answers */
+  look(): Promise<Overview> {
+    return this.#sources.look()
+  }
+
+  /** @throws BatonError FORBIDDEN without a token for the cluster */
+  arbiter(cluster: string): AuthorityClient {
+    const arbiter = this.#arbiters.get(cluster)
+    if (arbiter === undefined) throw new BatonError('FORBIDDEN', `there is no operator token for ${cluster}`)
+    return arbiter
+  }
+
+  /** @param at by the clock of the arbiter; 0: now @throws BatonError of the arbiter */
+  async switchover(plan: Plan, { cluster }: Part, to: NodeId, { at = 0, dryRun = false } = {}): Promise<void> {
+    const id = `${SWITCHOVER_MARK}${plan.id}-${randomBytes(4).toString('hex')}`
+    await this.arbiter(cluster).operate(cluster, 'switchover', { id, to, at, why: whyOf(plan), dryRun })
+  }
+
+  async cancelSwitchover(plan: Plan, { cluster }: Part, against: number): Promise<void> {
+    await this.arbiter(cluster).operate(cluster, 'cancel-switchover', { why: whyOf(plan), dryRun: false, against })
+  }
+
+  /** An address that the operator has given comes before the one that the node reports. */
+  async addresses({ clusters }: Overview): Promise<readonly NodeAddress[]> {
+    const given = await Promise.all(
+      this.#options.urls.map(async (url) => {
+        const status = await this.client([url])
+          .status({ retryForMs: 0 })
+          .catch(() => null)
+        return { url, node: status?.node }
+      }),
+    )
+    return clusters
+      .flatMap(({ nodes }) => nodes)
+      .flatMap(({ node, apiAddress }) => {
+        const url = given.find((one) => one.node === node)?.url ?? apiAddress
+        return url === null ? [] : { node, url }
+      })
+  }
+
+  /** A client of this node alone. @throws BatonError UNREACHABLE when its address is unknown */
+  clientOf(node: string, addresses: readonly NodeAddress[]): BatonClient {
+    const url = addresses.find((address) => address.node === node)?.url
+    if (url === undefined) throw new BatonError('UNREACHABLE', `the address of ${node} is unknown`)
+    return this.client([url])
+  }
+
+  /** One attempt. @throws BatonError, also when another node answers at the address */
+  async statusOf(node: string, addresses: readonly NodeAddress[]): Promise<NodeStatus> {
+    const status = await this.clientOf(node, addresses).status({ retryForMs: 0 })
+    if (status.node === node) return status
+    throw new BatonError('UNREACHABLE', `another node answers at the address of ${node}`)
+  }
+
+  /** A client that prefers the first of these addresses. `close` ends it. */
+  client(urls: readonly string[]): BatonClient {
+    const known = this.#clients.get(urls.join())
+    if (known !== undefined) return known
+    const { token, tls } = this.#options.credentials
+    // API12: a reported address may be anybody's.
+    const isGiven = urls.every((url) => this.#options.urls.includes(url))
+    const shown = { ...(tls && { tls }), ...(isGiven && token !== undefined && { token }) }
+    const client = new BatonClient({ ...this.trusted, ...shown, urls, connections: 4, attemptMs: NODE_ANSWER_MS })
+    this.#clients.set(urls.join(), client)
+    return client
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([this.#sources, ...this.#arbiters.values(), ...this.#clients.values()].map((one) => one.close()))
+  }
+}
+
+function whyOf({ id, reason }: Plan): string {
+  return `drill ${id}${reason === null ? '' : `: ${reason}`}`.slice(0, LIMITS.operatorTextCharacters).toWellFormed()
+}
+
+/** The nodes of a cluster, its master first: a client of that node feels a crash most. */
+export function urlsOf(plan: Plan, { cluster, home }: Part, addresses: readonly NodeAddress[]): readonly string[] {
+  return addresses
+    .filter(({ node }) => plan.nodes.some((one) => one.node === node && one.cluster === cluster))
+    .sort((a, b) => Number(b.node === home.node) - Number(a.node === home.node))
+    .map(({ url }) => url)
+}

@@ -1,0 +1,76 @@
+/** All that a member agrees to, in plain words. */
+import { quorum } from '@baton/shared/base/quorum'
+import type { ClusterPolicy, Genesis } from '@baton/shared/formats/genesis/genesis'
+import { formatTable } from '../../../platform/text/table.ts'
+import { type MemberFile, printable } from '../member-file.ts'
+import type { Founding } from './founding.ts'
+import { siteLosses } from './risks.ts'
+
+const LOSS = {
+  continues: 'the chain continues',
+  pauses: 'the chain pauses, then continues without the site',
+  stops: 'THE CHAIN STOPS until the site is back',
+} as const
+
+export function describeFounding({ genesis, authorityUrl, members }: Founding): string {
+  const needed = quorum(members.length)
+  return [
+    `Network ${genesis.network} has ${members.length} members with one vote each. A block needs ${needed} votes, so ${members.length - needed || 'none'} may fail or cheat.`,
+    'Every member sees everything on the ledger.',
+    ...members.flatMap((member) => ['', ...memberLines(member)]),
+    '',
+    `The control plane is at ${authorityUrl}, with the key ${genesis.authorityKeys.join(' or ')}.`,
+    "  Whoever runs it can delay failovers and choose among a member's nodes. It cannot admit a node or sign a block.",
+    '',
+    ...termLines(genesis),
+    '',
+    'When a site is lost:',
+    indented(
+      siteLosses(members).map(({ site, chain, lost }) => [
+        site,
+        `${LOSS[chain]}${lost.length === 0 ? '' : `; ${lost.join(', ')} cannot vote`}`,
+      ]),
+    ),
+  ].join('\n')
+}
+
+export function memberLines({ cluster, ownerKey, arbiter, policy, nodes }: MemberFile): readonly string[] {
+  const chooser = arbiter === 'majority' ? 'A majority of its nodes' : 'The control plane'
+  return [
+    `Member ${cluster}, owner key ${ownerKey}`,
+    indented(nodes.map(({ node, site, address, key }) => [node, `site ${site}`, address, key])),
+    `  ${chooser} chooses its master; the first is ${nodes[0]!.node}.`,
+    ...policyLines(policy).map((line) => `  ${line}`),
+  ]
+}
+
+function policyLines({ suspectAfterMs, syncReplicas, durability, ...others }: ClusterPolicy): readonly string[] {
+  const alone = durability === 'required' ? 'waits' : 'continues alone'
+  return [
+    `A master is suspected after ${suspectAfterMs} ms of silence. It keeps ${syncReplicas} standby(s), and without them it ${alone}.`,
+    `Further: ${listed(others)}`,
+  ]
+}
+
+function termLines({ application, rules, heartbeatBlockMs, preferredSite, settings, audit }: Genesis) {
+  return [
+    `The ledger runs the application "${printable(application)}" under version ${rules ?? 1} of the ledger rules.`,
+    `  Settings of the ledger: ${listed(settings)}`,
+    `  Limits for errors of a master: ${listed(audit)}`,
+    `  An idle chain makes a block every ${heartbeatBlockMs} ms.`,
+    preferredSite === undefined
+      ? '  When sites lose each other, no site is preferred.'
+      : `  When sites lose each other, the chain continues at site ${preferredSite} if it can.`,
+  ]
+}
+
+function listed(values: object = {}): string {
+  const pairs = Object.entries(values).map(
+    ([name, value]) => `${name} ${typeof value === 'object' ? JSON.stringify(value) : value}`,
+  )
+  return pairs.join(', ') || 'the defaults'
+}
+
+export function indented(rows: readonly (readonly string[])[]): string {
+  return formatTable(rows).replace(/^/gm, '  ')
+}

@@ -1,0 +1,63 @@
+/** What stops the chain of a founding. */
+import { quorum } from '@baton/shared/base/quorum'
+import { NO_LOSS } from '@baton/shared/insight/cluster-outcome'
+import { type LayoutCluster, overviewOfLayout } from '@baton/shared/insight/layout'
+import { explainLoss } from '@baton/shared/insight/loss'
+import { sitesOf } from '@baton/shared/insight/overview'
+import { beyondBounds } from '@baton/shared/trust/policy-changes'
+import { isLoopback, parseAddress } from '../../../platform/sockets/address.ts'
+import type { Declared } from '../member-file.ts'
+
+export interface SiteLoss {
+  readonly site: string
+  /** `pauses`: until standbys have taken over, and masters have dropped the standbys there. `stops`: until the site is back. */
+  readonly chain: 'continues' | 'pauses' | 'stops'
+  /** The members that cannot vote until the site is back. */
+  readonly lost: readonly string[]
+}
+
+/** With each master at its home, the site of the founder. */
+export function siteLosses(members: readonly Declared[]): readonly SiteLoss[] {
+  const overview = overviewOfLayout({ network: members[0]!.network, clusters: members.map(layoutOf) })
+  return sitesOf(overview.clusters.flatMap(({ nodes }) => nodes)).map((site) => {
+    const { chain, clusters } = explainLoss(overview, { ...NO_LOSS, sites: [site] })
+    const lost = clusters.filter(({ silentMs }) => silentMs === null).map(({ cluster }) => cluster)
+    return { site, chain: chain === 'stalls' ? 'pauses' : chain === 'continues' ? chain : 'stops', lost }
+  })
+}
+
+export function layoutOf({ cluster, ownerKey, policy, arbiter, nodes }: Declared): LayoutCluster {
+  const majority = arbiter === 'majority' ? { arbiter: { kind: arbiter, members: nodes } } : {}
+  return { cluster, ownerKeys: [ownerKey], founder: nodes[0]!.node, policy, nodes, ...majority }
+}
+
+/** PO2 limits only the changes of a policy. The first one is agreed by all members. */
+export function burdenOf({ cluster, policy }: Pick<Declared, 'cluster' | 'policy'>): readonly string[] {
+  const beyond = beyondBounds(policy)
+  return beyond === null ? [] : [`the timings of ${cluster} burden all members. In a change of its policy, ${beyond}.`]
+}
+
+export function warningsOf(members: readonly Declared[], authorityUrl: string): readonly string[] {
+  const warnings = members.flatMap(burdenOf)
+  if (quorum(members.length) === members.length) {
+    warnings.push(
+      `${members.length} members are too few to tolerate a fault: any one of them can stop the chain. Four members tolerate one.`,
+    )
+  }
+  for (const { site, chain, lost } of siteLosses(members)) {
+    if (chain !== 'stops') continue
+    warnings.push(`the loss of site ${site} stops the chain, because ${lost.join(', ')} cannot vote without that site.`)
+  }
+  for (const { cluster, nodes } of members) {
+    if (nodes.length === 1) warnings.push(`${cluster} has one node, and so no standby.`)
+  }
+  const nodes = members.flatMap((member) => member.nodes)
+  const local = nodes.filter(({ address }) => isLoopback(parseAddress(address)!.host))
+  if (local.length > 0 && local.length < nodes.length) {
+    warnings.push(`no other host can reach the address of ${local.map(({ node }) => node).join(', ')}.`)
+  }
+  const { protocol, hostname } = new URL(authorityUrl)
+  if (isLoopback(hostname) && local.length < nodes.length) warnings.push(`no other host can reach ${authorityUrl}.`)
+  if (!isLoopback(hostname) && protocol === 'http:') warnings.push(`${authorityUrl} has no TLS.`)
+  return warnings
+}

@@ -1,0 +1,239 @@
+import { join, resolve } from 'node:path'
+import { exportPrivateJwk, exportPrivatePem, generateKeyPair, type KeyPair } from '@baton/shared/base/crypto/keys'
+import type { ClusterId, NodeId, PublicKey, SiteId } from '@baton/shared/base/ids'
+import type { Genesis, GenesisCluster } from '@baton/shared/formats/genesis/genesis'
+import { signStatement } from '@baton/shared/trust/statements'
+import { type FileToWrite, type NewFile, writeNewFiles } from '../../platform/files/write-files.ts'
+import { createX509 } from '../../setup/identity/x509-create.ts'
+import { x509FileOf } from '../../setup/identity/x509-file.ts'
+import { controlPlaneFiles } from '../control-plane/folder.ts'
+import type { AddressOf } from './addresses.ts'
+import type { NodeSettings } from './config-text.ts'
+import { checkLinksPlan, isDialOnly, type LinksPlan } from './links-plan.ts'
+import {
+  type ClusterTerms,
+  genesisCluster,
+  genesisText,
+  type KeyedCluster,
+  type NetworkTerms,
+  newGenesis,
+  policyOf,
+} from './new-genesis.ts'
+import { CERTIFICATE_FILE, CONFIG_FILE, firstCertificate, KEY_FILE, publicNodeFiles } from './node-folder.ts'
+import { type ClusterPlan, checkPlan, type NodePlan } from './plan.ts'
+
+export interface NetworkOptions extends NetworkTerms, ClusterTerms {
+  readonly network: string
+  /** Folder to write into; must not hold any of the files yet. */
+  readonly out: string
+  readonly clusters: readonly ClusterPlan[]
+  readonly addressOf: AddressOf
+  /** Null: the network has no control plane. */
+  readonly authorityUrl: string | null
+  readonly links?: LinksPlan
+  readonly settings?: NodeSettings
+  /** Text of the bundled Worker: also writes the folder that `wrangler deploy` takes. */
+  readonly worker?: string
+  /** Written with the others, or not at all. */
+  readonly moreFiles?: readonly NewFile[]
+  readonly now?: number
+}
+
+/** Absolute paths of everything that was written. */
+export interface NetworkFiles {
+  readonly folder: string
+  readonly genesis: Genesis
+  readonly genesisFile: string
+  /** JWK, secret: for the control plane. */
+  readonly authorityKeyFile: string
+  /** PKCS#8 PEM, secret: each is for one member. */
+  readonly owners: readonly { readonly cluster: ClusterId; readonly keyFile: string }[]
+  readonly nodes: readonly NodeFiles[]
+}
+
+export interface NodeFiles {
+  readonly node: NodeId
+  readonly cluster: ClusterId
+  readonly site: SiteId
+  readonly founder: boolean
+  readonly folder: string
+  readonly configFile: string
+  readonly keyFile: string
+  readonly certificateFile: string
+  readonly dataFolder: string
+  /** Advertised `host:port`. */
+  readonly peerAddress: string
+  readonly apiAddress: string
+}
+
+/**
+ * Creates a network: genesis, authority key, one owner key per cluster, and for every node a folder with key, certificate (one year), configuration
+ * and systemd unit that can be copied to its host. Private keys have mode 0600.
+ * @throws BatonError BAD_REQUEST for an invalid plan, GENESIS_INVALID for invalid timings, CONFIG_INVALID when a file exists, STORAGE_FAILED
+ */
+export async function createNetwork(options: NetworkOptions): Promise<NetworkFiles> {
+  checkPlan(options.network, options.clusters, options.preferredSite)
+  checkLinksPlan(options.links ?? {}, options.clusters)
+  const folder = resolve(options.out)
+  const now = options.now ?? Date.now()
+  const authority = await generateKeyPair()
+  const owners = await Promise.all(options.clusters.map(() => generateKeyPair()))
+  const places = await placeNodes(options)
+  const clusters = options.clusters.map((plan, at) => keyed(plan, owners[at]!, places, options))
+  const createdAt = new Date(now).toISOString()
+  const genesis = newGenesis(
+    { network: options.network, createdAt, authorityKey: authority.publicKey, clusters },
+    options,
+  )
+  const text = genesisText(genesis)
+
+  const files: FileToWrite[] = [
+    { path: 'genesis.json', content: text },
+    { path: 'authority/authority.key.json', content: await exportPrivateJwk(authority), secret: true },
+    ...IGNORED.map(([path, content]) => ({ path: `${path}/.gitignore`, content })),
+    ...controlPlane(options, text),
+  ]
+  const nodes: NodeFiles[] = []
+  for (const [at, { cluster }] of options.clusters.entries()) {
+    const owner = owners[at]!
+    files.push({ path: `owners/${cluster}.key.pem`, content: await exportPrivatePem(owner), secret: true })
+    for (const place of places.filter((candidate) => candidate.cluster === cluster)) {
+      files.push(...(await nodeFiles(options, place, places.map(listed), { owner, genesisText: text, now })))
+      nodes.push(describeNode(folder, place))
+    }
+  }
+  writeNewFiles(folder, [...files, ...(options.moreFiles ?? [])])
+  return {
+    folder,
+    genesis,
+    genesisFile: join(folder, 'genesis.json'),
+    authorityKeyFile: join(folder, 'authority/authority.key.json'),
+    owners: options.clusters.map(({ cluster }) => ({
+      cluster: cluster as ClusterId,
+      keyFile: join(folder, `owners/${cluster}.key.pem`),
+    })),
+    nodes,
+  }
+}
+
+/** A member that is not in genesis, with all its keys on this machine. */
+export interface NewcomerFiles {
+  readonly member: GenesisCluster
+  readonly nodeKeys: readonly PublicKey[]
+  readonly ownerKeyFile: string
+  readonly nodes: readonly NodeFiles[]
+}
+
+/**
+ * Adds the owner key and the node folders of a further member to the folder of a network. Its nodes know only genesis and the given peers.
+ * @throws BatonError CONFIG_INVALID when a file exists, STORAGE_FAILED
+ */
+export async function createNewcomer(
+  { folder, genesis, nodes: known }: Pick<NetworkFiles, 'folder' | 'genesis' | 'nodes'>,
+  plan: ClusterPlan,
+  terms: Pick<NetworkOptions, 'addressOf' | 'authorityUrl' | 'settings' | 'preset' | 'policy'>,
+): Promise<NewcomerFiles> {
+  const owner = await generateKeyPair()
+  const places = await placeNodes({ ...terms, clusters: [plan] })
+  const peers = [...known, ...places.map(listed)]
+  const options = { ...terms, network: genesis.network }
+  const signer = { owner, genesisText: genesisText(genesis), now: Date.now() }
+  const ofNodes = await Promise.all(places.map((place) => nodeFiles(options, place, peers, signer)))
+  const path = `owners/${plan.cluster}.key.pem`
+  writeNewFiles(folder, [{ path, content: await exportPrivatePem(owner), secret: true }, ...ofNodes.flat()])
+  return {
+    member: genesisCluster(keyed(plan, owner, places, terms)),
+    nodeKeys: places.map(({ keys }) => keys.publicKey),
+    ownerKeyFile: join(folder, path),
+    nodes: places.map((place) => describeNode(folder, place)),
+  }
+}
+
+function keyed(plan: ClusterPlan, owner: KeyPair, places: readonly Place[], terms: ClusterTerms): KeyedCluster {
+  const own = places.filter(({ cluster }) => cluster === plan.cluster)
+  const nodes = own.map(({ node, keys }) => ({ node, key: keys.publicKey }))
+  return { ...plan, ownerKey: owner.publicKey, policy: policyOf(plan.nodes.length, terms), nodes }
+}
+
+/** Keeps keys and data out of git. In the folders, because the folder above may have such a file already. */
+const IGNORED = [
+  ['authority', '*\n'],
+  ['owners', '*\n'],
+  ['nodes', '*.key.json*\n*.log\n*/data/\n'],
+] as const
+
+function controlPlane({ network, authorityUrl, worker }: NetworkOptions, genesisText: string): FileToWrite[] {
+  if (worker === undefined || authorityUrl === null) return []
+  const files = controlPlaneFiles({ network, authorityUrl, genesisText, worker })
+  return files.map((file) => ({ ...file, path: `control-plane/${file.path}` }))
+}
+
+interface Place extends NodePlan {
+  readonly cluster: string
+  readonly founder: boolean
+  readonly addresses: ReturnType<AddressOf>
+  readonly keys: KeyPair
+}
+
+async function placeNodes({
+  clusters,
+  addressOf,
+}: Pick<NetworkOptions, 'clusters' | 'addressOf'>): Promise<readonly Place[]> {
+  const flat = clusters.flatMap(({ cluster, nodes }) =>
+    nodes.map((plan, at) => ({ ...plan, cluster, founder: at === 0 })),
+  )
+  return Promise.all(
+    flat.map(async (place, index) => ({ ...place, addresses: addressOf(place, index), keys: await generateKeyPair() })),
+  )
+}
+
+interface ListedPeer {
+  readonly node: string
+  readonly cluster: string
+  readonly peerAddress: string
+}
+
+function listed({ node, cluster, addresses }: Place): ListedPeer {
+  return { node, cluster, peerAddress: addresses.advertise.peer }
+}
+
+async function nodeFiles(
+  options: Pick<NetworkOptions, 'network' | 'authorityUrl' | 'settings' | 'links'>,
+  place: Place,
+  known: readonly ListedPeer[],
+  { owner, genesisText, now }: { owner: KeyPair; genesisText: string; now: number },
+): Promise<FileToWrite[]> {
+  const { network, authorityUrl, settings = {}, links: plan = {} } = options
+  const payload = firstCertificate({ ...place, network, key: place.keys.publicKey }, now)
+  const certificate = await signStatement('certificate', payload, owner.privateKey)
+  const peers = known.map(({ node, cluster, peerAddress }) => ({
+    node,
+    cluster,
+    address: peerAddress,
+    dialOnly: isDialOnly(plan, cluster),
+  }))
+  const links = { dialOnly: isDialOnly(plan, place.cluster), relays: plan.relays ?? [] }
+  const files = [
+    { path: KEY_FILE, content: await exportPrivateJwk(place.keys), secret: true },
+    { path: x509FileOf(CERTIFICATE_FILE), content: await createX509(place.keys, certificate) },
+    ...publicNodeFiles(genesisText, certificate, { ...place, network, authorityUrl, peers, links, settings }),
+  ]
+  return files.map((file) => ({ ...file, path: `nodes/${place.node}/${file.path}` }))
+}
+
+function describeNode(folder: string, place: Place): NodeFiles {
+  const own = join(folder, 'nodes', place.node)
+  return {
+    node: place.node as NodeId,
+    cluster: place.cluster as ClusterId,
+    site: place.site as SiteId,
+    founder: place.founder,
+    folder: own,
+    configFile: join(own, CONFIG_FILE),
+    keyFile: join(own, KEY_FILE),
+    certificateFile: join(own, CERTIFICATE_FILE),
+    dataFolder: join(own, 'data'),
+    peerAddress: place.addresses.advertise.peer,
+    apiAddress: place.addresses.advertise.api,
+  }
+}

@@ -1,0 +1,100 @@
+/** The genesis document of a new network. */
+
+import { BatonError } from '@baton/shared/base/errors'
+import type { ClusterId, NetworkId, NodeId, PublicKey, SiteId } from '@baton/shared/base/ids'
+import { KNOWN_RULES, type RulesVersion } from '@baton/shared/core/chain/execution/rules-votes'
+import { RECORDS_AND_TRANSFERS } from '@baton/shared/core/ledger/built-in/records-and-transfers'
+import {
+  type ClusterPolicy,
+  type Genesis,
+  type GenesisAudit,
+  type GenesisCluster,
+  POLICY_DEFAULTS,
+  TIMING_PRESETS,
+  type TimingPreset,
+} from '@baton/shared/formats/genesis/genesis'
+import { parseGenesis } from '@baton/shared/formats/genesis/schema'
+
+/** The policies of the whole network. */
+export interface NetworkTerms {
+  readonly heartbeatBlockMs?: number
+  /** SP2: where the chain continues in a split, if both sides could. The site of a node. */
+  readonly preferredSite?: string
+  /** LE19: the ledger rules with which the network begins. 1: programs of 0.1.0 can join; 2: those of 0.2.0. Default: the newest. */
+  readonly rules?: RulesVersion
+  /** NW5: how errors of masters count. Values that are not given have their defaults. */
+  readonly audit?: GenesisAudit
+  /** Settings of the ledger (LE18). */
+  readonly ledgerSettings?: Genesis['settings']
+}
+
+export interface ClusterTerms {
+  /** Default `lan`. */
+  readonly preset?: TimingPreset
+  /** Single values of the policy over the preset. */
+  readonly policy?: Partial<ClusterPolicy>
+}
+
+export interface KeyedCluster {
+  readonly cluster: string
+  readonly ownerKey: PublicKey
+  readonly policy: ClusterPolicy
+  readonly arbiter?: 'edge' | 'majority'
+  /** The first is the founder. */
+  readonly nodes: readonly { readonly node: string; readonly key: PublicKey }[]
+}
+
+export interface Parties {
+  readonly network: string
+  readonly createdAt: string
+  readonly authorityKey: PublicKey
+  readonly clusters: readonly KeyedCluster[]
+}
+
+/** @throws BatonError GENESIS_INVALID */
+export function newGenesis({ network, createdAt, authorityKey, clusters }: Parties, terms: NetworkTerms): Genesis {
+  const { rules = KNOWN_RULES } = terms
+  const genesis: Genesis = {
+    format: 'baton-genesis/1',
+    network: network as NetworkId,
+    createdAt,
+    authorityKeys: [authorityKey],
+    application: RECORDS_AND_TRANSFERS,
+    ...(rules === 1 ? {} : { rules }),
+    heartbeatBlockMs: terms.heartbeatBlockMs ?? 10_000,
+    ...(terms.preferredSite === undefined ? {} : { preferredSite: terms.preferredSite as SiteId }),
+    ...(terms.audit === undefined ? {} : { audit: terms.audit }),
+    ...(terms.ledgerSettings === undefined ? {} : { settings: terms.ledgerSettings }),
+    clusters: clusters.map(genesisCluster),
+  }
+  const checked = parseGenesis(genesisText(genesis))
+  if (checked.ok) return genesis
+  throw new BatonError(checked.code, checked.why, { remedy: 'change the timings or the policy' })
+}
+
+export function genesisText(genesis: Genesis): string {
+  return `${JSON.stringify(genesis, null, 2)}\n`
+}
+
+export function genesisCluster({ cluster, ownerKey, policy, arbiter, nodes }: KeyedCluster): GenesisCluster {
+  const members = nodes.map(({ node, key }) => ({ node: node as NodeId, key }))
+  return {
+    cluster: cluster as ClusterId,
+    ownerKeys: [ownerKey],
+    founder: members[0]!.node,
+    policy,
+    ...(arbiter === 'majority' ? { arbiter: { kind: 'majority', members } } : {}),
+  }
+}
+
+export function policyOf(nodes: number, { preset = 'lan', policy }: ClusterTerms): ClusterPolicy {
+  const timing = TIMING_PRESETS[preset]
+  return {
+    ...timing,
+    ...POLICY_DEFAULTS,
+    startupGraceMs: 2 * (policy?.masterTtlMs ?? timing.masterTtlMs),
+    durability: 'preferred',
+    syncReplicas: Math.min(1, nodes - 1),
+    ...policy,
+  }
+}

@@ -1,0 +1,59 @@
+import { isLoopback } from '../../platform/sockets/address.ts'
+import { shellWord } from '../../platform/text/shell-word.ts'
+import { formatTable } from '../../platform/text/table.ts'
+import type { NetworkFiles } from './init.ts'
+
+export interface Place {
+  /** As the user would type it. */
+  readonly folder: string
+  readonly authorityUrl: string
+}
+
+/** Lists what was written and what to do next. */
+export function nextSteps({ genesis, nodes }: NetworkFiles, { folder, authorityUrl }: Place): string {
+  const rows = nodes.map(({ cluster, node, site, founder, peerAddress, apiAddress }) => [
+    cluster,
+    node,
+    site,
+    founder ? 'founder' : '',
+    peerAddress,
+    apiAddress,
+  ])
+  const first = nodes[0]!
+  const inFolder = (path: string) => shellWord(`${folder}/${path}`)
+  const isOptional = genesis.clusters.every(({ arbiter }) => arbiter !== undefined)
+  return [
+    `Network ${genesis.network}: ${genesis.clusters.length} clusters, ${nodes.length} nodes, written to ${folder}/`,
+    '',
+    formatTable([['CLUSTER', 'NODE', 'SITE', '', 'PEERS', 'API'], ...rows]),
+    '',
+    'All private keys were made on this machine. That suits a trial, or one operator of all clusters. Members that do not',
+    'trust each other make their own keys instead: see `baton member create` and docs/founding.md.',
+    '',
+    ...(isOnThisHost(authorityUrl)
+      ? ['Try it on this machine:', `       baton network run ${shellWord(folder)}`, '']
+      : []),
+    'Next:',
+    isOptional
+      ? '  1. Start the control plane. The network also runs without it, because every cluster is its own arbiter. Either at Cloudflare:'
+      : '  1. Start the control plane. Either at Cloudflare:',
+    `       cd ${inFolder('control-plane')}`,
+    '       npx wrangler deploy',
+    '       npx wrangler secret put AUTHORITY_KEY < ../authority/authority.key.json',
+    '     or on a host of your own:',
+    `       baton control-plane run ${inFolder('control-plane')} --authority-key ${inFolder('authority/authority.key.json')}`,
+    '     Then check it:',
+    `       baton control-plane check ${shellWord(authorityUrl)} --genesis ${inFolder('genesis.json')}`,
+    `  2. Move each owner key (${folder}/owners/*.key.pem) to its member, offline: it can admit nodes to the cluster.`,
+    `     Delete ${folder}/authority/ once the control plane has the key.`,
+    `  3. Copy each folder of ${folder}/nodes/ to its host, private key included, and start the node there:`,
+    `       baton run --config ${inFolder(`nodes/${first.node}/baton.toml`)}`,
+    `     ${folder}/nodes/${first.node}/baton.service is a systemd unit for it.`,
+    '  4. Check the node:',
+    `       baton status --url ${first.apiAddress}`,
+  ].join('\n')
+}
+
+export function isOnThisHost(url: string): boolean {
+  return isLoopback(new URL(url).hostname)
+}

@@ -1,0 +1,47 @@
+/** What the folder of a node has when its network begins. */
+
+import type { ClusterId, Jws, NetworkId, NodeId, PublicKey, SiteId, UnixMs } from '@baton/shared/base/ids'
+import type { NodeCertificate } from '@baton/shared/formats/statements/types'
+import type { FileToWrite } from '../../platform/files/write-files.ts'
+import { systemdUnit } from '../../platform/program/systemd-unit.ts'
+import { type ConfigTextInput, configText } from './config-text.ts'
+
+export const KEY_FILE = 'node.key.json'
+export const CERTIFICATE_FILE = 'node.certificate.jws'
+export const CONFIG_FILE = 'baton.toml'
+
+const YEAR_MS = 365 * 24 * 60 * 60 * 1_000
+/** ID8: how long node and authority may renew a certificate without the owner. */
+const RENEWAL_YEARS = 5
+
+interface Certified {
+  readonly network: string
+  readonly cluster: string
+  readonly node: string
+  readonly site: string
+  readonly key: PublicKey
+}
+
+/** Valid for a year. */
+export function firstCertificate({ network, cluster, node, site, key }: Certified, now: number): NodeCertificate {
+  return {
+    network: network as NetworkId,
+    cluster: cluster as ClusterId,
+    node: node as NodeId,
+    key,
+    site: site as SiteId,
+    issuedAt: now as UnixMs,
+    expiresAt: (now + YEAR_MS) as UnixMs,
+    renewUntil: (now + RENEWAL_YEARS * YEAR_MS) as UnixMs,
+  }
+}
+
+/** Those that can be made without the node's private key. */
+export function publicNodeFiles(genesisText: string, certificate: Jws, config: ConfigTextInput): FileToWrite[] {
+  return [
+    { path: 'genesis.json', content: genesisText },
+    { path: CERTIFICATE_FILE, content: certificate },
+    { path: 'baton.service', content: systemdUnit(config.network, config.node) },
+    { path: CONFIG_FILE, content: configText(config) },
+  ]
+}

@@ -1,0 +1,59 @@
+/** Asks one node how it is, once and without retries. */
+import { BatonError, messageOf } from '@baton/shared/base/errors'
+import type { Health, NodeStatus } from '../../api/node-service.ts'
+import type { apiCredentials } from '../../client/api-credentials.ts'
+import { BatonClient } from '../../client/baton-client.ts'
+import type { NamedNode } from '../../client/said-masters.ts'
+import { tlsFailure } from '../../client/tls-failure.ts'
+import { probeAddress } from '../../daemon/links/transport/probe.ts'
+
+export interface Answer {
+  readonly status: NodeStatus
+  readonly health: Health
+}
+
+export interface Told {
+  readonly url: string
+  /** Null: the node is silent. */
+  readonly answer: Answer | null
+  /** Why there is no answer. */
+  readonly why: string
+  /** Set if the node answers, but not to this client: TLS, token or name do not fit. */
+  readonly remedy?: string | undefined
+  /** The nodes that this one knows, with itself. */
+  readonly nodes: readonly NamedNode[]
+}
+
+export type ApiCredentials = ReturnType<typeof apiCredentials>
+
+const ANSWER_MS = 2_000
+
+export async function askNode(url: string, credentials: ApiCredentials): Promise<Told> {
+  const client = new BatonClient({ ...credentials, urls: [url], attemptMs: ANSWER_MS, retryForMs: 0 })
+  try {
+    const [status, health, nodes] = await Promise.all([
+      client.status(),
+      client.health(),
+      client.nodes().catch(() => []),
+    ])
+    return { url, answer: { status, health }, why: '', nodes }
+  } catch (error) {
+    const why = messageOf(error)
+    return { url, answer: null, why, remedy: remedyOf(error), nodes: [] }
+  } finally {
+    await client.close()
+  }
+}
+
+/** Null if the host accepts or refuses a connection in time, which it does however busy its node is. @param address `host:port` */
+export async function silentHost(address: string, withinMs: number): Promise<string | null> {
+  const isSilent = (await probeAddress(address, withinMs)) === 'timeout'
+  return isSilent ? `the host of ${address} is out of reach` : null
+}
+
+function remedyOf(error: unknown): string | undefined {
+  if (!(error instanceof BatonError)) return undefined
+  // The client names the address when nobody has answered.
+  const isSilent = error.code === 'UNREACHABLE' && error.details.url !== undefined
+  return isSilent ? tlsFailure(error.cause)?.remedy : error.remedy
+}

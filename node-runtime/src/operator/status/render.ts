@@ -1,0 +1,126 @@
+/** Tables of nodes, and what is wrong with them in sentences. */
+import { formatToken } from '@baton/shared/base/ids'
+import type { Health } from '../../api/node-service.ts'
+import { formatTable } from '../../platform/text/table.ts'
+import type { Answer, Told } from './ask-node.ts'
+import type { Linked, Surveyed } from './survey.ts'
+
+const HEADING = ['CLUSTER', 'NODE', 'SITE', 'ROLE', 'EPOCH', 'HEIGHT', 'SYNC SET', 'HEALTH']
+/** Where `LAG` is among the columns of a network. */
+const AFTER_HEIGHT = HEADING.indexOf('HEIGHT') + 1
+
+/** Nodes that were asked one by one. */
+export function nodeTable(told: readonly Told[]): string {
+  const rows = told.map(({ url, answer }) => (answer === null ? silentRow('-', url, null) : row(answer)))
+  return formatTable(withEngines([HEADING, ...rows], told))
+}
+
+/** All nodes of a network. LAG is how many blocks a node is behind the highest height. @param running although they do not answer */
+export function networkTable(nodes: readonly Surveyed[], highest: number, running: readonly string[]): string {
+  const rows = nodes.map(({ cluster, node, site, answer, linked }) => {
+    if (answer === null) {
+      const unlinked = running.includes(node)
+        ? [cluster, node, site ?? '-', '-', '-', '-', '-', 'beyond the cut']
+        : silentRow(cluster, node, site)
+      const known = linked === null ? unlinked : linkedRow(cluster, node, linked)
+      return known.toSpliced(AFTER_HEIGHT, 0, '-')
+    }
+    return row(answer).toSpliced(AFTER_HEIGHT, 0, String(highest - answer.status.height))
+  })
+  return formatTable(withEngines([HEADING.toSpliced(AFTER_HEIGHT, 0, 'LAG'), ...rows], nodes))
+}
+
+/** Adds the height of each node's engine before the last column, if a node has one. */
+function withEngines(table: readonly string[][], nodes: readonly Pick<Told, 'answer'>[]): readonly string[][] {
+  const engines = nodes.map(({ answer }) => answer?.status.engine)
+  if (engines.every((engine) => engine === undefined)) return table
+  const column = ['ENGINE HEIGHT', ...engines.map((engine) => String(engine?.chain?.height ?? '-'))]
+  return table.map((cells, at) => cells.toSpliced(-1, 0, column[at]!))
+}
+
+/** The clusters without a master, as far as the nodes that answer know. @param isSure false: a master may vote out of their reach */
+export function masterlessLines(nodes: readonly Surveyed[], isSure = true): readonly string[] {
+  const clusters = [...new Set(nodes.map(({ cluster }) => cluster))]
+  const leads = ({ answer, linked }: Surveyed) => answer?.status.role === 'master' || (linked?.token ?? null) !== null
+  const led = new Set(nodes.filter(leads).map(({ cluster }) => cluster))
+  const isCarried = nodes.some(({ answer }) => answer?.status.authority?.connected === true)
+  const what = isSure ? 'no master: this member does not vote' : 'no master in reach'
+  return clusters
+    .filter((cluster) => !led.has(cluster))
+    .map((cluster) => {
+      const answers = nodes.flatMap((one) => (one.cluster === cluster ? (one.answer ?? []) : []))
+      return `${cluster}  ${what}. ${wayOut(cluster, answers, isCarried)}`
+    })
+}
+
+/** What gives a cluster its master back soonest. @param isCarried some node reaches the control plane, and can carry claims there (RG12) */
+function wayOut(cluster: string, answers: readonly Answer[], isCarried: boolean): string {
+  if (answers.some(({ health }) => problemsOf(health).some(({ code }) => code === 'paused'))) {
+    return `Switches are paused: run baton resume ${cluster}, and a standby takes over`
+  }
+  const waiting = ['returning', 'restarted'].flatMap((wanted) =>
+    answers.filter(({ health }) => health.reasons.some(({ code }) => code === wanted)),
+  )
+  if (waiting[0] !== undefined) return `${waiting[0].status.node} has restarted: its line below says what it waits for`
+  const cutOff = answers.find(
+    ({ status }) => status.arbiter?.inReach === false && !(isCarried && status.arbiter.kind === 'edge'),
+  )
+  if (cutOff !== undefined) {
+    const edge = cutOff.status.arbiter.kind === 'edge'
+    const arbiter = edge ? 'the control plane is back' : 'it reaches a majority of the arbiter nodes'
+    const standby = answers.find(({ status }) => status.role === 'standby')?.status.node
+    if (standby !== undefined) return `${standby} takes over as soon as ${arbiter}`
+    return `No other node can take over before ${arbiter}: start its silent nodes, or bring that back`
+  }
+  return `Start its silent nodes; baton explain ${cluster} says what is missing`
+}
+
+/** One line for each problem, with all nodes that have it; those of nodes that answer first. @param saidAbove codes that need no line */
+export function problemLines(
+  nodes: readonly Surveyed[],
+  saidAbove: readonly string[],
+  running: readonly string[],
+): readonly string[] {
+  const having = new Map<string, string[]>()
+  const inOrder = nodes.toSorted((a, b) => Number(a.answer === null) - Number(b.answer === null))
+  for (const { node, answer, why, linked } of inOrder) {
+    if (answer === null && linked === null && running.includes(node)) continue
+    const silence = linked === null ? { code: 'silent', why } : { code: 'runs', why: CLOSED }
+    const said = answer === null ? [silence] : problemsOf(answer.health)
+    for (const { code, why } of said.filter(({ code }) => !saidAbove.includes(code))) {
+      const line = `${code}: ${why}`
+      having.set(line, [...(having.get(line) ?? []), node])
+    }
+  }
+  return [...having].map(([line, names]) => `${names.join(', ')}  ${line}`)
+}
+
+function row({ status, health }: Answer): string[] {
+  const codes = problemsOf(health).map(({ code }) => code)
+  return [
+    status.cluster,
+    status.node,
+    status.site,
+    status.role,
+    formatToken(status),
+    String(status.height),
+    status.syncSet.join(','),
+    codes.join(',') || 'ok',
+  ]
+}
+
+/** The API of a node is usually open to its own member only. */
+const CLOSED = 'nodes that answer are linked with it, but its API does not answer this host'
+
+function linkedRow(cluster: string, node: string, { token, height }: Linked): string[] {
+  const role = token === null ? '-' : 'master'
+  return [cluster, node, '-', role, token === null ? '-' : formatToken(token), String(height ?? '-'), '-', 'runs']
+}
+
+function silentRow(cluster: string, node: string, site: string | null): string[] {
+  return [cluster, node, site ?? '-', 'silent', '-', '-', '-', 'no answer']
+}
+
+export function problemsOf({ reasons, warnings = [] }: Health): Health['reasons'] {
+  return [...reasons, ...warnings]
+}

@@ -1,0 +1,90 @@
+/**
+ * One process per data folder. The lock is SQLite's own, on a small file beside the database: an open write transaction, which is a POSIX record
+ * lock. So the kernel releases it with the process, even after SIGKILL. The same file names the process that holds the lock, and stays readable. The
+ * database itself is not locked, so that checkers can read it.
+ *
+ * POSIX releases such a lock as soon as *any* descriptor of the file is closed in the process, so nothing else may open it.
+ */
+import { existsSync, truncateSync } from 'node:fs'
+import { join } from 'node:path'
+import { DatabaseSync } from 'node:sqlite'
+import { BatonError } from '@baton/shared/base/errors'
+import { type Holder, inWords, readHolder, writeHolder } from './lock-holder.ts'
+import { isBusy, isDamaged, storageError } from './storage-error.ts'
+
+export const LOCK_FILE = 'node.lock'
+/** `isFolderLocked` takes the lock for a moment, which must not keep a node from starting. */
+const WAIT_MS = 100
+
+export interface FolderLock {
+  release(): void
+}
+
+/** @throws BatonError DATA_FOLDER_IN_USE naming the process that has the folder, STORAGE_FULL, STORAGE_FAILED */
+export function lockFolder(folder: string): FolderLock {
+  try {
+    return lock(folder)
+  } catch (error) {
+    if (!isDamaged(error)) throw failure(error, folder)
+  }
+  try {
+    // The file has no data worth keeping. It is emptied, not replaced, because the kernel's lock belongs to this file: a process that holds the lock
+    // keeps it.
+    truncateSync(join(folder, LOCK_FILE))
+    return lock(folder)
+  } catch (error) {
+    throw failure(error, folder)
+  }
+}
+
+/** Writes nothing. False also when this process may not write the lock, and so cannot tell. */
+export function isFolderLocked(folder: string): boolean {
+  const file = join(folder, LOCK_FILE)
+  if (!existsSync(file)) return false
+  try {
+    using database = new DatabaseSync(file, { timeout: WAIT_MS })
+    database.exec('BEGIN IMMEDIATE')
+    return false
+  } catch (error) {
+    return isBusy(error)
+  }
+}
+
+function lock(folder: string): FolderLock {
+  return lockFile(join(folder, LOCK_FILE), (holder) => inUse(folder, holder))
+}
+
+/** The same lock on a file of another name. @throws what `whenHeld` returns, and errors of SQLite */
+export function lockFile(file: string, whenHeld: (holder: Holder | null) => BatonError): FolderLock {
+  const database = new DatabaseSync(file, { timeout: WAIT_MS })
+  try {
+    database.exec('BEGIN IMMEDIATE')
+    writeHolder(database)
+    database.exec('COMMIT')
+    // Between the two, another process may win; then this one fails with SQLITE_BUSY, as it should.
+    database.exec('BEGIN IMMEDIATE')
+    return { release: () => database.close() }
+  } catch (error) {
+    const reason = isBusy(error) ? whenHeld(readHolder(database)) : error
+    database.close()
+    throw reason
+  }
+}
+
+function inUse(folder: string, holder: Holder | null): BatonError {
+  const { who, stop } = inWords(holder)
+  return new BatonError('DATA_FOLDER_IN_USE', `${who} is using the data folder ${folder}`, {
+    remedy: `${stop}, or give this node its own data folder`,
+    details: { folder, pid: holder?.pid ?? null },
+  })
+}
+
+function failure(error: unknown, folder: string): unknown {
+  if (!isDamaged(error)) return storageError(error, folder, 'lock the data folder')
+  const file = join(folder, LOCK_FILE)
+  return new BatonError('STORAGE_FAILED', `the lock of the data folder (${file}) cannot be read: ${String(error)}`, {
+    remedy: `make sure that no node uses ${folder}, delete ${file}, then start the node again; the file holds no data of the node`,
+    details: { folder, file },
+    cause: error,
+  })
+}

@@ -1,0 +1,88 @@
+/** Translates errors of SQLite into storage error codes. */
+import { AssertionFailure } from '@baton/shared/base/assert'
+import { BatonError } from '@baton/shared/base/errors'
+
+/** Primary result codes: https://sqlite.org/rescode.html. An extended code has its primary one in the low byte. */
+const BUSY = 5
+const CORRUPT = 11
+const FULL = 13
+const CONSTRAINT = 19
+const NOT_A_DATABASE = 26
+/** The WAL index could not grow, because the disk is full. */
+const IOERR_SHMSIZE = 4_874
+
+interface SqliteError extends Error {
+  readonly errcode: number
+}
+
+function isSqliteError(error: unknown): error is SqliteError {
+  return error instanceof Error && 'errcode' in error && typeof error.errcode === 'number'
+}
+
+export function isBusy(error: unknown): boolean {
+  return isSqliteError(error) && (error.errcode & 0xff) === BUSY
+}
+
+/** The file is not a database, or a damaged one. */
+export function isDamaged(error: unknown): boolean {
+  return isSqliteError(error) && [CORRUPT, NOT_A_DATABASE].includes(error.errcode & 0xff)
+}
+
+/** The error to throw instead of `error`. An error that comes neither from SQLite nor from a call of the system is returned unchanged. */
+export function storageError(error: unknown, folder: string, action: string): unknown {
+  if (error instanceof Error && 'syscall' in error) {
+    const { code } = error as NodeJS.ErrnoException
+    return (code === 'ENOSPC' || code === 'EDQUOT' ? storageFull : storageFailed)({ folder, action }, error)
+  }
+  if (!isSqliteError(error)) return error
+  const details = { folder, action, sqlite: error.errcode }
+  const primary = error.errcode & 0xff
+  if (primary === FULL || error.errcode === IOERR_SHMSIZE) return storageFull(details, error)
+  if (isDamaged(error)) {
+    return storageDamaged(folder, `the database is damaged (${action}): ${error.message}`, details, error)
+  }
+  if (primary === BUSY) {
+    return new BatonError('STORAGE_FAILED', `cannot ${action} in ${folder}: another program has locked it`, {
+      remedy: `end the program that uses ${folder}, such as a backup or sqlite3, then start the node again`,
+      details,
+      cause: error,
+    })
+  }
+  // A duplicate row, or one of the wrong type: the machines must never ask for such a write.
+  if (primary === CONSTRAINT) return new AssertionFailure(`${action}: ${error.message}`)
+  return storageFailed(details, error)
+}
+
+type Details = { readonly folder: string; readonly action: string }
+
+function storageFull(details: Details, error: Error): BatonError {
+  const { folder, action } = details
+  return new BatonError('STORAGE_FULL', `no space left in ${folder} (${action})`, {
+    remedy: `free space on the disk of ${folder}, then start the node again; no acknowledged data is lost`,
+    details,
+    cause: error,
+  })
+}
+
+function storageFailed(details: Details, error: Error): BatonError {
+  const { folder, action } = details
+  return new BatonError('STORAGE_FAILED', `cannot ${action} in ${folder}: ${error.message}`, {
+    remedy: `check the disk, the mount and the permissions of ${folder}, then start the node again`,
+    details,
+    cause: error,
+  })
+}
+
+/** EL6: the stored data differs from what was written; the node is not electable until it has re-synced. */
+export function storageDamaged(
+  folder: string,
+  message: string,
+  details: Record<string, unknown> = {},
+  cause?: unknown,
+): BatonError {
+  return new BatonError('STORAGE_DAMAGED', message, {
+    remedy: `run baton rebuild, which puts the database in ${folder} aside and keeps everything else. Then start the node again: it re-syncs from its peers before it can become master`,
+    details: { folder, ...details },
+    cause,
+  })
+}

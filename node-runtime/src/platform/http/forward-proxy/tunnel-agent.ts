@@ -1,0 +1,76 @@
+/**
+ * Connects through the company's proxy with CONNECT, also without TLS: a WebSocket needs it. `node:http` alone cannot do that in every version that
+ * Baton runs on, and an HTTP client would cost a master tens of milliseconds to load.
+ */
+import type { Agent as HttpAgent, IncomingMessage } from 'node:http'
+import { Agent as HttpsAgent, request as httpsRequest } from 'node:https'
+import type { Socket } from 'node:net'
+import { type ConnectionOptions, connect as connectTls } from 'node:tls'
+import { lookup } from '../../program/name-lookups.ts'
+import { formatAddress } from '../../sockets/address.ts'
+import { http } from '../node-http.ts'
+import { type ForwardProxy, proxyFor } from './proxy-for.ts'
+
+const CONNECT_MS = 5_000
+
+/** The agent for one request or WebSocket; undefined for a direct connection. @throws BatonError CONFIG_INVALID */
+export function tunnelAgent(address: string, environment: NodeJS.ProcessEnv = process.env): HttpAgent | undefined {
+  const url = new URL(address)
+  const proxy = proxyFor(url, environment)
+  if (proxy === null) return undefined
+  const secure = url.protocol === 'https:' || url.protocol === 'wss:'
+  const target = formatAddress({
+    host: url.hostname.replace(/^\[|\]$/g, ''),
+    port: Number(url.port || (secure ? 443 : 80)),
+  })
+  const agent = secure ? new HttpsAgent() : new http.Agent()
+  agent.createConnection = (options, done) => {
+    openTunnel(proxy, target).then(
+      (socket) => done!(null, secure ? connectTls({ ...(options as ConnectionOptions), socket }) : socket),
+      (error: Error) => done!(error, undefined as never),
+    )
+    return undefined
+  }
+  return agent
+}
+
+/** @param target `host:port` @throws Error with a sentence for operators */
+export function openTunnel(
+  { secure, host, port, authorization }: ForwardProxy,
+  target: string,
+  signal?: AbortSignal,
+): Promise<Socket> {
+  const name = `the proxy ${formatAddress({ host, port })}`
+  return new Promise((resolve, reject) => {
+    const request = (secure ? httpsRequest : http.request)({
+      host,
+      port,
+      lookup,
+      method: 'CONNECT',
+      path: target,
+      agent: false,
+      signal,
+      headers: { host: target, ...(authorization === null ? {} : { 'proxy-authorization': authorization }) },
+    })
+    const timer = setTimeout(() => request.destroy(new Error(`no answer within ${CONNECT_MS} ms`)), CONNECT_MS)
+    request.once('close', () => clearTimeout(timer))
+    request.once('error', (error) => reject(new Error(`${name} cannot be used: ${error.message}`, { cause: error })))
+    request.once('connect', ({ statusCode }: IncomingMessage, socket: Socket, head: Buffer) => {
+      clearTimeout(timer)
+      if (statusCode === 200) {
+        if (head.length > 0) socket.unshift(head)
+        resolve(socket)
+        return
+      }
+      socket.destroy()
+      const why = statusCode === 407 ? 'wants another user name and password' : `answered HTTP ${statusCode}`
+      reject(new Error(`${name} ${why} for ${target}`))
+    })
+    // A proxy that does not know CONNECT answers like a server.
+    request.once('response', (response) => {
+      response.destroy()
+      reject(new Error(`${name} answered HTTP ${response.statusCode} for ${target}`))
+    })
+    request.end()
+  })
+}

@@ -1,0 +1,82 @@
+/**
+ * One HTTP request and its complete answer, on its own connection, through the company's proxy if there is one. It uses `node:http`, which `ws` has
+ * loaded anyway: a node sends such requests when something fails, and loading an HTTP client then would cost a master 60 to 130 ms of its event loop
+ * and 7 to 28 MB (measured).
+ */
+import { once } from 'node:events'
+import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
+import { request as httpsRequest } from 'node:https'
+import { getCACertificates } from 'node:tls'
+import { limitInPage } from '@baton/shared/base/platform-limit'
+import { lookup } from '../program/name-lookups.ts'
+import { tunnelAgent } from './forward-proxy/tunnel-agent.ts'
+import { http } from './node-http.ts'
+
+export interface HttpQuestion {
+  /** A POST with this JSON text; without it the request is a GET. */
+  readonly body?: string
+  readonly headers?: Readonly<Record<string, string>>
+  /** PEM: an authority to trust besides those that Node knows. */
+  readonly ca?: string
+  /** A longer answer is not read completely. 0: only status and headers count, and the exchange ends with them. */
+  readonly answerBytesMax: number
+  /** Aborts the exchange at any point. */
+  readonly signal: AbortSignal
+}
+
+export interface HttpAnswer {
+  readonly status: number
+  readonly headers: IncomingHttpHeaders
+  /** Undefined when the answer is too long, cut short or not JSON. */
+  readonly json: unknown
+}
+
+/** @throws Error without an answer, or when `signal` ends the exchange */
+export async function exchange(url: string, question: HttpQuestion): Promise<HttpAnswer> {
+  const { body, headers = {}, ca, answerBytesMax, signal } = question
+  const send = url.startsWith('https:') ? httpsRequest : http.request
+  const bytes = body === undefined ? undefined : Buffer.from(body)
+  const own = bytes === undefined ? {} : { 'content-type': 'application/json', 'content-length': bytes.length }
+  const method = bytes === undefined ? 'GET' : 'POST'
+  const trust = ca === undefined ? {} : { ca: [...getCACertificates(), ca] }
+  const agent = tunnelAgent(url) ?? false
+  const request = send(url, { method, agent, lookup, headers: { ...headers, ...own }, signal, ...trust })
+  // An error after the answer has begun shows when its body is read.
+  request.on('error', () => undefined)
+  request.end(bytes)
+  try {
+    const [response] = (await once(request, 'response')) as [IncomingMessage]
+    const json = answerBytesMax === 0 ? undefined : await jsonOf(response, answerBytesMax)
+    signal.throwIfAborted()
+    return { status: response.statusCode ?? 0, headers: response.headers, json }
+  } finally {
+    request.destroy()
+  }
+}
+
+/** Undefined when it is too long, cut short or not JSON. CP5: Cloudflare's page for an exceeded limit becomes a coded error. */
+export async function jsonOf(response: IncomingMessage, bytesMax: number): Promise<unknown> {
+  const chunks: Uint8Array[] = []
+  let bytes = 0
+  try {
+    for await (const chunk of response as AsyncIterable<Buffer>) {
+      bytes += chunk.length
+      if (bytes > bytesMax) return undefined
+      chunks.push(chunk)
+    }
+  } catch {
+    return undefined
+  }
+  const text = Buffer.concat(chunks).toString('utf8')
+  try {
+    return JSON.parse(text)
+  } catch {
+    return (response.statusCode ?? 0) >= 400 ? limitInPage(text)?.toJSON() : undefined
+  }
+}
+
+/** Some errors of Node have a code but no message. */
+export function failureOf(error: unknown): string {
+  if (!(error instanceof Error)) return String(error)
+  return error.message || String((error as NodeJS.ErrnoException).code)
+}

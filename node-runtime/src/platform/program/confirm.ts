@@ -1,0 +1,24 @@
+/** Confirmation of a dangerous command: a person types a word, or the command has --yes. */
+import { createInterface } from 'node:readline/promises'
+import { BatonError } from '@baton/shared/base/errors'
+
+/** @param remedy of the error when there is no terminal @throws BatonError BAD_REQUEST when not confirmed, or without a terminal */
+export async function confirm(
+  word: string,
+  yes: boolean | undefined,
+  remedy = 'check with --dry-run what would happen, then repeat the command with --yes',
+): Promise<void> {
+  if (yes === true) return
+  if (!process.stdin.isTTY) {
+    throw new BatonError('BAD_REQUEST', 'this command needs a confirmation, and there is no terminal to ask on', {
+      remedy,
+    })
+  }
+  const terminal = createInterface({ input: process.stdin, output: process.stderr })
+  try {
+    const answer = await terminal.question(`Type ${word} to continue: `)
+    if (answer.trim() !== word) throw new BatonError('BAD_REQUEST', 'not confirmed: nothing was changed')
+  } finally {
+    terminal.close()
+  }
+}

@@ -1,0 +1,140 @@
+/** The identity API of the control plane, for joining hosts, running nodes and operators (ID3, ID8). */
+
+import { BatonError } from '@baton/shared/base/errors'
+import * as id from '@baton/shared/base/id-schemas'
+import type { ClusterId, Jws, NetworkId } from '@baton/shared/base/ids'
+import { LIMITS } from '@baton/shared/base/limits'
+import type { Genesis } from '@baton/shared/formats/genesis/genesis'
+import { parseGenesis } from '@baton/shared/formats/genesis/schema'
+import { changeNoticeSchema, isChangeNotice } from '@baton/shared/trust/change-notice'
+import { z } from 'zod'
+import { AuthorityHttp } from '../../platform/http/authority-http.ts'
+
+const nodeSchema = z.object({
+  cluster: id.clusterId,
+  node: id.nodeId,
+  site: id.siteId,
+  key: id.publicKey,
+  peerAddress: id.address,
+  apiAddress: id.address,
+  expiresAt: id.unixMs,
+  revoked: z.boolean(),
+  barred: z.boolean(),
+  role: z.enum(['master', 'standby', 'ordinary']),
+  session: z.enum(['open', 'closed', 'none']),
+  reportAgeMs: z.number().nullable(),
+  /** Control planes of earlier versions leave it out. */
+  joinToken: z.string().nullable().optional(),
+  noFailover: z.boolean().optional(),
+  policyNumber: id.count.nullish(),
+})
+const admittedSchema = z.object({
+  cluster: id.clusterId,
+  node: id.nodeId,
+  key: id.publicKey,
+  joinToken: z.string().nullable(),
+  joinedAt: id.unixMs.nullable(),
+  revoked: z.boolean(),
+})
+const nodesSchema = z.object({
+  recordedPolicy: id.count.optional(),
+  nodes: z.array(nodeSchema).max(LIMITS.nodesPerCluster),
+  /** Control planes of earlier versions do not list them. */
+  neverStarted: z.array(admittedSchema).max(LIMITS.nodesPerCluster).default([]),
+})
+
+const noticesSchema = z.object({
+  notices: z.array(id.jws).max(LIMITS.notices),
+  changes: z.array(changeNoticeSchema).max(LIMITS.changesPerPage).default([]),
+  moreChanges: z.boolean().default(false),
+})
+/** Limits the memory that a control plane can take. */
+const CHANGE_PAGES_MAX = 64
+
+/** A node as the authority lists it. */
+export type ListedNode = Readonly<z.infer<typeof nodeSchema>>
+/** A node that was admitted and has never opened a session. */
+export type AdmittedNode = Readonly<z.infer<typeof admittedSchema>>
+
+export interface ListedNodes {
+  /** Missing: the control plane is older than 0.3.0, and takes no change of a policy. */
+  readonly recordedPolicy?: number | undefined
+  readonly nodes: readonly ListedNode[]
+  readonly neverStarted: readonly AdmittedNode[]
+}
+
+/** Every call throws BatonError with the authority's code, or UNREACHABLE. */
+export class IdentityClient {
+  readonly #http: AuthorityHttp
+  readonly #base: string
+
+  /** @param url `http://` or `https://`; @param network by its name */
+  constructor(url: string, network: NetworkId) {
+    this.#http = new AuthorityHttp(url)
+    this.#base = `/v1/networks/${network}`
+  }
+
+  /** @throws BatonError also GENESIS_INVALID */
+  async genesis(): Promise<Genesis> {
+    const document = await this.#http.ask(z.unknown(), this.#base)
+    const genesis = parseGenesis(JSON.stringify(document))
+    if (genesis.ok) return genesis.value
+    throw new BatonError('GENESIS_INVALID', `the genesis document of the control plane is not valid: ${genesis.why}`)
+  }
+
+  async nodes(cluster: ClusterId): Promise<readonly ListedNode[]> {
+    return (await this.allNodes(cluster)).nodes
+  }
+
+  /** With the nodes that were admitted and have never started. */
+  allNodes(cluster: ClusterId): Promise<ListedNodes> {
+    return this.#http.ask(nodesSchema, `${this.#base}/clusters/${cluster}/nodes`) as Promise<ListedNodes>
+  }
+
+  join(cluster: ClusterId, request: Jws): Promise<{ readonly usesLeft: number | null }> {
+    const answer = z.object({ usesLeft: z.int().nullable() })
+    return this.#http.ask(answer, `${this.#base}/clusters/${cluster}/joins`, { body: { request } })
+  }
+
+  async renew(cluster: ClusterId, renewal: Jws): Promise<Jws> {
+    const answer = z.object({ certificate: id.jws })
+    const path = `${this.#base}/clusters/${cluster}/renewals`
+    return (await this.#http.ask(answer, path, { body: { renewal } })).certificate
+  }
+
+  /** Sends a notice of an owner, or the proof of a change of the members. True when it was new. */
+  async notice(statement: Jws): Promise<boolean> {
+    const answer = z.object({ added: z.boolean() })
+    const path = `${this.#base}/${isChangeNotice(statement) ? 'changes' : 'notices'}`
+    return (await this.#http.ask(answer, path, { body: { statement } })).added
+  }
+
+  /** Token of the highest grant of each cluster and former member, as the directory knows it. */
+  async masters(): Promise<
+    readonly { readonly cluster: ClusterId; readonly generation: number; readonly epoch: number }[]
+  > {
+    const entry = z.object({ cluster: id.clusterId, generation: id.generation, epoch: id.epoch })
+    const entries = z.array(entry).max(LIMITS.clusters)
+    const answer = z.object({ masters: entries, former: entries.default([]) })
+    const { masters, former } = await this.#http.ask(answer, `${this.#base}/masters`)
+    return [...masters, ...former]
+  }
+
+  /** The notices of owners, and the proofs of the changes of the members after number `after`. Nothing is verified. */
+  async notices(after = 0): Promise<readonly Jws[]> {
+    const lines = new Set<Jws>()
+    for (let page = 0, known = after; page < CHANGE_PAGES_MAX; page++) {
+      const path = `${this.#base}/notices${known === 0 ? '' : `?after=${known}`}`
+      const { notices, changes, moreChanges } = await this.#http.ask(noticesSchema, path)
+      for (const line of [...notices, ...changes]) lines.add(line)
+      known += changes.length
+      if (!moreChanges) break
+    }
+    return [...lines]
+  }
+
+  /** Aborts all open requests. */
+  close(): void {
+    this.#http.close()
+  }
+}

@@ -1,0 +1,161 @@
+/**
+ * Owner notices and proven changes of the members at a node (ID8, MB42): stored in a file of the data folder, one per line, and synced before they count. They come from the authority and
+ * from peers, and each is accepted only when it verifies.
+ */
+import { closeSync, fsyncSync, openSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { ClusterId, Jws, UnixMs } from '@baton/shared/base/ids'
+import type { Genesis } from '@baton/shared/formats/genesis/genesis'
+import type { MemberList } from '@baton/shared/formats/members/member-list'
+import { STATEMENT_TYPES } from '@baton/shared/formats/statements/types'
+import { pageOfChanges } from '@baton/shared/trust/change-notice'
+import {
+  type AnyNotice,
+  type BookTrust,
+  NoticeBook,
+  peekAnyNotice,
+  type RefusedNotice,
+  type VerifiedNotice,
+} from '@baton/shared/trust/notice-book'
+import { hasRoomForNotice } from '@baton/shared/trust/notice-room'
+import type { Revocations } from '@baton/shared/trust/notices'
+import { typeOf } from '@baton/shared/trust/statements'
+import { makeFolder } from '../../platform/files/make-folder.ts'
+import { NOTICES_FILE, storedNotices, unusableNotices } from '../config/stored-notices.ts'
+
+const NOT_ABOUT_KEYS: ReadonlySet<string | null> = new Set([STATEMENT_TYPES.revocation, STATEMENT_TYPES.policy])
+
+export interface NodeNoticesPorts {
+  readonly genesis: Genesis
+  readonly dataFolder: string
+  /** Called when a notice is stored and counts. */
+  readonly onTaken: (notice: AnyNotice) => void
+}
+
+export interface TakenNotices {
+  /** Notices of owners that were not known before. */
+  readonly fresh: readonly Jws[]
+  /** How many changes of the members have got their proof. */
+  readonly changes: number
+  /** Notices that do not verify to their owner. */
+  readonly refused: readonly RefusedNotice[]
+}
+
+export class NodeNotices {
+  readonly #ports: NodeNoticesPorts
+  readonly #file: string
+  readonly #known = new Map<Jws, ClusterId>()
+  /** By number, without gaps. */
+  readonly #changes: Jws[] = []
+  readonly #lines: Jws[] = []
+  readonly #book: NoticeBook
+
+  /** @throws BatonError STORAGE_FAILED */
+  constructor(ports: NodeNoticesPorts) {
+    this.#ports = ports
+    this.#book = new NoticeBook(ports.genesis)
+    this.#file = join(ports.dataFolder, NOTICES_FILE)
+    for (const line of storedNotices(ports.dataFolder)) {
+      const read = peekAnyNotice(line)
+      // The end of a write that a crash has cut off. The sender will send this notice again.
+      if (read.ok) this.#add({ statement: line, notice: read.value })
+    }
+  }
+
+  get revocations(): Revocations {
+    return this.#book.revocations
+  }
+
+  /** The keys that statements are checked against, always up to date (ID1). */
+  get trust(): BookTrust {
+    return this.#book.trust
+  }
+
+  /** Takes the list of this node's own chain. True when it has more changes than were known. */
+  follow(members: MemberList): boolean {
+    return this.#book.follow(members)
+  }
+
+  /** The proofs of the changes of the members, by number. */
+  changes(): readonly Jws[] {
+    return this.#changes
+  }
+
+  /** The notices about keys: a client needs them to verify masters. */
+  aboutKeys(): readonly Jws[] {
+    return this.all().filter((statement) => !NOT_ABOUT_KEYS.has(typeOf(statement)))
+  }
+
+  /** What a process lacks that has `known` changes of the members: all notices of owners, and as many proofs as fit one message. */
+  after(known: number): readonly Jws[] {
+    return [...this.all(), ...pageOfChanges(this.#changes.slice(known))]
+  }
+
+  /** Notices and proofs in the order of their arrival, in which each verifies after those before it. */
+  inOrder(): readonly Jws[] {
+    return this.#lines
+  }
+
+  /** The notices of owners. */
+  all(): readonly Jws[] {
+    return [...this.#known.keys()]
+  }
+
+  /**
+   * @throws BatonError STORAGE_FAILED
+   * @param now rejects notices signed with an owner key that is no longer valid at this time; null: the notices come from the authority, which checks
+   *   that
+   */
+  async take(statements: readonly Jws[], now: UnixMs | null = null): Promise<TakenNotices> {
+    const unknown = statements.filter((statement) => !this.#known.has(statement))
+    if (unknown.length === 0) return { fresh: [], changes: 0, refused: [] }
+    const { verified, refused } = await this.#book.verifyAll(unknown, now)
+    const taken = this.#lacking(verified)
+    // Stored first: a notice that counts as known is not taken a second time.
+    if (taken.length > 0) this.#append(taken.map(({ statement }) => statement))
+    for (const one of taken) this.#add(one)
+    for (const { notice } of taken) this.#ports.onTaken(notice)
+    const fresh = taken.flatMap(({ statement, notice }) => (notice.kind === 'change' ? [] : [statement]))
+    return { fresh, changes: taken.length - fresh.length, refused }
+  }
+
+  /** Another caller may have taken the same notices while these were verified. */
+  #lacking(verified: readonly VerifiedNotice[]): readonly VerifiedNotice[] {
+    const held = [...this.#known.values()]
+    let clusters = this.trust.clusters.length
+    return verified.filter(({ statement, notice }) => {
+      if (notice.kind === 'change') {
+        const { number, what } = notice.payload.change
+        if (what.kind === 'admit' && number > this.trust.members.changes.length) clusters += 1
+        return number > this.#changes.length
+      }
+      const { cluster } = notice.payload
+      if (this.#known.has(statement) || !hasRoomForNotice(held, cluster, clusters)) return false
+      held.push(cluster)
+      return true
+    })
+  }
+
+  #add({ statement, notice }: VerifiedNotice): void {
+    this.#book.add(notice)
+    this.#lines.push(statement)
+    if (notice.kind !== 'change') this.#known.set(statement, notice.payload.cluster)
+    else if (this.#book.provenChanges > this.#changes.length) this.#changes.push(statement)
+  }
+
+  #append(statements: readonly Jws[]): void {
+    try {
+      makeFolder(this.#ports.dataFolder, 0o700)
+      const file = openSync(this.#file, 'a', 0o600)
+      try {
+        // The newline comes first, so that a line that a crash has cut off does not spoil the next one.
+        writeFileSync(file, `\n${statements.join('\n')}\n`)
+        fsyncSync(file)
+      } finally {
+        closeSync(file)
+      }
+    } catch (error) {
+      throw unusableNotices(this.#file, error)
+    }
+  }
+}

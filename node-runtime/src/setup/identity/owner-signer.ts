@@ -1,0 +1,80 @@
+/** Signs statements of an owner (ID1), with a key from a file or with a command, and checks them against genesis. */
+
+import { signEd25519 } from '@baton/shared/base/crypto/ed25519'
+import type { KeyPair } from '@baton/shared/base/crypto/keys'
+import { BatonError } from '@baton/shared/base/errors'
+import type { ClusterId, Jws, PublicKey } from '@baton/shared/base/ids'
+import type { Genesis } from '@baton/shared/formats/genesis/genesis'
+import { clusterOf } from '@baton/shared/formats/genesis/schema'
+import type { StatementKind, StatementPayloads } from '@baton/shared/formats/statements/types'
+import type { Trust } from '@baton/shared/trust/authority-keys'
+import { endOfOwnerKey } from '@baton/shared/trust/owner-keys'
+import { whyFormer } from '@baton/shared/trust/standing'
+import { type SignBytes, signStatementWith, verifyStatement } from '@baton/shared/trust/statements'
+import { readSecret } from './key-file.ts'
+import { ownersOf } from './known-notices.ts'
+import { openOwnerKey } from './owner-key-file.ts'
+import { readPassphrase } from './passphrase.ts'
+import { signerCommand } from './signer-command.ts'
+
+export interface OwnerKeyOptions {
+  readonly ownerKey?: string
+  readonly signerCommand?: string
+  /** File with the rotations of owner keys since genesis. */
+  readonly ownerChanges?: string
+}
+
+/** @throws BatonError BAD_REQUEST unless exactly one of `ownerKey` and `signerCommand` is given; PASSPHRASE_WRONG, IDENTITY_INVALID, SIGNER_FAILED */
+export async function ownerSigner({ ownerKey, signerCommand: command }: OwnerKeyOptions): Promise<SignBytes> {
+  if (ownerKey !== undefined && command === undefined) {
+    const pair = await openKeyFile(ownerKey)
+    return (message) => signEd25519(pair.privateKey, message)
+  }
+  if (command !== undefined && ownerKey === undefined) return signerCommand(command)
+  throw new BatonError('BAD_REQUEST', 'an owner must sign: give either --owner-key or --signer-command')
+}
+
+/** Any key file, also an encrypted one. @throws BatonError PASSPHRASE_WRONG, IDENTITY_INVALID */
+export function openKeyFile(file: string): Promise<KeyPair> {
+  return openOwnerKey(file, readSecret(file), () => readPassphrase(`Passphrase of ${file}: `))
+}
+
+type OwnerKind = Extract<
+  StatementKind,
+  'certificate' | 'joinToken' | 'operatorToken' | 'revocation' | 'authorityKeys' | 'memberKey' | 'policy'
+>
+
+/**
+ * @param ownerChanges file with the rotations of owner keys since genesis, if there were any
+ * @throws BatonError IDENTITY_INVALID when the key that signed is not an owner key of the cluster, BAD_REQUEST when genesis has no such cluster
+ */
+export async function signAsOwner<Kind extends OwnerKind>(
+  genesis: Genesis,
+  kind: Kind,
+  payload: StatementPayloads[Kind] & { readonly cluster: ClusterId },
+  sign: SignBytes,
+  ownerChanges?: string,
+): Promise<Jws> {
+  const trust = await ownersOf(genesis, ownerChanges)
+  const jws = await signStatementWith(kind, payload, sign)
+  const keys = countingOwnerKeys(trust, payload.cluster)
+  if ((await verifyStatement(kind, jws, keys)).ok) return jws
+  throw new BatonError('IDENTITY_INVALID', `the key that signed is not an owner key of cluster ${payload.cluster}`, {
+    remedy: `sign with the private key of ${keys.join(', ')}. If the owner key was replaced since genesis, also give --owner-changes`,
+  })
+}
+
+/** The owner keys whose statements are accepted now. @throws BatonError BAD_REQUEST when genesis has no such cluster */
+export function countingOwnerKeys(trust: Trust, cluster: ClusterId): readonly PublicKey[] {
+  const owned = clusterOf(trust, cluster)
+  if (owned === null) {
+    const known = trust.clusters.map((each) => each.cluster).join(', ')
+    throw new BatonError('BAD_REQUEST', `genesis has no cluster ${cluster}, only ${known}`, {
+      remedy:
+        'check the name. For a member that has joined since, give --owner-changes with the file of `baton owner changes`',
+    })
+  }
+  const former = whyFormer(trust, cluster)
+  if (former !== null) throw new BatonError('FORMER_MEMBER', former)
+  return owned.ownerKeys.filter((key) => (endOfOwnerKey(trust, cluster, key) ?? Number.POSITIVE_INFINITY) > Date.now())
+}

@@ -1,0 +1,87 @@
+/**
+ * Reads a passphrase from the file that BATON_PASSPHRASE_FILE names, or from the terminal. Never from an argument: other users of the host can see
+ * those.
+ */
+import { readFileSync } from 'node:fs'
+import { createInterface } from 'node:readline/promises'
+import { Writable } from 'node:stream'
+import { BatonError } from '@baton/shared/base/errors'
+import { reasonOf } from '../../platform/files/file-error.ts'
+import { textOf } from '../../platform/text/read-text.ts'
+
+/**
+ * The passphrase of an existing key. There are two for a file that is not plain UTF-8: version 0.1.0 read other characters from it, and the key may be
+ * encrypted with those.
+ * @throws BatonError PASSPHRASE_WRONG when there is none, or it is empty
+ */
+export async function readPassphrase(
+  prompt: string,
+  environment: NodeJS.ProcessEnv = process.env,
+): Promise<readonly string[]> {
+  const file = environment.BATON_PASSPHRASE_FILE
+  if (file === undefined) return [notEmpty(await ask(prompt))]
+  const bytes = readFile(file)
+  const before = withoutLineEnd(bytes.toString('utf8'))
+  try {
+    return [...new Set([notEmpty(withoutLineEnd(textOf(bytes))), before])]
+  } catch (error) {
+    if (error instanceof BatonError) throw error
+    return [before]
+  }
+}
+
+/** For a new key: on a terminal, the passphrase is typed twice. @throws BatonError PASSPHRASE_WRONG */
+export async function readNewPassphrase(environment: NodeJS.ProcessEnv = process.env): Promise<string> {
+  const file = environment.BATON_PASSPHRASE_FILE
+  if (file !== undefined) {
+    const bytes = readFile(file)
+    try {
+      return notEmpty(withoutLineEnd(textOf(bytes)))
+    } catch (error) {
+      throw error instanceof BatonError ? error : unreadable(file, error)
+    }
+  }
+  const passphrase = notEmpty(await ask('Passphrase of the new key: '))
+  if ((await ask('Repeat the passphrase: ')) === passphrase) return passphrase
+  throw new BatonError('PASSPHRASE_WRONG', 'the two passphrases are not the same')
+}
+
+function notEmpty(passphrase: string): string {
+  if (passphrase === '') throw new BatonError('PASSPHRASE_WRONG', 'the passphrase is empty')
+  return passphrase
+}
+
+function withoutLineEnd(text: string): string {
+  return text.replace(/\r?\n$/, '')
+}
+
+/** Reads it once: the file may be a pipe. */
+function readFile(file: string): Buffer {
+  try {
+    return readFileSync(file)
+  } catch (error) {
+    throw unreadable(file, error)
+  }
+}
+
+function unreadable(file: string, error: unknown): BatonError {
+  return new BatonError('PASSPHRASE_WRONG', `BATON_PASSPHRASE_FILE ${file} cannot be read: ${reasonOf(error)}`, {
+    cause: error,
+  })
+}
+
+async function ask(prompt: string): Promise<string> {
+  if (process.stdin.isTTY !== true) {
+    throw new BatonError('PASSPHRASE_WRONG', 'the owner key needs a passphrase, but there is no terminal to type it on')
+  }
+  process.stderr.write(prompt)
+  // Do not show what is typed.
+  const silent = new Writable({ write: (_chunk, _encoding, done) => done() })
+  const terminal = createInterface({ input: process.stdin, output: silent, terminal: true })
+  try {
+    return await terminal.question('')
+  } finally {
+    terminal.close()
+    process.stderr.write('\n')
+  }
+}

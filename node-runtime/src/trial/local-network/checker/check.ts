@@ -1,0 +1,78 @@
+/**
+ * The independent checker. It compares the acknowledgements of clients with the database of each node, the chain that each node serves, and
+ * the votes that receivers have logged. It shares only codecs with the nodes.
+ */
+import { createReadStream } from 'node:fs'
+import { createInterface } from 'node:readline'
+import type { Genesis } from '@baton/shared/formats/genesis/genesis'
+import type { NodeFiles } from '../../../operator/network/init.ts'
+import type { ChainCopy, Judgement, LoggedVote, Promised } from './evidence.ts'
+import { voteVerifier, withChanges } from './holders.ts'
+import { judge } from './judge.ts'
+import { type DatabaseCopy, readDatabase } from './read-database.ts'
+import { AnsweredError, readHttp } from './read-http.ts'
+import { readVotes } from './read-votes.ts'
+
+export interface Subject {
+  readonly genesis: Genesis
+  readonly nodes: readonly NodeFiles[]
+  /** Has one JSON line per acknowledgement, in order of arrival. */
+  readonly acknowledgedFile: string
+  /** The height at which all nodes agreed; 0 when they never agreed. */
+  readonly height: number
+}
+
+/** Never throws. If something cannot be read, the verdict is `unknown`, and the findings name it. */
+export async function check(subject: Subject): Promise<Judgement> {
+  const missing: string[] = []
+  const tell = (what: string) => (error: unknown) => {
+    missing.push(`${what}: ${explain(error)}`)
+    return undefined
+  }
+  const acknowledged = await readAcknowledged(subject.acknowledgedFile).catch(tell('acknowledgements'))
+  const served: ChainCopy[] = []
+  const stored: DatabaseCopy[] = []
+  const votes: LoggedVote[] = []
+  for (const { node, apiAddress, dataFolder } of subject.nodes) {
+    // The database first: a node that is asked for a damaged block repairs it (HI3), which would hide the loss.
+    const database = await Promise.resolve()
+      .then(() => readDatabase(node, dataFolder))
+      .catch(tell(`the database of ${node} cannot be read`))
+    let isRunning = true
+    const http = await readHttp(node, apiAddress).catch((error) => {
+      isRunning = error instanceof AnsweredError
+      return tell(`${node} does not serve its chain`)(error)
+    })
+    if (http !== undefined) served.push(http)
+    if (database !== undefined) stored.push({ ...database, settled: isRunning })
+    votes.push(...((await readVotes(dataFolder).catch(tell(`the vote journal of ${node} cannot be read`))) ?? []))
+  }
+  if (votes.length === 0) missing.push('no node has logged a vote')
+  const credentials = stored.flatMap((copy) => copy.credentials)
+  return judge({
+    height: subject.height,
+    acknowledged: acknowledged ?? [],
+    copies: [...served, ...stored],
+    votes,
+    isGenuine: voteVerifier(
+      withChanges(
+        subject.genesis,
+        stored.flatMap((copy) => copy.changes),
+      ),
+      credentials,
+    ),
+    missing,
+  })
+}
+
+async function readAcknowledged(file: string): Promise<Promised[]> {
+  const promised: Promised[] = []
+  for await (const line of createInterface({ input: createReadStream(file) })) promised.push(JSON.parse(line))
+  return promised
+}
+
+function explain(error: unknown): string {
+  if (!(error instanceof Error)) return String(error)
+  const cause = error.cause instanceof Error ? ` (${error.cause.message})` : ''
+  return `${error.message}${cause}`
+}

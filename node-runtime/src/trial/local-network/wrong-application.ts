@@ -1,0 +1,24 @@
+/** Makes a node compute wrong results, and corrects it again. */
+import { copyFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { setDatabaseAside } from '../../daemon/store/set-aside.ts'
+import type { NodeFiles } from '../../operator/network/init.ts'
+
+const FILE = 'faulty-application.mjs'
+const FLAG = 'wrong'
+
+/** Call before the first start of the node. The faulty application is correct until `makeWrong` is called. */
+export function installFaultyApplication({ folder, configFile }: NodeFiles): void {
+  copyFileSync(join(import.meta.dirname, FILE), join(folder, FILE))
+  writeFileSync(configFile, `application = "./${FILE}"\n${readFileSync(configFile, 'utf8')}`)
+}
+
+export function makeWrong({ folder }: NodeFiles): void {
+  writeFileSync(join(folder, FLAG), '')
+}
+
+/** Call while the node is stopped. Corrects the application and moves the database aside, as `baton rebuild` does. */
+export function putRight({ folder, dataFolder }: NodeFiles): void {
+  rmSync(join(folder, FLAG), { force: true })
+  setDatabaseAside(dataFolder, new Date())
+}

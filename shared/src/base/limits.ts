@@ -1,0 +1,453 @@
+/** Every bound of the system, by name. A queue, batch or message without a bound here is a bug. */
+import type { Ms } from './ids.ts'
+
+export const LIMITS = {
+  /** An encoded transaction with its signature, in bytes. */
+  transactionBytes: 64 * 1024,
+  /** Owner keys of all clusters in genesis: eight for each. */
+  genesisOwnerKeys: 64 * 8,
+  /** A record's key in characters; its value in bytes of UTF-8. */
+  recordKeyCharacters: 256,
+  recordValueBytes: 32 * 1024,
+  /** Versions in one page of a record's history. */
+  historyVersions: 32,
+  /** A key of the application's state, in characters. */
+  stateKeyCharacters: 512,
+  /** Reported heights that the audit stores for each cluster. */
+  auditHeights: 1_024,
+  /** Stored for each master: the errors that count, with the acts they were counted for; accusations by each other cluster (NW4, NW5). */
+  auditErrors: 256,
+  auditAccusations: 16,
+  /** The directory repeats an unanswered order after this time (RG9). */
+  orderAgainMs: 1_000 as Ms,
+  /** After an order was recorded, the directory checks it this often: an operator may have settled it without a switch. */
+  orderAskMs: 10_000 as Ms,
+  /** Findings in one statement of a master, findings that wait to be sent, and the statement in characters (NW4). */
+  evidencePerStatement: 4,
+  accusationsPerStatement: 32,
+  findingsWaiting: 64,
+  findingsCharacters: 96 * 1024,
+  /** Findings and refused reports of one cluster that the directory records as events in one minute. Further ones are counted. */
+  findingsPerMinute: 30,
+  /** Transactions in one block. */
+  blockTransactions: 2_000,
+  /** An encoded block, in bytes. */
+  blockBytes: 4 * 1024 * 1024,
+  /**
+   * What a proposer puts into one block. Every node executes a block in one iteration of its event loop, and heartbeats wait
+   * for that iteration. A proposer takes fewer transactions when execution would take longer than `executionMs`, but never
+   * fewer than `proposedLeast`.
+   */
+  proposedTransactions: 1_000,
+  proposedLeast: 100,
+  proposedBytes: 1024 * 1024,
+  executionMs: 35 as Ms,
+  /**
+   * While transactions come often, a proposer waits until the oldest one has waited this long or the block has this many bytes, because every block
+   * takes more than a kilobyte of its own. It waits for at most a fifth of `consensus.proposeMs`, so that no round times out.
+   */
+  gatherMs: 60 as Ms,
+  gatheredBytes: 4 * 1024,
+  /** NW6: how far a block may be dated ahead of a member's clock to get its prevote. A clock that is more wrong is refused by the control plane too. */
+  blockAheadMs: 300_000 as Ms,
+  /** Entries of the state that a node proves for one query. */
+  provenEntries: 32,
+  /** Transactions that a reader proves for one query. */
+  provenExecutions: 256,
+  /** A saved proof, in bytes. That of a full block takes most. */
+  proofFileBytes: 64 * 1024 * 1024,
+  /** An empty block follows a change of the state after this time, if no other block does (LE33). */
+  certifyAfterMs: 1_000 as Ms,
+  /** Decoded blocks that a node caches to prove their transactions. */
+  provenBlocks: 4,
+  /** Blocks in one page, and the transactions and bytes after which it ends early. */
+  blocksPerPage: 100,
+  pageTransactions: 1_000,
+  pageBytes: 1024 * 1024,
+  /** Transactions in one page of a search, and the parts of the index that are searched for it. */
+  transactionsPerPage: 100,
+  searchedParts: 4_096,
+  /** A page of a search also ends after `pageBytes`, or when the blocks that were checked for it have this many transactions. */
+  checkedTransactions: 10_000,
+  /** Transactions in one part of the index, which a search reads in one iteration of the event loop. */
+  indexPart: 4_096,
+  /** The index gets this much time, then it pauses. A node that is busy with blocks and clients hardly notices. */
+  indexSliceMs: 2 as Ms,
+  indexPauseMs: 10 as Ms,
+  /** It pauses longer while the main thread is busy for more than this part of the time. */
+  indexBusyMs: 250 as Ms,
+  indexBusyPart: 0.6,
+  /** It looks for new blocks this often, and writes what it has to disk after this time at most. After a failure it waits longer. */
+  indexLookMs: 500 as Ms,
+  indexCommitMs: 1_000 as Ms,
+  indexRetryMs: 10_000 as Ms,
+  /** Slices that a search spends on the blocks that the index does not have yet. */
+  indexSearchSlices: 50,
+  /** The index and the copy of a state stop growing when their disk has less free space than the smaller of these: a fraction of its size, a number of bytes. */
+  indexFreePart: 0.05,
+  indexFreeBytes: 1e9,
+  /** Transactions that wait in one node for a block. */
+  mempoolTransactions: 20_000,
+  mempoolBytes: 64 * 1024 * 1024,
+  /** LE32: what each share of a mempool may hold also when the mempool is full. */
+  shareTransactions: 100,
+  shareBytes: 128 * 1024,
+  /** Submissions that one node has not answered yet, because their block is not decided or not held. */
+  submissions: 40_000,
+  submissionBytes: 128 * 1024 * 1024,
+  /** Submissions that a node has forwarded to its master without an answer yet. Fewer than the master queues. */
+  submissionsForwarded: 1_000,
+  /** Bytes of other masters' transactions that wait for verification. A peer with this much unread is sent no transactions. */
+  gossipBytes: 16 * 1024 * 1024,
+  /** FL2: a link that has had no room for a transaction for this long is too narrow to carry it twice, as gossip and in a block. */
+  gossipWaitMs: 1_000 as Ms,
+  /** All masters get a transaction, not only the next proposer, when it has waited this long, or when this many bytes wait. */
+  spreadAfterMs: 100 as Ms,
+  spreadBytes: 8 * 1024,
+  /** Values in one CBOR encoding: enough for any receipt. Values in a signed transaction. */
+  cborValues: 64 * 1024,
+  transactionValues: 16,
+  /** How far ahead of its block the last height of a transaction of format 2 may be. The chain remembers ids for as long. */
+  transactionHeights: 100_000,
+  /**
+   * Before and after the height at which version 2 of the rules begins: earlier transactions that each block looks at, and entries that join the state
+   * tree with it.
+   */
+  earlierTransactions: 500,
+  earlierEntries: 250,
+  /** LE20: how many blocks a node without data must lack to take the state from a peer instead of executing them. */
+  stateAheadMin: 2_000,
+  /** LE20: an estimate of how many entries a node takes in the time in which it fetches and executes a small block. */
+  stateEntriesPerBlock: 100,
+  /** A page of the state or of earlier blocks ends after the item that reaches this many bytes. A piece of a large page has as many. */
+  statePageBytes: 256 * 1024,
+  /** HI5: pages above the size of a frame that a node keeps while peers fetch their pieces. */
+  largePages: 2,
+  /** HI1: background work is stuck when it has not gone on for this long. */
+  stuckAfterMs: 30_000 as Ms,
+  /** HI3: the scan of the stored blocks works in slices of this length, for this part of the time, and rests before each pass. */
+  scanSliceMs: 2 as Ms,
+  scanPart: 0.01,
+  scanRestMs: 10_000 as Ms,
+  /** Damaged blocks that wait to be fetched again. */
+  damagedBlocks: 1_024,
+  /** Heights whose state a node keeps readable for others: how many, how long after the last page, how long at most, and how much longer for each MB. */
+  stateViews: 2,
+  stateIdleMs: 30_000 as Ms,
+  stateViewMs: 1_800_000 as Ms,
+  stateMegabyteMs: 10_000 as Ms,
+  /** LM4: the copy of a state is given up when the journal is longer than this, and the next one begins after a pause. */
+  stateJournalBytes: 128 * 1024 * 1024,
+  statePauseMs: 60_000 as Ms,
+  /** A peer that has not answered for this long is passed over. */
+  stateAnswerMs: 5_000 as Ms,
+  /** An encoded receipt: room for the data of every action. */
+  receiptBytes: 128 * 1024,
+  /** Actions in one transaction of format 2, and the values in its signed part. */
+  transactionActions: 1_000,
+  bundleValues: 16 * 1024,
+  /** CBOR values in one change of the members. */
+  changeValues: 1_024,
+  /** Changes that one member can have signed while they wait for more signatures (MB3). */
+  openChanges: 4,
+  /** An observer has caught up when it lacks at most this many blocks (MB5). */
+  caughtUpHeights: 64,
+  /** Longest time in which an owner can object to a claim that its key is lost (MB8). */
+  ownerKeyWaitMs: (366 * 24 * 3_600_000) as Ms,
+  /** A payer's reference, and how long the ledger keeps it at least (LE23). */
+  referenceCharacters: 140,
+  referenceDays: 400,
+  /** Parties that may write one record, signatures in one page of those below a version of it, and approvals that one proposal keeps. */
+  writers: 64,
+  countersigners: 64,
+  approvals: 64,
+  /** LE28: pages of signatures. Later signatures count, but are not listed. */
+  countersignerPages: 16,
+  /** LE29: the proposals that one transaction approves, together. An action counts as `actionBytes` at least, because it takes time however short it is. */
+  approvedBytes: 1024 * 1024,
+  actionBytes: 100,
+  /**
+   * LE30: the last eighth of a quota is kept for all its keys: each gets a 128th of the quota, or `quotaKeyLeastBytes`. Beyond the quota, the agents of a
+   * member together have a reserve for each day, and so has each owner key.
+   */
+  quotaKeptDivisor: 8,
+  quotaKeyDivisor: 128,
+  quotaKeyLeastBytes: 1024,
+  quotaReserveBytes: 1024 * 1024,
+  /** Lost keys whose references still hold for their successor. */
+  earlierKeys: 8,
+  /** With more, not even ten whole units would be a safe integer. */
+  assetDecimals: 14,
+  /** Name of an asset, in characters. */
+  assetCharacters: 128,
+  /** One frame on a peer link, in bytes: a block and its envelope. */
+  peerFrameBytes: 8 * 1024 * 1024,
+  /** Bytes queued for one peer. Above this the link is closed; the peer connects again and catches up. */
+  peerQueueBytes: 64 * 1024 * 1024,
+  /** FL3: a step of consensus waits at most this long for a block that is on its way, and as much longer in each later round. */
+  delayedStepMs: 5_000 as Ms,
+  /** FL3: a peer is passed over when its answer with blocks or a page has been arriving for this long. */
+  fetchMs: 30_000 as Ms,
+  /** FL2: acts that a master names when it asks for the running height, and the decided blocks that it then gets unasked, in bytes. */
+  actsNamed: 512,
+  unaskedBlockBytes: 16 * 1024,
+  /** One frame on the control link, in bytes. */
+  controlFrameBytes: 256 * 1024,
+  /** Body of an HTTP request to the control plane, in bytes. */
+  controlBodyBytes: 64 * 1024,
+  /** Answer of the control plane, in bytes: all notices of a network, or a page of events. */
+  controlAnswerBytes: 8 * 1024 * 1024,
+  /** Lifetime of an authority's challenge. It can be answered once (ID5). */
+  challengeMs: 30_000 as Ms,
+  /**
+   * Challenges that a node without a token stores (EL5). It answers at most one in two seconds. Long before it has
+   * answered this many, the master table, which it also polls without a session, shows a founder its grant.
+   */
+  challengesKept: 1_000,
+  /** ID9: the authority gives an earlier process of a node at least this long to answer, because the network path may be slow. */
+  twinAnswerMs: 1_000 as Ms,
+  /** The authority stores the reported log length of a node at most this often: rows written are most of the bill. */
+  reportWriteMs: 60_000 as Ms,
+  /**
+   * Connections to one authority that have not answered their challenge. A Durable Object handles about 1,000 requests a
+   * second, so a node that answers within a second keeps its place, however many others connect.
+   */
+  controlStrangers: 1_024,
+  /** Unprocessed frames of one socket. */
+  controlQueueFrames: 64,
+  /** A standby that was silent for this long cannot take over at the moment. Standbys report every second (RG9). */
+  standbySilentMs: 3_000 as Ms,
+  /** Orders that are active against one master at once, and order ids that are remembered (RG9). */
+  activeOrders: 32,
+  ordersRemembered: 256,
+  /** Name of an operator, and the reason given, in characters: both appear in texts sent to nodes. */
+  operatorTextCharacters: 256,
+  /** Requests that wait for the next event of one cluster, and how long they wait. */
+  eventWaiters: 32,
+  eventWaitMs: 25_000 as Ms,
+  /** Alerts that wait for the webhook of one sender, attempts for each alert, and the timeout of one attempt. */
+  alertsWaiting: 64,
+  alertAttempts: 8,
+  alertAttemptMs: 5_000 as Ms,
+  /** Refused operator calls to one cluster that are recorded as events in one minute. Further ones are counted (ID7). */
+  refusedCallsPerMinute: 20,
+  /** Longest pause (RG10). */
+  pauseMs: (7 * 24 * 3_600_000) as Ms,
+  /** How far ahead a switchover can be planned. It is dropped when the named node has not taken over this long after it was due. */
+  switchoverAheadMs: (7 * 24 * 3_600_000) as Ms,
+  /** How long ago the time of a planned switchover may be, because the clocks of operator and arbiter differ. An earlier one is refused. */
+  switchoverLateMs: 5_000 as Ms,
+  switchoverMs: 30_000 as Ms,
+  /** EL1: the shortest silence after which a link is given up. TCP needs time to repeat a few lost packets. */
+  linkSilentMs: 3_000 as Ms,
+  /** SP1: a master keeps a silent standby for at most this long after a silent link would have closed. And for `splitRelinkMs` after a cut was mended. */
+  splitKeepMs: 11_000 as Ms,
+  splitRelinkMs: 2_000 as Ms,
+  /** SP2: a side is chosen when a master has been stranded, and parted from a standby, for this long. Reports of a cut count for `splitHeardMs`. */
+  splitWaitMs: 2_000 as Ms,
+  splitHeardMs: 2_000 as Ms,
+  /** SP2: the moves of one choice are dropped after this long, and perhaps `splitLateMs` late. */
+  splitMoveMs: 3_000 as Ms,
+  splitLateMs: 1_000 as Ms,
+  /** RC4: a node that was heard within this time is not lost, and no command continues without it. */
+  lostAfterMs: 10_000 as Ms,
+  /** EL9: a master goes home when nothing was wrong for this long, times the changes of master that its cluster has had within `homeForgetMs`. */
+  homeAfterMs: 300_000 as Ms,
+  homeForgetMs: (6 * 3_600_000) as Ms,
+  /** Events in one page of a cluster's event log. */
+  eventsPerPage: 200,
+  /** A page of events also ends after the event that reaches this many characters. */
+  eventPageCharacters: 1024 * 1024,
+  /** Events that one request looks through for those of some kinds or times, and the kinds that it may name. */
+  eventsSearched: 10_000,
+  eventKinds: 64,
+  /** The console calls a node lagging when it is more blocks than this behind its cluster. */
+  lagBlocks: 50,
+  /** Nodes whose health `baton console` asks for, and those that it tries for one read of the ledger. */
+  consoleNodes: 64,
+  consoleReadAttempts: 4,
+  /** Events of one log that the console holds. */
+  consoleRows: 2_000,
+  /** A compact JWS, in characters. A master table is larger: it carries the credentials of all clusters. */
+  statementCharacters: 32 * 1024,
+  masterTableCharacters: 224 * 1024,
+  /** An address statement, which contains a certificate. It must fit a header of a request (MB40). */
+  addressStatementCharacters: 12 * 1024,
+  addressesPerFrame: 64,
+  /** A signed answer, which carries a view of the registry. It fits one frame together with the same answer in plain (RG12). */
+  answerCharacters: 144 * 1024,
+  /** The signed reports in one finding of the directory, in characters, together. */
+  evidenceCharacters: 128 * 1024,
+  /** Heights in one result report, and ranges of heights with missed votes. Both must fit into one statement. */
+  resultsPerReport: 64,
+  missedRuns: 32,
+  /** A master gathers results for at most this long before it reports them. It looks for differences and missed votes at the shorter interval. */
+  resultGatherMs: 7_500 as Ms,
+  resultLookMs: 2_000 as Ms,
+  /** Text fields of messages, in characters: addresses, nonces and challenges, reasons for people. */
+  addressCharacters: 256,
+  nonceCharacters: 128,
+  whyCharacters: 1_024,
+  /** File with the key of a foreign engine. */
+  engineKeyCharacters: 4_096,
+  /** What a node tells its cluster about its engine, as JSON. */
+  engineReportCharacters: 16_384,
+  /** Runs of heights in one `attendance`. */
+  voteRuns: 256,
+  /** The date of a vote or proposal as a foreign engine encodes it, in bytes. */
+  signDateBytes: 32,
+  /** Transactions in one batch request to a node's HTTP API, and the batch in bytes. */
+  batchTransactions: 1_000,
+  batchBytes: 4 * 1024 * 1024,
+  /** One action in the input of `baton submit`: several times the largest transaction, because JSON may spell a character in six. */
+  inputLineCharacters: 1024 * 1024,
+  /** Where the names of a table's columns are looked for: rows, and characters. */
+  headerRows: 100,
+  headerCharacters: 1024 * 1024,
+  /** Keys of a file among which `baton submit` finds those that occur twice or look alike, at about 100 bytes each. */
+  comparedKeys: 1_000_000,
+  /** Different assets in one table. A node is asked for the decimals of each. */
+  tableAssets: 1_000,
+  /** A workbook: its file, all of its parts when they are unpacked, and the cells of a sheet up to the last filled one of each row. */
+  workbookBytes: 64 * 1024 * 1024,
+  workbookUnpackedBytes: 256 * 1024 * 1024,
+  sheetCells: 20_000_000,
+  /** Commas and opening brackets in the JSON of a request. Each stands for a value, which costs more than a thousand characters of text. */
+  jsonMarks: 8 * 1024,
+  /** Open connections to a node's HTTP API. */
+  apiConnections: 2_048,
+  /** Subscribers to the blocks of a node, and the bytes of the events that they are reading (API19). */
+  subscribers: 256,
+  subscriberBytes: 64 * 1024 * 1024,
+  /** When these bytes are used up, a subscriber that has been reading one event for this long is cut. */
+  subscriberHoldMs: 2_000 as Ms,
+  /** How often a node looks for new blocks for its subscribers, and how often it tells them that it has none. */
+  subscriberLookMs: 25 as Ms,
+  subscriberAliveMs: 1_000 as Ms,
+  /** Configured names of a node's HTTP API, and unknown ones that its log names. */
+  apiNames: 64,
+  /** Time for clients' requests in one iteration of the event loop: the main thread also sends the master's heartbeats and votes. */
+  clientSliceMs: 5 as Ms,
+  /** Client requests that wait for a time slice, and how long they wait: less than a client waits for an answer. */
+  clientRequests: 2_048,
+  clientWaitMs: 3_000 as Ms,
+  /** Questions of the API thread that the main thread has not answered, also those of clients that have left. More are refused. */
+  mainThreadCalls: 48_000,
+  /** Unanswered requests of one connection. Baton's clients do not pipeline more. */
+  apiPipelined: 64,
+  /** Bytes of request bodies being processed, bytes of answers that clients have not read yet, and the time they have to read one. */
+  apiBodyBytes: 128 * 1024 * 1024,
+  apiAnswerBytes: 128 * 1024 * 1024,
+  apiAnswerMs: 30_000 as Ms,
+  /** A body may arrive in this many pieces of any size. With more pieces, their average size must be at least `apiPieceBytes`. */
+  apiPieces: 1_000,
+  apiPieceBytes: 64,
+  /** Time for one whole HTTP request to arrive, and for its headers. */
+  apiRequestMs: 10_000 as Ms,
+  apiHeadersMs: 5_000 as Ms,
+  /** Replaced tokens of one cluster that are kept until a block names a newer token. */
+  supersededTokens: 32,
+  /** Clusters in a network, nodes in a cluster. */
+  clusters: 64,
+  nodesPerCluster: 32,
+  /** RL2: the relays that one node names. */
+  relays: 4,
+  /** Log entries, their bytes, and blocks in one catch-up message. */
+  appendEntries: 256,
+  appendBytes: 2 * 1024 * 1024,
+  blockRange: 64,
+  /** A message with blocks ends after the block that reaches this many bytes. */
+  blockRangeBytes: 256 * 1024,
+  /** Epochs in the uncompacted part of a log, as a follower lists them when it attaches. */
+  tailSpans: 1_024,
+  /** Decided heights whose log entries are kept for slow followers (GU6). */
+  logHeightsKept: 64,
+  /** RC3: entries above the tip in one log transfer: the acts of one or two heights in up to `roundsKept` rounds, and their blocks. */
+  transferEntries: 1_024,
+  /**
+   * EL8: a node that left the sync set is added again after this delay at the earliest. The delay doubles each time and
+   * is reset after `readdForgetMs`.
+   */
+  readdMinMs: 1_000 as Ms,
+  readdMaxMs: 60_000 as Ms,
+  readdForgetMs: 600_000 as Ms,
+  /** RG2: acts of each kind that other clusters show to a returning master, and decided heights above its tip whose certificates they search. */
+  actsShown: 64,
+  actsHeights: 8,
+  /** Votes are kept for this many rounds of a height, and this many heights ahead. */
+  roundsKept: 64,
+  heightsAhead: 4,
+  /** Longest lifetime of a certificate that no owner key has signed directly: issued by a join token, or renewed (ID3, ID8). */
+  certificateMs: (366 * 24 * 3_600_000) as Ms,
+  /** Uses and lifetime of one join token (ID3). */
+  tokenUses: 32,
+  tokenMs: (30 * 24 * 3_600_000) as Ms,
+  /** The text of a join token, in characters. */
+  tokenTextCharacters: 4 * 1024,
+  /** ID5: a node's request is refused when its time differs by more than this from the authority's clock, in either direction. */
+  requestSkewMs: 300_000 as Ms,
+  /** ID5: refused attempts that are recorded one by one within the window: from one source, and from all. Then the sources that are counted. */
+  attemptsPerSource: 10,
+  attemptsRecorded: 200,
+  attemptSources: 1_024,
+  attemptWindowMs: 600_000 as Ms,
+  /**
+   * RG11: refused or repeated registry requests of one node that are recorded as events within that window; also events
+   * that one arbiter node reports.
+   */
+  eventsInVain: 100,
+  /** Longest time for which an old owner key is accepted beside the new one. */
+  ownerWindowMs: (366 * 24 * 3_600_000) as Ms,
+  /** Owner-signed notices (revocations, keys) of one network. */
+  notices: 512,
+  noticeCharacters: 8 * 1024,
+  noticesPerFrame: 16,
+  /** MB42: the proof of a change of the members, with the credentials of all voters. It fits a row of a Durable Object. */
+  changeNoticeCharacters: 1_900_000,
+  /** Of such proofs in one answer or message. */
+  changePageCharacters: 3_000_000,
+  changesPerPage: 256,
+  /** ID8: an alert is raised this long before a certificate expires. */
+  expiryAlertMs: (30 * 24 * 3_600_000) as Ms,
+  /** An alert is raised when the data folder's disk has less free space than the smaller of these: a fraction of its size, a number of bytes. */
+  diskFreePart: 0.1,
+  diskFreeBytes: 16e9,
+  /** An alert is raised when a host's clock is wrong by more than this. */
+  clockOffMs: 60_000 as Ms,
+  /** MJ1: requests that wait at one arbiter node, and the least time for each (`core/mastership/arbiter/pace.ts`). */
+  arbiterAsks: 16,
+  arbiterAskMs: 2_000 as Ms,
+  /** An unanswered proposal restarts after this time at least. After a higher ballot, a node waits `arbiterBackOffMs` × attempt × rank. */
+  arbiterRoundMs: 250 as Ms,
+  arbiterBackOffMs: 10 as Ms,
+  /**
+   * Ballots, versions and epochs of other arbiter nodes are rejected above `raisedNumber`, so that the next number is
+   * still a safe integer. A ballot is also rejected when it exceeds the highest one seen by more than `ballotLead`.
+   */
+  raisedNumber: 2 ** 52,
+  ballotLead: 2 ** 26,
+  /**
+   * More versions than a registry can reach under one token. Arbiter nodes that have forgotten some versions continue
+   * this far above the last known one.
+   */
+  forgottenVersions: 1_000_000,
+  /** A registry value with its envelope, as text: large enough for the largest cluster, small enough for a frame of the control link. */
+  registerCharacters: 160 * 1024,
+  /** Events of an arbiter node that wait for the control plane, and events in one frame. */
+  arbiterEvents: 256,
+  eventsPerFrame: 8,
+  /** An arbiter node that has just started asks the others for their state, and repeats the question to silent ones after this time. */
+  arbiterRecallMs: 500 as Ms,
+  /** Longest iteration of the event loop with cryptography in it. */
+  iterationMs: 10 as Ms,
+  /** For so long after an iteration of `iterationMs` or more, a master sends up to `busyHeartbeats` heartbeats in each interval. */
+  busyMs: 1_000 as Ms,
+  busyHeartbeats: 4,
+  /** The event loop runs for this long while the disk syncs. Then it waits too. */
+  backgroundSyncMs: 50 as Ms,
+  /** Keys of each table that the store remembers as absent, and their length. */
+  absentKeys: 8_192,
+  absentKeyCharacters: 128,
+  /** Waiting transactions that a master sends to a new one, in bytes. At least one is sent. */
+  offeredBytes: 4 * 1024,
+} as const

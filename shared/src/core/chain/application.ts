@@ -1,0 +1,105 @@
+/**
+ * The interface of an application. It is a pure, deterministic function of the transaction, its context and the state. All its state is in that
+ * key-value view, which the chain stores and can prove.
+ */
+
+import type { ClusterId, Hash, Height, PublicKey } from '../../base/ids.ts'
+import type { LongWork } from '../../base/long-work.ts'
+import type { AnyTransaction, Receipt, Sender, TransactionPart } from './types.ts'
+
+/** The state during a block. Reads see the writes of earlier transactions of the same block. */
+export interface StateView {
+  /** The returned value is shared and must not be changed. */
+  get(key: string): Uint8Array | null
+  /** From version 2 of the rules on: the key that made a record under version 1; null: there was none. */
+  creator?(record: string): PublicKey | null
+  /** From version 2 of the rules on: the cluster for which a key could mint at the end of the previous block; null: for none. */
+  mintsFor?(key: PublicKey): ClusterId | null
+  /** From version 3 of the rules on: the members at the height of the block. Null: those of genesis, with their keys. */
+  changedMembers?(): ChangedMembers | null
+}
+
+export interface ChangedMembers {
+  readonly voters: readonly ClusterId[]
+  /** Also observers and former members. */
+  readonly everyone: readonly ClusterId[]
+  /** Keys that minted until their member left, or until they were replaced as lost. */
+  readonly ended: readonly PublicKey[]
+}
+
+/** `value: null` removes the key. Keys that begin with `sys/` belong to the chain, and writing them fails. */
+export interface StateWrite {
+  readonly key: string
+  readonly value: Uint8Array | null
+}
+
+/** The place of a transaction in the chain. `time` is the proposer's clock in ms, and informative only. */
+export interface ExecutionContext {
+  readonly id: Hash
+  readonly height: Height
+  readonly index: number
+  readonly time: number
+  /** The version of the rules that is in force. Missing: 1. */
+  readonly rules?: number
+}
+
+/**
+ * `code` is an upper-case word of the application with up to 64 characters. `why` is a text for people. Both are in the receipt, and so in the result
+ * hash: all nodes must give the same text, so it must not change between versions.
+ */
+export interface ApplicationFailure {
+  readonly ok: false
+  readonly code: string
+  readonly why: string
+}
+export type CheckResult = { readonly ok: true } | ApplicationFailure
+export type ExecutionOutcome =
+  | { readonly ok: true; readonly writes: readonly StateWrite[]; readonly data?: unknown }
+  | ApplicationFailure
+
+/** The state after the last executed block. */
+export interface TipView extends StateView {
+  /** The version of the ledger rules for the next block. Missing: 1. */
+  readonly rules?: number
+}
+
+/** What a query may read: the state and the executed transactions. */
+export interface QueryView extends TipView {
+  /** Null: it was not executed. A node that lacks its block throws `NOT_HERE`, and the client asks another one. */
+  executed(id: Hash): { readonly transaction: AnyTransaction; readonly receipt: Receipt } | null
+}
+
+/**
+ * `value` is plain data, or null if there is none. `key` names the state entry that proves it, or is null if no single entry does. `rest` returns the
+ * same value in steps, for values that take long to read. It must not read the state, because blocks are executed between its steps.
+ */
+export type QueryOutcome =
+  | { readonly ok: true; readonly value: unknown; readonly key: string | null; readonly rest?: LongWork<unknown> }
+  | ApplicationFailure
+
+export interface Application {
+  readonly name: string
+  /**
+   * The layout of the state, as `name/number`. It is part of the genesis result, so that nodes with different layouts disagree from the start. A
+   * snapshot can be restored only by an application with the same layout (GU5).
+   */
+  readonly snapshot: string
+  /** Refuses a transaction that cannot succeed any more, before it enters the mempool. May accept too much, and changes nothing. */
+  check(transaction: TransactionPart, view: TipView): CheckResult
+  /**
+   * Executes a transaction. All its writes take effect, or none if it fails. An exception gives a failed receipt. A transaction of format 2 is executed
+   * action by action, and again all writes take effect, or none.
+   */
+  execute(transaction: TransactionPart, context: ExecutionContext, view: StateView): ExecutionOutcome
+  /**
+   * From version 2 of the rules on: whether the sender may use the chain. The writes take effect even when the transaction fails afterwards. Without this
+   * method, everybody may.
+   */
+  accept?(sender: Sender, context: ExecutionContext, view: StateView): ExecutionOutcome
+  /** `path` is `kind/rest`. An unknown kind fails with `BAD_REQUEST`. */
+  query(path: string, view: QueryView): QueryOutcome
+}
+
+export function applicationFailure(code: string, why: string): ApplicationFailure {
+  return { ok: false, code, why }
+}

@@ -1,0 +1,86 @@
+/** Decides whether a transaction may enter a mempool. */
+
+import type { Height } from '../../../base/ids.ts'
+import { type Failure, failure } from '../../../base/result.ts'
+import type { HashFunction } from '../../../base/step.ts'
+import type { Application, CheckResult } from '../application.ts'
+import type { ChainState } from '../chain.ts'
+import { decodeReceipt } from '../codec/receipt.ts'
+import { storedState } from '../execution/block-state.ts'
+import { checkMemberAction } from '../execution/member-actions.ts'
+import { rulesAt } from '../execution/rules-votes.ts'
+import { firstBlock, lacksIds } from '../state/first-block.ts'
+import type { ChainReader } from '../store.ts'
+import { applicationActions, memberActionOf, partOf, type Receipt, type SignedTransaction, senderOf } from '../types.ts'
+import { type Misfit, misfitIn } from './fits-chain.ts'
+
+/** `executed`: the transaction is already in the chain, so a retry is answered with its first receipt. */
+export type Admission =
+  | { readonly ok: true; readonly kind: 'new' }
+  | { readonly ok: true; readonly kind: 'executed'; readonly receipt: Receipt }
+  | Failure
+
+/**
+ * The driver verifies the signature afterwards. Fails with `TRANSACTION_NETWORK`, or with `TRANSACTION_REJECTED` when the application finds that the
+ * transaction cannot succeed any more.
+ */
+export function admitTransaction(
+  hash: HashFunction,
+  chain: Pick<ChainState, 'network' | 'genesis' | 'votes' | 'tip' | 'members'>,
+  signed: SignedTransaction,
+  reader: Pick<ChainReader, 'transaction' | 'stateValue'>,
+  application: Application,
+): Admission {
+  const height = (chain.tip.height + 1) as Height
+  const misfit = misfitIn(chain, height, signed)
+  if (misfit?.fault === 'network') return failure('TRANSACTION_NETWORK', misfit.why)
+  const executed = reader.transaction(signed.id)
+  if (executed !== null && executed.receipt.length === 0) {
+    const why = `${signed.id} was executed at height ${executed.height}, and this node does not have the result`
+    return failure('NOT_HELD', why)
+  }
+  if (executed !== null) {
+    const receipt = decodeReceipt(executed.receipt)
+    return receipt.ok
+      ? { ok: true, kind: 'executed', receipt: receipt.value }
+      : failure('STORAGE_DAMAGED', `the receipt of ${signed.id}: ${receipt.why}`)
+  }
+  if (misfit !== null) return failure('TRANSACTION_REJECTED', misfit.why + doubtAbout(misfit, reader))
+  const action = memberActionOf(signed.transaction)
+  const check =
+    action === null
+      ? checkAll(chain, height, signed, reader, application)
+      : checkMemberAction(hash, chain, reader, signed.transaction.sender, action)
+  return check.ok ? { ok: true, kind: 'new' } : failure('TRANSACTION_REJECTED', `${check.code}: ${check.why}`)
+}
+
+/** HI4. */
+function doubtAbout({ why }: Misfit, reader: Pick<ChainReader, 'stateValue'>): string {
+  const first = firstBlock(reader)
+  if (!why.startsWith('EXPIRED:') || !lacksIds(first)) return ''
+  return `. It may have been executed before height ${first}: only a node with the earlier blocks can tell`
+}
+
+function checkAll(
+  chain: Pick<ChainState, 'votes' | 'tip'>,
+  height: Height,
+  signed: SignedTransaction,
+  reader: Pick<ChainReader, 'stateValue'>,
+  application: Application,
+): CheckResult {
+  const view = storedState(reader, chain)
+  const rules = rulesAt(chain.votes, height)
+  if (rules >= 2 && application.accept !== undefined) {
+    const accepted = application.accept(
+      senderOf(signed),
+      { id: signed.id, height, index: 0, time: chain.tip.time, rules },
+      view,
+    )
+    if (!accepted.ok) return accepted
+  }
+  for (const action of applicationActions(signed.transaction)) {
+    const check = application.check(partOf(signed.transaction, action), view)
+    if (!check.ok) return check
+  }
+  return { ok: true }
+}

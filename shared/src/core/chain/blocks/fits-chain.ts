@@ -1,0 +1,40 @@
+/** Whether a transaction may be in a block of this chain, whatever it does. */
+import type { Height } from '../../../base/ids.ts'
+import { LIMITS } from '../../../base/limits.ts'
+import type { ChainState } from '../chain.ts'
+import { rulesAt } from '../execution/rules-votes.ts'
+import { needsVersion3 } from '../transactions/needs-version-3.ts'
+import { isBundle, type SignedTransaction } from '../types.ts'
+
+/** `network`: it is for another network. `height`: it is not valid at this height, but may be at another one. */
+export interface Misfit {
+  readonly fault: 'network' | 'height'
+  readonly why: string
+}
+
+/** Null: it fits. A transaction of format 2 also names the hash of genesis, because another network can have the same name, and a last height. */
+export function misfitIn(
+  chain: Pick<ChainState, 'network' | 'genesis' | 'votes'>,
+  height: Height,
+  { transaction }: Pick<SignedTransaction, 'transaction'>,
+): Misfit | null {
+  const { network } = transaction
+  if (network !== chain.network) {
+    return { fault: 'network', why: `the transaction is for network ${network}, this is ${chain.network}` }
+  }
+  if (!isBundle(transaction)) return null
+  const { genesis, until } = transaction
+  if (genesis !== chain.genesis) {
+    return { fault: 'network', why: `the transaction is for another network of the name ${network}` }
+  }
+  const at = (why: string): Misfit => ({ fault: 'height', why })
+  const rules = rulesAt(chain.votes, height)
+  if (rules < 2) return at('NOT_YET: transactions of format 2 need version 2 of the rules')
+  const early = rules < 3 ? needsVersion3(transaction.actions) : null
+  if (early !== null) return at(`NOT_YET: ${early} needs version 3 of the ledger rules, and the network has version 2`)
+  if (until < height) return at(`EXPIRED: its last height was ${until}, the next block has ${height}`)
+  if (until > height + LIMITS.transactionHeights) {
+    return at(`TOO_LONG: its last height can be at most ${LIMITS.transactionHeights} above the next block, ${height}`)
+  }
+  return null
+}

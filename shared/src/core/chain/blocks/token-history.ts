@@ -1,0 +1,60 @@
+/** The history of token tables (NW3). With it the certificates of old blocks can be checked without the chain. */
+import { encodeCanonical } from '../../../base/codec/cbor.ts'
+import type { FieldReader } from '../../../base/codec/field-reader.ts'
+import type { Credential, Height } from '../../../base/ids.ts'
+import { LIMITS } from '../../../base/limits.ts'
+import { storedField } from '../state/stored-field.ts'
+import type { ChainReader, LedgerWrite } from '../store.ts'
+import { SYSTEM_PREFIX } from '../types.ts'
+import { credentialsOf, type TokenTable } from './tokens.ts'
+
+/** Height of the last block that changed the table. */
+export const CHANGED_KEY = `${SYSTEM_PREFIX}tokens-changed`
+
+type Reader = Pick<ChainReader, 'stateValue'>
+
+/** The writes for a block that changed the token table. Each row names the height of the previous one. */
+export function writeTokenHistory(table: TokenTable, height: Height, reader: Reader): readonly LedgerWrite[] {
+  return [
+    tokenHistoryRow(table, height, changedAt(reader)),
+    { kind: 'state', key: CHANGED_KEY, value: encodeCanonical([height]) },
+  ]
+}
+
+/** @param before height of the previous row; 0: there is none */
+export function tokenHistoryRow(table: TokenTable, height: Height, before: Height) {
+  const credentials = credentialsOf(table).map(({ grant, certificate }) => [grant, certificate])
+  return { kind: 'state', key: historyKey(height), value: encodeCanonical([before, credentials]) } satisfies LedgerWrite
+}
+
+/** The credentials in the row of exactly this height. */
+export function credentialsChangedAt(reader: Reader, height: Height): readonly Credential[] {
+  return storedField(reader.stateValue(historyKey(height)), readRow)?.credentials ?? []
+}
+
+/** The credentials for the token table after the block of this height, sorted by cluster. Null when the store does not have them. */
+export function credentialsAt(reader: Reader, height: Height): readonly Credential[] | null {
+  let at = changedAt(reader)
+  while (at > 0) {
+    const row = storedField(reader.stateValue(historyKey(at)), readRow)
+    if (row === null || row.before >= at) return null
+    if (at <= height) return row.credentials
+    at = row.before
+  }
+  return null
+}
+
+function readRow(fields: FieldReader) {
+  return {
+    before: fields.height(),
+    credentials: fields.list(LIMITS.clusters, (item) => item.array((pair) => pair.credential())),
+  }
+}
+
+export function changedAt(reader: Reader): Height {
+  return storedField(reader.stateValue(CHANGED_KEY), (fields) => fields.height()) ?? (0 as Height)
+}
+
+export function historyKey(height: Height): string {
+  return `${SYSTEM_PREFIX}tokens/${height}`
+}

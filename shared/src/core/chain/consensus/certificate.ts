@@ -1,0 +1,38 @@
+/** Selects the precommits of a commit certificate, and votes whose clusters have a higher token now. */
+import { compareTokens, type Hash, type Round } from '../../../base/ids.ts'
+import type { Vote } from '../../../formats/votes/messages.ts'
+import type { TokenEntry } from '../types.ts'
+import { proposalOf } from './proposal-book.ts'
+import { votesIn } from './tally.ts'
+import type { ConsensusState, DecidedState, RunningState } from './types.ts'
+import { allVotes, votesOfRound } from './vote-keeper.ts'
+
+/**
+ * The valid precommits for `block` in `round`, sorted by cluster. A precommit is void if its token is lower than the one in the block's token table
+ * (NW3). So none is returned while that table is unknown.
+ */
+export function precommitsFor(state: RunningState | DecidedState, round: Round, block: Hash): readonly Vote[] {
+  const tokens = proposalOf(state.proposals, round, block)?.tokens ?? null
+  if (tokens === null) return []
+  const votes = votesIn(votesOfRound(state.votes, round).precommit)
+  return votes.filter((vote) => vote.block === block && !isVoid(vote, tokens))
+}
+
+/** The votes for the certificate of a decided height, including those that arrived after the decision. Empty before the decision. */
+export function commitVotes(state: ConsensusState): readonly Vote[] {
+  return state.kind === 'decided' ? precommitsFor(state, state.round, state.block) : []
+}
+
+/** Counted votes whose clusters have a higher token since (`repriseTokens`). The new masters will release them again (GU7). */
+export function votesBelow(state: ConsensusState): readonly Vote[] {
+  if (state.kind !== 'running' && state.kind !== 'decided') return []
+  return allVotes(state.votes).filter((vote) => {
+    const token = state.tokens.get(vote.cluster)
+    return token !== undefined && compareTokens(vote, token) < 0
+  })
+}
+
+function isVoid(vote: Vote, tokens: readonly TokenEntry[]): boolean {
+  const entry = tokens.find(({ cluster }) => cluster === vote.cluster)
+  return entry !== undefined && compareTokens(vote, entry) < 0
+}

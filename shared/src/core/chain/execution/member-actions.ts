@@ -1,0 +1,172 @@
+/**
+ * Executes the actions about members (MB3, MB5, MB8). They pass neither the application nor its quotas, so no client and no application can keep the
+ * members from changing. The texts of refusals are in receipts, so they never change.
+ */
+import { unreachable } from '../../../base/assert.ts'
+import type { ClusterId, Height, PublicKey } from '../../../base/ids.ts'
+import { LIMITS } from '../../../base/limits.ts'
+import type { HashFunction } from '../../../base/step.ts'
+import type { Change, MemberAction, Motion, SignedChange } from '../../../formats/members/change.ts'
+import { changeHash } from '../../../formats/members/change-codec.ts'
+import { type MemberList, memberIn, newestSet, nextChange } from '../../../formats/members/member-list.ts'
+import { changeProblem, withChange } from '../../../formats/members/next-set.ts'
+import { areEnough, isAsked, neededFor, signingKeys } from '../../../formats/members/signers.ts'
+import { type ApplicationFailure, applicationFailure, type CheckResult, type ExecutionOutcome } from '../application.ts'
+import type { ChainState } from '../chain.ts'
+import {
+  changeEntry,
+  encodeOpenChanges,
+  OPEN_CHANGES_KEY,
+  type OpenChange,
+  readOpenChanges,
+} from '../state/stored-members.ts'
+import type { ChainReader } from '../store.ts'
+import type { RulesVotes } from './rules-votes.ts'
+
+/** Of a block. */
+interface Place {
+  readonly height: Height
+  readonly time: number
+}
+
+/** The members while one block is executed. */
+export class MemberChanges {
+  members: MemberList
+  /** What the block changes in the state tree. */
+  readonly entries = new Map<string, Uint8Array | null>()
+  readonly #hash: HashFunction
+  readonly #votes: RulesVotes
+  readonly #reader: Pick<ChainReader, 'stateValue'>
+  #open: readonly OpenChange[] | null = null
+
+  constructor(
+    hash: HashFunction,
+    chain: Pick<ChainState, 'members' | 'votes'>,
+    reader: Pick<ChainReader, 'stateValue'>,
+  ) {
+    this.members = chain.members
+    this.#hash = hash
+    this.#votes = chain.votes
+    this.#reader = reader
+  }
+
+  /** Changes nothing when it fails. The driver has verified the signatures in the action. */
+  execute(sender: PublicKey, action: MemberAction, place: Place): ExecutionOutcome {
+    if (action.kind === 'sign-change') return this.#sign(action, place)
+    const change = nextChange(this.members, { kind: action.kind, cluster: action.cluster })
+    const problem = changeProblem(this.members, change, place.time)
+    if (problem !== null) return refused(problem)
+    return this.#refusalOf(sender, action, place.height) ?? this.#apply(change, [action.cluster], place)
+  }
+
+  #sign({ change, signatures }: SignedChange, place: Place): ExecutionOutcome {
+    const problem = changeProblem(this.members, change, place.time) ?? this.#minterProblem(change.what)
+    if (problem !== null) return refused(problem)
+    const set = newestSet(this.members)
+    const needed = neededFor(set, change.what)
+    const signsFor = signingKeys(set, this.#votes.minters)
+    /** One key for each member that is asked. A key that was replaced after it signed does not count. */
+    const byMember = (keys: readonly PublicKey[]) =>
+      new Map(
+        keys.flatMap((key) => {
+          const member = signsFor.get(key)
+          return member !== undefined && isAsked(needed, member) ? [[member, key] as const] : []
+        }),
+      )
+    const hash = changeHash(this.#hash, change)
+    const waiting = this.#waiting(place.time, signsFor)
+    const known = waiting.find((open) => open.hash === hash)
+    const before = byMember(known?.keys ?? [])
+    const signed = byMember([...signatures.map(({ key }) => key), ...before.values()])
+    if (signed.size === before.size) {
+      return applicationFailure('NO_NEW_SIGNATURE', 'no signature is by the key of a member that has yet to sign')
+    }
+    const signers = [...signed.keys()].sort()
+    if (areEnough(needed, signers)) return this.#apply(change, signers, place)
+    const others = waiting.filter((open) => open !== known)
+    const openOf = (member: ClusterId) => others.filter(({ keys }) => keys.some((key) => signsFor.get(key) === member))
+    if (known === undefined && signers.every((member) => openOf(member).length >= LIMITS.openChanges)) {
+      return applicationFailure('TOO_MANY', 'its signers have signed too many changes that still lack signatures')
+    }
+    this.#keepOpen([...others, { change, hash, keys: [...signed.values()] }])
+    return { ok: true, writes: [], data: { number: change.number, hash, signers, executed: false } }
+  }
+
+  /** The open changes that can still be executed. */
+  #waiting(time: number, signsFor: ReadonlyMap<PublicKey, ClusterId>): readonly OpenChange[] {
+    this.#open ??= readOpenChanges(this.#reader)
+    return this.#open.filter(
+      ({ change, keys }) => (change.expiresAt ?? time) >= time && keys.some((key) => signsFor.has(key)),
+    )
+  }
+
+  #keepOpen(open: readonly OpenChange[]): void {
+    this.#open = open
+    this.entries.set(OPEN_CHANGES_KEY, encodeOpenChanges(open))
+  }
+
+  /** The list does not know the keys that have replaced a minter (LE13). */
+  #minterProblem(what: Motion): string | null {
+    const { minters, changed } = this.#votes
+    const keys = what.kind === 'admit' ? what.member.ownerKeys : what.kind === 'claim-owner' ? [what.key] : []
+    const taken = keys.find((key) => minters.has(key) || changed?.ended.includes(key))
+    return taken === undefined ? null : `${taken} is or was the key of an owner`
+  }
+
+  /** Null: the sender may ask for this. */
+  #refusalOf(
+    sender: PublicKey,
+    action: Exclude<MemberAction, { kind: 'sign-change' }>,
+    height: Height,
+  ): ApplicationFailure | null {
+    const set = newestSet(this.members)
+    const { cluster, promotion, claim } = memberIn(set, action.cluster)!
+    switch (action.kind) {
+      case 'activate':
+        if (!promotion?.nodeKeys.includes(sender)) return only(`a node that the promotion of ${cluster} names`)
+        return action.height < height && height - action.height <= LIMITS.caughtUpHeights
+          ? null
+          : applicationFailure('NOT_CAUGHT_UP', `the node names height ${action.height}, and this is height ${height}`)
+      case 'keep-owner':
+        return signingKeys(set, this.#votes.minters).get(sender) === cluster ? null : only(`the owner of ${cluster}`)
+      case 'replace-owner':
+        return sender === claim?.key ? null : only('the key that the claim names')
+      default:
+        return unreachable(action)
+    }
+  }
+
+  #apply(change: Change, signers: readonly ClusterId[], { height, time }: Place): ExecutionOutcome {
+    const executed = { change, height, time, signers }
+    const next = withChange(this.#hash, this.members, executed)
+    if (!next.ok) return refused(next.why)
+    this.members = next.value
+    this.entries.set(...changeEntry(executed))
+    this.#keepOpen([])
+    const { number, hash, from } = newestSet(next.value)
+    return { ok: true, writes: [], data: { number, hash, signers, executed: true, from } }
+  }
+}
+
+/** For a mempool: whether the first block that may have the action can execute it. */
+export function checkMemberAction(
+  hash: HashFunction,
+  chain: Pick<ChainState, 'members' | 'votes' | 'tip'>,
+  reader: Pick<ChainReader, 'stateValue'>,
+  sender: PublicKey,
+  action: MemberAction,
+): CheckResult {
+  const { from, policy } = newestSet(chain.members)
+  // The date of the tip of an idle chain is up to one heartbeat block old.
+  const time = chain.tip.time + (action.kind === 'replace-owner' ? policy.heartbeatBlockMs : 0)
+  const height = Math.max(chain.tip.height + 1, from) as Height
+  return new MemberChanges(hash, chain, reader).execute(sender, action, { height, time })
+}
+
+function refused(why: string): ApplicationFailure {
+  return applicationFailure('CHANGE_REFUSED', why)
+}
+
+function only(who: string): ApplicationFailure {
+  return applicationFailure('NOT_AUTHORIZED', `only ${who} can do this`)
+}

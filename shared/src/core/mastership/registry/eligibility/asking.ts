@@ -1,0 +1,74 @@
+/**
+ * RG3: a claim against a master that was heard within `masterTtl` makes the arbiter ask the nodes for a report. The claim is refused, and names the
+ * time to repeat it. If by then neither the master has answered nor a node that hears it, the master counts as silent.
+ */
+
+import { type Instant, type NodeId, sameToken } from '../../../../base/ids.ts'
+import { answerMs } from '../../../../formats/genesis/waits.ts'
+import type { Refusal, RegistrySend, RegistryStep } from '../messages.ts'
+import { type Request, refuse } from '../refused-request.ts'
+import type { FoundedRegistry, Hearing, RegistryState } from '../types.ts'
+import { type Witness, witnesses } from './hearing.ts'
+
+type Founded = RegistryState & { readonly registry: FoundedRegistry }
+/** The nodes that can be asked, with the time that each has for its answer. */
+type Askable = ReadonlyMap<NodeId, { readonly session: string; readonly limitMs: number }>
+
+const NEVER = Number.POSITIVE_INFINITY
+
+/** Whether the nodes were asked, and their time is over without a sign of the master. */
+export function isUnanswered(registry: FoundedRegistry, hearing: Hearing, now: Instant): boolean {
+  const nodes = askable(registry, hearing)
+  const askedAt = openQuestion(registry, hearing, nodes, now)
+  return askedAt !== null && now >= silentFrom(registry, hearing, nodes, askedAt)
+}
+
+/** Refuses a claim against a living master. Asks the nodes, unless a question is open or the master cannot be asked. */
+export function refuseAndAsk(state: Founded, claim: Request, alive: Refusal, now: Instant): RegistryStep {
+  const { registry, hearing } = state
+  const nodes = askable(registry, hearing)
+  if (!nodes.has(registry.master)) return refuse(state, claim, alive)
+  const open = openQuestion(registry, hearing, nodes, now)
+  const askedAt = open ?? now
+  const waitMs = Math.ceil(silentFrom(registry, hearing, nodes, askedAt) - now)
+  const refusal = { ...alive, retryAfterMs: Math.min(alive.retryAfterMs ?? waitMs, waitMs) }
+  const refused = refuse({ registry, hearing: { ...hearing, askedAt } }, claim, refusal)
+  if (open !== null) return refused
+  const questions = [...nodes].map(([node, { session }]): RegistrySend => ({ kind: 'wantReport', node, session }))
+  // The questions leave first, so that the claimant's wait does not begin before them.
+  return { ...refused, send: [...questions, ...refused.send] }
+}
+
+/** A node can be asked when it has named its round trip in its open session, under the master's token. Nodes before 0.3.0 name none. */
+function askable({ lastGrant, policy }: FoundedRegistry, { reports, sessions }: Hearing): Askable {
+  return new Map(
+    [...reports].flatMap(([node, { session, token, roundTripMs }]) => {
+      const present = sessions.get(node)
+      const isOpen = present?.state === 'open' && present.id === session
+      if (!isOpen || roundTripMs === null || !sameToken(token, lastGrant)) return []
+      return [[node, { session, limitMs: answerMs(policy) + 2 * roundTripMs }] as const]
+    }),
+  )
+}
+
+/**
+ * When the nodes were asked; null if that is too long ago. A claim that comes much later than it was told to may have waited for a stalled arbiter,
+ * and then the answers may be waiting behind it. The heartbeat is for a pre-vote that the claimant repeats.
+ */
+function openQuestion({ policy }: FoundedRegistry, { askedAt }: Hearing, nodes: Askable, now: Instant): Instant | null {
+  const longestMs = Math.max(0, ...[...nodes.values()].map(({ limitMs }) => limitMs))
+  return askedAt !== null && now - askedAt <= 2 * longestMs + policy.heartbeatMs ? askedAt : null
+}
+
+/** From when the master counts as silent after a question at `askedAt`, unless it is heard again. */
+function silentFrom(registry: FoundedRegistry, hearing: Hearing, nodes: Askable, askedAt: Instant): number {
+  const { master, policy } = registry
+  const dueAt = (node: NodeId) => askedAt + (nodes.get(node)?.limitMs ?? NEVER)
+  const countsUntil = ({ node, saidAt, heardAt }: Witness) => {
+    if (saidAt < askedAt) return dueAt(node)
+    // As in the pre-vote (EL3).
+    return saidAt - heardAt < policy.suspectAfterMs ? NEVER : saidAt
+  }
+  const ends = witnesses(registry, hearing).map((one) => Math.min(countsUntil(one), one.heardAt + policy.masterTtlMs))
+  return Math.max(dueAt(master), ...ends)
+}

@@ -1,0 +1,134 @@
+/** RG6: when a node without the logged votes of the previous master may become a recovering master. */
+
+import { type Instant, type NodeId, sameToken } from '../../../../base/ids.ts'
+import { faultsTolerated } from '../../../../base/quorum.ts'
+import type { Claim } from '../../../../formats/statements/types.ts'
+import type { Refusal, RegistryContext } from '../messages.ts'
+import { type FoundedRegistry, grantedToken, type Hearing, type Recovery } from '../types.ts'
+import { electableStandbys, electionRefusal, hasWholeLog, logIsShort, refusal } from './electable.ts'
+
+/** The node that would recover. `whole`: its log still has everything that it acknowledged. */
+export interface Claimant {
+  readonly node: NodeId
+  readonly whole: boolean
+}
+
+/** Why the cluster may not be recovered yet, by `claimant` or, if that is null, by any node. Null: it may. */
+export function recoveryRefusal(
+  registry: FoundedRegistry,
+  hearing: Hearing,
+  context: RegistryContext,
+  claimant: Claimant | null = null,
+): Refusal | null {
+  const { recoverAfterMs } = registry.policy
+  if (registry.policy.recovery === 'operator' && registry.fenced === null) {
+    return notYet('an operator must first confirm that the hosts of the previous master are fenced')
+  }
+  const ageMs = context.now - hearing.startedAt
+  if (ageMs < recoverAfterMs) {
+    return notYet(`the authority started ${Math.round(ageMs)} ms ago`, recoverAfterMs - ageMs)
+  }
+  return lifeRefusal(registry, hearing, context, claimant) ?? foreignRefusal(registry, hearing, context.now)
+}
+
+/**
+ * The recovery mark after a recovering grant. It names the nodes whose logs end the recovery early (RC3). A log that seems incomplete is not
+ * believed. It must still be read, because a log that has everything looks the same if its node died right after a truncation.
+ */
+export function recoveryAfter(registry: FoundedRegistry, hearing: Hearing, claim: Claim): Recovery {
+  const clean = registry.recovery?.lastClean ?? { token: grantedToken(registry), syncSet: registry.syncSet }
+  const short = clean.syncSet.filter((node) => {
+    return node === claim.node ? !hasWholeLog(registry, hearing, claim) : logIsShort(hearing, node)
+  })
+  if (short.length === 0) return registry.recovery ?? { lastClean: clean }
+  const syncSet = clean.syncSet.filter((node) => !short.includes(node))
+  return { lastClean: { token: clean.token, syncSet, short: [...(clean.short ?? []), ...short] } }
+}
+
+interface SignOfLife {
+  readonly at: Instant
+  readonly what: string
+}
+
+/** Refuses a recovery while a node that could continue as master, or take over with its log, was heard within `recoverAfter`. */
+function lifeRefusal(
+  registry: FoundedRegistry,
+  hearing: Hearing,
+  context: RegistryContext,
+  claimant: Claimant | null,
+): Refusal | null {
+  // A barred master may continue (RG9). A master with an incomplete log cannot, however often it reports (EL6).
+  const gone = logIsShort(hearing, registry.master) || gaveUpRevoked(registry, hearing)
+  const master = gone ? [] : [registry.master]
+  const standbys = electableStandbys(registry, hearing, context.wallClock)
+  const others = claimant?.whole === false ? wholeOutside(registry, hearing, context) : []
+  // The claimant itself says that it has lost its log, so its own reports do not hold up its claim.
+  const able = [...master, ...standbys, ...others].filter((node) => node !== claimant?.node)
+  const signs = [...able.flatMap((node) => heardHere(node, hearing)), ...heardByNodes(registry, hearing)]
+  if (hearing.masterActedAt !== null) signs.push({ at: hearing.masterActedAt, what: `${registry.master} acted` })
+  const last = signs.reduce<SignOfLife | null>(
+    (best, sign) => (best !== null && best.at >= sign.at ? best : sign),
+    null,
+  )
+  if (last === null) return null
+  const ageMs = context.now - last.at
+  const leftMs = registry.policy.recoverAfterMs - ageMs
+  return leftMs > 0 ? notYet(`${last.what} ${Math.round(ageMs)} ms ago`, leftMs) : null
+}
+
+/** Electable nodes outside the sync set whose logs are complete. They may recover the cluster before a node with an incomplete log does. */
+function wholeOutside(registry: FoundedRegistry, hearing: Hearing, context: RegistryContext): readonly NodeId[] {
+  return [...registry.members.values()].flatMap((registered) => {
+    const { node } = registered
+    const report = hearing.reports.get(node)
+    if (registry.syncSet.includes(node) || report?.complete !== true) return []
+    if (!sameToken(report.token, registry.lastGrant)) return []
+    return electionRefusal(registry, registered, context.wallClock) === null ? [node] : []
+  })
+}
+
+/** ID8: a master with a revoked key may continue. Once it has given up the mastership, it is never granted one again. */
+function gaveUpRevoked({ master, members: nodes }: FoundedRegistry, hearing: Hearing): boolean {
+  const report = hearing.reports.get(master)
+  return nodes.get(master)?.revoked === true && report !== undefined && report.role !== 'master'
+}
+
+/** Only the opening or closing of a session counts, not that it is open: the socket of a host that lost power may never close. */
+function heardHere(node: NodeId, hearing: Hearing): readonly SignOfLife[] {
+  const session = hearing.sessions.get(node)
+  const report = hearing.reports.get(node)
+  const signs: SignOfLife[] = []
+  if (session !== undefined)
+    signs.push({ at: session.at, what: `the session of ${node} ${session.state === 'open' ? 'opened' : 'closed'}` })
+  if (report !== undefined) signs.push({ at: report.at, what: `${node} reported` })
+  return signs
+}
+
+function heardByNodes(registry: FoundedRegistry, hearing: Hearing): readonly SignOfLife[] {
+  return [...hearing.reports].flatMap(([node, report]) => {
+    // The master reports when it last heard its standbys. That it hears itself means nothing.
+    const ages = node === registry.master ? [report.heardSyncSetMs] : [report.heardMasterMs, report.heardSyncSetMs]
+    return ages.flatMap((ageMs) =>
+      ageMs === null ? [] : [{ at: (report.at - ageMs) as Instant, what: `${node} heard a node of the sync set` }],
+    )
+  })
+}
+
+/** Refuses a recovery until more than f other clusters, so at least one correct one, have received no vote of this cluster for `recoverAfter`. */
+function foreignRefusal(registry: FoundedRegistry, hearing: Hearing, now: Instant): Refusal | null {
+  const { recoverAfterMs } = registry.policy
+  const heard = hearing.foreignSilence
+  if (heard === null || now - heard.at > recoverAfterMs / 3) {
+    return notYet('the directory has not said recently whether other clusters receive votes of this one')
+  }
+  const f = faultsTolerated(heard.clusters)
+  if (heard.reporters <= f) {
+    return notYet(`${heard.reporters} other clusters say whether they receive votes of this one, more than ${f} must`)
+  }
+  const leftMs = recoverAfterMs - heard.silentForMs
+  return leftMs > 0 ? notYet(`another cluster received a vote of this one ${heard.silentForMs} ms ago`, leftMs) : null
+}
+
+function notYet(why: string, retryAfterMs: number | null = null): Refusal {
+  return refusal('NOT_ELECTABLE', `the cluster may not be recovered yet: ${why}`, retryAfterMs)
+}

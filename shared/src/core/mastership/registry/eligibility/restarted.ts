@@ -1,0 +1,33 @@
+/** RG2: the claim of a process that has only its disk. It may drop no node, so where a grant would, that grant is a recovering one. */
+import type { Claim } from '../../../../formats/statements/types.ts'
+import type { Refusal, RegistryContext } from '../messages.ts'
+import { freshReport } from '../nodes/cut.ts'
+import type { FoundedRegistry, Hearing } from '../types.ts'
+import { logRefusal, refusal, saysItMustResync } from './electable.ts'
+import { heirs } from './heirs.ts'
+
+/** Ends the reason of such a grant in the event log. */
+export const RECOVERS_AFTER_RESTART = 'it has restarted, and may lack entries of the sync set'
+
+/** Whether the claim asks for a recovery, or needs one because its process has come back with less log than it had acknowledged (EL6). */
+export function needsRecovery(registry: FoundedRegistry, hearing: Hearing, claim: Claim): boolean {
+  if (saysItMustResync(hearing, claim.node)) return false
+  return claim.recover === true || (claim.restarted === true && logRefusal(registry, hearing, claim) !== null)
+}
+
+/** Why such a claim must wait; null when it need not. */
+export function restartRefusal(
+  registry: FoundedRegistry,
+  hearing: Hearing,
+  claim: Claim,
+  context: RegistryContext,
+): Refusal | null {
+  const { policy, fenced } = registry
+  const heir = heirs(registry, hearing, context).find((node) => {
+    return node !== claim.node && freshReport(registry, hearing, node, context.now) !== null
+  })
+  const waits = (why: string) => refusal('NOT_ELECTABLE', `${claim.node} has restarted, and ${why}`, policy.masterTtlMs)
+  if (heir !== undefined) return waits(`${heir} can take over without a recovery`)
+  if (fenced !== null || (policy.recovery === 'automatic' && claim.signs !== true)) return null
+  return waits('waits for the rest of the sync set, or for an operator to confirm that those hosts are fenced')
+}

@@ -1,0 +1,175 @@
+/**
+ * The registry of one cluster's mastership: a pure machine that decides claims, changes of the sync set and operations. SPEC.md
+ * describes it. The driver verifies signatures before a step, and applies the writes of a step in one transaction (RG7).
+ */
+
+import { stepOf } from '../../../base/step.ts'
+import { verified } from './eligibility/bars.ts'
+import { frozenRefusal, whyFrozen } from './eligibility/freeze.ts'
+import { order } from './eligibility/orders.ts'
+import { endExpiredPause } from './eligibility/pause.ts'
+import { found } from './grants/granted.ts'
+import { claim } from './grants/granting.ts'
+import { move } from './grants/move.ts'
+import { tendSwitchover } from './grants/switchover.ts'
+import { switchover } from './grants/switchover-by-master.ts'
+import type { RegistryContext, RegistryInput, RegistryStep } from './messages.ts'
+import { create, registerNode } from './nodes/registration.ts'
+import { flushReports, hearForeignSilence, hearReport } from './nodes/reports.ts'
+import { revoke } from './nodes/revoke.ts'
+import { closeSession, openSession } from './nodes/sessions.ts'
+import { operator } from './operators/operator.ts'
+import { directoryKnows, shown } from './operators/restore.ts'
+import { changePolicy } from './policy.ts'
+import { type Request, refuse, refuseRequest } from './refused-request.ts'
+import { recovered } from './sync-set/recovered.ts'
+import { confirm, reshape } from './sync-set/requests.ts'
+import type { Registry, RegistryState } from './types.ts'
+
+type InputName = RegistryInput['kind']
+type Input<Name extends InputName> = Extract<RegistryInput, { readonly kind: Name }>
+type InStatus<Status extends Registry['status']> = RegistryState & {
+  readonly registry: Extract<Registry, { readonly status: Status }>
+}
+type Cell<Status extends Registry['status'], Name extends InputName> = (
+  state: InStatus<Status>,
+  input: Input<Name>,
+  context: RegistryContext,
+) => RegistryStep
+
+/** The function that handles each input in each state. The compiler reports a missing one. */
+export const TRANSITIONS: {
+  readonly [Status in Registry['status']]: { readonly [Name in InputName]: Cell<Status, Name> }
+} = {
+  absent: {
+    create,
+    memberSeen: notCreated,
+    revoked: notCreated,
+    policy: notCreated,
+    sessionOpened: notCreated,
+    sessionClosed: notCreated,
+    report: notCreated,
+    claim: refuseRequest,
+    reshape: refuseRequest,
+    confirm: refuseRequest,
+    recovered: refuseRequest,
+    verified: refuseRequest,
+    switchover: refuseRequest,
+    order: notCreated,
+    operator: refuseRequest,
+    shown: notCreated,
+    directoryKnows: notCreated,
+    foreignSilence: notCreated,
+    move: notCreated,
+    tick: nothing,
+  },
+  unfounded: {
+    create: nothing,
+    memberSeen: registerBeforeFounding,
+    revoked: revoke,
+    policy: changePolicy,
+    sessionOpened: openSession,
+    sessionClosed: closeSession,
+    report: hearReport,
+    claim: refuseRequest,
+    reshape: refuseRequest,
+    confirm: refuseRequest,
+    recovered: refuseRequest,
+    verified: refuseRequest,
+    switchover: refuseRequest,
+    order: notFounded,
+    operator,
+    shown,
+    directoryKnows,
+    foreignSilence: hearForeignSilence,
+    move: notFounded,
+    tick: flushDue,
+  },
+  founded: {
+    create: nothing,
+    memberSeen: (state, input) => registerNode(state, input.member),
+    revoked: revoke,
+    policy: changePolicy,
+    sessionOpened: openSession,
+    sessionClosed: closeSession,
+    report: hearReport,
+    claim: unlessStill(claim),
+    reshape: unlessStill(reshape),
+    confirm: unlessStill(confirm),
+    recovered: unlessStill(recovered),
+    verified: unlessStill(verified),
+    switchover: unlessStill(switchover),
+    order,
+    operator,
+    shown,
+    directoryKnows,
+    foreignSilence: hearForeignSilence,
+    move,
+    tick,
+  },
+}
+
+/** Processes one input. Invalid input never throws: the refusal is in `rejected` and in the reply. */
+export function registryStep(state: RegistryState, input: RegistryInput, context: RegistryContext): RegistryStep {
+  const cell = TRANSITIONS[state.registry.status][input.kind] as (
+    state: RegistryState,
+    input: RegistryInput,
+    context: RegistryContext,
+  ) => RegistryStep
+  return cell(state, input, context)
+}
+
+/** RG8: refuses requests about the mastership while the registry is frozen or being restored. */
+function unlessStill<Name extends Request['kind']>(decide: Cell<'founded', Name>): Cell<'founded', Name> {
+  return (state, input, context) => {
+    const still = frozenRefusal(state.registry)
+    return still === null ? decide(state, input, context) : refuse(state, input as Request, still)
+  }
+}
+
+function nothing(state: RegistryState): RegistryStep {
+  return stepOf(state)
+}
+
+function notCreated(state: RegistryState): RegistryStep {
+  return stepOf(state, { rejected: { code: 'UNKNOWN_CLUSTER', why: 'the cluster was never created' } })
+}
+
+function notFounded(state: RegistryState): RegistryStep {
+  return stepOf(state, { rejected: { code: 'NOT_ELECTABLE', why: 'the founder has not registered yet' } })
+}
+
+function tick(state: InStatus<'founded'>, _input: RegistryInput, context: RegistryContext): RegistryStep {
+  const ended = endExpiredPause(state, context)
+  const planned = tendSwitchover(ended.state, context)
+  const flushed = flushReports(planned.state, context.now, null)
+  return {
+    state: flushed.state,
+    write: [...ended.write, ...planned.write, ...flushed.write],
+    send: [...ended.send, ...planned.send],
+    timers: [...planned.timers, ...flushed.timers],
+    events: [...ended.events, ...planned.events],
+  }
+}
+
+function flushDue(state: RegistryState, _input: RegistryInput, context: RegistryContext): RegistryStep {
+  return flushReports(state, context.now, null)
+}
+
+/** RG2: the first session of the founder grants it epoch 1. Other nodes are only registered. */
+function registerBeforeFounding(
+  state: InStatus<'unfounded'>,
+  input: Input<'memberSeen'>,
+  context: RegistryContext,
+): RegistryStep {
+  const added = registerNode(state, input.member)
+  if (input.member.node !== state.registry.founder || added.rejected !== undefined) return added
+  // RG8: the cluster may have had masters that a restored registry does not know.
+  if (whyFrozen(state.registry) !== null) return added
+  const founded = found(added.state, input.member, input.nonce, context)
+  return {
+    ...founded,
+    write: [...added.write, ...founded.write],
+    events: [...added.events, ...founded.events],
+  }
+}

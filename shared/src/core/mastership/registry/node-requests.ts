@@ -1,0 +1,75 @@
+/** What a node asks of its arbiter. */
+
+import type { Credential, Jws, NodeId, Token } from '../../../base/ids.ts'
+import type { OrderView } from '../../../formats/registry-view.ts'
+import type { OperatorInput, Outcome, RecoveredBy, RegistryEvent, Report } from './messages.ts'
+import type { ForeignSilence } from './types.ts'
+
+/** From a node to the authority. */
+export type ToAuthority =
+  | { readonly t: 'hello'; readonly certificate: Jws; readonly proof: Jws }
+  | ({ readonly t: 'report' } & Report)
+  | { readonly t: 'claim'; readonly request: number; readonly claim: Jws }
+  | { readonly t: 'reshape'; readonly request: number; readonly reshape: Jws }
+  /** Asks whether this node is still master. The authority decides it with a write (RG7). */
+  | { readonly t: 'confirm'; readonly request: number; readonly token: Token }
+  /** The master's recovery has ended (RC3). The authority records it and answers. */
+  | {
+      readonly t: 'recovered'
+      readonly request: number
+      readonly token: Token
+      readonly by: RecoveredBy
+    }
+  /** A barred node has re-synced, and every block matches its certificate (RG9). */
+  | { readonly t: 'verified'; readonly request: number; readonly token: Token; readonly height: number }
+  /** The master of `token` asks for a planned switchover to `to`, under an `id` of its own (EL8). */
+  | {
+      readonly t: 'switchover'
+      readonly request: number
+      readonly token: Token
+      readonly id: string
+      readonly to: NodeId
+      readonly why: string
+    }
+  /**
+   * RG8: sent once at the start of a session. The node's highest verified grant of the cluster, and the newest sync-set
+   * statement under it that the registry has recorded.
+   */
+  | { readonly t: 'shown'; readonly credential: Credential | null; readonly reshape: Jws | null }
+  /** Results of decided heights (a signed `ResultReport`). */
+  | { readonly t: 'results'; readonly report: Jws }
+  /** Errors that a master has found in others (signed `Findings`, NW4). */
+  | { readonly t: 'findings'; readonly findings: Jws }
+  /** Asks for the master table (NW2). */
+  | { readonly t: 'getMasters' }
+  /**
+   * MJ1: the newest decided registry value that this arbiter node knows, written by `writeValue`, and the registry's
+   * events since the last one. Sent after `welcome` and after every change.
+   */
+  | { readonly t: 'mirror'; readonly value: string; readonly events: readonly RegistryEvent[] }
+  /** MJ1: the outcome of an `ask`. A `mirror` with the resulting value is sent first. */
+  | {
+      readonly t: 'asked'
+      readonly request: number
+      readonly outcome: Outcome
+      readonly events: readonly RegistryEvent[]
+    }
+  /** Notices that this node knows, because a restored control plane may have lost them (RG8). */
+  | NoticesFrame
+  /** ID9: answers `twin`: this process runs. */
+  | { readonly t: 'here'; readonly question: string }
+
+/**
+ * An order of the directory (NW5), or an operation with the operator's own token: the arbiter nodes do not accept
+ * the word of the control plane alone (ID7).
+ */
+export type EdgeAsk =
+  | { readonly kind: 'order'; readonly order: OrderView; readonly bars: boolean }
+  | ({ readonly kind: 'operator'; readonly authorization: Jws } & Pick<OperatorInput, 'why' | 'action' | 'against'>)
+
+export type SilenceElsewhere = Omit<ForeignSilence, 'at'>
+
+export interface NoticesFrame {
+  readonly t: 'notices'
+  readonly notices: readonly Jws[]
+}

@@ -1,0 +1,53 @@
+/** Explains to operators what a cluster waits for that has restarted, has lost its logs or is recovering, and what they can do (RG2, RG6, RC4). */
+import type { Wait } from '../../../../formats/wait.ts'
+import { electableStandbys, logIsShort } from '../eligibility/electable.ts'
+import { recoveryRefusal } from '../eligibility/recovery.ts'
+import type { RegistryContext } from '../messages.ts'
+import type { FoundedRegistry, Hearing } from '../types.ts'
+import { explainWait } from './explain-wait.ts'
+import { reportedWait } from './presence.ts'
+
+/** Empty while the master has a complete log, or a connected standby can take over. */
+export function lostLogLines(registry: FoundedRegistry, hearing: Hearing, context: RegistryContext): readonly string[] {
+  const { cluster, master, members: nodes, policy } = registry
+  // A master that reads the logs of other nodes may yet get back what its disk lacks.
+  if (!logIsShort(hearing, master) || reportedWait(registry, hearing, master, context.now) !== null) return []
+  const here = (node: string) => [...hearing.sessions].some(([open, { state }]) => open === node && state === 'open')
+  const standbys = electableStandbys(registry, hearing, context.wallClock)
+  if (standbys.some(here)) return []
+  const lost = [...nodes.keys()].filter((node) => logIsShort(hearing, node))
+  const missing = recoveryRefusal(registry, hearing, context, { node: master, whole: false })
+  const after = `${Math.round(policy.recoverAfterMs / 1_000)} s`
+  return [
+    `${cluster} has no master and does not vote: ${lost.join(', ')} lost the log, and no running node has a complete one.`,
+    ...(standbys.length === 0
+      ? []
+      : [`Start ${standbys.join(', ')} if the disk is intact: a node with a complete log takes over at once.`]),
+    `A node with an incomplete log takes over by itself when no node with a complete one was heard for ${after} and it has fetched the chain from ` +
+      `the other clusters. ${missing === null ? 'The cluster may be recovered now.' : `Now ${missing.why}.`} If no node takes over, accept the ` +
+      'loss of data with: baton recovery allow-data-loss NODE',
+  ]
+}
+
+/** What the master waits for, then what its standbys do. An ordinary node matters only while it holds the master up. */
+export function waitLines(registry: FoundedRegistry, hearing: Hearing, { now }: RegistryContext): readonly string[] {
+  const { cluster, master, syncSet } = registry
+  const ofMaster = reportedWait(registry, hearing, master, now) ?? recordedRecovery(registry)
+  const others = [...registry.members.keys()].filter((node) => {
+    return node !== master && (syncSet.includes(node) || ofMaster?.on.includes(node))
+  })
+  const waits = others.map((node) => [node, reportedWait(registry, hearing, node, now)] as const)
+  return [[master, ofMaster] as const, ...waits].flatMap(([node, wait]) => {
+    if (wait === null) return []
+    const { what, ends } = explainWait(wait, node, cluster)
+    return [what, ...ends]
+  })
+}
+
+/** For a master that is silent, or from before 0.3.0. Which logs it has read is not known. */
+function recordedRecovery({ master, recovery, policy }: FoundedRegistry): Wait | null {
+  if (recovery === null) return null
+  const { syncSet, short = [] } = recovery.lastClean
+  const away = [...syncSet, ...short].filter((node) => node !== master)
+  return { kind: 'recovery', on: away, away, arbiter: true, recovery: policy.recovery }
+}

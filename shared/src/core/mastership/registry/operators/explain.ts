@@ -1,0 +1,305 @@
+/** Explains to operators whether the cluster could fail over now, to which node, and what is missing. Decides nothing. */
+
+import { formatToken, type Instant, type NodeId } from '../../../../base/ids.ts'
+import { describeLag, describePolicy } from '../../../../formats/genesis/cluster-policy.ts'
+import { areLinked } from '../../split/sides.ts'
+import { electionRefusal, hasRestarted, logIsShort } from '../eligibility/electable.ts'
+import { whyFrozen } from '../eligibility/freeze.ts'
+import { masterLastHeard } from '../eligibility/hearing.ts'
+import { pauseAt } from '../eligibility/pause.ts'
+import { recoveryRefusal } from '../eligibility/recovery.ts'
+import { heirOf } from '../grants/switchover.ts'
+import type { RegistryContext } from '../messages.ts'
+import { freshReport } from '../nodes/cut.ts'
+import { type Created, type FoundedRegistry, type Hearing, type RegistryState, tokenOf } from '../types.ts'
+import { lostLogLines, waitLines } from './explain-recovery.ts'
+import { holdsVote } from './explain-wait.ts'
+import { heardInSessionAt, reportedWait, silentAfterMs, standbyLastHeard } from './presence.ts'
+
+export interface CandidateView {
+  readonly node: NodeId
+  readonly inSyncSet: boolean
+  /** Why the node could not take over from a dead master; empty: it could. */
+  readonly missing: readonly string[]
+}
+
+export interface Explanation {
+  /** Whether a standby could take over if the master died now. */
+  readonly couldFailOver: boolean
+  readonly to: NodeId | null
+  /** Sentences for an operator, the most urgent first. */
+  readonly lines: readonly string[]
+  /** All nodes except the master, those of the sync set first. */
+  readonly candidates: readonly CandidateView[]
+  /** The node to which a planned switchover would go now, or why none is possible. */
+  readonly switchover: { readonly to: NodeId | null; readonly why: string | null }
+  readonly masterHeardMs: number | null
+  /** Time since the start of the arbiter, which knows of no silence that is longer. */
+  readonly listenedMs: number
+}
+
+const RESTARTED = 'it has restarted, so it needs the whole log of a leading master first, or a recovery'
+const ONLY_CARRIED = 'it runs, but does not reach the arbiter: check its network'
+
+/** Why the foreign engine of a node keeps it from taking over; null if it does not (SG4). */
+type EngineObstacle = (node: NodeId) => string | null
+
+export function explain(
+  { registry, hearing }: RegistryState,
+  context: RegistryContext,
+  ofEngine: EngineObstacle = () => null,
+): Explanation {
+  const listenedMs = Math.round(context.now - hearing.startedAt)
+  if (registry.status !== 'founded') {
+    const unknown =
+      'No master is recorded for this cluster, so no node can take over: its founder, which genesis names, has not registered. Start that node.'
+    const lines = registry.status === 'absent' ? [unknown] : [unknown, ...restoreLines(registry)]
+    const switchover = { to: null, why: 'the cluster has no master' }
+    return { couldFailOver: false, to: null, lines, candidates: [], switchover, masterHeardMs: null, listenedMs }
+  }
+  const candidates = candidatesOf(registry, hearing, context, ofEngine)
+  const blocked = blockers(registry, hearing, context)
+  const able = candidates.find(({ missing }) => missing.length === 0) ?? null
+  const to = blocked.length === 0 ? (able?.node ?? null) : null
+  const heard = masterLastHeard(registry, hearing)
+  const masterHeardMs = heard === null ? null : Math.round(context.now - heard)
+  const wait = reportedWait(registry, hearing, registry.master, context.now)
+  return {
+    couldFailOver: to !== null,
+    to,
+    lines: [
+      ...verdict(registry, to, candidates, blocked, masterHeardMs, wait !== null && holdsVote(wait)),
+      ...waitLines(registry, hearing, context),
+      ...cutLines(registry, hearing, context),
+      ...lostLogLines(registry, hearing, context),
+      ...restoreLines(registry),
+      masterLine(registry, hearing, masterHeardMs),
+      ...candidates.map(candidateLine),
+      ...activeOperations(registry, hearing, context),
+      ...policyLines(registry, hearing, context),
+    ],
+    candidates,
+    switchover: switchoverNow(registry, hearing, context, ofEngine),
+    masterHeardMs,
+    listenedMs,
+  }
+}
+
+/** The nodes that report to the arbiter, as the master does, and have no link with it. */
+function beyondCut(registry: FoundedRegistry, hearing: Hearing, { now }: RegistryContext): readonly NodeId[] {
+  const linkable = (node: NodeId) => {
+    const report = freshReport(registry, hearing, node, now)
+    return report === null ? [] : [{ node, links: report.links ?? null }]
+  }
+  const [master] = linkable(registry.master)
+  if (master === undefined) return []
+  return [...registry.members.keys()].flatMap(linkable).flatMap((one) => (areLinked(master, one) ? [] : [one.node]))
+}
+
+function cutLines(registry: FoundedRegistry, hearing: Hearing, context: RegistryContext): readonly string[] {
+  const { master, members } = registry
+  const named = (node: NodeId) => `${node} at site ${members.get(node)?.site}`
+  const lines = beyondCut(registry, hearing, context).map(
+    (node) =>
+      `${named(node)} runs, but is beyond a cut: it has no link with ${named(master)}. Mend the connection between them.`,
+  )
+  if (freshReport(registry, hearing, master, context.now)?.stranded !== true) return lines
+  return [
+    `${master} reaches too few masters to decide a block: they are down, or beyond a cut. baton status says which.`,
+    ...lines,
+  ]
+}
+
+/** PO6. Nothing while the cluster has the policy of genesis. */
+function policyLines(registry: FoundedRegistry, hearing: Hearing, { now }: RegistryContext): readonly string[] {
+  const { policy, policyChange, members } = registry
+  if (policyChange === undefined) return []
+  const behind = [...members.keys()].sort().flatMap((node) => {
+    const report = freshReport(registry, hearing, node, now)
+    const isBehind = report !== null && (report.policy ?? 0) < policyChange.sequence
+    return isBehind ? [`${describeLag(node, report.policy ?? null)}.`] : []
+  })
+  return [`Policy ${policyChange.sequence} is in force: ${describePolicy(policy)}.`, ...behind]
+}
+
+function switchoverNow(
+  registry: FoundedRegistry,
+  hearing: Hearing,
+  { now, wallClock }: RegistryContext,
+  ofEngine: EngineObstacle,
+): Explanation['switchover'] {
+  const still = whyFrozen(registry)
+  if (still !== null) return { to: null, why: `the registry is frozen or being restored (${still})` }
+  const heir = heirOf(registry, hearing, null, wallClock)
+  if ('code' in heir) return { to: null, why: heir.why }
+  const obstacle = absenceOf(registry, hearing, heir.node, now) ?? ofEngine(heir.node)
+  return obstacle === null
+    ? { to: heir.node, why: null }
+    : { to: null, why: `it would go to ${heir.node}, but ${obstacle}` }
+}
+
+/** RG8: how to end a freeze or a restore. */
+function restoreLines({ cluster, frozen, restore }: Created): readonly string[] {
+  if (frozen !== null) {
+    return [
+      'The registry is frozen, because it may be an old copy. The master continues while all nodes of its sync set run, but no other node can ' +
+        'take over. To end the freeze, first evict again every node that was evicted since the copy was made, then run: ' +
+        `baton restore raise-generation ${cluster}`,
+    ]
+  }
+  if (restore === null) return []
+  return [
+    'The registry is being restored: no other node can take over until all nodes of the last sync set have shown their grants. Start these nodes, ' +
+      'and make sure that they reach the authority. If one of them is lost for good, run: ' +
+      `baton restore accept-incomplete ${cluster}`,
+  ]
+}
+
+function candidatesOf(
+  registry: FoundedRegistry,
+  hearing: Hearing,
+  { now, wallClock }: RegistryContext,
+  ofEngine: EngineObstacle,
+): readonly CandidateView[] {
+  const others = [...registry.members.values()].filter(({ node }) => node !== registry.master)
+  const views = others.map((registered): CandidateView => {
+    const { node } = registered
+    const missing: string[] = []
+    const inSyncSet = registry.syncSet.includes(node)
+    if (!inSyncSet) missing.push('it is not in the sync set, so its log may lack entries')
+    const refusal = electionRefusal(registry, registered, wallClock)
+    if (refusal !== null) missing.push(refusal.why)
+    const absent = absenceOf(registry, hearing, node, now)
+    if (logIsShort(hearing, node)) missing.push('its log is incomplete until it has re-synced')
+    else if (inSyncSet && absent === null && hasRestarted(hearing, node)) missing.push(RESTARTED)
+    if (absent !== null) {
+      missing.push(
+        mayBeCarried(registry, hearing, node, now) ? ONLY_CARRIED : `${absent}: start it or check its network`,
+      )
+    }
+    const engine = absent === null ? ofEngine(node) : null
+    if (engine !== null) missing.push(engine)
+    return { node, inSyncSet, missing }
+  })
+  return views.sort((a, b) => Number(b.inSyncSet) - Number(a.inSyncSet) || (a.node < b.node ? -1 : 1))
+}
+
+/** RG12: the standby runs, because its master hears it. Whether another node will carry its claim is not known here. */
+function mayBeCarried(registry: FoundedRegistry, hearing: Hearing, node: NodeId, now: Instant): boolean {
+  const at = standbyLastHeard(registry, hearing, node)
+  return at !== null && now - at < silentAfterMs(registry) && hearing.reports.has(node)
+}
+
+function absenceOf(registry: FoundedRegistry, hearing: Hearing, node: NodeId, now: Instant): string | null {
+  const at = heardInSessionAt(hearing, node)
+  if (at === null) return 'it has no session with the arbiter'
+  return now - at < silentAfterMs(registry) ? null : `the arbiter has not heard it for ${span(now - at)}`
+}
+
+/** Why no node could be granted the mastership now. */
+function blockers(registry: FoundedRegistry, hearing: Hearing, { now, wallClock }: RegistryContext): readonly string[] {
+  const found: string[] = []
+  const still = whyFrozen(registry)
+  if (still !== null) found.push(`the registry is frozen or being restored (${still})`)
+  const pause = pauseAt(registry, wallClock)
+  if (pause !== null) {
+    found.push(
+      `${pause.by} has paused switches for another ${span(pause.until - wallClock)} (${pause.why}; to end the ` +
+        `pause: baton resume ${registry.cluster})`,
+    )
+  }
+  const graceMs = registry.policy.startupGraceMs - (now - hearing.startedAt)
+  if (graceMs > 0) found.push(`the arbiter has just started and waits another ${span(graceMs)} for nodes to report`)
+  return found
+}
+
+function verdict(
+  { cluster, master, policy }: FoundedRegistry,
+  to: NodeId | null,
+  candidates: readonly CandidateView[],
+  blocked: readonly string[],
+  heardMs: number | null,
+  isWaiting: boolean,
+): readonly string[] {
+  if (to !== null) {
+    if (isWaiting) return [`Yes: if ${master} dies, ${to} takes over. But ${cluster} does not vote now.`]
+    const silent = span(policy.masterTtlMs)
+    return [`Yes: if ${master} dies, ${to} takes over at once; if ${master} only stops responding, within ${silent}.`]
+  }
+  const carried = candidates.find(isOnlyCarried)
+  if (carried !== undefined && blocked.length === 0 && !isWaiting) {
+    return [
+      `PERHAPS: if ${master} died now, ${carried.node} would take over only if another node carries its claim to the arbiter.`,
+    ]
+  }
+  const isAnyReady = candidates.some(({ missing }) => missing.length === 0)
+  const reasons = [...blocked, ...(isAnyReady ? [] : ['no standby is ready'])]
+  if (isWaiting) return [`NO: ${cluster} does not vote now, and no other node can take over: ${reasons.join('; ')}.`]
+  if (heardMs !== null && heardMs > policy.masterTtlMs) {
+    // It may still run and vote, cut off from the arbiter only.
+    const now = 'Unless it still runs, the cluster does not vote.'
+    return [`NO: ${master} is silent, and no other node can take over: ${reasons.join('; ')}. ${now}`]
+  }
+  return [`NO: if ${master} died now, no node could take over and the cluster would not vote: ${reasons.join('; ')}.`]
+}
+
+function masterLine(registry: FoundedRegistry, hearing: Hearing, heardMs: number | null): string {
+  const session = hearing.sessions.get(registry.master)?.state ?? 'none'
+  const heard = heardMs === null ? 'not heard since the arbiter started' : `last heard ${span(heardMs)} ago`
+  const { master, syncSet } = registry
+  return `${master} is master, epoch ${formatToken(tokenOf(registry))}, session ${session}, ${heard}; sync set ${syncSet.join(', ')}.`
+}
+
+function isOnlyCarried({ missing }: CandidateView): boolean {
+  return missing.length === 1 && missing[0] === ONLY_CARRIED
+}
+
+function candidateLine(candidate: CandidateView): string {
+  const { node, missing } = candidate
+  if (missing.length === 0) return `${node} could take over.`
+  return `${node} could not take over${isOnlyCarried(candidate) ? ' by itself' : ''}: ${missing.join('; ')}.`
+}
+
+/** Orders, bars, planned switchovers and other operations that still have an effect, and what ends each. */
+function activeOperations(registry: FoundedRegistry, hearing: Hearing, context: RegistryContext): readonly string[] {
+  const { orders, quarantine, switchover, master, syncSet, dataLoss, fenced } = registry
+  const lines = orders.map(
+    ({ id, node, cause, why }) =>
+      `Order ${id} (${cause}: ${why}) is active against ${node} until another node is master.`,
+  )
+  for (const { node, why, evicted, verified, cause } of quarantine) {
+    const end =
+      evicted || verified !== null ? 'an operator clears it' : 'it has verified the chain, or an operator clears it'
+    const shown = verified === null ? '' : ` It has verified the chain up to height ${verified}.`
+    lines.push(
+      `${node} is ${evicted ? 'evicted' : 'barred'} (${cause}: ${why}) until ${end} (baton clear ${node}).${shown}`,
+    )
+  }
+  if (switchover !== null) {
+    const inMs = switchover.at - context.wallClock
+    const when = switchover.due ? 'is in progress' : `starts in ${span(inMs)}`
+    lines.push(`A switchover to ${switchover.to ?? 'the best standby'} ${when} (${switchover.by}: ${switchover.why}).`)
+  }
+  if (dataLoss !== null) lines.push(`${dataLoss.by} has allowed ${dataLoss.node} to take over even if data is lost.`)
+  if (fenced !== null) lines.push(`${fenced.by} has confirmed that the lost hosts of the sync set are fenced.`)
+  if (syncSet.length === 1 && !logIsShort(hearing, master)) {
+    const missing = recoveryRefusal(registry, hearing, context)
+    const now = missing === null ? ' The cluster may be recovered now.' : ` Now ${missing.why}.`
+    const isLost = absenceOf(registry, hearing, master, context.now) !== null
+    const remedy =
+      beyondCut(registry, hearing, context).length > 0
+        ? 'The master adds a node again when the cut is mended.'
+        : 'Start another node or mend its link, so that the master adds it to the sync set.'
+    lines.push(
+      `${master} is alone in the sync set: if it is lost for good, another node can take over only by a recovery. ${remedy}${isLost ? now : ''}`,
+    )
+  }
+  return lines
+}
+
+/** In a unit that people can judge at once. */
+export function span(ms: number): string {
+  if (ms < 1_000) return `${Math.max(0, Math.round(ms))} ms`
+  if (ms < 180_000) return `${Math.round(ms / 1_000)} s`
+  return ms < 3 * 3_600_000 ? `${Math.round(ms / 60_000)} min` : `${Math.round(ms / 3_600_000)} h`
+}

@@ -1,0 +1,126 @@
+/** Decides each operation (RG6, RG8, RG9, RG10, RC4). */
+
+import type { NodeId, Version } from '../../../../base/ids.ts'
+import { LIMITS } from '../../../../base/limits.ts'
+import { barRefusal, withoutBar } from '../eligibility/bars.ts'
+import { hasRestarted, refusal } from '../eligibility/electable.ts'
+import { judgeOrder, waitingEvents } from '../eligibility/orders.ts'
+import { pauseAt } from '../eligibility/pause.ts'
+import { askSwitchover } from '../grants/switchover.ts'
+import type { OperatorAction, Refusal, RegistryContext, RegistryEventKind } from '../messages.ts'
+import type { Created, FoundedRegistry, RegistryState } from '../types.ts'
+import { raise } from './restore.ts'
+import { acceptIncomplete } from './restore-adopt.ts'
+import type { Operator, Ruling } from './ruling.ts'
+
+type Cell<Known extends Created, Name extends OperatorAction['act']> = (
+  state: RegistryState & { readonly registry: Known },
+  action: Extract<OperatorAction, { readonly act: Name }>,
+  operator: Operator,
+  context: RegistryContext,
+) => Ruling
+
+export type RestoringOperation = 'freeze' | 'raise-generation' | 'accept-incomplete-restore'
+
+/** Operations of a restore (RG8). Also allowed before a cluster has a master, because its whole registry may have been lost. */
+export const RESTORING: { readonly [Name in RestoringOperation]: Cell<Created, Name> } = {
+  freeze: ({ registry }, _action, { by, why }) => {
+    if (registry.frozen !== null) return { ruling: 'repeat', why: 'the registry is already frozen' }
+    return change(registry, 'frozen', { frozen: `${by}: ${why}`, restore: null })
+  },
+  'raise-generation': ({ registry, hearing }, to) => {
+    const { generation, orders } = to
+    if (generation <= registry.generation) {
+      return refuse('BAD_REQUEST', `the generation must be above ${registry.generation}`)
+    }
+    const raised = raise(registry, to)
+    const activeOrders = raised.status === 'founded' ? raised.orders.length : orders.length
+    if (raised.bars.length > LIMITS.nodesPerCluster || activeOrders > LIMITS.activeOrders) {
+      return refuse('BAD_REQUEST', 'there are more bars or orders than a cluster can have')
+    }
+    const open = [...hearing.sessions.values()].filter(({ state }) => state === 'open')
+    const send = open.map(({ id }) => ({ kind: 'closeSession', session: id, why: 'restore' }) as const)
+    return { ruling: 'change', registry: raised, event: 'generation-raised', send }
+  },
+  'accept-incomplete-restore': ({ registry }) => {
+    if (registry.restore === null) return refuse('BAD_REQUEST', 'no restore is in progress: raise the generation first')
+    return { ruling: 'change', registry: acceptIncomplete(registry), event: 'restore-accepted' }
+  },
+}
+
+/** Operations on a cluster that has a master. The compiler reports a missing one. */
+export const FOUNDED: { readonly [Name in OperatorAction['act']]: Cell<FoundedRegistry, Name> } = {
+  ...RESTORING,
+  order: (state, { id, node }, operator, context) => order(state, id, node, operator, context, false),
+  evict: (state, { id, node }, operator, context) => order(state, id, node, operator, context, true),
+  switchover: (state, asked, operator, context) => askSwitchover(state, asked, operator, context),
+  'cancel-switchover': ({ registry }) => {
+    if (registry.switchover === null) return { ruling: 'repeat', why: 'no switchover is planned' }
+    return change(registry, 'switchover-cancelled', { switchover: null })
+  },
+  clear: ({ registry }, { node }) => {
+    const wrong = barRefusal(registry, node)
+    if (wrong !== null) return { ruling: 'refuse', refusal: wrong }
+    if (!registry.bars.includes(node)) return { ruling: 'repeat', why: `${node} is not barred` }
+    return { ruling: 'change', registry: withoutBar(registry, node), event: 'bar-lifted' }
+  },
+  pause: ({ registry }, { until }, { by, why }, { wallClock }) => {
+    if (until <= wallClock || until - wallClock > LIMITS.pauseMs) {
+      return refuse('BAD_REQUEST', `a pause must end in the future, and last at most ${LIMITS.pauseMs} ms`)
+    }
+    return change(registry, 'paused', { pause: { by, why, until } })
+  },
+  resume: ({ registry }, _action, _operator, { wallClock }) => {
+    if (pauseAt(registry, wallClock) === null) return { ruling: 'repeat', why: 'no pause is active' }
+    return change(registry, 'resumed', { pause: null })
+  },
+  'confirm-fenced': ({ registry, hearing }, _action, { by, why }) => {
+    // RG2: whatever the policy, a restarted node of a cluster that signs for an engine waits for this.
+    if (registry.policy.recovery === 'automatic' && !registry.syncSet.some((node) => hasRestarted(hearing, node))) {
+      return refuse('BAD_REQUEST', 'this cluster recovers automatically, so fencing need not be confirmed')
+    }
+    return change(registry, 'fencing-confirmed', { fenced: { by, why } })
+  },
+  'allow-data-loss': ({ registry }, { node }, { by, why }) => {
+    if (!registry.members.has(node)) return refuse('UNKNOWN_NODE', `${node} has never registered`)
+    return change(registry, 'data-loss-allowed', { dataLoss: { node, by, why } })
+  },
+  'end-recovery': ({ registry }) => {
+    if (registry.recovery === null) return { ruling: 'repeat', why: 'the cluster is not recovering' }
+    return change(registry, 'recovery-ended', { recovery: null })
+  },
+}
+
+/** Operations that refer to the recorded token. Refused while the registry is frozen or being restored, because its token may be out of date. */
+export const ABOUT_THE_TOKEN: ReadonlySet<OperatorAction['act']> = new Set([
+  'confirm-fenced',
+  'allow-data-loss',
+  'end-recovery',
+  'switchover',
+])
+
+function order(
+  state: RegistryState & { readonly registry: FoundedRegistry },
+  id: string,
+  node: NodeId,
+  { why }: Operator,
+  context: RegistryContext,
+  evicts: boolean,
+): Ruling {
+  const given = { id, node, cause: 'operator', why } as const
+  const verdict = judgeOrder(state.registry, given, context.wallClock, { evicts })
+  if (verdict.kind === 'repeat') return { ruling: 'repeat', why: `order ${id} was recorded before` }
+  if (verdict.kind === 'refuse') return { ruling: 'refuse', refusal: verdict.refusal }
+  const { registry } = verdict
+  const more = waitingEvents({ ...state, registry }, given, context)
+  return { ruling: 'change', registry, event: evicts ? 'evicted' : 'ordered', more }
+}
+
+function change<Known extends Created>(registry: Known, event: RegistryEventKind, parts: Partial<Known>): Ruling {
+  const next: Created = { ...registry, ...parts, version: (registry.version + 1) as Version }
+  return { ruling: 'change', registry: next, event }
+}
+
+function refuse(code: Refusal['code'], why: string): Ruling {
+  return { ruling: 'refuse', refusal: refusal(code, why) }
+}

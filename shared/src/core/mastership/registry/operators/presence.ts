@@ -1,0 +1,34 @@
+/** Whether a node counts as running, for operators. The session of a lost host stays open, so its reports count. Decides nothing. */
+import { type Instant, type NodeId, sameToken } from '../../../../base/ids.ts'
+import { LIMITS } from '../../../../base/limits.ts'
+import type { Wait } from '../../../../formats/wait.ts'
+import { freshReport } from '../nodes/cut.ts'
+import type { FoundedRegistry, Hearing } from '../types.ts'
+
+/** When the node itself was last heard; null without a session. */
+export function heardInSessionAt({ sessions, reports }: Hearing, node: NodeId): number | null {
+  const session = sessions.get(node)
+  return session?.state === 'open' ? Math.max(session.at, reports.get(node)?.at ?? session.at) : null
+}
+
+/** The master reports only when it last heard any of its standbys, but it removes a silent one (RG4). */
+export function standbyLastHeard(
+  { master, syncSet, policy }: FoundedRegistry,
+  hearing: Hearing,
+  node: NodeId,
+): number | null {
+  const report = hearing.reports.get(master)
+  const ageMs = syncSet.includes(node) ? (report?.heardSyncSetMs ?? Infinity) : Infinity
+  return report !== undefined && ageMs < policy.suspectAfterMs ? report.at - ageMs : null
+}
+
+/** What a running node says that it waits for. */
+export function reportedWait(registry: FoundedRegistry, hearing: Hearing, node: NodeId, now: Instant): Wait | null {
+  const report = freshReport(registry, hearing, node, now)
+  // Under a lower token the wait is over: the node only has to hear of the grant.
+  return report !== null && sameToken(report.token, registry.lastGrant) ? (report.waits ?? null) : null
+}
+
+export function silentAfterMs({ policy }: FoundedRegistry): number {
+  return Math.max(LIMITS.standbySilentMs, policy.masterTtlMs)
+}

@@ -1,0 +1,55 @@
+/** The registry as the authority sends it to nodes and operators, and the statements that the authority signs. */
+
+import type { Credential } from '../../../base/ids.ts'
+import type { NodeView, RegistryView } from '../../../formats/registry-view.ts'
+import type { Grant, RecordedSyncSet } from '../../../formats/statements/types.ts'
+import { whyFrozen } from './eligibility/freeze.ts'
+import type { FoundedRegistry, RegisteredNode, StoredGrant } from './types.ts'
+
+/** `credential` is the signed form of `registry.lastGrant`. */
+export function viewOf(registry: FoundedRegistry, credential: Credential): RegistryView {
+  const { network, cluster, generation, epoch, version, master, syncSet, coming, recovery, bars, orders, pause } =
+    registry
+  const { quarantine, switchover, policyChange } = registry
+  const nodes = [...registry.members.values()].sort((a, b) => (a.node < b.node ? -1 : 1)).map(nodeView)
+  return {
+    network,
+    cluster,
+    generation,
+    epoch,
+    version,
+    master,
+    syncSet,
+    coming,
+    recovering: recovery !== null,
+    members: nodes,
+    lastClean: recovery?.lastClean ?? null,
+    bars,
+    quarantine,
+    orders,
+    pause,
+    switchover,
+    frozen: whyFrozen(registry),
+    reshape: registry.reshape,
+    ...(policyChange === undefined ? {} : { policy: policyChange.sequence }),
+    credential,
+  }
+}
+
+/** The payload of the grant statement. One stored grant always gives the same payload, and therefore the same signature. */
+export function grantOf(registry: FoundedRegistry, stored: StoredGrant): Grant {
+  const { certificate: _, ...payload } = stored
+  return { network: registry.network, cluster: registry.cluster, ...payload }
+}
+
+/** What the authority signs about the sync set (RG4). Null while the registry is frozen or being restored: the set may then be void (RG8). */
+export function recordedSyncSet(registry: FoundedRegistry): RecordedSyncSet | null {
+  if (whyFrozen(registry) !== null) return null
+  const { network, cluster, generation, epoch, version, syncSet, reshape } = registry
+  return { network, cluster, generation, epoch, version, syncSet, reshape }
+}
+
+function nodeView(registered: RegisteredNode): NodeView {
+  const { node, site, certificate, peerAddress, apiAddress, priority, noFailover } = registered
+  return { node, site, certificate, peerAddress, apiAddress, priority, noFailover }
+}

@@ -1,0 +1,36 @@
+/** What a cluster has signed for a foreign consensus engine, as its log records it (SG1). */
+import type { Hash, Token } from '../../base/ids.ts'
+
+/** In the order in which an engine signs them within a round. */
+export const SIGN_STEPS = ['proposal', 'prevote', 'precommit'] as const
+
+export type SignStep = (typeof SIGN_STEPS)[number]
+
+export interface SignPlace {
+  readonly height: number
+  readonly round: number
+  readonly step: SignStep
+}
+
+export interface SignRequest extends SignPlace {
+  /** Hash of everything that is signed, except the date. */
+  readonly content: Hash
+  /** Null: a vote for no block. */
+  readonly block: Hash | null
+  /** As the engine encodes it. */
+  readonly date: Uint8Array
+}
+
+/** A block that a master has precommitted. */
+export interface SignLock {
+  readonly height: number
+  readonly block: Hash
+  readonly token: Token
+}
+
+export interface SignState {
+  readonly last: (SignPlace & Pick<SignRequest, 'content' | 'date'>) | null
+  readonly lock: SignLock | null
+  /** Nobody knows any more what the cluster has signed. It signs nothing until an operator says what it has signed at most (SG3). */
+  readonly lost: boolean
+}

@@ -1,0 +1,378 @@
+/**
+ * Messages between two nodes: one deterministic CBOR array `[type, …fields]` per WebSocket frame, over mutually
+ * authenticated TLS 1.3 (ID5). The link identifies the sender.
+ */
+
+import type { ClusterId, Credential, Hash, Height, Jws, LogIndex, Ms, NodeId, Token } from '../base/ids.ts'
+import type { GuardMessage, LogEntry, LogPosition } from './log/types.ts'
+import type { Proposal, Vote } from './votes/messages.ts'
+
+/**
+ * 5: Baton 0.1.0.
+ * 6: adds `showLog`, `logShown`, `wantActs`, `acts`, `wantState`, `statePage`, `wantEngineKey` and `engineKey`.
+ * 7: Baton 0.3.0. Frames travel in the packets of `flow.ts`; adds `addresses`, `members`, `attendance`, `delayed`, `engineReport`, the page `piece`, two fields of `wantHeight`, and `nodes` and `policy` in `heartbeat`.
+ */
+export const PEER_PROTOCOL = { min: 5, max: 7 } as const
+/** The first version with `acts` (RG2). */
+export const ACTS_SINCE = 6
+/** The first version with `wantState` (LE20). */
+export const STATE_SINCE = 6
+/** The first version with flow control (FL1). */
+export const FLOW_SINCE = 7
+/** The first version in which a node that only dials opens its links whatever its id (RL1). */
+export const DIAL_ONLY_SINCE = 7
+/** The first version with `engineKey`. */
+export const ENGINE_KEY_SINCE = 6
+/** The first version with `engineReport` (SG7). */
+export const ENGINE_REPORT_SINCE = 7
+/** The first version in which `relayClaim` may come from another cluster or hold a reshape, and its answer may be signed (RG12). */
+export const CARRIES_SINCE = 7
+/** The first version whose program takes changes of policies (PO1). */
+export const POLICY_SINCE = 7
+
+/** The first message on a link, in both directions. */
+export interface Hello {
+  readonly t: 'hello'
+  readonly genesis: Hash
+  readonly protocol: { readonly min: number; readonly max: number }
+  /** The highest credential that the sender knows of each cluster (NW1, NW2). */
+  readonly credentials: readonly Credential[]
+  readonly apiAddress: string
+  /** Version of the sender's program, shown to people during upgrades. May be empty. */
+  readonly program: string
+}
+
+/** Sent between nodes of one cluster every `heartbeatMs`. */
+export interface Heartbeat {
+  readonly t: 'heartbeat'
+  readonly token: Token
+  readonly role: 'master' | 'follower'
+  /** The sender's event loop or disk is stalled, or it can hold no entry (RG3). */
+  readonly stalled: boolean
+  readonly durableIndex: LogIndex
+  readonly height: number
+  /** Milliseconds since the sender last heard its master; null if never at this token. */
+  readonly heardMasterMs: number | null
+  readonly priority: number
+  /** False when the node is barred, has `noFailover`, or has an incomplete log (EL4, EL6). */
+  readonly electable: boolean
+  /** RG2: the other nodes of the cluster that the sender has stored. */
+  readonly nodes: readonly NodeId[]
+  /** PO3: the number and the timings of the sender's policy. Missing while it knows no change. */
+  readonly policy?: { readonly sequence: number; readonly heartbeatMs: Ms; readonly suspectAfterMs: Ms }
+}
+
+/** GU4: the master's result of a height, sent to the nodes of its cluster. */
+export interface Executed {
+  readonly t: 'executed'
+  readonly height: Height
+  readonly result: Hash
+}
+
+/** EL3: asks whether the sender may claim the epoch after `token`. */
+export interface PreVote {
+  readonly t: 'preVote'
+  readonly token: Token
+  readonly attempt: number
+  readonly durableIndex: LogIndex
+  /** RG6: the sender is outside the sync set and considers it lost. A receiver that hears any node of the sync set refuses. */
+  readonly lost: boolean
+}
+export interface PreVoteAnswer {
+  readonly t: 'preVoteAnswer'
+  readonly token: Token
+  readonly attempt: number
+  /** False while the sender hears the master, or is itself the better candidate (EL4). */
+  readonly granted: boolean
+  readonly why: string
+}
+
+/** A clean switch: the master has stopped signing and sends its signed resignation. */
+export interface Handover {
+  readonly t: 'handover'
+  readonly token: Token
+  readonly resignation: Jws
+}
+
+/** NW1, NW2: grants that the receiver may not know. Also the answer to a lower token. */
+export interface Inform {
+  readonly t: 'inform'
+  readonly credentials: readonly Credential[]
+}
+
+/** Sent between masters. `body` is the encoded block. */
+export interface ProposalMessage {
+  readonly t: 'proposal'
+  readonly proposal: Proposal
+  readonly body: Uint8Array
+}
+export interface VoteMessage {
+  readonly t: 'vote'
+  readonly vote: Vote
+}
+/** Asks for the proposals and votes of a height. Sent by a new or waiting master, and by a node that claims. */
+export interface WantHeight {
+  readonly t: 'wantHeight'
+  readonly height: number
+  readonly round: number
+  /** FL2: the acts of this height that the sender has, each named by the hash of its signature. */
+  readonly has: readonly Hash[]
+  /** FL2: the receiver shall also send the proposals of other clusters. The sender asks one master for these at a time. */
+  readonly relay: boolean
+}
+/** FL3: the sender's next act at this height waits for a block that is still crossing a link. Repeated while the block moves. */
+export interface Delayed {
+  readonly t: 'delayed'
+  readonly height: number
+}
+
+/**
+ * RC1, to the recovering master: the sender's cluster holds an entry of the recovering token of `cluster` and refuses
+ * older tokens of it above `height`, the height it is working on.
+ */
+export interface EpochAck {
+  readonly t: 'epochAck'
+  readonly cluster: ClusterId
+  readonly token: Token
+  readonly height: number
+}
+/** RC2: asks for a proposal, if necessary an empty one, so that an idle chain reaches the height at which a recovering master may vote. */
+export interface WantBlock {
+  readonly t: 'wantBlock'
+  readonly height: number
+}
+
+/**
+ * RC3: the log above its base, from a node that has stored the recovering `token`. Sent in chunks, one at a time, before
+ * any of it is cut. The recovering master decides which logs it accepts.
+ */
+export interface LogTransfer {
+  readonly t: 'legacy'
+  readonly token: Token
+  /** The recovering token that this log already follows; null if none. */
+  readonly crossed: Token | null
+  /** The token of the last log entry. */
+  readonly lastToken: Token
+  /** The height of the sender's last executed block. */
+  readonly height: number
+  /** This is the first chunk: discard earlier ones. */
+  readonly first: boolean
+  readonly after: LogPosition
+  readonly entries: readonly LogEntry[]
+  /** This is the last chunk. */
+  readonly last: boolean
+}
+/** RC3: received up to `index`. `done`: the recovering master's required set holds everything useful, so the log may be cut. */
+export interface LogTransferAck {
+  readonly t: 'legacyAck'
+  readonly token: Token
+  readonly index: LogIndex
+  readonly done: boolean
+}
+
+/** RG2: a returning master asks masters of other clusters what its cluster has signed above this height. */
+export interface WantActs {
+  readonly t: 'wantActs'
+  readonly height: number
+}
+/** Acts that the sender has seen, from memory, log and certificates; the grants behind them, and the present grant of the receiver's cluster. */
+export interface Acts {
+  readonly t: 'acts'
+  /** The sender's height. */
+  readonly height: number
+  readonly credentials: readonly Credential[]
+  readonly votes: readonly Vote[]
+  readonly proposals: readonly Proposal[]
+}
+
+/** GU5: asks for a range of blocks with their certificates. */
+export interface GetBlocks {
+  readonly t: 'getBlocks'
+  readonly request: number
+  readonly from: number
+  readonly to: number
+}
+export interface Blocks {
+  readonly t: 'blocks'
+  readonly request: number
+  readonly height: number
+  readonly blocks: readonly { readonly block: Uint8Array; readonly certificate: Uint8Array }[]
+}
+
+/** What a node can ask for when it takes the state of the chain instead of executing all blocks (LE20). */
+export const STATE_PAGES = ['head', 'hashes', 'leaves', 'entries', 'history', 'piece'] as const
+/**
+ * Asks for a page of the state at a height, after the last one that was received. `head` at height 0: the newest. `history`: blocks from this height on,
+ * with their receipts. `piece`: of the page that was announced for the request `height`, from the byte `after` on (HI5).
+ */
+export interface WantState {
+  readonly t: 'wantState'
+  readonly request: number
+  readonly page: (typeof STATE_PAGES)[number]
+  readonly height: number
+  readonly after: string
+}
+/** Empty: the sender does not have this state, or not any more. */
+export interface StatePage {
+  readonly t: 'statePage'
+  readonly request: number
+  readonly page: Uint8Array
+}
+
+/** Encoded, signed transactions for the mempools of other masters. */
+export interface Transactions {
+  readonly t: 'transactions'
+  readonly transactions: readonly Uint8Array[]
+}
+/** A client's transaction, forwarded to the cluster's master. The outcome follows when its block is held. */
+export interface Submit {
+  readonly t: 'submit'
+  readonly request: number
+  readonly transaction: Uint8Array
+}
+export interface SubmitResult {
+  readonly t: 'submitResult'
+  readonly request: number
+  readonly outcome:
+    | { readonly ok: true; readonly receipt: Uint8Array }
+    | { readonly ok: false; readonly code: string; readonly why: string; readonly master: NodeId | null }
+}
+
+/** RG12: a claim or reshape whose author cannot reach the authority. Any peer can carry it, because the author has signed it. */
+export interface RelayClaim {
+  readonly t: 'relayClaim'
+  readonly request: number
+  readonly claim: Jws
+  readonly certificate: Jws
+}
+/** The authority's signed `answer`, with `request` as its nonce. Without one, the text of a `reply` frame. */
+export interface RelayReply {
+  readonly t: 'relayReply'
+  readonly request: number
+  readonly reply: string
+}
+
+/**
+ * Addresses of the nodes in the sender's cluster, because nodes that joined later are in no configuration file, and the
+ * owner-signed notices that the sender knows (ID3, ID8). Sent when a link opens and after a change.
+ */
+export interface Roster {
+  readonly t: 'roster'
+  readonly nodes: readonly { readonly node: NodeId; readonly address: string }[]
+  readonly notices: readonly Jws[]
+}
+
+/** MB40: address statements of any nodes, which the receiver may not have. */
+export interface Addresses {
+  readonly t: 'addresses'
+  readonly statements: readonly Jws[]
+}
+
+/** MB42: how many changes of the members the sender can prove. A receiver that has fewer answers with its number, and then gets the others. */
+export interface Members {
+  readonly t: 'members'
+  readonly changes: number
+  /** Proofs that the receiver lacks, and all notices of owners. Empty: the sender only says its number. */
+  readonly lines: readonly string[]
+}
+
+/** The authority's statement of the sync set, between nodes of one cluster (RG4). Sent when a link opens and when the statement is new. */
+export interface SyncSetMessage {
+  readonly t: 'syncSet'
+  readonly statement: Jws
+}
+
+/** Between the arbiter nodes of a cluster: an `ArbiterMessage`, written by `writeArbiterMessage` (MJ1). */
+export interface ArbiterFrame {
+  readonly t: 'arbiter'
+  readonly message: string
+}
+
+/** A node asks the other nodes of its cluster for the key with which they sign for their foreign engine. */
+export interface WantEngineKey {
+  readonly t: 'wantEngineKey'
+}
+export interface EngineKey {
+  readonly t: 'engineKey'
+  /** Content of the key file. */
+  readonly key: string
+}
+
+/** SG7, SG8: between the nodes of a cluster. Sent when a link opens, and every second while the cluster has an engine. */
+export interface EngineReportMessage {
+  readonly t: 'engineReport'
+  /** An `EngineReport` as JSON. Empty: the sender knows of no engine in its cluster. */
+  readonly report: string
+}
+
+/** AV1: the votes for the blocks `from` to `to`. The clusters in `missing` have not voted. Unless the run is `complete`, the others are unknown. */
+export interface VoteRun {
+  readonly from: number
+  readonly to: number
+  readonly complete: boolean
+  readonly missing: readonly ClusterId[]
+}
+/** `unseen`: the master is cut off or catches up. */
+export const CHAIN_SIGHTS = ['unseen', 'moves', 'stalled'] as const
+/** AV2: every second, from a master to the nodes of its cluster. Only shown to people. */
+export interface Attendance {
+  readonly t: 'attendance'
+  /** Those since the last message. */
+  readonly runs: readonly VoteRun[]
+  readonly chain: (typeof CHAIN_SIGHTS)[number]
+  /** The members without which the chain has stalled. */
+  readonly absent: readonly ClusterId[]
+}
+
+export type PeerMessage =
+  | Hello
+  | Heartbeat
+  | PreVote
+  | PreVoteAnswer
+  | Handover
+  | Inform
+  | GuardMessage
+  | ProposalMessage
+  | VoteMessage
+  | WantHeight
+  | Delayed
+  | EpochAck
+  | WantBlock
+  | LogTransfer
+  | LogTransferAck
+  | WantActs
+  | Acts
+  | GetBlocks
+  | Blocks
+  | WantState
+  | StatePage
+  | Transactions
+  | Submit
+  | SubmitResult
+  | RelayClaim
+  | RelayReply
+  | Roster
+  | Addresses
+  | Members
+  | SyncSetMessage
+  | ArbiterFrame
+  | WantEngineKey
+  | EngineKey
+  | EngineReportMessage
+  | Attendance
+  | Executed
+
+/** Frames of one lane keep their order, and pass those of later lanes. Urgent frames leave at once and whole. */
+export const LANES = ['urgent', 'chain', 'background'] as const
+
+export type Lane = (typeof LANES)[number]
+
+export interface Traffic {
+  readonly lane: Lane
+  /** Sends one window, and then nothing until that has arrived. This window shrinks sooner. So others keep a share of a narrow wire. */
+  readonly yields?: boolean
+  /** The frame is repeated anyway, so it is left out while the link is congested. */
+  readonly repeated?: boolean
+  /** Called now and then while this frame takes long, and its lane moves. Only the first such frame of a lane is told. */
+  readonly onProgress?: () => void
+}

@@ -1,0 +1,116 @@
+/** The registry of a cluster as nodes and operators see it. */
+
+import type {
+  ClusterId,
+  Credential,
+  Epoch,
+  Generation,
+  Jws,
+  NetworkId,
+  NodeId,
+  SiteId,
+  Token,
+  UnixMs,
+  Version,
+} from '../base/ids.ts'
+
+/** A node as the authority knows it. */
+export interface NodeView {
+  readonly node: NodeId
+  readonly site: SiteId
+  readonly certificate: Jws
+  readonly peerAddress: string
+  readonly apiAddress: string
+  readonly priority: number
+  readonly noFailover: boolean
+}
+
+/** An active order against a master. It ends with the next grant (RG9). */
+export interface OrderView {
+  readonly id: string
+  readonly node: NodeId
+  readonly cause: 'threshold' | 'operator'
+  readonly why: string
+}
+
+/** Why a node is barred, for people (RG9). */
+export interface QuarantineView {
+  readonly node: NodeId
+  readonly order: string
+  readonly cause: OrderView['cause']
+  readonly why: string
+  readonly at: UnixMs
+  /** Only an operator lifts this bar; a re-sync does not. */
+  readonly evicted: boolean
+  /** Up to this height the node has verified its chain against the network; null if it has not yet. */
+  readonly verified: number | null
+}
+
+/** A planned change of master. It bars no node and ends with the next grant (EL8). */
+export interface SwitchoverView {
+  readonly id: string
+  /** The next master. Named by the operator, or else chosen when the switchover is due; null until then. */
+  readonly to: NodeId | null
+  readonly by: string
+  readonly why: string
+  /** When the switchover is due, and when it is dropped if it has not happened. */
+  readonly at: UnixMs
+  readonly until: UnixMs
+  /** The authority has checked that the switchover is possible: node `to` can claim. */
+  readonly due: boolean
+  /** A split demands it (SP2), so the limits of EL8 do not apply. */
+  readonly forced?: true | undefined
+}
+
+/** During a pause no other node is granted the mastership (RG10). */
+export interface PauseView {
+  readonly by: string
+  readonly why: string
+  readonly until: UnixMs
+}
+
+/** The last epoch whose master had a complete log, and its last sync set (RG6, RC3). */
+export interface LastClean {
+  readonly token: Token
+  readonly syncSet: readonly NodeId[]
+  /** Nodes of that sync set that are left out of `syncSet`, because their logs seem incomplete (EL6). They must be read too, but end no recovery alone. */
+  readonly short?: readonly NodeId[] | undefined
+}
+
+/** The registry of one cluster as nodes and operators see it. */
+export interface RegistryView {
+  readonly network: NetworkId
+  readonly cluster: ClusterId
+  readonly generation: Generation
+  readonly epoch: Epoch
+  readonly version: Version
+  readonly master: NodeId
+  readonly syncSet: readonly NodeId[]
+  readonly coming: NodeId | null
+  readonly recovering: boolean
+  readonly members: readonly NodeView[]
+  /** Set while the cluster is recovering: the logs of this sync set end the recovery early (RC3). */
+  readonly lastClean: LastClean | null
+  /** Nodes that cannot be elected (RG9). */
+  readonly bars: readonly NodeId[]
+  /** The reasons of bars set by orders. Older authorities do not send it. */
+  readonly quarantine?: readonly QuarantineView[] | undefined
+  /** Oldest first. */
+  readonly orders: readonly OrderView[]
+  readonly pause: PauseView | null
+  /** Older authorities do not send it. */
+  readonly switchover?: SwitchoverView | null | undefined
+  /** Why the registry refuses all grants and changes until an operator raises the generation (RG8); null when it is not frozen. */
+  readonly frozen: string | null
+  /** The master's statement of the sync set; null while the sync set is the one of the grant. */
+  readonly reshape?: Jws | null | undefined
+  /**
+   * The authority's signed statement of the sync set at this version, for peers to pass on (RG4). Null while the registry
+   * is frozen or being restored. Older authorities do not send it.
+   */
+  readonly recorded?: Jws | null | undefined
+  /** The number of the policy that the registry enforces; missing before the first change (PO6). */
+  readonly policy?: number | undefined
+  /** The recorded master's grant and certificate. */
+  readonly credential: Credential
+}

@@ -1,0 +1,25 @@
+import type { ClusterId, NetworkId, NodeId } from '../../base/ids.ts'
+
+/** One process of a node. A twin has the same key, but another id (ID9). */
+export interface ProcessInstance {
+  /** Random. A process chooses it when it starts, and a new one after each stall. */
+  readonly id: string
+  /** Address and host name, for people. */
+  readonly place: string
+}
+
+/** A node's signed answer to a challenge. It opens a session (ID5). */
+export interface SessionProof {
+  readonly network: NetworkId
+  readonly cluster: ClusterId
+  readonly node: NodeId
+  readonly challenge: string
+  /** Where peers and clients reach the node. */
+  readonly peerAddress: string
+  readonly apiAddress: string
+  readonly protocol: { readonly min: number; readonly max: number }
+  readonly priority: number
+  readonly noFailover: boolean
+  /** ID9. Older versions do not send it. */
+  readonly instance?: ProcessInstance | undefined
+}

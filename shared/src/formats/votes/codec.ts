@@ -1,0 +1,35 @@
+/** The bytes that a vote and a proposal sign (NW3). The first field keeps one kind from being accepted as the other. */
+
+import { encodeCanonical } from '../../base/codec/cbor.ts'
+import type { FieldReader } from '../../base/codec/field-reader.ts'
+import { hashToBytes } from '../../base/codec/hash-bytes.ts'
+import type { Epoch, Generation, NetworkId } from '../../base/ids.ts'
+import type { CommitVote, Proposal, Vote } from './messages.ts'
+
+/** `["baton-vote/1", network, cluster, generation, epoch, height, round, type, block or null]` */
+export function voteSignBytes(network: NetworkId, vote: Omit<Vote, 'signature'>): Uint8Array {
+  const { cluster, generation, epoch, height, round, type, block } = vote
+  const value = block === null ? null : hashToBytes(block)
+  return encodeCanonical(['baton-vote/1', network, cluster, generation, epoch, height, round, type, value])
+}
+
+/** `["baton-proposal/1", network, cluster, generation, epoch, height, round, validRound, block]` */
+export function proposalSignBytes(network: NetworkId, proposal: Omit<Proposal, 'signature'>): Uint8Array {
+  const { cluster, generation, epoch, height, round, validRound, block } = proposal
+  const value = hashToBytes(block)
+  return encodeCanonical(['baton-proposal/1', network, cluster, generation, epoch, height, round, validRound, value])
+}
+
+/** Writes a vote without height, round and block, which the surrounding certificate or polka names once for all votes. */
+export function writeCommitVote({ cluster, generation, epoch, signature }: CommitVote): readonly unknown[] {
+  return [cluster, generation, epoch, signature]
+}
+
+export function readCommitVote(fields: FieldReader): CommitVote {
+  return {
+    cluster: fields.cluster(),
+    generation: fields.count() as Generation,
+    epoch: fields.count() as Epoch,
+    signature: fields.signature(),
+  }
+}

@@ -1,0 +1,54 @@
+/** MB42: the proof of a change of the members as a line of text, so that it is stored and passed on with the notices of owners. */
+import { z } from 'zod'
+import { fromBase64Url, toBase64Url } from '../base/crypto/bytes.ts'
+import type { Jws } from '../base/ids.ts'
+import { LIMITS } from '../base/limits.ts'
+import { failure, type Result, success } from '../base/result.ts'
+import { decodeChangeProof } from '../core/chain/proofs/change-proof.ts'
+import type { ExecutedChange } from '../formats/members/change.ts'
+
+const PREFIX = 'baton-change:v1:'
+
+export interface ChangeNotice {
+  readonly kind: 'change'
+  readonly payload: ExecutedChange
+  /** As `encodeChangeProof` has made it. */
+  readonly proof: Uint8Array
+}
+
+/** The line has the type of the other notices, but is no JWS: programs before 0.3.0 refuse a list that contains one. */
+export function changeNotice(proof: Uint8Array): Jws {
+  return `${PREFIX}${toBase64Url(proof)}` as Jws
+}
+
+export function isChangeNotice(line: string): boolean {
+  return line.startsWith(PREFIX)
+}
+
+/** @internal */
+export const changeNoticeSchema = z
+  .string()
+  .max(LIMITS.changeNoticeCharacters)
+  .startsWith(PREFIX) as unknown as z.ZodType<Jws, string>
+
+/** Verifies nothing. Fails with `STATEMENT_INVALID`. */
+export function peekChangeNotice(line: string): Result<ChangeNotice> {
+  if (line.length > LIMITS.changeNoticeCharacters) return invalid('it is too long')
+  const proof = isChangeNotice(line) ? fromBase64Url(line.slice(PREFIX.length)) : null
+  if (proof === null) return invalid('it is not base64url')
+  const read = decodeChangeProof(proof)
+  return read.ok ? success({ kind: 'change', payload: read.value.executed, proof }) : invalid(read.why)
+}
+
+/** The first of these lines, as many as fit one answer or message. */
+export function pageOfChanges<Line extends string>(lines: readonly Line[]): readonly Line[] {
+  let room: number = LIMITS.changePageCharacters
+  return lines.slice(0, LIMITS.changesPerPage).filter((line) => {
+    room -= line.length
+    return room >= 0
+  })
+}
+
+function invalid(why: string) {
+  return failure('STATEMENT_INVALID', `the proof of a change of the members cannot be read: ${why}`)
+}

@@ -1,0 +1,173 @@
+/**
+ * Notices: owner-signed statements that are valid for all parties and never expire (ID1, ID8). The directory, the
+ * authorities and all nodes store them. Each verifies them up to the owner's key, so it does not matter who delivers
+ * them.
+ */
+
+import { unreachable } from '../base/assert.ts'
+import type { ClusterId, PublicKey, UnixMs } from '../base/ids.ts'
+import { LIMITS } from '../base/limits.ts'
+import { type Failure, failure, type Result, success } from '../base/result.ts'
+import type { GenesisCluster } from '../formats/genesis/genesis.ts'
+import { clusterOf } from '../formats/genesis/schema.ts'
+import {
+  type ArbiterKey,
+  type AuthorityKeys,
+  type JoinToken,
+  type NodeCertificate,
+  type OwnerRotation,
+  type PolicyChange,
+  type Revocation,
+  STATEMENT_TYPES,
+} from '../formats/statements/types.ts'
+import { arbiterKeyProblem } from './arbiter-keys.ts'
+import { knownKeys, type Trust, votersFor, whyOutdated } from './authority-keys.ts'
+import { endOfOwnerKey, rotationProblem } from './owner-keys.ts'
+import { policyChangeProblem } from './policy-changes.ts'
+import { whyFormer, whyUnknown } from './standing.ts'
+import { peekStatement, typeOf, verifySigned, verifyStatement } from './statements.ts'
+
+export type Notice =
+  | { readonly kind: 'revocation'; readonly payload: Revocation }
+  | { readonly kind: 'authorityKeys'; readonly payload: AuthorityKeys }
+  | { readonly kind: 'memberKey'; readonly payload: ArbiterKey }
+  | { readonly kind: 'policy'; readonly payload: PolicyChange }
+  /** Countersigned by the authority. */
+  | { readonly kind: 'ownerRotation'; readonly payload: OwnerRotation }
+
+/** Reads a notice WITHOUT verifying it: for notices on this process's own disk, which were verified before. */
+export function peekNotice(jws: string): Result<Notice> {
+  switch (typeOf(jws)) {
+    case STATEMENT_TYPES.authorityKeys: {
+      const read = peekStatement('authorityKeys', jws)
+      return read.ok ? success({ kind: 'authorityKeys', payload: read.payload }) : read
+    }
+    case STATEMENT_TYPES.memberKey: {
+      const read = peekStatement('memberKey', jws)
+      return read.ok ? success({ kind: 'memberKey', payload: read.payload }) : read
+    }
+    case STATEMENT_TYPES.policy: {
+      const read = peekStatement('policy', jws)
+      return read.ok ? success({ kind: 'policy', payload: read.payload }) : read
+    }
+    case STATEMENT_TYPES.recordedRotation: {
+      const outer = peekStatement('recordedRotation', jws)
+      const read = outer.ok ? peekStatement('ownerRotation', outer.payload.rotation) : outer
+      return read.ok ? success({ kind: 'ownerRotation', payload: read.payload }) : read
+    }
+    case STATEMENT_TYPES.ownerRotation:
+      return invalid(
+        'a rotation of an owner key is valid only once the authority has recorded it: send it to the control plane first',
+      )
+    default: {
+      const read = peekStatement('revocation', jws)
+      return read.ok ? success({ kind: 'revocation', payload: read.payload }) : read
+    }
+  }
+}
+
+/**
+ * Verifies that an owner key of the named cluster has signed the notice. Fails with `STATEMENT_INVALID`; never throws.
+ * @param now refuses notices that cannot be signed any more: see `whyLate`. Use it for notices from an untrusted sender.
+ * Null for a sender that checked this when the notice was new: a node that was offline must not miss it.
+ */
+export async function verifyNotice(trust: Trust, jws: string, now: UnixMs | null = null): Promise<Result<Notice>> {
+  if (jws.length > LIMITS.noticeCharacters) return invalid('the notice is too long')
+  const read = peekNotice(jws)
+  if (!read.ok) return read
+  const { payload } = read.value
+  if (payload.network !== trust.network) {
+    return invalid(`the notice is for network ${payload.network}, not ${trust.network}`)
+  }
+  const cluster = clusterOf(trust, payload.cluster)
+  if (cluster === null) return invalid(whyUnknown(payload.cluster))
+  if (read.value.kind === 'ownerRotation') return verifyRotation(trust, jws, read.value)
+  const verified = await verifySigned(read.value.kind, jws, cluster.ownerKeys)
+  if (!verified.ok) return verified
+  const problem = contentProblem(trust, cluster, read.value)
+  if (problem !== null) return invalid(problem)
+  if (read.value.kind === 'authorityKeys' && !votersFor(trust, read.value.payload).includes(payload.cluster)) {
+    return invalid(
+      `${payload.cluster} is not known to vote after change ${read.value.payload.members ?? 0} of the members`,
+    )
+  }
+  const late = now === null ? null : whyLate(trust, read.value, verified.signer, now)
+  return late === null ? read : invalid(late)
+}
+
+/** Why a notice that may once have been valid cannot be a new one, or null (ID1, MB43, MB44). */
+function whyLate(trust: Trust, { kind, payload }: Notice, signer: PublicKey, now: UnixMs): string | null {
+  const end = endOfOwnerKey(trust, payload.cluster, signer)
+  if (end !== null && now >= end) {
+    return `the owner key that signed the notice was replaced and was valid only until ${new Date(end).toISOString()}`
+  }
+  return whyFormer(trust, payload.cluster) ?? (kind === 'authorityKeys' ? whyOutdated(trust, payload) : null)
+}
+
+function contentProblem(trust: Trust, cluster: GenesisCluster, { kind, payload }: Notice): string | null {
+  if (kind === 'memberKey') return arbiterKeyProblem(trust, payload)
+  return kind === 'policy' ? policyChangeProblem(trust, cluster, payload) : null
+}
+
+async function verifyRotation(
+  trust: Trust,
+  jws: string,
+  notice: Extract<Notice, { kind: 'ownerRotation' }>,
+): Promise<Result<Notice>> {
+  const { payload } = notice
+  const recorded = await verifyStatement('recordedRotation', jws, knownKeys(trust))
+  if (!recorded.ok) return invalid(`the authority has not recorded the rotation: ${recorded.why}`)
+  const { network, cluster, rotation } = recorded.payload
+  if (network !== payload.network || cluster !== payload.cluster)
+    return invalid('the authority recorded the rotation for another cluster')
+  const signed = await verifyStatement('ownerRotation', rotation, [payload.from])
+  if (!signed.ok) return invalid(`the old key has not signed the rotation: ${signed.why}`)
+  const problem = rotationProblem(trust, payload)
+  return problem === null ? success(notice) : invalid(problem)
+}
+
+function invalid(why: string): Failure {
+  return failure('STATEMENT_INVALID', why)
+}
+
+/** The known revocations. An owner can revoke only what belongs to its cluster. */
+export class Revocations {
+  readonly #keys = new Map<string, Revocation>()
+  readonly #tokens = new Map<string, Revocation>()
+  readonly #operators = new Map<string, Revocation>()
+
+  /** `revocation` must be verified. Repeats and any order are fine. */
+  add(revocation: Revocation): void {
+    const { subject, cluster } = revocation
+    switch (subject.kind) {
+      case 'node':
+        this.#keys.set(`${cluster} ${subject.key}`, revocation)
+        break
+      case 'token':
+        this.#tokens.set(`${cluster} ${subject.token}`, revocation)
+        break
+      case 'operator':
+        this.#operators.set(`${cluster} ${subject.operator}`, revocation)
+        break
+      default:
+        unreachable(subject)
+    }
+  }
+
+  /** The revocation of this certificate's key or of its join token; null when there is none. */
+  of({ cluster, key, token }: Pick<NodeCertificate, 'cluster' | 'key' | 'token'>): Revocation | null {
+    const known = this.#keys.get(`${cluster} ${key}`)
+    if (known !== undefined || token === undefined) return known ?? null
+    const read = peekStatement('joinToken', token)
+    return read.ok ? this.ofToken({ cluster, id: read.payload.id }) : null
+  }
+
+  ofToken({ cluster, id }: Pick<JoinToken, 'cluster' | 'id'>): Revocation | null {
+    return this.#tokens.get(`${cluster} ${id}`) ?? null
+  }
+
+  /** The revocation of an operator token that an owner of this cluster has issued (ID7). */
+  ofOperator({ cluster, id }: { readonly cluster: ClusterId; readonly id: string }): Revocation | null {
+    return this.#operators.get(`${cluster} ${id}`) ?? null
+  }
+}

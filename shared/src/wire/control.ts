@@ -1,0 +1,75 @@
+/**
+ * Messages between a node and its cluster's authority: JSON text frames on one outbound WebSocket. Claims and reshapes
+ * inside are signed statements, so the HTTP fallback and a relaying peer can send the same bytes. `control-schemas.ts`
+ * checks every frame.
+ */
+
+import type { Jws, NodeId, Version } from '../base/ids.ts'
+import { LIMITS } from '../base/limits.ts'
+import type { EdgeAsk, NoticesFrame, SilenceElsewhere } from '../core/mastership/registry/node-requests.ts'
+import type { RegistryView } from '../formats/registry-view.ts'
+import { isChangeNotice } from '../trust/change-notice.ts'
+
+/**
+ * 3: Baton 0.1.0.
+ * 4: adds `switchover`.
+ */
+export const CONTROL_PROTOCOL = { min: 3, max: 4 } as const
+/** The first version with `switchover` (EL8). */
+export const SWITCHOVER_SINCE = 4
+
+/** From the authority to a node. */
+export type FromAuthority =
+  | {
+      readonly t: 'challenge'
+      readonly challenge: string
+      readonly protocol: { readonly min: number; readonly max: number }
+    }
+  /** `state` is null until the cluster's founder has registered; a `state` message follows then. */
+  | { readonly t: 'welcome'; readonly state: RegistryView | null; readonly masters: Jws; readonly graceMs: number }
+  /** Sent after every change of the registry. */
+  | { readonly t: 'state'; readonly state: RegistryView }
+  /** Answer to a request. `state` is the registry after it, also when the request was refused (RG1). */
+  | {
+      readonly t: 'reply'
+      readonly request: number
+      readonly ok: true
+      readonly state: RegistryView
+    }
+  | {
+      readonly t: 'reply'
+      readonly request: number
+      readonly ok: false
+      readonly code: string
+      readonly why: string
+      /** Retry after this time; null: retry only when something has changed. */
+      readonly retryAfterMs: number | null
+      readonly state: RegistryView | null
+    }
+  /** A hint that the session of `node` has closed. */
+  | { readonly t: 'sessionClosed'; readonly node: NodeId }
+  /** The signed master table (NW2). */
+  | { readonly t: 'masters'; readonly table: Jws }
+  /** Answer to every `report`: the authority has received it. */
+  | { readonly t: 'heard'; readonly report: number; readonly version: Version }
+  /** RG3: asks for a report now. Sent only to nodes whose reports name their round trip. */
+  | { readonly t: 'wantReport' }
+  | { readonly t: 'refused'; readonly code: string; readonly why: string }
+  /** MJ1: an order or operation that the control plane submits to the arbiter nodes. Answered by `asked`. */
+  | { readonly t: 'ask'; readonly request: number; readonly ask: EdgeAsk }
+  /** MJ1: when other clusters last saw votes of this cluster (RG6). Sent repeatedly. */
+  | ({ readonly t: 'foreignSilence' } & SilenceElsewhere)
+  /** Owner-signed notices (ID8): all of them after `welcome`, then each new one. */
+  | NoticesFrame
+  /** ID9: another process of this node asks for a session from `place`. Sent only to processes with an instance id, which answer `here` at once. */
+  | { readonly t: 'twin'; readonly question: string; readonly place: string }
+
+/** Splits notices into frames of at most `LIMITS.noticesPerFrame`. Changes of the members are left out: they are too large, and go by HTTP (MB42). */
+export function noticeFrames(lines: readonly Jws[]): readonly NoticesFrame[] {
+  const notices = lines.filter((line) => !isChangeNotice(line))
+  const frames: NoticesFrame[] = []
+  for (let at = 0; at < notices.length; at += LIMITS.noticesPerFrame) {
+    frames.push({ t: 'notices', notices: notices.slice(at, at + LIMITS.noticesPerFrame) })
+  }
+  return frames
+}

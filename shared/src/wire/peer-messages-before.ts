@@ -1,0 +1,36 @@
+/**
+ * Formats of older peer protocol versions where they differ from the present ones (PV2); `null` when the version lacks
+ * the message. Remove a row when its version is not supported any more.
+ */
+
+import type { PeerMessage } from '../formats/peer-messages.ts'
+import { BARE_HEARTBEAT, type PeerFormats } from './peer-messages-codec.ts'
+
+export const PEER_MESSAGES_BEFORE: { readonly [version: number]: FormatsBefore } = {
+  6: {
+    addresses: null,
+    delayed: null,
+    members: null,
+    attendance: null,
+    engineReport: null,
+    heartbeat: BARE_HEARTBEAT,
+    wantHeight: {
+      number: 13,
+      write: (m) => [m.height, m.round],
+      read: (f) => ({ t: 'wantHeight', height: f.count(), round: f.count(), has: [], relay: true }),
+    },
+  },
+  5: {
+    showLog: null,
+    logShown: null,
+    wantActs: null,
+    acts: null,
+    wantState: null,
+    statePage: null,
+    wantEngineKey: null,
+    engineKey: null,
+  },
+}
+
+/** Older formats of one version; `null` when it lacks the message. */
+export type FormatsBefore = { readonly [T in PeerMessage['t']]?: PeerFormats[T] | null }
