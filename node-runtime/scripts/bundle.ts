@@ -10,6 +10,7 @@ import { type BuildOptions, build, type Plugin } from 'esbuild'
 import { builtConsole } from '../src/api/console-files.ts'
 import { withConsole } from '../src/operator/control-plane/bundled-worker.ts'
 import { bundleTypes } from './bundle-types.ts'
+import { packageReadme } from './package-readme.ts'
 
 export const ROOT = join(import.meta.dirname, '../..')
 const PACKAGE = join(ROOT, 'node-runtime')
@@ -148,6 +149,7 @@ const COPIED = ['README.md', 'LICENSE', 'SECURITY.md', 'CHANGELOG.md', 'docs']
 
 function copyManual(): void {
   for (const file of COPIED) cpSync(join(ROOT, file), join(PACKAGE, file), { recursive: true })
+  writeFileSync(join(PACKAGE, 'README.md'), packageReadme(readFileSync(join(ROOT, 'README.md'), 'utf8')))
   // In the package, the files of `node-runtime` lie beside `docs`.
   for (const page of globSync(['*.md', 'docs/**/*.md'], { cwd: PACKAGE }).map((file) => join(PACKAGE, file))) {
     writeFileSync(page, readFileSync(page, 'utf8').replace(/(\]\((?:\.\.\/)*)node-runtime\//g, '$1'))

@@ -1,9 +1,21 @@
 import { existsSync } from 'node:fs'
 import { posix } from 'node:path'
 import { describe, expect, test } from 'vitest'
+import { packageReadme } from '../../node-runtime/scripts/package-readme.ts'
 import manifest from '../../package.json' with { type: 'json' }
 import { commandLinesOf, commandProblem, isKnownOption, wholeProgram } from './commands.ts'
-import { allBlocksOf, anchorsOf, codeSpansOf, DOCUMENTS, linksOf, MANUAL, MARKS, shellBlocksOf } from './markdown.ts'
+import {
+  allBlocksOf,
+  anchorsOf,
+  codeSpansOf,
+  DOCUMENTS,
+  linksOf,
+  MANUAL,
+  MARKS,
+  page,
+  sectionOf,
+  shellBlocksOf,
+} from './markdown.ts'
 import { ROOT, sourceFiles } from './source-files.ts'
 
 /** The commands that cannot run in a test. `test/e2e/long/manual.test.ts` runs all others as printed. */
@@ -70,6 +82,23 @@ describe('commands in documents', async () => {
       'there is no command nope',
       'demo has no option --nope',
     ])
+  })
+})
+
+describe('the README', () => {
+  const readme = page('README.md')
+
+  test('lists every page of the manual in one of its groups', () => {
+    const listed = linksOf({ ...readme, text: sectionOf(readme.text, 'Documentation') }).map(({ target }) => target)
+    const pages = MANUAL.map(({ path }) => path).filter((path) => path.startsWith('docs/'))
+    expect(pages.filter((path) => !listed.includes(path))).toEqual([])
+  })
+
+  test('of the package has no command that needs a checkout, and the same headings', () => {
+    const packed = packageReadme(readme.text)
+    expect(shellBlocksOf(packed)[0]!.text).toMatch(/^npm install -g /)
+    expect(packed).not.toMatch(/npm (start|test|run|pack|ci)\b/)
+    expect(anchorsOf(packed)).toEqual(anchorsOf(readme.text))
   })
 })
 

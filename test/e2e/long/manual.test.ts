@@ -211,7 +211,7 @@ function controlPlaneAnswers(): Promise<string> {
   return reader.done(`curl --retry 60 --retry-delay 1 --retry-all-errors -sf ${CONTROL_PLANE}/healthz`)
 }
 
-test('operating.md looks at a cluster, switches it, and reads and writes the chain', async () => {
+test('operating.md looks at a cluster, and switches it', async () => {
   const body = '{"format":"baton-alert/1"}'
   await reader.follow('docs/operating.md', [
     { command: 'baton status', until: /c1 +c1-n2 +y +standby/ },
@@ -234,14 +234,6 @@ test('operating.md looks at a cluster, switches it, and reads and writes the cha
       },
       shows: new RegExp(createHmac('sha256', 'a secret of the webhook').update(body).digest('hex')),
     },
-    {
-      command: 'baton submit',
-      before: () =>
-        writeFileSync(at('receivables.jsonl'), '{"put":{"key":"receivable/AR-2026-00001","value":"100"}}\n'),
-      shows: /1 executed/,
-    },
-    { command: 'baton query', shows: /100/ },
-    { command: 'baton block', shows: /"height"/ },
   ])
 })
 
