@@ -10,7 +10,7 @@ const SOURCES = join(import.meta.dirname, '../../../node-runtime/src')
 let folder: string
 beforeAll(() => {
   folder = mkdtempSync(join(tmpdir(), 'baton-launch-'))
-  for (const file of ['cli/launch.ts', 'program/heap-options.ts', 'program/signals.ts'])
+  for (const file of ['cli/launch.ts', 'platform/program/heap-options.ts', 'platform/program/signals.ts'])
     cpSync(join(SOURCES, file), join(folder, file))
   // In place of the bundle: it tells how it was started.
   writeFileSync(

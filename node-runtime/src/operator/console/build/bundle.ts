@@ -15,7 +15,7 @@ const ownCryptography: Plugin = {
   name: 'own-cryptography',
   setup({ onResolve }) {
     onResolve({ filter: /\/hash-node(\.ts)?$/ }, () => ({ path: join(PAGE, 'proof/sha256.ts') }))
-    onResolve({ filter: /^jose$|^\.\/ed25519\.ts$/ }, () => ({
+    onResolve({ filter: /^jose$|\/crypto\/ed25519(\.ts)?$/ }, () => ({
       path: join(PAGE, 'proof/signatures.ts'),
     }))
   },
